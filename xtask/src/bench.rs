@@ -10,18 +10,19 @@ pub(crate) const HELP: &str = "\
 Benchmarks a release build of a node.
 
 Usage: cargo xtask bench NAME [--json FILE] [--data FILE | --lines DIR] [--events N] [--rules DIR]
-                              [--victorialogs PROGRAM|URL]
+                              [--victorialogs PROGRAM|URL] [--minutes N]
        cargo xtask bench all [--json FILE]
        cargo xtask bench --list
 
   NAME         one benchmark from the list
-  all          all benchmarks, in sequence
+  all          all benchmarks except `steady`, in sequence
   --json FILE  writes the figures to FILE as JSON
   --list       lists the benchmarks
-  --data FILE  `search`, `detect`: NDJSON events to use instead of generated ones
+  --data FILE  `search`, `detect`: NDJSON events to use instead of generated ones; `steady`: events to mix in
   --lines DIR  `search`: takes the messages from the *.log files in DIR, such as the Loghub samples; each is a service
   --events N   `search`: number of events; by default 1000000, or all of --data
-  --rules DIR  `detect`: a folder of Sigma rules instead of generated ones
+  --rules DIR  `detect`: a folder of Sigma rules instead of generated ones; `steady`: Sigma rules to enable
+  --minutes N  `steady`: how long it runs [default: 120]
   --victorialogs PROGRAM|URL
                `search`: a victoria-logs program to start, or an empty server, for the same events and questions;
                its CPU time, memory and disk are only measured with a program
@@ -40,6 +41,10 @@ That is expected for distinct values, which Vigil estimates, and with --data, si
   live      three nodes, 10,000 events/s in total: acknowledged on one until found on another
   lossy     pull throughput at 50 ms and 0.1 % loss, using the transport's `lossy` example
 
+`steady` sends 300 events/s to three nodes and an edge node with encryption, ten window rules, retention by age and
+size, cold storage and an erasure every 200 seconds. For every ten minutes it prints each node's CPU time and bytes
+written per event, memory and open files. At the end it counts the warnings that the nodes logged.
+
 On a busy machine only the CPU times are meaningful, not the wall-clock times.
 ";
 
@@ -53,23 +58,24 @@ const WITH_LOSSY: [&str; 2] = ["replicate", "all"];
 pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
     let list = args.flag("--list");
     let json = args.value("--json")?;
-    let search = [
+    let settings = [
         ("VIGIL_BENCH_DATA", args.value("--data")?),
         ("VIGIL_BENCH_LINES", args.value("--lines")?),
         ("VIGIL_BENCH_RULES", args.value("--rules")?),
         ("VIGIL_BENCH_EVENTS", args.value("--events")?),
         ("VIGIL_BENCH_VICTORIALOGS", args.value("--victorialogs")?),
+        ("VIGIL_BENCH_MINUTES", args.value("--minutes")?),
     ];
     let names = args.words()?;
     match (list, names.as_slice()) {
         (true, []) => cargo::succeeds(Command::new(cargo::build_binary(PROGRAM)?).arg("--list")),
-        (false, [name]) => measure(name, json, search),
+        (false, [name]) => measure(name, json, settings),
         _ => Err(args.usage("give one name, `all` or `--list`".to_owned())),
     }
 }
 
 /// Environment variables, each with its value if it is set.
-type Settings = [(&'static str, Option<String>); 5];
+type Settings = [(&'static str, Option<String>); 6];
 
 fn measure(name: &str, json: Option<String>, settings: Settings) -> Result<bool, Error> {
     let bench = cargo::build_binary(PROGRAM)?;

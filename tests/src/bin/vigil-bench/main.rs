@@ -8,6 +8,7 @@ mod machine;
 mod program;
 mod replicate;
 mod search;
+mod steady;
 
 use std::process::ExitCode;
 
@@ -20,7 +21,10 @@ struct Bench {
     run: fn() -> anyhow::Result<Value>,
 }
 
-const BENCHES: [Bench; 11] = [
+/// The one benchmark that `all` leaves out, because it takes hours.
+const STEADY: &str = "steady";
+
+const BENCHES: [Bench; 12] = [
     Bench { name: "append", about: "durable signed append of 300-byte records, no index", run: program::append },
     Bench { name: "index", about: "terms and partitions alone, no log", run: program::index },
     Bench { name: "ingest", about: "formats, scrubbing and stages alone, on one thread", run: program::parse },
@@ -40,6 +44,7 @@ const BENCHES: [Bench; 11] = [
         run: alerts::all,
     },
     Bench { name: "replicate", about: "join, live, idle and lossy between real nodes", run: replicate::all },
+    Bench { name: STEADY, about: "the cost of an event over two hours, with every feature on", run: steady::all },
 ];
 
 fn main() -> ExitCode {
@@ -59,7 +64,8 @@ fn run(arguments: &[String]) -> anyhow::Result<()> {
         [name, flag, file] if flag == "--json" => (name, Some(file)),
         _ => anyhow::bail!("usage: vigil-bench NAME|all [--json FILE], or --list"),
     };
-    let chosen: Vec<_> = BENCHES.iter().filter(|bench| names == "all" || bench.name == names).collect();
+    let is_chosen = |bench: &&Bench| bench.name == names || (names == "all" && bench.name != STEADY);
+    let chosen: Vec<_> = BENCHES.iter().filter(is_chosen).collect();
     anyhow::ensure!(!chosen.is_empty(), "there is no bench `{names}`; --list names them");
     let mut results = serde_json::Map::new();
     for bench in chosen {

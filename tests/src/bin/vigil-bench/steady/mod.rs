@@ -1,0 +1,61 @@
+//! Measures whether the cost of an event stays the same over hours, with every feature switched on.
+//!
+//! `VIGIL_BENCH_MINUTES` is the duration. `VIGIL_BENCH_RULES` names a folder of Sigma rules, and `VIGIL_BENCH_DATA` an
+//! NDJSON file of events for them, which are mixed into the generated ones.
+
+mod cluster;
+mod period;
+mod workload;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::Context;
+use serde_json::{Value, json};
+use vigil_tests::{Cluster, Receiver, Site};
+
+use period::Period;
+use workload::Workload;
+
+const MINUTES: u64 = 120;
+const PERIOD_MINUTES: u64 = 10;
+
+/// Reports the cost in each period, and what the nodes logged.
+pub(crate) fn all() -> anyhow::Result<Value> {
+    let minutes = std::env::var("VIGIL_BENCH_MINUTES").map_or(Ok(MINUTES), |minutes| minutes.parse());
+    let minutes = minutes.context("--minutes takes a whole number")?;
+    let (place, receiver) = (tempfile::tempdir()?, Receiver::start());
+    let cluster = cluster::start(place.path(), &receiver)?;
+    let mut workload = Workload::start(&cluster)?;
+    let mut periods = Vec::new();
+    for from in (0..minutes).step_by(PERIOD_MINUTES as usize) {
+        let to = minutes.min(from + PERIOD_MINUTES);
+        let mut period = Period::default();
+        period.sample(&cluster, workload.events())?;
+        while workload.elapsed() < Duration::from_secs(to * 60) {
+            workload.run_round()?;
+            period.sample(&cluster, workload.events())?;
+        }
+        crate::print_stderr(&format!("minutes {from} to {to}\n{}", period.describe()));
+        periods.push(json!({ "minutes": [from, to], "nodes": period.costs() }));
+    }
+    Ok(json!({
+        "events": workload.events(),
+        "erasures": workload.finish_erasures(),
+        "notifications": receiver.got().len(),
+        "periods": periods,
+        "messages": messages(&cluster),
+    }))
+}
+
+/// Counts the warnings and errors that the nodes logged, ignoring times and other numbers.
+fn messages(cluster: &Cluster) -> BTreeMap<String, u64> {
+    let mut counts = BTreeMap::new();
+    for printed in cluster.running().map(Site::node).map(|node| node.printed()) {
+        for line in printed.lines().filter(|line| line.contains(" WARN ") || line.contains(" ERROR ")) {
+            let words: Vec<_> = line.split_whitespace().filter(|word| !word.contains(char::is_numeric)).collect();
+            *counts.entry(words.join(" ")).or_default() += 1;
+        }
+    }
+    counts
+}
