@@ -17,6 +17,7 @@ use super::replication::block_rate::BlockRate;
 use super::replication::peer_snapshot::PeerTracker;
 use super::retention::RetentionTracker;
 use crate::backup::directory::Progress;
+use crate::os::disk_usage::DiskUsage;
 
 /// Shared state of one process.
 pub(crate) struct Shared {
@@ -44,6 +45,7 @@ pub(crate) struct Shared {
     pub(super) rebuilt: AtomicU64,
     /// How often the index, or a part of it, was rebuilt from the first block of the log on.
     pub(super) rebuilds: AtomicU64,
+    pub(super) disk_usage: Arc<DiskUsage>,
     /// Number of audit events that contain token secrets.
     pub(super) leaks: AtomicU64,
     /// The node is stopping.
@@ -111,6 +113,7 @@ impl Shared {
             index_problem: Mutex::new(String::new()),
             rebuilt: AtomicU64::new(100),
             rebuilds: AtomicU64::new(0),
+            disk_usage: Arc::default(),
             leaks: AtomicU64::new(0),
             stopping: AtomicBool::new(false),
             stopped: AtomicBool::new(false),

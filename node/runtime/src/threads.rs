@@ -418,6 +418,7 @@ fn space(common: &Common<'_>) -> Space {
         dir: common.settings.data_dir.clone(),
         max_disk: storage.max_disk,
         min_free: storage.min_free,
+        usage: common.shared.disk_usage.clone(),
         store: common.store.clone(),
         retention: common.shared.retention.clone(),
         is_archived: {

@@ -10,7 +10,7 @@ use vigil_model::{Class, LogId};
 use vigil_node::RetireWhy;
 
 use super::message::CoreMessage;
-use crate::backup::create::CHECKPOINT_DIR;
+use crate::os::disk_usage::DiskUsage;
 use crate::retention::RetentionTracker;
 
 /// Minimum interval between merges of small store files.
@@ -37,6 +37,7 @@ pub(crate) struct Space {
     pub(crate) max_disk: Option<u64>,
     /// `storage.min_free`
     pub(crate) min_free: u64,
+    pub(crate) usage: Arc<DiskUsage>,
     pub(crate) store: Arc<dyn LogStore>,
     pub(crate) retention: Arc<RetentionTracker>,
     /// Checks whether cold storage has the bodies of a class of a log below a given seq.
@@ -71,7 +72,7 @@ impl Space {
     fn handle(&self, job: SpaceJob) -> CoreMessage {
         match job {
             SpaceJob::Check => {
-                let used = size_of(&self.dir);
+                let used = self.usage.measure(&self.dir);
                 CoreMessage::SpaceChecked { room: self.check(used), used }
             }
             SpaceJob::Drop { log, class, until, bytes } => {
@@ -145,22 +146,6 @@ fn free_bytes(dir: &Path) -> Option<u64> {
     Some(stat.f_bavail.saturating_mul(stat.f_frsize))
 }
 
-/// Returns the total size of the files below `dir`. Files deleted in the meantime count as zero.
-pub(crate) fn size_of(dir: &Path) -> u64 {
-    let Ok(entries) = std::fs::read_dir(dir) else { return 0 };
-    entries.flatten().map(|entry| entry_size(&entry)).sum()
-}
-
-fn entry_size(entry: &std::fs::DirEntry) -> u64 {
-    match entry.metadata() {
-        // Checkpoint files are hard links to files already counted, or are deleted soon.
-        Ok(data) if data.is_dir() && entry.file_name() == CHECKPOINT_DIR => 0,
-        Ok(data) if data.is_dir() => size_of(&entry.path()),
-        Ok(data) => data.len(),
-        Err(_) => 0,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use vigil_crdt::memory::{MemoryDisk, MemoryStore};
@@ -175,9 +160,17 @@ mod tests {
         let store: Arc<dyn LogStore> = Arc::new(MemoryStore::open(MemoryDisk::new()).expect("an empty store"));
         let space = |max_disk, min_free| {
             let (dir, store) = (dir.path().to_owned(), store.clone());
-            Space { dir, max_disk, min_free, store, retention: Arc::default(), is_archived: Box::new(|_, _, _| false) }
+            Space {
+                dir,
+                max_disk,
+                min_free,
+                usage: Arc::default(),
+                store,
+                retention: Arc::default(),
+                is_archived: Box::new(|_, _, _| false),
+            }
         };
-        let check = |space: Space| space.check(size_of(&space.dir));
+        let check = |space: Space| space.check(space.usage.measure(&space.dir));
         assert_eq!(check(space(None, 0)), Ok(()));
         assert_eq!(check(space(Some(1001), 0)), Ok(()));
         assert!(check(space(Some(1000), 0)).expect_err("full").contains("storage.max_disk"));

@@ -3,7 +3,6 @@
 use std::sync::atomic::Ordering;
 
 use crate::backend::LiveNode;
-use crate::engine::disk_space::size_of;
 use vigil_backend::{IndexStatus, IngestStatus, SourceStatus, StorageStatus};
 use vigil_model::Class;
 use vigil_node::Mode;
@@ -92,7 +91,7 @@ impl LiveNode {
             events: published.min(self.store.record_counts()[logs]),
             blocks: self.store.stats().blocks,
             local_seq: self.buffer.local_seq(),
-            disk_bytes: size_of(&self.settings.data_dir),
+            disk_bytes: self.shared.disk_usage.measure(&self.settings.data_dir),
             max_disk: self.settings.storage.max_disk,
             sync: match self.settings.storage.sync {
                 Sync::Always => "always",
