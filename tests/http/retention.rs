@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use vigil_tests::{Client, NodeOptions, NodeProcess, data_size};
+use vigil_tests::{Client, NodeOptions, NodeProcess, data_size, dir_size};
 
 /// Events in one request.
 const BATCH: u64 = 10_000;
@@ -93,27 +93,24 @@ fn what_is_too_old_goes_with_its_place_on_the_disk_and_stays_away() {
 }
 
 #[test]
-fn days_that_go_whole_are_no_reason_to_rebuild_the_index() {
+fn expired_events_leave_the_index_without_a_rebuild() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     let node = start(&dir, "");
     let client = node.client();
     ingest(&client, 0..11_000, "old", 3);
-    ingest(&client, 11_000..11_100, "new", 0);
+    // These share their day with the node's control records, which never expire.
+    ingest(&client, 11_000..31_000, "new", 0);
     node.wait_indexed();
-    let marker = dir.join("index/marker");
-    std::fs::write(&marker, "").expect("writable");
-    std::fs::write(dir.with_extension("yaml"), RULES).expect("writable");
-    wait("the old events go", || client.count("case:old") == 0);
-    // A rebuild is decided after a commit; the second commit shows that the decision has been made.
-    for n in 11_100..11_102 {
-        ingest(&client, n..n + 1, "new", 0);
-        node.wait_indexed();
-    }
-    assert!(days(&dir) <= 2, "the old days went");
-    assert!(std::fs::read(&marker).is_ok(), "the index was rebuilt");
+    let before = dir_size(&dir.join("index"));
+    std::fs::write(dir.with_extension("yaml"), RULES.replace("1h", "2s")).expect("writable");
+    wait("the events go", || client.count("*") == 0);
+    wait("their words go", || dir_size(&dir.join("index")) < before / 10);
+    wait("the old days go", || days(&dir) <= 2);
+    let metrics = client.get("/metrics", &[]).expect("reachable").text;
+    assert!(metrics.contains("\nvigil_index_rebuilds_total 0\n"), "{metrics}");
     let status = client.get("/v1/status", &[]).expect("reachable").json();
-    assert_eq!(status["storage"]["events"], 102, "what went counts no more");
+    assert_eq!(status["storage"]["events"], 0, "what went counts no more");
 }
 
 fn days(dir: &Path) -> usize {

@@ -11,8 +11,9 @@ use std::sync::Arc;
 
 use parking_lot::RwLock;
 use tantivy::Index;
-use vigil_model::{BlockRef, BodyRef, Timestamp};
+use vigil_model::{BlockRef, BodyRef, ClassSet, Timestamp};
 
+use self::retiring::Fronts;
 use crate::IndexError;
 use crate::documents::{DocumentBuilder, Source};
 use crate::input::{Body, PartitionOptions};
@@ -61,6 +62,8 @@ pub(crate) struct Partition {
     pub(crate) unverified: bool,
     /// Why it could not be opened, if the error may be temporary.
     pub(crate) unreadable: Option<String>,
+    /// Where its bodies that are not known to be dropped begin; `None` until [`Partitions::retire`] has read it.
+    pub(crate) fronts: Option<Fronts>,
 }
 
 impl Partition {
@@ -97,7 +100,7 @@ impl Partitions {
         let Opened { progress, partitions, ahead } = Opening { root, options, pager: pager.as_ref() }.run()?;
         let indexes = partitions.iter().filter_map(|(id, partition)| Some((*id, partition.index.clone()?))).collect();
         let readers = Arc::new(Readers::new(indexes));
-        let current = Arc::new(RwLock::new(Arc::new(readers.snapshot(Reach::default()))));
+        let current = Arc::new(RwLock::new(Arc::new(readers.snapshot(Reach::default(), |_| ClassSet::ALL))));
         let index = Partitions {
             root: root.to_owned(),
             builder: DocumentBuilder::default(),
@@ -269,6 +272,7 @@ impl Partitions {
 
     fn write(&mut self, id: PartitionId, document: BodyDocument) -> Result<(), IndexError> {
         let partition = self.partitions.entry(id).or_default();
+        partition.fronts.iter_mut().for_each(|fronts| fronts.add(document.at));
         self.writers.add(id, &mut partition.index, document)
     }
 
@@ -327,7 +331,12 @@ impl Partitions {
     fn show(&self) {
         let reach = |(id, partition): (&PartitionId, &Partition)| (*id, partition.reach(self.whole, self.committed));
         let reach = Reach::new(self.whole, self.committed, self.partitions.iter().map(reach).collect());
-        *self.current.write() = Arc::new(self.readers.snapshot(reach));
+        // Past days remain for their control records, and a search of the logs must not open them all.
+        let classes = |id: &PartitionId| {
+            let fronts = self.partitions.get(id).and_then(|partition| partition.fronts.as_ref());
+            fronts.map_or(ClassSet::ALL, Fronts::classes)
+        };
+        *self.current.write() = Arc::new(self.readers.snapshot(reach, classes));
     }
 }
 

@@ -37,6 +37,7 @@ const FILTER: Field = Field::from_field_id(1);
 /// The document for a body, or for those of its records that belong to one partition.
 #[derive(Debug)]
 pub(crate) struct BodyDocument {
+    pub(crate) at: BodyRef,
     columns: [u64; column::ALL.len()],
     terms: BodyTerms,
     /// The filter, followed by its length; see [`stored_filter`].
@@ -57,7 +58,7 @@ impl BodyDocument {
         ];
         let held = gauge.hold(terms.bytes_len());
         let filter = terms.filter().map(|filter| [filter, &(filter.len() as u32).to_le_bytes()].concat());
-        BodyDocument { columns, terms, filter, _held: held }
+        BodyDocument { at, columns, terms, filter, _held: held }
     }
 }
 

@@ -1,13 +1,13 @@
 //! Snapshots of the index that any thread can query.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::{Mutex, RwLock};
 use tantivy::columnar::Column;
 use tantivy::{Index, IndexReader, ReloadPolicy, Searcher, SegmentReader};
 use vigil_index::{Posting, Postings, Prune, SourceError};
-use vigil_model::Class;
+use vigil_model::{Class, ClassSet};
 use vigil_query::TimeRange;
 
 use crate::IndexError;
@@ -26,8 +26,8 @@ const READERS_MAX: usize = 64;
 /// others cover more; see [`PartitionSnapshot::within_reach`].
 pub struct PartitionSnapshot {
     reach: Reach,
-    /// All queryable partitions, newest first.
-    partitions: Vec<PartitionId>,
+    /// All queryable partitions, newest first, with the classes that each may hold.
+    partitions: Vec<(PartitionId, ClassSet)>,
     readers: Arc<Readers>,
 }
 
@@ -53,30 +53,16 @@ impl PartitionSnapshot {
         if *search.prune == Prune::Nothing {
             return Ok(found);
         }
-        for partition in self.partitions.iter().filter(|partition| partition.overlaps(search.time)) {
+        for (partition, classes) in self.partitions.iter().filter(|(partition, _)| partition.overlaps(search.time)) {
             let upto = upto(*partition);
-            if upto > 0 {
-                self.of_partition(*partition, search, upto, &mut found)?;
-            }
-        }
-        Ok(found)
-    }
-
-    /// Whether no posting of a partition satisfies `holds`.
-    pub(crate) fn none_of(
-        &self,
-        partition: PartitionId,
-        holds: &mut dyn FnMut(&Posting) -> bool,
-    ) -> Result<bool, IndexError> {
-        for segment in self.readers.searcher(partition)?.segment_readers() {
-            let columns = Columns::open(segment).map_err(IndexError::partition(partition))?;
-            for document in 0..segment.max_doc() {
-                if holds(&columns.posting(document).map_err(IndexError::partition(partition))?) {
-                    return Ok(false);
+            if upto > 0 && classes.has(search.class) {
+                match self.of_partition(*partition, search, upto, &mut found) {
+                    Err(_) if self.readers.retired.read().contains(partition) => {}
+                    searched => searched?,
                 }
             }
         }
-        Ok(true)
+        Ok(found)
     }
 
     fn of_partition(
@@ -135,7 +121,7 @@ impl Postings for PartitionSnapshot {
     }
 
     fn partitions(&self, time: &TimeRange) -> (u64, u64) {
-        let pruned = self.partitions.iter().filter(|partition| !partition.overlaps(time)).count();
+        let pruned = self.partitions.iter().filter(|(partition, _)| !partition.overlaps(time)).count();
         (self.partitions.len() as u64, pruned as u64)
     }
 }
@@ -172,6 +158,8 @@ impl Columns {
 /// Partition readers, opened on demand and evicted when least recently used.
 pub(crate) struct Readers {
     indexes: RwLock<BTreeMap<PartitionId, Index>>,
+    /// Partitions that were removed because they held only dropped bodies. Older snapshots still list them.
+    retired: RwLock<BTreeSet<PartitionId>>,
     open: Mutex<Open>,
 }
 
@@ -183,12 +171,13 @@ struct Open {
 
 impl Readers {
     pub(crate) fn new(indexes: BTreeMap<PartitionId, Index>) -> Readers {
-        Readers { indexes: RwLock::new(indexes), open: Mutex::default() }
+        Readers { indexes: RwLock::new(indexes), retired: RwLock::default(), open: Mutex::default() }
     }
 
     /// Registers a partition and makes its commits visible.
     pub(crate) fn refresh(&self, partition: PartitionId, index: &Index) -> Result<(), IndexError> {
         self.indexes.write().entry(partition).or_insert_with(|| index.clone());
+        self.retired.write().remove(&partition);
         match self.open.lock().readers.get(&partition) {
             Some((_, reader)) => reader.reload().map_err(IndexError::partition(partition)),
             None => Ok(()),
@@ -201,9 +190,34 @@ impl Readers {
         self.open.lock().readers.remove(&partition);
     }
 
-    pub(crate) fn snapshot(self: &Arc<Readers>, reach: Reach) -> PartitionSnapshot {
-        let partitions = self.indexes.read().keys().rev().copied().collect();
+    /// Drops a partition, after which snapshots find nothing in it.
+    pub(crate) fn retire(&self, partition: PartitionId) {
+        self.retired.write().insert(partition);
+        self.forget(partition);
+    }
+
+    pub(crate) fn snapshot(
+        self: &Arc<Readers>,
+        reach: Reach,
+        classes: impl Fn(&PartitionId) -> ClassSet,
+    ) -> PartitionSnapshot {
+        let partitions = self.indexes.read().keys().rev().map(|id| (*id, classes(id))).collect();
         PartitionSnapshot { reach, partitions, readers: self.clone() }
+    }
+
+    /// Visits every posting of a partition, including deleted ones whose segment has not been rewritten yet.
+    pub(crate) fn each_posting(
+        &self,
+        partition: PartitionId,
+        visit: &mut dyn FnMut(&Posting),
+    ) -> Result<(), IndexError> {
+        for segment in self.searcher(partition)?.segment_readers() {
+            let columns = Columns::open(segment).map_err(IndexError::partition(partition))?;
+            for document in 0..segment.max_doc() {
+                visit(&columns.posting(document).map_err(IndexError::partition(partition))?);
+            }
+        }
+        Ok(())
     }
 
     fn searcher(&self, partition: PartitionId) -> Result<Searcher, IndexError> {

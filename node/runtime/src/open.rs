@@ -88,6 +88,8 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
     };
     let partitions = Partitions::open(&dir.join("index"), &options)?;
     marks.clear()?;
+    // An earlier release leaves these behind.
+    let _ = (std::fs::remove_dir_all(dir.join("index.old")), std::fs::remove_file(dir.join("index.dropped")));
     let lost_end = partitions.was_ahead().map_or_else(String::new, |seen| lost_end(seen, recovered.local_seq));
     let plain_left = unlocked.as_ref().is_some_and(|unlocked| unlocked.plain_left);
     let encryptor = plain_left.then(|| BodyEncryptor { store: store.clone(), dir: dir.clone() });

@@ -39,7 +39,6 @@ use super::erasure::worker::{Destroyer, EraserMessage, ErasureContext, PurgeJob,
 use super::error::RunError;
 use super::indexing::follower::{Follower, Published};
 use super::indexing::memory_buffer::MemoryBuffer;
-use super::indexing::stale_entries::StaleEntries;
 use super::integrity::audit::Auditor;
 use super::integrity::evidence;
 use super::membership::identity::Identity;
@@ -50,6 +49,7 @@ use super::replication::links::Links;
 use super::replication::network::Network;
 use super::replication::peering::Peering;
 use super::retention::{RetentionWorker, sealed};
+use super::search::dropped::AllDroppedBodies;
 use super::search::pool::Pool;
 use super::search::queries::Queries;
 use super::search::query_metrics::Tally;
@@ -151,7 +151,9 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         added: partitions.resume() - 1,
         partitions: Some(partitions),
         published: index.clone(),
-        stale_entries: StaleEntries::new(&settings.data_dir),
+        retired: AllDroppedBodies::default(),
+        retiring: Vec::new(),
+        has_retired: false,
         dir: settings.data_dir.join("index"),
         writer_bytes: settings.index.memory as usize,
         cipher: cipher.clone(),
@@ -164,7 +166,6 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         stale: erasing.stale.clone(),
         marks: erasing.marks.clone(),
         purges: Vec::new(),
-        is_routine: false,
     };
     let admin_service = peering.admin_service(&settings, &shared, &transport, listen, interest)?;
     let accounts = Accounts::start(admin_service.clone(), &runtime);

@@ -35,13 +35,17 @@ impl Partitions {
         })
     }
 
-    fn purge_documents(&mut self, id: PartitionId, index: &Index, log: &dyn PurgeSource) -> Result<(), IndexError> {
+    pub(super) fn purge_documents(
+        &mut self,
+        id: PartitionId,
+        index: &Index,
+        log: &dyn PurgeSource,
+    ) -> Result<(), IndexError> {
         let mut stale = BTreeSet::new();
-        self.snapshot().none_of(id, &mut |posting| {
+        self.readers.each_posting(id, &mut |posting| {
             if log.is_stale(posting.at.block, posting.at.class) {
                 stale.insert((posting.local_seq, posting.at.block, posting.at.class));
             }
-            false
         })?;
         if stale.is_empty() {
             return Ok(());
@@ -59,6 +63,11 @@ impl Partitions {
             self.builder.gauge().wait_below(super::WAITING_BYTES_MAX);
         }
         replacement.finish().map_err(IndexError::partition(id))?;
+        self.clean_up(id, index)
+    }
+
+    /// Makes a rewritten partition visible and removes its former segments.
+    pub(super) fn clean_up(&self, id: PartitionId, index: &Index) -> Result<(), IndexError> {
         self.readers.refresh(id, index)?;
         crate::replace::remove_unused_files(index, &id.dir(&self.root)).map_err(IndexError::partition(id))
     }

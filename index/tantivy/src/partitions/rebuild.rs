@@ -2,6 +2,7 @@
 
 use super::{Partition, Partitions};
 use crate::partition::{self, PartitionId, Unusable};
+use crate::replace::remove_unused_files;
 use crate::{IndexError, opening};
 
 impl Partitions {
@@ -25,7 +26,12 @@ impl Partitions {
             None => partition::verify(partition.index.as_ref().expect("only a partition that was found is unverified")),
         };
         match verified {
-            Ok(()) => partition.unverified = false,
+            Ok(()) => {
+                // A crash may have left segments with the words of dropped events, which no purge would look for.
+                let index = partition.index.as_ref().expect("it was verified");
+                remove_unused_files(index, &id.dir(&self.root)).map_err(IndexError::partition(id))?;
+                partition.unverified = false;
+            }
             Err(Unusable::Unreadable(why)) => return Err(IndexError::Unreadable { path: id.dir(&self.root), why }),
             Err(why) => {
                 opening::log_unusable(id, &why);

@@ -1,43 +1,105 @@
-//! Removes the partitions of days that are no longer needed, a whole directory at a time and without reindexing.
+//! Removes the documents of dropped bodies, one partition at a time and without reading the log.
+//!
+//! A partition that holds nothing else is deleted. Most days also have control records, audit events or findings, which
+//! outlive the logs, so their segments are rewritten: when a whole class has gone, or more rows have than remain. The
+//! index thus covers at most about twice the stored rows, and only the loss of a whole class rewrites more rows
+//! than were dropped.
 
-use vigil_index::Posting;
+use std::collections::BTreeMap;
 
-use super::Partitions;
-use crate::partition::PartitionId;
-use crate::{IndexError, opening};
+use tantivy::Index;
+use vigil_index::SourceError;
+use vigil_model::{BlockRef, BodyRef, Class, ClassSet, LogNumber, Records, Timestamp};
 
-impl Partitions {
-    /// Removes every day none of whose rows is still held, and returns how many were removed. Call right after a
-    /// commit. Does nothing while a partition is being rebuilt or awaits verification.
-    pub fn retire(&mut self, is_held: &dyn Fn(&Posting) -> bool) -> Result<usize, IndexError> {
-        if !self.is_at_rest() {
-            return Ok(0);
-        }
-        let snapshot = self.snapshot();
-        let days = self.partitions.keys().filter(|id| matches!(id, PartitionId::Day(_)));
-        let mut gone = Vec::new();
-        for id in days {
-            if snapshot.none_of(*id, &mut |posting| is_held(posting))? {
-                gone.push(*id);
-            }
-        }
-        if gone.is_empty() {
-            return Ok(0);
-        }
-        self.guarded(|index| index.remove_days(&gone))?;
-        Ok(gone.len())
+use super::{Partition, Partitions};
+use crate::partition::{PartitionId, PartitionName};
+use crate::{IndexError, PurgeSource, opening};
+
+/// Minimum number of dropped rows for a rewrite, unless a whole class has gone.
+const DROPPED_ROWS_MIN: u64 = 10_000;
+
+/// The first seq of each log and class among some bodies.
+#[derive(Default)]
+pub(crate) struct Fronts(BTreeMap<(LogNumber, Class), u64>);
+
+impl Fronts {
+    pub(super) fn add(&mut self, BodyRef { block, class }: BodyRef) {
+        let first = self.0.entry((block.log, class)).or_insert(block.seq);
+        *first = block.seq.min(*first);
     }
 
-    /// Counts the committed rows in bodies that satisfy `counts`. Reads every posting.
-    pub fn rows(&self, counts: &dyn Fn(&Posting) -> bool) -> Result<u64, IndexError> {
-        let (snapshot, mut rows) = (self.snapshot(), 0);
-        for (id, _) in self.partitions.iter().filter(|(_, partition)| partition.index.is_some()) {
-            snapshot.none_of(*id, &mut |posting| {
-                rows += if counts(posting) { u64::from(posting.rows) } else { 0 };
-                false
-            })?;
-        }
-        Ok(rows)
+    pub(super) fn classes(&self) -> ClassSet {
+        self.0.keys().map(|(_, class)| *class).collect()
+    }
+
+    fn any(&self, is_dropped: IsDropped<'_>) -> bool {
+        self.0.iter().any(|(&(log, class), &seq)| is_dropped(BlockRef { log, seq }, class))
+    }
+}
+
+/// Whether a body was dropped. If it was, so were all earlier bodies of its log and class.
+type IsDropped<'a> = &'a dyn Fn(BlockRef, Class) -> bool;
+
+/// How much of a partition is dropped.
+#[derive(Default)]
+struct Census {
+    held: Fronts,
+    held_rows: u64,
+    dropped: Fronts,
+    dropped_rows: u64,
+}
+
+impl Census {
+    fn is_worth_rewriting(&self) -> bool {
+        let lost_class = self.dropped.classes().iter().any(|class| !self.held.classes().has(class));
+        lost_class || (self.dropped_rows >= DROPPED_ROWS_MIN && self.dropped_rows > self.held_rows)
+    }
+}
+
+/// Presents dropped bodies to a purge.
+struct Dropped<'a>(IsDropped<'a>);
+
+impl PurgeSource for Dropped<'_> {
+    fn is_stale(&self, block: BlockRef, class: Class) -> bool {
+        self.0(block, class)
+    }
+
+    fn body(&self, _: BlockRef, _: Class) -> Result<Option<(Timestamp, Records)>, SourceError> {
+        Ok(None)
+    }
+}
+
+impl Partitions {
+    /// Returns the partitions that may have lost bodies since [`Partitions::retire`] last read them, newest first.
+    /// Bodies must be dropped from the front of a log's class.
+    pub fn with_dropped(&self, is_dropped: &dyn Fn(BlockRef, Class) -> bool) -> Vec<PartitionName> {
+        let has_lost = |partition: &Partition| partition.fronts.as_ref().is_none_or(|fronts| fronts.any(is_dropped));
+        self.partitions
+            .iter()
+            .rev()
+            .filter(|(_, partition)| has_lost(partition))
+            .map(|(id, _)| PartitionName(*id))
+            .collect()
+    }
+
+    /// Deletes or rewrites a partition if it has lost enough. The index must be [at rest](Partitions::is_at_rest).
+    pub fn retire(
+        &mut self,
+        PartitionName(id): PartitionName,
+        is_dropped: &dyn Fn(BlockRef, Class) -> bool,
+    ) -> Result<(), IndexError> {
+        assert!(self.is_at_rest(), "only committed and complete partitions are retired");
+        let Some(index) = self.partitions.get(&id).and_then(|partition| partition.index.clone()) else { return Ok(()) };
+        self.guarded(|all| {
+            let census = all.census(id, is_dropped)?;
+            if census.held.0.is_empty() {
+                return all.remove(id);
+            }
+            let is_done = !census.is_worth_rewriting() || all.rewrite(id, &index, is_dropped)?;
+            all.partitions.get_mut(&id).expect("it was just read").fronts = is_done.then_some(census.held);
+            all.show();
+            Ok(())
+        })
     }
 
     /// Whether everything added is committed and no partition is being rebuilt.
@@ -49,15 +111,33 @@ impl Partitions {
         sound && self.committed == self.added && self.waiting.is_empty() && !self.failed
     }
 
+    /// Returns whether it succeeded. A full disk is no reason to give up the partition: queries skip dropped bodies.
+    fn rewrite(&mut self, id: PartitionId, index: &Index, is_dropped: IsDropped<'_>) -> Result<bool, IndexError> {
+        let Err(error) = self.purge_documents(id, index, &Dropped(is_dropped)) else { return Ok(true) };
+        tracing::warn!(partition = %id, %error, "cannot remove deleted events from the index; retrying with the next deletion");
+        self.clean_up(id, index).map(|()| false)
+    }
+
+    fn census(&self, id: PartitionId, is_dropped: IsDropped<'_>) -> Result<Census, IndexError> {
+        let mut census = Census::default();
+        self.readers.each_posting(id, &mut |posting| {
+            let (fronts, rows) = match is_dropped(posting.at.block, posting.at.class) {
+                true => (&mut census.dropped, &mut census.dropped_rows),
+                false => (&mut census.held, &mut census.held_rows),
+            };
+            fronts.add(posting.at);
+            *rows += u64::from(posting.rows);
+        })?;
+        Ok(census)
+    }
+
     /// A crash midway leaves an unlisted directory, which is found at the next start and removed again.
-    fn remove_days(&mut self, gone: &[PartitionId]) -> Result<(), IndexError> {
-        for id in gone {
-            self.writers.forget(*id)?;
-            self.readers.forget(*id);
-            self.partitions.remove(id);
-        }
+    fn remove(&mut self, id: PartitionId) -> Result<(), IndexError> {
+        self.writers.forget(id)?;
+        self.readers.retire(id);
+        self.partitions.remove(&id);
         self.progress().write(&self.root)?;
         self.show();
-        gone.iter().try_for_each(|id| opening::remove(&self.root, *id))
+        opening::remove(&self.root, id)
     }
 }

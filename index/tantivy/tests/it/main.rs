@@ -6,6 +6,7 @@ mod hashed;
 mod purge;
 mod rebuild;
 mod restart;
+mod retiring;
 mod salvage;
 mod support;
 #[allow(dead_code, reason = "shared with the tests of vigil-index, which need more of it")]

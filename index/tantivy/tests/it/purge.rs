@@ -98,19 +98,23 @@ impl PurgeSource for Log<'_> {
 
 /// Whether a term dictionary of the stale partition has the word. A byte search would not find it there.
 fn has_term(root: &Path) -> bool {
-    let dir = root.join(stale().first().expect("a sound partition").to_string());
+    has_word(&root.join(stale().first().expect("a sound partition").to_string()), SECRET)
+}
+
+/// Whether the dictionary of a partition has this word.
+pub(crate) fn has_word(dir: &Path, word: &str) -> bool {
     if !dir.try_exists().expect("a readable directory") {
         return false;
     }
     let searcher =
-        tantivy::Index::open_in_dir(&dir).expect("a sound partition").reader().expect("a sound partition").searcher();
-    let files = fs::read_dir(&dir)
+        tantivy::Index::open_in_dir(dir).expect("a sound partition").reader().expect("a sound partition").searcher();
+    let files = fs::read_dir(dir)
         .expect("a sound partition")
         .filter(|file| file.as_ref().expect("a sound partition").path().extension() == Some("term".as_ref()));
     assert_eq!(files.count(), searcher.segment_readers().len(), "no dictionary of a former segment is left");
     searcher.segment_readers().iter().any(|segment| {
         let terms = segment.inverted_index(tantivy::schema::Field::from_field_id(0)).expect("a sound partition");
-        terms.terms().get(SECRET).expect("a sound partition").is_some()
+        terms.terms().get(word).expect("a sound partition").is_some()
     })
 }
 

@@ -15,12 +15,13 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError};
 use parking_lot::RwLock;
 use vigil_crdt::LogStore;
-use vigil_index_tantivy::{Body, IndexError, PartitionOptions, PartitionReader, PartitionSnapshot, Partitions, Verify};
+use vigil_index_tantivy::{
+    Body, IndexError, PartitionName, PartitionOptions, PartitionReader, PartitionSnapshot, Partitions, Verify,
+};
 use vigil_model::cipher::Cipher;
 
 use super::memory_buffer::{BufferedBlock, MemoryBuffer};
 use super::replay::catch_up;
-use super::stale_entries::StaleEntries;
 use crate::engine::message::CoreMessage;
 use crate::erasure::worker::{Marks, Purge, PurgeQueue};
 use crate::error::RunError;
@@ -71,8 +72,12 @@ pub(crate) struct Follower {
     pub(crate) buffer: Arc<MemoryBuffer>,
     pub(crate) shared: Arc<Shared>,
     pub(crate) core: Sender<CoreMessage>,
-    /// Tracks stale index entries.
-    pub(crate) stale_entries: StaleEntries,
+    /// The dropped bodies as of the last time that the index was checked for them.
+    pub(crate) retired: AllDroppedBodies,
+    /// The partitions that this check found and that are still to be retired, oldest last.
+    pub(crate) retiring: Vec<PartitionName>,
+    /// Whether the last step retired a partition. Catching up after that needs no warning.
+    pub(crate) has_retired: bool,
     /// Interval between commits.
     pub(crate) commit_every: Duration,
     /// Local sequence number of the last block added.
@@ -84,8 +89,6 @@ pub(crate) struct Follower {
     pub(crate) marks: Arc<Marks>,
     /// Purges that were taken over but are not finished.
     pub(crate) purges: Vec<Purge>,
-    /// Whether the current rebuild only removes dropped events, and so needs no warning.
-    pub(crate) is_routine: bool,
 }
 
 /// Uncommitted changes.
@@ -125,6 +128,9 @@ impl Follower {
             while let Ok(()) = woken.recv_deadline(retry_at) {}
             return is_ended(woken);
         }
+        if self.has_retired {
+            return is_ended(woken);
+        }
         let time_limit =
             dirty.map_or(Duration::from_secs(60), |dirty| self.commit_every.saturating_sub(dirty.since.elapsed()));
         matches!(woken.recv_timeout(time_limit), Err(RecvTimeoutError::Disconnected))
@@ -144,13 +150,8 @@ impl Follower {
         let due = dirty.as_ref().is_some_and(|dirty| stop || dirty.since.elapsed() >= self.commit_every);
         if due {
             self.commit(dirty)?;
-            if !stop && self.rewrite_if_stale()? && !self.rebuild(woken)? {
-                return Ok(());
-            }
         }
-        if !stop && dirty.is_none() {
-            self.retire_days()?;
-        }
+        self.has_retired = !stop && dirty.is_none() && self.retire_next()?;
         Ok(())
     }
 
@@ -166,10 +167,17 @@ impl Follower {
         };
         let partitions = Partitions::open(&self.dir, &options)?;
         *self.published.0.write() = partitions.reader();
+        self.retired = AllDroppedBodies::default();
+        self.resume(partitions);
+        Ok(())
+    }
+
+    /// Continues with this index, from the block that it needs next.
+    fn resume(&mut self, partitions: Partitions) {
         self.added = partitions.resume() - 1;
         self.shared.indexed.store(self.added, Ordering::Relaxed);
+        self.shared.partitions.store(partitions.len() as u64, Ordering::Relaxed);
         self.partitions = Some(partitions);
-        Ok(())
     }
 
     /// Verifies the partitions and catches the index up to the start of the in-memory buffer, while queries read the
@@ -189,8 +197,7 @@ impl Follower {
                 return Ok(false);
             }
         }
-        let was_routine = std::mem::take(&mut self.is_routine);
-        if self.shared.rebuilt.swap(100, Ordering::Relaxed) < 100 && !was_routine {
+        if self.shared.rebuilt.swap(100, Ordering::Relaxed) < 100 && !self.has_retired {
             tracing::warn!(local_seq = self.added, "the index is whole again");
         }
         Ok(true)
@@ -204,9 +211,7 @@ impl Follower {
             self.commit(dirty)?;
             let mut partitions = self.partitions.take().expect("a step begins by opening the index");
             self.purge(&mut partitions, &self.purges[0])?;
-            self.added = partitions.resume() - 1;
-            self.partitions = Some(partitions);
-            self.shared.indexed.store(self.added, Ordering::Relaxed);
+            self.resume(partitions);
             if !self.rebuild(woken)? {
                 return Ok(false);
             }
@@ -217,10 +222,14 @@ impl Follower {
         Ok(true)
     }
 
-    /// Rewriting large segments is slow, and a full in-memory buffer must not stop ingest meanwhile.
     fn purge(&self, partitions: &mut Partitions, purge: &Purge) -> Result<(), RunError> {
         let names = purge.partitions(&*self.store);
         self.marks.put(Marks::PURGE, &names)?;
+        Ok(self.without_blocking_ingest(|| partitions.purge(&names, &purge.source(&*self.store)))?)
+    }
+
+    /// Rewriting large segments is slow, and a full in-memory buffer must not stop ingest meanwhile.
+    fn without_blocking_ingest<T>(&self, rewrite: impl FnOnce() -> T) -> T {
         std::thread::scope(|scope| {
             let (_running, ended) = crossbeam_channel::bounded::<()>(0);
             scope.spawn(move || {
@@ -228,7 +237,7 @@ impl Follower {
                     self.shorten_buffer();
                 }
             });
-            Ok(partitions.purge(&names, &purge.source(&*self.store))?)
+            rewrite()
         })
     }
 
@@ -245,7 +254,7 @@ impl Follower {
         catch_up(&mut partitions, &*self.store, to, &mut |done, _| {
             let percent = (before + done) * 100 / to.max(1);
             self.shared.rebuilt.store(percent.min(99), Ordering::Relaxed);
-            if logged.elapsed() >= PROGRESS_EVERY && !self.is_routine {
+            if logged.elapsed() >= PROGRESS_EVERY && !self.has_retired {
                 logged = Instant::now();
                 tracing::warn!("index: rebuilding, {percent} %");
             }
@@ -294,45 +303,23 @@ impl Follower {
         Ok(())
     }
 
-    /// Restarts the index from scratch if most of its entries are stale, and returns whether it did. Queries read the
-    /// log until it is rebuilt.
-    fn rewrite_if_stale(&mut self) -> Result<bool, RunError> {
-        if !self.stale_entries.has_stale_entries(&*self.store) {
+    /// Removes dropped bodies from one partition, so that indexing and shutdown wait for no more than that. Returns
+    /// `false` if there is nothing to do.
+    fn retire_next(&mut self) -> Result<bool, IndexError> {
+        if !self.partitions().is_at_rest() {
             return Ok(false);
         }
-        // With a retention of several days, whole partitions are removed and the rest is never reindexed.
-        self.retire_days()?;
-        let gone = AllDroppedBodies::of(&*self.store);
-        let stale = self.partitions().rows(&|posting| gone.has(posting.at.block, posting.at.class))?;
-        self.stale_entries.measured(stale, &*self.store)?;
-        if !self.stale_entries.has_stale_entries(&*self.store) {
-            return Ok(false);
+        let dropped = AllDroppedBodies::of(&*self.store);
+        let is_dropped = |block, class| dropped.has(block, class);
+        if self.retiring.is_empty() && dropped != self.retired {
+            self.retiring = self.partitions().with_dropped(&is_dropped);
+            self.retired = dropped.clone();
         }
-        tracing::info!("rebuilding the index to remove dropped events");
-        self.is_routine = true;
-        let partitions = self.partitions.take().expect("a step begins by opening the index");
-        partitions.close()?;
-        self.stale_entries.delete_index(&self.dir, &*self.store)?;
-        self.shared.rebuilt.store(0, Ordering::Relaxed);
-        self.reopen()?;
+        let Some(name) = self.retiring.pop() else { return Ok(false) };
+        let mut partitions = self.partitions.take().expect("a step begins by opening the index");
+        self.without_blocking_ingest(|| partitions.retire(name, &is_dropped))?;
+        self.resume(partitions);
         Ok(true)
-    }
-
-    /// Removes partitions whose bodies were all dropped. Only checks if more was dropped since the last time.
-    fn retire_days(&mut self) -> Result<(), RunError> {
-        // No partition is removed during verification or a rebuild; the next step checks again.
-        if !self.stale_entries.has_new_drops(&*self.store) || !self.partitions().is_at_rest() {
-            return Ok(());
-        }
-        let gone = AllDroppedBodies::of(&*self.store);
-        let removed = self.partitions().retire(&|posting| !gone.has(posting.at.block, posting.at.class))?;
-        self.stale_entries.noted(&*self.store);
-        if removed > 0 {
-            tracing::info!(removed, "removed index partitions whose events were all dropped");
-            let left = self.partitions().len();
-            self.shared.partitions.store(left as u64, Ordering::Relaxed);
-        }
-        Ok(())
     }
 
     fn commit(&mut self, dirty: &mut Option<Dirty>) -> Result<(), IndexError> {

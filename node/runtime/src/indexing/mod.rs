@@ -3,4 +3,3 @@
 pub(crate) mod follower;
 pub(crate) mod memory_buffer;
 pub(crate) mod replay;
-pub(crate) mod stale_entries;

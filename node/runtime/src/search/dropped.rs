@@ -9,6 +9,7 @@ use vigil_model::{BlockRef, Class, LogNumber};
 pub(crate) struct DroppedBodies(BTreeMap<LogNumber, u64>);
 
 /// Like [`DroppedBodies`], for all classes.
+#[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct AllDroppedBodies(BTreeMap<(LogNumber, Class), u64>);
 
 impl AllDroppedBodies {

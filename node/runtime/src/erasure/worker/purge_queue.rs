@@ -25,8 +25,7 @@ pub(crate) struct Purge {
 }
 
 impl Purge {
-    /// Returns the partitions to purge. Includes those of dropped bodies, whose terms stay in the index until their
-    /// whole day is removed.
+    /// Returns the partitions to purge. Includes those of dropped bodies, whose terms may still be in the index.
     pub(crate) fn partitions(&self, store: &dyn LogStore) -> BTreeSet<PartitionName> {
         let dropped = self.ranges.iter().filter_map(|(log, class, seqs)| {
             store.log_head(log)?.dropped.remove(class).filter(|dropped| seqs.start < dropped.floor)
