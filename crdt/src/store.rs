@@ -277,6 +277,9 @@ pub trait LogStore: Send + Sync {
     /// The header of a block, checked against its checksum and decoded.
     fn header(&self, block: BlockRef) -> Result<Option<SignedHeader>, StoreError>;
 
+    /// Returns the local sequence number of a block's header. Its bodies arrived with it or later.
+    fn header_local_seq(&self, block: BlockRef) -> Result<Option<u64>, StoreError>;
+
     /// Returns a whole body with its salts, as needed for verification. Erased records have no bytes
     /// ([`Records::is_erased`]).
     ///

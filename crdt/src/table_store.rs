@@ -170,6 +170,20 @@ impl<E: Engine> KeyedStore<E> {
         })?;
         Ok(expired)
     }
+
+    fn header_row(&self, block: BlockRef) -> Result<Option<rows::HeaderRow>, StoreError> {
+        let key = rows::block_key(block);
+        let read = self.engine.read(Table::Headers, &key, |value| rows::get_header(&key, value));
+        match read {
+            Ok(Some(Ok(row))) => Ok(Some(row)),
+            Ok(Some(Err(why))) => Err(self.corrupt("header", block, why)),
+            Ok(None) if self.state.read().logs.get(&block.log).is_some_and(|log| block.seq < log.chain.next_seq()) => {
+                Err(self.corrupt("header", block, "it is missing"))
+            }
+            Ok(None) => Ok(None),
+            Err(error) => Err(self.engine_error("header", block, error)),
+        }
+    }
 }
 
 impl<E: Engine> Stored for KeyedStore<E> {
@@ -225,17 +239,11 @@ impl<E: Engine> LogStore for KeyedStore<E> {
     }
 
     fn header(&self, block: BlockRef) -> Result<Option<SignedHeader>, StoreError> {
-        let key = rows::block_key(block);
-        let read = self.engine.read(Table::Headers, &key, |value| rows::get_header(&key, value));
-        match read {
-            Ok(Some(Ok(row))) => Ok(Some(row.signed)),
-            Ok(Some(Err(why))) => Err(self.corrupt("header", block, why)),
-            Ok(None) if self.state.read().logs.get(&block.log).is_some_and(|log| block.seq < log.chain.next_seq()) => {
-                Err(self.corrupt("header", block, "it is missing"))
-            }
-            Ok(None) => Ok(None),
-            Err(error) => Err(self.engine_error("header", block, error)),
-        }
+        Ok(self.header_row(block)?.map(|row| row.signed))
+    }
+
+    fn header_local_seq(&self, block: BlockRef) -> Result<Option<u64>, StoreError> {
+        Ok(self.header_row(block)?.map(|row| row.local_seq))
     }
 
     fn body(&self, block: BlockRef, class: Class) -> Result<Option<(Salts, Records)>, StoreError> {

@@ -9,8 +9,8 @@ use ed25519_dalek::SigningKey;
 use vigil_columns::BodyData;
 use vigil_model::cipher::{Cipher, EncryptionDomain, Key, Note, TAG_BYTES};
 use vigil_model::{
-    BodyRef, Class, ClassSet, ClusterId, Epoch, Hash, Hlc, LogId, NodeId, RecordBuilder, Records, SaltSeed,
-    SignedHeader, Timestamp, Value,
+    BodyRef, Class, ClassSet, ClusterId, Epoch, Hash, LogId, NodeId, RecordBuilder, Records, SaltSeed, SignedHeader,
+    Timestamp, Value,
 };
 
 use crate::body::{self, Salts};
@@ -134,6 +134,7 @@ impl TestBlock {
 pub struct Author {
     key: SigningKey,
     chain: ChainState,
+    clock: Timestamp,
 }
 
 impl Author {
@@ -141,7 +142,12 @@ impl Author {
     pub fn new(node: u8, epoch: u8) -> Author {
         let key = SigningKey::from_bytes(&[node; 32]);
         let log = LogId { node: NodeId(key.verifying_key().to_bytes()), epoch: Epoch([epoch; 16]) };
-        Author { key, chain: ChainState::genesis(log) }
+        Author { key, chain: ChainState::genesis(log), clock: Timestamp(0) }
+    }
+
+    /// Sets the time at which the following blocks are sealed.
+    pub fn set_clock(&mut self, now: Timestamp) {
+        self.clock = now;
     }
 
     pub fn log(&self) -> LogId {
@@ -174,7 +180,7 @@ impl Author {
         let bodies: Vec<_> = bodies.into_iter().map(|(class, records)| (class, records, self.seed(class))).collect();
         let digests = bodies.iter().map(|(class, records, seed)| body::digest(*class, records, seed)).collect();
         let bodies = bodies.into_iter().map(|(class, records, seed)| (class, records, Salts::Seed(seed))).collect();
-        let sealed = Hlc(self.chain.sealed().0 + 1);
+        let sealed = self.chain.sealed().tick(self.clock);
         let header = self.chain.next_header(CLUSTER, sealed, Hash::ZERO, digests, None).sign(&self.key);
         TestBlock { header, bodies }
     }

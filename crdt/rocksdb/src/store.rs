@@ -120,6 +120,10 @@ impl LogStore for RocksStore {
         self.report_corruption(self.rows.header(block))
     }
 
+    fn header_local_seq(&self, block: BlockRef) -> Result<Option<u64>, StoreError> {
+        self.report_corruption(self.rows.header_local_seq(block))
+    }
+
     fn body(&self, block: BlockRef, class: Class) -> Result<Option<(Salts, Records)>, StoreError> {
         self.report_corruption(self.rows.body(block, class))
     }

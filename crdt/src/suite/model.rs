@@ -115,6 +115,8 @@ impl Model {
         let block = &self.blocks[index];
         let at = self.block_ref(&block.header);
         assert_eq!(store.header(at).expect("sound").as_ref(), Some(&block.header));
+        let arrived = self.arrived.iter().position(|(block, _, _)| *block == index);
+        assert_eq!(store.header_local_seq(at).expect("sound"), arrived.map(|n| n as u64 + 1));
         for class in Class::ALL {
             let held = self.held(index).has(class);
             let body = block.bodies.iter().find(|(own, _, _)| *own == class && held);

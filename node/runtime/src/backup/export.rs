@@ -173,7 +173,12 @@ fn stretch(store: &dyn LogStore, head: &LogHead, choice: &ArchiveSelection) -> R
 }
 
 /// Returns how many blocks of a log were sealed before `time`. Seal times are monotonic.
-fn sealed_before(store: &dyn LogStore, log: LogNumber, blocks: u64, time: Timestamp) -> Result<u64, StoreError> {
+pub(crate) fn sealed_before(
+    store: &dyn LogStore,
+    log: LogNumber,
+    blocks: u64,
+    time: Timestamp,
+) -> Result<u64, StoreError> {
     let (mut low, mut high) = (0, blocks);
     while low < high {
         let middle = low + (high - low) / 2;

@@ -10,8 +10,10 @@ mod episodes;
 mod evaluation;
 mod evidence;
 mod incident_service;
+mod long_silences;
 mod member_problems;
 mod outbox;
+mod own_progress;
 mod peer_view;
 mod replay;
 mod responses;
@@ -31,11 +33,12 @@ use vigil_crdt::control::Erasures;
 use vigil_detect::RuleSet;
 use vigil_detect::correlate::Revision;
 use vigil_model::{BlockRef, Class, EventId, GroupKey, IncidentId, LogId, NodeId, NoticeId, Timestamp};
-use vigil_respond::{Action, ActionKind, Case, Decision, Effect, Input, MemberProblem, Notifier, Outcome};
+use vigil_respond::{Action, ActionKind, Case, Decision, Effect, Input, MemberProblem, Notifier, Outcome, Recorded};
 
 use self::episodes::{EpisodeBuilder, FindingsRecord};
 use self::evaluation::LogEvaluator;
 pub(crate) use self::incident_service::IncidentService;
+use self::long_silences::LongSilences;
 use self::member_problems::MemberProblems;
 use self::outbox::Outbox;
 pub(crate) use self::outbox::submit;
@@ -101,6 +104,7 @@ pub(crate) struct Detector {
     watermarks: PeerWatermarks,
     peer_view_at: Timestamp,
     member_problems: MemberProblems,
+    long_silences: LongSilences,
     /// Logs of clones of this node that it has already reported.
     reported_clones: BTreeSet<LogId>,
     /// Version of the alert settings in effect.
@@ -159,6 +163,7 @@ impl Detector {
             watermarks: PeerWatermarks::new(),
             peer_view_at: Timestamp::MIN,
             member_problems: MemberProblems::default(),
+            long_silences: LongSilences::default(),
             reported_clones: BTreeSet::new(),
             settings,
             rules,
@@ -208,6 +213,7 @@ impl Detector {
                 .note(self.episode_builder.overflowing(self.notifier.memory().cases().len()));
             self.report_member_problems(now);
             self.report_clone(now);
+            self.repeat_long_silences(now);
         }
         if self.notifier.wake_at().is_some_and(|at| at <= now) {
             self.feed_notifier(Input::Wake);
@@ -352,6 +358,14 @@ impl Detector {
         if let Some(log) = copy.filter(|log| self.reported_clones.insert(*log)) {
             let name = admin_service.members.name(&log.node);
             self.outbox.push(now, |fields| member_problems::write(&log.node, &name, MemberProblem::Copied, fields));
+        }
+    }
+
+    fn repeat_long_silences(&mut self, now: Timestamp) {
+        for Recorded { record, action } in self.long_silences.due(self.notifier.memory().silences(), now) {
+            if !self.context.admin_service.members.snapshot().erasures().contains(&record) {
+                self.append(&action);
+            }
         }
     }
 

@@ -3,19 +3,21 @@
 use std::sync::atomic::Ordering;
 
 use vigil_backend::TailBatch;
-use vigil_crdt::{LogStore, StoreError};
-use vigil_detect::finding::Coverage;
-use vigil_detect::window::{Counts, Partial};
+use vigil_crdt::{LogHead, LogStore, StoreError};
 use vigil_model::limits::INCIDENT_DAYS_MAX;
 use vigil_model::{BlockRef, Class, EventId, Timestamp};
 use vigil_respond::Input;
 
 use super::Detector;
 use super::episodes::{EpisodeBuilder, FindingsRecord, read};
+use super::own_progress::OwnProgress;
+use crate::backup::export::sealed_before;
 use crate::indexing::replay::spans;
+use crate::retention;
 
 /// Number of local sequence entries read per batch.
 const READ_BLOCKS: usize = 256;
+const DAY_MS: i64 = 86_400_000;
 
 impl Detector {
     /// Loads all incident records from the log, then evaluates the events that the previous process left unprocessed.
@@ -23,8 +25,9 @@ impl Detector {
         let (log, control) = (self.context.admin_service.identity.log, self.context.admin_service.members.snapshot());
         // After a panic, this process has already written some findings; they must not be produced again.
         self.read = self.context.admin_service.shared.durable.load(Ordering::Acquire);
-        let from = self.episode_builder.reads_from(now).min(now.plus_millis(-INCIDENT_DAYS_MAX * 86_400_000));
-        let (mut coverage, mut own, mut actions) = (Coverage::default(), Vec::new(), Vec::new());
+        let from =
+            self.last_ran(now).plus_millis(-INCIDENT_DAYS_MAX * DAY_MS).min(self.episode_builder.reads_from(now));
+        let (mut own, mut actions) = (OwnProgress::default(), Vec::new());
         let (mut forks, mut member_problems) = (Vec::new(), Vec::new());
         // Block seq and local sequence number of each cursor in the current log.
         let mut cursors: Vec<(u64, u64)> = Vec::new();
@@ -33,10 +36,12 @@ impl Detector {
             FindingsRecord::Finding(finding) => episode_builder.replay_finding(&finding, &control, now),
             FindingsRecord::Partial(partial) => {
                 episode_builder.add_partial(&partial);
-                own.extend((id.log.node == log.node).then_some(partial));
+                if id.log.node == log.node {
+                    own.add_partial(partial);
+                }
             }
             FindingsRecord::Cursor(cursor) if id.log.node == log.node => {
-                coverage.add(&cursor);
+                own.add_cursor(&cursor);
                 cursors.extend((id.log == log).then_some((id.seq, local_seq)));
             }
             FindingsRecord::Cursor(_) => {}
@@ -44,7 +49,7 @@ impl Detector {
             FindingsRecord::Fork(log, at) => forks.push((log, at, id)),
             FindingsRecord::MemberProblem(node, problem, at) => member_problems.push((node, problem, at, id)),
         })?;
-        let next = coverage.next(&log);
+        let next = own.next(&log);
         let passed = cursors.into_iter().filter(|(seq, _)| *seq < next).map(|(_, local_seq)| local_seq);
         self.seen = passed.fold(self.seen, u64::max);
         forks.into_iter().for_each(|(log, at, record)| self.report_fork(&log, at, record));
@@ -52,7 +57,14 @@ impl Detector {
             .into_iter()
             .for_each(|(node, problem, at, record)| self.report_member_problem(&node, problem, at, record));
         actions.into_iter().for_each(|action| self.feed_notifier(Input::Action(action)));
-        self.finish_earlier_logs(&coverage, &own, now)
+        self.finish_earlier_logs(&own, now)
+    }
+
+    /// Returns when an earlier process last wrote. A node that was off has not repeated its long silences since then.
+    fn last_ran(&self, now: Timestamp) -> Timestamp {
+        let (heads, log) = (self.context.admin_service.store.log_heads(), self.context.admin_service.identity.log);
+        let earlier = heads.iter().filter(|head| head.log.node == log.node && head.log != log);
+        earlier.map(retention::sealed).filter(|sealed| *sealed < now).max().unwrap_or(now)
     }
 
     /// Loads the findings that are relevant to these rules.
@@ -70,15 +82,15 @@ impl Detector {
     }
 
     /// Events ingested just before the previous process ended may not have been evaluated.
-    fn finish_earlier_logs(&mut self, coverage: &Coverage, own: &[Partial], now: Timestamp) -> Result<(), StoreError> {
+    fn finish_earlier_logs(&mut self, own: &OwnProgress, now: Timestamp) -> Result<(), StoreError> {
         let (store, current) = (self.context.admin_service.store.clone(), self.context.admin_service.identity.log);
         for head in store.log_heads().into_iter().filter(|head| head.log.node == current.node && head.log != current) {
-            let next = coverage.next(&head.log);
+            let next = own.next(&head.log);
             // No cursor means that no rules were enabled then, and rules never apply retroactively.
             if next == 0 || next > head.seq {
                 continue;
             }
-            let counts = Counts::resume(head.log, next, &self.evaluator.active().rules, own);
+            let counts = own.resume(head.log, &self.evaluator.active().rules);
             self.evaluator.switch_log(head.log, counts, next);
             for seq in next..=head.seq {
                 let at = BlockRef { log: head.number, seq };
@@ -90,9 +102,8 @@ impl Detector {
             self.evaluator.finish(now, &mut self.outbox);
         }
         // After a panic, the current log is also partly evaluated.
-        let next = coverage.next(&current);
-        let counts = Counts::resume(current, next, &self.evaluator.active().rules, own);
-        self.evaluator.switch_log(current, counts, next);
+        let counts = own.resume(current, &self.evaluator.active().rules);
+        self.evaluator.switch_log(current, counts, own.next(&current));
         Ok(())
     }
 }
@@ -113,6 +124,24 @@ fn sealed(store: &dyn LogStore, block: BlockRef) -> Option<Timestamp> {
     header.map(|header| Timestamp::from_millis(header.header.sealed.millis() as i64 + 1))
 }
 
+/// Returns a local sequence number before which no block was sealed since `time`. Headers are never deleted, so reading
+/// from the first one would take longer every day.
+fn first_sealed_since(store: &dyn LogStore, time: Timestamp) -> u64 {
+    let first_of = |head: LogHead| {
+        let seq = sealed_before(store, head.number, head.seq + 1, time);
+        // With a damaged header, everything is read.
+        seq.and_then(|seq| store.header_local_seq(BlockRef { log: head.number, seq })).unwrap_or(Some(1))
+    };
+    // Read first, because blocks keep arriving.
+    let end = store.last_local_seq() + 1;
+    store
+        .log_heads()
+        .into_iter()
+        .filter(|head| retention::sealed(head) >= time)
+        .filter_map(first_of)
+        .fold(end, u64::min)
+}
+
 /// Visits every incident record up to local sequence number `upto`, with its own number. Skips those written before
 /// `from` that concern events before `from`.
 fn each_finding(
@@ -121,7 +150,8 @@ fn each_finding(
     from: Timestamp,
     take: &mut dyn FnMut(u64, EventId, FindingsRecord),
 ) -> Result<(), StoreError> {
-    let mut next = 1;
+    // No record is dated more than a few minutes after its block.
+    let mut next = first_sealed_since(store, from.plus_millis(-DAY_MS));
     while next <= upto {
         let entries = store.local_seqs(next, READ_BLOCKS)?;
         let Some(last) = entries.last() else { break };
@@ -143,4 +173,36 @@ fn each_finding(
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use vigil_crdt::Commit;
+    use vigil_crdt::memory::{MemoryDisk, MemoryStore};
+    use vigil_crdt::testing::{Author, records};
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn reading_starts_at_the_first_recent_block_of_any_log(
+            blocks in prop::collection::vec((0usize..3, 1i64..20), 0..30), since in 0i64..200,
+        ) {
+            let store = MemoryStore::open(MemoryDisk::new()).expect("an empty disk");
+            // Each log has its own clock, as when a peer returns with old blocks.
+            let mut logs = [1, 2, 3].map(|node| (Author::new(node, 1), 0));
+            let mut times = Vec::new();
+            for (local_seq, (log, pause)) in (1..).zip(blocks) {
+                let (author, time) = &mut logs[log];
+                *time += pause;
+                author.set_clock(Timestamp::from_millis(*time));
+                let blocks = vec![author.seal(Class::Findings, &records(0..1)).pack(&store, local_seq)];
+                store.commit(&Commit { blocks, ..Commit::default() }, true).expect("there is room");
+                times.push(*time);
+            }
+            let expected = times.iter().position(|time| *time >= since).unwrap_or(times.len()) as u64 + 1;
+            prop_assert_eq!(first_sealed_since(&store, Timestamp::from_millis(since)), expected);
+        }
+    }
 }
