@@ -153,6 +153,7 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         published: index.clone(),
         retired: AllDroppedBodies::default(),
         retiring: Vec::new(),
+        rewrite_failed: None,
         has_retired: false,
         dir: settings.data_dir.join("index"),
         writer_bytes: settings.index.memory as usize,
@@ -218,6 +219,7 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         calls: calls.clone(),
         changes: changes.clone(),
         begins_after: recovered.local_seq,
+        data_dir: settings.data_dir.clone(),
         window_bytes: settings.rules_memory as usize,
     };
     let incident_service =

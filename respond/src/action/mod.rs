@@ -44,6 +44,13 @@ pub enum ActionKind {
     Failed(Failure),
 }
 
+impl ActionKind {
+    /// Whether it creates or ends a silence.
+    pub fn is_on_silence(&self) -> bool {
+        matches!(self, ActionKind::Silence(_) | ActionKind::EndSilence(..) | ActionKind::ExpireSilence(_))
+    }
+}
+
 /// A change to an incident.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Decision {

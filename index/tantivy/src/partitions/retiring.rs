@@ -83,22 +83,25 @@ impl Partitions {
     }
 
     /// Deletes or rewrites a partition if it has lost enough. The index must be [at rest](Partitions::is_at_rest).
+    /// Returns `false` if a rewrite failed; the partition then stays usable.
     pub fn retire(
         &mut self,
         PartitionName(id): PartitionName,
         is_dropped: &dyn Fn(BlockRef, Class) -> bool,
-    ) -> Result<(), IndexError> {
+    ) -> Result<bool, IndexError> {
         assert!(self.is_at_rest(), "only committed and complete partitions are retired");
-        let Some(index) = self.partitions.get(&id).and_then(|partition| partition.index.clone()) else { return Ok(()) };
+        let Some(index) = self.partitions.get(&id).and_then(|partition| partition.index.clone()) else {
+            return Ok(true);
+        };
         self.guarded(|all| {
             let census = all.census(id, is_dropped)?;
             if census.held.0.is_empty() {
-                return all.remove(id);
+                return all.remove(id).map(|()| true);
             }
             let is_done = !census.is_worth_rewriting() || all.rewrite(id, &index, is_dropped)?;
             all.partitions.get_mut(&id).expect("it was just read").fronts = is_done.then_some(census.held);
             all.show();
-            Ok(())
+            Ok(is_done)
         })
     }
 
@@ -114,7 +117,7 @@ impl Partitions {
     /// Returns whether it succeeded. A full disk is no reason to give up the partition: queries skip dropped bodies.
     fn rewrite(&mut self, id: PartitionId, index: &Index, is_dropped: IsDropped<'_>) -> Result<bool, IndexError> {
         let Err(error) = self.purge_documents(id, index, &Dropped(is_dropped)) else { return Ok(true) };
-        tracing::warn!(partition = %id, %error, "cannot remove deleted events from the index; retrying with the next deletion");
+        tracing::warn!(partition = %id, %error, "cannot remove deleted events from the index; retrying later");
         self.clean_up(id, index).map(|()| false)
     }
 

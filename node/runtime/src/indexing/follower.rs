@@ -40,6 +40,8 @@ const SHORTEN_EVERY: Duration = Duration::from_millis(250);
 const PROGRESS_EVERY: Duration = Duration::from_secs(2);
 /// Minimum delay before reopening the index after an error; at least as long as the failed step took.
 const AFTER_ERROR: Duration = Duration::from_secs(1);
+/// Delay before dropped bodies are removed again after a rewrite failed. Each attempt may fill the disk.
+const AFTER_FAILED_REWRITE: Duration = Duration::from_secs(10 * 60);
 /// Delay after a panic, which is likely to recur.
 const AFTER_PANIC: Duration = Duration::from_secs(15);
 
@@ -76,6 +78,8 @@ pub(crate) struct Follower {
     pub(crate) retired: AllDroppedBodies,
     /// The partitions that this check found and that are still to be retired, oldest last.
     pub(crate) retiring: Vec<PartitionName>,
+    /// When the last rewrite failed, most likely on a full disk.
+    pub(crate) rewrite_failed: Option<Instant>,
     /// Whether the last step retired a partition. Catching up after that needs no warning.
     pub(crate) has_retired: bool,
     /// Interval between commits.
@@ -306,7 +310,8 @@ impl Follower {
     /// Removes dropped bodies from one partition, so that indexing and shutdown wait for no more than that. Returns
     /// `false` if there is nothing to do.
     fn retire_next(&mut self) -> Result<bool, IndexError> {
-        if !self.partitions().is_at_rest() {
+        if !self.partitions().is_at_rest() || self.rewrite_failed.is_some_and(|at| at.elapsed() < AFTER_FAILED_REWRITE)
+        {
             return Ok(false);
         }
         let dropped = AllDroppedBodies::of(&*self.store);
@@ -317,7 +322,9 @@ impl Follower {
         }
         let Some(name) = self.retiring.pop() else { return Ok(false) };
         let mut partitions = self.partitions.take().expect("a step begins by opening the index");
-        self.without_blocking_ingest(|| partitions.retire(name, &is_dropped))?;
+        if !self.without_blocking_ingest(|| partitions.retire(name, &is_dropped))? {
+            (self.rewrite_failed, self.retired) = (Some(Instant::now()), AllDroppedBodies::default());
+        }
         self.resume(partitions);
         Ok(true)
     }
@@ -353,7 +360,7 @@ impl Follower {
             *problem = why.to_owned();
         }
         drop(problem);
-        *dirty = None;
+        (*dirty, self.has_retired) = (None, false);
         let partitions = self.partitions.take();
         if catch_unwind(AssertUnwindSafe(|| drop(partitions))).is_err() {
             tracing::error!("closing the failed index panicked");

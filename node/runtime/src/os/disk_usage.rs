@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, DirEntry, Metadata};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
@@ -40,9 +41,15 @@ fn partition_size(before: &Partitions, known: &mut Partitions, entry: &DirEntry,
     let is_quiet = |modified: &SystemTime| modified.elapsed().is_ok_and(|age| age >= QUIET);
     let Some(modified) = data.modified().ok().filter(is_quiet) else { return size(entry, data) };
     let unchanged = before.get(&entry.path()).filter(|(time, _)| *time == modified);
-    let bytes = unchanged.map_or_else(|| size(entry, data), |(_, bytes)| *bytes);
+    let complete = unchanged.map_or_else(|| files_size(&entry.path()), |(_, bytes)| Ok(*bytes));
+    let Ok(bytes) = complete else { return size(entry, data) };
     known.insert(entry.path(), (modified, bytes));
     bytes
+}
+
+/// Unlike [`size`], fails if anything is unreadable.
+fn files_size(dir: &Path) -> io::Result<u64> {
+    fs::read_dir(dir)?.map(|entry| Ok(entry?.metadata()?.len())).sum()
 }
 
 fn entries(dir: &Path) -> impl Iterator<Item = (DirEntry, Metadata)> + use<> {

@@ -382,14 +382,14 @@ impl PeerRows {
 
     /// Returns the difference between this node and a peer for each log.
     pub(crate) fn lag(&self, peer: &NodeId, theirs: &BTreeMap<LogId, u64>) -> Vec<LogLag> {
-        let heads = self.store.log_heads();
-        let mut logs: Vec<LogId> = heads.iter().map(|head| head.log).chain(theirs.keys().copied()).collect();
+        let heads: BTreeMap<LogId, _> = self.store.log_heads().into_iter().map(|head| (head.log, head)).collect();
+        let mut logs: Vec<LogId> = heads.keys().chain(theirs.keys()).copied().collect();
         logs.sort_unstable();
         logs.dedup();
         let snapshot = self.shared.peers.snapshot();
         let peer_state = sync_state(snapshot.peers.get(peer), &self.tracker.seen(peer), clock::now());
         let row = |log: LogId| {
-            let head = heads.iter().find(|head| head.log == log);
+            let head = heads.get(&log);
             let ours = head.map_or(0, |head| head.seq + 1);
             let missing = head.map_or(0, |head| head.missing.iter().flatten().map(|gap| gap.end - gap.start).sum());
             LogLag {

@@ -18,6 +18,7 @@ mod report;
 pub(crate) mod service;
 mod status;
 
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -196,9 +197,9 @@ fn evidence(control: &Control) -> Evidence {
 /// Returns the marks that have not been applied locally yet.
 fn pending(marks: &[Mark], heads: &[LogHead]) -> Vec<Mark> {
     let retired = |head: &LogHead, class| head.dropped.get(&class).map_or(0, |dropped| dropped.retired);
+    let heads: BTreeMap<LogId, &LogHead> = heads.iter().map(|head| (head.log, head)).collect();
     let pending = |(log, class, mark): &&Mark| {
-        let head = heads.iter().find(|head| head.log == *log);
-        head.is_some_and(|head| retired(head, *class) < (*mark).min(head.seq + 1))
+        heads.get(log).is_some_and(|head| retired(head, *class) < (*mark).min(head.seq + 1))
     };
     marks.iter().filter(pending).copied().collect()
 }

@@ -65,6 +65,13 @@ impl MemberProblems {
         due
     }
 
+    /// Treats reported problems that began before `oldest` as if they began now, so that they are reported again.
+    pub(super) fn renew_older_than(&mut self, oldest: Timestamp, now: Timestamp) {
+        for ongoing in self.ongoing.values_mut().filter(|ongoing| ongoing.reported && ongoing.since < oldest) {
+            *ongoing = Ongoing { since: now, reported: false };
+        }
+    }
+
     /// Returns those `open` incidents whose problem has been gone long enough. Only a node that noticed the problem can
     /// decide that; others may never have seen it.
     pub(super) fn ended(
@@ -141,6 +148,17 @@ mod tests {
             member_problems.due_reports(&offline, 0, at(70), |_, _, since| since == at(40)).is_empty(),
             "it was reported"
         );
+    }
+
+    #[test]
+    fn a_problem_that_lasts_for_days_is_reported_at_intervals() {
+        let mut member_problems = MemberProblems::default();
+        let at = |minutes: i64| Timestamp(0).plus_millis(minutes * 60_000);
+        let is_due = |minute: &i64| {
+            member_problems.renew_older_than(at(minute - 720), at(*minute));
+            !member_problems.due_reports(&[(B, MemberProblem::Offline)], 0, at(*minute), |_, _, _| false).is_empty()
+        };
+        assert_eq!((0..2_000).filter(is_due).collect::<Vec<_>>(), [1, 722, 1_443]);
     }
 
     #[test]

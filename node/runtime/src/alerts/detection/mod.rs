@@ -22,6 +22,7 @@ mod test_notification;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -33,7 +34,7 @@ use vigil_crdt::control::Erasures;
 use vigil_detect::RuleSet;
 use vigil_detect::correlate::Revision;
 use vigil_model::{BlockRef, Class, EventId, GroupKey, IncidentId, LogId, NodeId, NoticeId, Timestamp};
-use vigil_respond::{Action, ActionKind, Case, Decision, Effect, Input, MemberProblem, Notifier, Outcome, Recorded};
+use vigil_respond::{Action, ActionKind, Case, Decision, Effect, Input, MemberProblem, Notifier, Outcome};
 
 use self::episodes::{EpisodeBuilder, FindingsRecord};
 use self::evaluation::LogEvaluator;
@@ -83,6 +84,7 @@ pub(crate) struct DetectionContext {
     pub(crate) changes: broadcast::Sender<Change>,
     /// The local sequence number at which this process started.
     pub(crate) begins_after: u64,
+    pub(crate) data_dir: PathBuf,
     /// `rules.memory`
     pub(crate) window_bytes: usize,
 }
@@ -163,7 +165,7 @@ impl Detector {
             watermarks: PeerWatermarks::new(),
             peer_view_at: Timestamp::MIN,
             member_problems: MemberProblems::default(),
-            long_silences: LongSilences::default(),
+            long_silences: LongSilences::new(&context.data_dir),
             reported_clones: BTreeSet::new(),
             settings,
             rules,
@@ -213,7 +215,7 @@ impl Detector {
                 .note(self.episode_builder.overflowing(self.notifier.memory().cases().len()));
             self.report_member_problems(now);
             self.report_clone(now);
-            self.repeat_long_silences(now);
+            self.long_silences.write_if_due(self.notifier.memory().silences(), self.seen.max(self.read), now);
         }
         if self.notifier.wake_at().is_some_and(|at| at <= now) {
             self.feed_notifier(Input::Wake);
@@ -338,6 +340,8 @@ impl Detector {
             let same = |case: &Case| case.episode.rule == problem.rule() && case.episode.group == group;
             cases.cases().any(|case| same(case) && case.episode.to >= since)
         };
+        // Otherwise the incident of a lasting problem would resolve itself.
+        self.member_problems.renew_older_than(now.plus_millis(-self.notifier.settings().resolve_after / 2), now);
         for (node, problem) in self.member_problems.due_reports(&found, index, now, is_reported) {
             let name = admin_service.members.name(&node);
             self.outbox.push(now, |fields| member_problems::write(&node, &name, problem, fields));
@@ -358,14 +362,6 @@ impl Detector {
         if let Some(log) = copy.filter(|log| self.reported_clones.insert(*log)) {
             let name = admin_service.members.name(&log.node);
             self.outbox.push(now, |fields| member_problems::write(&log.node, &name, MemberProblem::Copied, fields));
-        }
-    }
-
-    fn repeat_long_silences(&mut self, now: Timestamp) {
-        for Recorded { record, action } in self.long_silences.due(self.notifier.memory().silences(), now) {
-            if !self.context.admin_service.members.snapshot().erasures().contains(&record) {
-                self.append(&action);
-            }
         }
     }
 
@@ -455,10 +451,7 @@ impl Detector {
             shared.incident_revision.fetch_add(1, Ordering::Relaxed);
         }
         if let Input::Action(recorded) = input
-            && matches!(
-                recorded.action.kind,
-                ActionKind::Silence(_) | ActionKind::EndSilence(..) | ActionKind::ExpireSilence(_)
-            )
+            && recorded.action.kind.is_on_silence()
         {
             shared.silence_revision.fetch_add(1, Ordering::Relaxed);
         }

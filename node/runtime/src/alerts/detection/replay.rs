@@ -1,12 +1,13 @@
 //! Reloads incident state from the log at startup and when the rules change.
 
+use std::ops::RangeInclusive;
 use std::sync::atomic::Ordering;
 
 use vigil_backend::TailBatch;
 use vigil_crdt::{LogHead, LogStore, StoreError};
-use vigil_model::limits::INCIDENT_DAYS_MAX;
+use vigil_model::limits::{INCIDENT_DAYS_MAX, SILENCE_DAYS_MAX};
 use vigil_model::{BlockRef, Class, EventId, Timestamp};
-use vigil_respond::Input;
+use vigil_respond::{Input, Recorded};
 
 use super::Detector;
 use super::episodes::{EpisodeBuilder, FindingsRecord, read};
@@ -25,30 +26,34 @@ impl Detector {
         let (log, control) = (self.context.admin_service.identity.log, self.context.admin_service.members.snapshot());
         // After a panic, this process has already written some findings; they must not be produced again.
         self.read = self.context.admin_service.shared.durable.load(Ordering::Acquire);
-        let from =
-            self.last_ran(now).plus_millis(-INCIDENT_DAYS_MAX * DAY_MS).min(self.episode_builder.reads_from(now));
-        let (mut own, mut actions) = (OwnProgress::default(), Vec::new());
+        let from = self.episode_builder.reads_from(now).min(now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS));
+        let (mut own, mut actions) = (OwnProgress::default(), self.read_long_silences(now)?);
         let (mut forks, mut member_problems) = (Vec::new(), Vec::new());
         // Block seq and local sequence number of each cursor in the current log.
         let mut cursors: Vec<(u64, u64)> = Vec::new();
         let episode_builder = &mut self.episode_builder;
-        each_finding(&*self.context.admin_service.store, self.read, from, &mut |local_seq, id, parsed| match parsed {
-            FindingsRecord::Finding(finding) => episode_builder.replay_finding(&finding, &control, now),
-            FindingsRecord::Partial(partial) => {
-                episode_builder.add_partial(&partial);
-                if id.log.node == log.node {
-                    own.add_partial(partial);
+        each_finding(
+            &*self.context.admin_service.store,
+            1..=self.read,
+            from,
+            &mut |local_seq, id, parsed| match parsed {
+                FindingsRecord::Finding(finding) => episode_builder.replay_finding(&finding, &control, now),
+                FindingsRecord::Partial(partial) => {
+                    episode_builder.add_partial(&partial);
+                    if id.log.node == log.node {
+                        own.add_partial(partial);
+                    }
                 }
-            }
-            FindingsRecord::Cursor(cursor) if id.log.node == log.node => {
-                own.add_cursor(&cursor);
-                cursors.extend((id.log == log).then_some((id.seq, local_seq)));
-            }
-            FindingsRecord::Cursor(_) => {}
-            FindingsRecord::Action(action) => actions.push(action),
-            FindingsRecord::Fork(log, at) => forks.push((log, at, id)),
-            FindingsRecord::MemberProblem(node, problem, at) => member_problems.push((node, problem, at, id)),
-        })?;
+                FindingsRecord::Cursor(cursor) if id.log.node == log.node => {
+                    own.add_cursor(&cursor);
+                    cursors.extend((id.log == log).then_some((id.seq, local_seq)));
+                }
+                FindingsRecord::Cursor(_) => {}
+                FindingsRecord::Action(action) => actions.push(action),
+                FindingsRecord::Fork(log, at) => forks.push((log, at, id)),
+                FindingsRecord::MemberProblem(node, problem, at) => member_problems.push((node, problem, at, id)),
+            },
+        )?;
         let next = own.next(&log);
         let passed = cursors.into_iter().filter(|(seq, _)| *seq < next).map(|(_, local_seq)| local_seq);
         self.seen = passed.fold(self.seen, u64::max);
@@ -60,18 +65,22 @@ impl Detector {
         self.finish_earlier_logs(&own, now)
     }
 
-    /// Returns when an earlier process last wrote. A node that was off has not repeated its long silences since then.
-    fn last_ran(&self, now: Timestamp) -> Timestamp {
-        let (heads, log) = (self.context.admin_service.store.log_heads(), self.context.admin_service.identity.log);
-        let earlier = heads.iter().filter(|head| head.log.node == log.node && head.log != log);
-        earlier.map(retention::sealed).filter(|sealed| *sealed < now).max().unwrap_or(now)
+    /// Returns the actions on silences that may be older than other incident records.
+    fn read_long_silences(&self, now: Timestamp) -> Result<Vec<Recorded>, StoreError> {
+        let (listed, source) = (self.long_silences.read(self.read), self.context.queries.source());
+        // Damaged, erased and expired records are skipped.
+        let find = |id: &EventId| read(*id, &source.find(id).ok()??.record()?);
+        let mut actions: Vec<Recorded> = listed.records.iter().filter_map(find).filter_map(on_silence).collect();
+        let (store, from) = (&*self.context.admin_service.store, now.plus_millis(-SILENCE_DAYS_MAX * DAY_MS));
+        each_finding(store, listed.upto + 1..=self.read, from, &mut |_, _, parsed| actions.extend(on_silence(parsed)))?;
+        Ok(actions)
     }
 
     /// Loads the findings that are relevant to these rules.
     pub(super) fn read_findings(&self, episode_builder: &mut EpisodeBuilder, now: Timestamp) -> Result<(), StoreError> {
         let (control, from) = (self.context.admin_service.members.snapshot(), episode_builder.reads_from(now));
         let upto = self.seen.max(self.read);
-        each_finding(&*self.context.admin_service.store, upto, from, &mut |_, _, parsed| match parsed {
+        each_finding(&*self.context.admin_service.store, 1..=upto, from, &mut |_, _, parsed| match parsed {
             FindingsRecord::Finding(finding) => episode_builder.replay_finding(&finding, &control, now),
             FindingsRecord::Partial(partial) => episode_builder.add_partial(&partial),
             FindingsRecord::Cursor(_)
@@ -105,6 +114,13 @@ impl Detector {
         let counts = own.resume(current, &self.evaluator.active().rules);
         self.evaluator.switch_log(current, counts, own.next(&current));
         Ok(())
+    }
+}
+
+fn on_silence(record: FindingsRecord) -> Option<Recorded> {
+    match record {
+        FindingsRecord::Action(recorded) if recorded.action.kind.is_on_silence() => Some(recorded),
+        _ => None,
     }
 }
 
@@ -142,16 +158,17 @@ fn first_sealed_since(store: &dyn LogStore, time: Timestamp) -> u64 {
         .fold(end, u64::min)
 }
 
-/// Visits every incident record up to local sequence number `upto`, with its own number. Skips those written before
+/// Visits every incident record within these local sequence numbers, with its own number. Skips those written before
 /// `from` that concern events before `from`.
 fn each_finding(
     store: &dyn LogStore,
-    upto: u64,
+    local_seqs: RangeInclusive<u64>,
     from: Timestamp,
     take: &mut dyn FnMut(u64, EventId, FindingsRecord),
 ) -> Result<(), StoreError> {
+    let (first, upto) = local_seqs.into_inner();
     // No record is dated more than a few minutes after its block.
-    let mut next = first_sealed_since(store, from.plus_millis(-DAY_MS));
+    let mut next = first_sealed_since(store, from.plus_millis(-DAY_MS)).max(first);
     while next <= upto {
         let entries = store.local_seqs(next, READ_BLOCKS)?;
         let Some(last) = entries.last() else { break };
