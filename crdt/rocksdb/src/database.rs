@@ -8,9 +8,9 @@ use rocksdb::{
     WriteBufferManager,
 };
 use vigil_crdt::engine::Table;
-use vigil_model::ClassSet;
 
 use crate::Options;
+use crate::files::{LOG_BYTES, is_split_by_log};
 
 /// Write-ahead log size that forces a flush. Bounds the replay time at startup.
 const WAL_BYTES_MAX: u64 = 64 << 20;
@@ -65,35 +65,41 @@ impl Setup {
     }
 
     pub(crate) fn open(&self, dir: &Path) -> Result<DB, rocksdb::Error> {
-        DB::open_cf_descriptors(&self.database, dir, self.tables())
+        DB::open_cf_descriptors(&self.database, dir, self.tables()?)
     }
 
     /// Opens read-only, for when the disk is too full to open it for writing.
     pub(crate) fn open_to_read(&self, dir: &Path) -> Result<DB, rocksdb::Error> {
-        DB::open_cf_descriptors_read_only(&self.database, dir, self.tables(), false)
+        DB::open_cf_descriptors_read_only(&self.database, dir, self.tables()?, false)
     }
 
-    fn tables(&self) -> Vec<ColumnFamilyDescriptor> {
-        Table::ALL.map(|table| ColumnFamilyDescriptor::new(table.name(), self.table(table))).into()
+    fn tables(&self) -> Result<Vec<ColumnFamilyDescriptor>, rocksdb::Error> {
+        Table::ALL.into_iter().map(|table| Ok(ColumnFamilyDescriptor::new(table.name(), self.table(table)?))).collect()
     }
 
     /// Returns a table's options. No filters or prefixes: almost every key that is looked up exists, and a log's keys
     /// ascend, so at most one file per level can hold it.
-    fn table(&self, table: Table) -> DbOptions {
+    fn table(&self, table: Table) -> Result<DbOptions, rocksdb::Error> {
         let mut blocks = BlockBasedOptions::default();
         blocks.set_block_cache(&self.cache);
         blocks.set_block_size(16 << 10);
         blocks.set_cache_index_and_filter_blocks(true);
         let mut options = DbOptions::default();
+        if is_split_by_log(table) {
+            // The binding has no setter for this.
+            let split = format!("sst_partitioner_factory={{id=SstPartitionerFixedPrefixFactory;length={LOG_BYTES}}}");
+            options = options.get_options_from_string(split)?;
+            // Every merge into packs rewrites the last file of each log, so files grow only with the store: to 64 MiB
+            // once it has all levels, from about 40 GB.
+            options.set_target_file_size_base(4 * MIB);
+            options.set_target_file_size_multiplier(2);
+        }
         options.set_disable_auto_compactions(!self.is_compacting());
         options.set_block_based_table_factory(&blocks);
         // A quarter each, so that writes continue while a full buffer is flushed.
         options.set_write_buffer_size((self.memtable_bytes / 4).max(1 << 20));
-        if !matches!(table, Table::Body(class) if !ClassSet::ALWAYS.has(class)) {
-            // A flushed file contains the ends of all logs, so it overlaps the whole first level and causes it to be
-            // rewritten.
-            options.set_max_bytes_for_level_base(4 * MIB);
-        }
+        // A flushed file contains the ends of all logs, so it overlaps the whole first level and causes it to be rewritten.
+        options.set_max_bytes_for_level_base(4 * MIB);
         if matches!(table, Table::Body(_)) {
             // Bodies are compressed already.
             options.set_compression_type(DBCompressionType::None);
@@ -101,6 +107,6 @@ impl Setup {
             options.set_compression_type(DBCompressionType::Lz4);
             options.set_bottommost_compression_type(DBCompressionType::Zstd);
         }
-        options
+        Ok(options)
     }
 }

@@ -5,15 +5,27 @@
 
 use rocksdb::{BottommostLevelCompaction, CompactOptions, DB, Error, LiveFile};
 use vigil_crdt::engine::Table;
+use vigil_model::{Class, LogNumber};
 
 use crate::engine::family;
 
 /// Files below this size are merged with their neighbours.
 const SMALL_BYTES: u64 = 4 << 20;
+/// The same in tables that are split by log, whose files are smaller.
+const SMALL_SPLIT_BYTES: u64 = 1 << 20;
 /// Under a disk limit, the threshold is at most 1/N of it, since a merge temporarily needs twice the space.
 const SMALL_SHARE: u64 = 128;
 /// Minimum number of consecutive small files that is worth a merge.
 const RUN_MIN: usize = 4;
+
+/// Length of the log number with which the key of a body begins.
+pub(crate) const LOG_BYTES: usize = size_of::<LogNumber>();
+
+/// Whether compactions start a new file for each log. A file with the ends of two logs spans all older rows of the
+/// second, so that every merge into packs, erasure or deletion would rewrite them.
+pub(crate) fn is_split_by_log(table: Table) -> bool {
+    matches!(table, Table::Body(class) if class != Class::Control)
+}
 
 /// A live SST file.
 pub(crate) struct TableFile {
@@ -53,20 +65,23 @@ pub(crate) fn compact(database: &DB, table: Table, first: &[u8], last: &[u8]) {
 
 /// Merges the first run of small files of a table.
 pub(crate) fn merge_small(database: &DB, table: Table, max_disk: Option<u64>) -> Result<(), Error> {
-    let small = max_disk.map_or(SMALL_BYTES, |max| SMALL_BYTES.min(max / SMALL_SHARE)) as usize;
-    if let Some([first, .., last]) = small_run(&of(database, table)?, small) {
+    let is_split = is_split_by_log(table);
+    let small = if is_split { SMALL_SPLIT_BYTES } else { SMALL_BYTES };
+    let small = max_disk.map_or(small, |max| small.min(max / SMALL_SHARE)) as usize;
+    if let Some([first, .., last]) = small_run(&of(database, table)?, small, is_split) {
         compact(database, table, &first.first, &last.last);
     }
     Ok(())
 }
 
-fn small_run(files: &[TableFile], small: usize) -> Option<&[TableFile]> {
+fn small_run(files: &[TableFile], small: usize, is_split: bool) -> Option<&[TableFile]> {
     // Neighbours in an upper level may have gigabytes of a lower one between them, which a merge would rewrite.
     let is_apart = |a: &TableFile, b: &TableFile| {
         files.iter().any(|other| other.level > a.level && other.first <= b.last && a.first <= other.last)
     };
     let joins = |a: &TableFile, b: &TableFile| {
-        a.level > 0 && a.level == b.level && a.bytes.max(b.bytes) < small && !is_apart(a, b)
+        let is_same_log = !is_split || a.first.get(..LOG_BYTES) == b.last.get(..LOG_BYTES);
+        a.level > 0 && a.level == b.level && a.bytes.max(b.bytes) < small && is_same_log && !is_apart(a, b)
     };
     let run = files.chunk_by(joins).map(without_large_head).find(|run| run.len() >= RUN_MIN)?;
     let mut bytes = 0;

@@ -100,6 +100,28 @@ fn small_cuts_of_several_logs_do_not_each_rewrite_the_table() {
 }
 
 #[test]
+fn purging_the_ends_of_several_logs_does_not_rewrite_their_older_rows() {
+    let dir = directory();
+    let (store, mut authors) = (open(dir.path()), [1, 2].map(|node| Author::new(node, 1)));
+    let mut append = |blocks: u64| {
+        for n in 0..2 * blocks {
+            let local_seq = store.last_local_seq() + 1;
+            let blocks = vec![authors[n as usize % 2].seal(Class::Logs, &noise(local_seq)).pack(&store, local_seq)];
+            store.commit(&Commit { blocks, ..Commit::default() }, false).expect("room enough");
+        }
+        let last = |head: vigil_crdt::LogHead| {
+            store.erase(BlockRef { log: head.number, seq: head.seq }, Class::Logs, &[0]).expect("healthy");
+            (head.log, Class::Logs, head.seq..head.seq + 1)
+        };
+        store.purge(&store.log_heads().into_iter().map(last).collect::<Vec<_>>()).expect("healthy");
+        sorted_files(dir.path())
+    };
+    let (before, after) = (append(100), append(1));
+    let written: u64 = after.iter().filter(|(name, _)| !before.contains_key(*name)).map(|(_, bytes)| bytes).sum();
+    assert!(written < before.values().sum::<u64>() / 2, "{before:?} became {after:?}");
+}
+
+#[test]
 fn a_body_that_is_dropped_during_a_read_is_not_damaged() {
     let dir = directory();
     let (store, mut author) = (open(dir.path()), Author::new(1, 1));
