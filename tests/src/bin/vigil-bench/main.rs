@@ -44,7 +44,7 @@ const BENCHES: [Bench; 12] = [
         run: alerts::all,
     },
     Bench { name: "replicate", about: "join, live, idle and lossy between real nodes", run: replicate::all },
-    Bench { name: STEADY, about: "the cost of an event over two hours, with every feature on", run: steady::all },
+    Bench { name: STEADY, about: "the cost of an event over two hours on four nodes", run: steady::all },
 ];
 
 fn main() -> ExitCode {

@@ -1,7 +1,7 @@
 //! Starts three nodes and an edge node with encryption, rules, retention and cold storage.
 //!
-//! Caches are small and retention is short, so that the nodes reach within minutes the state that takes weeks with the
-//! defaults.
+//! Caches are small and retention is short, so that both reach their limits within minutes. Node `a` moves only its own
+//! events to cold storage, so its store keeps growing.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Measures whether the cost of an event stays the same over hours, with every feature switched on.
+//! Measures whether the cost of an event stays the same over hours, with rules, retention, erasures and encryption.
 //!
 //! `VIGIL_BENCH_MINUTES` is the duration. `VIGIL_BENCH_RULES` names a folder of Sigma rules, and `VIGIL_BENCH_DATA` an
 //! NDJSON file of events for them, which are mixed into the generated ones.
@@ -8,7 +8,7 @@ mod period;
 mod workload;
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use serde_json::{Value, json};
@@ -30,15 +30,16 @@ pub(crate) fn all() -> anyhow::Result<Value> {
     let mut periods = Vec::new();
     for from in (0..minutes).step_by(PERIOD_MINUTES as usize) {
         let to = minutes.min(from + PERIOD_MINUTES);
-        let mut period = Period::default();
+        let (mut period, begun) = (Period::default(), Instant::now());
         period.sample(&cluster, workload.events())?;
         while workload.elapsed() < Duration::from_secs(to * 60) {
             workload.run_round()?;
             period.sample(&cluster, workload.events())?;
         }
         crate::print_stderr(&format!("minutes {from} to {to}\n{}", period.describe()));
-        periods.push(json!({ "minutes": [from, to], "nodes": period.costs() }));
+        periods.push(json!({ "minutes": [from, to], "wall_s": begun.elapsed().as_secs(), "nodes": period.costs() }));
     }
+    cluster.wait_same_headers();
     Ok(json!({
         "events": workload.events(),
         "erasures": workload.finish_erasures(),
