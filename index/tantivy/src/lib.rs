@@ -24,6 +24,6 @@ mod writer;
 pub use error::IndexError;
 pub use input::{Body, PartitionOptions, PurgeSource, Verify};
 pub use partition::PartitionName;
-pub use partitions::{PartitionReader, Partitions};
+pub use partitions::{PartitionReader, Partitions, Retired};
 pub use reach::{BodySpan, Reach};
 pub use snapshot::PartitionSnapshot;

@@ -14,6 +14,7 @@ use tantivy::Index;
 use vigil_model::{BlockRef, BodyRef, ClassSet, Timestamp};
 
 use self::retiring::Fronts;
+pub use self::retiring::Retired;
 use crate::IndexError;
 use crate::documents::{DocumentBuilder, Source};
 use crate::input::{Body, PartitionOptions};

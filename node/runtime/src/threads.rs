@@ -153,7 +153,7 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         published: index.clone(),
         retired: AllDroppedBodies::default(),
         retiring: Vec::new(),
-        rewrite_failed: None,
+        rewrite_failed: std::collections::BTreeMap::new(),
         has_retired: false,
         dir: settings.data_dir.join("index"),
         writer_bytes: settings.index.memory as usize,

@@ -18,6 +18,14 @@ use crate::{IndexError, PurgeSource, opening};
 /// Minimum number of dropped rows for a rewrite, unless a whole class has gone.
 const DROPPED_ROWS_MIN: u64 = 10_000;
 
+/// The outcome of [`Partitions::retire`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Retired {
+    Done,
+    /// The partition stays usable, and [`Partitions::with_dropped`] returns it again.
+    RewriteFailed,
+}
+
 /// The first seq of each log and class among some bodies.
 #[derive(Default)]
 pub(crate) struct Fronts(BTreeMap<(LogNumber, Class), u64>);
@@ -83,25 +91,24 @@ impl Partitions {
     }
 
     /// Deletes or rewrites a partition if it has lost enough. The index must be [at rest](Partitions::is_at_rest).
-    /// Returns `false` if a rewrite failed; the partition then stays usable.
     pub fn retire(
         &mut self,
         PartitionName(id): PartitionName,
         is_dropped: &dyn Fn(BlockRef, Class) -> bool,
-    ) -> Result<bool, IndexError> {
+    ) -> Result<Retired, IndexError> {
         assert!(self.is_at_rest(), "only committed and complete partitions are retired");
         let Some(index) = self.partitions.get(&id).and_then(|partition| partition.index.clone()) else {
-            return Ok(true);
+            return Ok(Retired::Done);
         };
         self.guarded(|all| {
             let census = all.census(id, is_dropped)?;
             if census.held.0.is_empty() {
-                return all.remove(id).map(|()| true);
+                return all.remove(id).map(|()| Retired::Done);
             }
             let is_done = !census.is_worth_rewriting() || all.rewrite(id, &index, is_dropped)?;
             all.partitions.get_mut(&id).expect("it was just read").fronts = is_done.then_some(census.held);
             all.show();
-            Ok(is_done)
+            Ok(if is_done { Retired::Done } else { Retired::RewriteFailed })
         })
     }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use proptest::prelude::*;
 use vigil_index::{Postings, Prune};
-use vigil_index_tantivy::{Body, PartitionName, Partitions, Verify};
+use vigil_index_tantivy::{Body, PartitionName, Partitions, Retired, Verify};
 use vigil_model::{BlockRef, Class, LogNumber, RecordBuilder, Records, Timestamp, Value};
 use vigil_query::TimeRange;
 
@@ -40,7 +40,7 @@ fn add(partitions: &mut Partitions, class: Class, records: &Records) {
 
 fn retire(partitions: &mut Partitions, is_dropped: &dyn Fn(BlockRef, Class) -> bool) {
     for name in partitions.with_dropped(is_dropped) {
-        partitions.retire(name, is_dropped).expect("the disk is sound");
+        assert_eq!(partitions.retire(name, is_dropped).expect("the disk is sound"), Retired::Done);
     }
     assert!(partitions.is_at_rest(), "nothing is rebuilt from the log");
 }
@@ -132,7 +132,8 @@ fn a_failed_rewrite_keeps_the_partition_and_is_repeated() {
     // No writer can be opened while its lock is a directory.
     let lock = day.join(".tantivy-writer.lock");
     fs::remove_file(&lock).and_then(|()| fs::create_dir(&lock)).expect("writable");
-    retire_logs(&mut partitions, 2);
+    let name = PartitionName::parse("2026-11-21").expect("a day");
+    assert_eq!(partitions.retire(name, &|block, _| block.seq < 2).expect("no error"), Retired::RewriteFailed);
     assert!(has_word(&day, "zanzibar"));
     assert_eq!(indexed(&partitions, Class::Control), [2].into());
     fs::remove_dir(&lock).expect("writable");

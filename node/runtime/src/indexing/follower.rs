@@ -5,7 +5,7 @@
 //! in the in-memory buffer up to the lag limit, at which ingest is refused. While a lost part of the index is rebuilt,
 //! queries read it from the log.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError};
 use parking_lot::RwLock;
 use vigil_crdt::LogStore;
 use vigil_index_tantivy::{
-    Body, IndexError, PartitionName, PartitionOptions, PartitionReader, PartitionSnapshot, Partitions, Verify,
+    Body, IndexError, PartitionName, PartitionOptions, PartitionReader, PartitionSnapshot, Partitions, Retired, Verify,
 };
 use vigil_model::cipher::Cipher;
 
@@ -40,7 +40,7 @@ const SHORTEN_EVERY: Duration = Duration::from_millis(250);
 const PROGRESS_EVERY: Duration = Duration::from_secs(2);
 /// Minimum delay before reopening the index after an error; at least as long as the failed step took.
 const AFTER_ERROR: Duration = Duration::from_secs(1);
-/// Delay before dropped bodies are removed again after a rewrite failed. Each attempt may fill the disk.
+/// Minimum delay before a failed rewrite of a partition is repeated. Each attempt may fill the disk.
 const AFTER_FAILED_REWRITE: Duration = Duration::from_secs(10 * 60);
 /// Delay after a panic, which is likely to recur.
 const AFTER_PANIC: Duration = Duration::from_secs(15);
@@ -78,8 +78,8 @@ pub(crate) struct Follower {
     pub(crate) retired: AllDroppedBodies,
     /// The partitions that this check found and that are still to be retired, oldest last.
     pub(crate) retiring: Vec<PartitionName>,
-    /// When the last rewrite failed, most likely on a full disk.
-    pub(crate) rewrite_failed: Option<Instant>,
+    /// The partitions whose rewrite failed recently, most likely on a full disk, and when.
+    pub(crate) rewrite_failed: BTreeMap<PartitionName, Instant>,
     /// Whether the last step retired a partition. Catching up after that needs no warning.
     pub(crate) has_retired: bool,
     /// Interval between commits.
@@ -310,20 +310,21 @@ impl Follower {
     /// Removes dropped bodies from one partition, so that indexing and shutdown wait for no more than that. Returns
     /// `false` if there is nothing to do.
     fn retire_next(&mut self) -> Result<bool, IndexError> {
-        if !self.partitions().is_at_rest() || self.rewrite_failed.is_some_and(|at| at.elapsed() < AFTER_FAILED_REWRITE)
-        {
+        if !self.partitions().is_at_rest() {
             return Ok(false);
         }
         let dropped = AllDroppedBodies::of(&*self.store);
         let is_dropped = |block, class| dropped.has(block, class);
         if self.retiring.is_empty() && dropped != self.retired {
             self.retiring = self.partitions().with_dropped(&is_dropped);
+            self.rewrite_failed.retain(|_, at| at.elapsed() < AFTER_FAILED_REWRITE);
+            self.retiring.retain(|name| !self.rewrite_failed.contains_key(name));
             self.retired = dropped.clone();
         }
         let Some(name) = self.retiring.pop() else { return Ok(false) };
         let mut partitions = self.partitions.take().expect("a step begins by opening the index");
-        if !self.without_blocking_ingest(|| partitions.retire(name, &is_dropped))? {
-            (self.rewrite_failed, self.retired) = (Some(Instant::now()), AllDroppedBodies::default());
+        if self.without_blocking_ingest(|| partitions.retire(name, &is_dropped))? == Retired::RewriteFailed {
+            self.rewrite_failed.insert(name, Instant::now());
         }
         self.resume(partitions);
         Ok(true)

@@ -1,15 +1,19 @@
-//! Finds the records of long silences at startup.
+//! Finds the records of silences that are older than the findings read at startup.
 //!
 //! A silence may last a year, but reading a year of findings would take too long. A file in the data directory lists
-//! the ids of the records that still matter, and how far into the log that list is complete. Without the file, the
+//! the ids of the records of all known silences, and how far into the log that list is complete. Without the file, the
 //! whole year is read once.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use vigil_model::{EventId, Timestamp};
-use vigil_respond::{SilenceState, Silences};
+use vigil_crdt::{LogStore, StoreError};
+use vigil_model::limits::SILENCE_DAYS_MAX;
+use vigil_model::{BlockRef, EventId, Timestamp};
+use vigil_respond::{Recorded, SilenceState, Silences};
 
+use super::episodes::{FindingsRecord, read};
+use super::replay::{DAY_MS, each_finding};
 use crate::os::files::write_private;
 
 const FILE: &str = "silences";
@@ -17,28 +21,14 @@ const FILE: &str = "silences";
 const WRITE_EVERY_MS: i64 = 60 * 60 * 1_000;
 
 /// The content of the file.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Listed {
+#[derive(Default)]
+struct Listed {
     /// The local sequence number up to which `records` is complete.
-    pub(super) upto: u64,
-    pub(super) records: Vec<EventId>,
+    upto: u64,
+    records: Vec<EventId>,
 }
 
 impl Listed {
-    /// Lists the records of all silences that were meant to last beyond `now`, even if they were ended early. An end
-    /// whose silence is unknown is listed too: a member that is offline may still bring the silence.
-    fn of(silences: &Silences, upto: u64, now: Timestamp) -> Listed {
-        let matters = |state: &&SilenceState| state.made.as_ref().is_none_or(|(_, silence)| now < silence.until);
-        let records = |state: &SilenceState| {
-            let (made, ended) = (state.made.as_ref().map(|made| &made.0), state.end.as_ref().map(|end| &end.1));
-            [made, ended, state.expired.as_ref()].map(|signature| signature.map(|signature| signature.record))
-        };
-        Listed {
-            upto,
-            records: silences.iter().map(|(_, state)| state).filter(matters).flat_map(records).flatten().collect(),
-        }
-    }
-
     fn parse(text: &str) -> Option<Listed> {
         let mut lines = text.strip_suffix("end\n")?.lines();
         let upto = lines.next()?.parse().ok()?;
@@ -54,19 +44,40 @@ impl Listed {
 /// Reads and updates the file.
 pub(super) struct LongSilences {
     path: PathBuf,
+    /// Listed records that could not be read. They stay listed for the next start.
+    unreadable: Vec<EventId>,
     /// When this process last wrote the file, and with which local sequence number.
     written: Option<(Timestamp, u64)>,
 }
 
 impl LongSilences {
     pub(super) fn new(data_dir: &Path) -> LongSilences {
-        LongSilences { path: data_dir.join(FILE), written: None }
+        LongSilences { path: data_dir.join(FILE), unreadable: Vec::new(), written: None }
     }
 
-    /// Returns an empty list if the file is missing or damaged, or belongs to a log that went beyond `last_local_seq`.
-    pub(super) fn read(&self, last_local_seq: u64) -> Listed {
+    /// Returns the actions on silences up to local sequence number `upto`, except erased and deleted ones.
+    pub(super) fn load(
+        &mut self,
+        store: &dyn LogStore,
+        upto: u64,
+        now: Timestamp,
+    ) -> Result<Vec<Recorded>, StoreError> {
         let listed = fs::read_to_string(&self.path).ok().and_then(|text| Listed::parse(&text));
-        listed.filter(|listed| listed.upto <= last_local_seq).unwrap_or_default()
+        // A list that is ahead of the log belongs to another one.
+        let listed = listed.filter(|listed| listed.upto <= upto).unwrap_or_default();
+        let mut actions = Vec::new();
+        for id in listed.records {
+            match find(store, id) {
+                Ok(found) => actions.extend(found),
+                Err(error) => {
+                    tracing::warn!(%error, "the record of a silence is unreadable and ignored until the next start");
+                    self.unreadable.push(id);
+                }
+            }
+        }
+        let from = now.plus_millis(-SILENCE_DAYS_MAX * DAY_MS);
+        each_finding(store, listed.upto + 1..=upto, from, &mut |_, _, record| actions.extend(on_silence(record)))?;
+        Ok(actions)
     }
 
     /// Updates the file if that is due. `silences` must reflect the log up to the local sequence number `upto`.
@@ -77,48 +88,97 @@ impl LongSilences {
             return;
         }
         self.written = Some((now, upto));
-        if let Err(error) = write_private(&self.path, &Listed::of(silences, upto, now).to_text()) {
-            tracing::debug!(%error, "the next start reads more findings");
+        let known = silences.iter().flat_map(|(_, state)| records(state));
+        let listed = Listed { upto, records: known.chain(self.unreadable.iter().copied()).collect() };
+        if let Err(error) = write_private(&self.path, &listed.to_text()) {
+            tracing::debug!(%error, "the list of silences was not updated, so the next start reads more findings");
         }
+    }
+}
+
+/// Returns the records to list for a silence, whatever the time, because the clock may be wrong. Those of an expired
+/// silence omit its creation, which would revive it if the expiry were erased.
+fn records(state: &SilenceState) -> impl Iterator<Item = EventId> {
+    let made = state.made.as_ref().filter(|_| state.expired.is_none()).map(|(signature, _)| signature);
+    let ended = state.end.as_ref().map(|(_, signature)| signature);
+    [made, ended, state.expired.as_ref()].into_iter().flatten().map(|signature| signature.record)
+}
+
+fn find(store: &dyn LogStore, id: EventId) -> Result<Option<Recorded>, StoreError> {
+    let Some(log) = store.log_number(&id.log) else { return Ok(None) };
+    let body = store.body(BlockRef { log, seq: id.seq }, id.class)?;
+    Ok(body.and_then(|(_, records)| on_silence(read(id, &records.get(id.offset as usize)?)?)))
+}
+
+fn on_silence(record: FindingsRecord) -> Option<Recorded> {
+    match record {
+        FindingsRecord::Action(recorded) if recorded.action.kind.is_on_silence() => Some(recorded),
+        _ => None,
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use vigil_model::{Class, LogId};
-    use vigil_respond::{Signature, Silence};
+    use vigil_crdt::Commit;
+    use vigil_crdt::memory::{MemoryDisk, MemoryStore};
+    use vigil_crdt::testing::Author;
+    use vigil_model::{Class, LogNumber, RecordBuilder, Records};
+    use vigil_respond::{Action, ActionKind, Incidents, Silence};
 
     use super::*;
 
     fn day(number: i64) -> Timestamp {
-        Timestamp(number * Timestamp::DAY)
+        Timestamp((20_000 + number) * Timestamp::DAY)
     }
 
-    fn id(seq: u64) -> EventId {
-        EventId { log: LogId::default(), seq, class: Class::Findings, offset: 0 }
+    fn silence(until: i64) -> Silence {
+        Silence { tests: vec!["host=web1".parse().expect("a matcher")], from: day(0), until: day(until) }
+    }
+
+    /// Returns a store with one block for each action, all written on day 0.
+    fn store(kinds: Vec<ActionKind>) -> MemoryStore {
+        let (store, mut author) = (MemoryStore::open(MemoryDisk::new()).expect("an empty disk"), Author::new(1, 1));
+        author.set_clock(day(0));
+        for (local_seq, kind) in (1..).zip(kinds) {
+            let (mut fields, mut records) = (RecordBuilder::new(), Records::new());
+            let action = Action { at: day(0), by: "operator".to_owned(), note: "repair".to_owned(), kind };
+            action.write(&mut fields).expect("valid");
+            records.push(&mut fields, day(0), false).expect("small");
+            let blocks = vec![author.seal(Class::Findings, &records).pack(&store, local_seq)];
+            store.commit(&Commit { blocks, ..Commit::default() }, true).expect("there is room");
+        }
+        store
+    }
+
+    /// Starts a process that has read the log up to `upto`, and returns the ends of the silences in effect.
+    fn start(dir: &Path, store: &MemoryStore, upto: u64, today: i64) -> Vec<Timestamp> {
+        let (mut file, mut incidents) = (LongSilences::new(dir), Incidents::default());
+        file.load(store, upto, day(today)).expect("readable").into_iter().for_each(|action| incidents.act(action));
+        file.write_if_due(incidents.silences(), upto, day(today));
+        let mut ends: Vec<_> = incidents.silences().active(day(today)).iter().map(|(_, until, _)| *until).collect();
+        ends.sort_unstable();
+        ends
     }
 
     #[test]
-    fn the_records_that_still_matter_are_listed() {
-        let silence = |until| Silence { tests: Vec::new(), from: day(0), until: day(until) };
-        let by = |seq| Signature { at: day(0), record: id(seq), by: String::new(), note: String::new() };
-        let mut silences = Silences::default();
-        silences.make(silence(3), by(1));
-        silences.make(silence(90), by(2));
-        silences.end(silence(90).id(day(0)), day(4), by(3));
-        silences.expire(silence(91).id(day(0)), by(4));
-
+    fn silences_survive_restarts_and_a_wrong_clock_but_not_an_erasure() {
+        let store = store(vec![
+            ActionKind::Silence(silence(100)),
+            ActionKind::Silence(silence(101)),
+            ActionKind::EndSilence(silence(101).id(day(0)), day(90)),
+            ActionKind::Silence(silence(102)),
+            ActionKind::ExpireSilence(silence(102).id(day(0))),
+        ]);
         let place = tempfile::tempdir().expect("a place for tests");
-        let mut file = LongSilences::new(place.path());
-        assert_eq!(file.read(9), Listed::default());
-        file.write_if_due(&silences, 9, day(40));
-        let mut listed = file.read(9);
-        listed.records.sort_unstable();
-        assert_eq!(listed, Listed { upto: 9, records: vec![id(2), id(3), id(4)] });
-        assert_eq!(file.read(8), Listed::default(), "the log has lost its end");
-        file.write_if_due(&silences, 10, day(40).plus_millis(1_000));
-        assert_eq!(file.read(10).upto, 9);
-        file.write_if_due(&silences, 10, day(90));
-        assert_eq!(file.read(10), Listed { upto: 10, records: vec![id(4)] });
+        let start = |upto, today| start(place.path(), &store, upto, today);
+        assert_eq!(start(1, 40), [day(100)], "without a file");
+        assert_eq!(start(5, 50), [day(90), day(100)], "from the file and the blocks after it");
+        assert_eq!(start(5, 300), []);
+        assert_eq!(start(5, 60), [day(90), day(100)], "the clock was ahead");
+        for seq in [0, 4] {
+            store.erase(BlockRef { log: LogNumber(0), seq }, Class::Findings, &[0]).expect("healthy");
+        }
+        assert_eq!(start(5, 70), [day(90)], "the expired one stays over");
+        assert_eq!(start(2, 70), [day(101)], "the log has lost its end");
     }
 }

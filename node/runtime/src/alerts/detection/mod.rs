@@ -2,8 +2,8 @@
 //!
 //! Events ingested by this node are evaluated against the rules, and the findings are written to its own log
 //! ([`LogEvaluator`]). The findings of all nodes, including this one, form episodes ([`EpisodeBuilder`]).
-//! `vigil_respond` decides what happens to them and which node notifies; this module sends the notifications. No state
-//! is stored outside the log: findings are read again at startup.
+//! `vigil_respond` decides what happens to them and which node notifies; this module sends the notifications. All state
+//! comes from the log: findings are read again at startup.
 
 mod delivery;
 mod episodes;
@@ -340,7 +340,7 @@ impl Detector {
             let same = |case: &Case| case.episode.rule == problem.rule() && case.episode.group == group;
             cases.cases().any(|case| same(case) && case.episode.to >= since)
         };
-        // Otherwise the incident of a lasting problem would resolve itself.
+        // An incident without new evidence resolves itself, and a lasting problem must always have an open one.
         self.member_problems.renew_older_than(now.plus_millis(-self.notifier.settings().resolve_after / 2), now);
         for (node, problem) in self.member_problems.due_reports(&found, index, now, is_reported) {
             let name = admin_service.members.name(&node);

@@ -5,9 +5,9 @@ use std::sync::atomic::Ordering;
 
 use vigil_backend::TailBatch;
 use vigil_crdt::{LogHead, LogStore, StoreError};
-use vigil_model::limits::{INCIDENT_DAYS_MAX, SILENCE_DAYS_MAX};
+use vigil_model::limits::INCIDENT_DAYS_MAX;
 use vigil_model::{BlockRef, Class, EventId, Timestamp};
-use vigil_respond::{Input, Recorded};
+use vigil_respond::Input;
 
 use super::Detector;
 use super::episodes::{EpisodeBuilder, FindingsRecord, read};
@@ -18,7 +18,7 @@ use crate::retention;
 
 /// Number of local sequence entries read per batch.
 const READ_BLOCKS: usize = 256;
-const DAY_MS: i64 = 86_400_000;
+pub(super) const DAY_MS: i64 = 86_400_000;
 
 impl Detector {
     /// Loads all incident records from the log, then evaluates the events that the previous process left unprocessed.
@@ -27,7 +27,8 @@ impl Detector {
         // After a panic, this process has already written some findings; they must not be produced again.
         self.read = self.context.admin_service.shared.durable.load(Ordering::Acquire);
         let from = self.episode_builder.reads_from(now).min(now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS));
-        let (mut own, mut actions) = (OwnProgress::default(), self.read_long_silences(now)?);
+        let mut own = OwnProgress::default();
+        let mut actions = self.long_silences.load(&*self.context.admin_service.store, self.read, now)?;
         let (mut forks, mut member_problems) = (Vec::new(), Vec::new());
         // Block seq and local sequence number of each cursor in the current log.
         let mut cursors: Vec<(u64, u64)> = Vec::new();
@@ -63,17 +64,6 @@ impl Detector {
             .for_each(|(node, problem, at, record)| self.report_member_problem(&node, problem, at, record));
         actions.into_iter().for_each(|action| self.feed_notifier(Input::Action(action)));
         self.finish_earlier_logs(&own, now)
-    }
-
-    /// Returns the actions on silences that may be older than other incident records.
-    fn read_long_silences(&self, now: Timestamp) -> Result<Vec<Recorded>, StoreError> {
-        let (listed, source) = (self.long_silences.read(self.read), self.context.queries.source());
-        // Damaged, erased and expired records are skipped.
-        let find = |id: &EventId| read(*id, &source.find(id).ok()??.record()?);
-        let mut actions: Vec<Recorded> = listed.records.iter().filter_map(find).filter_map(on_silence).collect();
-        let (store, from) = (&*self.context.admin_service.store, now.plus_millis(-SILENCE_DAYS_MAX * DAY_MS));
-        each_finding(store, listed.upto + 1..=self.read, from, &mut |_, _, parsed| actions.extend(on_silence(parsed)))?;
-        Ok(actions)
     }
 
     /// Loads the findings that are relevant to these rules.
@@ -117,13 +107,6 @@ impl Detector {
     }
 }
 
-fn on_silence(record: FindingsRecord) -> Option<Recorded> {
-    match record {
-        FindingsRecord::Action(recorded) if recorded.action.kind.is_on_silence() => Some(recorded),
-        _ => None,
-    }
-}
-
 /// Returns the ingest time of one of this node's blocks. It is the same whenever the block is evaluated.
 pub(super) fn received(store: &dyn LogStore, block: BlockRef, now: Timestamp) -> Timestamp {
     sealed(store, block).unwrap_or(now)
@@ -160,7 +143,7 @@ fn first_sealed_since(store: &dyn LogStore, time: Timestamp) -> u64 {
 
 /// Visits every incident record within these local sequence numbers, with its own number. Skips those written before
 /// `from` that concern events before `from`.
-fn each_finding(
+pub(super) fn each_finding(
     store: &dyn LogStore,
     local_seqs: RangeInclusive<u64>,
     from: Timestamp,
