@@ -106,7 +106,8 @@ fn purging_the_ends_of_several_logs_does_not_rewrite_their_older_rows() {
     let mut append = |blocks: u64| {
         for n in 0..2 * blocks {
             let local_seq = store.last_local_seq() + 1;
-            let blocks = vec![authors[n as usize % 2].seal(Class::Logs, &noise(local_seq)).pack(&store, local_seq)];
+            let body = secret_records(local_seq * 40..(local_seq + 1) * 40);
+            let blocks = vec![authors[n as usize % 2].seal(Class::Logs, &body).pack(&store, local_seq)];
             store.commit(&Commit { blocks, ..Commit::default() }, false).expect("room enough");
         }
         let last = |head: vigil_crdt::LogHead| {
@@ -116,9 +117,10 @@ fn purging_the_ends_of_several_logs_does_not_rewrite_their_older_rows() {
         store.purge(&store.log_heads().into_iter().map(last).collect::<Vec<_>>()).expect("healthy");
         sorted_files(dir.path())
     };
-    let (before, after) = (append(100), append(1));
+    // A purge also covers the blocks that a pack could have begun with.
+    let (before, after) = (append(1_500), append(1));
     let written: u64 = after.iter().filter(|(name, _)| !before.contains_key(*name)).map(|(_, bytes)| bytes).sum();
-    assert!(written < before.values().sum::<u64>() / 2, "{before:?} became {after:?}");
+    assert!(written < before.values().sum::<u64>() * 2 / 3, "{before:?} became {after:?}");
 }
 
 #[test]

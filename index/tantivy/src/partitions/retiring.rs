@@ -15,9 +15,6 @@ use super::{Partition, Partitions};
 use crate::partition::{PartitionId, PartitionName};
 use crate::{IndexError, PurgeSource, opening};
 
-/// Minimum number of dropped rows for a rewrite, unless a whole class has gone.
-const DROPPED_ROWS_MIN: u64 = 10_000;
-
 /// The outcome of [`Partitions::retire`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Retired {
@@ -60,7 +57,7 @@ struct Census {
 impl Census {
     fn is_worth_rewriting(&self) -> bool {
         let lost_class = self.dropped.classes().iter().any(|class| !self.held.classes().has(class));
-        lost_class || (self.dropped_rows >= DROPPED_ROWS_MIN && self.dropped_rows > self.held_rows)
+        lost_class || self.dropped_rows > self.held_rows
     }
 }
 

@@ -77,7 +77,7 @@ fn a_day_loses_its_logs_although_a_control_record_stays() {
 fn a_day_is_rewritten_once_most_of_it_is_dropped() {
     let root = tempfile::tempdir().expect("a place for tests");
     let mut partitions = open(root.path(), Verify::AtOnce);
-    (0..5).for_each(|_| add(&mut partitions, Class::Logs, &records(0, 5_000, "request")));
+    (0..5).for_each(|_| add(&mut partitions, Class::Logs, &records(0, 5, "request")));
     retire_logs(&mut partitions, 3);
     assert_eq!(indexed(&partitions, Class::Logs), (1..=5).collect());
     retire_logs(&mut partitions, 4);

@@ -40,6 +40,8 @@ const SHORTEN_EVERY: Duration = Duration::from_millis(250);
 const PROGRESS_EVERY: Duration = Duration::from_secs(2);
 /// Minimum delay before reopening the index after an error; at least as long as the failed step took.
 const AFTER_ERROR: Duration = Duration::from_secs(1);
+/// Time after which a step begins to retire no further partition.
+const RETIRE_FOR: Duration = Duration::from_secs(1);
 /// Minimum delay before a failed rewrite of a partition is repeated. Each attempt may fill the disk.
 const AFTER_FAILED_REWRITE: Duration = Duration::from_secs(10 * 60);
 /// Delay after a panic, which is likely to recur.
@@ -155,7 +157,7 @@ impl Follower {
         if due {
             self.commit(dirty)?;
         }
-        self.has_retired = !stop && dirty.is_none() && self.retire_next()?;
+        self.has_retired = !stop && dirty.is_none() && self.retire_dropped()?;
         Ok(())
     }
 
@@ -307,8 +309,15 @@ impl Follower {
         Ok(())
     }
 
-    /// Removes dropped bodies from one partition, so that indexing and shutdown wait for no more than that. Returns
-    /// `false` if there is nothing to do.
+    /// Removes dropped bodies from the index for a short time, because indexing and shutdown wait. Returns `false` if
+    /// there is nothing to do.
+    fn retire_dropped(&mut self) -> Result<bool, IndexError> {
+        let (begun, has_retired) = (Instant::now(), self.retire_next()?);
+        while has_retired && begun.elapsed() < RETIRE_FOR && self.retire_next()? {}
+        Ok(has_retired)
+    }
+
+    /// Retires one partition. Returns `false` if none is due.
     fn retire_next(&mut self) -> Result<bool, IndexError> {
         if !self.partitions().is_at_rest() {
             return Ok(false);

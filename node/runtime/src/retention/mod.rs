@@ -49,6 +49,8 @@ const INTERVAL_MAX: Duration = Duration::from_secs(15 * 60);
 const INTERVAL_MIN: Duration = Duration::from_secs(1);
 /// How often free disk space is checked, which is also the time allowed for a cleanup to take effect.
 const FREE_DISK_INTERVAL: Duration = Duration::from_secs(5);
+/// Interval while waiting for a peer to confirm the time, which usually happens soon after a start.
+const UNCONFIRMED_CLOCK_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum time by which this thread delays shutdown.
 const SLICE: Duration = Duration::from_millis(250);
 
@@ -87,6 +89,8 @@ impl RetentionWorker {
             if catch_unwind(AssertUnwindSafe(|| self.run_pass(&rules, &mut clock_guard, &mut sums))).is_err() {
                 tracing::error!("a retention pass panicked; it will be retried");
                 next = now + INTERVAL_MAX;
+            } else if clock_guard.0.is_distrusting() {
+                next = next.min(now + UNCONFIRMED_CLOCK_INTERVAL);
             }
         }
     }

@@ -51,7 +51,9 @@ impl Purger {
         for PurgeJob { ranges, requests, upto, purged } in jobs {
             rebuilds.push(purged);
             let outcome = self.clean(&ranges, &requests, upto, &mut rebuilds);
-            if let Err(failure) = &outcome {
+            if let Err(failure) = &outcome
+                && !self.is_stopping()
+            {
                 tracing::error!(?failure, "erased events are still in files; the purge will be retried");
             }
             // The core thread outlives this one except during shutdown; the job is then repeated after the restart.
