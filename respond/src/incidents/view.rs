@@ -196,7 +196,7 @@ impl Incidents {
             let episode = &case.episode;
             (episode.withdrawn, case.late, episode.from, episode.id)
         });
-        let case = Arc::clone(first.expect("a name without a case is no incident"));
+        let case = continued(first.expect("a name without a case is no incident"), cases);
         let to = case.episode.due;
         let decided = Decided::of(self.decisions(&names, now), to, terms.resolve_after, now);
         let fresh = decided.woke.map_or(to, |woke| woke.max(to));
@@ -219,6 +219,24 @@ impl Incidents {
         }
         Incident { id: names[0], names, case, state, assigned, taken_by, changed, fresh }
     }
+}
+
+/// Extends a case to the last evidence of the cases that continue it. A window rule that has used up its memory forgets
+/// how an episode began, and reports the rest under a new id with the earlier ones as aliases.
+fn continued(first: &Arc<Case>, cases: &[&Arc<Case>]) -> Arc<Case> {
+    let continues = |case: &&&Arc<Case>| {
+        let episode = &case.episode;
+        !episode.withdrawn
+            && !case.late
+            && episode.due > first.episode.due
+            && episode.aliases.contains(&first.episode.id)
+    };
+    let mut case = Arc::clone(first);
+    if let Some(last) = cases.iter().filter(continues).max_by_key(|case| case.episode.due) {
+        let episode = &mut Arc::make_mut(&mut case).episode;
+        (episode.to, episode.due) = (last.episode.to, last.episode.due);
+    }
+    case
 }
 
 /// An incident ends when it is resolved or goes quiet, even while acknowledged.

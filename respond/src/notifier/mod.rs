@@ -125,7 +125,9 @@ impl Notifier {
             (self.last_evaluation, self.wake_at) = (now, Some(now));
         }
         let is_relevant = self.may_change_a_decision(&input);
-        self.unsettle(&input);
+        if is_relevant {
+            self.unsettle(&input);
+        }
         match input {
             Input::Case(case) => self.incidents.see(case),
             Input::Report(case) => self.incidents.report(case),

@@ -449,3 +449,26 @@ fn more_evidence_after_notifying_and_a_new_round_trip_time_cause_no_evaluation()
     machine.feed(Input::Case(withdrawn), after(100));
     assert_ne!(machine.notifier.wake_at(), planned);
 }
+
+/// A rule that has used up its memory continues an incident in a new case.
+#[test]
+fn evidence_for_a_later_case_causes_no_evaluation_and_keeps_the_incident_open() {
+    let mut machine = Machine::new(1, 1);
+    let first = case("disk", "db1", START, after(10));
+    let later = |to| {
+        let mut later = case("disk", "db1", after(5), to);
+        later.episode.aliases = vec![first.episode.id];
+        Input::Case(later)
+    };
+    machine.feed(Input::Case(first.clone()), after(10));
+    machine.feed(later(after(10)), after(10));
+    assert_eq!(machine.deliver(after(100)), [Status::Firing]);
+    let planned = machine.notifier.wake_at();
+    machine.feed(later(after(100)), after(100));
+    assert_eq!(machine.notifier.wake_at(), planned);
+
+    let tomorrow = after(30 * 3_600);
+    machine.feed(later(tomorrow), tomorrow);
+    let (incident, _) = machine.notifier.incident(&first.episode.id, tomorrow).expect("it is known");
+    assert_eq!((incident.state, incident.case.episode.from, incident.case.episode.to), (State::Open, START, tomorrow));
+}
