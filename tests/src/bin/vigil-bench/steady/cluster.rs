@@ -25,7 +25,9 @@ const RULES: [[&str; 5]; 10] = [
 
 /// Starts the nodes, with their settings and cold storage in `place`.
 pub(super) fn start(place: &Path, receiver: &Receiver) -> anyhow::Result<Cluster> {
-    let archive = format!("file://{}", place.join("cold").display());
+    let cold = place.join("cold");
+    fs::create_dir(&cold)?;
+    let archive = format!("file://{}", cold.display());
     let by_age = json!({ "grace": "1s", "logs": { "age": "3m" } });
     // A class cannot have both cold storage and a retention rule.
     let nodes = [
@@ -84,7 +86,8 @@ fn enable_rules(cluster: &Cluster) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn output(arguments: &[&str]) -> anyhow::Result<String> {
+/// Runs a command that must succeed, and returns what it printed.
+pub(super) fn output(arguments: &[&str]) -> anyhow::Result<String> {
     let output = run(arguments);
     anyhow::ensure!(output.status.success(), "vigil {} failed", arguments.join(" "));
     Ok(String::from_utf8(output.stdout)?)

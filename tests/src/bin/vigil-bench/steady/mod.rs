@@ -14,6 +14,7 @@ use anyhow::Context;
 use serde_json::{Value, json};
 use vigil_tests::{Cluster, Receiver, Site};
 
+use cluster::output;
 use period::Period;
 use workload::Workload;
 
@@ -37,6 +38,8 @@ pub(crate) fn all() -> anyhow::Result<Value> {
             period.sample(&cluster, workload.events())?;
         }
         crate::print_stderr(&format!("minutes {from} to {to}\n{}", period.describe()));
+        // Figures of a node that cannot do its work would mislead.
+        output(&["archive", "status", "--url", &cluster.sites[0].node().url]).context("cold storage does not work")?;
         periods.push(json!({ "minutes": [from, to], "wall_s": begun.elapsed().as_secs(), "nodes": period.costs() }));
     }
     cluster.wait_same_headers();
