@@ -13,7 +13,7 @@ use parking_lot::RwLock;
 use tantivy::Index;
 use vigil_model::{BlockRef, BodyRef, ClassSet, Timestamp};
 
-use self::retiring::Fronts;
+use self::retiring::FirstSeqs;
 pub use self::retiring::Retired;
 use crate::IndexError;
 use crate::documents::{DocumentBuilder, Source};
@@ -64,7 +64,7 @@ pub(crate) struct Partition {
     /// Why it could not be opened, if the error may be temporary.
     pub(crate) unreadable: Option<String>,
     /// Where its bodies that are not known to be dropped begin; `None` until [`Partitions::retire`] has read it.
-    pub(crate) fronts: Option<Fronts>,
+    pub(crate) first_seqs: Option<FirstSeqs>,
 }
 
 impl Partition {
@@ -273,7 +273,7 @@ impl Partitions {
 
     fn write(&mut self, id: PartitionId, document: BodyDocument) -> Result<(), IndexError> {
         let partition = self.partitions.entry(id).or_default();
-        partition.fronts.iter_mut().for_each(|fronts| fronts.add(document.at));
+        partition.first_seqs.iter_mut().for_each(|first_seqs| first_seqs.add(document.at));
         self.writers.add(id, &mut partition.index, document)
     }
 
@@ -334,8 +334,8 @@ impl Partitions {
         let reach = Reach::new(self.whole, self.committed, self.partitions.iter().map(reach).collect());
         // Past days remain for their control records, and a search of the logs must not open them all.
         let classes = |id: &PartitionId| {
-            let fronts = self.partitions.get(id).and_then(|partition| partition.fronts.as_ref());
-            fronts.map_or(ClassSet::ALL, Fronts::classes)
+            let first_seqs = self.partitions.get(id).and_then(|partition| partition.first_seqs.as_ref());
+            first_seqs.map_or(ClassSet::ALL, FirstSeqs::classes)
         };
         *self.current.write() = Arc::new(self.readers.snapshot(reach, classes));
     }

@@ -25,9 +25,9 @@ pub enum Retired {
 
 /// The first seq of each log and class among some bodies.
 #[derive(Default)]
-pub(crate) struct Fronts(BTreeMap<(LogNumber, Class), u64>);
+pub(crate) struct FirstSeqs(BTreeMap<(LogNumber, Class), u64>);
 
-impl Fronts {
+impl FirstSeqs {
     pub(super) fn add(&mut self, BodyRef { block, class }: BodyRef) {
         let first = self.0.entry((block.log, class)).or_insert(block.seq);
         *first = block.seq.min(*first);
@@ -47,14 +47,14 @@ type IsDropped<'a> = &'a dyn Fn(BlockRef, Class) -> bool;
 
 /// How much of a partition is dropped.
 #[derive(Default)]
-struct Census {
-    held: Fronts,
+struct Contents {
+    held: FirstSeqs,
     held_rows: u64,
-    dropped: Fronts,
+    dropped: FirstSeqs,
     dropped_rows: u64,
 }
 
-impl Census {
+impl Contents {
     fn is_worth_rewriting(&self) -> bool {
         let lost_class = self.dropped.classes().iter().any(|class| !self.held.classes().has(class));
         lost_class || self.dropped_rows > self.held_rows
@@ -78,7 +78,8 @@ impl Partitions {
     /// Returns the partitions that may have lost bodies since [`Partitions::retire`] last read them, newest first.
     /// Bodies must be dropped from the front of a log's class.
     pub fn with_dropped(&self, is_dropped: &dyn Fn(BlockRef, Class) -> bool) -> Vec<PartitionName> {
-        let has_lost = |partition: &Partition| partition.fronts.as_ref().is_none_or(|fronts| fronts.any(is_dropped));
+        let has_lost =
+            |partition: &Partition| partition.first_seqs.as_ref().is_none_or(|first_seqs| first_seqs.any(is_dropped));
         self.partitions
             .iter()
             .rev()
@@ -98,12 +99,12 @@ impl Partitions {
             return Ok(Retired::Done);
         };
         self.guarded(|all| {
-            let census = all.census(id, is_dropped)?;
-            if census.held.0.is_empty() {
+            let contents = all.contents(id, is_dropped)?;
+            if contents.held.0.is_empty() {
                 return all.remove(id).map(|()| Retired::Done);
             }
-            let is_done = !census.is_worth_rewriting() || all.rewrite(id, &index, is_dropped)?;
-            all.partitions.get_mut(&id).expect("it was just read").fronts = is_done.then_some(census.held);
+            let is_done = !contents.is_worth_rewriting() || all.rewrite(id, &index, is_dropped)?;
+            all.partitions.get_mut(&id).expect("it was just read").first_seqs = is_done.then_some(contents.held);
             all.show();
             Ok(if is_done { Retired::Done } else { Retired::RewriteFailed })
         })
@@ -125,17 +126,17 @@ impl Partitions {
         self.clean_up(id, index).map(|()| false)
     }
 
-    fn census(&self, id: PartitionId, is_dropped: IsDropped<'_>) -> Result<Census, IndexError> {
-        let mut census = Census::default();
+    fn contents(&self, id: PartitionId, is_dropped: IsDropped<'_>) -> Result<Contents, IndexError> {
+        let mut contents = Contents::default();
         self.readers.each_posting(id, &mut |posting| {
-            let (fronts, rows) = match is_dropped(posting.at.block, posting.at.class) {
-                true => (&mut census.dropped, &mut census.dropped_rows),
-                false => (&mut census.held, &mut census.held_rows),
+            let (first_seqs, rows) = match is_dropped(posting.at.block, posting.at.class) {
+                true => (&mut contents.dropped, &mut contents.dropped_rows),
+                false => (&mut contents.held, &mut contents.held_rows),
             };
-            fronts.add(posting.at);
+            first_seqs.add(posting.at);
             *rows += u64::from(posting.rows);
         })?;
-        Ok(census)
+        Ok(contents)
     }
 
     /// A crash midway leaves an unlisted directory, which is found at the next start and removed again.
