@@ -76,6 +76,10 @@ impl<E: Engine> Recovery<'_, E> {
                     self.cut_block(block, "its commit was never finished".to_owned())?;
                 }
                 Ok(row) => break Some((block.seq, row.signed.hash)),
+                // The truncated entry that could not be identified was this block's.
+                Err(why) if self.doubt && !self.has_arrived(block)? => {
+                    self.cut_block(block, format!("header: {why}"))?;
+                }
                 Err(why) => match self.hash_of_damaged(block) {
                     Some(hash) => break Some((block.seq, hash)),
                     None if self.has_arrived(block)? => return Err(self.corrupt(block, why)),

@@ -134,6 +134,23 @@ fn a_committed_block_that_is_damaged_takes_only_its_own_records_along() {
 }
 
 #[test]
+fn a_last_block_whose_header_and_sequence_row_are_damaged_is_truncated() {
+    let request = Request::of(&mut Author::new(1, 1), None);
+    let disk = MemoryDisk::new();
+    let store = request.stored(&disk);
+    let last = rows::block_key(BlockRef { log: LogNumber(0), seq: 1 });
+    let damage = [
+        Op::put(Table::Headers, last, &b"damaged"[..]),
+        Op::put(Table::LocalSeq, rows::local_seq_key(2), &b"damaged"[..]),
+    ];
+    store.engine().write(&damage, true).expect("healthy");
+    let store = open(&disk);
+    let recovered = store.recovered();
+    assert_eq!((recovered.local_seq, recovered.cut.len()), (1, 1));
+    request.commit(&store, 1, true).expect("the log continues where it was truncated");
+}
+
+#[test]
 fn a_write_that_was_made_though_it_failed_leaves_the_receipt_of_the_one_before() {
     let request = Request::of(&mut Author::new(1, 1), None);
     let disk = MemoryDisk::new();
