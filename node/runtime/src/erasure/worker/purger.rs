@@ -1,7 +1,7 @@
 //! The purge thread: removes destroyed events from files. It compacts the log, waits for the index partitions to be
 //! purged, and rewrites objects in cold storage.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -43,48 +43,87 @@ pub(crate) struct Purger {
     pub(crate) core: Sender<CoreMessage>,
 }
 
+/// What failed jobs leave for their retries.
+#[derive(Default)]
+struct Retries {
+    /// Signals of index purges that nobody has waited for yet.
+    index_purges: Vec<Receiver<()>>,
+    /// The last batch that was purged from the store.
+    store_upto: u64,
+    /// Requests that were purged from the store, but are not done.
+    purged_from_store: BTreeSet<RequestId>,
+    /// The last failure that was logged for each request.
+    logged: BTreeMap<RequestId, WriteFailure>,
+}
+
+impl Retries {
+    /// Whether the store was purged for these requests, and nothing was destroyed since.
+    fn is_store_purged(&self, job: &PurgeJob) -> bool {
+        job.upto == self.store_upto && job.requests.iter().all(|id| self.purged_from_store.contains(id))
+    }
+
+    /// Records a failure, and returns whether it is new for any of the requests.
+    fn note_failure(&mut self, requests: &[RequestId], failure: &WriteFailure) -> bool {
+        let is_new = requests.iter().any(|id| self.logged.get(id) != Some(failure));
+        self.logged.extend(requests.iter().map(|id| (*id, failure.clone())));
+        is_new
+    }
+
+    fn forget(&mut self, requests: &[RequestId]) {
+        for id in requests {
+            self.purged_from_store.remove(id);
+            self.logged.remove(id);
+        }
+    }
+}
+
 impl Purger {
     /// Handles jobs until the channel closes.
     pub(crate) fn work(&self, jobs: &Receiver<PurgeJob>) {
-        // The next job waits for the index purges of a failed one.
-        let mut rebuilds = Vec::new();
-        for PurgeJob { ranges, requests, upto, purged } in jobs {
-            rebuilds.push(purged);
-            let outcome = self.clean(&ranges, &requests, upto, &mut rebuilds);
-            if let Err(failure) = &outcome
-                && !self.is_stopping()
-            {
-                tracing::error!(?failure, "erased events are still in files; the purge will be retried");
+        let mut retries = Retries::default();
+        for job in jobs {
+            let outcome = self.clean(&job, &mut retries);
+            match &outcome {
+                Ok(_) => retries.forget(&job.requests),
+                Err(failure) if !self.is_stopping() && retries.note_failure(&job.requests, failure) => {
+                    tracing::error!(?failure, "erased events are still in files; the purge will be retried");
+                }
+                Err(_) => {}
             }
             // The core thread outlives this one except during shutdown; the job is then repeated after the restart.
             let _ = self.core.send(CoreMessage::Purged { outcome });
         }
     }
 
-    /// The index is purged concurrently; `rebuilds` signal completion. Returns how many events legal holds preserve in
-    /// cold storage only.
-    fn clean(
-        &self,
-        ranges: &[Blocks],
-        requests: &[RequestId],
-        upto: u64,
-        rebuilds: &mut Vec<Receiver<()>>,
-    ) -> Result<BTreeMap<RequestId, u64>, WriteFailure> {
+    /// Returns how many events legal holds preserve in cold storage only. The index is purged concurrently.
+    fn clean(&self, job: &PurgeJob, retries: &mut Retries) -> Result<BTreeMap<RequestId, u64>, WriteFailure> {
         let stopping = || WriteFailure::Io("the node is stopping".to_owned());
+        let purge_store = || self.erasing.store.purge(&job.ranges).map_err(|error| failure(&error));
         if self.is_stopping() {
             return Err(stopping());
         }
-        self.erasing.store.purge(ranges).map_err(|error| failure(&error))?;
-        while let Some(purged) = rebuilds.last() {
+        retries.index_purges.push(job.purged.clone());
+        // Cold storage may be unreachable for months, and each retry would rewrite the same files of the store.
+        let is_retry = retries.is_store_purged(job);
+        if !is_retry {
+            purge_store()?;
+            retries.store_upto = job.upto;
+            retries.purged_from_store.extend(&job.requests);
+        }
+        while let Some(purged) = retries.index_purges.last() {
             if !self.wait(purged) {
                 return Err(stopping());
             }
-            rebuilds.pop();
+            retries.index_purges.pop();
         }
-        let held = self.cold_storage.erase(requests).map_err(WriteFailure::Io)?;
-        self.erasing.erasure_mask.forget(upto);
-        let taken = self.erasing.marks.take_upto(upto);
-        taken.map(|()| held).map_err(|error| WriteFailure::Io(error.to_string()))
+        self.erasing.marks.take_upto(job.upto).map_err(|error| WriteFailure::Io(error.to_string()))?;
+        let held = self.cold_storage.erase(&job.requests).map_err(WriteFailure::Io)?;
+        if is_retry {
+            // Bodies that a legal hold kept may have been dropped meanwhile.
+            purge_store()?;
+        }
+        self.erasing.erasure_mask.forget(job.upto);
+        Ok(held)
     }
 
     /// Waits for the index; `false` if the node stops first.
