@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_model::limits::WINDOW_BYTES_MAX;
 use vigil_model::{Episode, GroupKey, NodeId, Severity, Timestamp};
 
+use super::episodes::Bounds;
 use super::gather::Gather;
 use super::series::Series;
 use super::{DAY, Partial, WRITE_WITHIN};
@@ -175,10 +176,12 @@ impl RuleState {
         for (group, series) in &mut self.groups {
             let visits = self.stale.contains(group) || (is_over && !self.plan.only_grows);
             let before = if visits { series.own_weight() } else { 0 };
-            if visits && series.judge(&self.plan, self.complete, judged_from) {
-                changed.extend(series.revise(&self.plan, group, reported_from, self.floor, last_seen));
+            if visits && let Some(first) = series.judge(&self.plan, self.complete, judged_from) {
+                let bounds = Bounds { changed: first, floor: reported_from, kept: self.floor };
+                changed.extend(series.revise(&self.plan, group, &bounds, last_seen));
                 self.bytes = (self.bytes + series.own_weight()).saturating_sub(before);
-            } else if !self.plan.only_grows {
+            }
+            if !self.plan.only_grows {
                 changed.extend(series.update_unheard(&self.plan, last_seen));
             }
         }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::{GroupKey, IncidentId, LogId};
+use vigil_model::{GroupKey, LogId};
 
 use super::Partial;
 use super::baseline::Past;
@@ -24,7 +24,8 @@ pub(super) struct Series {
     pub(super) held: BTreeMap<i64, Vec<TimedEvent>>,
     /// The first window that needs to be evaluated, perhaps again.
     next: i64,
-    pub(super) reported: BTreeMap<IncidentId, ReportedEpisode>,
+    /// By first window.
+    pub(super) reported: BTreeMap<i64, ReportedEpisode>,
 }
 
 /// The partials of all nodes for one window.
@@ -91,9 +92,9 @@ impl Series {
         is_news.then(|| self.cells[&number].weight().saturating_sub(before))
     }
 
-    /// Evaluates the windows that may have changed, and returns whether there were any. `complete` is the last complete
+    /// Evaluates the windows that may have changed, and returns the first of them. `complete` is the last complete
     /// window.
-    pub(super) fn judge(&mut self, plan: &Plan, complete: i64, floor: i64) -> bool {
+    pub(super) fn judge(&mut self, plan: &Plan, complete: i64, floor: i64) -> Option<i64> {
         let from = self.next.max(floor);
         let last = self.cells.last_key_value().map_or(i64::MIN, |(last, _)| *last);
         let to = match (plan.only_grows, plan.detects_absence) {
@@ -102,7 +103,7 @@ impl Series {
             (false, false) => complete.min(last),
         };
         if from > to {
-            return false;
+            return None;
         }
         let numbers: Vec<i64> = match plan.detects_absence {
             true => (from..=to).collect(),
@@ -114,7 +115,7 @@ impl Series {
         let holding: Vec<_> = holding.collect();
         self.held.extend(holding);
         self.next = to + 1;
-        true
+        Some(from)
     }
 
     /// Returns the evidence if the rule holds in a window.
@@ -189,6 +190,7 @@ impl Series {
         let kept = self.cells.split_off(&cells_before);
         let gone = std::mem::replace(&mut self.cells, kept);
         self.held = self.held.split_off(&held_before);
+        self.reported.range_mut(..cells_before).for_each(|(_, reported)| reported.note_evicted(&gone));
         gone.values().map(|cell| cell.weight()).sum::<usize>() + before - self.own_weight()
     }
 

@@ -84,9 +84,17 @@ impl Incidents {
         if case.late && self.cases.get(&id).is_some_and(|known| !known.late) {
             return;
         }
-        self.drop_case(&id);
-        for alias in &case.episode.aliases {
-            self.named_by.entry(*alias).or_default().insert(id);
+        match self.cases.get(&id) {
+            // A long episode has a thousand aliases, and is reported again for every count.
+            Some(known) if known.episode.aliases == case.episode.aliases => {
+                self.oldest.remove(&(known.last_sign(), id));
+            }
+            _ => {
+                self.drop_case(&id);
+                for alias in &case.episode.aliases {
+                    self.named_by.entry(*alias).or_default().insert(id);
+                }
+            }
         }
         self.oldest.insert((case.last_sign(), id));
         self.cases.insert(id, Arc::new(case));

@@ -221,8 +221,8 @@ impl Incidents {
     }
 }
 
-/// Extends a case to the last evidence of the cases that continue it. A window rule that has used up its memory forgets
-/// how an episode began, and reports the rest under a new id with the earlier ones as aliases.
+/// Extends a case to the last evidence of the cases that continue it. If late counts show that a rule did not hold in
+/// an episode's first window, the rest is reported under a new id with the earlier one as an alias.
 fn continued(first: &Arc<Case>, cases: &[&Arc<Case>]) -> Arc<Case> {
     let continues = |case: &&&Arc<Case>| {
         let episode = &case.episode;

@@ -450,7 +450,7 @@ fn more_evidence_after_notifying_and_a_new_round_trip_time_cause_no_evaluation()
     assert_ne!(machine.notifier.wake_at(), planned);
 }
 
-/// A rule that has used up its memory continues an incident in a new case.
+/// An episode that loses its first window continues in a new case.
 #[test]
 fn evidence_for_a_later_case_causes_no_evaluation_and_keeps_the_incident_open() {
     let mut machine = Machine::new(1, 1);

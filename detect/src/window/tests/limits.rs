@@ -80,3 +80,23 @@ fn the_newest_windows_are_kept_and_the_rest_is_reported() {
     assert_eq!(windows.episodes(), before);
     assert!(before.iter().all(|episode| episode.from >= begins) && before.len() > 50, "{}", before.len());
 }
+
+#[test]
+fn an_episode_that_outlasts_its_evicted_windows_is_reported_as_with_enough_memory() {
+    let rules = [when("window: 10m\nwhen: count > 0")];
+    // Four days with a pause, so that episodes end and are split.
+    let windows = (3..4 * 144).filter(|window| !(40..45).contains(window));
+    let events: Vec<Event> = windows.map(|window| event(window * 10 * MINUTE + SECOND, &[])).collect();
+    let mut partials = counted(&rules, &events);
+    partials.sort_by_key(|partial| partial.start);
+    let mut small = Windows::with_memory(&rules, Timestamp(BEGIN), 24 << 10);
+    let mut large = Windows::new(&rules, Timestamp(BEGIN));
+    for partial in &partials {
+        let [reported, expected] = [&mut small, &mut large].map(|windows| {
+            windows.add(partial);
+            windows.judge(Timestamp(partial.start.0 + MINUTE), &last_seen(&[]))
+        });
+        assert_eq!(reported, expected, "{}", partial.start);
+    }
+    assert_eq!((small.overflowing().count(), large.overflowing().count()), (1, 0));
+}
