@@ -155,6 +155,7 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         retiring: Vec::new(),
         rewrite_failed: std::collections::BTreeMap::new(),
         has_retired: false,
+        is_rebuilding: false,
         dir: settings.data_dir.join("index"),
         writer_bytes: settings.index.memory as usize,
         cipher: cipher.clone(),

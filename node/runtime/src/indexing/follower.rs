@@ -84,6 +84,8 @@ pub(crate) struct Follower {
     pub(crate) rewrite_failed: BTreeMap<PartitionName, Instant>,
     /// Whether the last step retired a partition. Catching up after that needs no warning.
     pub(crate) has_retired: bool,
+    /// Whether the end of the current catch-up is worth a warning. A short replay after a crash is not.
+    pub(crate) is_rebuilding: bool,
     /// Interval between commits.
     pub(crate) commit_every: Duration,
     /// Local sequence number of the last block added.
@@ -203,7 +205,8 @@ impl Follower {
                 return Ok(false);
             }
         }
-        if self.shared.rebuilt.swap(100, Ordering::Relaxed) < 100 && !self.has_retired {
+        self.shared.rebuilt.store(100, Ordering::Relaxed);
+        if std::mem::take(&mut self.is_rebuilding) && !self.has_retired {
             tracing::warn!(local_seq = self.added, "the index is whole again");
         }
         Ok(true)
@@ -256,17 +259,18 @@ impl Follower {
         if before == 0 {
             self.shared.rebuilds.fetch_add(1, Ordering::Relaxed);
         }
-        let mut logged = Instant::now();
+        let (mut logged, mut is_slow) = (Instant::now(), false);
         catch_up(&mut partitions, &*self.store, to, &mut |done, _| {
             let percent = (before + done) * 100 / to.max(1);
             self.shared.rebuilt.store(percent.min(99), Ordering::Relaxed);
             if logged.elapsed() >= PROGRESS_EVERY && !self.has_retired {
-                logged = Instant::now();
+                (logged, is_slow) = (Instant::now(), true);
                 tracing::warn!("index: rebuilding, {percent} %");
             }
             self.shorten_buffer();
             !is_ended(woken)
         })?;
+        self.is_rebuilding |= before == 0 || is_slow;
         self.added = partitions.resume() - 1;
         let count = partitions.len();
         self.partitions = Some(partitions);
