@@ -281,8 +281,14 @@ impl Joining {
         let own = heads.iter().filter(|head| head.log.node == self.identity.log.node);
         let mut logs: Vec<Adopted> =
             own.map(|head| Adopted { log: head.log, seq: head.seq, hash: head.hash, cluster: head.cluster }).collect();
-        // Keep the newest, which come last. Logs that do not fit stay readable locally.
-        logs.drain(..logs.len().saturating_sub(JOIN_PENDING_MAX));
+        // Keep the newest, which come last.
+        let left = logs.drain(..logs.len().saturating_sub(JOIN_PENDING_MAX)).count();
+        if left > 0 {
+            tracing::warn!(
+                "a join replicates the events of this node's last {JOIN_PENDING_MAX} starts; those of {left} earlier \
+                 starts can be queried only on this node"
+            );
+        }
         logs
     }
 
