@@ -14,8 +14,9 @@ use vigil_crdt::merkle::{self, Peaks};
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt::{Layout, LogHead, LogStore, StoreError};
 use vigil_model::limits::ARCHIVE_LOGS_MAX;
-use vigil_model::{BlockRef, Class, ClassSet, ClusterId, Hash, LogNumber, NodeId, SignedHeader, Timestamp};
+use vigil_model::{BlockRef, Class, ClassSet, ClusterId, Hash, LogNumber, NodeId};
 
+use crate::headers::{held, sealed_before};
 use crate::membership::changes::fail;
 use crate::os::clock;
 use crate::retention::sealed;
@@ -170,31 +171,4 @@ fn stretch(store: &dyn LogStore, head: &LogHead, choice: &ArchiveSelection) -> R
         before.append(merkle::leaf(&previous.0));
     }
     Ok(Some(Stretch { log: head.log, cluster: head.cluster, previous, before, until }))
-}
-
-/// Returns how many blocks of a log were sealed before `time`. Seal times are monotonic.
-pub(crate) fn sealed_before(
-    store: &dyn LogStore,
-    log: LogNumber,
-    blocks: u64,
-    time: Timestamp,
-) -> Result<u64, StoreError> {
-    let (mut low, mut high) = (0, blocks);
-    while low < high {
-        let middle = low + (high - low) / 2;
-        let sealed = held(store, log, middle)?.header.sealed.millis();
-        if Timestamp::from_millis(sealed as i64) < time { low = middle + 1 } else { high = middle }
-    }
-    Ok(low)
-}
-
-/// Returns a header that must be stored locally.
-pub(crate) fn held(store: &dyn LogStore, log: LogNumber, seq: u64) -> Result<SignedHeader, StoreError> {
-    let gone = || StoreError::Corrupt {
-        what: "header".to_owned(),
-        log: store.log_id(log).map_or_else(String::new, |log| log.to_string()),
-        seq,
-        why: "it is gone".to_owned(),
-    };
-    store.header(BlockRef { log, seq })?.ok_or_else(gone)
 }

@@ -11,7 +11,7 @@ use vigil_crdt::{Layout, LogHead, LogStore, StoreError};
 use vigil_model::{BlockRef, Class, ClassSet, ClusterId, Hash, LogId, NodeId, SignedHeader, Timestamp};
 
 use super::object;
-use crate::backup::export::held;
+use crate::headers::held;
 use crate::retention;
 use crate::retention::legal_holds::LegalHolds;
 

@@ -12,7 +12,7 @@ use vigil_respond::Input;
 use super::Detector;
 use super::episodes::{EpisodeBuilder, FindingsRecord, read};
 use super::own_progress::OwnProgress;
-use crate::backup::export::sealed_before;
+use crate::headers::sealed_before;
 use crate::indexing::replay::spans;
 use crate::retention;
 
