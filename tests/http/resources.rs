@@ -82,9 +82,12 @@ fn metrics_show_files_control_records_and_rebuilds() {
     ingest_and_count(&node, EVENTS);
     node.wait_indexed();
     assert_eq!(metric(&node, "process_max_fds"), 256);
-    for (name, plausible) in
-        [("process_open_fds", 5..256), ("vigil_log_files", 1..100), ("vigil_control_records", 0..100)]
-    {
+    for (name, plausible) in [
+        ("process_open_fds", 5..256),
+        ("vigil_log_files", 1..100),
+        ("vigil_log_bytes", 1_000..200_000_000),
+        ("vigil_control_records", 0..100),
+    ] {
         let value = metric(&node, name);
         assert!(plausible.contains(&value), "{name} is {value}");
     }

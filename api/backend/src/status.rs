@@ -61,6 +61,8 @@ pub struct ResourceStatus {
     pub open_files_limit: u64,
     /// Number of files in the log store.
     pub store_files: u64,
+    /// Size of the log store. The rest of the data directory is mostly the index.
+    pub store_bytes: u64,
     /// Blocks whose bodies have not been merged into packs yet.
     pub unmerged_blocks: u64,
     /// Number of stored control records, which are never removed.

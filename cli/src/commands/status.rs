@@ -58,11 +58,7 @@ fn screen(status: &Status, cluster: Option<&ClusterStatus>, style: &OutputStyle)
     let used = &status.resources;
     if *used != ResourceStatus::default() {
         line("process", process(used), Paint::Plain);
-        line(
-            "store",
-            format!("{} files, {} control records", count_text(used.store_files), count_text(used.control_records)),
-            Paint::Plain,
-        );
+        line("store", store(used), Paint::Plain);
     }
     if used.window_bytes + used.findings + used.incidents > 0 {
         line("rules", rules(used), Paint::Plain);
@@ -146,6 +142,11 @@ fn peers(cluster: &ClusterStatus) -> (String, Paint) {
 
 fn events(status: &Status) -> String {
     format!("{} in {} blocks", count_text(status.storage.events), count_text(status.storage.blocks))
+}
+
+fn store(used: &ResourceStatus) -> String {
+    let (files, control) = (count_text(used.store_files), count_text(used.control_records));
+    format!("{} in {files} files, {control} control records", size_round(used.store_bytes))
 }
 
 fn disk(status: &Status) -> String {

@@ -35,6 +35,7 @@ pub(crate) fn render(status: &Status) -> String {
     put("vigil_warnings", "gauge", "Warnings that `vigil status` shows.", status.warnings.len() as u64);
     let used = &status.resources;
     put("vigil_log_files", "gauge", "Files of the log store.", used.store_files);
+    put("vigil_log_bytes", "gauge", "Size of the log store, without the index.", used.store_bytes);
     put("vigil_log_unmerged_blocks", "gauge", "Blocks that have not been merged into packs yet.", used.unmerged_blocks);
     put("vigil_control_records", "gauge", "Control records held; they are never removed.", used.control_records);
     put("vigil_rules_window_bytes", "gauge", "Memory for the counts of window rules.", used.window_bytes);

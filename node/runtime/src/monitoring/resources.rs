@@ -21,6 +21,7 @@ pub(crate) fn measure(settings: &Settings, store: &dyn LogStore, shared: &Shared
         open_files: files(Path::new("/dev/fd")),
         open_files_limit: crate::os::open_files::limit(),
         store_files: files(&settings.data_dir.join("log")),
+        store_bytes: store.stats().disk_bytes,
         unmerged_blocks: store.last_local_seq().saturating_sub(shared.merged.load(Ordering::Relaxed)),
         control_records: store.record_counts()[usize::from(Class::Control.number())],
         window_bytes: held.window_bytes as u64,
