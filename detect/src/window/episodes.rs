@@ -16,7 +16,7 @@ use super::tally::{TimedEvent, tree};
 /// An episode with its reporting history.
 #[derive(Clone, Debug)]
 pub(super) struct ReportedEpisode {
-    /// The episode as derived from the partials.
+    /// The episode as derived from the partials, without its aliases, which would take most of the memory.
     episode: Episode,
     first: i64,
     last: i64,
@@ -24,35 +24,39 @@ pub(super) struct ReportedEpisode {
     former: BTreeSet<IncidentId>,
     /// Number of events in its windows that have been evicted.
     evicted: u64,
+    /// Whether it has changed since it was last reported.
+    is_pending: bool,
 }
 
 /// The windows that bound a revision.
 pub(super) struct Bounds {
     /// Earlier windows have not changed since the last revision.
     pub(super) changed: i64,
-    /// Episodes that started in or before this window are not reported again.
+    /// Episodes that started in or before this window are not reported again. They still determine where later ones
+    /// are split.
     pub(super) floor: i64,
-    /// Earlier windows have been evicted.
+    /// The results of earlier windows have been evicted.
     pub(super) kept: i64,
 }
 
 impl ReportedEpisode {
-    fn to_episode(&self) -> Episode {
-        let mut episode = self.episode.clone();
-        episode.aliases.extend(&self.former);
-        episode.aliases.sort_unstable();
-        episode.aliases.dedup();
-        episode
+    /// Returns the episode with the ids of its later windows, and the `former` ones, as aliases.
+    fn with_aliases<'i>(&self, plan: &Plan, former: impl IntoIterator<Item = &'i IncidentId>) -> Episode {
+        let id = |number| IncidentId::of(&plan.rule, &self.episode.group, plan.start(number));
+        let mut aliases: Vec<_> = (self.first + 1..=self.last).take(EPISODE_ALIASES_MAX).map(id).collect();
+        aliases.extend(former);
+        aliases.sort_unstable();
+        aliases.dedup();
+        Episode { aliases, ..self.episode.clone() }
     }
 
     /// Returns the approximate size in memory. Excludes the unheard nodes, which change independently.
     pub(super) fn weight(&self) -> usize {
-        let Episode { aliases, rule, title, evidence, .. } = &self.episode;
-        let lists = size_of_val(&aliases[..]) + size_of_val(&evidence[..]);
+        let Episode { rule, title, evidence, .. } = &self.episode;
         2 * size_of::<ReportedEpisode>()
             + rule.len()
             + title.len()
-            + lists
+            + size_of_val(&evidence[..])
             + tree(self.former.len(), size_of::<IncidentId>())
     }
 
@@ -63,6 +67,18 @@ impl ReportedEpisode {
     /// Adds the counts of its windows among these, which are being evicted.
     pub(super) fn note_evicted(&mut self, cells: &BTreeMap<i64, Box<Cell>>) {
         self.evicted = self.evicted.saturating_add(count(cells, self.first, self.last));
+    }
+
+    /// Takes over the history of an earlier version that it overlaps. Windows before `kept` have been evicted.
+    fn succeed(&mut self, old: &ReportedEpisode, kept: i64) {
+        self.former.extend(old.former.iter().chain([&old.episode.id]));
+        if self.first == old.first {
+            if self.first < kept {
+                self.begin_as(old);
+            }
+            self.episode.unheard.clone_from(&old.episode.unheard);
+            self.is_pending = old.is_pending || (self.last, &self.episode) != (old.last, &old.episode);
+        }
     }
 
     /// Takes over what an earlier version knew about the windows that have been evicted since.
@@ -78,51 +94,37 @@ impl ReportedEpisode {
 
 impl Series {
     /// Returns the episodes that started after the window `floor`, in order.
-    pub(super) fn episodes(&self, floor: i64) -> impl Iterator<Item = Episode> {
-        self.reported.values().filter(move |reported| reported.first > floor).map(|reported| reported.episode.clone())
+    pub(super) fn episodes(&self, plan: &Plan, floor: i64) -> impl Iterator<Item = Episode> {
+        self.reported.range(floor + 1..).map(|(_, reported)| reported.with_aliases(plan, []))
     }
 
-    /// Rebuilds the episodes that may have changed, and returns those that differ from what was reported. One that lost
-    /// its first windows keeps its id, and is not withdrawn.
-    pub(super) fn revise(
-        &mut self,
-        plan: &Plan,
-        group: &GroupKey,
-        bounds: &Bounds,
-        last_seen: &BTreeMap<NodeId, Timestamp>,
-    ) -> Vec<Episode> {
+    /// Rebuilds the episodes that may have changed, and returns those that are withdrawn. One that lost its first
+    /// windows keeps its id, and is not withdrawn.
+    pub(super) fn revise(&mut self, plan: &Plan, group: &GroupKey, bounds: &Bounds) -> Vec<Episode> {
         let runs = self.runs(plan, bounds.kept);
         let mut before = std::mem::take(&mut self.reported);
         let mut rebuilt = Vec::new();
-        for (first, last) in runs.into_iter().filter(|(first, last)| *first > bounds.floor && *last >= bounds.kept) {
+        for (first, last) in runs.into_iter().filter(|(_, last)| *last >= bounds.kept) {
             match before.entry(first) {
                 Entry::Occupied(old) if old.get().last == last && last < bounds.changed => {
                     self.reported.insert(first, old.remove());
                 }
-                _ => rebuilt.push(self.episode(plan, group, (first, last), before.get(&first), last_seen)),
+                _ => rebuilt.push(self.episode(plan, group, (first, last))),
             }
         }
-        let mut changed = Vec::new();
+        let mut withdrawn = Vec::new();
         for old in before.values() {
             match rebuilt.iter_mut().find(|new| new.overlaps(old)) {
-                Some(new) => {
-                    new.former.extend(old.former.iter().chain([&old.episode.id]));
-                    if new.first == old.first && old.first < bounds.kept {
-                        new.begin_as(old);
-                    }
-                }
+                Some(new) => new.succeed(old, bounds.kept),
                 None if old.first > bounds.floor && old.first >= bounds.kept => {
-                    changed.push(Episode { withdrawn: true, ..old.to_episode() });
+                    withdrawn.push(Episode { withdrawn: true, ..old.with_aliases(plan, &old.former) });
                 }
                 None => {}
             }
         }
-        let is_news = |new: &&ReportedEpisode| before.get(&new.first).is_none_or(|old| old.episode != new.episode);
-        let news: Vec<i64> = rebuilt.iter().filter(is_news).map(|new| new.first).collect();
         self.reported.extend(rebuilt.into_iter().map(|new| (new.first, new)));
         self.drop_reused_ids();
-        changed.extend(news.iter().map(|first| self.reported[first].to_episode()));
-        changed
+        withdrawn
     }
 
     /// Removes former ids that belong to an episode, as they do again after a split.
@@ -131,13 +133,19 @@ impl Series {
         self.reported.values_mut().for_each(|reported| reported.former.retain(|id| !ids.contains(id)));
     }
 
-    /// Recomputes the unheard nodes of each episode, and returns the episodes for which they changed.
-    pub(super) fn update_unheard(&mut self, plan: &Plan, last_seen: &BTreeMap<NodeId, Timestamp>) -> Vec<Episode> {
-        let changed = self.reported.values_mut().filter_map(|reported| {
+    /// Returns the episodes that started after the window `floor` and differ from what was reported, if only in their
+    /// unheard nodes.
+    pub(super) fn take_changed(
+        &mut self,
+        plan: &Plan,
+        floor: i64,
+        last_seen: &BTreeMap<NodeId, Timestamp>,
+    ) -> Vec<Episode> {
+        let changed = self.reported.range_mut(floor + 1..).filter_map(|(_, reported)| {
             let unheard = plan.unheard(reported.last, last_seen);
-            let is_news = unheard != reported.episode.unheard;
+            let is_changed = std::mem::take(&mut reported.is_pending) || unheard != reported.episode.unheard;
             reported.episode.unheard = unheard;
-            is_news.then(|| reported.to_episode())
+            is_changed.then(|| reported.with_aliases(plan, &reported.former))
         });
         changed.collect()
     }
@@ -148,7 +156,7 @@ impl Series {
         let evicted = self.reported.range(..kept).next_back().filter(|(_, reported)| reported.last + 1 >= kept);
         let mut runs = Vec::from_iter(evicted.map(|(first, _)| (*first, kept - 1)));
         let mut began = evicted.map_or(i64::MIN, |(first, _)| *first);
-        for number in self.held.keys().copied() {
+        for (&number, _) in self.held.range(kept..) {
             match runs.last_mut() {
                 Some((_, last)) if *last + 1 == number => {
                     let is_cut = number.rem_euclid(plan.lasts) == 0 && number - began >= plan.lasts;
@@ -163,27 +171,13 @@ impl Series {
         runs
     }
 
-    /// Builds an episode from the windows that are kept. `old` is its previous version.
-    fn episode(
-        &self,
-        plan: &Plan,
-        group: &GroupKey,
-        (first, last): (i64, i64),
-        old: Option<&ReportedEpisode>,
-        last_seen: &BTreeMap<NodeId, Timestamp>,
-    ) -> ReportedEpisode {
-        let id = |number: i64| IncidentId::of(&plan.rule, group, plan.start(number));
-        let later = (first + 1..=last).take(EPISODE_ALIASES_MAX);
-        let mut aliases = match old {
-            Some(old) if old.episode.aliases.len() == later.clone().count() => old.episode.aliases.clone(),
-            _ => later.map(id).collect(),
-        };
-        aliases.sort_unstable();
+    /// Builds an episode from the windows that are kept.
+    fn episode(&self, plan: &Plan, group: &GroupKey, (first, last): (i64, i64)) -> ReportedEpisode {
         let times = |number: i64| self.cells.get(&number).map(|cell| cell.whole.times);
         let to = times(last).map_or(plan.start(last + 1), |times| times.1);
         let episode = Episode {
-            id: id(first),
-            aliases,
+            id: IncidentId::of(&plan.rule, group, plan.start(first)),
+            aliases: Vec::new(),
             rule: plan.rule.clone(),
             title: plan.title.clone(),
             severity: plan.severity,
@@ -193,10 +187,10 @@ impl Series {
             due: if plan.only_grows { to } else { plan.end_of_grace(last) },
             count: count(&self.cells, first, last),
             evidence: self.evidence(first, last),
-            unheard: plan.unheard(last, last_seen),
+            unheard: Vec::new(),
             withdrawn: false,
         };
-        ReportedEpisode { episode, first, last, former: BTreeSet::new(), evicted: 0 }
+        ReportedEpisode { episode, first, last, former: BTreeSet::new(), evicted: 0, is_pending: true }
     }
 
     /// Returns the earliest evidence of a run.

@@ -20,7 +20,8 @@ const GROUPS_MIN: usize = 16;
 /// Evaluates all window rules from the partials of all nodes.
 ///
 /// The result depends only on the set of partials, the time, and how far each member has been received. The order of
-/// partials, duplicates, and which nodes held the events do not matter.
+/// partials, duplicates, and which nodes held the events do not matter, as long as no partial arrives for a window
+/// that has been evicted.
 #[derive(Clone, Debug)]
 pub struct Windows {
     rules: BTreeMap<String, RuleState>,
@@ -50,6 +51,8 @@ struct RuleState {
     groups: BTreeMap<GroupKey, Series>,
     /// Groups that changed since the last evaluation.
     stale: BTreeSet<GroupKey>,
+    /// Episodes that were withdrawn since then.
+    withdrawn: Vec<Episode>,
     bytes: usize,
     /// The rule's memory budget.
     bytes_max: usize,
@@ -114,7 +117,7 @@ impl Windows {
     pub fn add(&mut self, partial: &Partial) {
         let ahead = self.now.0.saturating_add(DAY);
         if let Some(judged) = self.rules.get_mut(&partial.rule).filter(|_| partial.start.0 <= ahead) {
-            judged.add(partial);
+            judged.add(partial, self.now);
         }
     }
 
@@ -129,7 +132,7 @@ impl Windows {
     pub fn episodes(&self) -> Vec<Episode> {
         let of_rule = |judged: &'_ RuleState| -> Vec<Episode> {
             let floor = judged.plan.reported_from(self.now);
-            judged.groups.values().flat_map(|series| series.episodes(floor)).collect()
+            judged.groups.values().flat_map(|series| series.episodes(&judged.plan, floor)).collect()
         };
         self.rules.values().flat_map(of_rule).collect()
     }
@@ -138,11 +141,11 @@ impl Windows {
 impl RuleState {
     fn new(plan: Plan, bytes_max: usize, now: Timestamp) -> RuleState {
         let floor = plan.floor(now);
-        let (groups, stale) = (BTreeMap::new(), BTreeSet::new());
-        RuleState { plan, groups, stale, bytes: 0, bytes_max, complete: i64::MIN, floor, cut: (i64::MIN, 0) }
+        let (groups, stale, withdrawn) = Default::default();
+        RuleState { plan, groups, stale, withdrawn, bytes: 0, bytes_max, complete: i64::MIN, floor, cut: (i64::MIN, 0) }
     }
 
-    fn add(&mut self, partial: &Partial) {
+    fn add(&mut self, partial: &Partial, now: Timestamp) {
         let plan = &self.plan;
         let number = partial.start.0.div_euclid(plan.window.span);
         let fits = partial.counted == plan.counted && plan.gather.fits(&partial.tally.gathered);
@@ -158,6 +161,8 @@ impl RuleState {
             self.bytes += bytes;
             self.stale.insert(partial.group);
             if self.bytes > self.bytes_max {
+                // The previous window may still be receiving the partials of other nodes.
+                self.revise_upto(number - 2, now);
                 self.make_room();
             }
         }
@@ -172,21 +177,34 @@ impl RuleState {
             self.forget(self.plan.judged_from(now));
         }
         let (judged_from, reported_from) = (self.plan.judged_from(now), self.plan.reported_from(now));
-        let mut changed = Vec::new();
+        let mut changed = std::mem::take(&mut self.withdrawn);
         for (group, series) in &mut self.groups {
             let visits = self.stale.contains(group) || (is_over && !self.plan.only_grows);
             let before = if visits { series.own_weight() } else { 0 };
-            if visits && let Some(first) = series.judge(&self.plan, self.complete, judged_from) {
-                let bounds = Bounds { changed: first, floor: reported_from, kept: self.floor };
-                changed.extend(series.revise(&self.plan, group, &bounds, last_seen));
+            if visits && let Some(first) = series.judge(&self.plan, self.complete, judged_from, i64::MAX) {
+                let bounds = Bounds { changed: first, floor: reported_from, kept: self.floor.max(judged_from) };
+                changed.extend(series.revise(&self.plan, group, &bounds));
                 self.bytes = (self.bytes + series.own_weight()).saturating_sub(before);
             }
-            if !self.plan.only_grows {
-                changed.extend(series.update_unheard(&self.plan, last_seen));
+            if visits || !self.plan.only_grows {
+                changed.extend(series.take_changed(&self.plan, reported_from, last_seen));
             }
         }
         self.stale.clear();
         changed
+    }
+
+    /// Evaluates windows before any are evicted, so that a node that reads the log at startup finds the same beginning
+    /// of an episode as one that kept running. The next [`RuleState::judge`] reports the changes.
+    fn revise_upto(&mut self, upto: i64, now: Timestamp) {
+        let (complete, judged_from) = (self.plan.complete(now), self.plan.judged_from(now));
+        let floor = self.plan.reported_from(now);
+        for (group, series) in &mut self.groups {
+            if let Some(changed) = series.judge(&self.plan, complete, judged_from, upto) {
+                let bounds = Bounds { changed, floor, kept: self.floor.max(judged_from) };
+                self.withdrawn.extend(series.revise(&self.plan, group, &bounds));
+            }
+        }
     }
 
     /// Evicts the windows before the floor, on which no result depends any more, and the rule's results before

@@ -92,9 +92,9 @@ impl Series {
         is_news.then(|| self.cells[&number].weight().saturating_sub(before))
     }
 
-    /// Evaluates the windows that may have changed, and returns the first of them. `complete` is the last complete
-    /// window.
-    pub(super) fn judge(&mut self, plan: &Plan, complete: i64, floor: i64) -> Option<i64> {
+    /// Evaluates the windows up to `upto` that may have changed, and returns the first of them. `complete` is the last
+    /// complete window.
+    pub(super) fn judge(&mut self, plan: &Plan, complete: i64, floor: i64, upto: i64) -> Option<i64> {
         let from = self.next.max(floor);
         let last = self.cells.last_key_value().map_or(i64::MIN, |(last, _)| *last);
         let to = match (plan.only_grows, plan.detects_absence) {
@@ -102,6 +102,7 @@ impl Series {
             (false, true) => complete.min(last.saturating_add(plan.remember)),
             (false, false) => complete.min(last),
         };
+        let to = to.min(upto);
         if from > to {
             return None;
         }

@@ -89,14 +89,55 @@ fn an_episode_that_outlasts_its_evicted_windows_is_reported_as_with_enough_memor
     let events: Vec<Event> = windows.map(|window| event(window * 10 * MINUTE + SECOND, &[])).collect();
     let mut partials = counted(&rules, &events);
     partials.sort_by_key(|partial| partial.start);
-    let mut small = Windows::with_memory(&rules, Timestamp(BEGIN), 24 << 10);
-    let mut large = Windows::new(&rules, Timestamp(BEGIN));
-    for partial in &partials {
-        let [reported, expected] = [&mut small, &mut large].map(|windows| {
+    let reports = |bytes: usize| {
+        let mut windows = Windows::with_memory(&rules, Timestamp(BEGIN), bytes);
+        let report = |partial: &Partial| {
             windows.add(partial);
             windows.judge(Timestamp(partial.start.0 + MINUTE), &last_seen(&[]))
-        });
-        assert_eq!(reported, expected, "{}", partial.start);
+        };
+        let reports: Vec<_> = partials.iter().map(report).collect();
+        (reports, windows.overflowing().count())
+    };
+    let (expected, overflowing) = reports(1 << 30);
+    assert_eq!(overflowing, 0);
+    // From a few hours of windows to more than two days.
+    for kib in [24, 60, 100, 140, 180, 220] {
+        assert!(reports(kib << 10) == (expected.clone(), 1), "{kib} KiB");
     }
-    assert_eq!((small.overflowing().count(), large.overflowing().count()), (1, 0));
+}
+
+#[test]
+fn a_node_that_starts_later_finds_the_beginning_of_an_episode_that_does_not_fit_its_memory() {
+    for test in ["count > 0", "count < 5", "avg of took > 1"] {
+        let rules = [when(&format!("window: 10m\nremember: 30m\nwhen: {test}"))];
+        for windows in [100, 200, 430, 575] {
+            let at = |window: i64| event(window * 10 * MINUTE + SECOND, &[("took", "5")]);
+            let mut partials = counted(&rules, &(3..windows).map(at).collect::<Vec<_>>());
+            partials.sort_by_key(|partial| partial.start);
+            let now = Timestamp(BEGIN + windows * 10 * MINUTE + 5 * MINUTE);
+            let [small, large] = [24 << 10, 1 << 30].map(|bytes| {
+                let mut started = Windows::with_memory(&rules, now, bytes);
+                partials.iter().for_each(|partial| started.add(partial));
+                assert_eq!(started.overflowing().count(), usize::from(bytes < 1 << 30));
+                started.judge(now, &last_seen(&[])).pop().expect("the rule holds")
+            });
+            assert_eq!(small, large, "{test}, {windows} windows");
+        }
+    }
+}
+
+#[test]
+fn long_episodes_of_many_groups_do_not_displace_any_group() {
+    let rules = [when("group-by: host\nwindow: 1m\nwhen: count > 0")];
+    let hosts: Vec<String> = (0..16).map(|host| host.to_string()).collect();
+    let of_minute = |minute: i64| hosts.iter().map(move |host| event(minute * MINUTE, &[("host", host)]));
+    let mut partials = counted(&rules, &(0..1_100).flat_map(of_minute).collect::<Vec<_>>());
+    partials.sort_by_key(|partial| partial.start);
+    let mut windows = Windows::with_memory(&rules, Timestamp(BEGIN), 400 << 10);
+    for of_ten_minutes in partials.chunks(10 * hosts.len()) {
+        of_ten_minutes.iter().for_each(|partial| windows.add(partial));
+        windows.judge(Timestamp(of_ten_minutes[0].start.0 + 10 * MINUTE), &last_seen(&[]));
+    }
+    let beginnings: Vec<Timestamp> = windows.episodes().iter().map(|episode| episode.from).collect();
+    assert_eq!(beginnings, [Timestamp(BEGIN); 16]);
 }
