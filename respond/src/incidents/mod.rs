@@ -49,8 +49,8 @@ pub struct Incidents {
     cases: BTreeMap<IncidentId, Arc<Case>>,
     /// Ordered by (last activity, id): the eviction order.
     oldest: BTreeSet<(Timestamp, IncidentId)>,
-    /// Alias → the cases that list it.
-    named_by: BTreeMap<IncidentId, BTreeSet<IncidentId>>,
+    /// Pairs of an alias and a case that lists it.
+    named_by: BTreeSet<(IncidentId, IncidentId)>,
     actions: BTreeMap<ActionKey, Arc<Recorded>>,
     by_incident: BTreeMap<IncidentId, BTreeSet<ActionKey>>,
     /// The sent notifications of each thread, by their number in it. A record does not name all incidents of its thread.
@@ -91,9 +91,7 @@ impl Incidents {
             }
             _ => {
                 self.drop_case(&id);
-                for alias in &case.episode.aliases {
-                    self.named_by.entry(*alias).or_default().insert(id);
-                }
+                self.named_by.extend(case.episode.aliases.iter().map(|alias| (*alias, id)));
             }
         }
         self.oldest.insert((case.last_sign(), id));
@@ -163,7 +161,7 @@ impl Incidents {
         let Some(case) = self.cases.remove(id) else { return };
         self.oldest.remove(&(case.last_sign(), *id));
         for alias in &case.episode.aliases {
-            remove_from(&mut self.named_by, alias, id);
+            self.named_by.remove(&(*alias, *id));
         }
     }
 

@@ -170,8 +170,8 @@ impl Incidents {
         let mut cases = Vec::new();
         let mut bearers = BTreeSet::new();
         while let Some(name) = to_visit.pop() {
-            let by_alias = self.named_by.get(&name).into_iter().flatten();
-            for bearer in by_alias.chain([&name]) {
+            let by_alias = self.named_by.range((name, IncidentId([0; 16]))..).take_while(|(alias, _)| *alias == name);
+            for bearer in by_alias.map(|(_, bearer)| bearer).chain([&name]) {
                 let Some(case) = self.cases.get(bearer) else { continue };
                 if !bearers.insert(*bearer) {
                     continue;
