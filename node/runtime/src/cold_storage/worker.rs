@@ -94,11 +94,15 @@ impl ColdStorageWorker {
 
     fn report(&self, problem: String) {
         let tracker = &self.cold_storage.tracker;
+        let mut shown = tracker.problem.lock();
         if !problem.is_empty() && !self.cold_storage.is_stopping() {
             tracker.failures.fetch_add(1, Ordering::Relaxed);
-            tracing::warn!("archive: {problem}");
+            // The status shows the current problem, whose text may differ at every attempt.
+            if shown.is_empty() {
+                tracing::warn!("archive: {problem}");
+            }
         }
-        *tracker.problem.lock() = problem;
+        *shown = problem;
     }
 
     fn run_pass(&mut self) -> Result<(), String> {

@@ -52,8 +52,8 @@ struct Retries {
     store_upto: u64,
     /// Requests that were purged from the store, but are not done.
     purged_from_store: BTreeSet<RequestId>,
-    /// The last failure that was logged for each request.
-    logged: BTreeMap<RequestId, WriteFailure>,
+    /// Requests whose failure has been logged.
+    failed: BTreeSet<RequestId>,
 }
 
 impl Retries {
@@ -62,17 +62,22 @@ impl Retries {
         job.upto == self.store_upto && job.requests.iter().all(|id| self.purged_from_store.contains(id))
     }
 
-    /// Records a failure, and returns whether it is new for any of the requests.
-    fn note_failure(&mut self, requests: &[RequestId], failure: &WriteFailure) -> bool {
-        let is_new = requests.iter().any(|id| self.logged.get(id) != Some(failure));
-        self.logged.extend(requests.iter().map(|id| (*id, failure.clone())));
-        is_new
+    fn note_store_purged(&mut self, job: &PurgeJob) {
+        self.store_upto = job.upto;
+        self.purged_from_store.extend(&job.requests);
+    }
+
+    /// Records a failure, and returns whether it is the first for any of the requests.
+    fn note_failure(&mut self, requests: &[RequestId]) -> bool {
+        let before = self.failed.len();
+        self.failed.extend(requests);
+        self.failed.len() > before
     }
 
     fn forget(&mut self, requests: &[RequestId]) {
         for id in requests {
             self.purged_from_store.remove(id);
-            self.logged.remove(id);
+            self.failed.remove(id);
         }
     }
 }
@@ -85,7 +90,7 @@ impl Purger {
             let outcome = self.clean(&job, &mut retries);
             match &outcome {
                 Ok(_) => retries.forget(&job.requests),
-                Err(failure) if !self.is_stopping() && retries.note_failure(&job.requests, failure) => {
+                Err(failure) if !self.is_stopping() && retries.note_failure(&job.requests) => {
                     tracing::error!(?failure, "erased events are still in files; the purge will be retried");
                 }
                 Err(_) => {}
@@ -107,8 +112,7 @@ impl Purger {
         let is_retry = retries.is_store_purged(job);
         if !is_retry {
             purge_store()?;
-            retries.store_upto = job.upto;
-            retries.purged_from_store.extend(&job.requests);
+            retries.note_store_purged(job);
         }
         while let Some(purged) = retries.index_purges.last() {
             if !self.wait(purged) {
@@ -140,5 +144,33 @@ impl Purger {
 
     fn is_stopping(&self) -> bool {
         self.shared.stopped.load(Ordering::Acquire)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn job(requests: &[u8], upto: u64) -> PurgeJob {
+        let requests = requests.iter().map(|n| RequestId([*n; 16])).collect();
+        PurgeJob { ranges: Vec::new(), requests, upto, purged: crossbeam_channel::never() }
+    }
+
+    #[test]
+    fn the_store_needs_another_purge_for_a_new_request_or_batch() {
+        let mut retries = Retries::default();
+        retries.note_store_purged(&job(&[1, 2], 7));
+        assert!(retries.is_store_purged(&job(&[2], 7)));
+        assert!(!retries.is_store_purged(&job(&[2], 8)));
+        assert!(!retries.is_store_purged(&job(&[2, 3], 7)));
+        retries.forget(&job(&[2], 7).requests);
+        assert!(!retries.is_store_purged(&job(&[2], 7)), "a released hold reopens a request");
+    }
+
+    #[test]
+    fn only_the_first_failure_of_a_request_is_logged() {
+        let mut retries = Retries::default();
+        let logged = [&[1, 2][..], &[1], &[2], &[2, 3]].map(|ids| retries.note_failure(&job(ids, 0).requests));
+        assert_eq!(logged, [true, false, false, true]);
     }
 }
