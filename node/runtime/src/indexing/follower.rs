@@ -328,7 +328,8 @@ impl Follower {
         }
         let dropped = AllDroppedBodies::of(&*self.store);
         let is_dropped = |block, class| dropped.has(block, class);
-        if self.retiring.is_empty() && dropped != self.retired {
+        let is_retry_due = self.rewrite_failed.values().any(|at| at.elapsed() >= AFTER_FAILED_REWRITE);
+        if self.retiring.is_empty() && (dropped != self.retired || is_retry_due) {
             self.retiring = self.partitions().with_dropped(&is_dropped);
             self.rewrite_failed.retain(|_, at| at.elapsed() < AFTER_FAILED_REWRITE);
             self.retiring.retain(|name| !self.rewrite_failed.contains_key(name));
