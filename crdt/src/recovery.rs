@@ -90,6 +90,7 @@ pub(crate) fn run<E: Engine>(
         backfills: None,
         doubted: BTreeSet::new(),
         doubt: false,
+        unidentified: 0,
         partial: BTreeSet::new(),
         dropped: BTreeMap::new(),
         ops: Vec::new(),
@@ -119,6 +120,8 @@ struct Recovery<'a, E> {
     doubted: BTreeSet<LogNumber>,
     /// Set if something unidentifiable was truncated, which makes every log suspect.
     doubt: bool,
+    /// Truncated rows of the local sequence whose blocks have not been found yet.
+    unidentified: usize,
     /// Logs whose row is of an older format.
     partial: BTreeSet<LogNumber>,
     /// The drop records of the logs, stored separately in case their rows are rebuilt.

@@ -76,8 +76,9 @@ impl<E: Engine> Recovery<'_, E> {
                     self.cut_block(block, "its commit was never finished".to_owned())?;
                 }
                 Ok(row) => break Some((block.seq, row.signed.hash)),
-                // The truncated entry that could not be identified was this block's.
-                Err(why) if self.doubt && !self.has_arrived(block)? => {
+                // No readable row names this block, so it is taken for that of a truncated row.
+                Err(why) if self.unidentified > 0 && !self.has_arrived(block)? => {
+                    self.unidentified -= 1;
                     self.cut_block(block, format!("header: {why}"))?;
                 }
                 Err(why) => match self.hash_of_damaged(block) {
