@@ -26,6 +26,8 @@ pub(super) struct ReportedEpisode {
     evicted: u64,
     /// Whether it has changed since it was last reported.
     is_pending: bool,
+    /// Whether it has been reported under its current id.
+    is_known: bool,
 }
 
 /// The windows that bound a revision.
@@ -71,12 +73,13 @@ impl ReportedEpisode {
 
     /// Takes over the history of an earlier version that it overlaps. Windows before `kept` have been evicted.
     fn succeed(&mut self, old: &ReportedEpisode, kept: i64) {
-        self.former.extend(old.former.iter().chain([&old.episode.id]));
+        self.former.extend(old.former.iter().chain(old.is_known.then_some(&old.episode.id)));
         if self.first == old.first {
             if self.first < kept {
                 self.begin_as(old);
             }
             self.episode.unheard.clone_from(&old.episode.unheard);
+            self.is_known = old.is_known;
             self.is_pending = old.is_pending || (self.last, &self.episode) != (old.last, &old.episode);
         }
     }
@@ -116,6 +119,7 @@ impl Series {
         for old in before.values() {
             match rebuilt.iter_mut().find(|new| new.overlaps(old)) {
                 Some(new) => new.succeed(old, bounds.kept),
+                None if !old.is_known && old.former.is_empty() => {}
                 None if old.first > bounds.floor && old.first >= bounds.kept => {
                     withdrawn.push(Episode { withdrawn: true, ..old.with_aliases(plan, &old.former) });
                 }
@@ -144,7 +148,7 @@ impl Series {
         let changed = self.reported.range_mut(floor + 1..).filter_map(|(_, reported)| {
             let unheard = plan.unheard(reported.last, last_seen);
             let is_changed = std::mem::take(&mut reported.is_pending) || unheard != reported.episode.unheard;
-            reported.episode.unheard = unheard;
+            (reported.episode.unheard, reported.is_known) = (unheard, true);
             is_changed.then(|| reported.with_aliases(plan, &reported.former))
         });
         changed.collect()
@@ -190,7 +194,7 @@ impl Series {
             unheard: Vec::new(),
             withdrawn: false,
         };
-        ReportedEpisode { episode, first, last, former: BTreeSet::new(), evicted: 0, is_pending: true }
+        ReportedEpisode { episode, first, last, former: BTreeSet::new(), evicted: 0, is_pending: true, is_known: false }
     }
 
     /// Returns the earliest evidence of a run.

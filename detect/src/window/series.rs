@@ -24,6 +24,8 @@ pub(super) struct Series {
     pub(super) held: BTreeMap<i64, Vec<TimedEvent>>,
     /// The first window that needs to be evaluated, perhaps again.
     next: i64,
+    /// The last window that has ever been evaluated.
+    evaluated: i64,
     /// By first window.
     pub(super) reported: BTreeMap<i64, ReportedEpisode>,
 }
@@ -78,7 +80,13 @@ impl Cell {
 
 impl Series {
     pub(super) fn new() -> Series {
-        Series { cells: BTreeMap::new(), held: BTreeMap::new(), next: i64::MAX, reported: BTreeMap::new() }
+        Series {
+            cells: BTreeMap::new(),
+            held: BTreeMap::new(),
+            next: i64::MAX,
+            evaluated: i64::MIN,
+            reported: BTreeMap::new(),
+        }
     }
 
     /// Adds a partial. Returns the growth in bytes, or `None` if it was already known.
@@ -102,7 +110,8 @@ impl Series {
             (false, true) => complete.min(last.saturating_add(plan.remember)),
             (false, false) => complete.min(last),
         };
-        let to = to.min(upto);
+        // All results from `from` on are replaced, so none of them may be left out.
+        let to = to.min(upto.max(self.evaluated));
         if from > to {
             return None;
         }
@@ -115,7 +124,7 @@ impl Series {
         let holding = numbers.into_iter().filter_map(|number| Some((number, self.holds(plan, number, &past)?)));
         let holding: Vec<_> = holding.collect();
         self.held.extend(holding);
-        self.next = to + 1;
+        (self.next, self.evaluated) = (to + 1, self.evaluated.max(to));
         Some(from)
     }
 

@@ -1,6 +1,6 @@
 //! Verifies that overflow evicts the oldest data first and is reported.
 
-use vigil_model::Timestamp;
+use vigil_model::{Episode, Timestamp};
 
 use super::given::*;
 use crate::Rule;
@@ -140,4 +140,42 @@ fn long_episodes_of_many_groups_do_not_displace_any_group() {
     }
     let beginnings: Vec<Timestamp> = windows.episodes().iter().map(|episode| episode.from).collect();
     assert_eq!(beginnings, [Timestamp(BEGIN); 16]);
+}
+
+/// Returns the partials of one event in each of ten-minute windows, as counted by a node.
+fn of_node(rules: &[Rule], node: u8, windows: std::ops::Range<i64>) -> Vec<Partial> {
+    let events: Vec<Event> = windows.map(|window| event(window * 10 * MINUTE + SECOND, &[])).collect();
+    let mut partials = counted(rules, &events);
+    partials.sort_by_key(|partial| partial.start);
+    partials.into_iter().map(|partial| Partial { log: log(node, 1), ..partial }).collect()
+}
+
+#[test]
+fn late_partials_that_cause_an_eviction_withdraw_nothing() {
+    let rules = [when("window: 10m\nwhen: count > 0")];
+    let now = Timestamp(BEGIN + 10 * HOUR);
+    let mut windows = Windows::with_memory(&rules, now, 48 << 10);
+    for partial in [of_node(&rules, 1, 0..20), of_node(&rules, 1, 25..40)].concat() {
+        windows.add(&partial);
+    }
+    let ids = |episodes: Vec<Episode>| episodes.iter().map(|it| (it.id, it.withdrawn)).collect::<Vec<_>>();
+    let before = ids(windows.judge(now, &last_seen(&[])));
+    assert_eq!((before.len(), windows.overflowing().count()), (2, 0));
+    (2..8).flat_map(|node| of_node(&rules, node, 0..20)).for_each(|partial| windows.add(&partial));
+    assert_eq!(windows.overflowing().count(), 1);
+    assert!(ids(windows.judge(now, &last_seen(&[]))).iter().all(|reported| before.contains(reported)));
+}
+
+#[test]
+fn what_held_only_while_the_log_was_being_read_is_not_reported() {
+    let rules = [when("window: 10m\nremember: 30m\nwhen: count < 2")];
+    let now = Timestamp(BEGIN + 20 * HOUR + 5 * MINUTE);
+    let mut windows = Windows::with_memory(&rules, now, 48 << 10);
+    // The partials of the second node lag by ten windows.
+    let (first, second) = (of_node(&rules, 1, 0..120), of_node(&rules, 2, 0..120));
+    for (first, second) in first.chunks(10).zip(second.chunks(10)) {
+        first.iter().chain(second).for_each(|partial| windows.add(partial));
+    }
+    assert_eq!(windows.overflowing().count(), 1);
+    assert_eq!(windows.judge(now, &last_seen(&[])), []);
 }
