@@ -43,6 +43,14 @@ pub(crate) struct Purger {
     pub(crate) core: Sender<CoreMessage>,
 }
 
+/// The parts of a job that can fail.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Step {
+    Store,
+    Index,
+    ColdStorage,
+}
+
 /// What failed jobs leave for their retries.
 #[derive(Default)]
 struct Retries {
@@ -52,8 +60,8 @@ struct Retries {
     store_upto: u64,
     /// Requests that were purged from the store, but are not done.
     purged_from_store: BTreeSet<RequestId>,
-    /// Requests whose failure has been logged.
-    failed: BTreeSet<RequestId>,
+    /// The step in which each request failed last. The text of an error may differ at every attempt.
+    failed: BTreeMap<RequestId, Step>,
 }
 
 impl Retries {
@@ -67,11 +75,11 @@ impl Retries {
         self.purged_from_store.extend(&job.requests);
     }
 
-    /// Records a failure, and returns whether it is the first for any of the requests.
-    fn note_failure(&mut self, requests: &[RequestId]) -> bool {
-        let before = self.failed.len();
-        self.failed.extend(requests);
-        self.failed.len() > before
+    /// Records a failure, and returns whether it is new for any of the requests.
+    fn note_failure(&mut self, requests: &[RequestId], step: Step) -> bool {
+        let is_new = requests.iter().any(|id| self.failed.get(id) != Some(&step));
+        self.failed.extend(requests.iter().map(|id| (*id, step)));
+        is_new
     }
 
     fn forget(&mut self, requests: &[RequestId]) {
@@ -90,22 +98,22 @@ impl Purger {
             let outcome = self.clean(&job, &mut retries);
             match &outcome {
                 Ok(_) => retries.forget(&job.requests),
-                Err(failure) if !self.is_stopping() && retries.note_failure(&job.requests) => {
+                Err((step, failure)) if !self.is_stopping() && retries.note_failure(&job.requests, *step) => {
                     tracing::error!(?failure, "erased events are still in files; the purge will be retried");
                 }
                 Err(_) => {}
             }
             // The core thread outlives this one except during shutdown; the job is then repeated after the restart.
-            let _ = self.core.send(CoreMessage::Purged { outcome });
+            let _ = self.core.send(CoreMessage::Purged { outcome: outcome.map_err(|(_, failure)| failure) });
         }
     }
 
     /// Returns how many events legal holds preserve in cold storage only. The index is purged concurrently.
-    fn clean(&self, job: &PurgeJob, retries: &mut Retries) -> Result<BTreeMap<RequestId, u64>, WriteFailure> {
-        let stopping = || WriteFailure::Io("the node is stopping".to_owned());
-        let purge_store = || self.erasing.store.purge(&job.ranges).map_err(|error| failure(&error));
+    fn clean(&self, job: &PurgeJob, retries: &mut Retries) -> Result<BTreeMap<RequestId, u64>, (Step, WriteFailure)> {
+        let stopping = |step| (step, WriteFailure::Io("the node is stopping".to_owned()));
+        let purge_store = || self.erasing.store.purge(&job.ranges).map_err(|error| (Step::Store, failure(&error)));
         if self.is_stopping() {
-            return Err(stopping());
+            return Err(stopping(Step::Store));
         }
         retries.index_purges.push(job.purged.clone());
         // Cold storage may be unreachable for months, and each retry would rewrite the same files of the store.
@@ -116,12 +124,12 @@ impl Purger {
         }
         while let Some(purged) = retries.index_purges.last() {
             if !self.wait(purged) {
-                return Err(stopping());
+                return Err(stopping(Step::Index));
             }
             retries.index_purges.pop();
         }
-        self.erasing.marks.take_upto(job.upto).map_err(|error| WriteFailure::Io(error.to_string()))?;
-        let held = self.cold_storage.erase(&job.requests).map_err(WriteFailure::Io)?;
+        self.erasing.marks.take_upto(job.upto).map_err(|error| (Step::Index, WriteFailure::Io(error.to_string())))?;
+        let held = self.cold_storage.erase(&job.requests).map_err(|why| (Step::ColdStorage, WriteFailure::Io(why)))?;
         if is_retry {
             // Bodies that a legal hold kept may have been dropped meanwhile.
             purge_store()?;
@@ -168,9 +176,11 @@ mod tests {
     }
 
     #[test]
-    fn only_the_first_failure_of_a_request_is_logged() {
+    fn a_failure_is_logged_once_for_a_request_and_step() {
         let mut retries = Retries::default();
-        let logged = [&[1, 2][..], &[1], &[2], &[2, 3]].map(|ids| retries.note_failure(&job(ids, 0).requests));
+        let logged = [&[1, 2][..], &[1], &[2], &[2, 3]]
+            .map(|ids| retries.note_failure(&job(ids, 0).requests, Step::ColdStorage));
         assert_eq!(logged, [true, false, false, true]);
+        assert!(retries.note_failure(&job(&[1], 0).requests, Step::Store));
     }
 }
