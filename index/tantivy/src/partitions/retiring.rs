@@ -16,11 +16,11 @@ use crate::partition::{PartitionId, PartitionName};
 use crate::{IndexError, PurgeSource, opening};
 
 /// The outcome of [`Partitions::retire`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Retired {
     Done,
-    /// The partition stays usable, and [`Partitions::with_dropped`] returns it again.
-    RewriteFailed,
+    /// Holds the reason. The partition stays usable, and [`Partitions::with_dropped`] returns it again.
+    RewriteFailed(String),
 }
 
 /// The first seq of each log and class among some bodies.
@@ -103,10 +103,12 @@ impl Partitions {
             if contents.held.0.is_empty() {
                 return all.remove(id).map(|()| Retired::Done);
             }
-            let is_done = !contents.is_worth_rewriting() || all.rewrite(id, &index, is_dropped)?;
-            all.partitions.get_mut(&id).expect("it was just read").first_seqs = is_done.then_some(contents.held);
+            let retired =
+                if contents.is_worth_rewriting() { all.rewrite(id, &index, is_dropped)? } else { Retired::Done };
+            let first_seqs = (retired == Retired::Done).then_some(contents.held);
+            all.partitions.get_mut(&id).expect("it was just read").first_seqs = first_seqs;
             all.show();
-            Ok(if is_done { Retired::Done } else { Retired::RewriteFailed })
+            Ok(retired)
         })
     }
 
@@ -119,11 +121,10 @@ impl Partitions {
         sound && self.committed == self.added && self.waiting.is_empty() && !self.failed
     }
 
-    /// Returns whether it succeeded. A full disk is no reason to give up the partition: queries skip dropped bodies.
-    fn rewrite(&mut self, id: PartitionId, index: &Index, is_dropped: IsDropped<'_>) -> Result<bool, IndexError> {
-        let Err(error) = self.purge_documents(id, index, &Dropped(is_dropped)) else { return Ok(true) };
-        tracing::warn!(partition = %id, %error, "cannot remove deleted events from the index; retrying later");
-        self.clean_up(id, index).map(|()| false)
+    /// A full disk is no reason to give up the partition: queries skip dropped bodies.
+    fn rewrite(&mut self, id: PartitionId, index: &Index, is_dropped: IsDropped<'_>) -> Result<Retired, IndexError> {
+        let Err(error) = self.purge_documents(id, index, &Dropped(is_dropped)) else { return Ok(Retired::Done) };
+        self.clean_up(id, index).map(|()| Retired::RewriteFailed(error.to_string()))
     }
 
     fn contents(&self, id: PartitionId, is_dropped: IsDropped<'_>) -> Result<Contents, IndexError> {

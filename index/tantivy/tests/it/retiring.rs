@@ -133,7 +133,7 @@ fn a_failed_rewrite_keeps_the_partition_and_is_repeated() {
     let lock = day.join(".tantivy-writer.lock");
     fs::remove_file(&lock).and_then(|()| fs::create_dir(&lock)).expect("writable");
     let name = PartitionName::parse("2026-11-21").expect("a day");
-    assert_eq!(partitions.retire(name, &|block, _| block.seq < 2).expect("no error"), Retired::RewriteFailed);
+    assert!(matches!(partitions.retire(name, &|block, _| block.seq < 2), Ok(Retired::RewriteFailed(_))));
     assert!(has_word(&day, "zanzibar"));
     assert_eq!(indexed(&partitions, Class::Control), [2].into());
     fs::remove_dir(&lock).expect("writable");

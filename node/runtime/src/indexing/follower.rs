@@ -80,8 +80,8 @@ pub(crate) struct Follower {
     pub(crate) retired: AllDroppedBodies,
     /// The partitions that this check found and that are still to be retired, oldest last.
     pub(crate) retiring: Vec<PartitionName>,
-    /// The partitions whose rewrite failed recently, most likely on a full disk, and when.
-    pub(crate) rewrite_failed: BTreeMap<PartitionName, Instant>,
+    /// The partitions whose last rewrite failed, most likely on a full disk, and when; `None` once a retry is queued.
+    pub(crate) rewrite_failed: BTreeMap<PartitionName, Option<Instant>>,
     /// Whether the last step retired a partition. Catching up after that needs no warning.
     pub(crate) has_retired: bool,
     /// Whether the end of the current catch-up is worth a warning. A short replay after a crash is not.
@@ -328,17 +328,22 @@ impl Follower {
         }
         let dropped = AllDroppedBodies::of(&*self.store);
         let is_dropped = |block, class| dropped.has(block, class);
-        let is_retry_due = self.rewrite_failed.values().any(|at| at.elapsed() >= AFTER_FAILED_REWRITE);
-        if self.retiring.is_empty() && (dropped != self.retired || is_retry_due) {
+        let is_due = |at: &Instant| at.elapsed() >= AFTER_FAILED_REWRITE;
+        if self.retiring.is_empty() && (dropped != self.retired || self.rewrite_failed.values().flatten().any(is_due)) {
             self.retiring = self.partitions().with_dropped(&is_dropped);
-            self.rewrite_failed.retain(|_, at| at.elapsed() < AFTER_FAILED_REWRITE);
-            self.retiring.retain(|name| !self.rewrite_failed.contains_key(name));
+            self.rewrite_failed.values_mut().for_each(|at| *at = at.filter(|at| !is_due(at)));
+            self.retiring.retain(|name| self.rewrite_failed.get(name).is_none_or(Option::is_none));
             self.retired = dropped.clone();
         }
         let Some(name) = self.retiring.pop() else { return Ok(false) };
         let mut partitions = self.partitions.take().expect("a step begins by opening the index");
-        if self.without_blocking_ingest(|| partitions.retire(name, &is_dropped))? == Retired::RewriteFailed {
-            self.rewrite_failed.insert(name, Instant::now());
+        match self.without_blocking_ingest(|| partitions.retire(name, &is_dropped))? {
+            Retired::Done => drop(self.rewrite_failed.remove(&name)),
+            Retired::RewriteFailed(error) => {
+                if self.rewrite_failed.insert(name, Some(Instant::now())).is_none() {
+                    tracing::warn!(partition = %name, error, "cannot remove deleted events from the index; retrying later");
+                }
+            }
         }
         self.resume(partitions);
         Ok(true)
