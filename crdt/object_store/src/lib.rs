@@ -263,6 +263,7 @@ mod tests {
             ("/mnt/archive", "write file:///mnt/archive"),
             ("ftp://host/dir", "`ftp` is not known"),
             ("file:///no/such/directory", "no directory"),
+            ("file://archive", "not an absolute path"),
             ("s3://", "has no bucket"),
         ] {
             let error = open(to).err().expect(to).to_string();

@@ -52,6 +52,10 @@ impl StoreLocation {
 
     pub(crate) fn open(&self, carrier: Arc<dyn HttpTransport>) -> Result<Opened, ObjectsError> {
         let opened = match self.to.split_once("://") {
+            // Creating the directory where a disk should be mounted would fill the wrong disk.
+            Some(("file", dir)) if dir.starts_with('/') && !FilePath::new(dir).is_dir() => {
+                return Err(ObjectsError::Store(format!("there is no directory `{dir}`, so create or mount it")));
+            }
             Some(("file", dir)) => directory(dir),
             Some(("s3", bucket)) => self.bucket(bucket, carrier),
             Some((other, _)) => Err(format!("`{other}` is not known")),
@@ -96,10 +100,9 @@ impl StoreLocation {
     }
 }
 
-/// Opens a directory, which must exist: creating it where a disk should be mounted would fill the wrong disk.
 fn directory(dir: &str) -> Result<Opened, String> {
-    if !dir.starts_with('/') || !FilePath::new(dir).is_dir() {
-        return Err(format!("there is no directory `{dir}`"));
+    if !dir.starts_with('/') {
+        return Err(format!("`{dir}` is not an absolute path"));
     }
     let store = LocalFileSystem::new_with_prefix(dir).map_err(|error| error.to_string())?;
     Ok((Arc::new(store.with_fsync(true)), Path::default()))
