@@ -29,6 +29,8 @@ use crate::{Context, interrupt};
 const SAVE_EVERY: Duration = Duration::from_secs(2);
 /// How long Ctrl-C waits for the progress to be saved.
 const LAST_NOTE: Duration = Duration::from_secs(3);
+/// Store files that are open at a time. Logs are read in order, so few are needed.
+const OPEN_FILES: u32 = 128;
 
 /// Runs the verification to completion.
 pub(super) fn run(context: &Context, args: &VerifyArgs, dir: &Path) -> Result<Exit, Failure> {
@@ -78,7 +80,8 @@ pub(crate) fn open(dir: &Path) -> Result<RocksStore, Failure> {
     let keys = load(&Layers::of_process(None, Vec::new())).settings().storage.keys;
     let cipher = unlock_to_read(log.parent().unwrap_or(&log), &keys)
         .map_err(|error| Failure::new(Exit::Config, error.to_string()))?;
-    RocksStore::open_apart(log, &Options { cipher, ..Options::default() }).map_err(|error| match error {
+    let options = Options { cipher, open_files: Some(OPEN_FILES), ..Options::default() };
+    RocksStore::open_apart(log, &options).map_err(|error| match error {
         StoreError::InUse(_) => Failure::new(Exit::No, format!("{} is in use by a running node", dir.display()))
             .hint("run `vigil audit verify` without --data-dir to verify through that node"),
         error => Failure::new(Exit::No, format!("{}: {error}", dir.display())),
