@@ -26,15 +26,17 @@ fn fill(node: &NodeProcess) {
     }
 }
 
-fn flip_in_largest_table(dir: &Path) {
-    let tables = std::fs::read_dir(dir).expect("the log is there").flatten().map(|entry| entry.path());
-    let tables = tables.filter(|path| path.extension().is_some_and(|end| end == "sst"));
+/// Flips a bit in the largest file with this extension, and returns its name.
+fn flip_in_largest(dir: &Path, extension: &str) -> String {
+    let files = std::fs::read_dir(dir).expect("the log is there").flatten().map(|entry| entry.path());
+    let files = files.filter(|path| path.extension().is_some_and(|end| end == extension));
     let size = |path: &PathBuf| path.metadata().map_or(0, |data| data.len());
-    let largest = tables.max_by_key(size).expect("a start writes what the last run logged into tables");
+    let largest = files.max_by_key(size).expect("there is such a file");
     let mut bytes = std::fs::read(&largest).expect("readable");
     let middle = bytes.len() / 2;
     bytes[middle] ^= 0x10;
     std::fs::write(&largest, bytes).expect("writable");
+    largest.file_name().expect("a file").to_string_lossy().into_owned()
 }
 
 fn ask(node: &NodeProcess, query: &str) -> Value {
@@ -64,7 +66,7 @@ fn what_cannot_be_read_is_named_before_and_after_a_rebuild() {
     node.wait_indexed();
     assert_eq!(node.stop().code, Some(0));
     assert_eq!(NodeProcess::start(&dir).stop().code, Some(0));
-    flip_in_largest_table(&dir.join("log"));
+    flip_in_largest(&dir.join("log"), "sst");
 
     let node = NodeProcess::start(&dir);
     let before = ask(&node, "message:*");
@@ -85,4 +87,20 @@ fn what_cannot_be_read_is_named_before_and_after_a_rebuild() {
     assert_eq!(node.client().ingest("{\"host\":\"after\"}\n")["accepted"], 1, "the node goes on");
     assert_eq!(found(&ask(&node, "n:*")), left);
     assert_eq!(node.stop().code, Some(0));
+}
+
+#[test]
+fn a_damaged_write_ahead_log_is_named_even_without_an_index() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let data = place.path().join("data");
+    let node = NodeProcess::start(&data);
+    fill(&node);
+    node.kill();
+    let name = flip_in_largest(&data.join("log"), "log");
+    std::fs::remove_dir_all(data.join("index")).expect("the index is there");
+
+    let node = NodeProcess::start(&data);
+    assert!(node.client().count("*") < EVENTS);
+    let warnings = node.client().get("/v1/status", &[]).expect("reachable").json()["warnings"].to_string();
+    assert!(warnings.contains(&name) && warnings.contains("lost by the disk"), "{warnings}");
 }

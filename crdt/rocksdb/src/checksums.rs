@@ -6,6 +6,7 @@ use rocksdb::{DB, DBRecoveryMode, Error, ErrorKind};
 use vigil_crdt::engine::Table;
 
 use crate::engine::family;
+use crate::purge::named;
 
 /// Reads every row; the error names the first damaged file.
 pub fn verify_checksums(dir: &Path) -> Result<(), String> {
@@ -21,9 +22,12 @@ pub fn verify_checksums(dir: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Reports damage in a write-ahead log, after which a normal start would silently drop everything.
+/// Describes damage in a write-ahead log, after which opening the store silently drops everything.
 pub fn write_ahead_damage(dir: &Path) -> Option<String> {
-    open(dir).err().filter(|error| error.kind() == ErrorKind::Corruption).map(String::from)
+    let error = open(dir).err().filter(|error| error.kind() == ErrorKind::Corruption)?;
+    // RocksDB does not say which file it is.
+    let logs = Vec::from_iter(named(dir, ".log")).join(" or ");
+    Some(format!("the write-ahead log {logs} in {} is damaged ({error})", dir.display()))
 }
 
 fn open(dir: &Path) -> Result<DB, Error> {

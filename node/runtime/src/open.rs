@@ -12,7 +12,7 @@ use crossbeam_channel::{Receiver, bounded};
 use vigil_crdt::audit::Damage;
 use vigil_crdt::control::{Control, Entry};
 use vigil_crdt::{LogStore, Recovered};
-use vigil_crdt_rocksdb::{Options, RocksStore};
+use vigil_crdt_rocksdb::{Options, RocksStore, write_ahead_damage};
 use vigil_index_tantivy::{PartitionOptions, Partitions, Verify};
 use vigil_model::LogId;
 use vigil_model::cipher::Cipher;
@@ -44,7 +44,7 @@ pub(crate) struct Opened {
     pub(super) membership: Control,
     pub(super) partitions: Partitions,
     pub(super) recovered: Recovered,
-    /// A warning if the index shows that the log has lost its end; otherwise empty.
+    /// A warning if the log has lost its end; otherwise empty.
     pub(super) lost_end: String,
     /// When opening started.
     pub(super) begun: Instant,
@@ -60,6 +60,7 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
     let unlocked = unlock(dir, &settings.storage.keys)?;
     make_private_dir(dir)?;
     let cipher = unlocked.as_ref().map(|unlocked| unlocked.cipher.clone());
+    let damaged_log = write_ahead_damage(&dir.join("log"));
     let store =
         Arc::new(RocksStore::open(dir.join("log"), &Options { cipher: cipher.clone(), ..store_options(settings) })?);
     let (damage_sender, damage_reports) = bounded(DAMAGE_REPORTS_MAX);
@@ -90,7 +91,7 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
     marks.clear()?;
     // An earlier release leaves these behind.
     let _ = (std::fs::remove_dir_all(dir.join("index.old")), std::fs::remove_file(dir.join("index.dropped")));
-    let lost_end = partitions.was_ahead().map_or_else(String::new, |seen| lost_end(seen, recovered.local_seq));
+    let lost_end = lost_end(damaged_log, partitions.was_ahead(), recovered.local_seq);
     let plain_left = unlocked.as_ref().is_some_and(|unlocked| unlocked.plain_left);
     let encryptor = plain_left.then(|| BodyEncryptor { store: store.clone(), dir: dir.clone() });
     Ok(Opened {
@@ -108,12 +109,18 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
     })
 }
 
-/// The index only holds durable data. If it is ahead of the log, the disk lost data and RocksDB opened without
-/// reporting it.
-fn lost_end(seen: u64, local_seq: u64) -> String {
+/// Describes a loss that RocksDB does not report. The index only holds durable data, so if it has `seen` more than the
+/// log, the loss is certain; a damaged write-ahead log may also be an unfinished write.
+fn lost_end(damaged_log: Option<String>, seen: Option<u64>, local_seq: u64) -> String {
+    let loss = match seen {
+        Some(seen) => format!(", but the index had seen block {seen}: acknowledged events were lost by the disk"),
+        None if damaged_log.is_some() => ": any later events were lost by the disk".to_owned(),
+        None => return String::new(),
+    };
+    let cause = damaged_log.map_or_else(String::new, |damage| format!("{damage}; "));
     format!(
-        "the log ends at block {local_seq} of the local sequence, but the index had seen block {seen}: acknowledged \
-         events were lost by the disk; what peers hold is fetched again, for the rest restore a backup"
+        "{cause}the log ends at block {local_seq} of the local sequence{loss}; what peers hold is fetched again, for the \
+         rest restore a backup"
     )
 }
 

@@ -56,10 +56,8 @@ pub(super) fn run(context: &Context, args: &VerifyArgs, dir: &Path) -> Result<Ex
     let exit = report(context, &walk, None)?;
     let differs = kept.is_some_and(|kept| differs(context, &store, &kept));
     let damage = vigil_crdt_rocksdb::write_ahead_damage(&log_dir(dir));
-    if let Some(why) = &damage {
-        let text = format!(
-            "a write-ahead log (log/*.log) is damaged ({why}): a start drops the events behind that place, and fetches what peers hold"
-        );
+    if let Some(damage) = &damage {
+        let text = format!("{damage}: a start drops the events behind that place, and fetches what peers hold");
         print_stderr(&context.style.paint_error(Paint::Red, &text));
     }
     Ok(if differs || damage.is_some() { Exit::Integrity } else { exit })
