@@ -133,8 +133,13 @@ impl Series {
 
     /// Removes former ids that belong to an episode, as they do again after a split.
     fn drop_reused_ids(&mut self) {
-        let ids: BTreeSet<IncidentId> = self.reported.values().map(|reported| reported.episode.id).collect();
-        self.reported.values_mut().for_each(|reported| reported.former.retain(|id| !ids.contains(id)));
+        let former: BTreeSet<IncidentId> = self.reported.values().flat_map(|it| &it.former).copied().collect();
+        let mut reused = BTreeSet::new();
+        for reported in self.reported.values_mut().filter(|reported| former.contains(&reported.episode.id)) {
+            reported.is_known = true;
+            reused.insert(reported.episode.id);
+        }
+        self.reported.values_mut().for_each(|reported| reported.former.retain(|id| !reused.contains(id)));
     }
 
     /// Returns the episodes that started after the window `floor` and differ from what was reported, if only in their
