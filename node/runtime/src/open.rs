@@ -63,6 +63,10 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
     let damaged_log = write_ahead_damage(&dir.join("log"));
     let store =
         Arc::new(RocksStore::open(dir.join("log"), &Options { cipher: cipher.clone(), ..store_options(settings) })?);
+    if let Some(damage) = &damaged_log {
+        // Opening has removed that file, so nothing would report it if this start failed.
+        tracing::error!("{damage}; what followed the damage is dropped");
+    }
     let (damage_sender, damage_reports) = bounded(DAMAGE_REPORTS_MAX);
     store.watch(Box::new(move |error| drop(Damage::met(error).map(|damage| damage_sender.try_send(damage)))));
     #[cfg(unix)]
@@ -114,7 +118,9 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
 fn lost_end(damaged_log: Option<String>, seen: Option<u64>, local_seq: u64) -> String {
     let loss = match seen {
         Some(seen) => format!(", but the index had seen block {seen}: acknowledged events were lost by the disk"),
-        None if damaged_log.is_some() => ": any later events were lost by the disk".to_owned(),
+        None if damaged_log.is_some() => {
+            ": unless a power failure interrupted the last write, later events were lost by the disk".to_owned()
+        }
         None => return String::new(),
     };
     let cause = damaged_log.map_or_else(String::new, |damage| format!("{damage}; "));

@@ -80,7 +80,7 @@ pub(crate) struct Follower {
     pub(crate) retired: AllDroppedBodies,
     /// The partitions that this check found and that are still to be retired, oldest last.
     pub(crate) retiring: Vec<PartitionName>,
-    /// The partitions whose last rewrite failed, most likely on a full disk, and when; `None` once a retry is queued.
+    /// The partitions whose last rewrite failed, most likely on a full disk, and when; `None` once the delay is over.
     pub(crate) rewrite_failed: BTreeMap<PartitionName, Option<Instant>>,
     /// Whether the last step retired a partition. Catching up after that needs no warning.
     pub(crate) has_retired: bool,
