@@ -2,14 +2,17 @@
 
 use std::path::Path;
 
-use rocksdb::{DB, DBRecoveryMode, Error, ErrorKind};
+use rocksdb::{DB, DBRecoveryMode, Error};
 use vigil_crdt::engine::Table;
 
 use crate::engine::family;
-use crate::purge::named;
+use crate::write_ahead_damage;
 
 /// Reads every row; the error names the first damaged file.
 pub fn verify_checksums(dir: &Path) -> Result<(), String> {
+    if let Some(damage) = write_ahead_damage(dir) {
+        return Err(damage);
+    }
     let database = open(dir)?;
     for table in Table::ALL {
         let mut rows = database.raw_iterator_cf(family(&database, table));
@@ -20,14 +23,6 @@ pub fn verify_checksums(dir: &Path) -> Result<(), String> {
         rows.status()?;
     }
     Ok(())
-}
-
-/// Describes damage in a write-ahead log, after which opening the store silently drops everything.
-pub fn write_ahead_damage(dir: &Path) -> Option<String> {
-    let error = open(dir).err().filter(|error| error.kind() == ErrorKind::Corruption)?;
-    // RocksDB does not say which file it is.
-    let logs = Vec::from_iter(named(dir, ".log")).join(" or ");
-    Some(format!("the write-ahead log {logs} in {} is damaged ({error})", dir.display()))
 }
 
 fn open(dir: &Path) -> Result<DB, Error> {
@@ -60,6 +55,6 @@ mod tests {
         }
         database.flush_cf(flushed).expect("there is room");
         drop(database);
-        assert_eq!((write_ahead_damage(dir.path()), verify_checksums(dir.path())), (None, Ok(())));
+        assert_eq!(verify_checksums(dir.path()), Ok(()));
     }
 }

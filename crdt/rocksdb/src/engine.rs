@@ -17,7 +17,7 @@ use crate::database::Setup;
 use crate::disk_space::{DiskSpace, disk_bytes};
 use crate::encryption::ValueCipher;
 use crate::reclaim::{self, Reclaimer};
-use crate::{Options, files, format, purge};
+use crate::{Options, files, format, purge, write_ahead};
 
 /// Bytes of bodies that [`RocksEngine::encrypt_some`] rewrites per call, while other writes are blocked.
 const ENCRYPT_BATCH_BYTES: usize = 2 << 20;
@@ -54,6 +54,8 @@ impl RocksEngine {
     pub fn open(dir: &Path, options: &Options) -> Result<RocksEngine, StoreError> {
         let encrypted = options.cipher.is_some();
         format::check(dir, encrypted)?;
+        write_ahead::replace_damaged_types(dir)
+            .map_err(|error| StoreError::Io(format!("{}: {error}", dir.display())))?;
         let setup = Setup::new(options);
         let database = setup.open(dir).map_err(|error| cannot_open(dir, &error))?;
         format::raise(dir, encrypted)?;

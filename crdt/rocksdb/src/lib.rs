@@ -16,12 +16,14 @@ mod purge;
 mod read_only;
 mod reclaim;
 mod store;
+mod write_ahead;
 
-pub use checksums::{verify_checksums, write_ahead_damage};
+pub use checksums::verify_checksums;
 pub use codec::ZstdCodec;
 pub use engine::{EncryptionBatch, RocksEngine};
 pub use format::is_encrypted;
 pub use store::{RocksStore, Watcher};
+pub use write_ahead::write_ahead_damage;
 
 use std::sync::Arc;
 

@@ -114,7 +114,7 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
 }
 
 /// Describes a loss that RocksDB does not report. The index only holds durable data, so if it has `seen` more than the
-/// log, the loss is certain; a damaged write-ahead log may also be an unfinished write.
+/// log, the loss is certain; a power failure may damage a write that was never acknowledged.
 fn lost_end(damaged_log: Option<String>, seen: Option<u64>, local_seq: u64) -> String {
     let loss = match seen {
         Some(seen) => format!(", but the index had seen block {seen}: acknowledged events were lost by the disk"),

@@ -121,11 +121,34 @@ fn a_write_ahead_log_cut_anywhere_gives_a_whole_prefix() {
         let copy = directory();
         copy_all(dir.path(), copy.path());
         fs::write(copy.path().join(file.file_name().expect("a file")), &bytes[..end]).expect("writable");
+        assert_eq!(write_ahead_damage(copy.path()), None, "a crash leaves such an end");
         let store = open(copy.path());
         let held = store.recovered().local_seq as usize;
         assert!(held < blocks.len() && store.recovered().cut.is_empty());
         holds(&store, &blocks[..held]);
         fill(&store, &mut Author::new(2, 2), held as u64 + 1, 2, 10);
+    }
+}
+
+#[test]
+fn every_flipped_bit_in_a_record_header_of_an_older_write_ahead_log_is_reported_and_the_store_opens() {
+    let dir = directory();
+    let blocks = filled(dir.path(), false);
+    let [file] = &files(dir.path(), "log")[..] else { panic!("one write-ahead log") };
+    let (name, bytes) = (file.file_name().expect("a file"), fs::read(file).expect("readable"));
+    let second = 7 + usize::from(u16::from_le_bytes([bytes[4], bytes[5]]));
+    // The high byte of the length, and the type.
+    for (record, at, bit) in [0, second].into_iter().flat_map(|record| (0..16).map(move |n| (record, 5 + n / 8, n % 8)))
+    {
+        let (copy, mut changed) = (directory(), bytes.clone());
+        copy_all(dir.path(), copy.path());
+        changed[record + at] ^= 1 << bit;
+        fs::write(copy.path().join(name), changed).expect("writable");
+        fs::write(copy.path().join("000099.log"), &bytes[..3]).expect("writable");
+        let damage = write_ahead_damage(copy.path()).expect("it is found");
+        assert!(damage.ends_with(&format!("{} is damaged at byte {record}", name.display())), "{damage}");
+        let store = open(copy.path());
+        holds(&store, &blocks[..store.recovered().local_seq as usize]);
     }
 }
 

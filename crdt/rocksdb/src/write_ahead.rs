@@ -1,0 +1,88 @@
+//! Finds damage in RocksDB's write-ahead logs, which RocksDB drops silently together with everything after it.
+//!
+//! A log consists of blocks of 32 KiB. Each holds whole records: a checksum (4 bytes), a length (2), a type (1) and the
+//! payload.
+
+use std::fs::{self, File};
+use std::io;
+use std::ops::RangeInclusive;
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+
+use crate::purge::named;
+
+const BLOCK_BYTES: usize = 32 << 10;
+const HEADER_BYTES: usize = 7;
+const TYPE_AT: usize = 6;
+/// The types that are written with this store's options: a whole batch, and its first, middle and last fragment.
+const TYPES: RangeInclusive<u8> = 1..=4;
+/// A type that has no meaning to RocksDB.
+const UNKNOWN_TYPE: u8 = 0x7f;
+
+/// A damaged record.
+struct Damage {
+    file: String,
+    offset: usize,
+    record_type: u8,
+}
+
+/// Describes the first damage in the write-ahead logs of a store that no process has open.
+pub fn write_ahead_damage(dir: &Path) -> Option<String> {
+    let Damage { file, offset, .. } = find(dir).into_iter().next()?;
+    Some(format!("the write-ahead log {} is damaged at byte {offset}", dir.join(file).display()))
+}
+
+/// Turns damaged record types into plain checksum errors. RocksDB 11.8 takes some types for those of a recycled log,
+/// and then reads the same record for ever.
+pub(crate) fn replace_damaged_types(dir: &Path) -> io::Result<()> {
+    for Damage { file, offset, .. } in find(dir).into_iter().filter(|damage| !TYPES.contains(&damage.record_type)) {
+        File::options().write(true).open(dir.join(file))?.write_all_at(&[UNKNOWN_TYPE], (offset + TYPE_AT) as u64)?;
+    }
+    Ok(())
+}
+
+/// Returns the first damaged record of each block, in order. RocksDB reports files that cannot be read.
+fn find(dir: &Path) -> Vec<Damage> {
+    let mut files = Vec::from_iter(named(dir, ".log"));
+    // Numbers have six digits or more.
+    files.sort_by_key(String::len);
+    files.retain(|file| fs::metadata(dir.join(file)).is_ok_and(|data| data.len() > 0));
+    let mut found = Vec::new();
+    for file in &files {
+        let bytes = fs::read(dir.join(file)).unwrap_or_default();
+        let is_newest = files.last() == Some(file);
+        // After a power failure, a file may end in zeros.
+        let written = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
+        for (start, block) in (0..).step_by(BLOCK_BYTES).zip(bytes.chunks(BLOCK_BYTES)) {
+            let damaged = first_damaged(block, is_newest).filter(|at| start + at < written);
+            found.extend(damaged.map(|at| Damage {
+                file: file.clone(),
+                offset: start + at,
+                record_type: block[at + TYPE_AT],
+            }));
+        }
+    }
+    found
+}
+
+/// Returns the offset of a block's first damaged record. A crash may leave the newest file with an unfinished one.
+fn first_damaged(block: &[u8], is_newest: bool) -> Option<usize> {
+    let mut at = 0;
+    while let Some(&[c0, c1, c2, c3, low, high, record_type]) = block[at..].first_chunk() {
+        let end = at + HEADER_BYTES + usize::from(u16::from_le_bytes([low, high]));
+        let Some(covered) = block.get(at + TYPE_AT..end) else {
+            let is_unfinished = is_newest && end <= BLOCK_BYTES && TYPES.contains(&record_type);
+            return (!is_unfinished).then_some(at);
+        };
+        if checksum(covered) != u32::from_le_bytes([c0, c1, c2, c3]) {
+            return Some(at);
+        }
+        at = end;
+    }
+    None
+}
+
+/// RocksDB's masked CRC-32C.
+fn checksum(bytes: &[u8]) -> u32 {
+    crc32c::crc32c(bytes).rotate_right(15).wrapping_add(0xa282_ead8)
+}
