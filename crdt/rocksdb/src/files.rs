@@ -17,6 +17,10 @@ const SMALL_SPLIT_BYTES: u64 = 1 << 20;
 const SMALL_SHARE: u64 = 128;
 /// Minimum number of consecutive small files that is worth a merge.
 const RUN_MIN: usize = 4;
+/// Neighbours up to this size together are always merged, which costs little more than the flush that wrote them.
+const TINY_BYTES: usize = 32 << 10;
+/// Maximum number of merges in one table per call, because retention waits meanwhile.
+const MERGES_MAX: usize = 4;
 
 /// Length of the log number with which the key of a body begins.
 pub(crate) const LOG_BYTES: usize = size_of::<LogNumber>();
@@ -63,18 +67,18 @@ pub(crate) fn compact(database: &DB, table: Table, first: &[u8], last: &[u8]) {
     database.compact_range_cf_opt(family(database, table), Some(first), Some(last), &options);
 }
 
-/// Merges the first run of small files of a table.
+/// Merges the runs of small files of a table.
 pub(crate) fn merge_small(database: &DB, table: Table, max_disk: Option<u64>) -> Result<(), Error> {
     let is_split = is_split_by_log(table);
     let small = if is_split { SMALL_SPLIT_BYTES } else { SMALL_BYTES };
     let small = max_disk.map_or(small, |max| small.min(max / SMALL_SHARE)) as usize;
-    if let Some([first, .., last]) = small_run(&of(database, table)?, small, is_split) {
-        compact(database, table, &first.first, &last.last);
+    for run in small_runs(&of(database, table)?, small, is_split).into_iter().take(MERGES_MAX) {
+        compact(database, table, &run[0].first, &run[run.len() - 1].last);
     }
     Ok(())
 }
 
-fn small_run(files: &[TableFile], small: usize, is_split: bool) -> Option<&[TableFile]> {
+fn small_runs(files: &[TableFile], small: usize, is_split: bool) -> Vec<&[TableFile]> {
     // Neighbours in an upper level may have gigabytes of a lower one between them, which a merge would rewrite.
     let is_apart = |a: &TableFile, b: &TableFile| {
         files.iter().any(|other| other.level > a.level && other.first <= b.last && a.first <= other.last)
@@ -83,13 +87,25 @@ fn small_run(files: &[TableFile], small: usize, is_split: bool) -> Option<&[Tabl
         let is_same_log = !is_split || a.first.get(..LOG_BYTES) == b.last.get(..LOG_BYTES);
         a.level > 0 && a.level == b.level && a.bytes.max(b.bytes) < small && is_same_log && !is_apart(a, b)
     };
-    let run = files.chunk_by(joins).map(without_large_head).find(|run| run.len() >= RUN_MIN)?;
-    let mut bytes = 0;
-    let fits = |file: &&TableFile| {
-        bytes += file.bytes;
-        bytes <= RUN_MIN * small
+    let worth_merging = |run| {
+        let merged = without_large_head(run);
+        if merged.len() >= RUN_MIN {
+            return Some(&merged[..count_within(merged.iter(), RUN_MIN * small)]);
+        }
+        let tiny = count_within(run.iter().rev(), TINY_BYTES);
+        (tiny > 1).then(|| &run[run.len() - tiny..])
     };
-    Some(&run[..run.iter().take_while(fits).count()])
+    files.chunk_by(joins).filter_map(worth_merging).collect()
+}
+
+/// Returns the number of leading files that together have at most `bytes`.
+fn count_within<'f>(files: impl Iterator<Item = &'f TableFile>, bytes: usize) -> usize {
+    let mut sum = 0;
+    let fits = |file: &&TableFile| {
+        sum += file.bytes;
+        sum <= bytes
+    };
+    files.take_while(fits).count()
 }
 
 /// The result of an earlier merge is rewritten only when that at least doubles it.
@@ -100,4 +116,32 @@ fn without_large_head(mut run: &[TableFile]) -> &[TableFile] {
         run = rest;
     }
     run
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the sizes in KiB of the runs to merge among files of one level, given by log and size.
+    fn merged(files: &[(u8, usize)]) -> Vec<Vec<usize>> {
+        let file = |(seq, &(log, kib)): (u8, &(u8, usize))| {
+            let key = [vec![log; LOG_BYTES], vec![seq]].concat();
+            TableFile { name: String::new(), first: key.clone(), last: key, level: 6, bytes: kib << 10 }
+        };
+        let files: Vec<_> = (0..).zip(files).map(file).collect();
+        let sizes = |run: &[TableFile]| run.iter().map(|file| file.bytes >> 10).collect();
+        small_runs(&files, 1 << 20, true).into_iter().map(sizes).collect()
+    }
+
+    #[test]
+    fn tiny_files_are_merged_in_pairs_within_each_log() {
+        assert_eq!(merged(&[(1, 100), (1, 20), (1, 1), (2, 1), (3, 4), (3, 1)]), [[20, 1], [4, 1]]);
+    }
+
+    #[test]
+    fn larger_files_are_merged_when_four_of_them_double_the_first() {
+        assert!(merged(&[(1, 90), (1, 90), (1, 90)]).is_empty());
+        assert!(merged(&[(1, 400), (1, 90), (1, 90), (1, 90)]).is_empty());
+        assert_eq!(merged(&[(1, 400), (1, 90), (1, 90), (1, 90), (1, 90)]), [[90; 4]]);
+    }
 }
