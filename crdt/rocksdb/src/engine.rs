@@ -47,6 +47,7 @@ pub struct RocksEngine {
     database: RwLock<Option<DB>>,
     /// A write failed, so RocksDB refuses writes until it is reopened.
     broken: AtomicBool,
+    write_ahead_damage: Option<String>,
 }
 
 impl RocksEngine {
@@ -54,7 +55,7 @@ impl RocksEngine {
     pub fn open(dir: &Path, options: &Options) -> Result<RocksEngine, StoreError> {
         let encrypted = options.cipher.is_some();
         format::check(dir, encrypted)?;
-        write_ahead::replace_damaged_types(dir)
+        let write_ahead_damage = write_ahead::prepare_recovery(dir)
             .map_err(|error| StoreError::Io(format!("{}: {error}", dir.display())))?;
         let setup = Setup::new(options);
         let database = setup.open(dir).map_err(|error| cannot_open(dir, &error))?;
@@ -68,7 +69,13 @@ impl RocksEngine {
             setup,
             database: RwLock::new(Some(database)),
             broken: AtomicBool::new(false),
+            write_ahead_damage,
         })
+    }
+
+    /// Describes the damage that opening found in the write-ahead logs. What followed it was dropped.
+    pub fn write_ahead_damage(&self) -> Option<&str> {
+        self.write_ahead_damage.as_deref()
     }
 
     /// Flushes all memtables to SST files.
@@ -165,6 +172,7 @@ impl RocksEngine {
         let mut slot = self.database.write();
         // Close first, because RocksDB locks its directory.
         *slot = None;
+        let damage = write_ahead::prepare_recovery(&self.dir).map_err(|error| CommitError::Io(error.to_string()))?;
         match self.setup.open(&self.dir) {
             Ok(database) => *slot = Some(database),
             Err(error) => {
@@ -172,7 +180,15 @@ impl RocksEngine {
                 return Err(cannot_write(&error));
             }
         }
+        log_dropped(damage.as_deref());
         Ok(())
+    }
+}
+
+/// Logs the damage of a write-ahead log. Opening removes that file, so nothing would report it later.
+pub(crate) fn log_dropped(damage: Option<&str>) {
+    if let Some(damage) = damage {
+        tracing::error!("{damage}; what followed the damage is dropped");
     }
 }
 
@@ -194,7 +210,7 @@ fn cannot_open(dir: &Path, error: &rocksdb::Error) -> StoreError {
     }
     // Only happens after a crash of a release without atomic flushes.
     if text.starts_with("Corruption: Column family inconsistency") {
-        let logs = Vec::from_iter(purge::named(dir, ".log")).join(", ");
+        let logs = write_ahead::names(dir).join(", ");
         return StoreError::Io(format!(
             "a write-ahead log in {0} is damaged (one of {logs}); in a cluster, move {0} away and start again to fetch the events from peers, else restore a backup",
             dir.display()
@@ -318,7 +334,7 @@ impl Engine for RocksEngine {
 
     /// A row was written just before, so flushing starts a new write-ahead log.
     fn purge(&self, table: Table, keys: Vec<Range<Vec<u8>>>) -> Result<(), CommitError> {
-        let older_logs = purge::named(&self.dir, ".log");
+        let older_logs = write_ahead::names(&self.dir).into_iter().collect();
         self.flush()?;
         let mut left = Ok(());
         self.writing(|database| {

@@ -51,7 +51,8 @@ impl ShadowDir {
             if from.extension().is_some_and(|end| end == "sst") {
                 std::os::unix::fs::symlink(&from, &to)?;
             } else {
-                fs::copy(&from, &to)?;
+                // Not `fs::copy`: the copy of a write-protected file must be writable.
+                std::io::copy(&mut File::open(&from)?, &mut File::create(&to)?)?;
             }
         }
         Ok(())

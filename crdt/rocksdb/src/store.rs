@@ -13,6 +13,7 @@ use vigil_crdt::{
 };
 use vigil_model::{BlockRef, BodyRef, Class, LogId, LogNumber, Records, SignedHeader, Timestamp};
 
+use crate::engine::log_dropped;
 use crate::read_only::ShadowDir;
 use crate::{EncryptionBatch, Options, RocksEngine, ZstdCodec};
 
@@ -31,7 +32,9 @@ impl RocksStore {
     /// Opens or creates the store in `dir` and recovers it: a torn tail is cut and reported in
     /// [`LogStore::recovered`].
     pub fn open(dir: impl AsRef<Path>, options: &Options) -> Result<RocksStore, StoreError> {
-        RocksStore::recover(RocksEngine::open(dir.as_ref(), options)?, options, None)
+        let engine = RocksEngine::open(dir.as_ref(), options)?;
+        log_dropped(engine.write_ahead_damage());
+        RocksStore::recover(engine, options, None)
     }
 
     /// Opens the store in `dir` read-only, without modifying the directory. Fails if the directory is in use. Recovery

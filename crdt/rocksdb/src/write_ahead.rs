@@ -3,6 +3,7 @@
 //! A log consists of blocks of 32 KiB. Each holds whole records: a checksum (4 bytes), a length (2), a type (1) and the
 //! payload.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::ops::RangeInclusive;
@@ -18,6 +19,8 @@ const TYPE_AT: usize = 6;
 const TYPES: RangeInclusive<u8> = 1..=4;
 /// A type that has no meaning to RocksDB.
 const UNKNOWN_TYPE: u8 = 0x7f;
+/// Size of a log with one empty batch, which recovery creates before it deletes the older logs.
+const EMPTY_LOG_BYTES: u64 = 19;
 
 /// A damaged record.
 struct Damage {
@@ -26,35 +29,46 @@ struct Damage {
     record_type: u8,
 }
 
-/// Describes the first damage in the write-ahead logs of a store that no process has open.
-pub fn write_ahead_damage(dir: &Path) -> Option<String> {
-    let Damage { file, offset, .. } = find(dir).into_iter().next()?;
-    Some(format!("the write-ahead log {} is damaged at byte {offset}", dir.join(file).display()))
+impl Damage {
+    fn describe(&self, dir: &Path) -> String {
+        format!("the write-ahead log {} is damaged at byte {}", dir.join(&self.file).display(), self.offset)
+    }
 }
 
-/// Turns damaged record types into plain checksum errors. RocksDB 11.8 takes some types for those of a recycled log,
-/// and then reads the same record for ever.
-pub(crate) fn replace_damaged_types(dir: &Path) -> io::Result<()> {
-    for Damage { file, offset, .. } in find(dir).into_iter().filter(|damage| !TYPES.contains(&damage.record_type)) {
+/// Returns the names of the write-ahead logs, oldest first. Other files whose names end in `.log` are not RocksDB's.
+pub(crate) fn names(dir: &Path) -> Vec<String> {
+    let numbered = |name: String| Some((name.strip_suffix(".log")?.parse().ok()?, name));
+    let logs: BTreeMap<u64, String> = named(dir, ".log").into_iter().filter_map(numbered).collect();
+    logs.into_values().collect()
+}
+
+/// Describes the first damage in the write-ahead logs of a store that no process has open.
+pub fn write_ahead_damage(dir: &Path) -> Option<String> {
+    find(dir).first().map(|damage| damage.describe(dir))
+}
+
+/// Like [`write_ahead_damage`], and turns damaged record types into plain checksum errors. RocksDB 11.8 takes some types
+/// for those of a recycled log, and then reads the same record for ever; zeros it skips, which would leave a gap.
+pub(crate) fn prepare_recovery(dir: &Path) -> io::Result<Option<String>> {
+    let found = find(dir);
+    for Damage { file, offset, .. } in found.iter().filter(|damage| !TYPES.contains(&damage.record_type)) {
         File::options().write(true).open(dir.join(file))?.write_all_at(&[UNKNOWN_TYPE], (offset + TYPE_AT) as u64)?;
     }
-    Ok(())
+    Ok(found.first().map(|damage| damage.describe(dir)))
 }
 
 /// Returns the first damaged record of each block, in order. RocksDB reports files that cannot be read.
 fn find(dir: &Path) -> Vec<Damage> {
-    let mut files = Vec::from_iter(named(dir, ".log"));
-    // Numbers have six digits or more.
-    files.sort_by_key(String::len);
-    files.retain(|file| fs::metadata(dir.join(file)).is_ok_and(|data| data.len() > 0));
+    let files = names(dir);
+    let has_rows = |file: &String| fs::metadata(dir.join(file)).is_ok_and(|data| data.len() > EMPTY_LOG_BYTES);
+    let newest = files.iter().rposition(has_rows).unwrap_or(0);
     let mut found = Vec::new();
-    for file in &files {
-        let bytes = fs::read(dir.join(file)).unwrap_or_default();
-        let is_newest = files.last() == Some(file);
-        // After a power failure, a file may end in zeros.
+    for (index, file) in files.iter().enumerate() {
+        let (bytes, is_newest) = (fs::read(dir.join(file)).unwrap_or_default(), index >= newest);
+        // After a power failure, the newest file may end in zeros.
         let written = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
         for (start, block) in (0..).step_by(BLOCK_BYTES).zip(bytes.chunks(BLOCK_BYTES)) {
-            let damaged = first_damaged(block, is_newest).filter(|at| start + at < written);
+            let damaged = first_damaged(block, is_newest).filter(|at| !is_newest || start + at < written);
             found.extend(damaged.map(|at| Damage {
                 file: file.clone(),
                 offset: start + at,

@@ -12,7 +12,7 @@ use crossbeam_channel::{Receiver, bounded};
 use vigil_crdt::audit::Damage;
 use vigil_crdt::control::{Control, Entry};
 use vigil_crdt::{LogStore, Recovered};
-use vigil_crdt_rocksdb::{Options, RocksStore, write_ahead_damage};
+use vigil_crdt_rocksdb::{Options, RocksStore};
 use vigil_index_tantivy::{PartitionOptions, Partitions, Verify};
 use vigil_model::LogId;
 use vigil_model::cipher::Cipher;
@@ -60,13 +60,8 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
     let unlocked = unlock(dir, &settings.storage.keys)?;
     make_private_dir(dir)?;
     let cipher = unlocked.as_ref().map(|unlocked| unlocked.cipher.clone());
-    let damaged_log = write_ahead_damage(&dir.join("log"));
     let store =
         Arc::new(RocksStore::open(dir.join("log"), &Options { cipher: cipher.clone(), ..store_options(settings) })?);
-    if let Some(damage) = &damaged_log {
-        // Opening has removed that file, so nothing would report it if this start failed.
-        tracing::error!("{damage}; what followed the damage is dropped");
-    }
     let (damage_sender, damage_reports) = bounded(DAMAGE_REPORTS_MAX);
     store.watch(Box::new(move |error| drop(Damage::met(error).map(|damage| damage_sender.try_send(damage)))));
     #[cfg(unix)]
@@ -95,7 +90,7 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
     marks.clear()?;
     // An earlier release leaves these behind.
     let _ = (std::fs::remove_dir_all(dir.join("index.old")), std::fs::remove_file(dir.join("index.dropped")));
-    let lost_end = lost_end(damaged_log, partitions.was_ahead(), recovered.local_seq);
+    let lost_end = lost_end(store.engine().write_ahead_damage(), partitions.was_ahead(), recovered.local_seq);
     let plain_left = unlocked.as_ref().is_some_and(|unlocked| unlocked.plain_left);
     let encryptor = plain_left.then(|| BodyEncryptor { store: store.clone(), dir: dir.clone() });
     Ok(Opened {
@@ -115,7 +110,7 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
 
 /// Describes a loss that RocksDB does not report. The index only holds durable data, so if it has `seen` more than the
 /// log, the loss is certain; a power failure may damage a write that was never acknowledged.
-fn lost_end(damaged_log: Option<String>, seen: Option<u64>, local_seq: u64) -> String {
+fn lost_end(damaged_log: Option<&str>, seen: Option<u64>, local_seq: u64) -> String {
     let loss = match seen {
         Some(seen) => format!(", but the index had seen block {seen}: acknowledged events were lost by the disk"),
         None if damaged_log.is_some() => {

@@ -144,12 +144,43 @@ fn every_flipped_bit_in_a_record_header_of_an_older_write_ahead_log_is_reported_
         copy_all(dir.path(), copy.path());
         changed[record + at] ^= 1 << bit;
         fs::write(copy.path().join(name), changed).expect("writable");
-        fs::write(copy.path().join("000099.log"), &bytes[..3]).expect("writable");
+        fs::write(copy.path().join("000099.log"), &bytes[..20]).expect("writable");
         let damage = write_ahead_damage(copy.path()).expect("it is found");
         assert!(damage.ends_with(&format!("{} is damaged at byte {record}", name.display())), "{damage}");
         let store = open(copy.path());
         holds(&store, &blocks[..store.recovered().local_seq as usize]);
     }
+}
+
+#[test]
+fn zeros_at_the_end_of_a_write_ahead_log_are_damage_if_a_newer_one_has_rows() {
+    let dir = directory();
+    let blocks = filled(dir.path(), false);
+    let [file] = &files(dir.path(), "log")[..] else { panic!("one write-ahead log") };
+    let mut bytes = fs::read(file).expect("readable");
+    bytes[32 << 10..].fill(0);
+    fs::write(file, &bytes).expect("writable");
+    // What an interrupted recovery leaves behind.
+    fs::write(dir.path().join("000099.log"), &bytes[..19]).expect("writable");
+    assert_eq!(write_ahead_damage(dir.path()), None);
+    fs::write(dir.path().join("000099.log"), &bytes[..20]).expect("writable");
+    let store = open(dir.path());
+    let damage = store.engine().write_ahead_damage().expect("it is found");
+    assert!(damage.ends_with("is damaged at byte 32768"), "{damage}");
+    holds(&store, &blocks[..store.recovered().local_seq as usize]);
+}
+
+#[test]
+fn other_log_files_in_the_directory_are_left_alone() {
+    let dir = directory();
+    let blocks = filled(dir.path(), false);
+    let (file, text) = (dir.path().join("vigil.log"), "the node has started\n".repeat(10));
+    fs::write(&file, &text).expect("writable");
+    let store = open(dir.path());
+    assert_eq!(store.engine().write_ahead_damage(), None);
+    holds(&store, &blocks);
+    store.purge_class(Class::Logs).expect("no obsolete file remains");
+    assert_eq!(fs::read_to_string(file).expect("readable"), text);
 }
 
 /// Runs an audit to completion and returns the damage that it reports.
