@@ -4,6 +4,7 @@
 //! events to cold storage, so its store keeps growing.
 
 use std::fs;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
 use serde_json::{Value, json};
@@ -26,25 +27,22 @@ const RULES: [[&str; 5]; 10] = [
 /// Starts the nodes, with their settings and cold storage in `place`.
 pub(super) fn start(place: &Path, receiver: &Receiver) -> anyhow::Result<Cluster> {
     let cold = place.join("cold");
-    fs::create_dir(&cold)?;
+    fs::DirBuilder::new().mode(0o700).create(&cold)?;
     let archive = format!("file://{}", cold.display());
-    let by_age = json!({ "grace": "1s", "logs": { "age": "3m" } });
+    let by_age = json!({ "age": "3m" });
+    let to_cold_storage =
+        json!({ "to": archive, "after": "1m", "keep_local": "3m", "keep": "5m", "object_size": "1MiB" });
     // A class cannot have both cold storage and a retention rule.
     let nodes = [
-        (
-            "a",
-            "full",
-            "archive",
-            json!({ "to": archive, "after": "1m", "keep_local": "3m", "keep": "5m", "object_size": "1MiB" }),
-        ),
-        ("b", "full", "retention", by_age.clone()),
-        ("c", "full", "retention", json!({ "grace": "1s", "logs": { "size": "16MiB" } })),
-        ("edge", "edge", "retention", by_age),
+        ("a", "full", ["archive"].as_slice(), to_cold_storage),
+        ("b", "full", &["retention", "logs"], by_age.clone()),
+        ("c", "full", &["retention", "logs"], json!({ "size": "16MiB" })),
+        ("edge", "edge", &["retention", "logs"], by_age),
     ];
     let mut cluster = Cluster::apart(0, &[]);
-    for (name, profile, section, value) in nodes {
+    for (name, profile, path, value) in nodes {
         let (mut settings, file) = (shared_settings(receiver), place.join(format!("{name}.yaml")));
-        settings[section] = value;
+        *path.iter().fold(&mut settings, |section, key| &mut section[key]) = value;
         // JSON is YAML.
         fs::write(&file, settings.to_string())?;
         let site = cluster.add(name, &["--profile", profile, "--config", &file.to_string_lossy()]);
@@ -61,6 +59,7 @@ fn shared_settings(receiver: &Receiver) -> Value {
         "storage": { "cache": "4MiB", "merge_interval": "1m" },
         "index": { "memory": "16MiB" },
         "rules": { "memory": "4MiB" },
+        "retention": { "grace": "1s", "findings": { "age": "5m" } },
         "audit": { "checkpoint_every": "5m" },
         "alerts": { "receivers": { "ops": { "webhook": receiver.url } } },
     })

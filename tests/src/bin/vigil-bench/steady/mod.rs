@@ -20,6 +20,8 @@ use workload::Workload;
 
 const MINUTES: u64 = 120;
 const PERIOD_MINUTES: u64 = 10;
+/// Precedes the first period, so that retention and cold storage are at work in all of them.
+const WARM_UP: Duration = Duration::from_secs(400);
 
 /// Reports the cost in each period, and what the nodes logged.
 pub(crate) fn all() -> anyhow::Result<Value> {
@@ -28,15 +30,12 @@ pub(crate) fn all() -> anyhow::Result<Value> {
     let (place, receiver) = (tempfile::tempdir()?, Receiver::start());
     let cluster = cluster::start(place.path(), &receiver)?;
     let mut workload = Workload::start(&cluster)?;
+    let warm_up = measure(&cluster, &mut workload, WARM_UP)?;
+    crate::print_stderr(&format!("warm-up\n{}", warm_up.describe()));
     let mut periods = Vec::new();
     for from in (0..minutes).step_by(PERIOD_MINUTES as usize) {
-        let to = minutes.min(from + PERIOD_MINUTES);
-        let (mut period, begun) = (Period::default(), Instant::now());
-        period.sample(&cluster, workload.events())?;
-        while workload.elapsed() < Duration::from_secs(to * 60) {
-            workload.run_round()?;
-            period.sample(&cluster, workload.events())?;
-        }
+        let (to, begun) = (minutes.min(from + PERIOD_MINUTES), Instant::now());
+        let period = measure(&cluster, &mut workload, WARM_UP + Duration::from_secs(to * 60))?;
         crate::print_stderr(&format!("minutes {from} to {to}\n{}", period.describe()));
         // Figures of a node that cannot do its work would mislead.
         output(&["archive", "status", "--url", &cluster.sites[0].node().url]).context("cold storage does not work")?;
@@ -47,9 +46,21 @@ pub(crate) fn all() -> anyhow::Result<Value> {
         "events": workload.events(),
         "erasures": workload.finish_erasures(),
         "notifications": receiver.got().len(),
+        "warm_up": warm_up.costs(),
         "periods": periods,
         "messages": messages(&cluster),
     }))
+}
+
+/// Runs the workload until it has lasted for `until`.
+fn measure(cluster: &Cluster, workload: &mut Workload<'_>, until: Duration) -> anyhow::Result<Period> {
+    let mut period = Period::default();
+    period.sample(cluster, workload.events())?;
+    while workload.elapsed() < until {
+        workload.run_round()?;
+        period.sample(cluster, workload.events())?;
+    }
+    Ok(period)
 }
 
 /// Counts the warnings and errors that the nodes logged, ignoring times and other numbers.
