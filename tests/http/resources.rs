@@ -4,7 +4,7 @@ use std::io::Read;
 use std::net::TcpStream;
 use std::time::Duration;
 
-use vigil_tests::{NodeOptions, NodeProcess, free_port};
+use vigil_tests::{NodeOptions, NodeProcess, free_port, run};
 
 const EVENTS: u64 = 100;
 
@@ -98,4 +98,6 @@ fn metrics_show_files_control_records_and_rebuilds() {
     let node = NodeProcess::start(&data);
     node.wait_indexed();
     assert_eq!(metric(&node, "vigil_index_rebuilds_total"), 1);
+    let status = run(&["status", "--url", &node.url]);
+    assert!(String::from_utf8_lossy(&status.stdout).contains("1 rebuild since start"));
 }

@@ -111,6 +111,9 @@ pub struct IndexStatus {
     /// Number of index partitions.
     #[serde(rename = "shelves")]
     pub partitions: u64,
+    /// Rebuilds of the index or of some of its partitions since the process started.
+    #[serde(default)]
+    pub rebuilds: u64,
 }
 
 /// Ingest counters since the process started.

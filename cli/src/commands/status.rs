@@ -165,7 +165,12 @@ fn lags(status: &Status) -> bool {
 fn index(status: &Status) -> String {
     let (partitions, lag) = (status.index.partitions, status.index.lag_bytes);
     let behind = if lag == 0 { "up to date".into() } else { format!("{} behind, scanned by queries", size_round(lag)) };
-    format!("{partitions} {}, {behind}", if partitions == 1 { "partition" } else { "partitions" })
+    let rebuilds = match status.index.rebuilds {
+        0 => String::new(),
+        1 => "; 1 rebuild since start".to_owned(),
+        count => format!("; {count} rebuilds since start"),
+    };
+    format!("{partitions} {}, {behind}{rebuilds}", if partitions == 1 { "partition" } else { "partitions" })
 }
 
 fn process(used: &ResourceStatus) -> String {

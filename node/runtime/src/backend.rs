@@ -1,7 +1,6 @@
 //! Implements the `Backend` of the HTTP API for a running node.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Sender, TrySendError};
@@ -155,6 +154,7 @@ impl Backend for LiveNode {
     }
 
     fn status(&self) -> Status {
+        let stats = self.store.stats();
         Status {
             name: self.identity.name.clone(),
             node: self.identity.log.node.to_string(),
@@ -166,10 +166,10 @@ impl Backend for LiveNode {
             uptime_s: self.started.1.elapsed().as_secs(),
             mode: self.mode(),
             warnings: self.warnings(),
-            storage: self.storage_status(),
+            storage: self.storage_status(&stats),
             index: self.index_status(),
             ingest: self.ingest_status(),
-            resources: super::monitoring::resources::measure(&self.settings, &*self.store, &self.shared),
+            resources: super::monitoring::resources::measure(&self.settings, &*self.store, &stats, &self.shared),
             sessions: self.accounts.status(),
             config_file: self.shared.config_file.lock().as_ref().map(|file| file.display().to_string()),
         }
@@ -188,9 +188,6 @@ impl Backend for LiveNode {
         let member_problems =
             member_problems.iter().map(|(node, problem)| (self.admin_service.members.name(node), problem.rule()));
         metrics::put_member_problems(&mut text, &member_problems.collect());
-        let rebuilds = self.shared.rebuilds.load(Ordering::Relaxed);
-        let help = "Rebuilds of the index or of some of its partitions since the process started.";
-        metrics::put(&mut text, "vigil_index_rebuilds_total", "counter", help, rebuilds);
         let fenced = u64::from(!self.shared.fenced.lock().is_empty());
         metrics::put(
             &mut text,

@@ -31,6 +31,8 @@ pub(crate) fn render(status: &Status) -> String {
     );
     put("vigil_index_lag_bytes", "gauge", "Durable bytes that are not in the index yet.", status.index.lag_bytes);
     put("vigil_index_shelves", "gauge", "Index partitions.", status.index.partitions);
+    let help = "Rebuilds of the index or of some of its partitions since the process started.";
+    put("vigil_index_rebuilds_total", "counter", help, status.index.rebuilds);
     put("vigil_accepting", "gauge", "1 while events are accepted.", u64::from(status.mode == "ok"));
     put("vigil_warnings", "gauge", "Warnings that `vigil status` shows.", status.warnings.len() as u64);
     let used = &status.resources;

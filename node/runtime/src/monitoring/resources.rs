@@ -5,13 +5,18 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 
 use vigil_backend::ResourceStatus;
-use vigil_crdt::LogStore;
+use vigil_crdt::{LogStore, StoreStats};
 use vigil_model::Class;
 use vigil_settings::Settings;
 
 use crate::shared::Shared;
 
-pub(crate) fn measure(settings: &Settings, store: &dyn LogStore, shared: &Shared) -> ResourceStatus {
+pub(crate) fn measure(
+    settings: &Settings,
+    store: &dyn LogStore,
+    stats: &StoreStats,
+    shared: &Shared,
+) -> ResourceStatus {
     let held = shared.overflow.held();
     let files = |dir: &Path| fs::read_dir(dir).map_or(0, |entries| entries.count() as u64);
     ResourceStatus {
@@ -21,7 +26,7 @@ pub(crate) fn measure(settings: &Settings, store: &dyn LogStore, shared: &Shared
         open_files: files(Path::new("/dev/fd")),
         open_files_limit: crate::os::open_files::limit(),
         store_files: files(&settings.data_dir.join("log")),
-        store_bytes: store.stats().disk_bytes,
+        store_bytes: stats.disk_bytes,
         unmerged_blocks: store.last_local_seq().saturating_sub(shared.merged.load(Ordering::Relaxed)),
         control_records: store.record_counts()[usize::from(Class::Control.number())],
         window_bytes: held.window_bytes as u64,

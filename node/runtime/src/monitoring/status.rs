@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 
 use crate::backend::LiveNode;
 use vigil_backend::{IndexStatus, IngestStatus, SourceStatus, StorageStatus};
+use vigil_crdt::StoreStats;
 use vigil_model::Class;
 use vigil_node::Mode;
 use vigil_settings::Sync;
@@ -83,13 +84,13 @@ impl LiveNode {
         warnings
     }
 
-    pub(crate) fn storage_status(&self) -> StorageStatus {
+    pub(crate) fn storage_status(&self, stats: &StoreStats) -> StorageStatus {
         let logs = usize::from(Class::Logs.number());
         // The store counts a block slightly before queries see it, but only the store knows what was dropped or erased.
         let published = self.recovered.records[logs] + self.shared.logs.load(Ordering::Relaxed);
         StorageStatus {
             events: published.min(self.store.record_counts()[logs]),
-            blocks: self.store.stats().blocks,
+            blocks: stats.blocks,
             local_seq: self.buffer.local_seq(),
             disk_bytes: self.shared.disk_usage.measure(&self.settings.data_dir),
             max_disk: self.settings.storage.max_disk,
@@ -107,6 +108,7 @@ impl LiveNode {
         IndexStatus {
             local_seq: self.shared.indexed.load(Ordering::Relaxed),
             lag_bytes: self.buffer.bytes(),
+            rebuilds: self.shared.rebuilds.load(Ordering::Relaxed),
             partitions: self.shared.partitions.load(Ordering::Relaxed),
         }
     }
