@@ -22,7 +22,7 @@ Usage: cargo xtask bench NAME [--json FILE] [--data FILE | --lines DIR] [--event
   --lines DIR  `search`: takes the messages from the *.log files in DIR, such as the Loghub samples; each is a service
   --events N   `search`: number of events; by default 1000000, or all of --data
   --rules DIR  `detect`: a folder of Sigma rules instead of generated ones; `steady`: Sigma rules to enable
-  --minutes N  `steady`: how long it runs [default: 120]
+  --minutes N  `steady`: how long it measures after a warm-up of 400 seconds [default: 120]
   --victorialogs PROGRAM|URL
                `search`: a victoria-logs program to start, or an empty server, for the same events and questions;
                its CPU time, memory and disk are only measured with a program

@@ -170,9 +170,11 @@ impl RocksEngine {
 
     fn reopen(&self) -> Result<(), CommitError> {
         let mut slot = self.database.write();
+        // Before closing, so that reads continue if the files cannot be written.
+        let damage = write_ahead::prepare_recovery(&self.dir)
+            .map_err(|error| cannot_write(&format_args!("{}: {error}", self.dir.display())))?;
         // Close first, because RocksDB locks its directory.
         *slot = None;
-        let damage = write_ahead::prepare_recovery(&self.dir).map_err(|error| CommitError::Io(error.to_string()))?;
         match self.setup.open(&self.dir) {
             Ok(database) => *slot = Some(database),
             Err(error) => {
@@ -219,7 +221,7 @@ fn cannot_open(dir: &Path, error: &rocksdb::Error) -> StoreError {
     StoreError::Io(text)
 }
 
-fn cannot_write(error: &rocksdb::Error) -> CommitError {
+fn cannot_write(error: &dyn std::fmt::Display) -> CommitError {
     let text = error.to_string();
     let full = ["No space left", "Disk quota exceeded"].iter().any(|sign| text.contains(sign));
     if full { CommitError::Full(text) } else { CommitError::Io(text) }

@@ -17,7 +17,7 @@ const SMALL_SPLIT_BYTES: u64 = 1 << 20;
 const SMALL_SHARE: u64 = 128;
 /// Minimum number of consecutive small files that is worth a merge.
 const RUN_MIN: usize = 4;
-/// Neighbours up to this size together are always merged, which costs little more than the flush that wrote them.
+/// The last files of a shorter run are merged up to this total, which costs little more than the flush that wrote them.
 const TINY_BYTES: usize = 32 << 10;
 /// Maximum number of merges in one table per call, because retention waits meanwhile.
 const MERGES_MAX: usize = 4;
@@ -72,13 +72,16 @@ pub(crate) fn merge_small(database: &DB, table: Table, max_disk: Option<u64>) ->
     let is_split = is_split_by_log(table);
     let small = if is_split { SMALL_SPLIT_BYTES } else { SMALL_BYTES };
     let small = max_disk.map_or(small, |max| small.min(max / SMALL_SHARE)) as usize;
-    for run in small_runs(&of(database, table)?, small, is_split).into_iter().take(MERGES_MAX) {
-        compact(database, table, &run[0].first, &run[run.len() - 1].last);
+    for _ in 0..MERGES_MAX {
+        // Listed anew, because a merge may include more files than its run.
+        let files = of(database, table)?;
+        let Some([first, .., last]) = small_run(&files, small, is_split) else { break };
+        compact(database, table, &first.first, &last.last);
     }
     Ok(())
 }
 
-fn small_runs(files: &[TableFile], small: usize, is_split: bool) -> Vec<&[TableFile]> {
+fn small_run(files: &[TableFile], small: usize, is_split: bool) -> Option<&[TableFile]> {
     // Neighbours in an upper level may have gigabytes of a lower one between them, which a merge would rewrite.
     let is_apart = |a: &TableFile, b: &TableFile| {
         files.iter().any(|other| other.level > a.level && other.first <= b.last && a.first <= other.last)
@@ -95,7 +98,7 @@ fn small_runs(files: &[TableFile], small: usize, is_split: bool) -> Vec<&[TableF
         let tiny = count_within(run.iter().rev(), TINY_BYTES);
         (tiny > 1).then(|| &run[run.len() - tiny..])
     };
-    files.chunk_by(joins).filter_map(worth_merging).collect()
+    files.chunk_by(joins).find_map(worth_merging)
 }
 
 /// Returns the number of leading files that together have at most `bytes`.
@@ -108,7 +111,7 @@ fn count_within<'f>(files: impl Iterator<Item = &'f TableFile>, bytes: usize) ->
     files.take_while(fits).count()
 }
 
-/// The result of an earlier merge is rewritten only when that at least doubles it.
+/// Skips results of earlier merges that this one would not at least double.
 fn without_large_head(mut run: &[TableFile]) -> &[TableFile] {
     while let [head, rest @ ..] = run
         && head.bytes > rest.iter().map(|file| file.bytes).sum()
@@ -122,26 +125,26 @@ fn without_large_head(mut run: &[TableFile]) -> &[TableFile] {
 mod tests {
     use super::*;
 
-    /// Returns the sizes in KiB of the runs to merge among files of one level, given by log and size.
-    fn merged(files: &[(u8, usize)]) -> Vec<Vec<usize>> {
+    /// Returns the sizes in KiB of the run to merge among files of one level, given by log and size.
+    fn merged(files: &[(u8, usize)]) -> Vec<usize> {
         let file = |(seq, &(log, kib)): (u8, &(u8, usize))| {
             let key = [vec![log; LOG_BYTES], vec![seq]].concat();
             TableFile { name: String::new(), first: key.clone(), last: key, level: 6, bytes: kib << 10 }
         };
         let files: Vec<_> = (0..).zip(files).map(file).collect();
-        let sizes = |run: &[TableFile]| run.iter().map(|file| file.bytes >> 10).collect();
-        small_runs(&files, 1 << 20, true).into_iter().map(sizes).collect()
+        small_run(&files, 1 << 20, true).unwrap_or_default().iter().map(|file| file.bytes >> 10).collect()
     }
 
     #[test]
     fn tiny_files_are_merged_in_pairs_within_each_log() {
-        assert_eq!(merged(&[(1, 100), (1, 20), (1, 1), (2, 1), (3, 4), (3, 1)]), [[20, 1], [4, 1]]);
+        assert_eq!(merged(&[(1, 100), (1, 20), (1, 1), (2, 1)]), [20, 1]);
+        assert_eq!(merged(&[(1, 100), (1, 1), (2, 1), (3, 4), (3, 1)]), [4, 1]);
     }
 
     #[test]
     fn larger_files_are_merged_when_four_of_them_double_the_first() {
         assert!(merged(&[(1, 90), (1, 90), (1, 90)]).is_empty());
         assert!(merged(&[(1, 400), (1, 90), (1, 90), (1, 90)]).is_empty());
-        assert_eq!(merged(&[(1, 400), (1, 90), (1, 90), (1, 90), (1, 90)]), [[90; 4]]);
+        assert_eq!(merged(&[(1, 400), (1, 90), (1, 90), (1, 90), (1, 90)]), [90; 4]);
     }
 }

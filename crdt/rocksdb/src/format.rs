@@ -39,7 +39,7 @@ fn check_text(dir: &Path, text: &str) -> Result<(), StoreError> {
 
 /// Without `CURRENT` RocksDB creates an empty database, and then deletes all files of the old one.
 fn check_current(dir: &Path) -> Result<(), StoreError> {
-    let has_data = || [".sst", ".log"].iter().any(|ending| !crate::purge::named(dir, ending).is_empty());
+    let has_data = || !crate::purge::named(dir, ".sst").is_empty() || !crate::write_ahead::names(dir).is_empty();
     if dir.join("CURRENT").try_exists().map_err(|error| io(dir, &error))? || !has_data() {
         return Ok(());
     }

@@ -83,3 +83,20 @@ fn share_lock(dir: &Path) -> Result<Option<File>, StoreError> {
         Err(_) => Ok(Some(file)),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
+    use super::*;
+
+    #[test]
+    fn copies_of_write_protected_files_are_writable() {
+        let dir = tempfile::tempdir().expect("a place for tests");
+        fs::write(dir.path().join("CURRENT"), "text").expect("writable");
+        fs::set_permissions(dir.path().join("CURRENT"), fs::Permissions::from_mode(0o444)).expect("it is ours");
+        let shadow = ShadowDir::of(dir.path()).expect("readable");
+        let copy = fs::metadata(shadow.dir().join("CURRENT")).expect("it was copied");
+        assert_eq!((copy.len(), copy.permissions().readonly()), (4, false));
+    }
+}

@@ -20,7 +20,7 @@ const TYPES: RangeInclusive<u8> = 1..=4;
 /// A type that has no meaning to RocksDB.
 const UNKNOWN_TYPE: u8 = 0x7f;
 /// Size of a log with one empty batch, which recovery creates before it deletes the older logs.
-const EMPTY_LOG_BYTES: u64 = 19;
+const EMPTY_LOG_BYTES: usize = 19;
 
 /// A damaged record.
 struct Damage {
@@ -48,7 +48,8 @@ pub fn write_ahead_damage(dir: &Path) -> Option<String> {
 }
 
 /// Like [`write_ahead_damage`], and turns damaged record types into plain checksum errors. RocksDB 11.8 takes some types
-/// for those of a recycled log, and then reads the same record for ever; zeros it skips, which would leave a gap.
+/// for those of a recycled log, and then reads the same record for ever. It skips zeroed records, which would leave a
+/// gap.
 pub(crate) fn prepare_recovery(dir: &Path) -> io::Result<Option<String>> {
     let found = find(dir);
     for Damage { file, offset, .. } in found.iter().filter(|damage| !TYPES.contains(&damage.record_type)) {
@@ -59,15 +60,13 @@ pub(crate) fn prepare_recovery(dir: &Path) -> io::Result<Option<String>> {
 
 /// Returns the first damaged record of each block, in order. RocksDB reports files that cannot be read.
 fn find(dir: &Path) -> Vec<Damage> {
-    let files = names(dir);
-    let has_rows = |file: &String| fs::metadata(dir.join(file)).is_ok_and(|data| data.len() > EMPTY_LOG_BYTES);
-    let newest = files.iter().rposition(has_rows).unwrap_or(0);
-    let mut found = Vec::new();
-    for (index, file) in files.iter().enumerate() {
-        let (bytes, is_newest) = (fs::read(dir.join(file)).unwrap_or_default(), index >= newest);
-        // After a power failure, the newest file may end in zeros.
+    let (mut found, mut is_newest) = (Vec::new(), true);
+    for file in names(dir).into_iter().rev() {
+        let bytes = fs::read(dir.join(&file)).unwrap_or_default();
+        // After a power failure, the newest file with rows may end in zeros, and later ones may hold nothing else.
         let written = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
-        for (start, block) in (0..).step_by(BLOCK_BYTES).zip(bytes.chunks(BLOCK_BYTES)) {
+        for (number, block) in bytes.chunks(BLOCK_BYTES).enumerate().rev() {
+            let start = number * BLOCK_BYTES;
             let damaged = first_damaged(block, is_newest).filter(|at| !is_newest || start + at < written);
             found.extend(damaged.map(|at| Damage {
                 file: file.clone(),
@@ -75,7 +74,9 @@ fn find(dir: &Path) -> Vec<Damage> {
                 record_type: block[at + TYPE_AT],
             }));
         }
+        is_newest &= written <= EMPTY_LOG_BYTES;
     }
+    found.reverse();
     found
 }
 

@@ -144,7 +144,7 @@ fn every_flipped_bit_in_a_record_header_of_an_older_write_ahead_log_is_reported_
         copy_all(dir.path(), copy.path());
         changed[record + at] ^= 1 << bit;
         fs::write(copy.path().join(name), changed).expect("writable");
-        fs::write(copy.path().join("000099.log"), &bytes[..20]).expect("writable");
+        fs::write(copy.path().join("000099.log"), &bytes[..second]).expect("writable");
         let damage = write_ahead_damage(copy.path()).expect("it is found");
         assert!(damage.ends_with(&format!("{} is damaged at byte {record}", name.display())), "{damage}");
         let store = open(copy.path());
@@ -155,19 +155,27 @@ fn every_flipped_bit_in_a_record_header_of_an_older_write_ahead_log_is_reported_
 #[test]
 fn zeros_at_the_end_of_a_write_ahead_log_are_damage_if_a_newer_one_has_rows() {
     let dir = directory();
-    let blocks = filled(dir.path(), false);
+    let (store, mut author) = (open(dir.path()), Author::new(1, 1));
     let [file] = &files(dir.path(), "log")[..] else { panic!("one write-ahead log") };
-    let mut bytes = fs::read(file).expect("readable");
-    bytes[32 << 10..].fill(0);
-    fs::write(file, &bytes).expect("writable");
-    // What an interrupted recovery leaves behind.
-    fs::write(dir.path().join("000099.log"), &bytes[..19]).expect("writable");
-    assert_eq!(write_ahead_damage(dir.path()), None);
-    fs::write(dir.path().join("000099.log"), &bytes[..20]).expect("writable");
+    let [first_end, second_end, _] = [1, 2, 3].map(|local_seq| {
+        fill(&store, &mut author, local_seq, 1, 1);
+        fs::metadata(file).expect("there").len() as usize
+    });
+    drop(store);
+    let mut older = fs::read(file).expect("readable");
+    let newer = older.split_off(second_end);
+    older[first_end..].fill(0);
+    fs::write(file, older).expect("writable");
+    // What an interrupted recovery and a power failure leave behind.
+    for without_rows in [&newer[..19], &[0; 100]] {
+        fs::write(dir.path().join("000099.log"), without_rows).expect("writable");
+        assert_eq!(write_ahead_damage(dir.path()), None);
+    }
+    fs::write(dir.path().join("000099.log"), newer).expect("writable");
     let store = open(dir.path());
     let damage = store.engine().write_ahead_damage().expect("it is found");
-    assert!(damage.ends_with("is damaged at byte 32768"), "{damage}");
-    holds(&store, &blocks[..store.recovered().local_seq as usize]);
+    assert!(damage.ends_with(&format!("is damaged at byte {first_end}")), "{damage}");
+    assert_eq!((store.recovered().local_seq, store.recovered().cut), (1, Vec::new()));
 }
 
 #[test]
