@@ -111,7 +111,7 @@ fn count_within<'f>(files: impl Iterator<Item = &'f TableFile>, bytes: usize) ->
     files.take_while(fits).count()
 }
 
-/// Skips results of earlier merges that this one would not at least double.
+/// Skips leading files that a merge would not at least double.
 fn without_large_head(mut run: &[TableFile]) -> &[TableFile] {
     while let [head, rest @ ..] = run
         && head.bytes > rest.iter().map(|file| file.bytes).sum()

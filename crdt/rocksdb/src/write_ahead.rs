@@ -60,33 +60,34 @@ pub(crate) fn prepare_recovery(dir: &Path) -> io::Result<Option<String>> {
 
 /// Returns the first damaged record of each block, in order. RocksDB reports files that cannot be read.
 fn find(dir: &Path) -> Vec<Damage> {
-    let (mut found, mut is_newest) = (Vec::new(), true);
+    let (mut found, mut may_be_unfinished) = (Vec::new(), true);
     for file in names(dir).into_iter().rev() {
         let bytes = fs::read(dir.join(&file)).unwrap_or_default();
-        // After a power failure, the newest file with rows may end in zeros, and later ones may hold nothing else.
+        // After a power failure, the newest file with rows may end in zeros, and newer files may be all zeros.
         let written = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
         for (number, block) in bytes.chunks(BLOCK_BYTES).enumerate().rev() {
             let start = number * BLOCK_BYTES;
-            let damaged = first_damaged(block, is_newest).filter(|at| !is_newest || start + at < written);
+            let damaged =
+                first_damaged(block, may_be_unfinished).filter(|at| !may_be_unfinished || start + at < written);
             found.extend(damaged.map(|at| Damage {
                 file: file.clone(),
                 offset: start + at,
                 record_type: block[at + TYPE_AT],
             }));
         }
-        is_newest &= written <= EMPTY_LOG_BYTES;
+        may_be_unfinished &= written <= EMPTY_LOG_BYTES;
     }
     found.reverse();
     found
 }
 
-/// Returns the offset of a block's first damaged record. A crash may leave the newest file with an unfinished one.
-fn first_damaged(block: &[u8], is_newest: bool) -> Option<usize> {
+/// Returns the offset of a block's first damaged record. An unfinished last record may be left by a crash.
+fn first_damaged(block: &[u8], may_be_unfinished: bool) -> Option<usize> {
     let mut at = 0;
     while let Some(&[c0, c1, c2, c3, low, high, record_type]) = block[at..].first_chunk() {
         let end = at + HEADER_BYTES + usize::from(u16::from_le_bytes([low, high]));
         let Some(covered) = block.get(at + TYPE_AT..end) else {
-            let is_unfinished = is_newest && end <= BLOCK_BYTES && TYPES.contains(&record_type);
+            let is_unfinished = may_be_unfinished && end <= BLOCK_BYTES && TYPES.contains(&record_type);
             return (!is_unfinished).then_some(at);
         };
         if checksum(covered) != u32::from_le_bytes([c0, c1, c2, c3]) {

@@ -57,7 +57,9 @@ pub(super) fn run(context: &Context, args: &VerifyArgs, dir: &Path) -> Result<Ex
     let differs = kept.is_some_and(|kept| differs(context, &store, &kept));
     let damage = vigil_crdt_rocksdb::write_ahead_damage(&log_dir(dir));
     if let Some(damage) = &damage {
-        let text = format!("{damage}: a start drops the events behind that place, and fetches what peers hold");
+        let text = format!(
+            "{damage}: unless a power failure interrupted the last write, a start drops later events and fetches what peers hold"
+        );
         print_stderr(&context.style.paint_error(Paint::Red, &text));
     }
     Ok(if differs || damage.is_some() { Exit::Integrity } else { exit })

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use vigil_crdt::engine::{Engine, Table};
 use vigil_crdt::testing::{Author, secret_records};
 use vigil_crdt::{Commit, LogStore};
 use vigil_model::{BlockRef, Class, LogNumber, Records};
@@ -64,6 +65,26 @@ fn frequent_cuts_leave_few_files() {
     drop(store);
     let files = sorted_files(dir.path()).len();
     assert!(files < 50, "{files} files");
+}
+
+#[test]
+fn one_call_merges_the_tiny_files_of_several_logs() {
+    let dir = directory();
+    let (store, mut authors) = (open(dir.path()), [1, 2, 3].map(|node| Author::new(node, 1)));
+    let every_key = [Vec::new()..vec![u8::MAX]];
+    for author in [0, 1, 2, 0, 1, 2] {
+        crate::fill(&store, &mut authors[author], store.last_local_seq() + 1, 1, 1);
+        // The new file overlaps no other, so it is only moved.
+        assert!(store.engine().compact(Table::Body(Class::Logs), &every_key, u64::MAX, false).expect("compacted"));
+    }
+    let body_files = || {
+        let files = sorted_files(dir.path()).into_keys().flat_map(|name| std::fs::read(dir.path().join(name)));
+        let name = Table::Body(Class::Logs).name().as_bytes();
+        files.filter(|bytes| bytes.windows(name.len()).any(|window| window == name)).count()
+    };
+    assert_eq!(body_files(), 6);
+    store.merge_small_files().expect("merged");
+    assert_eq!(body_files(), 3);
 }
 
 #[test]

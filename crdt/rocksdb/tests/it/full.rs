@@ -3,6 +3,7 @@
 use std::process::Command;
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use vigil_crdt::engine::Engine;
 use vigil_crdt::testing::{Author, TestBlock, records, secret_records};
 use vigil_crdt::{Commit, CommitError, LogStore};
 use vigil_model::Class;
@@ -36,6 +37,8 @@ fn fail_and_take_up_again() {
     let store = open(dir.path());
     let mut author = Author::new(1, 1);
     let mut blocks = fill(&store, &mut author, 1, 3, 200);
+    let damaged_log = dir.path().join("000001.log");
+    std::fs::write(&damaged_log, vec![0xff; 96 << 10]).expect("writable");
     let unlimited = getrlimit(Resource::Fsize);
     setrlimit(Resource::Fsize, Rlimit { current: Some(40 << 10), maximum: unlimited.maximum }).expect("lowered");
     let failed = loop {
@@ -48,6 +51,9 @@ fn fail_and_take_up_again() {
     };
     assert!(failed.to_string().contains("File too large"), "{failed}");
     holds(&store, &blocks);
+    store.engine().heal().expect_err("the last block of the damaged log is beyond the limit");
+    holds(&store, &blocks);
+    std::fs::remove_file(damaged_log).expect("there");
     setrlimit(Resource::Fsize, unlimited).expect("raised again");
     // A different block takes the position of the one that was rolled back.
     let from = blocks.len() as u64 + 1;
