@@ -364,6 +364,11 @@ pub trait LogStore: Send + Sync {
     /// Deletes the receipts first seen before `before` and returns their number.
     fn expire_idempotency(&self, before: Timestamp) -> Result<u64, CommitError>;
 
+    /// Moves everything from the write-ahead log, where one damaged record loses all later ones, to the store's files.
+    fn flush(&self) -> Result<(), CommitError> {
+        Ok(())
+    }
+
     /// Creates an independent copy of the current store in `dir`, which must not exist yet. Reads and writes continue
     /// meanwhile. Fails for stores without a directory.
     fn checkpoint(&self, _dir: &Path) -> Result<(), CommitError> {

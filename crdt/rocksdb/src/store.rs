@@ -211,6 +211,10 @@ impl LogStore for RocksStore {
         self.rows.expire_idempotency(before)
     }
 
+    fn flush(&self) -> Result<(), CommitError> {
+        self.rows.engine().flush()
+    }
+
     fn checkpoint(&self, dir: &Path) -> Result<(), CommitError> {
         self.rows.engine().checkpoint(dir)
     }

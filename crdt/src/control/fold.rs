@@ -46,6 +46,8 @@ pub struct Control {
     pub(super) records: SharedMap<Key, StoredRecord>,
     /// The small subset of records that determine rights and tokens.
     pub(super) access: SharedMap<Key, StoredRecord>,
+    /// See [`Control::configuration_records`].
+    configuration_records: u64,
     /// The proof of the lowest fork of each log, whoever its author is.
     pub(super) forks: Arc<BTreeMap<LogId, ForkProof>>,
     /// Logs that some admission claims as adopted logs.
@@ -66,6 +68,7 @@ impl Control {
             founder: None,
             records: SharedMap::default(),
             access: SharedMap::default(),
+            configuration_records: 0,
             forks: Arc::default(),
             claimed: Arc::default(),
             rights: OnceLock::new(),
@@ -79,6 +82,11 @@ impl Control {
     /// The id of the cluster that `founder` founds.
     pub fn cluster_of(founder: &NodeId) -> ClusterId {
         ClusterId(Hash::of(CLUSTER_DOMAIN, &founder.0).0)
+    }
+
+    /// Returns the number of records about members, tokens, accounts and other configuration.
+    pub fn configuration_records(&self) -> u64 {
+        self.configuration_records
     }
 
     pub fn cluster(&self) -> ClusterId {
@@ -133,6 +141,7 @@ impl Control {
             self.access.insert(key, record.clone());
             self.tokens.take();
         }
+        self.configuration_records += u64::from(is_access(&record.op) || matches!(*record.op, Op::Change { .. }));
         self.records.insert(key, record.clone());
         if let Some(ends) = ends {
             self.renew_rights(&ends);

@@ -42,6 +42,7 @@ use super::indexing::memory_buffer::MemoryBuffer;
 use super::integrity::audit::Auditor;
 use super::integrity::evidence;
 use super::membership::identity::Identity;
+use super::membership::members::Members;
 use super::open::Opened;
 use super::os::clock;
 use super::replication::interest::interest;
@@ -203,6 +204,7 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         erasing,
         last_sealed,
         cold_storage: &cold_storage,
+        members: &admin_service.members,
     };
     let mut threads = spawn_all(core, core_out, (follower, destroyer), queues, &common)?;
     let auditor = Auditor::new(&settings, store.clone(), shared.clone(), core_in.clone(), damage_reports);
@@ -344,6 +346,7 @@ struct Common<'a> {
     /// The newest seal time in the headers when the store was opened.
     last_sealed: Option<Timestamp>,
     cold_storage: &'a Arc<ColdStorage>,
+    members: &'a Arc<Members>,
 }
 
 fn spawn_all(
@@ -424,6 +427,10 @@ fn space(common: &Common<'_>) -> Space {
         min_free: storage.min_free,
         usage: common.shared.disk_usage.clone(),
         store: common.store.clone(),
+        configuration_records: {
+            let members = common.members.clone();
+            Box::new(move || members.snapshot().configuration_records())
+        },
         retention: common.shared.retention.clone(),
         is_archived: {
             let cold_storage = common.cold_storage.clone();

@@ -1,11 +1,12 @@
-//! The disk space thread: checks free space and drops data on request of the state machine.
+//! The disk space thread: checks free space and drops data on request of the state machine, and maintains the store's
+//! files.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
-use vigil_crdt::{LogStore, RetiredFront};
+use vigil_crdt::{CommitError, LogStore, RetiredFront};
 use vigil_model::{Class, LogId};
 use vigil_node::RetireWhy;
 
@@ -13,7 +14,7 @@ use super::message::CoreMessage;
 use crate::os::disk_usage::DiskUsage;
 use crate::retention::RetentionTracker;
 
-/// Minimum interval between merges of small store files.
+/// Minimum interval between rounds of maintenance.
 const MAINTAIN_EVERY: Duration = Duration::from_secs(10);
 
 /// A job for the disk space thread.
@@ -39,6 +40,8 @@ pub(crate) struct Space {
     pub(crate) min_free: u64,
     pub(crate) usage: Arc<DiskUsage>,
     pub(crate) store: Arc<dyn LogStore>,
+    /// See [`vigil_crdt::control::Control::configuration_records`].
+    pub(crate) configuration_records: Box<dyn Fn() -> u64 + Send>,
     pub(crate) retention: Arc<RetentionTracker>,
     /// Checks whether cold storage has the bodies of a class of a log below a given seq.
     pub(crate) is_archived: IsArchived,
@@ -53,7 +56,7 @@ impl Space {
                 self.reclaim(&log, class);
             }
         }
-        let mut maintained = Instant::now();
+        let (mut maintained, mut flushed) = (Instant::now(), (self.configuration_records)());
         loop {
             match jobs.recv_timeout(MAINTAIN_EVERY).map(|job| core.send(self.handle(job)).is_ok()) {
                 Ok(true) | Err(RecvTimeoutError::Timeout) => {}
@@ -61,12 +64,24 @@ impl Space {
             }
             if maintained.elapsed() >= MAINTAIN_EVERY {
                 // A store that cannot write reports that on the next write.
-                if let Err(error) = self.store.merge_small_files() {
-                    tracing::debug!(%error, "small files of the log were not merged");
+                if let Err(error) = self.maintain(&mut flushed) {
+                    tracing::debug!(%error, "the files of the log were not maintained");
                 }
                 maintained = Instant::now();
             }
         }
+    }
+
+    /// Flushes new configuration and merges small files. `flushed` counts the configuration records already flushed.
+    fn maintain(&self, flushed: &mut u64) -> Result<(), CommitError> {
+        // A quiet node flushes rarely. If a damaged write-ahead log took its members and tokens, it would refuse its
+        // peers and require no token.
+        let records = (self.configuration_records)();
+        if records != *flushed {
+            self.store.flush()?;
+            *flushed = records;
+        }
+        self.store.merge_small_files()
     }
 
     fn handle(&self, job: SpaceJob) -> CoreMessage {
@@ -161,6 +176,7 @@ mod tests {
         let space = |max_disk, min_free| {
             let (dir, store) = (dir.path().to_owned(), store.clone());
             Space {
+                configuration_records: Box::new(|| 0),
                 dir,
                 max_disk,
                 min_free,
