@@ -212,7 +212,7 @@ fn cannot_open(dir: &Path, error: &rocksdb::Error) -> StoreError {
     }
     // Only happens after a crash of a release without atomic flushes.
     if text.starts_with("Corruption: Column family inconsistency") {
-        let logs = write_ahead::names(dir).join(", ");
+        let logs = files::names(dir, ".log").join(", ");
         return StoreError::Io(format!(
             "a write-ahead log in {0} is damaged (one of {logs}); in a cluster, move {0} away and start again to fetch the events from peers, else restore a backup",
             dir.display()
@@ -336,7 +336,7 @@ impl Engine for RocksEngine {
 
     /// A row was written just before, so flushing starts a new write-ahead log.
     fn purge(&self, table: Table, keys: Vec<Range<Vec<u8>>>) -> Result<(), CommitError> {
-        let older_logs = write_ahead::names(&self.dir).into_iter().collect();
+        let older_logs = files::names(&self.dir, ".log").into_iter().collect();
         self.flush()?;
         let mut left = Ok(());
         self.writing(|database| {

@@ -1,7 +1,11 @@
-//! Lists and compacts the SST files of a table.
+//! Lists the store's files, and compacts the SST files of a table.
 //!
 //! A log's keys only ascend, so new files overlap no older ones and RocksDB moves them down without merging. If
 //! retention or erasures flush often, small files would accumulate without bound.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
 
 use rocksdb::{BottommostLevelCompaction, CompactOptions, DB, Error, LiveFile};
 use vigil_crdt::engine::Table;
@@ -50,6 +54,13 @@ impl From<LiveFile> for TableFile {
             bytes: file.size,
         }
     }
+}
+
+/// Returns the names of RocksDB's numbered files with this suffix, oldest first.
+pub(crate) fn names(dir: &Path, suffix: &str) -> Vec<String> {
+    let names = fs::read_dir(dir).into_iter().flatten().flatten().flat_map(|entry| entry.file_name().into_string());
+    let numbered = |name: String| Some((name.strip_suffix(suffix)?.parse().ok()?, name));
+    names.filter_map(numbered).collect::<BTreeMap<u64, String>>().into_values().collect()
 }
 
 /// Returns the files of a table, sorted by level and key.

@@ -13,7 +13,7 @@ use std::path::Path;
 
 use vigil_crdt::{STORE_FORMAT, StoreError};
 
-const FILE: &str = "FORMAT";
+pub(crate) const FILE: &str = "FORMAT";
 const PREFIX: &str = "vigil store ";
 const ENCRYPTED: &str = " encrypted";
 
@@ -39,7 +39,7 @@ fn check_text(dir: &Path, text: &str) -> Result<(), StoreError> {
 
 /// Without `CURRENT` RocksDB creates an empty database, and then deletes all files of the old one.
 fn check_current(dir: &Path) -> Result<(), StoreError> {
-    let has_data = || !crate::purge::named(dir, ".sst").is_empty() || !crate::write_ahead::names(dir).is_empty();
+    let has_data = || [".sst", ".log"].iter().any(|suffix| !crate::files::names(dir, suffix).is_empty());
     if dir.join("CURRENT").try_exists().map_err(|error| io(dir, &error))? || !has_data() {
         return Ok(());
     }

@@ -38,7 +38,7 @@ pub(crate) fn purge(
     keys: Vec<Keys>,
     older_logs: &Names,
 ) -> Result<Result<(), String>, Error> {
-    let older = named(dir, ".sst");
+    let older = Names::from_iter(files::names(dir, ".sst"));
     for keys in coalesce(keys, &files::of(database, table)?) {
         let left = rewrite(database, table, &keys, &older)?;
         if left > 0 {
@@ -56,16 +56,6 @@ pub(crate) fn purge(
     }
     let left = remaining(database, dir, &older, older_logs)?;
     Ok(Err(format!("{} still hold old values; a backup or a long read may need them", left.join(", "))))
-}
-
-/// Returns the names of the files in `dir` that have the given suffix.
-pub(crate) fn named(dir: &Path, ending: &str) -> Names {
-    let Ok(entries) = std::fs::read_dir(dir) else { return Names::new() };
-    entries
-        .flatten()
-        .filter_map(|entry| entry.file_name().into_string().ok())
-        .filter(|name| name.ends_with(ending))
-        .collect()
 }
 
 /// Joins ranges that have no whole file between them, so that a file with many short logs is rewritten once.
@@ -101,7 +91,7 @@ fn rewrite(database: &DB, table: Table, keys: &Keys, older: &Names) -> Result<us
 /// Returns the obsolete files that still exist.
 fn remaining(database: &DB, dir: &Path, older: &Names, older_logs: &Names) -> Result<Vec<String>, Error> {
     let live: Names = database.live_files()?.into_iter().map(|file| TableFile::from(file).name).collect();
-    let sorted = named(dir, ".sst").into_iter().filter(|name| older.contains(name) && !live.contains(name));
-    let logs = named(dir, ".log").into_iter().filter(|name| older_logs.contains(name));
+    let sorted = files::names(dir, ".sst").into_iter().filter(|name| older.contains(name) && !live.contains(name));
+    let logs = files::names(dir, ".log").into_iter().filter(|name| older_logs.contains(name));
     Ok(sorted.chain(logs).collect())
 }

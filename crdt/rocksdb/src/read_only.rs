@@ -5,11 +5,14 @@
 //! writing meanwhile.
 
 use std::fs::{self, File};
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use rustix::fs::{FlockOperation, fcntl_lock};
 use vigil_crdt::StoreError;
+
+use crate::{files, format};
 
 /// Makes directory names unique within the process.
 static NEXT: AtomicU64 = AtomicU64::new(0);
@@ -31,7 +34,7 @@ impl ShadowDir {
         let lock = share_lock(of)?;
         let name = format!("vigil-apart-{}-{}", std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
         let apart = ShadowDir { dir: std::env::temp_dir().join(name), _lock: lock };
-        apart.fill(of).map_err(|error| StoreError::Io(format!("{}: {error}", apart.dir.display())))?;
+        apart.fill(of)?;
         Ok(apart)
     }
 
@@ -39,21 +42,23 @@ impl ShadowDir {
         &self.dir
     }
 
-    fn fill(&self, of: &Path) -> std::io::Result<()> {
-        make_private(&self.dir)?;
-        let of = fs::canonicalize(of)?;
-        for entry in fs::read_dir(&of)? {
-            let entry = entry?;
-            let (from, to) = (entry.path(), self.dir.join(entry.file_name()));
-            if !entry.file_type()?.is_file() || entry.file_name() == "LOCK" {
-                continue;
-            }
-            if from.extension().is_some_and(|end| end == "sst") {
-                std::os::unix::fs::symlink(&from, &to)?;
-            } else {
-                // Not `fs::copy`: the copy of a write-protected file must be writable.
-                std::io::copy(&mut File::open(&from)?, &mut File::create(&to)?)?;
-            }
+    fn fill(&self, of: &Path) -> Result<(), StoreError> {
+        let io = |path: &Path, error: std::io::Error| StoreError::Io(format!("{}: {error}", path.display()));
+        make_private(&self.dir).map_err(|error| io(&self.dir, error))?;
+        let of = fs::canonicalize(of).map_err(|error| io(of, error))?;
+        for name in files::names(&of, ".sst") {
+            symlink(of.join(&name), self.dir.join(&name)).map_err(|error| io(&self.dir, error))?;
+        }
+        let entries = fs::read_dir(&of).map_err(|error| io(&of, error))?;
+        let names = entries.flatten().flat_map(|entry| entry.file_name().into_string());
+        let metadata = names.filter(|name| name == "CURRENT" || name == format::FILE || name.starts_with("MANIFEST-"));
+        for name in metadata.chain(files::names(&of, ".log")) {
+            let (from, to) = (of.join(&name), self.dir.join(&name));
+            let mut file = File::open(&from).map_err(|error| io(&from, error))?;
+            // Not `fs::copy`: the copy of a write-protected file must be writable.
+            File::create(&to)
+                .and_then(|mut copy| std::io::copy(&mut file, &mut copy))
+                .map_err(|error| io(&to, error))?;
         }
         Ok(())
     }
@@ -91,11 +96,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn copies_of_write_protected_files_are_writable() {
+    fn only_files_of_the_store_are_copied_and_the_copies_are_writable() {
         let dir = tempfile::tempdir().expect("a place for tests");
         fs::write(dir.path().join("CURRENT"), "text").expect("writable");
         fs::set_permissions(dir.path().join("CURRENT"), fs::Permissions::from_mode(0o444)).expect("it is ours");
+        fs::write(dir.path().join("vigil.log"), "text").expect("writable");
         let shadow = ShadowDir::of(dir.path()).expect("readable");
+        assert!(shadow.dir().join("vigil.log").metadata().is_err());
         let copy = fs::metadata(shadow.dir().join("CURRENT")).expect("it was copied");
         assert_eq!((copy.len(), copy.permissions().readonly()), (4, false));
     }

@@ -3,14 +3,13 @@
 //! A log consists of blocks of 32 KiB. Each holds whole records: a checksum (4 bytes), a length (2), a type (1) and the
 //! payload.
 
-use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::ops::RangeInclusive;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use crate::purge::named;
+use crate::files;
 
 const BLOCK_BYTES: usize = 32 << 10;
 const HEADER_BYTES: usize = 7;
@@ -35,13 +34,6 @@ impl Damage {
     }
 }
 
-/// Returns the names of the write-ahead logs, oldest first. Other files whose names end in `.log` are not RocksDB's.
-pub(crate) fn names(dir: &Path) -> Vec<String> {
-    let numbered = |name: String| Some((name.strip_suffix(".log")?.parse().ok()?, name));
-    let logs: BTreeMap<u64, String> = named(dir, ".log").into_iter().filter_map(numbered).collect();
-    logs.into_values().collect()
-}
-
 /// Describes the first damage in the write-ahead logs of a store that no process has open.
 pub fn write_ahead_damage(dir: &Path) -> Option<String> {
     find(dir).first().map(|damage| damage.describe(dir))
@@ -61,7 +53,7 @@ pub(crate) fn prepare_recovery(dir: &Path) -> io::Result<Option<String>> {
 /// Returns the first damaged record of each block, in order. RocksDB reports files that cannot be read.
 fn find(dir: &Path) -> Vec<Damage> {
     let (mut found, mut may_be_unfinished) = (Vec::new(), true);
-    for file in names(dir).into_iter().rev() {
+    for file in files::names(dir, ".log").into_iter().rev() {
         let bytes = fs::read(dir.join(&file)).unwrap_or_default();
         // After a power failure, the newest file with rows may end in zeros, and newer files may be all zeros.
         let written = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);

@@ -179,11 +179,12 @@ fn zeros_at_the_end_of_a_write_ahead_log_are_damage_if_a_newer_one_has_rows() {
 }
 
 #[test]
-fn other_log_files_in_the_directory_are_left_alone() {
+fn other_files_in_the_directory_are_left_alone() {
     let dir = directory();
     let blocks = filled(dir.path(), false);
     let (file, text) = (dir.path().join("vigil.log"), "the node has started\n".repeat(10));
     fs::write(&file, &text).expect("writable");
+    fs::write(dir.path().join("old.sst"), &text).expect("writable");
     let store = open(dir.path());
     assert_eq!(store.engine().write_ahead_damage(), None);
     holds(&store, &blocks);
