@@ -259,10 +259,14 @@ impl Follower {
         if before == 0 {
             self.shared.rebuilds.fetch_add(1, Ordering::Relaxed);
         }
-        let (mut logged, mut is_slow) = (Instant::now(), false);
+        let begun = Instant::now();
+        let (mut logged, mut is_slow) = (begun, false);
         catch_up(&mut partitions, &*self.store, to, &mut |done, _| {
             let percent = (before + done) * 100 / to.max(1);
-            self.shared.rebuilt.store(percent.min(99), Ordering::Relaxed);
+            // A short replay after a crash is no reason for a warning in the status.
+            if before == 0 || begun.elapsed() >= PROGRESS_EVERY {
+                self.shared.rebuilt.store(percent.min(99), Ordering::Relaxed);
+            }
             if logged.elapsed() >= PROGRESS_EVERY && !self.has_retired {
                 (logged, is_slow) = (Instant::now(), true);
                 tracing::warn!("index: rebuilding, {percent} %");
