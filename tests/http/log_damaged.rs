@@ -108,24 +108,30 @@ fn a_damaged_write_ahead_log_is_named_even_without_an_index() {
 
 #[test]
 fn a_damaged_write_ahead_log_does_not_remove_the_tokens_of_a_quiet_node() {
-    let place = tempfile::tempdir().expect("a place for tests");
-    let (data, log) = (place.path().join("data"), place.path().join("data/log"));
-    let node = NodeProcess::start(&data);
-    assert!(run(&["token", "create", "me", "--role", "admin", "--url", &node.url]).status.success());
-    let files = |ending: &'static str| {
-        let all = std::fs::read_dir(&log).expect("the log is there").flatten().map(|entry| entry.path());
-        all.filter(move |path| path.extension().is_some_and(|end| end == ending))
-    };
-    // A flush ends with the deletion of the first write-ahead log.
-    let first = files("log").min().expect("there is a write-ahead log");
-    let flushed = (0..600).any(|_| {
-        std::thread::sleep(Duration::from_millis(100));
-        first.metadata().is_err()
-    });
-    assert!(flushed);
-    node.kill();
-    files("log").for_each(|file| std::fs::write(file, [0xff; 100]).expect("writable"));
+    for is_killed in [true, false] {
+        let place = tempfile::tempdir().expect("a place for tests");
+        let (data, log) = (place.path().join("data"), place.path().join("data/log"));
+        let logs = || {
+            let all = std::fs::read_dir(&log).expect("the log is there").flatten().map(|entry| entry.path());
+            all.filter(|path| path.extension().is_some_and(|end| end == "log"))
+        };
+        let node = NodeProcess::start(&data);
+        let first = logs().min().expect("there is a write-ahead log");
+        assert!(run(&["token", "create", "me", "--role", "admin", "--url", &node.url]).status.success());
+        if is_killed {
+            // A flush ends with the deletion of the first write-ahead log.
+            let is_flushed = |_| {
+                std::thread::sleep(Duration::from_millis(100));
+                first.metadata().is_err()
+            };
+            assert!((0..600).any(is_flushed));
+            node.kill();
+        } else {
+            assert_eq!(node.stop().code, Some(0));
+        }
+        logs().for_each(|file| std::fs::write(file, [0xff; 100]).expect("writable"));
 
-    let node = NodeProcess::start(&data);
-    assert_eq!(node.client().get("/v1/status", &[]).expect("reachable").status, 401);
+        let node = NodeProcess::start(&data);
+        assert_eq!(node.client().get("/v1/status", &[]).expect("reachable").status, 401);
+    }
 }

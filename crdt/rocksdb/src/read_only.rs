@@ -50,15 +50,16 @@ impl ShadowDir {
             symlink(of.join(&name), self.dir.join(&name)).map_err(|error| io(&self.dir, error))?;
         }
         let entries = fs::read_dir(&of).map_err(|error| io(&of, error))?;
-        let names = entries.flatten().flat_map(|entry| entry.file_name().into_string());
+        let names =
+            entries.flatten().filter(|entry| entry.path().is_file()).flat_map(|entry| entry.file_name().into_string());
         let metadata = names.filter(|name| name == "CURRENT" || name == format::FILE || name.starts_with("MANIFEST-"));
         for name in metadata.chain(files::names(&of, ".log")) {
             let (from, to) = (of.join(&name), self.dir.join(&name));
-            let mut file = File::open(&from).map_err(|error| io(&from, error))?;
             // Not `fs::copy`: the copy of a write-protected file must be writable.
-            File::create(&to)
-                .and_then(|mut copy| std::io::copy(&mut file, &mut copy))
-                .map_err(|error| io(&to, error))?;
+            let copied = File::open(&from).and_then(|mut file| std::io::copy(&mut file, &mut File::create(&to)?));
+            copied.map_err(|error| {
+                StoreError::Io(format!("cannot copy {} to {}: {error}", from.display(), self.dir.display()))
+            })?;
         }
         Ok(())
     }

@@ -84,7 +84,7 @@ impl Control {
         ClusterId(Hash::of(CLUSTER_DOMAIN, &founder.0).0)
     }
 
-    /// Returns the number of records about members, tokens, accounts and other configuration.
+    /// Returns the number of records about members, tokens, legal holds and documents such as accounts and rules.
     pub fn configuration_records(&self) -> u64 {
         self.configuration_records
     }
@@ -141,7 +141,7 @@ impl Control {
             self.access.insert(key, record.clone());
             self.tokens.take();
         }
-        self.configuration_records += u64::from(is_access(&record.op) || matches!(*record.op, Op::Change { .. }));
+        self.configuration_records += u64::from(is_configuration(&record.op));
         self.records.insert(key, record.clone());
         if let Some(ends) = ends {
             self.renew_rights(&ends);
@@ -361,6 +361,10 @@ pub(super) fn position(positions: &[(LogId, u64)], log: &LogId) -> u64 {
 /// Returns a key that sorts after every record of a log.
 pub(super) fn last_of(log: &LogId) -> Key {
     (RecordPosition { log: *log, seq: u64::MAX, offset: u32::MAX }, Hash([u8::MAX; 32]))
+}
+
+fn is_configuration(op: &Op) -> bool {
+    is_access(op) || matches!(op, Op::Change { .. } | Op::Activate { .. } | Op::Hold { .. } | Op::Release { .. })
 }
 
 /// Whether the operation affects rights or tokens.

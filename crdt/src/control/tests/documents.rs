@@ -41,6 +41,13 @@ pub(super) fn any_document() -> impl Strategy<Value = Op> {
     ]
 }
 
+#[test]
+fn documents_count_as_configuration_and_checkpoints_do_not() {
+    let count = |op: Op| history(&[(0, op)]).configuration_records();
+    assert!(samples().into_iter().all(|op| count(op) == 1));
+    assert_eq!(count(Op::Checkpoint { positions: Vec::new() }), 0);
+}
+
 proptest! {
     #[test]
     fn documents_are_the_naive_model(records in any_records()) {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
-use vigil_crdt::{CommitError, LogStore, RetiredFront};
+use vigil_crdt::{LogStore, RetiredFront};
 use vigil_model::{Class, LogId};
 use vigil_node::RetireWhy;
 
@@ -50,38 +50,41 @@ pub(crate) struct Space {
 impl Space {
     /// Handles jobs until the channel closes.
     pub(crate) fn work(&self, jobs: &Receiver<SpaceJob>, core: &Sender<CoreMessage>) {
+        // Opening the store has flushed these.
+        let mut flushed = (self.configuration_records)();
         // The previous process may have deferred reclaiming some space.
         for (number, class, _) in self.store.dropped() {
             if let Some(log) = self.store.log_id(number) {
                 self.reclaim(&log, class);
             }
         }
-        let (mut maintained, mut flushed) = (Instant::now(), (self.configuration_records)());
+        let mut due = Instant::now() + MAINTAIN_EVERY;
         loop {
-            match jobs.recv_timeout(MAINTAIN_EVERY).map(|job| core.send(self.handle(job)).is_ok()) {
+            match jobs.recv_deadline(due).map(|job| core.send(self.handle(job)).is_ok()) {
                 Ok(true) | Err(RecvTimeoutError::Timeout) => {}
-                Ok(false) | Err(RecvTimeoutError::Disconnected) => return,
+                Ok(false) | Err(RecvTimeoutError::Disconnected) => return self.flush_configuration(&mut flushed),
             }
-            if maintained.elapsed() >= MAINTAIN_EVERY {
+            if Instant::now() >= due {
+                self.flush_configuration(&mut flushed);
                 // A store that cannot write reports that on the next write.
-                if let Err(error) = self.maintain(&mut flushed) {
-                    tracing::debug!(%error, "the files of the log were not maintained");
+                if let Err(error) = self.store.merge_small_files() {
+                    tracing::debug!(%error, "small files of the log were not merged");
                 }
-                maintained = Instant::now();
+                due = Instant::now() + MAINTAIN_EVERY;
             }
         }
     }
 
-    /// Flushes new configuration and merges small files. `flushed` counts the configuration records already flushed.
-    fn maintain(&self, flushed: &mut u64) -> Result<(), CommitError> {
-        // A quiet node flushes rarely. If a damaged write-ahead log took its members and tokens, it would refuse its
-        // peers and require no token.
+    /// Flushes the store if it has more configuration records than `flushed`. A quiet node flushes rarely, and if a
+    /// damaged write-ahead log took its members and tokens, it would refuse its peers and require no token.
+    fn flush_configuration(&self, flushed: &mut u64) {
         let records = (self.configuration_records)();
         if records != *flushed {
-            self.store.flush()?;
-            *flushed = records;
+            match self.store.flush() {
+                Ok(()) => *flushed = records,
+                Err(error) => tracing::debug!(%error, "the log was not flushed"),
+            }
         }
-        self.store.merge_small_files()
     }
 
     fn handle(&self, job: SpaceJob) -> CoreMessage {
