@@ -27,6 +27,7 @@
 
 mod case;
 mod decided;
+mod names;
 mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,6 +40,7 @@ pub use case::{Case, MemberProblem, OWN_LABELS};
 pub use decided::{Acknowledged, Resolved};
 pub use view::{Incident, IncidentTimeouts, State, TimelineEntry};
 
+use self::names::NameIndex;
 use crate::action::{ActionKey, ActionKind, Decision, Failure, NoticeRecord, Recorded};
 use crate::notice::Status;
 use crate::silence::{Signature, Silences};
@@ -49,8 +51,7 @@ pub struct Incidents {
     cases: BTreeMap<IncidentId, Arc<Case>>,
     /// Ordered by (last activity, id): the eviction order.
     oldest: BTreeSet<(Timestamp, IncidentId)>,
-    /// Pairs of an alias and a case that lists it.
-    named_by: BTreeSet<(IncidentId, IncidentId)>,
+    names: NameIndex,
     actions: BTreeMap<ActionKey, Arc<Recorded>>,
     by_incident: BTreeMap<IncidentId, BTreeSet<ActionKey>>,
     /// The sent notifications of each thread, by their number in it. A record does not name all incidents of its thread.
@@ -80,22 +81,22 @@ pub struct LastNotified {
 impl Incidents {
     /// Adds a new or changed episode with its labels.
     pub fn see(&mut self, case: Case) {
-        let id = case.episode.id;
+        let (id, case) = (case.episode.id, Arc::new(case));
         if case.late && self.cases.get(&id).is_some_and(|known| !known.late) {
             return;
         }
         match self.cases.get(&id) {
-            // A long episode has a thousand aliases, and is reported again for every count.
-            Some(known) if known.episode.aliases == case.episode.aliases => {
+            Some(known) => {
                 self.oldest.remove(&(known.last_sign(), id));
+                // A long episode has a thousand aliases, and is reported again for every count.
+                if known.episode.aliases != case.episode.aliases {
+                    self.names.replace(id, &names_of(&[known]), &names_of(&[&case]));
+                }
             }
-            _ => {
-                self.drop_case(&id);
-                self.named_by.extend(case.episode.aliases.iter().map(|alias| (*alias, id)));
-            }
+            None => self.names.replace(id, &[], &names_of(&[&case])),
         }
         self.oldest.insert((case.last_sign(), id));
-        self.cases.insert(id, Arc::new(case));
+        self.cases.insert(id, case);
         while self.cases.len() > INCIDENTS_MAX {
             let (_, oldest) = *self.oldest.first().expect("each case has its place by age");
             self.drop_case(&oldest);
@@ -160,9 +161,7 @@ impl Incidents {
     fn drop_case(&mut self, id: &IncidentId) {
         let Some(case) = self.cases.remove(id) else { return };
         self.oldest.remove(&(case.last_sign(), *id));
-        for alias in &case.episode.aliases {
-            self.named_by.remove(&(*alias, *id));
-        }
+        self.names.replace(*id, &names_of(&[&case]), &[]);
     }
 
     fn drop_first_action(&mut self) {
@@ -273,6 +272,19 @@ impl Incidents {
             _ => None,
         })
     }
+}
+
+/// Returns the ids and aliases of these cases, in ascending order.
+fn names_of(cases: &[&Arc<Case>]) -> Vec<IncidentId> {
+    let mut names = Vec::new();
+    for episode in cases.iter().map(|case| &case.episode) {
+        names.extend_from_slice(&episode.aliases);
+        names.push(episode.id);
+    }
+    // The stable sort merges the sorted runs, and numbers compare faster than bytes.
+    names.sort_by_key(|name| u128::from_be_bytes(name.0));
+    names.dedup();
+    names
 }
 
 /// Returns the latest time within the allowed clock skew. Later timestamps are not trusted.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use vigil_model::{EventId, IncidentId, SilenceId, Timestamp};
 
 use super::decided::Decided;
-use super::{Acknowledged, Case, Incidents, Resolved};
+use super::{Acknowledged, Case, Incidents, Resolved, names_of};
 use crate::action::Recorded;
 use crate::silence::Silence;
 
@@ -69,6 +69,8 @@ pub struct Incident {
     pub id: IncidentId,
     /// All its ids, in ascending order.
     pub names: Vec<IncidentId>,
+    /// The ids of its cases.
+    pub(crate) cases: BTreeSet<IncidentId>,
     /// Its case. Of several under different ids, the one that starts first.
     pub case: Arc<Case>,
     pub state: State,
@@ -106,9 +108,7 @@ impl TimelineEntry {
 impl Incidents {
     /// Returns the incident that has this id or alias.
     pub fn incident(&self, name: &IncidentId, terms: &IncidentTimeouts, now: Timestamp) -> Option<Incident> {
-        let active = self.silences.active(now);
-        let (names, cases) = self.joined(*name);
-        (!cases.is_empty()).then(|| self.view(names, &cases, &active, terms, now))
+        self.named(std::iter::once(name), terms, now).pop()
     }
 
     /// Returns every incident once, ordered by the id of its first case.
@@ -116,7 +116,7 @@ impl Incidents {
         self.named(self.cases.keys(), terms, now)
     }
 
-    /// Returns the incidents that have one of these distinct names, each once.
+    /// Returns the incidents that have one of these names, each once.
     pub(crate) fn named<'n>(
         &self,
         wanted: impl Iterator<Item = &'n IncidentId>,
@@ -130,20 +130,18 @@ impl Incidents {
             if seen.contains(id) {
                 continue;
             }
-            let (names, cases) = self.joined(*id);
-            if names.len() > 1 {
-                seen.extend(names.iter().copied());
-            }
-            if !cases.is_empty() {
-                incidents.push(self.view(names, &cases, &active, terms, now));
+            let cases = self.cases_of(*id);
+            if cases.first().is_some_and(|first| !seen.contains(first)) {
+                seen.extend(cases.iter().copied());
+                incidents.push(self.view(cases, &active, terms, now));
             }
         }
         incidents
     }
 
-    /// Returns all names of the incident that has this one.
-    pub(crate) fn names(&self, name: IncidentId) -> Vec<IncidentId> {
-        self.joined(name).0
+    /// Returns the ids of the cases of the incident that has this name.
+    pub(crate) fn cases_of(&self, name: IncidentId) -> BTreeSet<IncidentId> {
+        self.names.cases_of(name)
     }
 
     /// Whether an action about the incident is dated after `now`, and so may take effect later.
@@ -163,35 +161,15 @@ impl Incidents {
         moments
     }
 
-    /// Returns all ids transitively linked to this one, and their cases.
-    fn joined(&self, name: IncidentId) -> (Vec<IncidentId>, Vec<&Arc<Case>>) {
-        let mut names = BTreeSet::from([name]);
-        let mut to_visit = vec![name];
-        let mut cases = Vec::new();
-        let mut bearers = BTreeSet::new();
-        while let Some(name) = to_visit.pop() {
-            let by_alias = self.named_by.range((name, IncidentId([0; 16]))..).take_while(|(alias, _)| *alias == name);
-            for bearer in by_alias.map(|(_, bearer)| bearer).chain([&name]) {
-                let Some(case) = self.cases.get(bearer) else { continue };
-                if !bearers.insert(*bearer) {
-                    continue;
-                }
-                cases.push(case);
-                let others = case.episode.aliases.iter().chain([bearer]);
-                to_visit.extend(others.filter(|other| names.insert(**other)));
-            }
-        }
-        (names.into_iter().collect(), cases)
-    }
-
     fn view(
         &self,
-        names: Vec<IncidentId>,
-        cases: &[&Arc<Case>],
+        ids: BTreeSet<IncidentId>,
         active: &[(SilenceId, Timestamp, &Silence)],
         terms: &IncidentTimeouts,
         now: Timestamp,
     ) -> Incident {
+        let cases: &[_] = &Vec::from_iter(ids.iter().map(|id| &self.cases[id]));
+        let names = names_of(cases);
         let first = cases.iter().min_by_key(|case| {
             let episode = &case.episode;
             (episode.withdrawn, case.late, episode.from, episode.id)
@@ -217,7 +195,7 @@ impl Incidents {
         if is_history && self.about(&names).next().is_none() {
             state = State::Historical;
         }
-        Incident { id: names[0], names, case, state, assigned, taken_by, changed, fresh }
+        Incident { id: names[0], names, cases: ids, case, state, assigned, taken_by, changed, fresh }
     }
 }
 

@@ -147,8 +147,11 @@ impl Notifier {
     /// Includes the incidents that `input` is about in the next evaluation.
     fn unsettle(&mut self, input: &Input) {
         match input {
-            // All present names, because the new version may split the incident.
-            Input::Case(case) | Input::Report(case) => self.unsettled.extend(self.incidents.names(case.episode.id)),
+            Input::Case(case) | Input::Report(case) => {
+                self.unsettled.insert(case.episode.id);
+                // All its present cases, because the new version may split the incident.
+                self.unsettled.extend(self.incidents.cases_of(case.episode.id));
+            }
             Input::Action(Recorded { record, action }) => {
                 self.unsettled.extend(action.incidents());
                 if let ActionKind::Failed(failure) = &action.kind {

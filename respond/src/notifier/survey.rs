@@ -75,7 +75,7 @@ impl Survey {
         }
         let steady = self.incidents.iter().zip(is_steady).filter(|(_, is_steady)| *is_steady);
         // An incident may consist of several cases, and evidence goes to the newest.
-        steady.flat_map(|(incident, _)| incident.names.iter().copied()).collect()
+        steady.flat_map(|(incident, _)| incident.cases.iter().copied()).collect()
     }
 
     /// Returns the incidents that can still affect a notification without new input about them. The others are over, and
