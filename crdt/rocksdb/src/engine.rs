@@ -16,6 +16,7 @@ use vigil_crdt::{CommitError, StoreError};
 use crate::database::Setup;
 use crate::disk_space::{DiskSpace, disk_bytes};
 use crate::encryption::ValueCipher;
+use crate::read_only::ShadowDir;
 use crate::reclaim::{self, Reclaimer};
 use crate::{Options, files, format, purge, write_ahead};
 
@@ -48,6 +49,8 @@ pub struct RocksEngine {
     /// A write failed, so RocksDB refuses writes until it is reopened.
     broken: AtomicBool,
     write_ahead_damage: Option<String>,
+    /// Set for a read-only store. Last, so that it is removed after the database is closed.
+    shadow: Option<ShadowDir>,
 }
 
 impl RocksEngine {
@@ -70,7 +73,20 @@ impl RocksEngine {
             database: RwLock::new(Some(database)),
             broken: AtomicBool::new(false),
             write_ahead_damage,
+            shadow: None,
         })
+    }
+
+    /// Opens a temporary mirror of the store in `dir`.
+    pub(crate) fn open_apart(dir: &Path, options: &Options) -> Result<RocksEngine, StoreError> {
+        let shadow = ShadowDir::of(dir)?;
+        let mut engine = RocksEngine::open(shadow.dir(), options).map_err(|error| match error {
+            StoreError::Io(why) => StoreError::Io(shadow.with_original_paths(&why)),
+            error => error,
+        })?;
+        engine.write_ahead_damage = engine.write_ahead_damage().map(|damage| shadow.with_original_paths(damage));
+        engine.shadow = Some(shadow);
+        Ok(engine)
     }
 
     /// Describes the damage that opening found in the write-ahead logs. What followed it was dropped.
@@ -145,8 +161,11 @@ impl RocksEngine {
     fn reading<T>(&self, read: impl FnOnce(&DB) -> Result<T, rocksdb::Error>) -> Result<T, EngineError> {
         let database = self.database.read();
         let closed = || EngineError { damaged: false, why: "it could not be opened again".to_owned() };
-        read(database.as_ref().ok_or_else(closed)?)
-            .map_err(|error| EngineError { damaged: error.kind() == ErrorKind::Corruption, why: error.to_string() })
+        read(database.as_ref().ok_or_else(closed)?).map_err(|error| {
+            let why =
+                self.shadow.as_ref().map_or_else(|| error.to_string(), |it| it.with_original_paths(error.as_ref()));
+            EngineError { damaged: error.kind() == ErrorKind::Corruption, why }
+        })
     }
 
     fn writing(&self, write: impl FnOnce(&DB) -> Result<(), rocksdb::Error>) -> Result<(), CommitError> {

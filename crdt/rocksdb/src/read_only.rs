@@ -20,6 +20,8 @@ static NEXT: AtomicU64 = AtomicU64::new(0);
 /// A temporary directory that mirrors the store; removed on drop.
 pub(crate) struct ShadowDir {
     dir: PathBuf,
+    /// The store's own directory.
+    original: PathBuf,
     /// Only held, never read.
     _lock: Option<File>,
 }
@@ -33,13 +35,18 @@ impl ShadowDir {
         }
         let lock = share_lock(of)?;
         let name = format!("vigil-apart-{}-{}", std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
-        let apart = ShadowDir { dir: std::env::temp_dir().join(name), _lock: lock };
+        let apart = ShadowDir { dir: std::env::temp_dir().join(name), original: of.to_owned(), _lock: lock };
         apart.fill(of)?;
         Ok(apart)
     }
 
     pub(crate) fn dir(&self) -> &Path {
         &self.dir
+    }
+
+    /// Makes a message name the store's own files instead of their temporary copies.
+    pub(crate) fn with_original_paths(&self, message: &str) -> String {
+        message.replace(&*self.dir.to_string_lossy(), &self.original.to_string_lossy())
     }
 
     fn fill(&self, of: &Path) -> Result<(), StoreError> {

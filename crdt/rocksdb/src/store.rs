@@ -14,15 +14,12 @@ use vigil_crdt::{
 use vigil_model::{BlockRef, BodyRef, Class, LogId, LogNumber, Records, SignedHeader, Timestamp};
 
 use crate::engine::log_dropped;
-use crate::read_only::ShadowDir;
 use crate::{EncryptionBatch, Options, RocksEngine, ZstdCodec};
 
 /// A log store on RocksDB.
 pub struct RocksStore {
     rows: KeyedStore<RocksEngine>,
     watcher: OnceLock<Watcher>,
-    /// The scratch directory of a store opened with `open_apart`. Dropped last.
-    _apart: Option<ShadowDir>,
 }
 
 /// Callback for corruption found by a read. It must not block or read from the store.
@@ -34,27 +31,20 @@ impl RocksStore {
     pub fn open(dir: impl AsRef<Path>, options: &Options) -> Result<RocksStore, StoreError> {
         let engine = RocksEngine::open(dir.as_ref(), options)?;
         log_dropped(engine.write_ahead_damage());
-        RocksStore::recover(engine, options, None)
+        RocksStore::recover(engine, options)
     }
 
     /// Opens the store in `dir` read-only, without modifying the directory. Fails if the directory is in use. Recovery
     /// writes to a scratch directory under the system's temporary directory, which is deleted when the store is
     /// dropped.
     pub fn open_apart(dir: impl AsRef<Path>, options: &Options) -> Result<RocksStore, StoreError> {
-        let apart = ShadowDir::of(dir.as_ref())?;
         let options = Options { max_disk: None, min_free: 0, compact: false, ..options.clone() };
-        let engine = RocksEngine::open(apart.dir(), &options).map_err(|error| match error {
-            StoreError::Io(why) => {
-                StoreError::Io(why.replace(&*apart.dir().to_string_lossy(), &dir.as_ref().to_string_lossy()))
-            }
-            error => error,
-        })?;
-        RocksStore::recover(engine, &options, Some(apart))
+        RocksStore::recover(RocksEngine::open_apart(dir.as_ref(), &options)?, &options)
     }
 
-    fn recover(engine: RocksEngine, options: &Options, apart: Option<ShadowDir>) -> Result<RocksStore, StoreError> {
+    fn recover(engine: RocksEngine, options: &Options) -> Result<RocksStore, StoreError> {
         let rows = KeyedStore::recover(engine, &ZstdCodec, options.cache_bytes / 2)?;
-        Ok(RocksStore { rows, watcher: OnceLock::new(), _apart: apart })
+        Ok(RocksStore { rows, watcher: OnceLock::new() })
     }
 
     /// Registers `watcher` to be called whenever a read finds corruption. Only the first registration takes effect.

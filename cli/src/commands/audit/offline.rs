@@ -55,8 +55,8 @@ pub(super) fn run(context: &Context, args: &VerifyArgs, dir: &Path) -> Result<Ex
     }
     let exit = report(context, &walk, None)?;
     let differs = kept.is_some_and(|kept| differs(context, &store, &kept));
-    let damage = vigil_crdt_rocksdb::write_ahead_damage(&log_dir(dir));
-    if let Some(damage) = &damage {
+    let damage = store.engine().write_ahead_damage();
+    if let Some(damage) = damage {
         let text = format!(
             "{damage}: unless a power failure interrupted the last write, a start drops later events and fetches what peers hold"
         );
@@ -76,7 +76,7 @@ fn differs(context: &Context, store: &RocksStore, kept: &Kept) -> bool {
 
 /// Opens the log store, given a data directory or the log's own directory.
 pub(crate) fn open(dir: &Path) -> Result<RocksStore, Failure> {
-    let log = log_dir(dir);
+    let log = if dir.join("log").is_dir() { dir.join("log") } else { dir.to_owned() };
     let keys = load(&Layers::of_process(None, Vec::new())).settings().storage.keys;
     let cipher = unlock_to_read(log.parent().unwrap_or(&log), &keys)
         .map_err(|error| Failure::new(Exit::Config, error.to_string()))?;
@@ -86,10 +86,6 @@ pub(crate) fn open(dir: &Path) -> Result<RocksStore, Failure> {
             .hint("run `vigil audit verify` without --data-dir to verify through that node"),
         error => Failure::new(Exit::No, format!("{}: {error}", dir.display())),
     })
-}
-
-fn log_dir(dir: &Path) -> std::path::PathBuf {
-    if dir.join("log").is_dir() { dir.join("log") } else { dir.to_owned() }
 }
 
 fn log_of(text: &str) -> Result<LogId, Failure> {

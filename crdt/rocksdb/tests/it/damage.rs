@@ -276,6 +276,23 @@ fn contents(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
 }
 
 #[test]
+fn a_store_that_is_read_apart_names_its_own_damaged_files() {
+    for (ending, flush) in [("sst", true), ("log", false)] {
+        let dir = directory();
+        filled(dir.path(), flush);
+        let file = files(dir.path(), ending).into_iter().max_by_key(|file| fs::metadata(file).expect("there").len());
+        let file = file.expect("a file");
+        let mut bytes = fs::read(&file).expect("readable");
+        let at = bytes.len() / 4;
+        bytes[at] ^= 0x10;
+        fs::write(&file, bytes).expect("writable");
+        let store = RocksStore::open_apart(dir.path(), &options()).expect("the metadata is intact");
+        let reported = format!("{:?} {:?}", store.engine().write_ahead_damage(), walk(&store));
+        assert!(reported.contains(&*file.to_string_lossy()), "{reported}");
+    }
+}
+
+#[test]
 fn a_store_that_is_read_apart_is_whole_and_unchanged() {
     let dir = directory();
     let store = open(dir.path());
