@@ -121,7 +121,8 @@ fn lost_end(damaged_log: Option<&str>, seen: Option<u64>, local_seq: u64) -> Str
     let cause = damaged_log.map_or_else(String::new, |damage| format!("{damage}; "));
     format!(
         "{cause}the log ends at block {local_seq} of the local sequence{loss}; what peers hold is fetched again, for the \
-         rest restore a backup"
+         rest restore a backup; check the latest changes to members, rules and tokens too: a node without any token \
+         accepts local requests without one"
     )
 }
 
