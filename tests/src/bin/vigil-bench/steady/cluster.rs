@@ -1,7 +1,7 @@
 //! Starts three nodes and an edge node with encryption, rules, retention and cold storage.
 //!
-//! Caches are small and retention is short, so that both reach their limits within minutes. Node `a` moves only its own
-//! events to cold storage, so its store keeps growing.
+//! Caches are small and retention is short, so that both reach their limits within minutes. A node moves only its own
+//! events to cold storage, so that is left to the edge node: a full node would keep those of its peers for ever.
 
 use std::fs;
 use std::os::unix::fs::DirBuilderExt;
@@ -34,10 +34,10 @@ pub(super) fn start(place: &Path, receiver: &Receiver) -> anyhow::Result<Cluster
         json!({ "to": archive, "after": "1m", "keep_local": "3m", "keep": "5m", "object_size": "1MiB" });
     // A class cannot have both cold storage and a retention rule.
     let nodes = [
-        ("a", "full", ["archive"].as_slice(), to_cold_storage),
-        ("b", "full", &["retention", "logs"], by_age.clone()),
+        ("a", "full", ["retention", "logs"].as_slice(), by_age.clone()),
+        ("b", "full", &["retention", "logs"], by_age),
         ("c", "full", &["retention", "logs"], json!({ "size": "16MiB" })),
-        ("edge", "edge", &["retention", "logs"], by_age),
+        ("edge", "edge", &["archive"], to_cold_storage),
     ];
     let mut cluster = Cluster::apart(0, &[]);
     for (name, profile, path, value) in nodes {

@@ -29,6 +29,7 @@ pub(crate) fn all() -> anyhow::Result<Value> {
     let minutes = minutes.context("--minutes takes a whole number")?;
     let (place, receiver) = (tempfile::tempdir()?, Receiver::start());
     let cluster = cluster::start(place.path(), &receiver)?;
+    let edge = cluster.sites.last().expect("the edge node is started last");
     let mut workload = Workload::start(&cluster)?;
     let warm_up = measure(&cluster, &mut workload, WARM_UP)?;
     crate::print_stderr(&format!("warm-up\n{}", warm_up.describe()));
@@ -38,7 +39,7 @@ pub(crate) fn all() -> anyhow::Result<Value> {
         let period = measure(&cluster, &mut workload, WARM_UP + Duration::from_secs(to * 60))?;
         crate::print_stderr(&format!("minutes {from} to {to}\n{}", period.describe()));
         // Figures of a node that cannot do its work would mislead.
-        output(&["archive", "status", "--url", &cluster.sites[0].node().url]).context("cold storage does not work")?;
+        output(&["archive", "status", "--url", &edge.node().url]).context("cold storage does not work")?;
         periods.push(json!({ "minutes": [from, to], "wall_s": begun.elapsed().as_secs(), "nodes": period.costs() }));
     }
     cluster.wait_same_headers();
