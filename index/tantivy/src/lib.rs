@@ -16,6 +16,7 @@ mod partition;
 mod partitions;
 mod progress;
 mod reach;
+mod readers;
 mod replace;
 mod schema;
 mod snapshot;

@@ -25,7 +25,7 @@ type Part = (Note, usize, usize);
 /// The cipher of an index, with a cache of recently decrypted data.
 pub(crate) struct Pager {
     cipher: Arc<dyn Cipher>,
-    /// Tantivy rereads the same parts whenever it opens a segment.
+    /// Queries and merges read the same pages repeatedly.
     read: Cache<Part, OwnedBytes, Bytes>,
 }
 

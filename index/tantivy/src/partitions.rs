@@ -23,8 +23,9 @@ use crate::paged::Pager;
 use crate::partition::PartitionId;
 use crate::progress::Progress;
 use crate::reach::Reach;
+use crate::readers::Readers;
 use crate::schema::BodyDocument;
-use crate::snapshot::{PartitionSnapshot, Readers};
+use crate::snapshot::PartitionSnapshot;
 use crate::writer::Writers;
 
 /// Maximum bytes of documents queued for Tantivy before backpressure applies.
@@ -101,7 +102,8 @@ impl Partitions {
         let Opened { progress, partitions, ahead } = Opening { root, options, pager: pager.as_ref() }.run()?;
         let indexes = partitions.iter().filter_map(|(id, partition)| Some((*id, partition.index.clone()?))).collect();
         let readers = Arc::new(Readers::new(indexes));
-        let current = Arc::new(RwLock::new(Arc::new(readers.snapshot(Reach::default(), |_| ClassSet::ALL))));
+        let current =
+            Arc::new(RwLock::new(Arc::new(PartitionSnapshot::new(&readers, Reach::default(), |_| ClassSet::ALL))));
         let index = Partitions {
             root: root.to_owned(),
             builder: DocumentBuilder::default(),
@@ -337,7 +339,7 @@ impl Partitions {
             let first_seqs = self.partitions.get(id).and_then(|partition| partition.first_seqs.as_ref());
             first_seqs.map_or(ClassSet::ALL, FirstSeqs::classes)
         };
-        *self.current.write() = Arc::new(self.readers.snapshot(reach, classes));
+        *self.current.write() = Arc::new(PartitionSnapshot::new(&self.readers, reach, classes));
     }
 }
 

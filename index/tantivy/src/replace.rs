@@ -10,21 +10,19 @@ use std::sync::Arc;
 use tantivy::index::SegmentId;
 use tantivy::indexer::NoMergePolicy;
 use tantivy::query::doc_predicate_query::{DocPredicateQuery, FunctionPredicate};
-use tantivy::{DocId, Index, IndexWriter, SegmentReader};
+use tantivy::{DocId, Index, SegmentReader};
 use vigil_model::{BlockRef, Class};
 
 use crate::schema::BodyDocument;
 use crate::snapshot::Columns;
+use crate::writer::Writer;
 
 /// A replacement in progress. Dropping it changes nothing.
-pub(crate) struct Replacement(IndexWriter<BodyDocument>);
+pub(crate) struct Replacement(Writer);
 
 impl Replacement {
     /// Deletes the documents of these bodies.
-    pub(crate) fn begin(
-        writer: IndexWriter<BodyDocument>,
-        bodies: BTreeSet<(BlockRef, Class)>,
-    ) -> tantivy::Result<Replacement> {
+    pub(crate) fn begin(writer: Writer, bodies: BTreeSet<(BlockRef, Class)>) -> tantivy::Result<Replacement> {
         writer.set_merge_policy(Box::new(NoMergePolicy));
         let bodies = Arc::new(bodies);
         let of_bodies = FunctionPredicate::from(move |segment: &SegmentReader| {
@@ -38,7 +36,7 @@ impl Replacement {
     }
 
     pub(crate) fn add(&self, document: BodyDocument) -> tantivy::Result<()> {
-        self.0.add_document(document).map(drop)
+        self.0.add_document(Box::new(document)).map(drop)
     }
 
     /// Commits, and rewrites each segment with deletes: a delete only marks a document, and its terms stay.

@@ -158,7 +158,8 @@ impl<'a> Value<'a> for BodyValue<'a> {
     }
 }
 
-impl Document for BodyDocument {
+/// Boxed, because Tantivy allocates a queue with room for 40,000 documents at each commit.
+impl Document for Box<BodyDocument> {
     type Value<'a> = BodyValue<'a>;
     type FieldsValuesIter<'a> = Box<dyn Iterator<Item = (Field, BodyValue<'a>)> + 'a>;
 

@@ -1,11 +1,9 @@
 //! Snapshots of the index that any thread can query.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use parking_lot::{Mutex, RwLock};
+use tantivy::SegmentReader;
 use tantivy::columnar::Column;
-use tantivy::{Index, IndexReader, ReloadPolicy, Searcher, SegmentReader};
 use vigil_index::{Posting, Postings, Prune, SourceError};
 use vigil_model::{Class, ClassSet};
 use vigil_query::TimeRange;
@@ -14,10 +12,8 @@ use crate::IndexError;
 use crate::lookup::Lookup;
 use crate::partition::PartitionId;
 use crate::reach::Reach;
+use crate::readers::Readers;
 use crate::schema::{self, column};
-
-/// Maximum number of partitions open for reading at once.
-const READERS_MAX: usize = 64;
 
 /// A snapshot of the index. Its results stay the same while it is held, except for bodies that are purged in the
 /// meantime.
@@ -32,6 +28,15 @@ pub struct PartitionSnapshot {
 }
 
 impl PartitionSnapshot {
+    pub(crate) fn new(
+        readers: &Arc<Readers>,
+        reach: Reach,
+        classes: impl Fn(&PartitionId) -> ClassSet,
+    ) -> PartitionSnapshot {
+        let partitions = readers.partitions().iter().rev().map(|id| (*id, classes(id))).collect();
+        PartitionSnapshot { reach, partitions, readers: readers.clone() }
+    }
+
     /// Test oracle: returns the number of partitions.
     pub fn partition_count(&self) -> usize {
         self.partitions.len()
@@ -57,7 +62,7 @@ impl PartitionSnapshot {
             let upto = upto(*partition);
             if upto > 0 && classes.has(search.class) {
                 match self.of_partition(*partition, search, upto, &mut found) {
-                    Err(_) if self.readers.retired.read().contains(partition) => {}
+                    Err(_) if self.readers.is_retired(*partition) => {}
                     searched => searched?,
                 }
             }
@@ -72,7 +77,7 @@ impl PartitionSnapshot {
         upto: u64,
         found: &mut Vec<Posting>,
     ) -> Result<(), IndexError> {
-        for segment in self.readers.searcher(partition)?.segment_readers() {
+        for segment in self.readers.segments(partition)?.iter() {
             search.of_segment(segment, upto, found).map_err(IndexError::partition(partition))?;
         }
         Ok(())
@@ -152,102 +157,5 @@ impl Columns {
         let value = |column: &Column<u64>| column.first(document).unwrap_or(u64::MAX);
         schema::posting(self.0.each_ref().map(value))
             .ok_or_else(|| tantivy::TantivyError::InternalError(format!("document {document} has no columns")))
-    }
-}
-
-/// Partition readers, opened on demand and evicted when least recently used.
-pub(crate) struct Readers {
-    indexes: RwLock<BTreeMap<PartitionId, Index>>,
-    /// Partitions that were removed because they held only dropped bodies. Older snapshots still list them.
-    retired: RwLock<BTreeSet<PartitionId>>,
-    open: Mutex<Open>,
-}
-
-#[derive(Default)]
-struct Open {
-    readers: BTreeMap<PartitionId, (u64, IndexReader)>,
-    clock: u64,
-}
-
-impl Readers {
-    pub(crate) fn new(indexes: BTreeMap<PartitionId, Index>) -> Readers {
-        Readers { indexes: RwLock::new(indexes), retired: RwLock::default(), open: Mutex::default() }
-    }
-
-    /// Registers a partition and makes its commits visible.
-    pub(crate) fn refresh(&self, partition: PartitionId, index: &Index) -> Result<(), IndexError> {
-        self.indexes.write().entry(partition).or_insert_with(|| index.clone());
-        self.retired.write().remove(&partition);
-        match self.open.lock().readers.get(&partition) {
-            Some((_, reader)) => reader.reload().map_err(IndexError::partition(partition)),
-            None => Ok(()),
-        }
-    }
-
-    /// Drops a partition, after which no snapshot can query it.
-    pub(crate) fn forget(&self, partition: PartitionId) {
-        self.indexes.write().remove(&partition);
-        self.open.lock().readers.remove(&partition);
-    }
-
-    /// Drops a partition, after which snapshots find nothing in it.
-    pub(crate) fn retire(&self, partition: PartitionId) {
-        self.retired.write().insert(partition);
-        self.forget(partition);
-    }
-
-    pub(crate) fn snapshot(
-        self: &Arc<Readers>,
-        reach: Reach,
-        classes: impl Fn(&PartitionId) -> ClassSet,
-    ) -> PartitionSnapshot {
-        let partitions = self.indexes.read().keys().rev().map(|id| (*id, classes(id))).collect();
-        PartitionSnapshot { reach, partitions, readers: self.clone() }
-    }
-
-    /// Visits every posting of a partition, including deleted ones whose segment has not been rewritten yet.
-    pub(crate) fn each_posting(
-        &self,
-        partition: PartitionId,
-        visit: &mut dyn FnMut(&Posting),
-    ) -> Result<(), IndexError> {
-        for segment in self.searcher(partition)?.segment_readers() {
-            let columns = Columns::open(segment).map_err(IndexError::partition(partition))?;
-            for document in 0..segment.max_doc() {
-                visit(&columns.posting(document).map_err(IndexError::partition(partition))?);
-            }
-        }
-        Ok(())
-    }
-
-    fn searcher(&self, partition: PartitionId) -> Result<Searcher, IndexError> {
-        let mut open = self.open.lock();
-        open.clock += 1;
-        let clock = open.clock;
-        if let Some((used, reader)) = open.readers.get_mut(&partition) {
-            *used = clock;
-            return Ok(reader.searcher());
-        }
-        let reader = self.open_reader(partition)?;
-        let searcher = reader.searcher();
-        open.readers.insert(partition, (clock, reader));
-        open.close_beyond(READERS_MAX);
-        Ok(searcher)
-    }
-
-    fn open_reader(&self, partition: PartitionId) -> Result<IndexReader, IndexError> {
-        let indexes = self.indexes.read();
-        let index = indexes.get(&partition).ok_or_else(|| IndexError::Gone { partition: partition.to_string() })?;
-        let builder = index.reader_builder().reload_policy(ReloadPolicy::Manual);
-        builder.try_into().map_err(IndexError::partition(partition))
-    }
-}
-
-impl Open {
-    fn close_beyond(&mut self, most: usize) {
-        while self.readers.len() > most {
-            let oldest = self.readers.iter().min_by_key(|(_, (used, _))| *used).map(|(partition, _)| *partition);
-            self.readers.remove(&oldest.expect("there are more than none"));
-        }
     }
 }

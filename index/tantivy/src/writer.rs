@@ -15,9 +15,11 @@ use crate::schema::BodyDocument;
 /// Maximum number of partitions written at once. Each has a thread and a memory budget.
 pub(crate) const WRITERS_MAX: usize = 3;
 
+pub(crate) type Writer = IndexWriter<Box<BodyDocument>>;
+
 /// The writer of one partition.
 struct PartitionWriter {
-    writer: IndexWriter<BodyDocument>,
+    writer: Writer,
     dirty: bool,
     used: u64,
 }
@@ -74,7 +76,7 @@ impl Writers {
             );
         }
         let entry = self.open.get_mut(&partition).expect("it is open");
-        entry.writer.add_document(document).map_err(IndexError::partition(partition))?;
+        entry.writer.add_document(Box::new(document)).map_err(IndexError::partition(partition))?;
         entry.dirty = true;
         entry.used = clock;
         Ok(())
@@ -103,11 +105,7 @@ impl Writers {
     }
 
     /// Returns a caller-owned writer for a partition that is not open in the pool.
-    pub(crate) fn standalone(
-        &self,
-        partition: PartitionId,
-        index: &Index,
-    ) -> Result<IndexWriter<BodyDocument>, IndexError> {
+    pub(crate) fn standalone(&self, partition: PartitionId, index: &Index) -> Result<Writer, IndexError> {
         new_writer(index, self.bytes, partition)
     }
 
@@ -120,7 +118,7 @@ impl Writers {
     }
 }
 
-fn new_writer(index: &Index, bytes: usize, partition: PartitionId) -> Result<IndexWriter<BodyDocument>, IndexError> {
+fn new_writer(index: &Index, bytes: usize, partition: PartitionId) -> Result<Writer, IndexError> {
     let least = 15 * 1024 * 1024 + 1024;
     let options = IndexWriterOptions::builder()
         .num_worker_threads(1)

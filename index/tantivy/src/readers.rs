@@ -1,0 +1,163 @@
+//! Keeps the segments of recently queried partitions open.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, RwLock};
+use tantivy::directory::{Directory, META_LOCK};
+use tantivy::{Index, Segment, SegmentReader};
+use vigil_index::Posting;
+
+use crate::IndexError;
+use crate::partition::PartitionId;
+use crate::snapshot::Columns;
+
+/// Maximum number of partitions open for reading at once.
+const READERS_MAX: usize = 64;
+
+/// The segments of a partition as of one commit.
+type Segments = Arc<[SegmentReader]>;
+
+/// Partition readers, opened on demand and evicted when least recently used.
+pub(crate) struct Readers {
+    indexes: RwLock<BTreeMap<PartitionId, Index>>,
+    /// Partitions that were removed because they held only dropped bodies. Older snapshots still list them.
+    retired: RwLock<BTreeSet<PartitionId>>,
+    open: Mutex<Open>,
+}
+
+#[derive(Default)]
+struct Open {
+    readers: BTreeMap<PartitionId, (u64, Segments)>,
+    clock: u64,
+}
+
+impl Readers {
+    pub(crate) fn new(indexes: BTreeMap<PartitionId, Index>) -> Readers {
+        Readers { indexes: RwLock::new(indexes), retired: RwLock::default(), open: Mutex::default() }
+    }
+
+    /// Registers a partition and makes its commits visible.
+    pub(crate) fn refresh(&self, partition: PartitionId, index: &Index) -> Result<(), IndexError> {
+        self.indexes.write().entry(partition).or_insert_with(|| index.clone());
+        self.retired.write().remove(&partition);
+        if let Some((_, segments)) = self.open.lock().readers.get_mut(&partition) {
+            *segments = open_segments(index, segments).map_err(IndexError::partition(partition))?;
+        }
+        Ok(())
+    }
+
+    /// Drops a partition, after which no snapshot can query it.
+    pub(crate) fn forget(&self, partition: PartitionId) {
+        self.indexes.write().remove(&partition);
+        self.open.lock().readers.remove(&partition);
+    }
+
+    /// Drops a partition, after which snapshots find nothing in it.
+    pub(crate) fn retire(&self, partition: PartitionId) {
+        self.retired.write().insert(partition);
+        self.forget(partition);
+    }
+
+    pub(crate) fn is_retired(&self, partition: PartitionId) -> bool {
+        self.retired.read().contains(&partition)
+    }
+
+    /// Returns the queryable partitions in ascending order.
+    pub(crate) fn partitions(&self) -> Vec<PartitionId> {
+        self.indexes.read().keys().copied().collect()
+    }
+
+    /// Visits every posting of a partition, including deleted ones whose segment has not been rewritten yet.
+    pub(crate) fn each_posting(
+        &self,
+        partition: PartitionId,
+        visit: &mut dyn FnMut(&Posting),
+    ) -> Result<(), IndexError> {
+        for segment in self.segments(partition)?.iter() {
+            let columns = Columns::open(segment).map_err(IndexError::partition(partition))?;
+            for document in 0..segment.max_doc() {
+                visit(&columns.posting(document).map_err(IndexError::partition(partition))?);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the segments of a partition, opening them if necessary.
+    pub(crate) fn segments(&self, partition: PartitionId) -> Result<Segments, IndexError> {
+        let mut open = self.open.lock();
+        open.clock += 1;
+        let clock = open.clock;
+        if let Some((used, segments)) = open.readers.get_mut(&partition) {
+            *used = clock;
+            return Ok(segments.clone());
+        }
+        let indexes = self.indexes.read();
+        let index = indexes.get(&partition).ok_or_else(|| IndexError::Gone { partition: partition.to_string() })?;
+        let segments = open_segments(index, &[]).map_err(IndexError::partition(partition))?;
+        open.readers.insert(partition, (clock, segments.clone()));
+        open.close_beyond(READERS_MAX);
+        Ok(segments)
+    }
+}
+
+impl Open {
+    fn close_beyond(&mut self, most: usize) {
+        while self.readers.len() > most {
+            let oldest = self.readers.iter().min_by_key(|(_, (used, _))| *used).map(|(partition, _)| *partition);
+            self.readers.remove(&oldest.expect("there are more than none"));
+        }
+    }
+}
+
+/// Opens the committed segments, reusing those in `open` that have not changed. Tantivy's `IndexReader` would open all
+/// of them again after each commit, at a cost that grows with the partition.
+fn open_segments(index: &Index, open: &[SegmentReader]) -> tantivy::Result<Segments> {
+    // Keeps a finished merge from deleting the listed segments.
+    let _lock = index.directory().acquire_lock(&META_LOCK)?;
+    let reader = |segment: &Segment| {
+        let version = (segment.id(), segment.meta().delete_opstamp());
+        let same = open.iter().find(|reader| (reader.segment_id(), reader.delete_opstamp()) == version);
+        same.cloned().map_or_else(|| SegmentReader::open(segment), Ok)
+    };
+    index.searchable_segments()?.iter().map(reader).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use tantivy::{IndexWriter, TantivyDocument, Term};
+
+    use super::*;
+    use crate::partition;
+    use crate::schema::TERMS;
+
+    fn add(writer: &IndexWriter, term: &[u8]) {
+        let mut document = TantivyDocument::new();
+        document.add_bytes(TERMS, term);
+        writer.add_document(document).expect("the writer runs");
+    }
+
+    #[test]
+    fn only_new_and_changed_segments_are_opened_after_a_commit() {
+        let (root, id) = (tempfile::tempdir().expect("a temporary directory"), PartitionId::Odd);
+        let index = partition::create(id, root.path(), None).expect("the disk is sound");
+        let mut writer: IndexWriter = index.writer_with_num_threads(1, 15 << 20).expect("memory");
+        let readers = Readers::new(BTreeMap::new());
+        let commit = |writer: &mut IndexWriter| {
+            writer.commit().expect("the disk is sound");
+            readers.refresh(id, &index).expect("readable");
+            readers.segments(id).expect("readable")
+        };
+        let terms = |segment: &SegmentReader| segment.inverted_index(TERMS).expect("readable");
+        add(&writer, b"a");
+        add(&writer, b"b");
+        let first = terms(&commit(&mut writer)[0]);
+
+        add(&writer, b"c");
+        let reused = commit(&mut writer).iter().filter(|segment| Arc::ptr_eq(&terms(segment), &first)).count();
+        assert_eq!(reused, 1);
+
+        writer.delete_term(Term::from_field_bytes(TERMS, b"a"));
+        assert_eq!(commit(&mut writer).iter().map(SegmentReader::num_docs).sum::<u32>(), 2);
+    }
+}
