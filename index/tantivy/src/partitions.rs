@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Instant;
 
 use parking_lot::RwLock;
 use tantivy::Index;
@@ -200,6 +201,7 @@ impl Partitions {
     /// Makes everything added so far durable and visible. Returns the local sequence number of the last committed
     /// block.
     pub fn commit(&mut self) -> Result<u64, IndexError> {
+        self.readers.close_idle(Instant::now());
         self.guarded(|index| {
             while index.commit_one()? {}
             index.publish()?;

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, RwLock};
 use tantivy::directory::{Directory, META_LOCK};
@@ -14,22 +15,19 @@ use crate::snapshot::Columns;
 
 /// Maximum number of partitions open for reading at once.
 const READERS_MAX: usize = 64;
+/// How long a partition stays open without being read. If it is encrypted, its dictionaries are in memory meanwhile.
+const IDLE_MAX: Duration = Duration::from_secs(5 * 60);
 
-/// The segments of a partition as of one commit.
+/// The segments of a partition as of one commit or merge.
 type Segments = Arc<[SegmentReader]>;
 
-/// Partition readers, opened on demand and evicted when least recently used.
+/// Partition readers, opened on demand and closed when idle or least recently used.
 pub(crate) struct Readers {
     indexes: RwLock<BTreeMap<PartitionId, Index>>,
     /// Partitions that were removed because they held only dropped bodies. Older snapshots still list them.
     retired: RwLock<BTreeSet<PartitionId>>,
-    open: Mutex<Open>,
-}
-
-#[derive(Default)]
-struct Open {
-    readers: BTreeMap<PartitionId, (u64, Segments)>,
-    clock: u64,
+    /// The open partitions, with the time of their last use.
+    open: Mutex<BTreeMap<PartitionId, (Instant, Segments)>>,
 }
 
 impl Readers {
@@ -41,16 +39,21 @@ impl Readers {
     pub(crate) fn refresh(&self, partition: PartitionId, index: &Index) -> Result<(), IndexError> {
         self.indexes.write().entry(partition).or_insert_with(|| index.clone());
         self.retired.write().remove(&partition);
-        if let Some((_, segments)) = self.open.lock().readers.get_mut(&partition) {
+        if let Some((_, segments)) = self.open.lock().get_mut(&partition) {
             *segments = open_segments(index, segments).map_err(IndexError::partition(partition))?;
         }
         Ok(())
     }
 
+    /// Closes the partitions that have not been read for [`IDLE_MAX`].
+    pub(crate) fn close_idle(&self, now: Instant) {
+        self.open.lock().retain(|_, (used, _)| now.duration_since(*used) < IDLE_MAX);
+    }
+
     /// Drops a partition, after which no snapshot can query it.
     pub(crate) fn forget(&self, partition: PartitionId) {
         self.indexes.write().remove(&partition);
-        self.open.lock().readers.remove(&partition);
+        self.open.lock().remove(&partition);
     }
 
     /// Drops a partition, after which snapshots find nothing in it.
@@ -86,27 +89,19 @@ impl Readers {
     /// Returns the segments of a partition, opening them if necessary.
     pub(crate) fn segments(&self, partition: PartitionId) -> Result<Segments, IndexError> {
         let mut open = self.open.lock();
-        open.clock += 1;
-        let clock = open.clock;
-        if let Some((used, segments)) = open.readers.get_mut(&partition) {
-            *used = clock;
+        if let Some((used, segments)) = open.get_mut(&partition) {
+            *used = Instant::now();
             return Ok(segments.clone());
         }
         let indexes = self.indexes.read();
         let index = indexes.get(&partition).ok_or_else(|| IndexError::Gone { partition: partition.to_string() })?;
         let segments = open_segments(index, &[]).map_err(IndexError::partition(partition))?;
-        open.readers.insert(partition, (clock, segments.clone()));
-        open.close_beyond(READERS_MAX);
-        Ok(segments)
-    }
-}
-
-impl Open {
-    fn close_beyond(&mut self, most: usize) {
-        while self.readers.len() > most {
-            let oldest = self.readers.iter().min_by_key(|(_, (used, _))| *used).map(|(partition, _)| *partition);
-            self.readers.remove(&oldest.expect("there are more than none"));
+        if open.len() == READERS_MAX {
+            let oldest = open.iter().min_by_key(|(_, (used, _))| *used).map(|(partition, _)| *partition);
+            open.remove(&oldest.expect("there are more than none"));
         }
+        open.insert(partition, (Instant::now(), segments.clone()));
+        Ok(segments)
     }
 }
 
@@ -159,5 +154,18 @@ mod tests {
 
         writer.delete_term(Term::from_field_bytes(TERMS, b"a"));
         assert_eq!(commit(&mut writer).iter().map(SegmentReader::num_docs).sum::<u32>(), 2);
+    }
+
+    #[test]
+    fn a_partition_is_closed_when_idle() {
+        let (root, id) = (tempfile::tempdir().expect("a temporary directory"), PartitionId::Odd);
+        let index = partition::create(id, root.path(), None).expect("the disk is sound");
+        let (readers, before) = (Readers::new(BTreeMap::from([(id, index)])), Instant::now());
+        let segments = Arc::downgrade(&readers.segments(id).expect("readable"));
+        readers.close_idle(before + IDLE_MAX / 2);
+        assert_eq!(segments.strong_count(), 1);
+        readers.close_idle(Instant::now() + IDLE_MAX);
+        assert_eq!(segments.strong_count(), 0);
+        assert!(readers.segments(id).is_ok(), "it is opened again");
     }
 }
