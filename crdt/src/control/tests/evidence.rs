@@ -78,6 +78,11 @@ pub(super) fn samples() -> Vec<Op> {
     ]
 }
 
+#[test]
+fn holds_and_their_releases_count_as_configuration() {
+    assert_eq!(history(&[(0, hold(1, "case-7")), (0, Op::Release { id: hold_id(1) })]).configuration_records(), 2);
+}
+
 fn any_target() -> impl Strategy<Value = Target> {
     let offsets = prop::collection::btree_set(0..4u32, 1..4);
     (any_log(), 0..3u64, prop::sample::select(&DATA[..]), offsets).prop_map(|(log, seq, class, offsets)| Target {
