@@ -104,6 +104,7 @@ fn a_damaged_write_ahead_log_is_named_even_without_an_index() {
     assert!(node.client().count("*") < EVENTS);
     let warnings = node.client().get("/v1/status", &[]).expect("reachable").json()["warnings"].to_string();
     assert!(warnings.contains(&name) && warnings.contains("lost by the disk"), "{warnings}");
+    assert!(warnings.contains("Check the latest changes to members, tokens"), "{warnings}");
 }
 
 #[test]

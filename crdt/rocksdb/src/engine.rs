@@ -89,7 +89,7 @@ impl RocksEngine {
         Ok(engine)
     }
 
-    /// Describes the damage that opening found in the write-ahead logs. What followed it was dropped.
+    /// Describes the damage that opening found in the write-ahead logs. What followed it cannot be read.
     pub fn write_ahead_damage(&self) -> Option<&str> {
         self.write_ahead_damage.as_deref()
     }

@@ -120,9 +120,9 @@ fn lost_end(damaged_log: Option<&str>, seen: Option<u64>, local_seq: u64) -> Str
     };
     let cause = damaged_log.map_or_else(String::new, |damage| format!("{damage}; "));
     format!(
-        "{cause}the log ends at block {local_seq} of the local sequence{loss}; what peers hold is fetched again, for the \
-         rest restore a backup; check the latest changes to members, rules and tokens too: a node without any token \
-         accepts local requests without one"
+        "{cause}the log ends at block {local_seq} of the local sequence{loss}. What peers hold is fetched again; for the \
+         rest, restore a backup. Check the latest changes to members, tokens, accounts, rules and holds. If no token is \
+         left, local requests need none"
     )
 }
 

@@ -281,7 +281,7 @@ fn names_of(cases: &[&Arc<Case>]) -> Vec<IncidentId> {
         names.extend_from_slice(&episode.aliases);
         names.push(episode.id);
     }
-    // The stable sort merges the sorted runs, and numbers compare faster than bytes.
+    // The stable sort merges the sorted runs, and big-endian numbers compare like their bytes, only faster.
     names.sort_by_key(|name| u128::from_be_bytes(name.0));
     names.dedup();
     names
