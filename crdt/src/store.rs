@@ -375,6 +375,11 @@ pub trait LogStore: Send + Sync {
         Err(CommitError::Io("the store has no directory".to_owned()))
     }
 
+    /// Describes a damaged file that keeps the store from merging its files until the next start.
+    fn compaction_damage(&self) -> Option<&str> {
+        None
+    }
+
     /// Size and health.
     fn stats(&self) -> StoreStats;
 }

@@ -43,7 +43,11 @@ impl<E: Engine> KeyedStore<E> {
     /// Recovers the engine's content. A torn tail is truncated and reported. `cache_bytes` bounds the decoded packs in
     /// memory.
     pub fn recover(engine: E, codec: &'static dyn Codec, cache_bytes: usize) -> Result<KeyedStore<E>, StoreError> {
-        let (state, cut) = recovery::run(&engine, codec, None)?;
+        let (state, cut) = match recovery::run(&engine, codec, None) {
+            // A compaction that meets a damaged file fails the next write, and would do so at every start.
+            Err(_) if matches!(engine.heal(), Ok(true)) => recovery::run(&engine, codec, None)?,
+            recovered => recovered?,
+        };
         Ok(KeyedStore {
             recovered: state.recovered(cut),
             engine,

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde_json::Value;
-use vigil_tests::{NodeProcess, run};
+use vigil_tests::{NodeOptions, NodeProcess, run};
 
 const EVENTS: u64 = 6_000;
 
@@ -88,6 +88,57 @@ fn what_cannot_be_read_is_named_before_and_after_a_rebuild() {
     assert_eq!(node.client().ingest("{\"host\":\"after\"}\n")["accepted"], 1, "the node goes on");
     assert_eq!(found(&ask(&node, "n:*")), left);
     assert_eq!(node.stop().code, Some(0));
+}
+
+/// Flips a bit in the first row of a file of this table, and returns its path.
+fn damage_table(data: &Path, table: &str) -> String {
+    let files = std::fs::read_dir(data.join("log")).expect("the log is there").flatten().map(|entry| entry.path());
+    let (file, mut bytes) = files
+        .filter(|path| path.extension().is_some_and(|end| end == "sst"))
+        .map(|path| (path.clone(), std::fs::read(path).expect("readable")))
+        .find(|(_, bytes)| bytes.windows(table.len()).any(|name| name == table.as_bytes()))
+        .expect("the table was flushed");
+    bytes[30] ^= 0x10;
+    std::fs::write(&file, bytes).expect("writable");
+    file.to_string_lossy().into_owned()
+}
+
+#[test]
+fn damaged_control_records_prevent_the_start_with_the_file_and_a_remedy() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let data = place.path().join("data");
+    for _ in 0..2 {
+        assert_eq!(NodeProcess::start(&data).stop().code, Some(0));
+    }
+    let name = damage_table(&data, "body_control");
+    let message = NodeProcess::refused(&data, &NodeOptions::default());
+    assert!(message.contains(&name) && message.contains("restore a backup"), "{message}");
+}
+
+#[test]
+fn a_damaged_file_without_events_fails_verification_and_is_named_once_it_stops_compaction() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let data = place.path().join("data");
+    for _ in 0..2 {
+        let node = NodeProcess::start(&data);
+        node.client().ingest("{\"host\":\"a\"}\n");
+        assert_eq!(node.stop().code, Some(0));
+    }
+    let name = damage_table(&data, "frontier");
+
+    let verified = run(&["audit", "verify", "--json", "--data-dir", &data.to_string_lossy()]);
+    assert_eq!(verified.status.code(), Some(7));
+    assert!(String::from_utf8_lossy(&verified.stdout).contains(&name), "{verified:?}");
+    // Every start adds a file, until a compaction is due.
+    let is_named = (0..40).any(|_| {
+        let node = NodeProcess::start(&data);
+        std::thread::sleep(Duration::from_millis(300));
+        drop(node.client().post("/v1/ingest", &[], b"{\"host\":\"a\"}\n"));
+        let warnings = node.client().get("/v1/status", &[]).expect("reachable").json()["warnings"].to_string();
+        node.stop();
+        warnings.contains("no longer merged") && warnings.contains(&name)
+    });
+    assert!(is_named);
 }
 
 #[test]

@@ -13,9 +13,13 @@ pub fn verify_checksums(dir: &Path) -> Result<(), String> {
     if let Some(damage) = write_ahead_damage(dir) {
         return Err(damage);
     }
-    let database = open(dir)?;
+    Ok(read_all(&open(dir)?)?)
+}
+
+/// Reads every row, superseded ones too. RocksDB skips deleted ranges.
+pub(crate) fn read_all(database: &DB) -> Result<(), Error> {
     for table in Table::ALL {
-        let mut rows = database.raw_iterator_cf(family(&database, table));
+        let mut rows = database.raw_iterator_cf(family(database, table));
         rows.seek_to_first();
         while rows.valid() {
             rows.next();

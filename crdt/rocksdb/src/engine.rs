@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::RwLock;
@@ -18,7 +19,7 @@ use crate::disk_space::{DiskSpace, disk_bytes};
 use crate::encryption::ValueCipher;
 use crate::read_only::ShadowDir;
 use crate::reclaim::{self, Reclaimer};
-use crate::{Options, files, format, purge, write_ahead};
+use crate::{Options, checksums, files, format, purge, write_ahead};
 
 /// Bytes of bodies that [`RocksEngine::encrypt_some`] rewrites per call, while other writes are blocked.
 const ENCRYPT_BATCH_BYTES: usize = 2 << 20;
@@ -49,6 +50,10 @@ pub struct RocksEngine {
     /// A write failed, so RocksDB refuses writes until it is reopened.
     broken: AtomicBool,
     write_ahead_damage: Option<String>,
+    /// The damage that has disabled compaction until the next start.
+    compaction_damage: OnceLock<String>,
+    /// Whether damage has failed a write since the store was last reopened.
+    is_broken_by_damage: AtomicBool,
     /// Set for a read-only store. Last, so that it is removed after the database is closed.
     shadow: Option<ShadowDir>,
 }
@@ -73,6 +78,8 @@ impl RocksEngine {
             database: RwLock::new(Some(database)),
             broken: AtomicBool::new(false),
             write_ahead_damage,
+            compaction_damage: OnceLock::new(),
+            is_broken_by_damage: AtomicBool::new(false),
             shadow: None,
         })
     }
@@ -92,6 +99,15 @@ impl RocksEngine {
     /// Describes the damage that opening found in the write-ahead logs. What followed it cannot be read.
     pub fn write_ahead_damage(&self) -> Option<&str> {
         self.write_ahead_damage.as_deref()
+    }
+
+    pub(crate) fn compaction_damage(&self) -> Option<&str> {
+        self.compaction_damage.get().map(String::as_str)
+    }
+
+    /// Reads every row as compaction would, except in deleted ranges; the error names the first damaged file.
+    pub fn verify_checksums(&self) -> Result<(), EngineError> {
+        self.reading(checksums::read_all)
     }
 
     /// Flushes all memtables to SST files.
@@ -172,8 +188,8 @@ impl RocksEngine {
         let database = self.database.read();
         let closed = || CommitError::Io("it could not be opened again".to_owned());
         write(database.as_ref().ok_or_else(closed)?).map_err(|error| {
-            self.broken.store(true, Ordering::Relaxed);
             self.note_damage(&error);
+            self.broken.store(true, Ordering::Relaxed);
             cannot_write(&error)
         })
     }
@@ -184,6 +200,8 @@ impl RocksEngine {
         if error.kind() == ErrorKind::Corruption {
             tracing::error!(%error, "a file of the log is damaged: files are not merged any more until the next start");
             self.setup.stop_compacting();
+            self.compaction_damage.get_or_init(|| error.to_string());
+            self.is_broken_by_damage.store(true, Ordering::Relaxed);
         }
     }
 
@@ -320,7 +338,10 @@ impl Engine for RocksEngine {
         if !self.broken.load(Ordering::Relaxed) {
             return Ok(false);
         }
-        self.disk_space.check(0)?;
+        // After a full disk, reopening waits for space. Damage is another cause, and a node must start without space.
+        if !self.is_broken_by_damage.swap(false, Ordering::Relaxed) {
+            self.disk_space.check(0)?;
+        }
         self.reopen()?;
         self.broken.store(false, Ordering::Relaxed);
         tracing::warn!(dir = %self.dir.display(), "the log was reopened after a failed write");

@@ -209,6 +209,10 @@ impl LogStore for RocksStore {
         self.rows.engine().checkpoint(dir)
     }
 
+    fn compaction_damage(&self) -> Option<&str> {
+        self.engine().compaction_damage()
+    }
+
     fn stats(&self) -> StoreStats {
         self.rows.stats()
     }

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use vigil_model::{Class, Hash, Timestamp};
 
 use super::*;
+use crate::KeyedStore;
 use crate::engine::Row;
 use crate::memory::{Crash, MemoryDisk, MemoryEngine, MemoryStore};
 use crate::store::{Commit, CommitError, IdempotencyKey, IdempotencyRow, LogStore, PlacedBlock};
@@ -165,7 +166,19 @@ fn a_write_that_was_made_though_it_failed_leaves_the_receipt_of_the_one_before()
     assert_eq!(row(&open(&disk)).as_ref(), Some(&request.rows[1]));
 }
 
-/// An engine that crashes after `left` writes. None is synced, so the last one can also tear.
+#[test]
+fn a_recovery_whose_write_fails_is_repeated_once_the_engine_has_reopened() {
+    let (request, disk) = (Request::of(&mut Author::new(1, 1), None), MemoryDisk::new());
+    let mark = Op::put(Table::Meta, rows::COMMITTED, rows::put_committed(1));
+    let store = request.stored(&disk);
+    store.engine().write(&[mark], true).expect("healthy");
+    let failing = || Dying { engine: store.engine(), left: AtomicUsize::new(0) };
+    assert!(super::run(&failing(), &RawCodec, None).is_err(), "recovery writes");
+    let store = KeyedStore::recover(failing(), &RawCodec, 0).expect("the second attempt succeeds");
+    assert_eq!(store.recovered().local_seq, 1);
+}
+
+/// An engine that fails after `left` writes, until it is healed. None is synced, so the last one can also tear.
 struct Dying<'a> {
     engine: &'a MemoryEngine,
     left: AtomicUsize,
@@ -195,7 +208,7 @@ impl Engine for Dying<'_> {
     }
 
     fn heal(&self) -> Result<bool, CommitError> {
-        self.engine.heal()
+        Ok(self.left.swap(usize::MAX, Ordering::Relaxed) == 0)
     }
 
     fn disk_bytes(&self) -> u64 {

@@ -39,7 +39,7 @@ pub use alerts::rules::faults;
 pub use alerts::{backtest, forwarded};
 pub use backup::directory as backup_directory;
 pub use backup::export::control_of;
-pub use error::RunError;
+pub use error::{DAMAGE_REMEDY, RunError};
 pub use inputs::scrubbed;
 use inputs::{Inputs, Opening};
 pub use integrity::audit::{damage_status, walk_status};

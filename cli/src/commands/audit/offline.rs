@@ -13,7 +13,7 @@ use vigil_crdt::{LogStore, StoreError};
 use vigil_crdt_rocksdb::{Options, RocksStore};
 use vigil_model::LogId;
 use vigil_runtime::encryption::unlock_to_read;
-use vigil_runtime::walk_status;
+use vigil_runtime::{DAMAGE_REMEDY, walk_status};
 use vigil_settings::{Layers, load};
 use vigil_verify::Kept;
 
@@ -29,6 +29,8 @@ use crate::{Context, interrupt};
 const SAVE_EVERY: Duration = Duration::from_secs(2);
 /// How long Ctrl-C waits for the progress to be saved.
 const LAST_NOTE: Duration = Duration::from_secs(3);
+/// Size of a store from which reading all its files takes noticeable time.
+const ANNOUNCED_BYTES: u64 = 1 << 30;
 /// Store files that are open at a time. Logs are read in order, so few are needed.
 const OPEN_FILES: u32 = 128;
 
@@ -50,19 +52,41 @@ pub(super) fn run(context: &Context, args: &VerifyArgs, dir: &Path) -> Result<Ex
         context.style.note(&format!("the end of log {log} is torn at seq {seq}: {why}; a start would cut it"));
     }
     let walk = Offline { store: &store, only, file: &file, context }.walk(round)?;
+    // A failure to read the tables must not hide the other results.
+    let tables = if only.is_none() && walk.damaged == 0 { table_damage(context, &store) } else { Ok(None) };
+    let mut file_damage = Vec::from_iter(write_ahead_damage(&store));
+    file_damage.extend(tables.iter().flatten().cloned());
+    // Finished: there is nothing to resume.
+    let _ = std::fs::remove_file(&file);
     if context.style.json {
-        print_json(json!({ "verify": walk }).to_string().as_bytes())?;
+        print_json(json!({ "verify": walk, "file_damage": file_damage }).to_string().as_bytes())?;
     }
     let exit = report(context, &walk, None)?;
     let differs = kept.is_some_and(|kept| differs(context, &store, &kept));
-    let damage = store.engine().write_ahead_damage();
-    if let Some(damage) = damage {
-        let text = format!(
-            "{damage}: unless a power failure interrupted the last write, a start drops later events and fetches what peers hold"
-        );
-        print_stderr(&context.style.paint_error(Paint::Red, &text));
+    file_damage.iter().for_each(|text| print_stderr(&context.style.paint_error(Paint::Red, text)));
+    if differs || !file_damage.is_empty() { Ok(Exit::Integrity) } else { tables.map(|_| exit) }
+}
+
+fn write_ahead_damage(store: &RocksStore) -> Option<String> {
+    let damage = store.engine().write_ahead_damage()?;
+    Some(format!(
+        "{damage}: unless a power failure interrupted the last write, a start drops later events and fetches what peers hold"
+    ))
+}
+
+/// Describes the first damage in rows that are superseded or belong to no log.
+fn table_damage(context: &Context, store: &RocksStore) -> Result<Option<String>, Failure> {
+    if store.stats().disk_bytes > ANNOUNCED_BYTES {
+        context.style.note("verifying the checksums of the store's files");
     }
-    Ok(if differs || damage.is_some() { Exit::Integrity } else { exit })
+    match store.engine().verify_checksums() {
+        Ok(()) => Ok(None),
+        Err(error) if error.damaged => Ok(Some(format!(
+            "a store file is damaged outside its events, so a node cannot merge it: {}; {DAMAGE_REMEDY}",
+            error.why
+        ))),
+        Err(error) => Err(failed(StoreError::Io(error.why))),
+    }
 }
 
 /// Prints the differences from the checkpoint, and returns whether there are any.
@@ -124,8 +148,8 @@ impl Offline<'_> {
             }
         }
         progress.clear();
-        // Finished: there is nothing to resume.
-        let _ = std::fs::remove_file(self.file);
+        // From here on Ctrl-C has nothing to wait for.
+        stopped.store(true, Ordering::Release);
         Ok(walk_status("done", Some(round.place()), round.report()))
     }
 

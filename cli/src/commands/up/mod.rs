@@ -8,8 +8,9 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use vigil_client::{Exit, Failure};
+use vigil_crdt::StoreError;
 use vigil_model::units::events_text;
-use vigil_runtime::{Ended, RunError, Started};
+use vigil_runtime::{DAMAGE_REMEDY, Ended, RunError, Started};
 use vigil_settings::{Layers, load};
 
 use crate::Context;
@@ -58,17 +59,15 @@ fn failure(error: &RunError, http: SocketAddr) -> Failure {
         | RunError::Restoring(_)
         | RunError::Encryption(_) => (Exit::Config, None),
         RunError::Inputs(_) | RunError::Home(_) | RunError::Invites(..) | RunError::Peers(_) => (Exit::Config, None),
-        RunError::Store(error) => (exit_of_store(error), None),
+        RunError::Store(StoreError::Corrupt { .. }) => (Exit::Integrity, Some(DAMAGE_REMEDY.to_owned())),
+        // RocksDB's term for a file that does not match its checksum.
+        RunError::Store(StoreError::Io(why)) if why.starts_with("Corruption") => {
+            (Exit::Config, Some(DAMAGE_REMEDY.to_owned()))
+        }
+        RunError::Store(_) => (Exit::Config, None),
         _ => (Exit::No, None),
     };
     Failure { exit, code: String::new(), message: error.to_string(), hint }
-}
-
-fn exit_of_store(error: &vigil_crdt::StoreError) -> Exit {
-    match error {
-        vigil_crdt::StoreError::Corrupt { .. } => Exit::Integrity,
-        _ => Exit::Config,
-    }
 }
 
 /// Prints that the node is ready, with example commands. Write errors are ignored.

@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 use vigil_crdt::audit::{Damage, Part, Round, Serial};
+use vigil_crdt::engine::{Engine, Op, Table};
 use vigil_crdt::testing::{Author, TestBlock, queried_bytes, records, secret_records};
 use vigil_crdt::{Commit, LogStore, StoreError};
-use vigil_crdt_rocksdb::{RocksStore, verify_checksums, write_ahead_damage};
+use vigil_crdt_rocksdb::{Options, RocksStore, verify_checksums, write_ahead_damage};
 use vigil_model::{BodyRef, Class, ClassSet};
 
 use crate::{directory, fill, fill_with, holds, open, options};
@@ -345,6 +346,55 @@ fn a_damaged_file_that_is_merged_does_not_end_writing() {
     assert!(from > 62, "most were written: {from}");
     fill(&store, &mut author, from, 3, 30);
     assert!(!walk(&store).is_empty(), "the damage is named still");
+}
+
+#[test]
+fn a_damaged_file_of_superseded_rows_is_found_and_never_keeps_the_store_from_opening() {
+    let (dir, mut author) = (directory(), Author::new(1, 1));
+    let store = open(dir.path());
+    let mut blocks = fill(&store, &mut author, 1, 2, 3);
+    store.engine().flush().expect("room enough");
+    let is_frontier = |file: &PathBuf| fs::read(file).expect("readable").windows(8).any(|name| name == b"frontier");
+    let file = files(dir.path(), "sst").into_iter().find(is_frontier).expect("the heads were flushed");
+    blocks.extend(fill(&store, &mut author, 3, 2, 3));
+    drop(store);
+    let mut bytes = fs::read(&file).expect("readable");
+    bytes[30] ^= 0x10;
+    fs::write(&file, bytes).expect("writable");
+
+    let apart = RocksStore::open_apart(dir.path(), &options()).expect("the metadata is intact");
+    assert!(walk(&apart).is_empty());
+    let name = file.to_string_lossy();
+    assert!(apart.engine().verify_checksums().is_err_and(|error| error.why.contains(&*name)));
+    drop(apart);
+    let mut warnings = 0;
+    for _ in 0..30 {
+        let store = open(dir.path());
+        holds(&store, &blocks);
+        // Gives the compaction that opening may have started time to fail.
+        std::thread::sleep(std::time::Duration::from_millis(100));
+        let block = author.draft(vec![(Class::Logs, records(0..3))]);
+        let commit = Commit { blocks: vec![block.pack(&store, store.last_local_seq() + 1)], ..Commit::default() };
+        if store.commit(&commit, true).is_ok() {
+            blocks.push(author.seal(Class::Logs, &records(0..3)));
+        }
+        warnings += usize::from(store.compaction_damage().is_some_and(|damage| damage.contains(&*name)));
+        // RocksDB sleeps for a second after each failed compaction.
+        if warnings == 3 {
+            break;
+        }
+    }
+    assert!(warnings > 0, "no compaction read the file");
+
+    // Erasure and retention compact even then, and need the store back when the disk is full.
+    let full = RocksStore::open(dir.path(), &Options { max_disk: Some(1), ..options() }).expect("it opens");
+    let engine = full.engine();
+    let write = || engine.write(&[Op::delete(Table::Meta, b"absent")], false);
+    for _ in 0..2 {
+        assert!(write().and_then(|()| engine.purge(Table::Frontier, vec![vec![0]..vec![0xff]])).is_err());
+        assert!(write().is_err());
+        assert!(engine.heal().expect("reopening needs no space"));
+    }
 }
 
 #[test]

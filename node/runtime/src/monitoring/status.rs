@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use crate::backend::LiveNode;
+use crate::error::DAMAGE_REMEDY;
 use vigil_backend::{IndexStatus, IngestStatus, SourceStatus, StorageStatus};
 use vigil_crdt::StoreStats;
 use vigil_model::Class;
@@ -73,6 +74,9 @@ impl LiveNode {
             }
             None => {}
         }
+        warnings.extend(self.store.compaction_damage().map(|damage| {
+            format!("store files are no longer merged and will accumulate, because one is damaged: {damage}; {DAMAGE_REMEDY}")
+        }));
         let settings = self.shared.settings_problem.lock().clone();
         if !settings.is_empty() {
             warnings.push(format!("the settings were not reloaded, the previous ones stay in force: {settings}"));
