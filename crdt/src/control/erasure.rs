@@ -106,6 +106,11 @@ impl Receipt {
     pub fn accounted(&self) -> u64 {
         self.destroyed.saturating_add(self.absent).saturating_add(self.held)
     }
+
+    /// Whether it accounts for all events of the request.
+    pub fn covers(&self, request: &Request) -> bool {
+        self.accounted() >= request.events()
+    }
 }
 
 /// Offsets by body, of one log.

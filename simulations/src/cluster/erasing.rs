@@ -100,7 +100,7 @@ impl Cluster<'_> {
             (here as u64).saturating_sub(receipt.held)
         };
         let undone = |(id, request): (&RequestId, &Request)| {
-            let receipt = erasures.receipts(id).get(&me).filter(|it| it.accounted() >= request.events())?;
+            let receipt = erasures.receipts(id).get(&me).filter(|it| it.covers(request))?;
             Some((*id, left(id, receipt))).filter(|(_, left)| *left > 0)
         };
         let undone: Vec<(RequestId, u64)> = erasures.requests().filter_map(undone).collect();

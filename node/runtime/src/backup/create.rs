@@ -60,7 +60,7 @@ fn erasures(service: &BackupService) -> Vec<KnownErasure> {
     let (snapshot, me) = (service.members.snapshot(), service.identity.log.node);
     let erasures = snapshot.erasures();
     let known = |(id, request): (&RequestId, &Request)| {
-        let done = erasures.receipts(id).get(&me).is_some_and(|it| it.held == 0 && it.accounted() >= request.events());
+        let done = erasures.receipts(id).get(&me).is_some_and(|it| it.held == 0 && it.covers(request));
         KnownErasure { request: id.to_string(), at: request.at.to_string(), events: request.events(), done }
     };
     erasures.requests().map(known).collect()

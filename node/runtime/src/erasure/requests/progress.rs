@@ -47,7 +47,7 @@ fn of_members(
     let receipts = snapshot.erasures().receipts(id);
     let member = |node: NodeId| {
         let receipt = receipts.get(&node);
-        let all = receipt.filter(|receipt| receipt.accounted() >= request.events());
+        let all = receipt.filter(|receipt| receipt.covers(request));
         let count = |of: fn(&Receipt) -> u64| receipt.map_or(0, of);
         MemberErasure {
             node: name(&node),

@@ -44,7 +44,7 @@ impl Recheck {
         let (mut newest, mut all_true) = (since, true);
         for (id, request) in self.erasures.requests() {
             let receipt = self.erasures.receipts(id).get(&self.me);
-            let Some(receipt) = receipt.filter(|it| it.at > since && it.accounted() >= request.events()) else {
+            let Some(receipt) = receipt.filter(|it| it.at > since && it.covers(request)) else {
                 continue;
             };
             if shared.stopped.load(Ordering::Acquire) {
