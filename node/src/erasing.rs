@@ -86,8 +86,7 @@ struct Round {
 impl Erasing {
     /// Returns the number of requests that are unfinished or lack a receipt here.
     pub(crate) fn pending(&self) -> usize {
-        let under_way = self.round.as_ref().map_or(0, |round| round.counts.len());
-        self.wanted.len() + self.early.len() + self.postponed.len() + under_way + self.unwritten_receipts.len()
+        self.under_way().chain(self.unwritten_receipts.keys()).collect::<BTreeSet<_>>().len()
     }
 
     /// Whether a peer's block was checked too early. Clears the mark.

@@ -1,7 +1,7 @@
 //! Tests erasing a person whose events have moved to cold storage.
 
 use serde_json::json;
-use vigil_tests::Cluster;
+use vigil_tests::{Cluster, Site};
 
 use crate::{WHO, about_the_person, erase, files_with, filter, wait, wait_done};
 
@@ -182,9 +182,17 @@ fn a_hold_that_comes_after_the_disk_was_erased_keeps_nothing_in_the_archive() {
     std::fs::rename(&outside, &away).expect("writable");
     let answer = erase(site, &about_the_person());
     site.wait("the archive is missed", |site| site.node().printed().contains("still in files"));
+    let has_pending = |site: &Site, count: u8| {
+        let metrics = site.client().get("/metrics", &[]).expect("reachable").text;
+        metrics.contains(&format!("\nvigil_erasures_pending {count}\n"))
+    };
+    assert!(has_pending(site, 1));
+    let status = vigil_tests::run(&["status", "--url", &site.node().url]);
+    assert!(String::from_utf8_lossy(&status.stdout).contains("; 1 erasure pending"), "{status:?}");
     let hold = json!({"name": "case-7", "filter": filter(), "reason": "a court"}).to_string();
     assert_eq!(site.post("/v1/privacy/holds", &hold).0, 200);
     std::fs::rename(&away, &outside).expect("writable");
     wait_done(site, answer["request"].as_str().expect("a request"), &["site-a"]);
+    site.wait("no erasure is pending", |site| has_pending(site, 0));
     assert_eq!(files_with(&outside, WHO), Vec::<std::path::PathBuf>::new());
 }

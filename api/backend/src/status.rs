@@ -67,6 +67,8 @@ pub struct ResourceStatus {
     pub unmerged_blocks: u64,
     /// Number of stored control records, which are never removed.
     pub control_records: u64,
+    /// Erasure requests that are unfinished or lack a receipt here. Those that wait only for a legal hold do not count.
+    pub pending_erasures: u64,
     /// Estimated memory used by the counts of window rules.
     pub window_bytes: u64,
     /// Limit on that memory: `rules.memory`.

@@ -146,7 +146,12 @@ fn events(status: &Status) -> String {
 
 fn store(used: &ResourceStatus) -> String {
     let (files, control) = (count_text(used.store_files), count_text(used.control_records));
-    format!("{} in {files} files, {control} control records", size_round(used.store_bytes))
+    let erasures = match used.pending_erasures {
+        0 => String::new(),
+        1 => "; 1 erasure pending".to_owned(),
+        count => format!("; {} erasures pending", count_text(count)),
+    };
+    format!("{} in {files} files, {control} control records{erasures}", size_round(used.store_bytes))
 }
 
 fn disk(status: &Status) -> String {

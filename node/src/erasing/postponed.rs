@@ -35,11 +35,6 @@ struct Past {
 }
 
 impl Postponed {
-    /// Returns the number of waiting requests.
-    pub(super) fn len(&self) -> usize {
-        self.waiting.len()
-    }
-
     /// Returns the waiting requests.
     pub(super) fn requests(&self) -> impl Iterator<Item = &RequestId> {
         self.waiting.keys()
@@ -130,7 +125,7 @@ mod tests {
         assert_eq!(postponed.due_at(), Some(at(30)));
         postponed.forget(&id(1));
         postponed.insert(id(1), at(40));
-        assert!(postponed.choose(Vec::new(), at(49)).is_empty() && postponed.len() == 1);
+        assert!(postponed.choose(Vec::new(), at(49)).is_empty() && postponed.requests().count() == 1);
         assert_eq!(postponed.choose(Vec::new(), at(50)), [id(1)], "as if it were new");
     }
 

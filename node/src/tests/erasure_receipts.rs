@@ -23,6 +23,7 @@ fn a_wrong_receipt_is_corrected_while_the_rest_is_destroyed() {
     let step = ErasureEffect::Erase(1, vec![b(2, &[7]), b(4, &[0])]);
     assert_eq!(undone(&mut harness, 1, 1), [step.clone(), ErasureEffect::Receipt(1, [1, 0, 0])]);
     assert_eq!(harness.node.open_erasures().len(), 1);
+    assert_eq!(harness.node.status().erasing, 1, "the correction and the erasure belong to one request");
     assert_eq!(undone(&mut harness, 1, 1), [], "it is worked on");
     assert_eq!(harness.write(receipt(1, 1)), [], "the correction is durable");
     harness.restart(&[receipt(1, 1)]);

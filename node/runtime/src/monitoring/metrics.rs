@@ -40,6 +40,7 @@ pub(crate) fn render(status: &Status) -> String {
     put("vigil_log_bytes", "gauge", "Size of the log store, without the index.", used.store_bytes);
     put("vigil_log_unmerged_blocks", "gauge", "Blocks that have not been merged into packs yet.", used.unmerged_blocks);
     put("vigil_control_records", "gauge", "Control records held; they are never removed.", used.control_records);
+    put("vigil_erasures_pending", "gauge", "Erasure requests that are unfinished here.", used.pending_erasures);
     put("vigil_rules_window_bytes", "gauge", "Memory for the counts of window rules.", used.window_bytes);
     put(
         "vigil_rules_window_max_bytes",

@@ -29,6 +29,7 @@ pub(crate) fn measure(
         store_bytes: stats.disk_bytes,
         unmerged_blocks: store.last_local_seq().saturating_sub(shared.merged.load(Ordering::Relaxed)),
         control_records: store.record_counts()[usize::from(Class::Control.number())],
+        pending_erasures: shared.machine.lock().erasing as u64,
         window_bytes: held.window_bytes as u64,
         window_bytes_limit: settings.rules_memory,
         findings: held.findings as u64,
