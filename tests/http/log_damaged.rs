@@ -116,7 +116,7 @@ fn damaged_control_records_prevent_the_start_with_the_file_and_a_remedy() {
 }
 
 #[test]
-fn a_damaged_file_without_events_fails_verification_and_is_named_once_it_stops_compaction() {
+fn a_damaged_file_without_events_is_named_by_verification_and_once_it_stops_compaction() {
     let place = tempfile::tempdir().expect("a place for tests");
     let data = place.path().join("data");
     for _ in 0..2 {
@@ -127,7 +127,7 @@ fn a_damaged_file_without_events_fails_verification_and_is_named_once_it_stops_c
     let name = damage_table(&data, "frontier");
 
     let verified = run(&["audit", "verify", "--json", "--data-dir", &data.to_string_lossy()]);
-    assert_eq!(verified.status.code(), Some(7));
+    assert_eq!(verified.status.code(), Some(0), "the events are intact");
     assert!(String::from_utf8_lossy(&verified.stdout).contains(&name), "{verified:?}");
     // Every start adds a file, until a compaction is due.
     let is_named = (0..40).any(|_| {

@@ -54,8 +54,8 @@ pub(super) fn run(context: &Context, args: &VerifyArgs, dir: &Path) -> Result<Ex
     let walk = Offline { store: &store, only, file: &file, context }.walk(round)?;
     // A failure to read the tables must not hide the other results.
     let tables = if only.is_none() && walk.damaged == 0 { table_damage(context, &store) } else { Ok(None) };
-    let mut file_damage = Vec::from_iter(write_ahead_damage(&store));
-    file_damage.extend(tables.iter().flatten().cloned());
+    let lost_end = write_ahead_damage(&store);
+    let file_damage: Vec<_> = lost_end.iter().chain(tables.iter().flatten()).collect();
     // Finished: there is nothing to resume.
     let _ = std::fs::remove_file(&file);
     if context.style.json {
@@ -64,13 +64,15 @@ pub(super) fn run(context: &Context, args: &VerifyArgs, dir: &Path) -> Result<Ex
     let exit = report(context, &walk, None)?;
     let differs = kept.is_some_and(|kept| differs(context, &store, &kept));
     file_damage.iter().for_each(|text| print_stderr(&context.style.paint_error(Paint::Red, text)));
-    if differs || !file_damage.is_empty() { Ok(Exit::Integrity) } else { tables.map(|_| exit) }
+    // A damaged table alone loses no event, as after a repair, so it is only a warning.
+    if differs || lost_end.is_some() { Ok(Exit::Integrity) } else { tables.map(|_| exit) }
 }
 
 fn write_ahead_damage(store: &RocksStore) -> Option<String> {
     let damage = store.engine().write_ahead_damage()?;
     Some(format!(
-        "{damage}: unless a power failure interrupted the last write, a start drops later events and fetches what peers hold"
+        "{damage}: unless a power failure interrupted the last write, a start drops later events and fetches what \
+         peers hold"
     ))
 }
 
@@ -82,7 +84,7 @@ fn table_damage(context: &Context, store: &RocksStore) -> Result<Option<String>,
     match store.engine().verify_checksums() {
         Ok(()) => Ok(None),
         Err(error) if error.damaged => Ok(Some(format!(
-            "a store file is damaged outside its events, so a node cannot merge it: {}; {DAMAGE_REMEDY}",
+            "the events are intact, but a store file is damaged, so a node cannot merge it: {}; {DAMAGE_REMEDY}",
             error.why
         ))),
         Err(error) => Err(failed(StoreError::Io(error.why))),

@@ -75,7 +75,10 @@ impl LiveNode {
             None => {}
         }
         warnings.extend(self.store.compaction_damage().map(|damage| {
-            format!("store files are no longer merged and will accumulate, because one is damaged: {damage}; {DAMAGE_REMEDY}")
+            format!(
+                "store files are no longer merged and will accumulate, because one is damaged: {damage}; \
+                 {DAMAGE_REMEDY}"
+            )
         }));
         let settings = self.shared.settings_problem.lock().clone();
         if !settings.is_empty() {
