@@ -89,6 +89,15 @@ fn one_changed_byte_is_named_and_healed_from_a_peer() {
 }
 
 #[test]
+fn damage_that_a_query_finds_first_is_healed() {
+    let mut cluster = damaged("0s");
+    cluster.sites[1].start();
+    cluster.sites[1].wait("all is found once", is_whole);
+    cluster.sites[1].wait("it is counted as healed", |site| status(site)["healed"].as_u64() >= Some(1));
+    assert_eq!(run(&["audit", "verify", "--url", &cluster.sites[1].node().url]).status.code(), Some(0));
+}
+
+#[test]
 fn the_scrubber_finds_and_heals_by_itself() {
     let mut cluster = damaged("2s");
     cluster.sites[1].start();

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
-use crossbeam_channel::{Receiver, bounded};
+use crossbeam_channel::Receiver;
 use vigil_crdt::audit::Damage;
 use vigil_crdt::control::{Control, Entry};
 use vigil_crdt::{LogStore, Recovered};
@@ -21,7 +21,7 @@ use vigil_settings::Settings;
 use super::encryption::{BodyEncryptor, unlock};
 use super::erasure::worker::Marks;
 use super::error::RunError;
-use super::integrity::audit::DAMAGE_REPORTS_MAX;
+use super::integrity::audit::watch_damage;
 use super::membership::identity::Identity;
 use super::os::open_files;
 use super::replication::interest::fold;
@@ -62,8 +62,7 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
     let cipher = unlocked.as_ref().map(|unlocked| unlocked.cipher.clone());
     let store =
         Arc::new(RocksStore::open(dir.join("log"), &Options { cipher: cipher.clone(), ..store_options(settings) })?);
-    let (damage_sender, damage_reports) = bounded(DAMAGE_REPORTS_MAX);
-    store.watch(Box::new(move |error| drop(Damage::met(error).map(|damage| damage_sender.try_send(damage)))));
+    let damage_reports = watch_damage(&store);
     #[cfg(unix)]
     file_modes::tighten_cold_storage(&settings.cold_storage.location.to);
     // The store's lock is held from here on, so no other process uses this directory.

@@ -13,9 +13,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crossbeam_channel::{Receiver, Sender};
+use crossbeam_channel::{Receiver, Sender, bounded};
 use vigil_crdt::LogStore;
 use vigil_crdt::audit::Damage;
+use vigil_crdt_rocksdb::RocksStore;
 use vigil_settings::Settings;
 
 use crate::engine::message::CoreMessage;
@@ -32,7 +33,21 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The lowest priority that [`lower_priority`] accepts.
 const LOWEST_PRIORITY: i32 = 19;
 /// Capacity of the queue of damage reports from readers; damage that does not fit is found again later.
-pub(crate) const DAMAGE_REPORTS_MAX: usize = 256;
+const DAMAGE_REPORTS_MAX: usize = 256;
+/// Name of the thread that runs the [`Auditor`].
+pub(crate) const AUDIT_THREAD: &str = "vigil-audit";
+
+/// Returns a queue of the damage that readers of the store find.
+pub(crate) fn watch_damage(store: &RocksStore) -> Receiver<Damage> {
+    let (sender, reports) = bounded(DAMAGE_REPORTS_MAX);
+    store.watch(Box::new(move |error| {
+        // The auditor checks a report by reading the same data, which would report it again without end.
+        if std::thread::current().name() != Some(AUDIT_THREAD) {
+            drop(Damage::met(error).map(|damage| sender.try_send(damage)));
+        }
+    }));
+    reports
+}
 
 /// State of the audit thread.
 pub(crate) struct Auditor {
@@ -69,7 +84,7 @@ impl Auditor {
             let damages = self.tracker.verification.step(&*self.store);
             let busy = damages.is_some();
             repairer.note(&self, damages.unwrap_or_default());
-            repairer.note(&self, self.damage_reports.try_iter().filter(|damage| self.is_new(damage)).collect());
+            repairer.note(&self, self.new_reports(None));
             if !busy {
                 repairer.note(&self, scrub.step_if_due(&self));
                 self.wait(&mut repairer, scrub.due_in());
@@ -82,12 +97,13 @@ impl Auditor {
     /// Waits until a reader reports damage, work is due, or it is time to poll for requests.
     fn wait(&self, repairer: &mut Repairer, due: Duration) {
         if let Ok(damage) = self.damage_reports.recv_timeout(due.min(POLL_INTERVAL)) {
-            repairer.note(self, if self.is_new(&damage) { vec![damage] } else { Vec::new() });
+            repairer.note(self, self.new_reports(Some(damage)));
         }
     }
 
-    /// Damage that a reader reported may have been repaired before the report arrives.
-    fn is_new(&self, damage: &Damage) -> bool {
-        !self.tracker.knows(damage) && !matches!(damage.is_gone(&*self.store), Ok(true))
+    /// Returns the unknown damage among `first` and the queued reports. Readers may add more at any rate.
+    fn new_reports(&self, first: Option<Damage>) -> Vec<Damage> {
+        let reports = first.into_iter().chain(self.damage_reports.try_iter().take(DAMAGE_REPORTS_MAX));
+        reports.filter(|damage| !self.tracker.knows(damage)).collect()
     }
 }

@@ -28,7 +28,7 @@ impl Repairer {
     /// Logs new damage and starts the repairs that are possible.
     pub(super) fn note(&mut self, auditor: &Auditor, damages: Vec<Damage>) {
         let mut rows = Vec::new();
-        // Data that was deleted during a read is not damaged.
+        // Data that was deleted during a read, or repaired since, is not damaged.
         let is_there = |damage: &&Damage| !matches!(damage.is_gone(&*auditor.store), Ok(true));
         for damage in damages.iter().filter(is_there).filter(|damage| auditor.tracker.note(damage)) {
             let log = damage.log.map(|log| log.to_string()).unwrap_or_default();
