@@ -72,6 +72,7 @@ fn an_erasure_on_a_node_that_lacks_the_events_says_that_they_may_remain() {
         let output_text = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.code(), Some(6), "{output_text}");
         assert!(output_text.contains("does not fetch its logs"), "{output_text}");
+        assert!(!output_text.contains("finds them any more"), "{output_text}");
         assert!(output_text.lines().last().is_some_and(|line| line.contains("events may remain")), "{output_text}");
     }
 }

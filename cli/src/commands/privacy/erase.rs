@@ -160,11 +160,14 @@ fn print_started(context: &Context, started: &ErasureStarted) {
         0 => String::new(),
         held => format!(", except the {} under a legal hold", count_text(held)),
     };
-    context.style.note(&format!("request {request}: no query of this node finds them any more{except}"));
+    let outcome = if started.records > 0 { "no query of this node finds them any more" } else { "nothing was erased" };
+    context.style.note(&format!("request {request}: {outcome}{except}"));
     if let Some(until) = &started.late_until {
         context.style.note(&format!("the filter is kept on this node until {until}, for events that arrive late"));
     }
-    context.style.note("to follow the progress: vigil privacy status");
+    if started.records > 0 || !started.account_requests.is_empty() {
+        context.style.note("to follow the progress: vigil privacy status");
+    }
 }
 
 /// Waits until every reachable member has a receipt, or until the timeout.
@@ -211,7 +214,8 @@ fn end(context: &Context, bytes: &[u8], erasure: &ErasureStatus, waiting: &[&str
         status::print(std::slice::from_ref(erasure), &context.style)?;
     }
     if !waiting.is_empty() {
-        let line = format!("not yet: {}; each erases the events when it receives the request", waiting.join(", "));
+        let line =
+            format!("not yet: {}; the request waits for them, and their logs show any obstacle", waiting.join(", "));
         context.style.note(&context.style.paint_error(Paint::Yellow, &line));
         return Ok(Exit::Partial);
     }
