@@ -39,7 +39,7 @@ use super::erasure::worker::{Destroyer, EraserMessage, ErasureContext, PurgeJob,
 use super::error::RunError;
 use super::indexing::follower::{Follower, Published};
 use super::indexing::memory_buffer::MemoryBuffer;
-use super::integrity::audit::{AUDIT_THREAD, Auditor};
+use super::integrity::audit::Auditor;
 use super::integrity::evidence;
 use super::membership::identity::Identity;
 use super::membership::members::Members;
@@ -209,7 +209,7 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     let mut threads = spawn_all(core, core_out, (follower, destroyer), queues, &common)?;
     let auditor = Auditor::new(&settings, store.clone(), shared.clone(), core_in.clone(), damage_reports);
     let audit = auditor.tracker.clone();
-    threads.push(spawn(AUDIT_THREAD, move || auditor.work())?);
+    threads.push(spawn("vigil-audit", move || auditor.work())?);
     let (stopping, core) = (shared.clone(), core_in.clone());
     threads.push(spawn("vigil-recheck", move || recheck.work(&stopping, &core))?);
     let rules = Rules::new(admin_service.members.clone(), admin_service.admin.clone());

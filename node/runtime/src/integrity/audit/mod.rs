@@ -9,13 +9,14 @@ mod scrub;
 mod status;
 mod verify;
 
+use std::cell::Cell;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
-use vigil_crdt::LogStore;
 use vigil_crdt::audit::Damage;
+use vigil_crdt::{LogStore, StoreError};
 use vigil_crdt_rocksdb::RocksStore;
 use vigil_settings::Settings;
 
@@ -34,15 +35,17 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const LOWEST_PRIORITY: i32 = 19;
 /// Capacity of the queue of damage reports from readers; damage that does not fit is found again later.
 const DAMAGE_REPORTS_MAX: usize = 256;
-/// Name of the thread that runs the [`Auditor`].
-pub(crate) const AUDIT_THREAD: &str = "vigil-audit";
+
+thread_local! {
+    /// Set while reported damage is checked. That read must not report it again, or checking would never end.
+    static IS_CHECKING: Cell<bool> = const { Cell::new(false) };
+}
 
 /// Returns a queue of the damage that readers of the store find.
 pub(crate) fn watch_damage(store: &RocksStore) -> Receiver<Damage> {
     let (sender, reports) = bounded(DAMAGE_REPORTS_MAX);
     store.watch(Box::new(move |error| {
-        // The auditor checks a report by reading the same data, which would report it again without end.
-        if std::thread::current().name() != Some(AUDIT_THREAD) {
+        if !IS_CHECKING.get() {
             drop(Damage::met(error).map(|damage| sender.try_send(damage)));
         }
     }));
@@ -99,6 +102,14 @@ impl Auditor {
         if let Ok(damage) = self.damage_reports.recv_timeout(due.min(POLL_INTERVAL)) {
             repairer.note(self, self.new_reports(Some(damage)));
         }
+    }
+
+    /// Reads the data again to see whether it has been repaired or deleted.
+    fn is_gone(&self, damage: &Damage) -> Result<bool, StoreError> {
+        IS_CHECKING.set(true);
+        let is_gone = damage.is_gone(&*self.store);
+        IS_CHECKING.set(false);
+        is_gone
     }
 
     /// Returns the unknown damage among `first` and the queued reports. Readers may add more at any rate.

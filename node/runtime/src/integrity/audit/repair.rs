@@ -29,7 +29,7 @@ impl Repairer {
     pub(super) fn note(&mut self, auditor: &Auditor, damages: Vec<Damage>) {
         let mut rows = Vec::new();
         // Data that was deleted during a read, or repaired since, is not damaged.
-        let is_there = |damage: &&Damage| !matches!(damage.is_gone(&*auditor.store), Ok(true));
+        let is_there = |damage: &&Damage| !matches!(auditor.is_gone(damage), Ok(true));
         for damage in damages.iter().filter(is_there).filter(|damage| auditor.tracker.note(damage)) {
             let log = damage.log.map(|log| log.to_string()).unwrap_or_default();
             tracing::error!(log, seq = damage.seq, part = damage.part.name(), why = damage.why, "the log is damaged");
@@ -53,7 +53,7 @@ impl Repairer {
         self.next += batch.len();
         let mut rows = Vec::new();
         for damage in batch {
-            match damage.is_gone(&*auditor.store) {
+            match auditor.is_gone(damage) {
                 Ok(true) => {
                     auditor.tracker.mark_repaired(damage);
                     tracing::warn!(
