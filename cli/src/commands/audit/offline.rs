@@ -84,7 +84,8 @@ fn table_damage(context: &Context, store: &RocksStore) -> Result<Option<String>,
     match store.engine().verify_checksums() {
         Ok(()) => Ok(None),
         Err(error) if error.damaged => Ok(Some(format!(
-            "the events are intact, but a store file is damaged, so a node cannot merge it: {}; {DAMAGE_REMEDY}",
+            "warning: a store file is damaged outside its events, so a node cannot merge it and, if it holds control \
+             records, cannot start: {}; {DAMAGE_REMEDY}",
             error.why
         ))),
         Err(error) => Err(failed(StoreError::Io(error.why))),

@@ -160,7 +160,7 @@ fn print_started(context: &Context, started: &ErasureStarted) {
         0 => String::new(),
         held => format!(", except the {} under a legal hold", count_text(held)),
     };
-    let outcome = if started.records > 0 { "no query of this node finds them any more" } else { "nothing was erased" };
+    let outcome = if started.records > 0 { "no query of this node finds them any more" } else { "no events found" };
     context.style.note(&format!("request {request}: {outcome}{except}"));
     if let Some(until) = &started.late_until {
         context.style.note(&format!("the filter is kept on this node until {until}, for events that arrive late"));
