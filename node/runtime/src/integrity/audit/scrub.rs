@@ -72,7 +72,7 @@ impl Scrub {
 
     /// Returns the time until the next step.
     pub(super) fn due_in(&self) -> Duration {
-        self.due.saturating_duration_since(Instant::now())
+        if self.every.is_zero() { Duration::MAX } else { self.due.saturating_duration_since(Instant::now()) }
     }
 
     /// Takes a step if one is due, and returns the damage found.
@@ -159,6 +159,12 @@ mod tests {
 
     fn report(blocks: u64, bytes: u64, total: u64) -> Report {
         Report { tally: Tally { blocks, bytes, ..Tally::default() }, total, ..Report::default() }
+    }
+
+    #[test]
+    fn a_disabled_scrubber_is_never_due() {
+        assert_eq!(scrub(Duration::from_secs(1)).due_in(), Duration::ZERO);
+        assert_eq!(scrub(Duration::ZERO).due_in(), Duration::MAX);
     }
 
     #[test]
