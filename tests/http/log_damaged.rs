@@ -90,17 +90,77 @@ fn what_cannot_be_read_is_named_before_and_after_a_rebuild() {
     assert_eq!(node.stop().code, Some(0));
 }
 
-/// Flips a bit in the first row of a file of this table, and returns its path.
+/// Flips a bit in the first row of the largest file of this table, and returns its path.
 fn damage_table(data: &Path, table: &str) -> String {
     let files = std::fs::read_dir(data.join("log")).expect("the log is there").flatten().map(|entry| entry.path());
     let (file, mut bytes) = files
         .filter(|path| path.extension().is_some_and(|end| end == "sst"))
         .map(|path| (path.clone(), std::fs::read(path).expect("readable")))
-        .find(|(_, bytes)| bytes.windows(table.len()).any(|name| name == table.as_bytes()))
+        .filter(|(_, bytes)| bytes.windows(table.len()).any(|name| name == table.as_bytes()))
+        .max_by_key(|(_, bytes)| bytes.len())
         .expect("the table was flushed");
     bytes[30] ^= 0x10;
     std::fs::write(&file, bytes).expect("writable");
     file.to_string_lossy().into_owned()
+}
+
+/// Stores 200 blocks of two events, one of them with `user:a`, and damages several of their rows in `table`.
+fn with_damaged(data: &Path, table: &str) {
+    let node = NodeProcess::start(data);
+    (0..200).for_each(|_| drop(node.client().ingest("{\"user\":\"a\"}\n{\"user\":\"b\"}\n")));
+    node.wait_indexed();
+    node.stop();
+    NodeProcess::start(data).stop();
+    damage_table(data, table);
+}
+
+/// Starts a node whose scrubber does not find the damage first.
+fn start_without_scrubber(data: &Path, settings: &str) -> NodeProcess {
+    let config = data.with_extension("yaml");
+    std::fs::write(&config, format!("audit: {{scrub_every: 0s}}\n{settings}\n")).expect("writable");
+    let arguments = vec!["--config".to_owned(), config.to_string_lossy().into_owned()];
+    NodeProcess::start_with(data, &NodeOptions { arguments, ..NodeOptions::default() })
+}
+
+fn erase_a(node: &NodeProcess) -> std::process::Output {
+    run(&["privacy", "erase", "--where", "user:a", "--reason", "r", "--yes", "--no-late", "--url", &node.url])
+}
+
+#[test]
+fn an_erasure_that_finds_damage_first_is_incomplete_and_the_node_goes_on() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let data = place.path().join("data");
+    with_damaged(&data, "body_logs");
+    let node = start_without_scrubber(&data, "");
+    let erased = erase_a(&node);
+    assert_eq!(erased.status.code(), Some(6), "{erased:?}");
+    assert_eq!(run(&["audit", "verify", "--url", &node.url]).status.code(), Some(7));
+    assert_eq!(node.stop().code, Some(0));
+}
+
+#[test]
+fn erased_events_behind_a_damaged_header_are_hidden() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let data = place.path().join("data");
+    with_damaged(&data, "headers");
+    let node = start_without_scrubber(&data, "");
+    assert_eq!(node.client().count("user:a"), 200);
+    erase_a(&node);
+    assert_eq!((node.client().count("user:a"), node.client().count("user:b")), (0, 200));
+}
+
+#[test]
+fn retention_drops_damaged_bodies() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let data = place.path().join("data");
+    with_damaged(&data, "body_logs");
+    let node = start_without_scrubber(&data, "retention: {logs: {age: 1s}, grace: 0s}");
+    let is_empty = (0..600).any(|_| {
+        std::thread::sleep(Duration::from_millis(100));
+        let answer = node.client().get("/v1/query", &[("q", "*")]).expect("reachable").json();
+        answer["complete"] == true && answer["rows"].as_array().is_some_and(Vec::is_empty)
+    });
+    assert!(is_empty, "{}", node.printed());
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_backend::{Found, FoundClass, Missing, read_time};
-use vigil_index::{OwnedValue, Row};
+use vigil_index::{Answer, OwnedValue, Row};
 use vigil_model::limits::{ERASURE_EVENTS_MAX, ERASURE_SAMPLES_MAX};
 use vigil_model::{Class, EventId, Timestamp};
 use vigil_query::{Filter, Permission, PermittedQuery, Pipe, Query, TimeRange};
@@ -64,7 +64,7 @@ impl Search {
             let permitted = permitted.permission().allow(query, permitted.class())?;
             let mut pager = Pager::new(permitted, self.reference_time, None).sensitive();
             while let Some(page) = pager.next(app, find.deadline).await? {
-                find.note_missing(page.answer.partial_reason, page.missing);
+                find.note_missing(&page.answer, page.missing);
                 for row in &page.answer.rows {
                     ids.extend(find.row(row, false));
                 }
@@ -83,7 +83,7 @@ impl Search {
     pub(super) async fn scan(&self, app: &App, find: &mut Finder<'_>) -> Result<(), Failure> {
         for pager in &mut self.pagers() {
             while let Some(page) = pager.next(app, find.deadline).await? {
-                find.note_missing(page.answer.partial_reason, page.missing);
+                find.note_missing(&page.answer, page.missing);
                 for row in &page.answer.rows {
                     find.row(row, true);
                 }
@@ -159,14 +159,15 @@ impl<'a> Finder<'a> {
         Some(*id)
     }
 
-    fn note_missing(&mut self, partial: Option<String>, missing: Vec<Missing>) {
+    fn note_missing(&mut self, answer: &Answer, missing: Vec<Missing>) {
         // Each class is searched separately and may lack events for a different reason.
         for gap in missing {
             if !self.found.missing.iter().any(|known| known.node == gap.node && known.reason == gap.reason) {
                 self.found.missing.push(gap);
             }
         }
-        self.found.partial_reason = self.found.partial_reason.take().or(partial);
+        let partial = answer.partial_reason.as_ref().or(answer.problems.first());
+        self.found.partial_reason = self.found.partial_reason.take().or_else(|| partial.cloned());
     }
 
     /// Returns the totals.

@@ -28,11 +28,24 @@ impl<'a> Bodies<'a> {
     }
 
     fn turn(&mut self) {
-        // Unreadable data is not listed, and so is not dropped.
-        let page = self.store.sequences(self.log, self.class, self.from, PAGE).unwrap_or_default();
+        let page = self.store.sequences(self.log, self.class, self.from, PAGE).unwrap_or_else(|_| self.by_headers());
         self.done = page.len() < PAGE;
         self.from = page.last().map_or(self.from, |last| last + 1);
         self.page = page.into();
+    }
+
+    /// Lists the next page without the table of bodies, in which damaged bytes stay even after a repair.
+    fn by_headers(&self) -> Vec<u64> {
+        let Some(head) = self.store.log_heads().into_iter().find(|head| head.number == self.log) else {
+            return Vec::new();
+        };
+        // A block with an unreadable header is listed, so that nothing after it is dropped.
+        let may_have_body = |seq: &u64| match self.store.header(BlockRef { log: self.log, seq: *seq }) {
+            Ok(Some(signed)) => signed.header.body(self.class).is_some(),
+            Ok(None) | Err(_) => true,
+        };
+        let seqs = self.from.max(floor(&head, self.class))..u64::MAX;
+        arrived(&head, self.class, seqs).filter(may_have_body).take(PAGE).collect()
     }
 }
 
@@ -57,9 +70,13 @@ pub(crate) fn listed(
     class: Class,
     seqs: Range<u64>,
 ) -> impl Iterator<Item = BodyInfo> {
+    arrived(head, class, seqs).filter_map(move |seq| front(store, BlockRef { log: head.number, seq }, class))
+}
+
+/// The `seqs` of a log at which no body of the class is missing.
+fn arrived(head: &LogHead, class: Class, seqs: Range<u64>) -> impl Iterator<Item = u64> {
     let missing = &head.missing[usize::from(class.number())];
-    let arrived = (seqs.start..seqs.end.min(head.seq + 1)).filter(|seq| !missing.iter().any(|gap| gap.contains(seq)));
-    arrived.filter_map(move |seq| front(store, BlockRef { log: head.number, seq }, class))
+    (seqs.start..seqs.end.min(head.seq + 1)).filter(|seq| !missing.iter().any(|gap| gap.contains(seq)))
 }
 
 impl Iterator for Bodies<'_> {

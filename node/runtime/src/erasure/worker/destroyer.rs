@@ -73,13 +73,24 @@ impl Destroyer {
         let legal_holds = LegalHolds::read(&known.holds, &*self.erasing.store);
         for id in &known.requests {
             let Some(request) = known.erasures.request(id) else { continue };
-            let found = request.bodies().filter_map(|(log, seq, class, offsets)| {
+            let events = request.bodies().filter_map(|(log, seq, class, offsets)| {
                 let find = |legal_holds: &LegalHolds| self.erasing.find(log, seq, class, offsets, legal_holds);
                 // Holds cannot be evaluated on a damaged body, yet its intact columns are served, so all requested
                 // events are hidden.
-                find(&legal_holds).or_else(|_| find(&LegalHolds::default())).ok()?
+                if let Ok(found) = find(&legal_holds).or_else(|_| find(&LegalHolds::default())) {
+                    return found.map(|found| found.free);
+                }
+                // So is the body of a damaged header, whose times are unknown.
+                let block = BlockRef { log: self.erasing.store.log_number(log)?, seq };
+                Some(BodyEvents {
+                    block,
+                    class,
+                    offsets: offsets.to_vec(),
+                    first: Timestamp::MIN,
+                    last: Timestamp::MAX,
+                })
             });
-            let events: Vec<BodyEvents> = found.map(|found| found.free).collect();
+            let events: Vec<BodyEvents> = events.collect();
             self.erasing.erasure_mask.hide(&events);
             self.erasing.erasure_mask.note(*id, request.events());
         }
