@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 /// What an operator does about a store file that cannot be repaired.
-pub const DAMAGE_REMEDY: &str = "keep this data directory; in a new one, restore a backup, or join again and remove the \
-    old member once its peers have all its events";
+pub const DAMAGE_REMEDY: &str = "keep this data directory; in a new one, restore a backup, or join again and remove \
+    the old member once its peers have all its events";
 
 /// Why `vigil up` ends with an error.
 #[derive(Debug, thiserror::Error)]

@@ -39,13 +39,10 @@ impl<'a> Bodies<'a> {
         let Some(head) = self.store.log_heads().into_iter().find(|head| head.number == self.log) else {
             return Vec::new();
         };
-        // A block with an unreadable header is listed, so that nothing after it is dropped.
-        let may_have_body = |seq: &u64| match self.store.header(BlockRef { log: self.log, seq: *seq }) {
-            Ok(Some(signed)) => signed.header.body(self.class).is_some(),
-            Ok(None) | Err(_) => true,
-        };
-        let seqs = self.from.max(floor(&head, self.class))..u64::MAX;
-        arrived(&head, self.class, seqs).filter(may_have_body).take(PAGE).collect()
+        // The list ends at an unreadable header, so that a failing disk never causes a drop.
+        let read = |seq| Some((seq, self.store.header(BlockRef { log: self.log, seq }).ok()??));
+        let blocks = arrived(&head, self.class, self.from.max(floor(&head, self.class))..u64::MAX).map_while(read);
+        blocks.filter(|(_, signed)| signed.header.body(self.class).is_some()).map(|(seq, _)| seq).take(PAGE).collect()
     }
 }
 
