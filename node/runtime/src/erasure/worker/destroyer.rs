@@ -43,21 +43,19 @@ pub(super) struct Found {
 impl Destroyer {
     /// Handles messages until the channel closes.
     pub(crate) fn work(&self, messages: &Receiver<EraserMessage>) {
-        for message in messages {
-            match message {
-                EraserMessage::Known(known) => self.hide(&known),
-                EraserMessage::Erase(job) => {
-                    let outcome = self.destroy(&job);
-                    if let Err(failure) = &outcome {
-                        tracing::error!(
-                            ?failure,
-                            "events were not erased; they stay hidden, and erasure will be retried"
-                        );
-                    }
-                    // The core thread outlives this one except during shutdown; the job is then repeated after the
-                    // restart.
-                    let _ = self.core.send(CoreMessage::Erased { request: job.request, outcome });
+        messages.iter().for_each(|message| self.handle(message, messages));
+    }
+
+    fn handle(&self, message: EraserMessage, waiting: &Receiver<EraserMessage>) {
+        match message {
+            EraserMessage::Known(known) => self.hide(&known),
+            EraserMessage::Erase(job) => {
+                let outcome = self.destroy(&job, waiting);
+                if let Err(failure) = &outcome {
+                    tracing::error!(?failure, "events were not erased; they stay hidden, and erasure will be retried");
                 }
+                // The core thread outlives this one except during shutdown; the job is then repeated after the restart.
+                let _ = self.core.send(CoreMessage::Erased { request: job.request, outcome });
             }
         }
     }
@@ -96,7 +94,7 @@ impl Destroyer {
         }
     }
 
-    fn destroy(&self, job: &EraseJob) -> Result<Destroyed, WriteFailure> {
+    fn destroy(&self, job: &EraseJob, waiting: &Receiver<EraserMessage>) -> Result<Destroyed, WriteFailure> {
         let ErasureContext { store, buffer, erasure_mask, stale, marks, .. } = &self.erasing;
         let legal_holds = LegalHolds::read(&job.holds, &*self.erasing.store);
         let mut found = Vec::new();
@@ -124,6 +122,8 @@ impl Destroyer {
             erasure_mask.destroy(free, batch);
             buffer.erase(free.block, free.class, &free.offsets);
             self.verify(free)?;
+            // Each body costs an fsync, and hiding must not wait for them all. No other job is sent during this one.
+            waiting.try_iter().for_each(|message| self.handle(message, waiting));
         }
         Ok(became)
     }
