@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
 use vigil_crdt::{LogHead, LogStore};
-use vigil_model::{BlockRef, Class, LogId, LogNumber, Timestamp};
+use vigil_model::{BlockRef, Class, LogId, LogNumber};
 
 use super::plan::BodyInfo;
 
@@ -39,10 +39,13 @@ impl<'a> Bodies<'a> {
         let Some(head) = self.store.log_heads().into_iter().find(|head| head.number == self.log) else {
             return Vec::new();
         };
-        // The list ends at an unreadable header, so that a failing disk never causes a drop.
-        let read = |seq| Some((seq, self.store.header(BlockRef { log: self.log, seq }).ok()??));
-        let blocks = arrived(&head, self.class, self.from.max(floor(&head, self.class))..u64::MAX).map_while(read);
-        blocks.filter(|(_, signed)| signed.header.body(self.class).is_some()).map(|(seq, _)| seq).take(PAGE).collect()
+        // A block with an unreadable header is listed, so that it is not taken for the end of the log.
+        let may_have_body = |seq: &u64| match self.store.header(BlockRef { log: self.log, seq: *seq }) {
+            Ok(Some(signed)) => signed.header.body(self.class).is_some(),
+            Ok(None) | Err(_) => true,
+        };
+        let seqs = self.from.max(floor(&head, self.class))..u64::MAX;
+        arrived(&head, self.class, seqs).filter(may_have_body).take(PAGE).collect()
     }
 }
 
@@ -84,9 +87,7 @@ impl Iterator for Bodies<'_> {
             self.turn();
         }
         let seq = self.page.pop_front()?;
-        // Without a header its age is unknown, so it never counts as expired.
-        let unknown = BodyInfo { seq, first: Timestamp::MIN, last: Timestamp::MAX, records: 0, bytes: 0 };
-        Some(front(self.store, BlockRef { log: self.log, seq }, self.class).unwrap_or(unknown))
+        Some(front(self.store, BlockRef { log: self.log, seq }, self.class).unwrap_or(BodyInfo::unknown(seq)))
     }
 }
 
@@ -130,7 +131,7 @@ impl Totals {
         }
         let dropped: u64 = listed(store, head, class, total.floor..floor).map(|front| front.bytes).sum();
         (total.floor, total.bytes) = (floor, total.bytes.saturating_sub(dropped));
-        for front in Bodies::from(store, head.number, class, total.until.max(floor)) {
+        for front in Bodies::from(store, head.number, class, total.until.max(floor)).take_while(BodyInfo::is_known) {
             total.until = front.seq + 1;
             total.bytes += front.bytes;
         }

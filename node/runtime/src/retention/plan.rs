@@ -18,6 +18,17 @@ pub(crate) struct BodyInfo {
     pub(crate) bytes: u64,
 }
 
+impl BodyInfo {
+    /// Stands for a body whose header is unreadable. It is never dropped for its age or size.
+    pub(super) fn unknown(seq: u64) -> BodyInfo {
+        BodyInfo { seq, first: Timestamp::MIN, last: Timestamp::MAX, records: 0, bytes: 0 }
+    }
+
+    pub(super) fn is_known(&self) -> bool {
+        *self != BodyInfo::unknown(self.seq)
+    }
+}
+
 /// The bodies to drop from the front of one class of a log. Grows while the next body may be dropped.
 pub(super) struct Prefix<I: Iterator<Item = BodyInfo>> {
     rest: Peekable<I>,
@@ -70,7 +81,10 @@ pub(super) fn oldest_first<I: Iterator<Item = BodyInfo>>(
     protects: &mut dyn FnMut(usize, &BodyInfo) -> Option<String>,
 ) {
     while excess > 0 {
-        let fronts = prefixes.iter_mut().enumerate().filter_map(|(n, prefix)| Some((prefix.next()?.last, n)));
+        let fronts = prefixes
+            .iter_mut()
+            .enumerate()
+            .filter_map(|(n, prefix)| Some((prefix.next().filter(BodyInfo::is_known)?.last, n)));
         let Some((_, oldest)) = fronts.min() else { return };
         let taken = prefixes[oldest].take(&mut |front| protects(oldest, front));
         excess = excess.saturating_sub(taken.unwrap_or(0));
@@ -94,6 +108,14 @@ mod tests {
 
     fn log() -> impl Strategy<Value = Vec<BodyInfo>> {
         prop::collection::vec((0u64..3, 0i64..50, 1u64..9), 0..20).prop_map(|times| fronts(&times))
+    }
+
+    #[test]
+    fn by_size_nothing_goes_from_an_unreadable_header_on() {
+        let known = fronts(&[(0, 5, 1), (2, 6, 1)]);
+        let mut prefix = Prefix::new([known[0], BodyInfo::unknown(2), BodyInfo::unknown(3), known[1]].into_iter());
+        oldest_first(&mut [&mut prefix], 2, &mut |_, _| None);
+        assert_eq!((prefix.until, prefix.gone), (2, (1, 1)));
     }
 
     proptest! {
