@@ -80,11 +80,9 @@ pub(super) fn oldest_first<I: Iterator<Item = BodyInfo>>(
     mut excess: u64,
     protects: &mut dyn FnMut(usize, &BodyInfo) -> Option<String>,
 ) {
-    while excess > 0 {
-        let fronts = prefixes
-            .iter_mut()
-            .enumerate()
-            .filter_map(|(n, prefix)| Some((prefix.next().filter(BodyInfo::is_known)?.last, n)));
+    // An unknown body may be the oldest, and newer data of other logs must not go in its place.
+    while excess > 0 && prefixes.iter_mut().all(|prefix| prefix.next().is_none_or(|body| body.is_known())) {
+        let fronts = prefixes.iter_mut().enumerate().filter_map(|(n, prefix)| Some((prefix.next()?.last, n)));
         let Some((_, oldest)) = fronts.min() else { return };
         let taken = prefixes[oldest].take(&mut |front| protects(oldest, front));
         excess = excess.saturating_sub(taken.unwrap_or(0));
@@ -113,9 +111,10 @@ mod tests {
     #[test]
     fn by_size_nothing_goes_from_an_unreadable_header_on() {
         let known = fronts(&[(0, 5, 1), (2, 6, 1)]);
-        let mut prefix = Prefix::new([known[0], BodyInfo::unknown(2), BodyInfo::unknown(3), known[1]].into_iter());
-        oldest_first(&mut [&mut prefix], 2, &mut |_, _| None);
-        assert_eq!((prefix.until, prefix.gone), (2, (1, 1)));
+        let mut prefix = Prefix::new(vec![known[0], BodyInfo::unknown(2), known[1]].into_iter());
+        let mut newer = Prefix::new(vec![BodyInfo { last: Timestamp(9), ..known[0] }].into_iter());
+        oldest_first(&mut [&mut prefix, &mut newer], 2, &mut |_, _| None);
+        assert_eq!((prefix.until, prefix.gone, newer.until), (2, (1, 1), 0));
     }
 
     proptest! {
