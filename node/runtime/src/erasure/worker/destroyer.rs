@@ -78,7 +78,7 @@ impl Destroyer {
                 if let Ok(found) = find(&legal_holds).or_else(|_| find(&LegalHolds::default())) {
                     return found.map(|found| found.free);
                 }
-                // So is the body of a damaged header, whose times are unknown.
+                // A body is also served when its header is damaged; its times are then unknown.
                 let block = BlockRef { log: self.erasing.store.log_number(log)?, seq };
                 Some(BodyEvents {
                     block,
