@@ -52,6 +52,9 @@ fn main() -> std::process::ExitCode {
 fn run_command_line() -> Exit {
     let cli = parse_command_line();
     let style = OutputStyle::detect(cli.global.color, cli.global.quiet, cli.global.json);
+    if let Err(failure) = args::env_file::apply(&cli.global.env_file) {
+        return report_failure(&style, &failure);
+    }
     log_to_stderr(&style);
     let context = Context { global: cli.global, style };
     commands::run(&context, cli.command).unwrap_or_else(|failure| report_failure(&context.style, &failure))

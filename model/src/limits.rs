@@ -21,6 +21,8 @@ pub use inputs::{
     WHOLE_BATCH_BYTES_MAX, WHOLE_BODY_BYTES_MAX,
 };
 
+/// Bytes of a file of environment variables.
+pub const ENV_FILE_BYTES_MAX: usize = 1024 * 1024;
 /// Bytes of one record, encoded. The longest values of a larger event are cut.
 pub const RECORD_BYTES_MAX: usize = 256 * 1024;
 /// Fields in one record. Real events stay below 400; more indicates a broken producer.

@@ -8,4 +8,5 @@ mod join_failures;
 mod output;
 mod refusals;
 mod scrub;
+mod service;
 mod tokens;

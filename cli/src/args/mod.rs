@@ -1,5 +1,6 @@
 //! The global options and the arguments that several commands share.
 
+pub(crate) mod env_file;
 pub(crate) mod process;
 pub(crate) mod query;
 
@@ -61,6 +62,9 @@ pub(crate) struct Global {
     /// Accept only the https certificate with this SHA-256 fingerprint
     #[arg(long, global = true, env = "VIGIL_FINGERPRINT", hide_env_values = true, value_name = "AB:CD:…")]
     fingerprint: Option<Fingerprint>,
+    /// Read NAME=VALUE lines as environment variables, unless they are set already
+    #[arg(long, global = true, value_name = "FILE")]
+    pub(crate) env_file: Vec<PathBuf>,
     /// Print JSON on stdout
     #[arg(long, global = true)]
     pub(crate) json: bool,
@@ -76,23 +80,31 @@ pub(crate) struct Global {
 }
 
 impl Global {
-    /// Returns the token and the TLS trust: a fingerprint takes precedence over a CA file, and that over the system's
-    /// roots.
+    /// Returns the token and the TLS trust.
     pub(crate) fn credentials(&self) -> Result<Credentials, Failure> {
         let file = self.token_file.as_deref().filter(|file| !file.as_os_str().is_empty());
-        let trust = match (&self.fingerprint, &self.ca_file) {
+        Ok(Credentials { token: file.map(Token::read).transpose()?, trust: self.trust() })
+    }
+
+    /// Returns the TLS trust: a fingerprint takes precedence over a CA file, and that over the system's roots.
+    pub(crate) fn trust(&self) -> Trust {
+        match (&self.fingerprint, &self.ca_file) {
             (Some(fingerprint), _) => Trust::Pinned(fingerprint.clone()),
             (None, Some(file)) => Trust::File(file.clone()),
             (None, None) => Trust::System,
-        };
-        Ok(Credentials { token: file.map(Token::read).transpose()?, trust })
+        }
+    }
+
+    /// Returns the URL given by the flag or `VIGIL_URL`, if any.
+    pub(crate) fn named_url(&self) -> Option<String> {
+        self.url.clone().filter(|url| !url.is_empty())
     }
 
     /// Returns the node's URL: the flag, else `VIGIL_URL` (which clap reads), else `VIGIL_ADDR`, else the default.
     pub(crate) fn url(&self, variable: &dyn Fn(&str) -> Option<String>) -> String {
         let set = |text: &String| !text.is_empty();
         let address = || variable("VIGIL_ADDR").filter(set);
-        self.url.clone().filter(set).or_else(address).unwrap_or_else(|| "http://127.0.0.1:8080".into())
+        self.named_url().or_else(address).unwrap_or_else(|| "http://127.0.0.1:8080".into())
     }
 }
 

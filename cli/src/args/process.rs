@@ -5,6 +5,8 @@
 //! one.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
+use std::process::Command;
 
 use vigil_backend::mask_secrets;
 use vigil_model::Ticket;
@@ -27,6 +29,20 @@ pub(crate) fn of_process() -> Vec<OsString> {
         start_again(&texts, &masked);
     }
     given
+}
+
+/// Returns the path of this program. Falls back to the name it was started by, since a chroot may lack `/proc`, and an
+/// upgrade may have replaced the file.
+pub(crate) fn own_program() -> PathBuf {
+    let running = std::env::current_exe().ok().filter(|program| program.is_file());
+    running.unwrap_or_else(|| std::env::args_os().next().unwrap_or_default().into())
+}
+
+/// Returns the command that starts this program with the arguments of this process.
+pub(crate) fn same_command() -> Command {
+    let mut command = Command::new(own_program());
+    command.args(std::env::args_os().skip(1));
+    command
 }
 
 fn masked(texts: &[String]) -> Vec<String> {
@@ -71,9 +87,9 @@ fn kept(masked_texts: &[String], variable: Option<&str>) -> Option<Vec<String>> 
 #[cfg(unix)]
 fn start_again(texts: &[String], masked: &[String]) {
     use std::os::unix::process::CommandExt;
-    let (Ok(program), Some((name, rest))) = (std::env::current_exe(), masked.split_first()) else { return };
+    let Some((name, rest)) = masked.split_first() else { return };
     let given = serde_json::to_string(texts).expect("a list of texts has a JSON form");
-    let error = std::process::Command::new(program).arg0(name).args(rest).env(VARIABLE, given).exec();
+    let error = Command::new(own_program()).arg0(name).args(rest).env(VARIABLE, given).exec();
     crate::output::print_stderr(&format!(
         "secrets on the command line can be read by other users of this machine: {error}"
     ));

@@ -14,6 +14,7 @@ mod encryption;
 mod export;
 mod fields_and_values;
 mod group;
+mod health;
 mod help;
 mod import;
 mod ingest;
@@ -21,6 +22,7 @@ mod invite;
 mod join;
 mod leave;
 mod login;
+mod man;
 mod parse;
 mod peers;
 mod privacy;
@@ -91,6 +93,8 @@ pub(crate) enum Command {
     /// Show the status of a node
     #[command(before_help = "Examples:\n  vigil status\n  vigil status --json\n", help_template = template())]
     Status,
+    /// Check whether a node is ready
+    Health(health::HealthArgs),
     /// Create a join ticket for another node
     Invite(invite::InviteArgs),
     /// Join a cluster
@@ -134,6 +138,8 @@ pub(crate) enum Command {
     Bench(bench::BenchArgs),
     /// Print shell completions
     Completions(completions::CompletionsArgs),
+    /// Write the manual pages
+    Man(man::ManArgs),
     /// Show the version
     #[command(before_help = "Examples:\n  vigil version\n  vigil version --json\n", help_template = template())]
     Version,
@@ -165,6 +171,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Rebuild(args) => rebuild::run(context, &args),
         Command::Restore(args) => restore::run(context, &args),
         Command::Status => status::run(context),
+        Command::Health(args) => health::run(context, args),
         Command::Archive(args) => archive::run(context, &args),
         Command::Invite(args) => invite::run(context, &args),
         Command::Join(args) => join::run(context, &args),
@@ -187,6 +194,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Encryption(args) => encryption::run(context, &args),
         Command::Bench(args) => bench::run(&args),
         Command::Completions(args) => completions::run(&args),
+        Command::Man(args) => man::run(context, &args),
         Command::Version => version::run(context),
         Command::Help(args) => help::run(&args),
     }

@@ -51,6 +51,7 @@ fn top_level_help_shows_examples_first() {
           restore      Restore a data directory from a backup
           rebuild      Rebuild a damaged store from what is readable and from peers
           status       Show the status of a node
+          health       Check whether a node is ready
           invite       Create a join ticket for another node
           join         Join a cluster
           peers        List and manage members, and show their sync state
@@ -72,6 +73,7 @@ fn top_level_help_shows_examples_first() {
           encryption   Manage the keys for encryption at rest
           bench        Benchmark the log and the index on this machine
           completions  Print shell completions
+          man          Write the manual pages
           version      Show the version
           help         Show help on a command, or on exit-codes
 
@@ -87,6 +89,8 @@ fn top_level_help_shows_examples_first() {
                                            system's] [env: VIGIL_CA_FILE]
               --fingerprint <AB:CD:…>      Accept only the https certificate with this SHA-256 fingerprint
                                            [env: VIGIL_FINGERPRINT]
+              --env-file <FILE>            Read NAME=VALUE lines as environment variables, unless they are
+                                           set already
               --json                       Print JSON on stdout
               --color <auto|always|never>  When to use colour [default: auto]
           -q, --quiet                      Print only errors on stderr

@@ -47,6 +47,7 @@ pub use integrity::audit::{damage_status, walk_status};
 use open::Opened;
 pub use os::clock::now;
 pub use os::cpu::of_this_thread as cpu_of_this_thread;
+use os::service_manager;
 pub use rebuild::{accept_loss_of_stopped, rebuild_store};
 pub use started::Started;
 
@@ -73,7 +74,10 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         .thread_name("vigil-http")
         .build()
         .map_err(|error| RunError::Threads(error.to_string()))?;
+    let reload_requests = os::signals::listen_for_reload(&runtime)?;
     let listener = runtime.block_on(bind(&settings))?;
+    let slow_start = service_manager::SlowStart::begin();
+    service_manager::status("opening the store");
     let door = rebuild::ClosedDoor::new(&listener, runtime.handle());
     rebuild::perform_requested(&settings, &door)?;
     if rebuild::is_recovering(&settings.data_dir)? {
@@ -81,6 +85,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
     }
     drop(door);
     let opened = open::open(&settings)?;
+    drop(slow_start);
     let tls = tls(&settings, &opened, &loaded.sso)?;
     let network = replication::network::start(&opened, &settings, runtime.handle())?;
     let http = listener.local_addr().unwrap_or(settings.http);
@@ -106,9 +111,10 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
     let served = runtime.block_on(async {
         let (stop, server) = server(&node, options);
         let (shared, backend) = (&node.shared, &node.backend);
-        let opening = Opening { loaded, layers, settings, shared, backend, server: &server, tls };
+        let opening = Opening { loaded, layers, settings, shared, backend, server: &server, tls, reload_requests };
         let inputs = Inputs::open(opening).await.map_err(RunError::Inputs)?;
         on_ready(&started);
+        service_manager::ready(&format!("serving on {http} as {}", started.name));
         tokio::spawn(access::leaked_secrets::watch(node.backend.clone(), node.shared.clone()));
         serve(listener, &node, &server, stop, (inputs, signals.stop_requested.clone())).await;
         Ok(())
@@ -130,6 +136,7 @@ fn recover(
         no peer has them, stop it and restore a backup, or run `vigil rebuild --accept-loss --data-dir DIR`";
     tracing::warn!("{reason}");
     door.close("recovering", reason);
+    service_manager::status(reason);
     let settings = rebuild::settings_while_recovering(settings);
     let opened = open::open(&settings)?;
     let network = replication::network::start(&opened, &settings, runtime.handle())?;
@@ -138,7 +145,7 @@ fn recover(
     let mut stop_requested = signals.stop_requested.clone();
     runtime.block_on(async {
         tokio::select! {
-            _ = stop_requested.changed() => {}
+            _ = stop_requested.changed() => service_manager::stopping(),
             () = node.shared.restart.notified() => {}
         }
     });
@@ -192,8 +199,11 @@ async fn serve(
     let following = tokio::spawn(inputs.follow(ended));
     tokio::spawn(async move {
         tokio::select! {
-            _ = stop_requested.changed() => {}
-            () = shared.restart.notified() => tokio::time::sleep(RESPONSE_GRACE).await,
+            _ = stop_requested.changed() => service_manager::stopping(),
+            () = shared.restart.notified() => {
+                service_manager::reloading("restarting");
+                tokio::time::sleep(RESPONSE_GRACE).await;
+            }
         }
         shared.stopping.store(true, Ordering::Relaxed);
         end.send_replace(true);

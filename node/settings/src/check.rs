@@ -183,11 +183,12 @@ pub(crate) fn check_variables(all: &BTreeMap<String, String>) -> (Values, Vec<Pr
 const HTTP_FALLBACK: &str = "VIGIL_ADDR";
 
 /// Variables that are not settings: of client commands, secrets, and for contributors.
-const OTHER_VARIABLES: [&str; 9] = [
+const OTHER_VARIABLES: [&str; 10] = [
     "VIGIL_URL",
     "VIGIL_CONFIG",
     "VIGIL_TOKEN_FILE",
     "VIGIL_ARGUMENTS",
+    "VIGIL_ENV_FILE_APPLIED",
     "VIGIL_CA_FILE",
     "VIGIL_FINGERPRINT",
     "VIGIL_ENCRYPTION_KEY",

@@ -170,7 +170,7 @@ fn classes_of(value: &Value) -> ClassSet {
     }
 }
 
-fn address_of(value: &Value) -> std::net::SocketAddr {
+pub(super) fn address_of(value: &Value) -> std::net::SocketAddr {
     let Value::Address(address) = value else { unreachable!("the table says that this is an address") };
     *address
 }

@@ -96,6 +96,28 @@ fn usual_files(variables: &BTreeMap<String, String>) -> Vec<PathBuf> {
 
 /// Loads all layers and collects every problem.
 pub fn load(layers: &Layers) -> Loaded {
+    let Checked { mut values, sections, mut problems } = merge(layers);
+    profile::apply(&mut values);
+    problems.extend(check_together(&values));
+    problems.extend(usable::check(&values));
+    problems.extend(inputs(&sections, Arc::new(vigil_ingest::NoNames)).problems);
+    problems.extend(alerts(&sections).problems);
+    let (rules, faults) = sections::retention(&sections);
+    problems.extend(faults);
+    problems.extend(check_cold_storage(&values, &rules));
+    let (sso, faults) = sections::sso(&sections, is_set(&values, "tls") || is_set(&values, "tls_cert"));
+    problems.extend(faults);
+    Loaded { values, sections, sso: Arc::new(sso), problems, files: layers.files.clone() }
+}
+
+/// Returns where a node with these settings listens for HTTP. Reads no file that the settings name, and skips what is
+/// invalid or unreadable.
+pub fn http_address(layers: &Layers) -> std::net::SocketAddr {
+    effective::address_of(&merge(layers).values["http"].value)
+}
+
+/// Reads the layers and lays them over the defaults.
+fn merge(layers: &Layers) -> Checked {
     let mut values = defaults(&layers.variables);
     let mut problems = Vec::new();
     let from_files: Vec<_> = layers.files.iter().map(|file| load_file(file, &layers.variables)).collect();
@@ -109,17 +131,7 @@ pub fn load(layers: &Layers) -> Loaded {
         values.extend(found);
         problems.extend(faults);
     }
-    profile::apply(&mut values);
-    problems.extend(check_together(&values));
-    problems.extend(usable::check(&values));
-    problems.extend(inputs(&sections, Arc::new(vigil_ingest::NoNames)).problems);
-    problems.extend(alerts(&sections).problems);
-    let (rules, faults) = sections::retention(&sections);
-    problems.extend(faults);
-    problems.extend(check_cold_storage(&values, &rules));
-    let (sso, faults) = sections::sso(&sections, is_set(&values, "tls") || is_set(&values, "tls_cert"));
-    problems.extend(faults);
-    Loaded { values, sections, sso: Arc::new(sso), problems, files: layers.files.clone() }
+    Checked { values, sections, problems }
 }
 
 impl Loaded {

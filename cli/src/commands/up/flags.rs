@@ -14,7 +14,7 @@ use crate::args::{ConfigFlag, template};
         vigil up --data-dir ./data --http 127.0.0.1:9000 --listen 0.0.0.0:7801 --name site-a\n  \
         vigil up --http 0.0.0.0:8080 --tls\n  \
         vigil up --profile edge\n  \
-        vigil up --config vigil.yaml\n",
+        vigil up --config vigil.yaml --env-file vigil.env\n",
     help_template = template()
 )]
 pub(crate) struct UpArgs {

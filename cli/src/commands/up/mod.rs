@@ -5,6 +5,7 @@ mod flags;
 use std::fmt::Write as _;
 use std::io::Write as _;
 use std::net::SocketAddr;
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 
 use vigil_client::{Exit, Failure};
@@ -39,11 +40,7 @@ pub(crate) fn run(context: &Context, args: UpArgs) -> Result<Exit, Failure> {
 /// Replaces this process with a fresh one with the same arguments, since the node now writes a new log in another
 /// cluster. Returns only on failure.
 fn restart() -> Failure {
-    let restarted = std::env::current_exe().map(|program| {
-        use std::os::unix::process::CommandExt;
-        std::process::Command::new(program).args(std::env::args_os().skip(1)).exec()
-    });
-    let error = restarted.unwrap_or_else(|error| error);
+    let error = crate::args::process::same_command().exec();
     let message = format!("the node cannot restart itself: {error}");
     Failure::new(Exit::No, message).hint("start it again: vigil up")
 }

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, SystemTime};
 
+use tokio::signal::unix::Signal;
 use tokio::sync::watch;
 use vigil_api::{Server, Tls};
 use vigil_backend::Backend;
@@ -24,7 +25,7 @@ use self::certificates::Certificates;
 use self::http_sockets::ExtraSockets;
 use self::intake::NodeIntake;
 use self::reverse_dns::Names;
-use super::os::clock;
+use super::os::{clock, service_manager};
 use super::shared::Shared;
 
 /// How often stage summaries are collected.
@@ -52,6 +53,7 @@ pub(super) struct Inputs {
     listeners: Running,
     sockets: ExtraSockets,
     certificates: Certificates,
+    reload_requests: Signal,
 }
 
 /// The arguments for opening the inputs.
@@ -65,6 +67,8 @@ pub(super) struct Opening<'a> {
     pub(super) server: &'a Server,
     /// The node's own certificate.
     pub(super) tls: Option<Tls>,
+    /// Receives SIGHUP.
+    pub(super) reload_requests: Signal,
 }
 
 /// A file with its size and modification time when it was read.
@@ -84,7 +88,7 @@ impl Watched {
 impl Inputs {
     /// Opens all configured inputs, or reports which cannot be opened.
     pub(super) async fn open(opening: Opening<'_>) -> Result<Inputs, String> {
-        let Opening { loaded, layers, settings, shared, backend, server, tls } = opening;
+        let Opening { loaded, layers, settings, shared, backend, server, tls, reload_requests } = opening;
         let resolver: Arc<dyn Resolver> = Arc::new(Names::start());
         let read = inputs(&loaded.sections, Arc::clone(&resolver));
         let mut alerts = alerts(&loaded.sections);
@@ -107,18 +111,28 @@ impl Inputs {
         sockets.apply(plan).await;
         let mut certificates = Certificates::new(settings.certificate_warning);
         certificates.refresh(&sockets, &listeners, &shared);
-        Ok(Inputs { layers, settings, shared, backend, resolver, watched, listeners, sockets, certificates })
+        Ok(Inputs {
+            layers,
+            settings,
+            shared,
+            backend,
+            resolver,
+            watched,
+            listeners,
+            sockets,
+            certificates,
+            reload_requests,
+        })
     }
 
     /// Watches the settings and collects summaries until `stop` fires, then writes the final summaries.
     pub(super) async fn follow(mut self, mut stop: watch::Receiver<bool>) {
-        let mut hang_up = hang_up();
         let (mut second, mut poll) = (tokio::time::interval(SUMMARISE_EVERY), tokio::time::interval(POLL_INTERVAL));
         loop {
             tokio::select! {
                 _ = second.tick() => self.summarise(false).await,
                 _ = poll.tick() => self.poll().await,
-                () = received(&mut hang_up) => self.reload().await,
+                Some(()) = self.reload_requests.recv() => self.reload().await,
                 _ = stop.changed() => break,
             }
         }
@@ -151,14 +165,19 @@ impl Inputs {
 
     /// Reloads the settings. Either all of them take effect or none.
     async fn reload(&mut self) {
+        service_manager::reloading("reloading the settings");
         match self.read_again().await {
             Ok(()) => {
                 self.shared.settings_problem.lock().clear();
                 tracing::info!("reloaded the settings");
+                service_manager::ready("serving; reloaded the settings");
             }
             Err(why) => {
                 tracing::warn!("cannot reload the settings, they stay unchanged: {why}");
                 *self.shared.settings_problem.lock() = why;
+                service_manager::ready(
+                    "serving with the previous settings; `vigil status` shows why the reload failed",
+                );
             }
         }
     }
@@ -221,18 +240,4 @@ fn listed<T: ToString>(problems: &[T]) -> String {
 
 fn watch_all(loaded: &Loaded, of_stages: Vec<PathBuf>) -> Vec<Watched> {
     loaded.files.iter().cloned().chain(of_stages).map(Watched::now).collect()
-}
-
-#[cfg(unix)]
-fn hang_up() -> Option<tokio::signal::unix::Signal> {
-    use tokio::signal::unix::{SignalKind, signal};
-    signal(SignalKind::hangup()).ok()
-}
-
-/// Resolves when the process receives the signal to reload its settings.
-async fn received(signal: &mut Option<tokio::signal::unix::Signal>) {
-    match signal {
-        Some(signal) => drop(signal.recv().await),
-        None => std::future::pending().await,
-    }
 }

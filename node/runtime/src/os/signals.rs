@@ -1,14 +1,20 @@
-//! Receives SIGTERM and Ctrl-C.
+//! Receives SIGTERM, Ctrl-C and SIGHUP.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
-use tokio::signal::unix::{SignalKind, signal};
+use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 
 use crate::{RunError, threads};
+
+/// Starts receiving SIGHUP, the request to reload. Until then it ends the process, so a node calls this first.
+pub(crate) fn listen_for_reload(runtime: &tokio::runtime::Runtime) -> Result<Signal, RunError> {
+    let _context = runtime.enter();
+    signal(SignalKind::hangup()).map_err(|error| RunError::Threads(error.to_string()))
+}
 
 /// The handlers of the signals that stop a node. They stay until the process ends.
 pub(crate) struct Signals {

@@ -68,6 +68,7 @@ pub(crate) fn perform_requested(settings: &Settings, door: &ClosedDoor) -> Resul
         return Ok(());
     }
     door.close("rebuilding", "the node is reading its store to rebuild it");
+    crate::os::service_manager::status("rebuilding the store");
     let on_progress =
         |done, total| door.close("rebuilding", &format!("the node is rebuilding its store: {done} of {total} blocks"));
     match rebuild_store(settings, on_progress) {

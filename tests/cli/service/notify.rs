@@ -1,0 +1,89 @@
+//! Tests of what a node tells systemd, with a socket of the test in its place.
+
+use std::os::unix::net::UnixDatagram;
+use std::process::Command;
+use std::time::Duration;
+
+use vigil_tests::{Cluster, NodeOptions, NodeProcess, run};
+
+/// The service manager's end of `NOTIFY_SOCKET`.
+struct Manager(UnixDatagram);
+
+impl Manager {
+    fn next(&self) -> String {
+        self.0.set_read_timeout(Some(Duration::from_secs(120))).expect("a timeout can be set");
+        let mut message = [0; 4096];
+        let length = self.0.recv(&mut message).expect("the node sends a notification");
+        String::from_utf8_lossy(&message[..length]).into_owned()
+    }
+
+    /// Returns the next message that changes the state, and fails unless that state is `expected`.
+    fn expect(&self, expected: &str) -> String {
+        loop {
+            let message = self.next();
+            if !message.starts_with("STATUS=") && !message.starts_with("EXTEND_TIMEOUT_USEC=") {
+                assert!(message.starts_with(expected), "expected {expected}, got {message}");
+                return message;
+            }
+        }
+    }
+}
+
+fn notifying(socket: &str, arguments: &[&str]) -> NodeOptions {
+    let arguments = arguments.iter().map(|argument| (*argument).to_owned()).collect();
+    NodeOptions { arguments, environment: vec![("NOTIFY_SOCKET".into(), socket.into())], ..NodeOptions::default() }
+}
+
+fn reload(node: &NodeProcess) {
+    assert!(Command::new("kill").args(["-HUP", &node.pid().to_string()]).status().expect("kill exists").success());
+}
+
+#[test]
+fn start_reload_and_stop_are_reported() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let (socket, settings) = (place.path().join("notify"), place.path().join("vigil.yaml"));
+    std::fs::write(&settings, "").expect("writable");
+    let manager = Manager(UnixDatagram::bind(&socket).expect("a socket can be made"));
+    let options = notifying(&socket.to_string_lossy(), &["--config", &settings.to_string_lossy()]);
+    let node = NodeProcess::spawn(&place.path().join("data"), &options);
+
+    // A reload that is requested during the start does not end the node.
+    let mut starting = [manager.next(), manager.next()];
+    reload(&node);
+    starting.sort();
+    assert_eq!(starting, ["EXTEND_TIMEOUT_USEC=60000000\n", "STATUS=opening the store\n"]);
+    assert!(manager.expect("READY=1\n").contains("STATUS=serving on 127.0.0.1:"));
+    assert_eq!(node.client().get("/readyz", &[]).expect("it serves").status, 200);
+    let reloading = manager.expect("RELOADING=1\n");
+    let time = reloading.lines().find_map(|line| line.strip_prefix("MONOTONIC_USEC=")?.parse::<u64>().ok());
+    assert!(time.is_some_and(|time| time > 0), "{reloading}");
+    assert!(manager.expect("READY=1\n").contains("reloaded"));
+
+    let invalid = place.path().join("invalid.yaml");
+    std::fs::write(&invalid, "sources: 5\n").and_then(|()| std::fs::rename(&invalid, &settings)).expect("writable");
+    manager.expect("RELOADING=1\n");
+    assert!(manager.expect("READY=1\n").contains("previous settings"));
+
+    assert_eq!(node.stop().code, Some(0));
+    manager.expect("STOPPING=1\n");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_node_that_joins_is_ready_again_in_its_new_cluster() {
+    use std::os::linux::net::SocketAddrExt;
+
+    let place = tempfile::tempdir().expect("a place for tests");
+    let name = format!("vigil-test-{}", vigil_tests::free_port());
+    let address = std::os::unix::net::SocketAddr::from_abstract_name(&name).expect("a short name");
+    let manager = Manager(UnixDatagram::bind_addr(&address).expect("a socket can be made"));
+    let node = NodeProcess::spawn(&place.path().join("data"), &notifying(&format!("@{name}"), &[]));
+    let cluster = Cluster::start(1);
+    manager.expect("READY=1\n");
+
+    assert!(run(&["join", &cluster.sites[0].invite(), "--url", &node.url]).status.success());
+    manager.expect("RELOADING=1\n");
+    manager.expect("READY=1\n");
+    assert_eq!(node.client().get("/healthz", &[]).expect("it serves").status, 200);
+    assert_eq!(node.printed().matches("ready in").count(), 2, "{}", node.printed());
+}
