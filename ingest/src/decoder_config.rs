@@ -199,6 +199,8 @@ pub struct DecoderConfig {
     pub message_field: Option<String>,
     /// Default fields for every event that lacks them.
     pub labels: Vec<(String, String)>,
+    /// Fields of what surrounds every event, such as its pod. An event's own value for one becomes `NAME_extracted`.
+    pub outer_fields: Vec<(String, String)>,
     /// The zone for times without one.
     pub zone: TimeZone,
     /// How lines are joined into events. Without it, each line is an event.
@@ -244,6 +246,7 @@ impl Default for DecoderConfig {
             time_field: None,
             message_field: None,
             labels: Vec::new(),
+            outer_fields: Vec::new(),
             zone: TimeZone::UTC,
             multiline: None,
             layout: Layout::default(),

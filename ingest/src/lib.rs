@@ -92,7 +92,7 @@ pub use recode::Utf16;
 pub use refusal::Refusal;
 pub use request_options::Asked;
 pub use severity::Severity;
-pub use source::{InputKind, Listen, Source, Sources, Spec, Transport, read_sources};
+pub use source::{InputKind, Kubernetes, Listen, Source, Sources, Spec, Transport, read_sources};
 pub use split::without_leading_nuls;
 pub use stage::{Event, Files, NoFiles, NoNames, Resolver, Stage, StageContext, StageOutcome, Summary, SummaryValue};
 pub use time::read_zone;

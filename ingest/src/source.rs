@@ -1,5 +1,6 @@
 //! Sources: the inputs that the settings open, and how each processes what it receives.
 
+mod kubernetes;
 mod read;
 
 use std::collections::BTreeMap;
@@ -11,6 +12,7 @@ use crate::counts::Counts;
 use crate::stage::{Summary, SummaryValue};
 use crate::{Batch, DecoderConfig, Format};
 
+pub use kubernetes::Kubernetes;
 pub use read::read_sources;
 
 /// A kind of input.
@@ -139,6 +141,8 @@ pub struct Spec {
     pub paths: Vec<String>,
     /// Whether newly discovered files are read from their end.
     pub from_end: bool,
+    /// Set if the files are logs of Kubernetes pods.
+    pub kubernetes: Option<Kubernetes>,
     /// Maximum number of concurrent connections.
     pub connections: usize,
     /// The shared key (`forward`), or the accepted client tokens (`hec`).
@@ -210,6 +214,7 @@ impl Spec {
             client_ca: None,
             paths: Vec::new(),
             from_end: false,
+            kubernetes: None,
             connections: vigil_model::limits::SOURCE_CONNECTIONS_USUAL,
             secret: None,
         }

@@ -5,6 +5,7 @@ mod cluster_commands;
 mod fake;
 mod files;
 mod join_failures;
+mod kubernetes;
 mod output;
 mod refusals;
 mod scrub;

@@ -1,6 +1,6 @@
 //! Adds the name and the labels of its source to an event.
 
-use vigil_model::Value;
+use vigil_model::{Reader, Value};
 use vigil_query::stream::{STREAM_FIELDS, Stream};
 
 use super::{EventWriter, SOURCE};
@@ -8,7 +8,7 @@ use crate::draft::extracted_name;
 use crate::fields::Fields;
 
 impl EventWriter {
-    /// Adds the labels that the event does not have itself, and the source.
+    /// Adds the labels that the event does not have itself, the outer fields and the source.
     pub(super) fn label(&mut self) {
         self.extend_stream();
         let Fields { builder, watch, .. } = &mut self.fields;
@@ -22,7 +22,26 @@ impl EventWriter {
                 false => builder.push(name, Value::Str(value)),
             }
         }
+        self.add_outer_fields();
         self.name_source();
+    }
+
+    /// Adds the outer fields. They replace the event's own, so that a program cannot pass for another.
+    fn add_outer_fields(&mut self) {
+        for (name, value) in &self.decoder_config.outer_fields {
+            if let Some(own) = self.fields.value(name) {
+                let mut displaced = Vec::new();
+                if own != Value::Str(value) {
+                    own.encode(&mut displaced);
+                }
+                self.fields.forget(name);
+                if let Some(own) = Value::decode(&mut Reader(&displaced)) {
+                    let moved = extracted_name(name, |name| self.fields.has(name));
+                    self.fields.builder.push(&moved, own);
+                }
+            }
+            self.fields.builder.push(name, Value::Str(value));
+        }
     }
 
     /// Adds the source's labels to a pushed stream's labels, so that selectors match them.

@@ -8,7 +8,7 @@ use jiff::tz::TimeZone;
 use vigil_model::limits::{SOURCE_CONNECTIONS_MAX, SOURCES_MAX};
 use vigil_model::tree::{Entry, Node};
 
-use super::{InputKind, Listen, Source, Sources, Spec, Transport};
+use super::{InputKind, Kubernetes, Listen, Source, Sources, Spec, Transport};
 use crate::event::SOURCE;
 use crate::multiline::Multiline;
 use crate::pipeline::Pipeline;
@@ -129,6 +129,7 @@ fn described<'t>(
     spec.client_ca = options.text("client_ca").map(|(_, path)| path.to_owned());
     spec.paths = options.texts("paths").into_iter().map(|(_, path)| path.to_owned()).collect();
     spec.from_end = options.flag("from_end", false);
+    spec.kubernetes = Kubernetes::read(input_kind, options);
     spec.connections = options
         .number("connections", 1, SOURCE_CONNECTIONS_MAX as u64)
         .map_or(spec.connections, |connections| connections as usize);
@@ -142,7 +143,8 @@ fn described<'t>(
             .ok_or_else(|| format!("`{name}` is not a known format; there are: {}", known.join(", ")))
     });
     let time_field = options.text("time_field").map(|(_, name)| name.to_owned());
-    let format = format.unwrap_or(usual.decoder_config.format);
+    let usual_format = if spec.kubernetes.is_some() { Format::Cri } else { usual.decoder_config.format };
+    let format = format.unwrap_or(usual_format);
     let time_form = options.text("time_format");
     let pattern = pattern::read(format, time_field.is_some(), time_form, options);
     let text = |found: Option<(_, &str)>| found.map(|(_, text)| text.to_owned());

@@ -4,7 +4,10 @@ use std::future::Future;
 use std::pin::Pin;
 use std::time::Instant;
 
+use vigil_ingest::Kubernetes;
 use vigil_model::{Records, Timestamp};
+
+use crate::PodApi;
 
 /// Resolves when the records are durable, or with the reason why they never will be.
 pub type Submitted = Pin<Box<dyn Future<Output = Result<(), String>> + Send>>;
@@ -25,5 +28,10 @@ pub trait Intake: Send + Sync + 'static {
     /// Returns how many of the connections that a source allows the node can afford.
     fn affordable_connections(&self, allowed: usize) -> usize {
         allowed
+    }
+
+    /// Returns a client of the Kubernetes API server, if this intake can make HTTP requests.
+    fn pod_api(&self, _settings: &Kubernetes) -> Option<Box<dyn PodApi>> {
+        None
     }
 }

@@ -14,6 +14,7 @@ mod file;
 mod forward;
 mod gelf;
 mod intake;
+mod kubernetes;
 mod port;
 mod running;
 mod stdin;
@@ -24,4 +25,5 @@ mod udp;
 mod unpack;
 
 pub use intake::{Intake, Submitted};
+pub use kubernetes::{Pod, PodApi, PodDetails};
 pub use running::{Bound, Plan, Presented, Running, SpareSockets, StartError, start};

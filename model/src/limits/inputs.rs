@@ -123,6 +123,10 @@ pub const PART_SECONDS: u64 = 10;
 pub const FILES_OPEN_MAX: usize = 1_024;
 /// Files per source whose position is stored, including deleted ones; those deleted longest ago are evicted.
 pub const FILES_KNOWN_MAX: usize = 8 * 1024;
+/// Kubernetes pods per source whose labels are cached: more than can have a file open.
+pub const PODS_KEPT_MAX: usize = 2 * FILES_OPEN_MAX;
+/// Labels of a pod that are added to its events.
+pub const POD_LABELS_MAX: usize = 64;
 /// Bytes of a file that are read at once.
 pub const FILE_CHUNK_BYTES: usize = 256 * 1024;
 /// Bytes of one request's events that are buffered until the last one is read: HEC, Loki push.

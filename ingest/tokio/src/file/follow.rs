@@ -4,19 +4,19 @@ use std::fs::{self, File};
 use std::io;
 use std::time::{Duration, Instant};
 
-use vigil_ingest::{DecoderConfig, Format, Utf16};
+use vigil_ingest::{Format, Utf16};
 use vigil_model::limits::CONTINUATION_MILLISECONDS;
 
 use super::input::{Input, Next};
 use super::mark::{FileId, Mark, Print, bytes, written};
 use super::open::Start;
+use super::origin::Origin;
 use super::positions::Positions;
 use super::reading::{Reading, Span};
 use crate::batcher::Batcher;
 use crate::control::Job;
+use crate::kubernetes::{Lookup, Pods};
 
-/// Field that holds the path of an event's file.
-const PATH: &str = "log.file.path";
 /// Number of bytes at the start of a file that are searched for header lines.
 const PREAMBLE_BYTES: usize = 8 * 1024;
 /// Number of bytes at the start of a table from which its columns are learned again.
@@ -41,6 +41,7 @@ pub(super) struct Follow {
     path: String,
     /// The path under which reading started. After rotation, the log's next file has it.
     log: String,
+    origin: Origin,
     file: File,
     input: Input,
     reading: Reading,
@@ -76,8 +77,9 @@ impl Follow {
     pub(super) fn new(start: Start, path: &str, job: &Job, gather: &mut Batcher) -> io::Result<Follow> {
         let Start { file, id, at, again, log, known, .. } = start;
         let input = Input::open(&file, path, at)?;
-        let mut reading = Reading::new(decoder_config(job, path), at);
-        if at > 0 && !reading.continue_table(decoder_config(job, path), &table_head(&file, path, at)?, gather) {
+        let origin = Origin::new(path, &log, job);
+        let mut reading = Reading::new(origin.decoder_config(job), at);
+        if at > 0 && !reading.continue_table(origin.decoder_config(job), &table_head(&file, path, at)?, gather) {
             if let Some(utf16) = Utf16::of(&bytes(&file, 0, 4)?).filter(|_| at % 2 == 0) {
                 // The encoding may be undetectable mid-file. Two byte order marks are enough to detect it and produce
                 // no text.
@@ -90,6 +92,7 @@ impl Follow {
             id,
             path: path.to_owned(),
             log,
+            origin,
             file,
             input,
             reading,
@@ -118,6 +121,17 @@ impl Follow {
         }
         let follow = Follow::new(Start::behind(mark, self.file), &self.path, job, gather)?;
         Ok(Some(Follow { found: self.found, is_new: false, before: self.before, ..follow }))
+    }
+
+    /// Applies the latest details of the file's pod. Returns `false` while the file should wait for them.
+    pub(super) fn describe_pod(&mut self, pods: &mut Pods, job: &Job, gather: &mut Batcher) -> bool {
+        let Some(pod) = self.origin.pod() else { return true };
+        let Lookup::Known(details) = pods.look_up(pod, job) else { return false };
+        if details != self.origin.pod_details {
+            self.origin.pod_details = details;
+            self.follow(job, gather);
+        }
+        true
     }
 
     /// Reads one chunk. Returns whether there was one.
@@ -166,7 +180,7 @@ impl Follow {
             self.finish(job, gather);
             // If the file cannot be read, the next read reports it.
             if let Ok(head) = table_head(&self.file, &self.path, self.reading.fed()) {
-                self.reading.continue_table(decoder_config(job, &self.path), &head, gather);
+                self.reading.continue_table(self.origin.decoder_config(job), &head, gather);
             }
         }
     }
@@ -184,12 +198,12 @@ impl Follow {
 
     /// Ends the input and emits any incomplete event.
     pub(super) fn finish(&mut self, job: &Job, gather: &mut Batcher) {
-        self.reading.finish(decoder_config(job, &self.path), gather);
+        self.reading.finish(self.origin.decoder_config(job), gather);
     }
 
     /// Applies new settings.
     pub(super) fn follow(&mut self, job: &Job, gather: &mut Batcher) {
-        self.reading.follow(decoder_config(job, &self.path), gather);
+        self.reading.follow(self.origin.decoder_config(job), gather);
     }
 
     /// Gives up the decoder state if another file may complete its event or, with `within_line`, its line. This file
@@ -198,14 +212,14 @@ impl Follow {
         self.is_awaited = false;
         let goes_on =
             self.is_at_end() && self.reading.is_unfinished() && (within_line || !self.reading.is_within_line());
-        let fresh = || Reading::new(decoder_config(job, &self.path), self.reading.fed());
+        let fresh = || Reading::new(self.origin.decoder_config(job), self.reading.fed());
         goes_on.then(fresh).map(|fresh| std::mem::replace(&mut self.reading, fresh))
     }
 
     /// Continues with the decoder state of another file.
     pub(super) fn take_over(&mut self, reading: Reading, job: &Job, now: Instant) {
         assert!(!self.reading.is_unfinished(), "a file goes on with another one before it is read itself");
-        self.reading = reading.into_next_file(decoder_config(job, &self.path), self.reading.fed());
+        self.reading = reading.into_next_file(self.origin.decoder_config(job), self.reading.fed());
         (self.last_read, self.ask) = (now, Some(now + continuation()));
     }
 
@@ -217,13 +231,13 @@ impl Follow {
 
     /// Resumes where `truncated` was read to, since this file is its copy.
     pub(super) fn replace(&mut self, truncated: &mut Follow, job: &Job) {
-        let fresh = Reading::new(decoder_config(job, &self.path), 0);
-        self.reading = std::mem::replace(&mut truncated.reading, fresh).at_same_place(decoder_config(job, &self.path));
+        let fresh = Reading::new(self.origin.decoder_config(job), 0);
+        self.reading = std::mem::replace(&mut truncated.reading, fresh).at_same_place(self.origin.decoder_config(job));
     }
 
     /// Restarts from offset 0 after truncation, keeping the incomplete event.
     pub(super) fn begin_again(&mut self, job: &Job, now: Instant) -> io::Result<()> {
-        let fresh = Reading::new(decoder_config(job, &self.path), 0);
+        let fresh = Reading::new(self.origin.decoder_config(job), 0);
         let before = std::mem::replace(&mut self.reading, fresh);
         self.take_over(before, job, now);
         self.input = Input::open(&self.file, &self.path, 0)?;
@@ -357,8 +371,4 @@ fn preamble(file: &File, format: Format) -> io::Result<Vec<u8>> {
     let head = bytes(file, 0, PREAMBLE_BYTES)?;
     let lines = head.split_inclusive(|byte| *byte == b'\n');
     Ok(lines.take_while(|line| line.starts_with(b"#") && line.ends_with(b"\n")).flatten().copied().collect())
-}
-
-fn decoder_config(job: &Job, path: &str) -> DecoderConfig {
-    job.decoder_config(Some((PATH, path.to_owned())))
 }

@@ -24,6 +24,7 @@ mod logs;
 mod mark;
 mod names;
 mod open;
+mod origin;
 mod positions;
 mod reading;
 mod scan;
@@ -37,6 +38,7 @@ use tokio::time::timeout;
 
 use crate::batcher::Batcher;
 use crate::control::Job;
+use crate::kubernetes::Pods;
 use follow::{Follow, Predecessor};
 use mark::FileId;
 use positions::Positions;
@@ -77,6 +79,13 @@ pub(crate) fn listen(state: &Path, job: Job) {
     }
 }
 
+/// Starts fetching pod labels, if the source wants them.
+fn start_pods(job: &Job) -> Option<Pods> {
+    let settings = job.source().spec.kubernetes.as_ref().filter(|settings| settings.labels)?;
+    let pods = Pods::start(job.intake.pod_api(settings)?);
+    pods.inspect_err(|error| job.note(&format!("cannot fetch pod labels: {error}"))).ok()
+}
+
 struct Watcher {
     job: Job,
     gather: Batcher,
@@ -89,6 +98,8 @@ struct Watcher {
     seen: BTreeMap<FileId, Seen>,
     /// Maps truncated files that have no new data yet to their copies.
     copies: BTreeMap<FileId, FileId>,
+    /// Set if events get the labels of their Kubernetes pods.
+    pods: Option<Pods>,
     from_end: bool,
     /// No scan has run yet.
     first: bool,
@@ -107,6 +118,7 @@ impl Watcher {
             last: None,
             seen: BTreeMap::new(),
             copies: BTreeMap::new(),
+            pods: start_pods(&job),
             from_end,
             first: true,
             saved: job.intake.instant(),
@@ -163,6 +175,11 @@ impl Watcher {
     /// Reads chunks from one file. Returns whether there were any.
     fn read_file(&mut self, id: FileId, end: Instant) -> bool {
         let follow = self.open.get_mut(&id).expect("it is open");
+        if let Some(pods) = &mut self.pods
+            && !follow.describe_pod(pods, &self.job, &mut self.gather)
+        {
+            return false;
+        }
         for piece in 0..PIECES {
             match follow.step(&self.job, &mut self.gather) {
                 Ok(true) => {}

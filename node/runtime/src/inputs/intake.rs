@@ -5,9 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use vigil_backend::{Backend, SubmitOptions};
-use vigil_ingest_tokio::{Intake, Submitted};
+use vigil_ingest::Kubernetes;
+use vigil_ingest_tokio::{Intake, PodApi, Submitted};
 use vigil_model::{Class, Records, Timestamp};
 use vigil_node::Refusal;
+
+use super::kubernetes::ApiServer;
 
 /// Maximum backoff between two attempts to submit the same records.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
@@ -23,6 +26,10 @@ impl Intake for NodeIntake {
 
     fn affordable_connections(&self, allowed: usize) -> usize {
         crate::os::open_files::connections(allowed)
+    }
+
+    fn pod_api(&self, settings: &Kubernetes) -> Option<Box<dyn PodApi>> {
+        Some(Box::new(ApiServer::new(settings)))
     }
 
     fn now(&self) -> Timestamp {

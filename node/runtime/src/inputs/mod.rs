@@ -4,6 +4,7 @@
 mod certificates;
 mod http_sockets;
 mod intake;
+mod kubernetes;
 pub(crate) mod reverse_dns;
 pub mod scrubbed;
 

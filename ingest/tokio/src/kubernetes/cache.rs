@@ -1,0 +1,148 @@
+//! Caches the details of pods, and fetches them on a thread of its own.
+//!
+//! The reader never blocks here. A new pod's file waits briefly for its labels while other files are read. After that
+//! it is read without them, and they are added to later events once they arrive.
+
+use std::collections::BTreeMap;
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::time::{Duration, Instant};
+
+use vigil_model::limits::{POD_LABELS_MAX, PODS_KEPT_MAX};
+
+use super::{Fields, Pod, PodApi, PodDetails};
+use crate::control::Job;
+
+/// How long a new pod's file waits while the API server answers nothing.
+const SILENCE_MAX: Duration = Duration::from_secs(3);
+/// How long it waits while the API server answers for other pods, as after a start on a busy machine.
+const WAIT_MAX: Duration = Duration::from_secs(20);
+/// Age at which details are fetched again, since labels can change.
+const REFRESH_AFTER: Duration = Duration::from_secs(300);
+/// Pause after a pod's first failed request. It doubles with each further one.
+const RETRY_AFTER_MIN: Duration = Duration::from_secs(1);
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);
+
+type Answer = (Pod, Result<Option<PodDetails>, String>);
+
+/// The pods of one source.
+pub(crate) struct Pods {
+    known: BTreeMap<Pod, Entry>,
+    requests: SyncSender<Pod>,
+    answers: Receiver<Answer>,
+    last_success: Option<Instant>,
+}
+
+struct Entry {
+    /// Since when the pod's files wait for the first answer; `None` once they no longer do.
+    waiting_since: Option<Instant>,
+    fields: Fields,
+    /// When to ask next; `None` while a request is under way.
+    ask_at: Option<Instant>,
+    retry_after: Duration,
+    used: Instant,
+}
+
+/// The result of looking up a pod.
+pub(crate) enum Lookup {
+    /// Its details are expected shortly.
+    Pending,
+    /// The fields from the API server; none if it has not answered.
+    Known(Fields),
+}
+
+impl Pods {
+    /// Starts the thread that asks `api`. It ends after this is dropped.
+    pub(crate) fn start(mut api: Box<dyn PodApi>) -> std::io::Result<Pods> {
+        let (requests, requested) = sync_channel::<Pod>(PODS_KEPT_MAX);
+        let (answer, answers) = sync_channel(PODS_KEPT_MAX);
+        std::thread::Builder::new().name("vigil-pods".to_owned()).spawn(move || {
+            for pod in requested {
+                let details = api.details(&pod);
+                if answer.send((pod, details)).is_err() {
+                    return;
+                }
+            }
+        })?;
+        Ok(Pods { known: BTreeMap::new(), requests, answers, last_success: None })
+    }
+
+    /// Returns what is known about a pod, and asks the API server if that is due.
+    pub(crate) fn look_up(&mut self, pod: &Pod, job: &Job) -> Lookup {
+        let now = job.intake.instant();
+        while let Ok(answer) = self.answers.try_recv() {
+            self.take_answer(answer, job, now);
+        }
+        if !self.known.contains_key(pod) {
+            self.make_room();
+            self.known.insert(pod.clone(), Entry::new(now));
+        }
+        let entry = self.known.get_mut(pod).expect("it was just inserted");
+        entry.used = now;
+        if entry.ask_at.is_some_and(|at| at <= now) && self.requests.try_send(pod.clone()).is_ok() {
+            entry.ask_at = None;
+        }
+        if let Some(since) = entry.waiting_since {
+            let silent_since = self.last_success.map_or(since, |success| success.max(since));
+            if now - silent_since < SILENCE_MAX && now - since < WAIT_MAX {
+                return Lookup::Pending;
+            }
+            entry.waiting_since = None;
+            job.note(&format!("no labels for pod {pod} yet: the Kubernetes API server is slow to answer"));
+        }
+        Lookup::Known(entry.fields.clone())
+    }
+
+    /// Stores an answer. After a failure, or once the pod is deleted, its last known details stay.
+    fn take_answer(&mut self, (pod, result): Answer, job: &Job, now: Instant) {
+        let Some(entry) = self.known.get_mut(&pod) else { return };
+        entry.waiting_since = None;
+        match result {
+            Ok(Some(mut details)) => {
+                if details.labels.len() > POD_LABELS_MAX {
+                    job.note(&format!("pod {pod} has more than {POD_LABELS_MAX} labels; the rest are not added"));
+                    details.labels.truncate(POD_LABELS_MAX);
+                }
+                entry.fields = details.into_fields();
+                entry.ask_at = Some(now + REFRESH_AFTER);
+                entry.retry_after = RETRY_AFTER_MIN;
+                self.last_success = Some(now);
+            }
+            // Ask again, because a static pod appears in the API only after it has started.
+            Ok(None) => {
+                entry.retry_later(now);
+                self.last_success = Some(now);
+            }
+            Err(why) => {
+                job.note(&format!("cannot get the labels of pod {pod}: {why}"));
+                entry.retry_later(now);
+            }
+        }
+    }
+
+    /// Forgets the pod that was looked up longest ago, if the cache is full.
+    fn make_room(&mut self) {
+        if self.known.len() < PODS_KEPT_MAX {
+            return;
+        }
+        if let Some(oldest) = self.known.iter().min_by_key(|(_, entry)| entry.used).map(|(pod, _)| pod.clone()) {
+            self.known.remove(&oldest);
+        }
+    }
+}
+
+impl Entry {
+    fn new(now: Instant) -> Entry {
+        Entry {
+            waiting_since: Some(now),
+            fields: Fields::default(),
+            ask_at: Some(now),
+            retry_after: RETRY_AFTER_MIN,
+            used: now,
+        }
+    }
+
+    fn retry_later(&mut self, now: Instant) {
+        self.ask_at = Some(now + self.retry_after);
+        self.retry_after = (self.retry_after * 2).min(RETRY_AFTER_MAX);
+    }
+}
