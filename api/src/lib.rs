@@ -23,6 +23,7 @@ pub use auth::access::Connection;
 pub use auth::rate_limits::{Rate, Rates};
 pub use http::public_url::{Network, PublicUrl};
 pub use router::router;
+pub use routes::local_accounts::create_first_admin;
 pub use routes::sso::{Sso, SsoEnvironment};
 pub use server::tls::{GENERATED_CERTIFICATE, GENERATED_KEY, Tls, TlsError, TlsOptions, expiry, fingerprint};
 pub use server::{ListenerOptions, Server, serve};

@@ -92,8 +92,15 @@ fn own() -> Vec<Route> {
         ("/v1/peers/{peer}/reject", ACT, post(peers::reject)),
         ("/v1/peers/{peer}/rename", ACT, post(peers::rename)),
         ("/v1/peers/{peer}", REMOVE, delete(peers::remove)),
-        ("/v1/invites", ACT, post(membership::invite)),
+        (
+            "/v1/invites",
+            &[("get", Need::Administer), ("post", Need::Administer)],
+            get(membership::invites).post(membership::invite),
+        ),
+        ("/v1/invites/{invite}", REMOVE, delete(membership::revoke_invite)),
         ("/v1/join", ACT, post(membership::join)),
+        // The request itself proves that its sender knows the shared secret.
+        ("/v1/join/offer", &[("post", Need::Nothing)], post(membership::offer)),
         ("/v1/leave", ACT, post(membership::leave)),
         (
             "/v1/tokens",

@@ -21,12 +21,22 @@ mod refusals;
 mod removal;
 mod repair;
 mod retention;
+mod shared_secret;
+mod tickets;
 mod unequal;
 
 /// Returns the duration of a test: `usual` seconds, or what `cargo xtask soak` sets.
 fn soak(usual: u64) -> std::time::Duration {
     let asked = std::env::var("VIGIL_SOAK_SECONDS").ok().and_then(|seconds| seconds.parse().ok());
     std::time::Duration::from_secs(asked.unwrap_or(usual))
+}
+
+/// Waits until a site refuses to be ready because it waits to join, for a reason that contains `reason`.
+fn wait_refusing(site: &vigil_tests::Site, reason: &str) {
+    site.wait(reason, |site| {
+        let answer = site.client().get("/readyz", &[]);
+        answer.is_ok_and(|it| it.status == 503 && it.text.contains("waiting_to_join") && it.text.contains(reason))
+    });
 }
 
 /// Returns numbered events, one per line.

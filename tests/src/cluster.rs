@@ -61,6 +61,27 @@ impl Site {
         self.process = Some(NodeProcess::start_with(&self.dir, &self.options));
     }
 
+    /// Starts it and does not wait.
+    pub fn spawn(&mut self) {
+        assert!(self.process.is_none(), "a site runs once");
+        self.process = Some(NodeProcess::spawn(&self.dir, &self.options));
+    }
+
+    /// Starts it, expects that it refuses to run, and returns its output.
+    pub fn refused(&self) -> String {
+        NodeProcess::refused(&self.dir, &self.options)
+    }
+
+    /// Waits until it is ready.
+    pub fn wait_ready(&self) {
+        self.wait("it is ready", |site| site.client().get("/readyz", &[]).is_ok_and(|answer| answer.status == 200));
+    }
+
+    /// Its HTTP address as `HOST:PORT`, also while it does not run.
+    pub fn http(&self) -> &str {
+        self.options.http.as_deref().expect("a site has a fixed HTTP port")
+    }
+
     /// Replaces the settings of a site that [`Cluster::join_with_settings`] has added.
     pub fn write_settings(&self, settings: &str) {
         std::fs::write(self.dir.with_extension("yaml"), settings).expect("writable");

@@ -180,60 +180,6 @@ pub struct ForkStatus {
     pub hashes: [String; 2],
 }
 
-/// Request of `POST /v1/invites`.
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
-#[serde(default, deny_unknown_fields)]
-pub struct InviteRequest {
-    /// Validity of the ticket in seconds.
-    pub for_s: u64,
-    /// `full` or `edge`.
-    pub profile: String,
-    /// Name for the new node. If empty, it keeps its own.
-    pub name: String,
-}
-
-impl Default for InviteRequest {
-    /// Valid for an hour, for a node that replicates everything and keeps its own name.
-    fn default() -> InviteRequest {
-        InviteRequest { for_s: 3_600, profile: "full".to_owned(), name: String::new() }
-    }
-}
-
-/// A ticket that lets one node join.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
-pub struct Invite {
-    /// The text to give to the joining node.
-    pub ticket: String,
-    /// Expiry time, RFC 3339.
-    pub expires: String,
-}
-
-/// Request of `POST /v1/join`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
-#[serde(deny_unknown_fields)]
-pub struct JoinRequest {
-    /// A ticket, or `host:port`.
-    pub target: String,
-}
-
-/// The state of a join request.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
-pub struct JoinStatus {
-    /// `joined`, or `pending` until the other side approves. To poll, repeat the request with the same target.
-    pub state: String,
-    /// The cluster's id.
-    pub cluster: String,
-    /// The member that admits the node.
-    pub by: String,
-    /// For `pending`: four words that both sides show.
-    pub words: String,
-    /// Human-readable description of what happens next.
-    pub message: String,
-    /// Which of the node's events the cluster does not receive; absent if it receives all.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub warning: Option<String>,
-}
-
 /// What a result may be missing. There is one for each member that may hold data that this node lacks.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
 pub struct Missing {

@@ -15,6 +15,7 @@ mod evidence;
 mod failure;
 mod health;
 mod id_prefix;
+mod join;
 mod leaked_secrets;
 mod node;
 mod query;
@@ -46,8 +47,8 @@ pub use backup::{
     Pieces, Redundancy,
 };
 pub use cluster::{
-    ClusterStatus, Coverage, Departure, ForkStatus, Handover, Invite, InviteRequest, JoinRequest, JoinStatus, LogEnd,
-    LogLag, Missing, MissingKind, OFFLINE, PeerCause, PeerStatus, Removed,
+    ClusterStatus, Coverage, Departure, ForkStatus, Handover, LogEnd, LogLag, Missing, MissingKind, OFFLINE, PeerCause,
+    PeerStatus, Removed,
 };
 pub use cold_storage::{ColdStorage, ObjectStatus, TierReport, TierStatus, VerifyObject};
 pub use erasure::{
@@ -57,6 +58,10 @@ pub use evidence::{CheckpointLog, CheckpointStatus, Evidence, WitnessStatus};
 pub use failure::ClusterFailure;
 pub use health::{BackupSchedule, CertificateStatus, ProblemStatus};
 pub use id_prefix::find_by_prefix;
+pub use join::{
+    Invite, InviteRequest, InviteStatus, JOIN_PASS_PREFIX, JoinOffer, JoinOfferRequest, JoinRequest, JoinStatus, Uses,
+    WAITING_TO_JOIN,
+};
 pub use leaked_secrets::{LeakedSecret, LeakedSecrets, leaked_secrets};
 pub use node::{Backend, Boxed, SubmitOptions};
 pub use query::{QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailReceiver};

@@ -12,9 +12,10 @@ use vigil_query::Permission;
 
 use crate::{
     Access, AccountStore, AlertBackend, BackupBackend, ClusterFailure, ClusterStatus, ColdStorage, Departure,
-    ErasureOrder, ErasureStarted, ErasureStatus, Evidence, Handover, Invite, InviteRequest, JoinRequest, JoinStatus,
-    LogLag, Missing, PeerStatus, QueryAnswer, QueryFailure, QueryRequest, Removed, RetentionBackend, RuleBackend,
-    Status, TailBatch, TailReceiver, TokenRequest, TokenStatus, VerifyRequest, VerifyStatus, WebBackend,
+    ErasureOrder, ErasureStarted, ErasureStatus, Evidence, Handover, Invite, InviteRequest, InviteStatus, JoinOffer,
+    JoinOfferRequest, JoinRequest, JoinStatus, LogLag, Missing, PeerStatus, QueryAnswer, QueryFailure, QueryRequest,
+    Removed, RetentionBackend, RuleBackend, Status, TailBatch, TailReceiver, TokenRequest, TokenStatus, VerifyRequest,
+    VerifyStatus, WebBackend,
 };
 
 /// A boxed future, so that [`Backend`] can be a trait object.
@@ -133,6 +134,20 @@ pub trait Backend: Evidence + RetentionBackend + RuleBackend + Send + Sync + 'st
 
     /// Creates a ticket.
     fn invite(&self, request: InviteRequest, by: Access) -> Boxed<'static, Result<Invite, ClusterFailure>>;
+
+    /// Returns the tickets that this node issued, oldest first.
+    fn invites(&self) -> Vec<InviteStatus>;
+
+    /// Revokes a ticket that this node issued, given by its id or a prefix of it.
+    fn revoke_invite(&self, id: String, by: Access) -> Boxed<'static, Result<InviteStatus, ClusterFailure>>;
+
+    /// Tells a holder of the shared secret where to join.
+    fn join_offer(&self, request: &JoinOfferRequest) -> Result<JoinOffer, ClusterFailure>;
+
+    /// Returns whether this is a valid [`JoinStatus::pass`] of this node.
+    fn is_join_pass(&self, _secret: &str) -> bool {
+        false
+    }
 
     /// Joins a cluster. The node restarts right after responding with `joined`.
     fn join(&self, request: JoinRequest, by: Access) -> Boxed<'static, Result<JoinStatus, ClusterFailure>>;

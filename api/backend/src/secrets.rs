@@ -8,7 +8,7 @@ use vigil_crdt::control::TokenId;
 use vigil_ingest::scrub::Scrubber;
 use vigil_model::Hash;
 
-use crate::Backend;
+use crate::{Backend, JOIN_PASS_PREFIX};
 
 /// Prefix of token secrets, so that secret scanners recognize them.
 pub const TOKEN_PREFIX: &str = "vigil_token_";
@@ -39,7 +39,7 @@ pub fn mask_secrets(text: &str) -> Cow<'_, str> {
     let masked = replace(text, TOKEN_PREFIX, long);
     // As the name of a field in a translated query, where `_` has become `.`.
     let masked = and_then(masked, |text| replace(text, "vigil.token.", long));
-    let others = [TICKET_PREFIX, SESSION_PREFIX, INVITATION_PREFIX].into_iter();
+    let others = [TICKET_PREFIX, JOIN_PASS_PREFIX, SESSION_PREFIX, INVITATION_PREFIX].into_iter();
     let masked = others.fold(masked, |masked, prefix| and_then(masked, |text| replace(text, prefix, long)));
     and_then(masked, |text| replace(text, "://", password))
 }

@@ -31,7 +31,7 @@ pub use sso::SettingsDirectory;
 pub use token::Token;
 pub use trust::{Fingerprint, Trust};
 use url::Url;
-pub use url::segment;
+pub use url::{check_url, segment};
 
 /// Connect timeout.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);

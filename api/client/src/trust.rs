@@ -35,6 +35,8 @@ pub enum Trust {
     File(PathBuf),
     /// Only the certificate with this fingerprint, regardless of its contents.
     Pinned(Fingerprint),
+    /// Any certificate. Only for requests that hold no secret, and whose responses are authenticated by other means.
+    Unverified,
 }
 
 impl Trust {
@@ -49,15 +51,13 @@ impl Trust {
         let builder = ClientConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()
             .expect("the provider knows TLS 1.3");
-        let file = match self {
-            Trust::Pinned(fingerprint) => {
-                let verifier = Arc::new(pin::Verifier::new(fingerprint.clone(), provider));
-                return Ok(builder.dangerous().with_custom_certificate_verifier(verifier));
-            }
-            Trust::File(file) => file.clone(),
-            Trust::System => system_file()?,
+        let pinned = match self {
+            Trust::File(file) => return Ok(builder.with_root_certificates(authorities(file)?)),
+            Trust::System => return Ok(builder.with_root_certificates(authorities(&system_file()?)?)),
+            Trust::Pinned(fingerprint) => Some(fingerprint.clone()),
+            Trust::Unverified => None,
         };
-        Ok(builder.with_root_certificates(authorities(&file)?))
+        Ok(builder.dangerous().with_custom_certificate_verifier(Arc::new(pin::Verifier::new(pinned, provider))))
     }
 }
 

@@ -69,6 +69,11 @@ impl Url {
     }
 }
 
+/// Checks that a client accepts this address of a node.
+pub fn check_url(text: &str) -> Result<(), Failure> {
+    Url::parse(text).map(drop)
+}
+
 /// Builds the error without echoing text that contains `@` (it may hold a password anywhere) or a query (it may hold a
 /// key).
 fn wrong(text: &str) -> Failure {

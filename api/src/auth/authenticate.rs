@@ -8,6 +8,7 @@ use axum::http::{HeaderMap, header};
 use data_encoding::{BASE64, BASE64_NOPAD};
 use vigil_accounts::SESSION_PREFIX;
 use vigil_backend::{Access, Backend};
+use vigil_crdt::control::Role;
 use vigil_model::limits::CLUSTER_REQUEST_BYTES_MAX;
 
 use crate::app::App;
@@ -24,6 +25,9 @@ const RECHECK: Duration = Duration::from_secs(1);
 /// Headers that mark a request as forwarded by a proxy.
 const FORWARDED: [&str; 4] = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
 
+/// The paths at which the caller of a join may watch the node catch up.
+const JOIN_PASS_PATHS: [&str; 2] = ["/v1/cluster", "/v1/sync"];
+
 /// Authenticates a request by its token or session, or without either while none is required.
 pub(crate) fn authenticate(app: &App, request: &Request, need: Need) -> Result<Access, Failure> {
     if let Some(secret) = presented_secret(app, request)? {
@@ -32,6 +36,9 @@ pub(crate) fn authenticate(app: &App, request: &Request, need: Need) -> Result<A
         }
         if is_setup_code(app, request.uri().path(), &secret) {
             return Ok(Access { name: "setup-code".to_owned(), ..access::local() });
+        }
+        if JOIN_PASS_PATHS.contains(&request.uri().path()) && app.backend.is_join_pass(&secret) {
+            return Ok(Access { name: "join-pass".to_owned(), role: Role::Operator, ..access::local() });
         }
         let access = app.backend.access(&secret).or_else(|| hec_secret::access(app, request.uri().path(), &secret));
         return access.ok_or(Failure::WrongToken);

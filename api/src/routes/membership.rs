@@ -1,12 +1,12 @@
-//! `POST /v1/invites`, `/v1/join`, `/v1/leave`: joining and leaving a cluster.
+//! `/v1/invites`, `/v1/join`, `/v1/leave`: tickets, and joining and leaving a cluster.
 
 use std::sync::Arc;
 
-use axum::extract::{Request, State};
+use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use vigil_backend::{Handover, InviteRequest, JoinRequest};
+use vigil_backend::{Handover, InviteRequest, InviteStatus, JoinOfferRequest, JoinRequest};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
@@ -23,13 +23,45 @@ struct Left {
     handover: Handover,
 }
 
+/// Response of `GET /v1/invites`.
+#[derive(Serialize)]
+struct Invites {
+    invites: Vec<InviteStatus>,
+}
+
+/// `GET /v1/invites`
+pub(crate) async fn invites(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    Params::of_uri(request.uri()).finish(&[])?;
+    Ok(reply::json(StatusCode::OK, &Invites { invites: app.backend.invites() }))
+}
+
 /// `POST /v1/invites`
 pub(crate) async fn invite(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let (act, by) = (AuditedAction::of("cluster.invite", &request), access::of(&request).clone());
     let order: InviteRequest = json_body::read(&app, request).await?;
     let act = act.with("invite.profile", &order.profile).with("invite.for_s", order.for_s.to_string());
-    let made = act.end(&app, app.backend.invite(order, by).await.map_err(Failure::Cluster)).await?;
-    Ok(reply::json(StatusCode::OK, &made))
+    let act = act.with("invite.uses", order.uses.to_string());
+    let made = app.backend.invite(order, by).await.map_err(Failure::Cluster);
+    let act = if let Ok(invite) = &made { act.with("invite.id", &invite.id) } else { act };
+    Ok(reply::json(StatusCode::OK, &act.end(&app, made).await?))
+}
+
+/// `DELETE /v1/invites/{invite}`
+pub(crate) async fn revoke_invite(
+    State(app): State<Arc<App>>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Failure> {
+    let (act, by) = (AuditedAction::of("cluster.invite.revoke", &request), access::of(&request).clone());
+    let revoked = app.backend.revoke_invite(id, by).await.map_err(Failure::Cluster);
+    let act = if let Ok(invite) = &revoked { act.with("invite.id", &invite.id) } else { act };
+    Ok(reply::json(StatusCode::OK, &act.end(&app, revoked).await?))
+}
+
+/// `POST /v1/join/offer`
+pub(crate) async fn offer(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    let asked: JoinOfferRequest = json_body::read(&app, request).await?;
+    Ok(reply::json(StatusCode::OK, &app.backend.join_offer(&asked)?))
 }
 
 /// `POST /v1/join`

@@ -5,6 +5,7 @@ pub(crate) mod connection_slots;
 pub(crate) mod protocol;
 pub(crate) mod tls;
 pub(crate) mod tls_detection;
+mod waiting;
 pub(crate) mod write_timeout;
 
 use std::net::{IpAddr, SocketAddr};
@@ -14,6 +15,7 @@ use std::time::Duration;
 use axum::Router;
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
 use tokio::task::JoinSet;
 use vigil_backend::Backend;
 use vigil_model::limits::CONNECTIONS_REFUSED_MAX;
@@ -70,6 +72,12 @@ impl Server {
         let app = app(backend, options.clone());
         let places = Arc::clone(&app.places);
         Server { router: routed(app), options, places }
+    }
+
+    /// Creates a server for a node that waits to join a cluster. It refuses requests with 503 and the current `reason`.
+    pub fn waiting_to_join(reason: watch::Receiver<String>, options: HttpOptions) -> Server {
+        let places = ConnectionSlots::new(options.connections);
+        Server { router: waiting::router(reason), options, places }
     }
 
     /// Like [`serve`], on the node's main socket.

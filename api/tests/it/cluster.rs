@@ -27,12 +27,13 @@ fn written(node: &Node) -> Vec<(String, String)> {
 }
 
 /// Every administrative action: method, path, body, expected backend call and audit action name.
-const ACTS: [(&str, &str, &str, &str, &str); 8] = [
+const ACTS: [(&str, &str, &str, &str, &str); 9] = [
     ("POST", "/v1/peers/site-c/approve", "", "local: approve site-c", "peer.approve"),
     ("POST", "/v1/peers/site-c/reject", "", "local: reject site-c", "peer.reject"),
     ("POST", "/v1/peers/site-c/rename", r#"{"name":"west"}"#, "local: rename site-c west", "peer.rename"),
     ("DELETE", "/v1/peers/site-c?reason=lost", "", "local: remove site-c because lost", "peer.remove"),
     ("POST", "/v1/invites", "", "local: invite full `` for 3600 s", "cluster.invite"),
+    ("DELETE", "/v1/invites/5d1c", "", "local: revoke ticket 5d1c", "cluster.invite.revoke"),
     ("POST", "/v1/join", r#"{"target":"vigil1x"}"#, "local: join vigil1x", "cluster.join"),
     ("POST", "/v1/leave", "", "local: leave", "cluster.leave"),
     ("DELETE", "/v1/tokens/grafana", "", "local: revoke grafana", "token.revoke"),
@@ -78,7 +79,7 @@ async fn acts_that_cannot_be_read_are_not_done() {
         ("/v1/peers/site-c/rename", r#"{"name":5}"#),
         ("/v1/peers/site-c/rename", r#"{"name":"a","nmae":"b"}"#),
         ("/v1/invites", r#"{"profile":true}"#),
-        ("/v1/invites", r#"{"uses":2}"#),
+        ("/v1/invites", r#"{"uses":0}"#),
         ("/v1/join", "vigil1x"),
         ("/v1/join", "{}"),
         ("/v1/tokens", "[]"),

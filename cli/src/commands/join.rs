@@ -48,7 +48,7 @@ pub(crate) fn run(context: &Context, args: &JoinArgs) -> Result<Exit, Failure> {
     let client = context.client()?;
     interrupt::watch(|| {});
     let until = args.wait.map(|wait| Instant::now() + wait);
-    let (status, bytes) = match admitted(context, &client, &target, until) {
+    let mut status = match admitted(context, &client, &target, until) {
         Err(token_error) if token_error.code == "wrong_token" => {
             // A node only learns the cluster's tokens after joining. Until then it has none and accepts local requests
             // without one.
@@ -57,18 +57,26 @@ pub(crate) fn run(context: &Context, args: &JoinArgs) -> Result<Exit, Failure> {
         }
         result => result,
     }?;
+    // Taken out, so that it is not printed.
+    let pass = status.pass.take();
     if status.state != "joined" {
-        show(context, &bytes, &waiting(&status))?;
+        show(context, &status, &waiting(&status))?;
         return Ok(Exit::Partial);
     }
-    show(context, &bytes, &joined(&status))?;
-    match until {
-        Some(until) => {
-            come_back(&client, &status.cluster, until.max(Instant::now() + RESTART_TIMEOUT))?;
-            sync::until(context, client, None, until)
+    show(context, &status, &joined(&status))?;
+    let Some(until) = until else { return Ok(Exit::Ok) };
+    let back_by = until.max(Instant::now() + RESTART_TIMEOUT);
+    // The caller may have no credentials of the new cluster. A node of an earlier release gives no pass.
+    let (client, introduced_by) = match pass {
+        Some(pass) => {
+            let client = client.anonymous();
+            client.present(&pass);
+            (client, None)
         }
-        None => Ok(Exit::Ok),
-    }
+        None => (client, Some(Instant::now() + INTRODUCED_WITHIN)),
+    };
+    come_back(&client, &status.cluster, introduced_by, back_by)?;
+    sync::until(context, client, None, until)
 }
 
 fn target(text: &str) -> Result<String, Failure> {
@@ -93,12 +101,7 @@ fn target(text: &str) -> Result<String, Failure> {
 }
 
 /// Sends the join request and repeats it while it is pending and time remains.
-fn admitted(
-    context: &Context,
-    client: &Client,
-    target: &str,
-    until: Option<Instant>,
-) -> Result<(JoinStatus, Vec<u8>), Failure> {
+fn admitted(context: &Context, client: &Client, target: &str, until: Option<Instant>) -> Result<JoinStatus, Failure> {
     let mut instructions_shown = false;
     loop {
         let bytes = client.post_json("/v1/join", &[], &JoinRequest { target: target.to_owned() })?;
@@ -107,7 +110,7 @@ fn admitted(
             crate::output::print_stderr(&format!("warning: {warning}"));
         }
         if status.state == "joined" || until.is_none_or(|until| Instant::now() + ASK_EVERY >= until) {
-            return Ok((status, bytes));
+            return Ok(status);
         }
         if !instructions_shown {
             context.style.note(&waiting(&status));
@@ -117,9 +120,9 @@ fn admitted(
     }
 }
 
-fn show(context: &Context, answer: &[u8], text: &str) -> Result<(), Failure> {
+fn show(context: &Context, status: &JoinStatus, text: &str) -> Result<(), Failure> {
     if context.style.json {
-        return print_json(answer);
+        return print_json(&serde_json::to_vec(status).expect("plain fields have a JSON form"));
     }
     let mut out = stdout();
     writeln!(out, "{text}")?;
@@ -140,24 +143,26 @@ fn waiting(status: &JoinStatus) -> String {
 
 /// Waits until the node has restarted in the new cluster and connected to a member. The join response is sent before
 /// the old instance stops.
-fn come_back(client: &Client, cluster: &str, until: Instant) -> Result<(), Failure> {
-    let introduced = Instant::now() + INTRODUCED_WITHIN;
+///
+/// The node refuses every client until it has learned that it is a member. After `introduced_by`, a refusal is blamed
+/// on the client's credentials.
+fn come_back(client: &Client, cluster: &str, introduced_by: Option<Instant>, until: Instant) -> Result<(), Failure> {
     loop {
         std::thread::sleep(POLL_INTERVAL);
         let found: Result<ClusterStatus, Failure> = client.fetch_json("/v1/cluster", &[]);
         let late = Instant::now() >= until;
         match found {
             Ok(found) if found.cluster == cluster && found.connected > 0 => return Ok(()),
-            Ok(_) if late => {
-                let failure = Failure::new(Exit::Partial, "the node joined, but has not reached any member since");
-                return Err(failure.hint("`vigil peers` says why"));
-            }
-            Err(failure) if failure.exit == Exit::Denied && Instant::now() >= introduced => {
+            Err(failure) if failure.exit == Exit::Denied && introduced_by.is_some_and(|by| Instant::now() >= by) => {
                 let message = format!("the node joined; whether it is in sync cannot be checked: {}", failure.message);
                 let hint = "vigil sync --wait --token-file FILE, with a token of the cluster";
                 return Err(Failure { code: failure.code, ..Failure::new(Exit::Denied, message).hint(hint) });
             }
-            Err(failure) if late => return Err(failure),
+            Err(failure) if late && failure.exit != Exit::Denied => return Err(failure),
+            _ if late => {
+                let failure = Failure::new(Exit::Partial, "the node joined, but has not reached any member since");
+                return Err(failure.hint("`vigil peers` says why"));
+            }
             _ => {}
         }
     }

@@ -95,7 +95,7 @@ pub(crate) enum Command {
     Status,
     /// Check whether a node is ready
     Health(health::HealthArgs),
-    /// Create a join ticket for another node
+    /// Create, list or revoke join tickets for other nodes
     Invite(invite::InviteArgs),
     /// Join a cluster
     Join(join::JoinArgs),

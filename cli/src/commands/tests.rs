@@ -52,7 +52,7 @@ fn top_level_help_shows_examples_first() {
           rebuild      Rebuild a damaged store from what is readable and from peers
           status       Show the status of a node
           health       Check whether a node is ready
-          invite       Create a join ticket for another node
+          invite       Create, list or revoke join tickets for other nodes
           join         Join a cluster
           peers        List and manage members, and show their sync state
           sync         Sync with the peers now

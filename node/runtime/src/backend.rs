@@ -1,15 +1,16 @@
 //! Implements the `Backend` of the HTTP API for a running node.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Sender, TrySendError};
 use tokio::sync::{broadcast, oneshot};
 use vigil_backend::{
     Access, AlertBackend, Backend, BackupBackend, Boxed, ClusterFailure, ClusterStatus, Departure, ErasureOrder,
-    ErasureStarted, ErasureStatus, Handover, Invite, InviteRequest, JoinRequest, JoinStatus, LogLag, Missing,
-    PeerStatus, QueryAnswer, QueryFailure, QueryRequest, Removed, Status, SubmitOptions, TailBatch, TailReceiver,
-    TokenRequest, TokenStatus, VerifyRequest, VerifyStatus,
+    ErasureStarted, ErasureStatus, Handover, Invite, InviteRequest, InviteStatus, JoinOffer, JoinOfferRequest,
+    JoinRequest, JoinStatus, LogLag, Missing, PeerStatus, QueryAnswer, QueryFailure, QueryRequest, Removed, Status,
+    SubmitOptions, TailBatch, TailReceiver, TokenRequest, TokenStatus, VerifyRequest, VerifyStatus,
 };
 use vigil_crdt::{IdempotencyRow, LogStore, PlacedBlock, Recovered};
 use vigil_index::Row;
@@ -30,6 +31,7 @@ use super::integrity::audit::AuditTracker;
 use super::membership::admin_service::AdminService;
 use super::membership::changes::fail;
 use super::membership::identity::Identity;
+use super::membership::join::pass;
 use super::monitoring::metrics;
 use super::os::clock;
 use super::search::queries::Queries;
@@ -222,6 +224,9 @@ impl Backend for LiveNode {
     }
 
     fn ready(&self) -> Result<(), String> {
+        if self.shared.awaits_admission.load(Ordering::Relaxed) {
+            return Err("this node has joined, and waits for the cluster's members and tokens".to_owned());
+        }
         match self.mode() {
             mode if mode == "ok" => Ok(()),
             mode => Err(mode),
@@ -271,6 +276,24 @@ impl Backend for LiveNode {
     fn invite(&self, request: InviteRequest, _: Access) -> Boxed<'static, Result<Invite, ClusterFailure>> {
         let admin_service = self.admin_service.clone();
         Box::pin(async move { flat(blocking(move || admin_service.invite(&request)).await) })
+    }
+
+    fn invites(&self) -> Vec<InviteStatus> {
+        self.admin_service.endpoint.invites.lock().list(clock::now())
+    }
+
+    fn revoke_invite(&self, id: String, _: Access) -> Boxed<'static, Result<InviteStatus, ClusterFailure>> {
+        let endpoint = self.admin_service.endpoint.clone();
+        Box::pin(async move { flat(blocking(move || endpoint.invites.lock().revoke(&id, clock::now())).await) })
+    }
+
+    fn join_offer(&self, request: &JoinOfferRequest) -> Result<JoinOffer, ClusterFailure> {
+        self.admin_service.endpoint.offer(request)
+    }
+
+    fn is_join_pass(&self, secret: &str) -> bool {
+        // Before its admission arrives, the node does not know whom it has to catch up with.
+        pass::is_valid(&self.identity, secret, clock::now()) && self.admin_service.knows_its_admission()
     }
 
     fn join(&self, request: JoinRequest, _: Access) -> Boxed<'static, Result<JoinStatus, ClusterFailure>> {

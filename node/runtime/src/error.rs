@@ -46,6 +46,12 @@ pub enum RunError {
     /// The ticket file is invalid.
     #[error("{0} is not readable: {1}; restore it from a backup, or delete it: unused tickets then become invalid")]
     Invites(PathBuf, String),
+    /// The node is set to join a cluster, and never will with these settings.
+    #[error("cannot join the cluster: {0}")]
+    Join(String),
+    /// The credentials that `bootstrap` names cannot be created.
+    #[error("cannot create the first credentials: {0}")]
+    Bootstrap(String),
     /// The control records supplied with a restored backup cannot be applied.
     #[error(
         "the erasures in {0} cannot be applied: {1}; supply others with `vigil restore`, or delete the file to start \

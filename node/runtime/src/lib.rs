@@ -27,6 +27,7 @@ mod started;
 mod threads;
 mod web;
 
+use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -44,6 +45,7 @@ pub use error::{DAMAGE_REMEDY, RunError};
 pub use inputs::scrubbed;
 use inputs::{Inputs, Opening};
 pub use integrity::audit::{damage_status, walk_status};
+use membership::join::{supervision, unattended};
 use open::Opened;
 pub use os::clock::now;
 pub use os::cpu::of_this_thread as cpu_of_this_thread;
@@ -87,6 +89,24 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
     let opened = open::open(&settings)?;
     drop(slow_start);
     let tls = tls(&settings, &opened, &loaded.sso)?;
+    let signals = os::signals::Signals::listen()?;
+    let start = unattended::Start {
+        settings: &settings,
+        variables: &layers.variables,
+        runtime: &runtime,
+        listener: &listener,
+        tls: tls.clone(),
+        signals: &signals,
+    };
+    let opened = match start.join(opened) {
+        Ok(ControlFlow::Continue(opened)) => opened,
+        Ok(ControlFlow::Break(ended)) => {
+            // Requests to other nodes may still be waiting for their timeouts.
+            runtime.shutdown_background();
+            return Ok(ended);
+        }
+        Err(error) => return Err(error),
+    };
     let network = replication::network::start(&opened, &settings, runtime.handle())?;
     let http = listener.local_addr().unwrap_or(settings.http);
     let mut started = opened.started(&settings, http, network.listen, tls.as_ref());
@@ -105,10 +125,13 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         ..HttpOptions::default()
     };
     let node = threads::start(opened, settings.clone(), network)?;
-    started.setup_code = web::setup_code(&settings, node.backend.has_tokens());
-    options.setup_code.clone_from(&started.setup_code);
-    let signals = os::signals::Signals::listen()?;
     let served = runtime.block_on(async {
+        access::bootstrap::apply(&settings.bootstrap, &node.admin_service, &node.backend).await?;
+        if unattended::is_asked_for(&settings, &layers.variables) {
+            supervision::start(&node.admin_service, &settings, runtime.handle())?;
+        }
+        started.setup_code = web::setup_code(&settings, node.backend.has_tokens());
+        options.setup_code.clone_from(&started.setup_code);
         let (stop, server) = server(&node, options);
         let (shared, backend) = (&node.shared, &node.backend);
         let opening = Opening { loaded, layers, settings, shared, backend, server: &server, tls, reload_requests };

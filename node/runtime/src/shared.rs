@@ -102,6 +102,10 @@ pub(crate) struct Shared {
     pub(super) rebuild_gaps: crate::rebuild::RebuildGaps,
     /// Progress of the running backup, if any.
     pub(super) backing_up: Mutex<Option<Arc<Progress>>>,
+    /// The node has joined at its start, and has not yet received the records of its admission and of access.
+    pub(super) awaits_admission: AtomicBool,
+    /// Why the node is not in one cluster with those that its `join` settings name.
+    pub(super) join_warning: Mutex<Option<String>>,
     /// The process restarts, because the node has changed clusters or for a rebuild.
     pub(super) moved: AtomicBool,
     /// Notified once `moved` is set.
@@ -157,6 +161,8 @@ impl Shared {
             restored: Restored::default(),
             rebuild_gaps: Default::default(),
             backing_up: Mutex::new(None),
+            awaits_admission: AtomicBool::new(false),
+            join_warning: Mutex::default(),
             moved: AtomicBool::new(false),
             restart: Notify::new(),
         }

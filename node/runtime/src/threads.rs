@@ -42,6 +42,7 @@ use super::indexing::follower::{Follower, Published};
 use super::indexing::memory_buffer::MemoryBuffer;
 use super::integrity::audit::{Auditor, HeaderFetcher};
 use super::integrity::evidence;
+use super::membership::admin_service::AdminService;
 use super::membership::identity::Identity;
 use super::membership::members::Members;
 use super::monitoring::health::Problem;
@@ -81,6 +82,7 @@ pub(super) struct Running {
     /// The backend of the HTTP API.
     pub(super) backend: Arc<dyn Backend>,
     pub(super) shared: Arc<Shared>,
+    pub(super) admin_service: Arc<AdminService>,
     core: Sender<CoreMessage>,
     transport: Transport,
     runtime: tokio::runtime::Handle,
@@ -103,6 +105,7 @@ impl Running {
         self.runtime.block_on(self.transport.stop());
         self.shared.last_contacts.save(&self.shared.peers.snapshot());
         drop(self.backend);
+        drop(self.admin_service);
         drop(self.core);
         for thread in self.threads {
             let name = thread.thread().name().unwrap_or("?").to_owned();
@@ -282,7 +285,17 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     if let Some(schedule) = backend.settings.backup.clone() {
         runtime.spawn(Scheduler::new(backend.backup_service(), schedule).run());
     }
-    Ok(Running { backend: Arc::new(backend), shared, core: core_in, transport, runtime, threads, detection_thread })
+    let admin_service = backend.admin_service.clone();
+    Ok(Running {
+        backend: Arc::new(backend),
+        shared,
+        admin_service,
+        core: core_in,
+        transport,
+        runtime,
+        threads,
+        detection_thread,
+    })
 }
 
 /// A panic of this task aborts the process: without it, the node would silently receive nothing from peers.

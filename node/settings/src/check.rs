@@ -183,7 +183,7 @@ pub(crate) fn check_variables(all: &BTreeMap<String, String>) -> (Values, Vec<Pr
 const HTTP_FALLBACK: &str = "VIGIL_ADDR";
 
 /// Variables that are not settings: of client commands, secrets, and for contributors.
-const OTHER_VARIABLES: [&str; 10] = [
+const OTHER_VARIABLES: [&str; 11] = [
     "VIGIL_URL",
     "VIGIL_CONFIG",
     "VIGIL_TOKEN_FILE",
@@ -193,6 +193,7 @@ const OTHER_VARIABLES: [&str; 10] = [
     "VIGIL_FINGERPRINT",
     "VIGIL_ENCRYPTION_KEY",
     "VIGIL_ENCRYPTION_OLD_KEY",
+    super::JOIN_TICKET_VARIABLE,
     "VIGIL_UI_DIR",
 ];
 

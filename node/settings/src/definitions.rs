@@ -158,6 +158,52 @@ pub const SETTINGS: &[Setting] = &[
         help: "Announce through a gossipsub mesh too; for more than about twenty nodes.",
     },
     Setting {
+        path: "join.ticket_file",
+        kind: Kind::PathOrNone,
+        default: "none",
+        help: "File with a ticket. A node that is in no cluster yet joins with it before it serves; \
+            VIGIL_JOIN_TICKET may hold the ticket itself.",
+    },
+    Setting {
+        path: "join.secret_file",
+        kind: Kind::PathOrNone,
+        default: "none",
+        help: "File with a random secret of at least 32 characters. This node admits every node that has it, and \
+            joins with it through join.url.",
+    },
+    Setting {
+        path: "join.url",
+        kind: Kind::Urls(256),
+        default: "none",
+        help: "HTTP addresses of members, which may include this node. A node that is in no cluster yet joins \
+            through them before it serves.",
+    },
+    Setting {
+        path: "join.founder",
+        kind: Kind::Text(64),
+        default: "",
+        help: "Name of the one node that founds the cluster if no member answers at join.url.",
+    },
+    Setting {
+        path: "bootstrap.admin",
+        kind: Kind::Text(254),
+        default: "",
+        help: "User name of the first administrator, whom the founder creates if the cluster never had a user.",
+    },
+    Setting {
+        path: "bootstrap.admin_password_file",
+        kind: Kind::PathOrNone,
+        default: "none",
+        help: "File with the first password of bootstrap.admin.",
+    },
+    Setting {
+        path: "bootstrap.tokens_file",
+        kind: Kind::PathOrNone,
+        default: "none",
+        help: "File with lines NAME ROLE SECRET. The founder creates each token whose name and secret the cluster \
+            never had.",
+    },
+    Setting {
         path: "storage.sync",
         kind: Kind::Word(&["always", "interval"]),
         default: "always",

@@ -9,8 +9,8 @@ use vigil_model::{Class, ClassSet};
 
 use super::{Loaded, Value};
 use crate::typed::{
-    Audit, BackupSettings, ColdStorageSettings, Index, KeyFiles, Peers, PrivacySettings, QuerySettings, Settings,
-    Storage, Sync, Tls, WhenFull,
+    Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, Index, JoinSettings, KeyFiles, Peers,
+    PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls, WhenFull,
 };
 
 /// Looks up the value at a setting path.
@@ -38,6 +38,17 @@ impl Loaded {
                 .collect(),
             second_factor_required: at("accounts.second_factor").to_string() == "required",
             peers: peers(&at),
+            join: JoinSettings {
+                ticket_file: file_of(at("join.ticket_file")),
+                secret_file: file_of(at("join.secret_file")),
+                urls: list_of(at("join.url")).unwrap_or_default(),
+                founder: text_of(at("join.founder")),
+                edge: at("profile").to_string() == "edge",
+            },
+            bootstrap: BootstrapSettings {
+                admin: text_of(at("bootstrap.admin")).zip(file_of(at("bootstrap.admin_password_file"))),
+                tokens_file: file_of(at("bootstrap.tokens_file")),
+            },
             storage: Storage {
                 sync: if at("storage.sync").to_string() == "interval" { Sync::Interval } else { Sync::Always },
                 interval_ms: number_of(at("storage.sync_interval")),
@@ -94,6 +105,14 @@ fn path_of(value: &Value) -> PathBuf {
 /// Returns the path of a setting that may be `none`.
 fn file_of(value: &Value) -> Option<PathBuf> {
     Some(value).filter(|value| **value != Value::None).map(path_of)
+}
+
+/// Returns a text unless it is empty.
+fn text_of(value: &Value) -> Option<String> {
+    match value {
+        Value::Text(text) if !text.is_empty() => Some(text.clone()),
+        _ => None,
+    }
 }
 
 fn flag_of(value: &Value) -> bool {

@@ -23,6 +23,8 @@ pub(crate) enum Kind {
     Address,
     /// A keyword, or up to this many `HOST:PORT` addresses. Host names are not resolved.
     Addresses(&'static str, usize),
+    /// Up to this many HTTP addresses of nodes, or `none`.
+    Urls(usize),
     /// A keyword, or up to this many names.
     Names(&'static str, usize),
     /// One keyword from the first list, or any words from the second.
@@ -73,6 +75,7 @@ impl Kind {
             Kind::Path => "a path".into(),
             Kind::PathOrNone => "a path, or none".into(),
             Kind::Addresses(usual, most) => format!("{usual}, or at most {most} addresses such as 10.0.0.5:7701"),
+            Kind::Urls(most) => format!("none, or at most {most} addresses such as http://site-a:8080"),
             Kind::Names(usual, most) => format!("{usual}, or at most {most} names"),
             Kind::Words(alone, words) => format!("{}, or some of: {}", alone.join(", "), words.join(", ")),
             Kind::Address => "an address such as 127.0.0.1:8080".into(),
@@ -90,7 +93,7 @@ impl Kind {
 
     /// Returns whether the value may be written as a list.
     pub(crate) fn is_list(&self) -> bool {
-        matches!(self, Kind::Addresses(..) | Kind::Names(..) | Kind::Networks(_) | Kind::Words(..))
+        matches!(self, Kind::Addresses(..) | Kind::Urls(_) | Kind::Names(..) | Kind::Networks(_) | Kind::Words(..))
     }
 
     /// Parses a value. The error says what is wrong and what was expected.
@@ -101,6 +104,7 @@ impl Kind {
             Kind::PathOrNone if is_none(text) => Ok(Value::None),
             Kind::Path | Kind::PathOrNone => read_path(text),
             Kind::Addresses(usual, most) => list_value::read(text, &[usual], most, list_value::address),
+            Kind::Urls(most) => list_value::read(text, &["none"], most, list_value::url),
             Kind::Names(usual, most) => list_value::read(text, &[usual], most, list_value::name),
             Kind::Words(alone, words) => list_value::read(text, alone, words.len(), |word| {
                 list_value::word(word, words).ok_or_else(|| self.mismatch(word))

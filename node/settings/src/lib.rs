@@ -5,6 +5,7 @@ mod address;
 mod check;
 mod definitions;
 mod effective;
+mod forming;
 mod kind;
 mod list_value;
 mod problem;
@@ -31,12 +32,13 @@ use crate::retention_rules::Rules;
 use check::Checked;
 pub use check::{Found, Values};
 pub use definitions::{SETTINGS, Setting};
+pub use forming::JOIN_TICKET_VARIABLE;
 pub use kind::Value;
 pub use problem::{Origin, Problem, Severity};
 pub use sections::{Alerts, InputConfig, Section, Sections, alerts, inputs};
 pub use typed::{
-    Audit, BackupSettings, ColdStorageSettings, Index, KeyFiles, Peers, PrivacySettings, QuerySettings, Settings,
-    Storage, Sync, Tls, WhenFull,
+    Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, Index, JoinSettings, KeyFiles, Peers,
+    PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls, WhenFull,
 };
 pub use write::{commented_file, origin_rows};
 
@@ -100,6 +102,7 @@ pub fn load(layers: &Layers) -> Loaded {
     profile::apply(&mut values);
     problems.extend(check_together(&values));
     problems.extend(usable::check(&values));
+    problems.extend(forming::check(&values, &layers.variables));
     problems.extend(inputs(&sections, Arc::new(vigil_ingest::NoNames)).problems);
     problems.extend(alerts(&sections).problems);
     let (rules, faults) = sections::retention(&sections);

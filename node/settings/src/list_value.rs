@@ -41,6 +41,14 @@ pub(super) fn address(text: &str) -> Result<String, String> {
     (good && port > 0).then(|| text.to_owned()).ok_or_else(wrong)
 }
 
+/// Validates the HTTP address of a node.
+pub(super) fn url(text: &str) -> Result<String, String> {
+    if text.contains('@') {
+        return Err("an address here has no user name or password".into());
+    }
+    vigil_client::check_url(text).map(|()| text.to_owned()).map_err(|failure| failure.message)
+}
+
 /// Validates a node name or id prefix.
 pub(super) fn name(text: &str) -> Result<String, String> {
     if text.len() > 64 || text.chars().any(char::is_control) {

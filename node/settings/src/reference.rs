@@ -37,6 +37,7 @@ fn allowed(kind: Kind) -> String {
         Kind::Path | Kind::PathOrNone => "a path".to_owned(),
         Kind::Address => "`HOST:PORT`".to_owned(),
         Kind::Addresses(_, max) => format!("up to {max} `HOST:PORT`"),
+        Kind::Urls(max) => format!("up to {max} URLs"),
         Kind::Names(_, max) => format!("up to {max} names"),
         Kind::Words(alone, words) => format!("{}, or some of {}", list(alone), list(words)),
         Kind::PublicUrl => "a URL".to_owned(),

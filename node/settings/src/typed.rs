@@ -60,6 +60,10 @@ pub struct Settings {
     /// `accounts.second_factor`
     pub second_factor_required: bool,
     pub peers: Peers,
+    /// How the node joins a cluster at its start.
+    pub join: JoinSettings,
+    /// The first credentials of a cluster.
+    pub bootstrap: BootstrapSettings,
     pub storage: Storage,
     /// Cold storage for old bodies.
     pub cold_storage: ColdStorageSettings,
@@ -73,6 +77,30 @@ pub struct Settings {
     pub rules_memory: u64,
     /// Erasure settings.
     pub privacy: PrivacySettings,
+}
+
+/// `join.*`
+#[derive(Clone, Debug, PartialEq)]
+pub struct JoinSettings {
+    /// `join.ticket_file`
+    pub ticket_file: Option<PathBuf>,
+    /// `join.secret_file`
+    pub secret_file: Option<PathBuf>,
+    /// `join.url`
+    pub urls: Vec<String>,
+    /// `join.founder`
+    pub founder: Option<String>,
+    /// Whether `profile` is `edge`. A node that joins with the secret is admitted with its own profile.
+    pub edge: bool,
+}
+
+/// `bootstrap.*`
+#[derive(Clone, Debug, PartialEq)]
+pub struct BootstrapSettings {
+    /// `bootstrap.admin` and `bootstrap.admin_password_file`
+    pub admin: Option<(String, PathBuf)>,
+    /// `bootstrap.tokens_file`
+    pub tokens_file: Option<PathBuf>,
 }
 
 /// `backup.*`

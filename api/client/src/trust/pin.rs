@@ -44,15 +44,15 @@ impl fmt::Display for Fingerprint {
     }
 }
 
-/// Accepts exactly one certificate. The handshake signature still proves that the server has its key.
+/// Accepts only the wanted certificate, or any if none is named. The handshake signature still proves that the server has its key.
 #[derive(Debug)]
 pub(super) struct Verifier {
-    wanted: Fingerprint,
+    wanted: Option<Fingerprint>,
     provider: Arc<CryptoProvider>,
 }
 
 impl Verifier {
-    pub(super) fn new(wanted: Fingerprint, provider: Arc<CryptoProvider>) -> Verifier {
+    pub(super) fn new(wanted: Option<Fingerprint>, provider: Arc<CryptoProvider>) -> Verifier {
         Verifier { wanted, provider }
     }
 }
@@ -75,10 +75,10 @@ impl ServerCertVerifier for Verifier {
         _now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let found = Fingerprint::of(end_entity);
-        if found == self.wanted {
+        let Some(wanted) = self.wanted.clone().filter(|wanted| *wanted != found) else {
             return Ok(ServerCertVerified::assertion());
-        }
-        let mismatch = Mismatch { wanted: self.wanted.clone(), found };
+        };
+        let mismatch = Mismatch { wanted, found };
         Err(Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(mismatch)))))
     }
 

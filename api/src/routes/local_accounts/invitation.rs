@@ -9,7 +9,7 @@ use axum::response::Response;
 use serde::Deserialize;
 use serde_json::json;
 use vigil_accounts::{Method, PersonId, Profile};
-use vigil_backend::INVITATION_PREFIX as PREFIX;
+use vigil_backend::{Backend, INVITATION_PREFIX as PREFIX};
 use vigil_model::{Hash, Timestamp};
 
 use super::proof::Caller;
@@ -46,14 +46,32 @@ struct Setup {
 pub(super) async fn setup(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("user.setup", &request);
     let Setup { name, password, full_name, email } = body(&app, request).await?;
-    check_password(&password, &name)?;
-    let password = Password { generation: new_id()?, hash: app.local.hasher.hash(&password).await? };
-    let factors = Factors { generation: password.generation.clone(), ..Factors::default() };
-    let data = [(PASSWORD, json!(password)), (FACTORS, json!(factors))];
-    let data = data.into_iter().map(|(topic, value)| (topic, value.to_string().into_bytes())).collect();
+    let data = sign_in_data(&app.local.hasher, &name, &password).await?;
     let created = app.accounts()?.create_first(Profile { name, full_name, email, external: None }, data).await;
     let act = if let Ok(id) = &created { act.about(*id) } else { act };
     Ok(reply::json(StatusCode::OK, &json!({"user": act.end(&app, created).await?})))
+}
+
+/// Creates the first administrator without a request, for a node whose settings name one. Returns the user's id.
+pub async fn create_first_admin(backend: &Arc<dyn Backend>, name: &str, password: &str) -> Result<PersonId, String> {
+    let accounts = Accounts::of(backend).ok_or("this node has no accounts")?;
+    let data =
+        sign_in_data(&password::Hasher::default(), name, password).await.map_err(|failure| failure.to_string())?;
+    let profile = Profile { name: name.to_owned(), ..Profile::default() };
+    accounts.create_first(profile, data).await.map_err(|failure| failure.to_string())
+}
+
+/// Checks the password of a new account, and returns what is stored for signing in, by topic.
+async fn sign_in_data(
+    hasher: &password::Hasher,
+    name: &str,
+    password: &str,
+) -> Result<Vec<(&'static str, Vec<u8>)>, Failure> {
+    check_password(password, name)?;
+    let password = Password { generation: new_id()?, hash: hasher.hash(password).await? };
+    let factors = Factors { generation: password.generation.clone(), ..Factors::default() };
+    let data = [(PASSWORD, json!(password)), (FACTORS, json!(factors))];
+    Ok(data.into_iter().map(|(topic, value)| (topic, value.to_string().into_bytes())).collect())
 }
 
 #[derive(Deserialize)]

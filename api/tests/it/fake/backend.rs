@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use vigil_backend::{
     Access, AlertBackend, Backend, Boxed, ClusterFailure, ClusterStatus, Departure, ErasureOrder, ErasureStarted,
-    ErasureStatus, Handover, Invite, InviteRequest, JoinRequest, JoinStatus, LogLag, Missing, PeerStatus, QueryAnswer,
-    QueryFailure, QueryRequest, Removed, Status, StorageStatus, SubmitOptions, TailBatch, TailReceiver, TokenRequest,
-    TokenStatus, VerifyRequest, VerifyStatus, WalkStatus,
+    ErasureStatus, Handover, Invite, InviteRequest, InviteStatus, JoinOffer, JoinOfferRequest, JoinRequest, JoinStatus,
+    LogLag, Missing, PeerStatus, QueryAnswer, QueryFailure, QueryRequest, Removed, Status, StorageStatus,
+    SubmitOptions, TailBatch, TailReceiver, TokenRequest, TokenStatus, VerifyRequest, VerifyStatus, WalkStatus,
 };
 use vigil_crdt::{IdempotencyRow, PlacedBlock};
 use vigil_index::Row;
@@ -153,8 +153,20 @@ impl Backend for Handle {
     }
 
     fn invite(&self, request: InviteRequest, by: Access) -> Boxed<'static, Result<Invite, ClusterFailure>> {
-        let InviteRequest { for_s, profile, name } = request;
+        let InviteRequest { for_s, profile, name, .. } = request;
         self.0.act(&by, format!("invite {profile} `{name}` for {for_s} s"), cluster::ticket())
+    }
+
+    fn invites(&self) -> Vec<InviteStatus> {
+        Vec::new()
+    }
+
+    fn revoke_invite(&self, id: String, by: Access) -> Boxed<'static, Result<InviteStatus, ClusterFailure>> {
+        self.0.act(&by, format!("revoke ticket {id}"), InviteStatus::default())
+    }
+
+    fn join_offer(&self, _: &JoinOfferRequest) -> Result<JoinOffer, ClusterFailure> {
+        Ok(JoinOffer::default())
     }
 
     fn join(&self, request: JoinRequest, by: Access) -> Boxed<'static, Result<JoinStatus, ClusterFailure>> {

@@ -160,7 +160,7 @@ pub(super) fn cluster(full: bool) -> ClusterStatus {
 }
 
 pub(super) fn ticket() -> Invite {
-    Invite { ticket: "vigil1aeaq".to_owned(), expires: NOW.to_string() }
+    Invite { ticket: "vigil1aeaq".to_owned(), expires: NOW.to_string(), id: "5d1c09e2b7a34f60".to_owned() }
 }
 
 pub(super) fn join(pending: bool) -> JoinStatus {

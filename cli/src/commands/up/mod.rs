@@ -54,6 +54,8 @@ fn failure(error: &RunError, http: SocketAddr) -> Failure {
         | RunError::File { .. }
         | RunError::Key(_)
         | RunError::Restoring(_)
+        | RunError::Join(_)
+        | RunError::Bootstrap(_)
         | RunError::Encryption(_) => (Exit::Config, None),
         RunError::Inputs(_) | RunError::Home(_) | RunError::Invites(..) | RunError::Peers(_) => (Exit::Config, None),
         RunError::Store(StoreError::Corrupt { .. }) => (Exit::Integrity, Some(DAMAGE_REMEDY.to_owned())),

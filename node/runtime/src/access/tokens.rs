@@ -26,9 +26,15 @@ pub(crate) struct Tokens {
 impl Tokens {
     /// Creates a token. The secret appears only in the response.
     pub(crate) async fn create(&self, request: TokenRequest) -> Result<TokenStatus, ClusterFailure> {
-        let TokenOrder { name, role, scope, expires } = request.read(clock::now())?;
+        let order = request.read(clock::now())?;
         let bytes: [u8; 32] = random().map_err(|error| fail(500, "internal", &error.to_string(), "try again"))?;
         let secret = format!("{TOKEN_PREFIX}{}", vigil_model::ClusterId(bytes));
+        self.create_with(order, secret).await
+    }
+
+    /// Creates a token with a given secret.
+    pub(super) async fn create_with(&self, order: TokenOrder, secret: String) -> Result<TokenStatus, ClusterFailure> {
+        let TokenOrder { name, role, scope, expires } = order;
         let hash = token_hash(&secret);
         let id = TokenId::of(&hash);
         let op = Op::CreateToken { id, hash, name: name.clone(), role, scope: scope.clone(), expires };

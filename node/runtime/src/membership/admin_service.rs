@@ -19,7 +19,7 @@ use vigil_node::{Node, Receipt};
 
 use super::changes::{Admin, fail, failure};
 use super::identity::{Identity, retire_identity};
-use super::join::{JoinEndpoint, Joined, Joining, Undecided};
+use super::join::{JoinEndpoint, Joined, Joining, Undecided, shown_id};
 use super::members::{Found, Members};
 use crate::access::tokens::Tokens;
 use crate::engine::message::{CoreMessage, Denied, send_to_core};
@@ -120,7 +120,7 @@ impl AdminService {
             return wrong("a ticket is valid for 1 second to 30 days", "such as --for 1h");
         }
         let expires = clock::now().plus_millis(request.for_s as i64 * 1_000);
-        let made = self.endpoint.invite(expires, &request.profile, &request.name);
+        let made = self.endpoint.invite(expires, request);
         let secret = made.map_err(|why| fail(507, "not_written", &why, "free some space, then try again"))?;
         let ticket = Ticket {
             cluster: self.identity.home.cluster,
@@ -130,7 +130,7 @@ impl AdminService {
             expires,
             edge: request.profile == "edge",
         };
-        Ok(Invite { ticket: ticket.to_string(), expires: expires.to_string() })
+        Ok(Invite { ticket: ticket.to_string(), expires: expires.to_string(), id: shown_id(&ticket.id().to_hex()) })
     }
 
     /// Joins a cluster; on success the process restarts.
@@ -142,7 +142,12 @@ impl AdminService {
         result
     }
 
-    fn restart(&self) {
+    /// Returns whether the record of this node's admission is here. A founder needs none.
+    pub(crate) fn knows_its_admission(&self) -> bool {
+        self.members.snapshot().member(&self.identity.log.node).is_some()
+    }
+
+    pub(super) fn restart(&self) {
         self.shared.moved.store(true, Ordering::Release);
         self.shared.restart.notify_one();
     }

@@ -6,9 +6,12 @@ use crossbeam_channel::Sender;
 use tokio::sync::oneshot;
 use vigil_backend::ClusterFailure;
 use vigil_crdt::control::{ControlError, Op};
+use vigil_model::{Class, RecordBuilder, Records, Value};
 use vigil_node::{Receipt, Refusal};
 
+use crate::alerts::detection::submit;
 use crate::engine::message::{CoreMessage, Denied, send_to_core};
+use crate::os::clock;
 
 /// How long a change is retried while the queues are full.
 const BUSY_TIME_LIMIT: Duration = Duration::from_secs(10);
@@ -32,6 +35,19 @@ impl Admin {
                 }
                 outcome => return outcome.map_err(|denied| failure(&denied)),
             }
+        }
+    }
+
+    /// Writes the audit event of a change that no HTTP request has asked for. The change itself is in the control log,
+    /// so a failure is only logged.
+    pub(crate) async fn audit(&self, action: &str, details: &[(&str, &str)]) {
+        let (mut fields, mut records) = (RecordBuilder::new(), Records::new());
+        for (name, value) in [("event.action", action), ("event.outcome", "success")].iter().chain(details) {
+            fields.push(name, Value::Str(value));
+        }
+        records.push(&mut fields, clock::now(), false).expect("a few short fields are within every limit");
+        if let Err(why) = submit(&self.core, Class::Audit, records).await {
+            tracing::error!(action, why, "cannot write an audit event");
         }
     }
 

@@ -60,6 +60,11 @@ impl Home {
         Home { cluster: Control::cluster_of(&node), founder: node, contacts: Vec::new(), edge: false }
     }
 
+    /// Returns whether the node got here by joining, not by founding.
+    pub(crate) fn is_joined(&self) -> bool {
+        !self.contacts.is_empty()
+    }
+
     /// Reads the file in `dir`; without one, `node` is a founder.
     pub(crate) fn load(dir: &Path, node: NodeId) -> Result<Home, RunError> {
         let path = dir.join(FILE);

@@ -11,6 +11,8 @@ use crate::RunError;
 use crate::os::files::write_private;
 
 const KEY_FILE: &str = "node.key";
+/// Part of the names of the files that a node sets aside when it leaves its cluster.
+const LEFT_MARK: &str = ".left-";
 /// File that stores the name.
 pub(crate) const NAME_FILE: &str = "node.name";
 
@@ -53,7 +55,7 @@ pub(crate) fn retire_identity(dir: &Path) -> Result<(), RunError> {
     let stamp = crate::os::clock::now().millis();
     for file in [KEY_FILE, super::home_cluster::FILE] {
         let path = dir.join(file);
-        match fs::rename(&path, dir.join(format!("{file}.left-{stamp}"))) {
+        match fs::rename(&path, dir.join(format!("{file}{LEFT_MARK}{stamp}"))) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
                 return Err(RunError::file("rename", &path, &error));
             }
@@ -61,6 +63,13 @@ pub(crate) fn retire_identity(dir: &Path) -> Result<(), RunError> {
         }
     }
     crate::os::files::sync_dir(&dir.join(KEY_FILE))
+}
+
+/// Returns whether the node in `dir` has ever left a cluster.
+pub(crate) fn has_left(dir: &Path) -> Result<bool, RunError> {
+    let retired_key = format!("{KEY_FILE}{LEFT_MARK}");
+    let entries = fs::read_dir(dir).map_err(|error| RunError::file("list", dir, &error))?;
+    Ok(entries.flatten().any(|entry| entry.file_name().to_string_lossy().starts_with(&retired_key)))
 }
 
 /// Returns random bytes from the operating system.

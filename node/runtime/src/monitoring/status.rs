@@ -71,6 +71,7 @@ impl LiveNode {
                     .to_owned(),
             );
         }
+        warnings.extend(self.shared.join_warning.lock().clone());
         warnings.extend(self.privacy.warnings());
         if self.settings.insecure_http {
             warnings.push("HTTP is open beyond loopback without protection (--insecure-http)".to_owned());

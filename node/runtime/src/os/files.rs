@@ -1,10 +1,23 @@
-//! Atomic replacement of small files.
+//! Reads small files, and replaces them atomically.
 
 use std::fs;
-use std::io::Write;
+use std::io::{self, Read, Write};
 use std::path::Path;
 
 use crate::RunError;
+
+/// Maximum size of a file with secrets. A larger one is the wrong file.
+const SECRET_FILE_BYTES_MAX: u64 = 64 * 1024;
+
+/// Reads a file with secrets that a setting names.
+pub(crate) fn read_secrets(path: &Path) -> io::Result<String> {
+    let mut text = String::new();
+    fs::File::open(path)?.take(SECRET_FILE_BYTES_MAX + 1).read_to_string(&mut text)?;
+    if text.len() as u64 > SECRET_FILE_BYTES_MAX {
+        return Err(io::Error::other(format!("it has more than {SECRET_FILE_BYTES_MAX} bytes")));
+    }
+    Ok(text)
+}
 
 /// Writes a file that only its owner can read, syncing it before renaming it into place.
 pub(crate) fn write_private(path: &Path, text: &str) -> Result<(), RunError> {

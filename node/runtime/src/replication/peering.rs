@@ -24,7 +24,8 @@ use crate::error::RunError;
 use crate::membership::admin_service::AdminService;
 use crate::membership::changes::Admin;
 use crate::membership::identity::Identity;
-use crate::membership::join::{Invites, JoinEndpoint, Joining};
+use crate::membership::join::unattended::Standing;
+use crate::membership::join::{Invites, JoinEndpoint, Joining, RunningNode, SharedSecret};
 use crate::membership::members::Members;
 use crate::shared::Shared;
 
@@ -85,7 +86,10 @@ impl Peering {
         let admin = Admin { core: self.core.clone() };
         let invites = Invites::load(&settings.data_dir)?;
         let (identity, members) = (self.identity.clone(), self.members.clone());
-        let endpoint = JoinEndpoint::new(identity, members.clone(), admin.clone(), addresses.clone(), invites);
+        // A node that has left must not draw new nodes into the cluster that it now has to itself.
+        let has_left = Standing::of(&identity, &members.snapshot(), settings)? == Standing::Left;
+        let secret = SharedSecret::load(&settings.join)?.filter(|_| !has_left);
+        let endpoint = JoinEndpoint::new(identity, members.clone(), admin.clone(), addresses.clone(), invites, secret);
         Ok(Arc::new(AdminService {
             identity: self.identity.clone(),
             members: members.clone(),
@@ -99,8 +103,7 @@ impl Peering {
                 members: members.clone(),
                 store: self.store.clone(),
                 transport: transport.clone(),
-                core: self.core.clone(),
-                shared: shared.clone(),
+                running: Some(RunningNode { core: self.core.clone(), shared: shared.clone() }),
                 data_dir: settings.data_dir.clone(),
                 busy: Default::default(),
             },

@@ -8,15 +8,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use vigil_backend::{ClusterFailure, InviteRequest, JoinOffer, JoinOfferRequest};
 use vigil_crdt::control::{Adopted, MemberState, Op, Profile};
 use vigil_model::limits::{JOIN_CLOCK_OFF_MAX_MS, JOIN_PENDING_MAX};
 use vigil_model::ticket::{self, JoinContext, JoinSide};
 use vigil_model::{Hash, NodeId, Timestamp};
 
-use super::invites::Invites;
+use super::invites::{Invites, shown_id};
 use super::messages::{Answer, Hello, Refused, Request, VERSION, WrittenLog, decode, encode};
+use super::shared_secret::{Offer, SharedSecret};
 use super::words;
-use crate::membership::changes::Admin;
+use crate::membership::changes::{Admin, fail};
 use crate::membership::home_cluster::Home;
 use crate::membership::identity::{Identity, random};
 use crate::membership::members::Members;
@@ -67,6 +69,8 @@ pub(crate) struct JoinEndpoint {
     /// Addresses at which peers reach this node.
     addresses: Vec<String>,
     pub(crate) invites: Mutex<Invites>,
+    /// Set if this node admits the holders of `join.secret_file`.
+    pub(super) shared_secret: Option<SharedSecret>,
     pending: Mutex<BTreeMap<NodeId, Pending>>,
     challenges: Mutex<BTreeMap<NodeId, Challenge>>,
 }
@@ -78,6 +82,7 @@ impl JoinEndpoint {
         admin: Admin,
         addresses: Vec<String>,
         invites: Invites,
+        shared_secret: Option<SharedSecret>,
     ) -> JoinEndpoint {
         JoinEndpoint {
             identity,
@@ -85,6 +90,7 @@ impl JoinEndpoint {
             admin,
             addresses,
             invites: Mutex::new(invites),
+            shared_secret,
             pending: Mutex::default(),
             challenges: Mutex::default(),
         }
@@ -100,6 +106,35 @@ impl JoinEndpoint {
             },
         };
         Some(encode(&answer.unwrap_or_else(Answer::Refused)))
+    }
+
+    /// Tells a holder of the shared secret where to join.
+    pub(crate) fn offer(&self, request: &JoinOfferRequest) -> Result<JoinOffer, ClusterFailure> {
+        let Some(secret) = &self.shared_secret else {
+            let message = "this node admits no one by a shared secret";
+            return Err(fail(404, "no_join_secret", message, "set join.secret_file on it, or use a ticket"));
+        };
+        if !secret.is_proved_by(request) {
+            return Err(fail(
+                403,
+                "secret_refused",
+                "the shared secrets differ",
+                "compare join.secret_file on both nodes",
+            ));
+        }
+        let (control, node) = (self.members.snapshot(), self.identity.log.node);
+        if !control.active(&node) {
+            let message = "this node was removed from its cluster, or has only just joined it";
+            return Err(fail(409, "not_member", message, "ask another member"));
+        }
+        let members = control.authors().len() as u64;
+        Ok(secret
+            .answer(request, Offer { cluster: control.cluster(), node, addresses: self.addresses.clone(), members }))
+    }
+
+    /// Returns the secret and the profile of a ticket, if it derives from the shared secret.
+    fn shared_ticket(&self, invite: &Hash) -> Option<([u8; 16], Profile)> {
+        self.shared_secret.as_ref()?.find_ticket(&self.identity.log.node, invite)
     }
 
     async fn hello(&self, peer: NodeId, address: String, hello: Hello) -> Result<Answer, Refused> {
@@ -164,6 +199,9 @@ impl JoinEndpoint {
     }
 
     fn secret(&self, invite: &Hash, peer: &NodeId, now: Timestamp) -> Result<[u8; 16], Refused> {
+        if let Some((secret, _)) = self.shared_ticket(invite) {
+            return Ok(secret);
+        }
         let invites = self.invites.lock();
         let secret = invites.valid(invite, peer, now)?.secret();
         secret
@@ -246,6 +284,9 @@ impl JoinEndpoint {
         if !ticket::same(&self.mac(&secret, &peer, (&hello.nonce, &nonce), JoinSide::Joiner), proof) {
             return Err(Refused::new("secret_refused", "the secret of the ticket is wrong", "ask for a new ticket"));
         }
+        if self.shared_ticket(&invite).is_some() {
+            return Ok(hello.name);
+        }
         let given = self.invites.lock().valid(&invite, &peer, clock::now())?.name.clone();
         Ok(if given.is_empty() { hello.name } else { given })
     }
@@ -260,19 +301,56 @@ impl JoinEndpoint {
         if self.is_member(&peer) {
             return Ok(self.admitted(&peer));
         }
-        let profile = self.redeem(&peer, &name, invite)?;
+        let free_name = self.members.free_name(&name, &peer);
+        let profile = self.redeem(&peer, &free_name, invite)?;
         let mut adopted: Vec<Adopted> = logs.iter().map(Adopted::from).filter(|log| log.log.node == peer).collect();
         adopted.sort_unstable();
         adopted.dedup_by_key(|log| log.log);
-        let op = Op::Admit { node: peer, name: self.members.free_name(&name, &peer), profile, adopted };
+        let op = Op::Admit { node: peer, name: free_name.clone(), profile, adopted };
         self.admin.change(op).await.map_err(|failure| Refused::new(&failure.code, failure.message, &failure.hint))?;
         self.pending.lock().remove(&peer);
+        self.report_admission(&peer, &name, &free_name, invite).await;
         Ok(self.admitted(&peer))
+    }
+
+    /// Logs and audits an admission, since no person may be watching it. A node that returns with an empty data
+    /// directory has a new key, so only its name tells that it was here before.
+    async fn report_admission(&self, peer: &NodeId, wanted_name: &str, name: &str, invite: Option<Hash>) {
+        let (method, ticket) = match invite {
+            None => ("approval", None),
+            Some(invite) if self.shared_ticket(&invite).is_some() => ("secret", None),
+            Some(invite) => ("ticket", Some(shown_id(&invite.to_hex()))),
+        };
+        let control = self.members.snapshot();
+        let namesakes = control.members().values().filter(|member| member.node != *peer && member.name == wanted_name);
+        let namesake = match namesakes.map(|member| member.state == MemberState::Active).max() {
+            None => {
+                tracing::info!(name, method, "admitted a node");
+                None
+            }
+            Some(false) => {
+                tracing::warn!(name, method, "admitted a node with the name of a removed member");
+                Some("removed")
+            }
+            Some(true) => {
+                let advice = "if that member has lost its data, remove it: vigil peers remove";
+                tracing::warn!(name, method, "admitted a node with the name of the member {wanted_name}; {advice}");
+                Some("member")
+            }
+        };
+        let key = peer.to_string();
+        let mut details = vec![("peer.name", name), ("peer.id", &key), ("join.method", method)];
+        details.extend(ticket.as_deref().map(|id| ("invite.id", id)));
+        details.extend(namesake.map(|state| ("join.namesake", state)));
+        self.admin.audit("cluster.admit", &details).await;
     }
 
     /// Marks the ticket as used before anything is written.
     fn redeem(&self, peer: &NodeId, name: &str, invite: Option<Hash>) -> Result<Profile, Refused> {
         let Some(invite) = invite else { return Ok(Profile::Full) };
+        if let Some((_, profile)) = self.shared_ticket(&invite) {
+            return Ok(profile);
+        }
         let profile = self.invites.lock().redeem(&invite, peer, name, clock::now())?;
         Ok(if profile == "edge" { Profile::Edge } else { Profile::Full })
     }
@@ -289,9 +367,9 @@ impl JoinEndpoint {
     }
 
     /// Creates a ticket and returns its secret.
-    pub(crate) fn invite(&self, expires: Timestamp, profile: &str, name: &str) -> Result<[u8; 16], String> {
+    pub(crate) fn invite(&self, expires: Timestamp, request: &InviteRequest) -> Result<[u8; 16], String> {
         let secret = random().map_err(|error| error.to_string())?;
-        self.invites.lock().add(&secret, expires, profile, name, clock::now())?;
+        self.invites.lock().add(&secret, expires, request, clock::now())?;
         Ok(secret)
     }
 

@@ -1,14 +1,16 @@
-//! Stores the tickets that this node issued and which of them were used. Only this node knows their secrets.
+//! Stores the tickets that this node issued and which of them were used or revoked. Only this node knows their secrets.
 
 use std::path::{Path, PathBuf};
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde::{Deserialize, Serialize};
+use vigil_backend::{ClusterFailure, InviteRequest, InviteStatus, Uses};
 use vigil_model::ticket::ticket_id;
 use vigil_model::{Hash, NodeId, Timestamp};
 
 use super::messages::Refused;
 use crate::RunError;
+use crate::membership::changes::fail;
 use crate::os::files::write_private;
 
 const FILE: &str = "invites.json";
@@ -16,6 +18,12 @@ const FILE: &str = "invites.json";
 const INVITES_MAX: usize = 1_000;
 /// How long an expired ticket is stored, so that a refusal can give the reason.
 const REMEMBER_MS: i64 = 30 * 24 * 3_600_000;
+/// How many earlier users of a ticket are stored, so that their retries do not count as further uses.
+const EARLIER_NODES_MAX: usize = 256;
+/// Length of an id as it is shown.
+const SHOWN_ID_CHARS: usize = 16;
+/// Minimum length of a prefix that names a ticket.
+const ID_PREFIX_CHARS_MIN: usize = 4;
 
 /// A stored ticket.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -28,16 +36,36 @@ pub(super) struct Invite {
     pub(super) profile: String,
     /// The name for the new node; empty lets it keep its own.
     pub(super) name: String,
-    /// Set once the ticket is used.
-    pub(super) used: Option<Used>,
+    /// The latest use.
+    used: Option<Used>,
+    #[serde(default)]
+    uses: Uses,
+    /// Number of uses before the latest.
+    #[serde(default)]
+    earlier_uses: u64,
+    /// The keys of the nodes that made the last of those.
+    #[serde(default)]
+    earlier_nodes: Vec<String>,
+    /// When it was revoked, in milliseconds since 1970.
+    #[serde(default)]
+    revoked_ms: Option<i64>,
 }
 
 /// Which node used a ticket, and when.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Used {
+struct Used {
     node: String,
     name: String,
     at_ms: i64,
+}
+
+/// Whether a further node may use a ticket.
+enum State<'a> {
+    Good,
+    /// With its last use.
+    UsedUp(&'a Used),
+    Expired,
+    Revoked(Timestamp),
 }
 
 /// All tickets of this node.
@@ -51,6 +79,52 @@ impl Invite {
     /// Returns the secret; `None` if the file was edited and it is invalid.
     pub(super) fn secret(&self) -> Option<[u8; 16]> {
         HEXLOWER_PERMISSIVE.decode(self.secret.as_bytes()).ok()?.try_into().ok()
+    }
+
+    fn use_count(&self) -> u64 {
+        self.earlier_uses + u64::from(self.used.is_some())
+    }
+
+    fn was_used_by(&self, node: &NodeId) -> bool {
+        let node = node.to_string();
+        self.used.iter().map(|used| &used.node).chain(&self.earlier_nodes).any(|user| *user == node)
+    }
+
+    fn add_use(&mut self, used: Used) {
+        let Some(earlier) = self.used.replace(used) else { return };
+        self.earlier_uses += 1;
+        self.earlier_nodes.push(earlier.node);
+        if self.earlier_nodes.len() > EARLIER_NODES_MAX {
+            self.earlier_nodes.remove(0);
+        }
+    }
+
+    fn state(&self, now: Timestamp) -> State<'_> {
+        match (self.revoked_ms, &self.used) {
+            (Some(at_ms), _) => State::Revoked(Timestamp::from_millis(at_ms)),
+            (None, Some(last)) if !self.uses.allows_more_than(self.use_count()) => State::UsedUp(last),
+            _ if self.expires_ms <= now.millis() => State::Expired,
+            _ => State::Good,
+        }
+    }
+
+    fn status(&self, now: Timestamp) -> InviteStatus {
+        let state = match self.state(now) {
+            State::Good => "good",
+            State::UsedUp(_) => "used",
+            State::Expired => "expired",
+            State::Revoked(_) => "revoked",
+        };
+        InviteStatus {
+            id: shown_id(&self.id),
+            state: state.to_owned(),
+            uses: self.uses,
+            used: self.use_count(),
+            last_used_by: self.used.as_ref().map(|used| used.name.clone()),
+            expires: Timestamp::from_millis(self.expires_ms).to_string(),
+            profile: self.profile.clone(),
+            name: self.name.clone(),
+        }
     }
 }
 
@@ -73,8 +147,7 @@ impl Invites {
         &mut self,
         secret: &[u8; 16],
         expires: Timestamp,
-        profile: &str,
-        name: &str,
+        request: &InviteRequest,
         now: Timestamp,
     ) -> Result<(), String> {
         self.invites.retain(|invite| invite.expires_ms + REMEMBER_MS > now.millis());
@@ -85,9 +158,13 @@ impl Invites {
             id: ticket_id(secret).to_hex(),
             secret: HEXLOWER.encode(secret),
             expires_ms: expires.millis(),
-            profile: profile.to_owned(),
-            name: name.to_owned(),
+            profile: request.profile.clone(),
+            name: request.name.clone(),
             used: None,
+            uses: request.uses,
+            earlier_uses: 0,
+            earlier_nodes: Vec::new(),
+            revoked_ms: None,
         });
         self.save().inspect_err(|_| {
             self.invites.pop();
@@ -105,10 +182,13 @@ impl Invites {
         };
         let id = id.to_hex();
         let invite = self.invites.iter().find(|invite| invite.id == id).ok_or_else(unknown)?;
-        match &invite.used {
-            Some(used) if used.node != peer.to_string() => Err(used.refusal()),
-            None if invite.expires_ms <= now.millis() => Err(expired(invite.expires_ms, now)),
-            _ => Ok(invite),
+        match invite.state(now) {
+            State::Revoked(at) => Err(revoked(at)),
+            State::Good => Ok(invite),
+            // The response to its admission may have been lost.
+            _ if invite.was_used_by(peer) => Ok(invite),
+            State::UsedUp(last) => Err(last.refusal(invite.uses)),
+            State::Expired => Err(expired(invite.expires_ms, now)),
         }
     }
 
@@ -118,14 +198,45 @@ impl Invites {
         let profile = self.valid(id, peer, now)?.profile.clone();
         let id = id.to_hex();
         let at = self.invites.iter().position(|invite| invite.id == id).expect("it was just found");
-        if self.invites[at].used.is_none() {
-            self.invites[at].used = Some(Used { node: peer.to_string(), name: name.to_owned(), at_ms: now.millis() });
-            self.save().map_err(|why| {
-                self.invites[at].used = None;
+        if !self.invites[at].was_used_by(peer) {
+            let used = Used { node: peer.to_string(), name: name.to_owned(), at_ms: now.millis() };
+            self.change(at, |invite| invite.add_use(used)).map_err(|why| {
                 Refused::new("not_written", why, "free some space on the node that invited, then try again")
             })?;
         }
         Ok(profile)
+    }
+
+    /// Returns all tickets, oldest first.
+    pub(crate) fn list(&self, now: Timestamp) -> Vec<InviteStatus> {
+        self.invites.iter().map(|invite| invite.status(now)).collect()
+    }
+
+    /// Revokes the ticket whose id begins with `prefix`, durable on return.
+    pub(crate) fn revoke(&mut self, prefix: &str, now: Timestamp) -> Result<InviteStatus, ClusterFailure> {
+        let fits = |at: &usize| prefix.len() >= ID_PREFIX_CHARS_MIN && self.invites[*at].id.starts_with(prefix);
+        let found: Vec<usize> = (0..self.invites.len()).filter(fits).collect();
+        let at = match found[..] {
+            [at] => at,
+            [] => {
+                let hint = "a ticket is revoked on the node that issued it: vigil invite list";
+                return Err(fail(404, "ticket_unknown", "this node has issued no ticket with this id", hint));
+            }
+            _ => return Err(fail(409, "ambiguous", "several ids begin like this", "give the whole id")),
+        };
+        if self.invites[at].revoked_ms.is_none() {
+            self.change(at, |invite| invite.revoked_ms = Some(now.millis())).map_err(|why| {
+                fail(507, "not_written", &why, "the ticket is still valid; free some space, then try again")
+            })?;
+        }
+        Ok(self.invites[at].status(now))
+    }
+
+    /// Changes one ticket durably, or not at all.
+    fn change(&mut self, at: usize, change: impl FnOnce(&mut Invite)) -> Result<(), String> {
+        let before = self.invites[at].clone();
+        change(&mut self.invites[at]);
+        self.save().inspect_err(|_| self.invites[at] = before)
     }
 
     fn save(&self) -> Result<(), String> {
@@ -135,11 +246,24 @@ impl Invites {
 }
 
 impl Used {
-    fn refusal(&self) -> Refused {
+    fn refusal(&self, uses: Uses) -> Refused {
         let at = Timestamp::from_millis(self.at_ms);
+        if !uses.is_once() {
+            let message = format!("the ticket was already used {uses} times, last by {} at {at}", self.name);
+            return Refused::new("ticket_used", message, "ask for a new one: vigil invite");
+        }
         let message = format!("the ticket was already used by {} at {at}", self.name);
         Refused::new("ticket_used", message, "a ticket can be used only once; ask for a new one: vigil invite")
     }
+}
+
+/// Shortens the id of a ticket for people.
+pub(crate) fn shown_id(id: &str) -> String {
+    id.chars().take(SHOWN_ID_CHARS).collect()
+}
+
+fn revoked(at: Timestamp) -> Refused {
+    Refused::new("ticket_revoked", format!("the ticket was revoked at {at}"), "ask for a new one: vigil invite")
 }
 
 /// Returns the refusal for an expired ticket.
@@ -172,7 +296,7 @@ mod tests {
     fn a_ticket_is_valid_once_until_it_expires_and_survives_a_restart() {
         let dir = tempfile::tempdir().expect("a place for tests");
         let mut invites = Invites::load(dir.path()).expect("none yet");
-        invites.add(&SECRET, at(100), "full", "", at(0)).expect("room");
+        invites.add(&SECRET, at(100), &InviteRequest::default(), at(0)).expect("room");
         let (id, one, other) = (ticket_id(&SECRET), NodeId([1; 32]), NodeId([2; 32]));
         assert_eq!(code(invites.valid(&id, &one, at(99))), "");
         assert_eq!(code(invites.valid(&id, &one, at(100))), "ticket_expired");
@@ -183,7 +307,7 @@ mod tests {
         assert_eq!(code(again.valid(&id, &other, at(60))), "ticket_used");
         assert_eq!(code(again.valid(&id, &one, at(60))), "", "who used it may ask again");
         assert_eq!(again.valid(&id, &one, at(60)).expect("good").secret(), Some(SECRET));
-        again.add(&[7; 16], at(200), "full", "", at(100 + REMEMBER_MS / 1_000)).expect("room");
+        again.add(&[7; 16], at(200), &InviteRequest::default(), at(100 + REMEMBER_MS / 1_000)).expect("room");
         assert_eq!(code(again.valid(&id, &one, at(60))), "ticket_unknown");
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Everything that can fail is tried while the node is still running normally. Then it stops writing so that the ends
 //! of its logs are final, proves its ticket, is admitted, stores its new cluster, and restarts in it. If the last step
-//! fails, it restarts in its old cluster.
+//! fails, it restarts in its old cluster. A node that joins at its start has not begun to write.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use vigil_model::ticket::{self, JoinContext, JoinSide, Ticket, TicketError};
 use vigil_model::{ClusterId, Hash, NodeId};
 
 use super::messages::{Answer, Hello, Request, VERSION, WrittenLog, decode, encode};
-use super::words;
+use super::{pass, words};
 use crate::engine::message::{CoreMessage, send_to_core};
 use crate::membership::changes::fail;
 use crate::membership::home_cluster::{Contact, Home};
@@ -40,11 +40,17 @@ pub(crate) struct Joining {
     pub(crate) members: Arc<Members>,
     pub(crate) store: Arc<dyn LogStore>,
     pub(crate) transport: Transport,
-    pub(crate) core: Sender<CoreMessage>,
-    pub(crate) shared: Arc<Shared>,
+    /// `None` while the node joins at its start.
+    pub(crate) running: Option<RunningNode>,
     pub(crate) data_dir: PathBuf,
     /// Held during a join, so that only one runs at a time.
     pub(crate) busy: tokio::sync::Mutex<Option<Shown>>,
+}
+
+/// The parts of a node that writes and has peers.
+pub(crate) struct RunningNode {
+    pub(crate) core: Sender<CoreMessage>,
+    pub(crate) shared: Arc<Shared>,
 }
 
 /// The peer and cluster whose verification words the operator was shown. Only their approval counts.
@@ -66,6 +72,12 @@ pub(crate) struct Joined {
 struct Target {
     addresses: Vec<String>,
     ticket: Option<Ticket>,
+}
+
+impl From<Ticket> for Target {
+    fn from(ticket: Ticket) -> Target {
+        Target { addresses: ticket.addresses.clone(), ticket: Some(ticket) }
+    }
 }
 
 /// The other node, after the initial exchange.
@@ -93,12 +105,25 @@ enum Greeting {
 impl Joining {
     /// Joins with a ticket or an address.
     pub(crate) async fn join(&self, target: &str) -> Joined {
+        let target = target.trim();
+        match if is_ticket(target) { read_ticket(target) } else { read_address(target) } {
+            Ok(target) => self.join_at(&target).await,
+            Err(failure) => Joined { result: Err(failure), restart: false },
+        }
+    }
+
+    /// Joins with a ticket that is already parsed.
+    pub(super) async fn join_with(&self, ticket: Ticket) -> Joined {
+        self.join_at(&Target::from(ticket)).await
+    }
+
+    async fn join_at(&self, target: &Target) -> Joined {
         let Ok(mut shown) = self.busy.try_lock() else {
             let failure = fail(409, "joining", "this node is joining a cluster already", "wait until it has finished");
             return Joined { result: Err(failure), restart: false };
         };
         let greeted = match self.check(target) {
-            Ok(target) => self.greet(&target, &mut shown).await,
+            Ok(()) => self.greet(target, &mut shown).await,
             Err(failure) => Err(failure),
         };
         match greeted {
@@ -130,13 +155,12 @@ impl Joining {
 
     /// Returns whether the ticket is for this node's own cluster while no member is connected.
     fn is_cut_off(&self, ticket: &Ticket) -> bool {
-        let linked = self.shared.peers.snapshot().peers.values().any(|peer| peer.view.link.is_some());
+        let peers = self.running.as_ref().map(|node| node.shared.peers.snapshot());
+        let linked = peers.is_some_and(|snapshot| snapshot.peers.values().any(|peer| peer.view.link.is_some()));
         ticket.cluster == self.identity.home.cluster && ticket.inviter != self.identity.log.node && !linked
     }
 
-    fn check(&self, target: &str) -> Result<Target, ClusterFailure> {
-        let target = target.trim();
-        let target = if is_ticket(target) { read_ticket(target)? } else { read_address(target)? };
+    fn check(&self, target: &Target) -> Result<(), ClusterFailure> {
         self.check_alone(target.ticket.as_ref().is_some_and(|ticket| self.is_cut_off(ticket)))?;
         if target.ticket.as_ref().is_some_and(|ticket| ticket.inviter == self.identity.log.node) {
             return Err(fail(
@@ -146,7 +170,7 @@ impl Joining {
                 "use it on the node that is to join",
             ));
         }
-        Ok(target)
+        Ok(())
     }
 
     async fn greet(&self, target: &Target, shown: &mut Option<Shown>) -> Result<Greeting, ClusterFailure> {
@@ -232,6 +256,7 @@ impl Joining {
             ),
             by,
             warning: None,
+            pass: None,
         }
     }
 
@@ -270,9 +295,10 @@ impl Joining {
     }
 
     async fn stop_writing(&self) -> Result<(), ClusterFailure> {
-        send_to_core(&self.core, CoreMessage::Stop).await;
+        let Some(node) = &self.running else { return Ok(()) };
+        send_to_core(&node.core, CoreMessage::Stop).await;
         let stopped = async {
-            while !self.shared.stopped.load(Ordering::Acquire) {
+            while !node.shared.stopped.load(Ordering::Acquire) {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
@@ -329,6 +355,7 @@ impl Joining {
             by: contacted.by.clone(),
             words: String::new(),
             warning,
+            pass: Some(pass::issue(&self.identity, &contacted.cluster, clock::now())),
             message: format!("joined; the node restarts in the cluster of {} and receives its data", contacted.by),
         })
     }
@@ -380,7 +407,7 @@ fn read_ticket(text: &str) -> Result<Target, ClusterFailure> {
         fail(400, code, &error.to_string(), "or ask for a new one: vigil invite")
     })?;
     // Expiry is checked by the issuer, because this node's clock may be wrong.
-    Ok(Target { addresses: ticket.addresses.clone(), ticket: Some(ticket) })
+    Ok(Target::from(ticket))
 }
 
 fn read_address(text: &str) -> Result<Target, ClusterFailure> {

@@ -1,0 +1,161 @@
+//! Creates the administrator and the tokens that the `bootstrap` settings name, before the node serves.
+//!
+//! Only the founder does, so that replicas with the same settings do not each make their own. The control log remembers
+//! erased users and revoked tokens, so nothing is created twice.
+
+use std::io::ErrorKind;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use vigil_backend::{Backend, TOKEN_PREFIX, TokenOrder, TokenRequest, token_hash};
+use vigil_crdt::control::Role;
+use vigil_settings::BootstrapSettings;
+
+use super::accounts;
+use crate::RunError;
+use crate::membership::admin_service::AdminService;
+use crate::os::clock;
+use crate::os::files::read_secrets;
+
+/// Allowed length of a token's secret, without the optional prefix.
+const SECRET_CHARS: std::ops::RangeInclusive<usize> = 32..=256;
+/// How long a durable record may take to come into effect.
+const SHOW_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A line of the tokens file.
+struct WantedToken {
+    order: TokenOrder,
+    secret: String,
+}
+
+/// Creates what the cluster never had. Resolves once it is in effect.
+pub(crate) async fn apply(
+    settings: &BootstrapSettings,
+    service: &AdminService,
+    backend: &Arc<dyn Backend>,
+) -> Result<(), RunError> {
+    if settings.admin.is_none() && settings.tokens_file.is_none() {
+        return Ok(());
+    }
+    // A founder that was restored may not know yet what the other members have seen since.
+    let may_be_stale =
+        service.shared.restored.known_until().is_some() && service.members.snapshot().authors().len() > 1;
+    if service.identity.home.is_joined() || may_be_stale {
+        if !service.tokens.any() {
+            tracing::warn!("the cluster has no user or token: `bootstrap` settings take effect only on its founder");
+        }
+        return Ok(());
+    }
+    create(settings, service, backend).await.map_err(RunError::Bootstrap)
+}
+
+async fn create(
+    settings: &BootstrapSettings,
+    service: &AdminService,
+    backend: &Arc<dyn Backend>,
+) -> Result<(), String> {
+    let tokens = match &settings.tokens_file {
+        Some(path) => read_tokens(path, service)?,
+        None => Vec::new(),
+    };
+    let names_an_admin = settings.admin.is_some() || tokens.iter().any(|token| token.order.role == Role::Admin);
+    if !names_an_admin && !service.tokens.any() {
+        return Err("no one could manage the cluster: set bootstrap.admin, or list a token with the role admin".into());
+    }
+    // The administrator comes first: a weak password must not leave a cluster that has only a reader's token.
+    if let Some((name, password_file)) = &settings.admin
+        && !accounts::exist(&service.members.snapshot())
+    {
+        create_admin(name, password_file, service, backend).await?;
+    }
+    let (admins, others): (Vec<_>, Vec<_>) = tokens.into_iter().partition(|token| token.order.role == Role::Admin);
+    for token in admins.into_iter().chain(others) {
+        create_token(token, service).await?;
+    }
+    Ok(())
+}
+
+async fn create_admin(
+    name: &str,
+    password_file: &Path,
+    service: &AdminService,
+    backend: &Arc<dyn Backend>,
+) -> Result<(), String> {
+    let text = read_secrets(password_file).map_err(|error| format!("{}: {error}", password_file.display()))?;
+    let password = text.trim_end_matches(['\r', '\n']);
+    let created = vigil_api::create_first_admin(backend, name, password).await;
+    let id = created.map_err(|why| format!("bootstrap.admin: {why}"))?.to_string();
+    tracing::info!("created the administrator of bootstrap.admin");
+    service.admin.audit("user.setup", &[("user.name", "bootstrap"), ("user.target.id", &id)]).await;
+    Ok(())
+}
+
+async fn create_token(WantedToken { order, secret }: WantedToken, service: &AdminService) -> Result<(), String> {
+    let (hash, name, role) = (token_hash(&secret), order.name.clone(), order.role.name());
+    let is_known = || service.members.snapshot().token_by_hash(&hash).is_some();
+    if is_known() {
+        return Ok(());
+    }
+    if service.members.snapshot().tokens().values().any(|token| token.name == name) {
+        tracing::warn!(name, "bootstrap.tokens_file: this name was used with another secret, so the line is ignored");
+        return Ok(());
+    }
+    let mut changes = service.members.changes();
+    service.tokens.create_with(order, secret).await.map_err(|failure| format!("token {name}: {}", failure.message))?;
+    let in_effect = async { while !is_known() && changes.changed().await.is_ok() {} };
+    tokio::time::timeout(SHOW_TIMEOUT, in_effect).await.map_err(|_| format!("token {name} does not take effect"))?;
+    tracing::info!(name, role, "created a token of bootstrap.tokens_file");
+    service
+        .admin
+        .audit("token.create", &[("user.name", "bootstrap"), ("token.name", &name), ("token.role", role)])
+        .await;
+    Ok(())
+}
+
+fn read_tokens(path: &Path, service: &AdminService) -> Result<Vec<WantedToken>, String> {
+    match read_secrets(path) {
+        Ok(text) => parse_tokens(&text).map_err(|why| format!("{}: {why}", path.display())),
+        // An operator may delete the secrets once they have done their work.
+        Err(error) if error.kind() == ErrorKind::NotFound && service.tokens.any() => {
+            tracing::warn!(path = %path.display(), "bootstrap.tokens_file does not exist; no token is added");
+            Ok(Vec::new())
+        }
+        Err(error) => Err(format!("{}: {error}", path.display())),
+    }
+}
+
+/// Errors quote nothing, because any word may be a misplaced secret.
+fn parse_tokens(text: &str) -> Result<Vec<WantedToken>, String> {
+    let mut tokens: Vec<WantedToken> = Vec::new();
+    for (number, line) in (1..).zip(text.lines().map(str::trim)) {
+        if line.is_empty() || line.starts_with('#') {
+            continue;
+        }
+        let token = parse_token(line).map_err(|why| format!("line {number}: {why}"))?;
+        if tokens.iter().any(|earlier| earlier.order.name == token.order.name || earlier.secret == token.secret) {
+            return Err(format!("line {number}: an earlier line has the same name or secret"));
+        }
+        tokens.push(token);
+    }
+    Ok(tokens)
+}
+
+fn parse_token(line: &str) -> Result<WantedToken, String> {
+    let [name, role, secret] = line.split_whitespace().collect::<Vec<_>>()[..] else {
+        return Err("expected NAME ROLE SECRET".to_owned());
+    };
+    let random_part = secret.strip_prefix(TOKEN_PREFIX).unwrap_or(secret);
+    if !SECRET_CHARS.contains(&random_part.len()) || !random_part.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+        return Err(format!("a secret has {} to {} letters and digits", SECRET_CHARS.start(), SECRET_CHARS.end()));
+    }
+    let request = TokenRequest {
+        name: name.to_owned(),
+        role: role.to_owned(),
+        for_s: None,
+        classes: None,
+        filter: String::new(),
+    };
+    let order = request.read(clock::now()).map_err(|failure| format!("expected {}", failure.hint))?;
+    Ok(WantedToken { order, secret: secret.to_owned() })
+}

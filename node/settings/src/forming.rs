@@ -1,0 +1,44 @@
+//! Finds combinations of `join` and `bootstrap` settings with which a node would not do what its operator expects.
+
+use std::collections::BTreeMap;
+
+use super::check::Values;
+use super::kind::Value;
+use super::problem::Problem;
+
+/// The environment variable that may hold a ticket instead of `join.ticket_file`.
+pub const JOIN_TICKET_VARIABLE: &str = "VIGIL_JOIN_TICKET";
+
+/// Settings, each with another that it needs.
+const NEEDS: [(&str, &str); 4] = [
+    ("join.url", "join.secret_file"),
+    ("join.founder", "join.url"),
+    ("bootstrap.admin", "bootstrap.admin_password_file"),
+    ("bootstrap.admin_password_file", "bootstrap.admin"),
+];
+
+/// Returns the problems of such combinations.
+pub(super) fn check(values: &Values, variables: &BTreeMap<String, String>) -> Vec<Problem> {
+    let given = |path: &str| values.get(path).filter(|found| is_given(&found.value));
+    let mut problems = Vec::new();
+    for (path, needed) in NEEDS {
+        if let (Some(found), None) = (given(path), given(needed)) {
+            problems.push(Problem::error(found.origin.clone(), format!("`{path}` also needs `{needed}`")));
+        }
+    }
+    let has_variable = variables.get(JOIN_TICKET_VARIABLE).is_some_and(|ticket| !ticket.trim().is_empty());
+    let ways: Vec<_> = ["join.ticket_file", "join.url"].into_iter().filter_map(given).collect();
+    if let Some(first) = ways.first().filter(|_| ways.len() + usize::from(has_variable) > 1) {
+        let message = format!("set only one of `join.ticket_file`, {JOIN_TICKET_VARIABLE} and `join.url`");
+        problems.push(Problem::error(first.origin.clone(), message));
+    }
+    problems
+}
+
+fn is_given(value: &Value) -> bool {
+    match value {
+        Value::Text(text) => !text.is_empty() && text != "none",
+        Value::None => false,
+        _ => true,
+    }
+}
