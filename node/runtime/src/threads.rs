@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::{Builder, JoinHandle};
 use std::time::{Duration, Instant};
 
@@ -94,6 +94,8 @@ impl Running {
     /// Makes all accepted events durable, commits the index, and joins the threads.
     pub(super) fn stop(self) {
         start_watchdog();
+        // Not yet set if the start has failed. Detection would then begin again instead of ending.
+        self.shared.stopping.store(true, Ordering::Release);
         // Detection stops first because it has final records to write to the log.
         let (calls, detection_thread) = self.detection_thread;
         let _ = calls.send(Call::Stop);
