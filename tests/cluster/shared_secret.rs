@@ -86,6 +86,21 @@ fn a_founder_that_founded_again_comes_over_with_its_events() {
 }
 
 #[test]
+fn two_clusters_that_cannot_merge_are_reported() {
+    let mut cluster = replicas(3, "http", &[]);
+    cluster.sites[..2].iter_mut().for_each(Site::start);
+    cluster.sites[1].stop();
+    lose_volume(&mut cluster.sites[0]);
+    for n in [0, 2, 1] {
+        cluster.sites[n].start();
+    }
+    cluster.sites[1].wait("it warns", |site| {
+        site.client().get("/v1/status", &[]).is_ok_and(|status| status.text.contains("form two clusters"))
+    });
+    assert_eq!(cluster_id(&cluster.sites[0]), cluster_id(&cluster.sites[2]));
+}
+
+#[test]
 fn another_secret_neither_joins_nor_founds_and_a_return_is_reported() {
     let mut cluster = replicas(2, "http", &[]);
     start_all(&mut cluster);
