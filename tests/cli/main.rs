@@ -2,6 +2,7 @@
 
 mod backup;
 mod cluster_commands;
+mod demo;
 mod fake;
 mod files;
 mod join_failures;

@@ -25,6 +25,7 @@ const TEMPLATE: &str = "{about-with-newline}\n{before-help}{usage-heading} {usag
     version,
     about = "Vigil: a log store that runs where you are",
     before_help = "Examples:\n  \
+        vigil demo                                try it with sample data\n  \
         vigil up                                  start a node on this machine\n  \
         vigil ingest /var/log/app.log             send a file to it\n  \
         vigil query 'level:error' --from -1h      find events\n  \

@@ -9,6 +9,7 @@ mod bench;
 mod cluster;
 mod completions;
 mod config;
+mod demo;
 mod doctor;
 mod encryption;
 mod export;
@@ -56,6 +57,8 @@ use crate::args::template;
 pub(crate) enum Command {
     /// Start a node in the foreground
     Up(up::UpArgs),
+    /// Try Vigil on three temporary nodes with sample data
+    Demo(demo::DemoArgs),
     /// Send files or stdin to a node
     Ingest(ingest::IngestArgs),
     /// Show how a node would parse a file, line by line and stage by stage
@@ -149,11 +152,15 @@ pub(crate) enum Command {
 
 /// Runs one command.
 pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> {
-    if matches!(command, Command::Up(_) | Command::Restore(_) | Command::Rebuild(_) | Command::Encryption(_)) {
+    if matches!(
+        command,
+        Command::Up(_) | Command::Demo(_) | Command::Restore(_) | Command::Rebuild(_) | Command::Encryption(_)
+    ) {
         create_private_files();
     }
     match command {
         Command::Up(args) => up::run(context, args),
+        Command::Demo(args) => demo::run(context, &args),
         Command::Ingest(args) => ingest::run(context, &args),
         Command::Parse(args) => parse::run(context, &args),
         Command::Scrub(args) => scrub::run(context, args),

@@ -71,6 +71,11 @@ pub(super) fn until(context: &Context, client: Client, peer: Option<&str>, until
     }
 }
 
+/// Runs a round of at most `time_limit`, and returns whether the node then has all that its connected peers have.
+pub(super) fn is_in_step(client: &Client, time_limit: Duration) -> Result<bool, Failure> {
+    Ok(read_json::<Synced>(&ask(client, None, time_limit)?)?.is_done(false))
+}
+
 /// Returns whether a failure is transient: the node is unreachable, busy, starting or stopping.
 fn passes(failure: &Failure) -> bool {
     matches!(failure.exit, Exit::Unreachable | Exit::Partial)

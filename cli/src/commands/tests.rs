@@ -19,6 +19,7 @@ fn top_level_help_shows_examples_first() {
         Vigil: a log store that runs where you are
 
         Examples:
+          vigil demo                                try it with sample data
           vigil up                                  start a node on this machine
           vigil ingest /var/log/app.log             send a file to it
           vigil query 'level:error' --from -1h      find events
@@ -33,6 +34,7 @@ fn top_level_help_shows_examples_first() {
 
         Commands:
           up           Start a node in the foreground
+          demo         Try Vigil on three temporary nodes with sample data
           ingest       Send files or stdin to a node
           parse        Show how a node would parse a file, line by line and stage by stage
           scrub        Try the scrubbing rules on a text, or find stored secrets

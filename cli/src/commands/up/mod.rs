@@ -22,7 +22,11 @@ pub(crate) use flags::UpArgs;
 /// Runs a node until it receives a stop signal.
 pub(crate) fn run(context: &Context, args: UpArgs) -> Result<Exit, Failure> {
     let flags = args.flags();
-    let layers = Layers::of_process(args.config_file(), flags);
+    run_node(context, Layers::of_process(args.config_file(), flags))
+}
+
+/// Like [`run`], with the settings from `layers`.
+pub(super) fn run_node(context: &Context, layers: Layers) -> Result<Exit, Failure> {
     let loaded = load(&layers);
     crate::commands::config::report(&loaded)?;
     let http = loaded.settings().http;

@@ -1,0 +1,130 @@
+//! Tests of `vigil demo`.
+
+use std::io::{BufRead, BufReader};
+use std::net::{TcpListener, TcpStream};
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+use tempfile::TempDir;
+use vigil_tests::{Client, clean_command};
+
+/// A running demo, in surroundings whose settings would break it if it read them.
+struct Demo {
+    process: Child,
+    place: TempDir,
+}
+
+impl Demo {
+    fn spawn(arguments: &[&str]) -> Demo {
+        let place = tempfile::tempdir().expect("a place for tests");
+        std::fs::create_dir(place.path().join("tmp")).expect("writable");
+        std::fs::write(place.path().join("vigil.yaml"), "no_such_setting: 1\n").expect("writable");
+        let mut command = clean_command();
+        command.args(["demo", "--json"]).args(arguments).current_dir(place.path());
+        command.env("TMPDIR", place.path().join("tmp")).env("VIGIL_DATA_DIR", place.path().join("own"));
+        command.env("VIGIL_TOKEN_FILE", "missing").env("VIGIL_ENCRYPTION_KEY", "not a key");
+        let process = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("vigil can be started");
+        Demo { process, place }
+    }
+
+    /// Waits for the announcement, and returns the nodes' URLs.
+    fn urls(&mut self) -> Vec<String> {
+        let mut line = String::new();
+        BufReader::new(self.process.stdout.as_mut().expect("piped")).read_line(&mut line).expect("readable");
+        let announced: Value = serde_json::from_str(&line).unwrap_or_else(|_| panic!("{:?}", self.ended()));
+        let nodes = announced["nodes"].as_array().expect("a list of nodes");
+        nodes.iter().map(|node| node["url"].as_str().expect("a URL").to_owned()).collect()
+    }
+
+    fn signal(&self, name: &str) {
+        assert!(Command::new("kill").args([name, &self.process.id().to_string()]).status().expect("kill").success());
+    }
+
+    /// Waits for the end, and returns the exit code and stderr.
+    fn ended(&mut self) -> (Option<i32>, String) {
+        let printed = std::io::read_to_string(self.process.stderr.as_mut().expect("piped")).expect("readable");
+        (self.process.wait().expect("it ends").code(), printed)
+    }
+
+    fn has_files(&self) -> bool {
+        std::fs::read_dir(self.place.path().join("tmp")).expect("readable").next().is_some()
+    }
+}
+
+impl Drop for Demo {
+    fn drop(&mut self) {
+        // It may have exited already.
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
+
+fn wait(what: &str, is_so: impl Fn() -> bool) {
+    let begun = Instant::now();
+    while !is_so() {
+        assert!(begun.elapsed() < Duration::from_secs(120), "never: {what}");
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}
+
+fn is_gone(url: &str) -> bool {
+    TcpStream::connect(url.trim_start_matches("http://")).is_err()
+}
+
+#[test]
+fn three_sites_live_and_alert_until_ctrl_c_removes_them() {
+    let mut demo = Demo::spawn(&["--history", "10m"]);
+    let urls = demo.urls();
+    assert!(urls.len() == 3 && urls.iter().all(|url| url.starts_with("http://127.0.0.1:")), "{urls:?}");
+    let last = Client::new(&urls[2]);
+    let get = |path: &str| last.get(path, &[]).expect("the node is reachable");
+    assert_eq!(last.rows("* | stats by (site) count()").len(), 3);
+    assert_eq!(last.count("parse_error:* OR _time_assumed:true"), 0);
+
+    let dashboard = get("/v1/dashboards/shop").json();
+    for panel in dashboard["dashboard"]["panels"].as_array().expect("panels") {
+        let query = panel["query"].as_str().expect("a query").replace("$site", "*").replace("$interval", "1m");
+        assert!(!last.rows(&query).is_empty(), "{query}");
+    }
+    for title in ["Payments are failing", "Somebody guesses SSH passwords"] {
+        wait(title, || get("/v1/incidents").text.contains(title));
+    }
+    let before = last.count("site:frankfurt");
+    wait("new events arrive", || last.count("site:frankfurt") > before);
+
+    demo.signal("-INT");
+    let (code, printed) = demo.ended();
+    assert_eq!(code, Some(0), "{printed}");
+    assert!(!demo.has_files() && urls.iter().all(|url| is_gone(url)));
+    assert!(!demo.place.path().join("own").is_dir());
+}
+
+#[test]
+fn the_nodes_of_a_killed_demo_remove_themselves() {
+    let mut demo = Demo::spawn(&["--history", "1s"]);
+    let urls = demo.urls();
+    demo.signal("-KILL");
+    wait("all is removed", || !demo.has_files() && urls.iter().all(|url| is_gone(url)));
+}
+
+#[test]
+fn a_signal_during_the_start_leaves_nothing() {
+    for signal in ["-TERM", "-HUP"] {
+        let mut demo = Demo::spawn(&[]);
+        wait("the directory is made", || demo.has_files());
+        demo.signal(signal);
+        assert_eq!(demo.ended().0, Some(0));
+        assert!(!demo.has_files());
+    }
+}
+
+#[test]
+fn a_taken_port_is_reported_and_leaves_nothing() {
+    let taken = TcpListener::bind("127.0.0.1:0").expect("loopback has a free port");
+    let port = taken.local_addr().expect("it is bound").port().to_string();
+    let mut demo = Demo::spawn(&["--port", &port]);
+    let (code, printed) = demo.ended();
+    assert!(code == Some(1) && printed.contains(&format!("127.0.0.1:{port}")), "{printed}");
+    assert!(!demo.has_files());
+}
