@@ -87,3 +87,20 @@ fn a_node_that_joins_is_ready_again_in_its_new_cluster() {
     assert_eq!(node.client().get("/healthz", &[]).expect("it serves").status, 200);
     assert_eq!(node.printed().matches("ready in").count(), 2, "{}", node.printed());
 }
+
+#[test]
+fn a_node_with_a_ticket_in_its_variables_is_ready_only_after_joining() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let (socket, variables) = (place.path().join("notify"), place.path().join("vigil.env"));
+    let cluster = Cluster::start(1);
+    std::fs::write(&variables, format!("VIGIL_JOIN_TICKET={}\n", cluster.sites[0].invite())).expect("writable");
+    let manager = Manager(UnixDatagram::bind(&socket).expect("a socket can be made"));
+    let options = notifying(&socket.to_string_lossy(), &["--env-file", &variables.to_string_lossy()]);
+    let node = NodeProcess::spawn(&place.path().join("data"), &options);
+
+    manager.expect("READY=1\n");
+    let id = cluster.sites[0].cluster().expect("it runs")["cluster"].as_str().expect("an id").to_owned();
+    assert!(node.printed().contains(&id), "{}", node.printed());
+    assert_eq!(node.stop().code, Some(0));
+    manager.expect("STOPPING=1\n");
+}
