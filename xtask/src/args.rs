@@ -1,5 +1,6 @@
 //! A minimal command-line parser for flags, values and positional arguments, which rejects leftovers.
 
+use std::path::PathBuf;
 use std::str::FromStr;
 
 use crate::error::Error;
@@ -8,11 +9,13 @@ use crate::error::Error;
 pub(crate) struct Args {
     verb: String,
     words: Vec<String>,
+    /// Where the command was typed. Verbs run in the workspace root.
+    directory: PathBuf,
 }
 
 impl Args {
     pub(crate) fn new(verb: &str, words: Vec<String>) -> Args {
-        Args { verb: verb.to_owned(), words }
+        Args { verb: verb.to_owned(), words, directory: std::env::current_dir().unwrap_or_default() }
     }
 
     /// Whether `--name` was given.
@@ -36,6 +39,11 @@ impl Args {
             return Err(self.usage(format!("{name} needs a value")));
         }
         Ok(Some(self.words.remove(at)))
+    }
+
+    /// The path of `--name PATH`, which is relative to where the command was typed.
+    pub(crate) fn path(&mut self, name: &str) -> Result<Option<PathBuf>, Error> {
+        Ok(self.value(name)?.map(|path| self.directory.join(path)))
     }
 
     /// The number of `--name N`.

@@ -27,6 +27,8 @@ pub(crate) enum Error {
     File { path: PathBuf, cause: io::Error },
     /// Cargo built no binary of this name.
     NoBinary(String),
+    /// The program or this machine is unfit for a release.
+    Unfit(String),
 }
 
 impl Error {
@@ -53,6 +55,7 @@ impl fmt::Display for Error {
             Error::Failed { command } => write!(f, "`{command}` failed; its own output above says why"),
             Error::Metadata(what) => write!(f, "cannot use the output of `cargo metadata`: {what}"),
             Error::File { path, cause } => write!(f, "cannot access {}: {cause}", path.display()),
+            Error::Unfit(why) => write!(f, "cannot make the packages: {why}"),
             Error::NoBinary(name) => {
                 write!(f, "the workspace builds no binary `{name}`; its crate needs src/main.rs or src/bin/{name}.rs")
             }

@@ -4,6 +4,7 @@ mod args;
 mod bench;
 mod cargo;
 mod check;
+mod dist;
 mod error;
 mod fuzz;
 mod golden;
@@ -32,6 +33,7 @@ Usage: cargo xtask <verb> [options]
   bench    Benchmark a node against the project's performance targets
   soak     Partition real nodes under load, and kill one repeatedly, for ten minutes each
   fuzz     Run coverage-guided fuzzing on the parsers
+  dist     Build the files of a release: tarball, Debian package, image, wheel, SBOM
   golden   Update the expected output inside tests, and list the changed files
 
 `cargo xtask <verb> --help` explains a verb. Exit codes: 0 ok, 1 something failed, 2 usage.
@@ -65,6 +67,7 @@ fn run(mut words: Vec<String>) -> Result<bool, Error> {
         "bench" => (bench::HELP, bench::run),
         "soak" => (soak::HELP, soak::run),
         "fuzz" => (fuzz::HELP, fuzz::run),
+        "dist" => (dist::HELP, dist::run),
         "golden" => (golden::HELP, golden::run),
         _ => return Err(Error::Usage { what: format!("there is no verb `{verb}`"), verb: String::new() }),
     };
@@ -72,6 +75,7 @@ fn run(mut words: Vec<String>) -> Result<bool, Error> {
         out::print_line(help.trim_end());
         return Ok(true);
     }
+    let args = Args::new(&verb, words);
     cargo::enter_workspace()?;
-    act(Args::new(&verb, words))
+    act(args)
 }

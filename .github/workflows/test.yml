@@ -1,0 +1,90 @@
+# Runs the tests, reports coverage, and checks the lock files for known vulnerabilities.
+name: Test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  # Advisories also appear while nothing changes.
+  schedule:
+    - cron: "17 4 * * 1"
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+defaults:
+  run:
+    # Named explicitly, it also fails on an error inside a pipe.
+    shell: bash
+
+env:
+  CARGO_TARGET_DIR: ${{ github.workspace }}/target
+  CARGO_INCREMENTAL: 0
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    # The scripts install Debian's packages, such as its Chromium.
+    container: rust:1-trixie
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: CARGO_TARGET_DIR="$PWD/target" scripts/test
+
+  coverage:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"
+      - run: scripts/setup
+      - run: rustup component add llvm-tools && cargo install --locked cargo-llvm-cov
+      # The nodes that the black-box tests start are instrumented too.
+      - name: Measure Rust
+        run: |
+          eval "$(cargo llvm-cov show-env --export-prefix)"
+          cargo build --release --workspace --locked
+          VIGIL_BIN="$CARGO_TARGET_DIR/release/vigil" cargo test --release --workspace --locked
+          cargo llvm-cov report --release --json --summary-only \
+            --ignore-filename-regex '/(tests|simulations|xtask)/' --output-path rust.json
+      - name: Measure the SDK
+        working-directory: sdk/python
+        run: |
+          pip install -r requirements-dev.txt coverage .
+          VIGIL_BINARY="$CARGO_TARGET_DIR/release/vigil" coverage run --source vigil -m pytest -q
+          coverage json -o ../../sdk.json
+      - name: Compare with the aims
+        run: |
+          report() {
+            echo "- $1: $2 % of lines; the aim is $3 %" >> "$GITHUB_STEP_SUMMARY"
+            [ "$2" -ge "$3" ] || echo "::warning::Tests cover $2 % of $1, and the aim is $3 %"
+          }
+          report Rust "$(jq '.data[0].totals.lines.percent | floor' rust.json)" 90
+          report 'the SDK' "$(jq '.totals.percent_covered | floor' sdk.json)" 95
+      - uses: actions/upload-artifact@v4
+        with:
+          name: coverage
+          path: |
+            rust.json
+            sdk.json
+
+  vulnerabilities:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - name: Cargo.lock
+        run: cargo install --locked cargo-deny && cargo deny --locked check advisories
+      - name: web/package-lock.json
+        if: ${{ !cancelled() }}
+        run: npm audit --package-lock-only --prefix web
+      - name: sdk/python/requirements-dev.txt
+        if: ${{ !cancelled() }}
+        run: pipx run pip-audit --no-deps --disable-pip --requirement sdk/python/requirements-dev.txt

@@ -1,0 +1,101 @@
+//! What all packages of a release share: version, time, components, and the staged files.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use super::components::{self, Component};
+use super::system::{self, Architecture, Library};
+use super::{files, licences, programs};
+use crate::cargo;
+use crate::error::Error;
+
+pub(super) const SUMMARY: &str = "log store without a central server";
+pub(super) const LICENCE: &str = "MIT OR Apache-2.0";
+
+/// A release in the making. Dropping it removes the staged files.
+pub(super) struct Release {
+    pub(super) version: String,
+    pub(super) architecture: Architecture,
+    pub(super) maintainer: String,
+    /// The time of every file, in seconds since 1970.
+    pub(super) epoch: u64,
+    /// What is compiled into the programs.
+    pub(super) components: Vec<Component>,
+    /// The shared libraries that `vigil` loads.
+    pub(super) libraries: Vec<Library>,
+    /// The output directory, as an absolute path.
+    pub(super) out: PathBuf,
+}
+
+impl Release {
+    /// Examines the binary and stages what every package contains.
+    pub(super) fn prepare(binary: &Path, out: &Path, maintainer: String) -> Result<Release, Error> {
+        let release = Release {
+            version: programs::version(binary)?,
+            architecture: Architecture::of_this_machine()?,
+            maintainer,
+            epoch: epoch()?,
+            libraries: system::libraries(binary)?,
+            components: components::all()?,
+            out: std::path::absolute(out).map_err(Error::file(out))?,
+        };
+        release.remove_staged();
+        programs::install(binary, &release.prefix())?;
+        release.stage_documents()?;
+        Ok(release)
+    }
+
+    /// The staged `bin` and `share`.
+    pub(super) fn prefix(&self) -> PathBuf {
+        self.scratch("prefix")
+    }
+
+    /// A path for intermediate files.
+    pub(super) fn scratch(&self, name: &str) -> PathBuf {
+        self.staging().join(name)
+    }
+
+    /// The time of the release in RFC 3339.
+    pub(super) fn timestamp(&self) -> Result<String, Error> {
+        self.date("+%Y-%m-%dT%H:%M:%SZ")
+    }
+
+    /// The time of the release in a format of `date`.
+    pub(super) fn date(&self, format: &str) -> Result<String, Error> {
+        let text = cargo::output(Command::new("date").args(["--utc", &format!("--date=@{}", self.epoch), format]))?;
+        Ok(text.trim().to_owned())
+    }
+
+    fn stage_documents(&self) -> Result<(), Error> {
+        let documents = self.prefix().join("share/doc/vigil");
+        for name in ["README.md", "CHANGELOG.md", "LICENSE-MIT", "LICENSE-APACHE"] {
+            files::copy(Path::new(name), &documents.join(name), files::PLAIN)?;
+        }
+        files::write(&documents.join("THIRD-PARTY-NOTICES"), &licences::notices(&self.components)?)
+    }
+
+    fn staging(&self) -> PathBuf {
+        self.out.join(".vigil-staging")
+    }
+
+    fn remove_staged(&self) {
+        let _absent = fs::remove_dir_all(self.staging());
+    }
+}
+
+impl Drop for Release {
+    fn drop(&mut self) {
+        self.remove_staged();
+    }
+}
+
+/// Returns `SOURCE_DATE_EPOCH`, else the time of the last commit, else that of `Cargo.lock`.
+fn epoch() -> Result<u64, Error> {
+    let text = match std::env::var("SOURCE_DATE_EPOCH") {
+        Ok(text) => text,
+        Err(_) if Path::new(".git").exists() => cargo::output(Command::new("git").args(["log", "-1", "--format=%ct"]))?,
+        Err(_) => cargo::output(Command::new("date").args(["--reference=Cargo.lock", "+%s"]))?,
+    };
+    text.trim().parse().map_err(|_| Error::Unfit(format!("SOURCE_DATE_EPOCH is `{text}`, not a number of seconds")))
+}
