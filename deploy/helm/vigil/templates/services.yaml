@@ -1,0 +1,29 @@
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "vigil.name" . }}
+  labels: {{- include "vigil.labels" . | nindent 4 }}
+spec:
+  selector: {{- include "vigil.storeLabels" . | nindent 4 }}
+  # The cursor of a query's next page works only on the node that issued it.
+  sessionAffinity: ClientIP
+  ports:
+    - {name: http, port: 8080}
+    {{- range .Values.extraPorts }}
+    - {{ toJson . }}
+    {{- end }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "vigil.name" . }}-peers
+  labels: {{- include "vigil.storeLabels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  # Pods must find each other before they are ready, in order to join and to catch up.
+  publishNotReadyAddresses: true
+  selector: {{- include "vigil.storeLabels" . | nindent 4 }}
+  ports:
+    - {name: http, port: 8080}
+    - {name: peers, port: 7701, protocol: UDP}
+    - {name: bulk, port: 7702, protocol: UDP}
