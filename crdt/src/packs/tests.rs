@@ -347,6 +347,22 @@ fn a_pack_with_a_damaged_version_is_removed_by_the_first_repair() {
     repair_and_erase(damaged(&blocks, 0, |_| 0, 1, &lost), &blocks, &lost);
 }
 
+/// The repair of one member replaces the pack with a stub. That row is readable, and not in the damaged file.
+#[test]
+fn the_file_of_a_partly_repaired_pack_is_kept_until_its_first_body_is_repaired() {
+    let blocks = sealed(5);
+    let store = damaged(&blocks, 0, |_| 20, 1, &[0, 1, 2, 3, 4]).merged;
+    let keys = rows::block_key(at(0)).to_vec()..=rows::block_key(at(4)).to_vec();
+    let still_damaged = || {
+        let damages = store.supersede_rows(LOGS, &keys, store.engine(), &|| false).expect("healthy");
+        damages.iter().map(|damage| damage.seq).collect::<Vec<u64>>()
+    };
+    blocks[1..].iter().for_each(|block| backfill(&store, block));
+    assert_eq!(still_damaged(), [0]);
+    backfill(&store, &blocks[0]);
+    assert!(still_damaged().is_empty());
+}
+
 #[test]
 fn a_damaged_stub_is_reported_alone_and_repaired_by_a_backfill() {
     let blocks = sealed(5);
