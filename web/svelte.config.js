@@ -10,7 +10,8 @@ import adapter from '@sveltejs/adapter-static';
 export default {
   compilerOptions: { runes: true },
   kit: {
-    adapter: adapter({ pages: 'dist', fallback: 'index.html' }),
+    // The test script builds elsewhere, to compare the result with `dist`.
+    adapter: adapter({ pages: process.env.VIGIL_UI_OUT ?? 'dist', fallback: 'index.html' }),
     // The default is a timestamp, which would make every build differ.
     version: { name: 'vigil' },
   },

@@ -1,5 +1,7 @@
 //! Runs cargo and the built programs, always in the same profile.
 
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -7,6 +9,35 @@ use serde_json::Value;
 
 use crate::error::Error;
 use crate::out::print_line;
+use crate::workspace::Member;
+
+/// How a program competes for the processors.
+#[derive(Clone, Copy, Default)]
+pub(crate) enum Priority {
+    #[default]
+    Normal,
+    /// Uses only the time that others leave, so that tests with timeouts are not disturbed.
+    Background,
+}
+
+impl Priority {
+    /// A command that runs `program` at this priority.
+    pub(crate) fn command(self, program: impl AsRef<OsStr>) -> Command {
+        match self {
+            Priority::Normal => Command::new(program),
+            Priority::Background => {
+                let mut command = Command::new("nice");
+                command.args(["-n", "19"]).arg(program);
+                command
+            }
+        }
+    }
+
+    /// The cargo that runs this program, or the one on PATH, at this priority.
+    pub(crate) fn cargo(self) -> Command {
+        self.command(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+    }
+}
 
 /// Changes to the workspace root, so that all paths can be relative to it.
 pub(crate) fn enter_workspace() -> Result<(), Error> {
@@ -17,14 +48,23 @@ pub(crate) fn enter_workspace() -> Result<(), Error> {
 
 /// The cargo that runs this program, or the one on PATH.
 pub(crate) fn cargo() -> Command {
-    Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+    Priority::Normal.cargo()
 }
 
-/// A step that runs `cargo` with `words` and streams its output to the terminal.
-pub(crate) fn step(words: &[&str], variables: &[(&str, &Path)]) -> Result<Vec<String>, Error> {
-    let mut command = cargo();
-    command.args(words).envs(variables.iter().copied());
-    Ok(if succeeds(&mut command)? { Vec::new() } else { vec![format!("`cargo {}` failed", words.join(" "))] })
+/// The arguments that select the tests of some crates without changing the features of their dependencies.
+///
+/// Cargo resolves features over the selected packages, and compiles everything again if they differ. So the package
+/// `vigil` is selected too. It contributes its features, but none of its targets is named.
+pub(crate) fn select_tests(members: &[&Member]) -> Vec<String> {
+    let packages = members.iter().map(|member| member.name.as_str()).chain(["vigil"]);
+    let packages = packages.map(|name| format!("--package={name}"));
+    let targets = members.iter().flat_map(|member| member.test_targets.clone());
+    packages.chain(targets).collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+/// Runs a command on the caller's terminal. Returns a finding if it fails.
+pub(crate) fn findings(command: &mut Command) -> Result<Vec<String>, Error> {
+    Ok(if succeeds(command)? { Vec::new() } else { vec![format!("`{}` failed", line(command))] })
 }
 
 /// Runs a command to completion on the caller's terminal, and returns whether it succeeded.
@@ -61,12 +101,14 @@ pub(crate) fn build_example(name: &str) -> Result<PathBuf, Error> {
 
 /// Builds a target of a kind, `bin` or `example`.
 fn build(kind: &str, name: &str) -> Result<PathBuf, Error> {
+    build_with(cargo().args(["build", "--release"]), kind, name)
+}
+
+/// Builds a target with a `cargo build` command that already has its profile.
+pub(crate) fn build_with(command: &mut Command, kind: &str, name: &str) -> Result<PathBuf, Error> {
     print_line(&format!("   building {name}"));
-    let messages = output(
-        cargo()
-            .args(["build", "--release", "--workspace", &format!("--{kind}"), name])
-            .arg("--message-format=json-render-diagnostics"),
-    )?;
+    command.args(["--workspace", &format!("--{kind}"), name]);
+    let messages = output(command.arg("--message-format=json-render-diagnostics"))?;
     executable(&messages, kind, name).ok_or_else(|| Error::NoBinary(name.to_owned()))
 }
 

@@ -7,9 +7,10 @@ mod scan;
 mod supply;
 
 use crate::args::Args;
-use crate::cargo;
+use crate::cargo::{self, Priority};
 use crate::error::Error;
-use crate::step::{Step, run_all};
+use crate::step::{Report, Step};
+use crate::test_binaries::{self, Run};
 use crate::tracked;
 use crate::workspace::Workspace;
 
@@ -35,49 +36,51 @@ A line of sample data that looks like a home path carries `sample data` in a com
 /// Runs the named steps, or all.
 pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
     let names = args.words()?;
-    let steps: Vec<Step<'_>> = quick_steps().into_iter().chain([pure_tests()]).collect();
+    let mut steps = source_steps();
+    steps.push(clippy(Priority::Normal));
+    steps.push(Step::new("tests", "tests of layers 0 to 3", pure_tests));
     for name in &names {
         if !steps.iter().any(|step| step.name == name) {
             let known: Vec<&str> = steps.iter().map(|step| step.name).collect();
             return Err(args.usage(format!("there is no step `{name}`; the steps are {}", known.join(", "))));
         }
     }
-    let wanted = |step: &Step<'_>| names.is_empty() || names.iter().any(|name| name == step.name);
-    Ok(run_all(&steps.into_iter().filter(wanted).collect::<Vec<_>>()))
+    steps.retain(|step| names.is_empty() || names.iter().any(|name| name == step.name));
+    let mut report = Report::new();
+    report.run(&steps);
+    Ok(report.finish())
 }
 
-/// Everything except tests, cheapest first.
-pub(crate) fn quick_steps() -> Vec<Step<'static>> {
-    const CLIPPY: [&str; 7] = ["clippy", "--release", "--workspace", "--all-targets", "--", "-D", "warnings"];
+/// The steps that only read the sources.
+pub(crate) fn source_steps() -> Vec<Step<'static>> {
     vec![
-        step("fmt", "cargo fmt --all --check", || cargo::step(&["fmt", "--all", "--check"], &[])),
-        step("headers", "every .rs file begins with a `//!` comment", || {
+        Step::new("fmt", "cargo fmt --all --check", || {
+            cargo::findings(cargo::cargo().args(["fmt", "--all", "--check"]))
+        }),
+        Step::new("headers", "every .rs file begins with a `//!` comment", || {
             Ok(headers::findings(&tracked::text_files()?))
         }),
-        step("scan", "banned words in sources", || {
+        Step::new("scan", "banned words in sources", || {
             let workspace = Workspace::read()?;
             Ok(scan::findings(&tracked::text_files()?, &workspace))
         }),
-        step("layers", "imports point downward, engines stay above", || Ok(layers::findings(&Workspace::read()?))),
-        step("supply", "licences, bans and sources by deny.toml", || supply::findings(&Workspace::read()?)),
-        step("clippy", "cargo clippy, every target, warnings are errors", || cargo::step(&CLIPPY, &[])),
+        Step::new("layers", "imports point downward, engines stay above", || Ok(layers::findings(&Workspace::read()?))),
+        Step::new("supply", "licences, bans and sources by deny.toml", || supply::findings(&Workspace::read()?)),
     ]
 }
 
-fn pure_tests() -> Step<'static> {
-    step("tests", "cargo test of layers 0 to 3", || {
-        let workspace = Workspace::read()?;
-        let pure = workspace.members.iter().filter(|member| member.is_pure());
-        let selected: Vec<&str> = pure.flat_map(|member| ["--package", member.name.as_str()]).collect();
-        cargo::step(&[&["test", "--release", "--no-fail-fast"], selected.as_slice()].concat(), &[])
+/// The step that lints every target.
+pub(crate) fn clippy(priority: Priority) -> Step<'static> {
+    const CLIPPY: [&str; 7] = ["clippy", "--release", "--workspace", "--all-targets", "--", "-D", "warnings"];
+    Step::new("clippy", "cargo clippy, every target, warnings are errors", move || {
+        cargo::findings(priority.cargo().args(CLIPPY))
     })
 }
 
-/// Creates a step from a name, a description and a function.
-pub(crate) fn step<'a>(
-    name: &'static str,
-    about: &'a str,
-    run: impl Fn() -> Result<Vec<String>, Error> + 'a,
-) -> Step<'a> {
-    Step { name, about, run: Box::new(run) }
+fn pure_tests() -> Result<Vec<String>, Error> {
+    let workspace = Workspace::read()?;
+    let pure: Vec<_> = workspace.members.iter().filter(|member| member.is_pure()).collect();
+    let mut command = cargo::cargo();
+    command.args(["test", "--release", "--no-run"]).args(cargo::select_tests(&pure));
+    Ok(Run::default().findings(&test_binaries::build(&mut command)?))
 }

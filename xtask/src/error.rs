@@ -29,6 +29,8 @@ pub(crate) enum Error {
     NoBinary(String),
     /// The program or this machine is unfit for a release.
     Unfit(String),
+    /// The workspace has no crate with this name or in this folder.
+    NoCrate(String),
 }
 
 impl Error {
@@ -56,6 +58,7 @@ impl fmt::Display for Error {
             Error::Metadata(what) => write!(f, "cannot use the output of `cargo metadata`: {what}"),
             Error::File { path, cause } => write!(f, "cannot access {}: {cause}", path.display()),
             Error::Unfit(why) => write!(f, "cannot make the packages: {why}"),
+            Error::NoCrate(word) => write!(f, "there is no crate `{word}`; name one like `vigil-query` or `query`"),
             Error::NoBinary(name) => {
                 write!(f, "the workspace builds no binary `{name}`; its crate needs src/main.rs or src/bin/{name}.rs")
             }

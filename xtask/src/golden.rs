@@ -1,13 +1,13 @@
 //! `cargo xtask golden`: updates the expected output of tests and lists the changed files.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use crate::args::Args;
 use crate::cargo;
 use crate::error::Error;
 use crate::out::print_line;
 use crate::tracked;
+use crate::workspace::Workspace;
 
 pub(crate) const HELP: &str = "\
 Updates the expected output inside tests, then lists the changed files.
@@ -31,19 +31,24 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
     command.args(["test", "--release", "--no-fail-fast"]).env("UPDATE_EXPECT", "1");
     match crates.as_slice() {
         [] => command.arg("--workspace"),
-        _ => command.args(crates.iter().flat_map(|name| ["--package", name.as_str()])),
+        _ => command.args(select(&crates)?),
     };
     let ok = cargo::succeeds(&mut command)?;
     report(&changed(&before, &texts()?));
     Ok(ok)
 }
 
+fn select(crates: &[String]) -> Result<Vec<String>, Error> {
+    let workspace = Workspace::read()?;
+    let members: Result<Vec<_>, Error> = crates.iter().map(|word| workspace.find(word)).collect();
+    Ok(cargo::select_tests(&members?))
+}
+
 /// Runs the upgrade test in the mode in which it first generates the directory, using the real program.
 fn make_directory() -> Result<bool, Error> {
     let vigil = cargo::build_binary("vigil")?;
     let words = ["test", "--release", "--workspace", "--test", "upgrade", "directories_of_earlier_versions"];
-    let variables: [(&str, &Path); 2] = [("VIGIL_BIN", &vigil), ("VIGIL_GOLDEN_DIRECTORY", Path::new("1"))];
-    Ok(cargo::step(&words, &variables)?.is_empty())
+    cargo::succeeds(cargo::cargo().args(words).env("VIGIL_BIN", vigil).env("VIGIL_GOLDEN_DIRECTORY", "1"))
 }
 
 fn texts() -> Result<BTreeMap<String, String>, Error> {

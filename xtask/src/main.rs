@@ -9,11 +9,13 @@ mod error;
 mod fuzz;
 mod golden;
 mod out;
+mod quick;
 mod sim;
 mod soak;
 mod source;
 mod step;
 mod suite;
+mod test_binaries;
 mod tracked;
 mod workspace;
 
@@ -27,8 +29,9 @@ Development tasks for Vigil.
 
 Usage: cargo xtask <verb> [options]
 
+  build    Build the program quickly and unoptimised, while you edit
   check    Formatting, lints, layers, headers, bans, licences, tests of layers 0 to 3
-  test     Everything: check, simulations, the tests of the whole workspace
+  test     Everything: check, simulations, the tests of the whole workspace; or quickly one crate's tests
   sim      Simulate nodes under a virtual clock with a failing disk, seed by seed
   bench    Benchmark a node against the project's performance targets
   soak     Partition real nodes under load, and kill one repeatedly, for ten minutes each
@@ -61,6 +64,7 @@ fn run(mut words: Vec<String>) -> Result<bool, Error> {
     }
     let verb = words.remove(0);
     let (help, act): (&str, Act) = match verb.as_str() {
+        "build" => (quick::HELP, quick::run),
         "check" => (check::HELP, check::run),
         "test" => (suite::HELP, suite::run),
         "sim" => (sim::HELP, sim::run),

@@ -1,9 +1,7 @@
 //! `cargo xtask sim`: runs the deterministic simulations, which check invariants under seeded faults.
 
-use std::process::Command;
-
 use crate::args::Args;
-use crate::cargo;
+use crate::cargo::{self, Priority};
 use crate::error::Error;
 use crate::out::print_line;
 
@@ -46,7 +44,7 @@ impl Default for Plan {
 
 /// Runs what the command line asks for.
 pub(crate) fn run(args: Args) -> Result<bool, Error> {
-    let findings = findings(&parse(args)?)?;
+    let findings = findings(&parse(args)?, Priority::Normal)?;
     findings.iter().for_each(|finding| print_line(finding));
     Ok(findings.is_empty())
 }
@@ -82,9 +80,9 @@ fn parse(mut args: Args) -> Result<Plan, Error> {
 }
 
 /// Builds and runs the simulator, which prints how to replay a failure.
-pub(crate) fn findings(plan: &Plan) -> Result<Vec<String>, Error> {
+pub(crate) fn findings(plan: &Plan, priority: Priority) -> Result<Vec<String>, Error> {
     let program = cargo::build_binary(PROGRAM)?;
-    let ok = cargo::succeeds(Command::new(program).args(&plan.0))?;
+    let ok = cargo::succeeds(priority.command(program).args(&plan.0))?;
     Ok(if ok { Vec::new() } else { vec!["a simulation failed; its output above shows how to replay it".to_owned()] })
 }
 

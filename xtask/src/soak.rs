@@ -18,7 +18,7 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
     args.finish()?;
     let tests = ["partition::", "crash::nothing_acknowledged"];
     let mut command = cargo::cargo();
-    command.args(["test", "--release", "--package", "vigil-tests", "--test", "cluster", "--"]).args(tests);
+    command.args(["test", "--release", "--workspace", "--test", "cluster", "--"]).args(tests);
     command.args(["--test-threads=1", "--nocapture"]).env("VIGIL_SOAK_SECONDS", seconds.to_string());
     cargo::succeeds(&mut command)
 }

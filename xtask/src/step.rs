@@ -14,20 +14,64 @@ pub(crate) struct Step<'a> {
     pub(crate) name: &'static str,
     /// A human-readable description.
     pub(crate) about: &'a str,
-    pub(crate) run: Box<dyn Fn() -> Result<Vec<String>, Error> + 'a>,
+    pub(crate) run: Box<dyn Fn() -> Result<Vec<String>, Error> + Sync + 'a>,
+}
+
+impl<'a> Step<'a> {
+    /// Creates a step from a name, a description and a function.
+    pub(crate) fn new(
+        name: &'static str,
+        about: &'a str,
+        run: impl Fn() -> Result<Vec<String>, Error> + Sync + 'a,
+    ) -> Step<'a> {
+        Step { name, about, run: Box::new(run) }
+    }
 }
 
 struct Outcome {
     name: &'static str,
     took: Duration,
-    ok: bool,
+    findings: Vec<String>,
 }
 
-/// Runs every step, even after a failure, and prints a summary. Returns whether all passed.
-pub(crate) fn run_all(steps: &[Step<'_>]) -> bool {
-    let outcomes: Vec<Outcome> = steps.iter().map(run_one).collect();
-    summarise(&outcomes);
-    outcomes.iter().all(|outcome| outcome.ok)
+/// The outcomes of the steps that have run. A failed step never stops the others.
+pub(crate) struct Report {
+    start: Instant,
+    outcomes: Vec<Outcome>,
+}
+
+impl Report {
+    pub(crate) fn new() -> Report {
+        Report { start: Instant::now(), outcomes: Vec::new() }
+    }
+
+    /// Runs steps one after another.
+    pub(crate) fn run(&mut self, steps: &[Step<'_>]) {
+        self.run_side_by_side(&[steps]);
+    }
+
+    /// Runs several sequences of steps at the same time.
+    pub(crate) fn run_side_by_side(&mut self, sequences: &[&[Step<'_>]]) {
+        let run = |steps: &[Step<'_>]| steps.iter().map(run_one).collect::<Vec<_>>();
+        std::thread::scope(|scope| {
+            let threads: Vec<_> = sequences.iter().map(|steps| scope.spawn(move || run(steps))).collect();
+            for thread in threads {
+                self.outcomes.extend(thread.join().expect("no step panics"));
+            }
+        });
+    }
+
+    /// Prints the summary, and returns whether all steps passed.
+    pub(crate) fn finish(self) -> bool {
+        summarise(&self.outcomes, self.start.elapsed());
+        self.outcomes.iter().all(Outcome::passed)
+    }
+}
+
+impl Outcome {
+    fn passed(&self) -> bool {
+        self.findings.is_empty()
+    }
 }
 
 fn run_one(step: &Step<'_>) -> Outcome {
@@ -35,9 +79,8 @@ fn run_one(step: &Step<'_>) -> Outcome {
     let start = Instant::now();
     let findings = (step.run)().unwrap_or_else(|error| vec![error.to_string()]);
     let took = start.elapsed();
-    print_findings(&findings);
-    print_line(&format!("   {} in {}", result_word(findings.is_empty()), seconds(took)));
-    Outcome { name: step.name, took, ok: findings.is_empty() }
+    print_line(&format!("   {}: {} in {}", step.name, result_word(findings.is_empty()), seconds(took)));
+    Outcome { name: step.name, took, findings }
 }
 
 fn print_findings(findings: &[String]) {
@@ -49,13 +92,13 @@ fn print_findings(findings: &[String]) {
     }
 }
 
-fn summarise(outcomes: &[Outcome]) {
-    let total = outcomes.iter().map(|outcome| outcome.took).sum();
+fn summarise(outcomes: &[Outcome], total: Duration) {
     print_line("");
     for outcome in outcomes {
-        print_line(&format!("{:<10} {:<6} {:>9}", outcome.name, result_word(outcome.ok), seconds(outcome.took)));
+        print_line(&format!("{:<10} {:<6} {:>9}", outcome.name, result_word(outcome.passed()), seconds(outcome.took)));
+        print_findings(&outcome.findings);
     }
-    let failed: Vec<&str> = outcomes.iter().filter(|outcome| !outcome.ok).map(|outcome| outcome.name).collect();
+    let failed: Vec<&str> = outcomes.iter().filter(|outcome| !outcome.passed()).map(|outcome| outcome.name).collect();
     if failed.is_empty() {
         print_line(&format!("all {} steps ok in {}", outcomes.len(), seconds(total)));
     } else {
@@ -79,23 +122,39 @@ fn seconds(took: Duration) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::cell::Cell;
+    use std::sync::Barrier;
+    use std::sync::atomic::{AtomicUsize, Ordering};
 
     use super::*;
 
+    fn passes(sequences: &[&[Step<'_>]]) -> bool {
+        let mut report = Report::new();
+        report.run_side_by_side(sequences);
+        report.finish()
+    }
+
     #[test]
     fn a_failure_does_not_stop_the_steps_behind_it() {
-        let ran = Cell::new(0);
+        let ran = AtomicUsize::new(0);
         let count = |findings: &[&str]| {
-            ran.set(ran.get() + 1);
+            ran.fetch_add(1, Ordering::Relaxed);
             Ok(findings.iter().map(|finding| (*finding).to_owned()).collect())
         };
-        let steps = [
-            Step { name: "bad", about: "fails", run: Box::new(|| count(&["wrong"])) },
-            Step { name: "good", about: "passes", run: Box::new(|| count(&[])) },
-        ];
-        assert!(!run_all(&steps));
-        assert_eq!(ran.get(), 2);
-        assert!(run_all(&steps[1..]));
+        let steps = [Step::new("bad", "fails", || count(&["wrong"])), Step::new("good", "passes", || count(&[]))];
+        assert!(!passes(&[&steps]));
+        assert_eq!(ran.load(Ordering::Relaxed), 2);
+        assert!(passes(&[&steps[1..]]));
+    }
+
+    #[test]
+    fn sequences_run_at_the_same_time_and_each_can_fail_the_run() {
+        let both_started = Barrier::new(2);
+        let meet = |findings: Vec<String>| {
+            both_started.wait();
+            Ok(findings)
+        };
+        let good = [Step::new("good", "passes", || meet(Vec::new()))];
+        let bad = [Step::new("bad", "fails", || meet(vec!["wrong".to_owned()]))];
+        assert!(!passes(&[&good, &bad]));
     }
 }

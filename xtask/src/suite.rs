@@ -1,56 +1,120 @@
 //! `cargo xtask test`: runs the convention checks, the simulations and every test of the workspace.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::OnceLock;
 
 use crate::args::Args;
-use crate::cargo;
-use crate::check;
+use crate::cargo::{self, Priority};
 use crate::error::Error;
 use crate::sim::{self, Plan};
-use crate::step::run_all;
+use crate::step::{Report, Step};
+use crate::test_binaries::{self, Run, TestBinary};
+use crate::workspace::{Member, Workspace};
+use crate::{check, quick};
 
 pub(crate) const HELP: &str = "\
-Runs everything that must pass before a change is shared. All steps run, even after a failure.
+Runs everything that must pass before a change is shared. All steps run, even after a failed test.
 
 Usage: cargo xtask test
+       cargo xtask test CRATE [FILTER…]
 
-  every step of `cargo xtask check` except its tests
-  sim      300 new seeds each for a single node and a cluster, plus the regression seeds
-  tests    cargo test --release --workspace, layers 0 to 3 included, so nothing runs twice
-  python   scripts/test-python
-  web      scripts/test-web
+  CRATE    runs only the tests of this crate, named like `vigil-query` or `query`, in the quick build
+           of `cargo xtask build`; `tests` has the black-box tests
+  FILTER   runs only the tests with this word in their names
 
-Tests that start real nodes find the built program in VIGIL_BIN.
+The whole run checks the sources, builds the release program, and then runs two sequences side by side.
+These steps start real nodes, and often wait:
+
+  nodes     black-box tests of the program
+  python    scripts/test-python
+  web       scripts/test-web
+  packages  scripts/test-packages
+
+These use the processors meanwhile:
+
+  clippy    no warning in any target
+  crates    the tests of every other crate
+  sim       300 new seeds each for a single node and a cluster, plus the regression seeds
 ";
 
-/// Runs the whole suite.
-pub(crate) fn run(args: Args) -> Result<bool, Error> {
-    args.finish()?;
-    let mut steps = check::quick_steps();
-    steps.push(check::step("sim", "simulations, the default seeds", || sim::findings(&Plan::default())));
-    steps.push(check::step("tests", "cargo test of the whole workspace", workspace_tests));
-    steps.push(check::step("python", "ruff, mypy and pytest of the Python SDK", python_tests));
-    steps.push(check::step("web", "lint, types, build and browser tests of the web interface", web_tests));
-    Ok(run_all(&steps))
+/// What the steps that start real nodes need.
+struct Built {
+    vigil: PathBuf,
+    black_box_tests: Vec<TestBinary>,
 }
 
-fn workspace_tests() -> Result<Vec<String>, Error> {
+/// Runs the whole suite, or the tests of one crate.
+pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
+    let mut report = Report::new();
+    match args.words()?.split_first() {
+        Some((name, filters)) => report.run(&[Step::new("tests", name, || quick::test(name, filters))]),
+        None => run_everything(&Workspace::read()?, &mut report),
+    }
+    Ok(report.finish())
+}
+
+fn run_everything(workspace: &Workspace, report: &mut Report) {
+    let built = OnceLock::new();
+    let build_step = Step::new("build", "the program and its black-box tests", || {
+        let result = build(workspace)?;
+        built.get_or_init(|| result);
+        Ok(Vec::new())
+    });
+    let mut preparation = check::source_steps();
+    preparation.push(Step::new("tools", "the clients and servers that tests use", fetch_tools));
+    report.run_side_by_side(&[&preparation, &[build_step]]);
+    let Some(Built { vigil, black_box_tests }) = built.get() else { return };
+
+    let with_nodes = [
+        Step::new("nodes", "black-box tests of the program", || {
+            Ok(Run { vigil: Some(vigil), ..Run::default() }.findings(black_box_tests))
+        }),
+        Step::new("python", "ruff, mypy and pytest of the Python SDK", || script("scripts/test-python", vigil)),
+        Step::new("web", "lint, types, build and browser tests", || script("scripts/test-web", vigil)),
+        Step::new("packages", "the release packages", || script("scripts/test-packages", vigil)),
+    ];
+    let in_background = [
+        check::clippy(Priority::Background),
+        Step::new("crates", "the tests of every other crate", || crate_tests(workspace)),
+        Step::new("sim", "simulations, the default seeds", || sim::findings(&Plan::default(), Priority::Background)),
+    ];
+    report.run_side_by_side(&[&with_nodes, &in_background]);
+}
+
+fn fetch_tools() -> Result<Vec<String>, Error> {
+    for script in ["scripts/clients", "scripts/providers"] {
+        cargo::output(&mut Command::new(script))?;
+    }
+    Ok(Vec::new())
+}
+
+fn build(workspace: &Workspace) -> Result<Built, Error> {
+    // The other programs keep the processors busy while the last crates of `vigil` compile one after another.
+    cargo::output(cargo::cargo().args(["build", "--release", "--workspace", "--bins"]))?;
     let vigil = cargo::build_binary("vigil")?;
-    let variables: [(&str, &Path); 1] = [("VIGIL_BIN", &vigil)];
-    cargo::step(&["test", "--release", "--workspace", "--no-fail-fast"], &variables)
+    let black_box_tests = build_tests(workspace, Member::is_black_box, Priority::Normal)?;
+    Ok(Built { vigil, black_box_tests })
 }
 
-fn python_tests() -> Result<Vec<String>, Error> {
-    script("scripts/test-python", "VIGIL_BINARY")
+fn crate_tests(workspace: &Workspace) -> Result<Vec<String>, Error> {
+    let binaries = build_tests(workspace, |member| !member.is_black_box(), Priority::Background)?;
+    let mut findings = Run::default().findings(&binaries);
+    let doctests = ["test", "--release", "--workspace", "--doc", "--no-fail-fast"];
+    findings.extend(cargo::findings(Priority::Background.cargo().args(doctests))?);
+    Ok(findings)
 }
 
-fn web_tests() -> Result<Vec<String>, Error> {
-    script("scripts/test-web", "VIGIL_BIN")
+fn build_tests(
+    workspace: &Workspace,
+    wanted: fn(&Member) -> bool,
+    priority: Priority,
+) -> Result<Vec<TestBinary>, Error> {
+    let members: Vec<&Member> = workspace.members.iter().filter(|member| wanted(member)).collect();
+    test_binaries::build(priority.cargo().args(["test", "--release", "--no-run"]).args(cargo::select_tests(&members)))
 }
 
-/// Runs a script that finds the built program in `variable`.
-fn script(path: &str, variable: &str) -> Result<Vec<String>, Error> {
-    let passed = cargo::succeeds(Command::new(path).env(variable, cargo::build_binary("vigil")?))?;
-    Ok(if passed { Vec::new() } else { vec![format!("`{path}` failed")] })
+/// Runs a script that tests the program.
+fn script(path: &str, vigil: &Path) -> Result<Vec<String>, Error> {
+    cargo::findings(Command::new(path).env("VIGIL_BIN", vigil).env("VIGIL_BINARY", vigil))
 }

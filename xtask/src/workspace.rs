@@ -1,6 +1,7 @@
 //! The crates of the workspace, with their layers and dependency graph.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::path::PathBuf;
 
 use serde_json::Value;
 
@@ -23,6 +24,8 @@ pub(crate) struct Member {
     pub(crate) layer: Option<u64>,
     /// The workspace crates that it depends on, except in tests.
     pub(crate) imports: Vec<String>,
+    /// The arguments that make cargo select each of its targets with tests, such as `--lib` and `--test=it`.
+    pub(crate) test_targets: Vec<String>,
     id: String,
 }
 
@@ -30,6 +33,11 @@ impl Member {
     /// Whether it is in layers 0 to 3.
     pub(crate) fn is_pure(&self) -> bool {
         self.layer.is_some_and(|layer| layer <= PURE_LAYER_MAX)
+    }
+
+    /// Whether its tests start the built program.
+    pub(crate) fn is_black_box(&self) -> bool {
+        self.name == "vigil-tests"
     }
 }
 
@@ -53,6 +61,8 @@ pub(crate) struct Workspace {
     pub(crate) members: Vec<Member>,
     /// Every package, by id.
     pub(crate) packages: BTreeMap<String, Package>,
+    /// Where cargo puts what it builds.
+    pub(crate) target_directory: PathBuf,
 }
 
 impl Workspace {
@@ -67,7 +77,8 @@ impl Workspace {
         let root = text(&metadata, "workspace_root")?;
         let ours: Vec<&str> = list(&metadata, "workspace_members")?.iter().filter_map(Value::as_str).collect();
         let mut needs = needs_by_id(&metadata["resolve"])?;
-        let mut workspace = Workspace { members: Vec::new(), packages: BTreeMap::new() };
+        let target_directory = PathBuf::from(text(&metadata, "target_directory")?);
+        let mut workspace = Workspace { members: Vec::new(), packages: BTreeMap::new(), target_directory };
         for package in list(&metadata, "packages")? {
             let id = text(package, "id")?;
             if ours.contains(&id) {
@@ -83,6 +94,12 @@ impl Workspace {
     /// The member of this name.
     pub(crate) fn member(&self, name: &str) -> Option<&Member> {
         self.members.iter().find(|member| member.name == name)
+    }
+
+    /// The member with this name or in this folder.
+    pub(crate) fn find(&self, word: &str) -> Result<&Member, Error> {
+        let in_folder = || self.members.iter().find(|member| member.folder == word.trim_end_matches('/'));
+        self.member(word).or_else(in_folder).ok_or_else(|| Error::NoCrate(word.to_owned()))
     }
 
     /// Returns the shortest dependency path from a member to a package with one of these names, including both ends.
@@ -132,8 +149,19 @@ fn member(package: &Value, root: &str) -> Result<Member, Error> {
         folder: folder.trim_matches('/').to_owned(),
         layer: package["metadata"]["vigil"]["layer"].as_u64(),
         imports: imports.filter_map(|dependency| dependency["name"].as_str().map(str::to_owned)).collect(),
+        test_targets: package["targets"].as_array().into_iter().flatten().filter_map(test_target).collect(),
         id: text(package, "id")?.to_owned(),
     })
+}
+
+fn test_target(target: &Value) -> Option<String> {
+    if target["test"] != true {
+        return None;
+    }
+    match target["kind"][0].as_str()? {
+        "lib" => Some("--lib".to_owned()),
+        kind => Some(format!("--{kind}={}", target["name"].as_str()?)),
+    }
 }
 
 fn foreign(package: &Value, needs: Vec<String>) -> Result<Package, Error> {

@@ -78,7 +78,8 @@ mod tests {
         let nodes: Vec<Value> = crates.iter().map(|(name, _, imports)| node(name, imports)).collect();
         let ours: Vec<&str> = crates.iter().map(|(name, ..)| *name).filter(|name| name.starts_with("vigil")).collect();
         let metadata = json!({
-            "workspace_root": "/w", "workspace_members": ours, "packages": packages, "resolve": { "nodes": nodes },
+            "workspace_root": "/w", "target_directory": "/w/target",
+            "workspace_members": ours, "packages": packages, "resolve": { "nodes": nodes },
         });
         Workspace::parse(&metadata.to_string()).expect("the fixture is metadata")
     }

@@ -3,7 +3,8 @@
 use super::*;
 
 const WORKSPACE: &str = r#"{
-    "workspace_root": "/w", "workspace_members": ["model", "api"], "resolve": { "nodes": [] },
+    "workspace_root": "/w", "target_directory": "/w/target",
+    "workspace_members": ["model", "api"], "resolve": { "nodes": [] },
     "packages": [
         { "id": "model", "name": "model", "version": "1.0.0", "manifest_path": "/w/model/Cargo.toml",
           "dependencies": [], "metadata": { "vigil": { "layer": 0 } } },

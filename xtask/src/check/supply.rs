@@ -178,7 +178,8 @@ mod tests {
         let package = |name: &str, license: Option<&str>, source: &str| {
             let license = license.map(str::to_owned);
             let json = serde_json::json!({
-                "workspace_root": "/w", "workspace_members": [], "resolve": { "nodes": [] },
+                "workspace_root": "/w", "target_directory": "/w/target",
+                "workspace_members": [], "resolve": { "nodes": [] },
                 "packages": [{ "id": name, "name": name, "version": "1.0.0", "license": license, "source": source }],
             });
             let built = BTreeSet::from([format!("{name} 1.0.0")]);

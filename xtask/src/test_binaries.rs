@@ -1,0 +1,148 @@
+//! Builds the test binaries and runs several of them at a time, where `cargo test` would run one after another.
+
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::Mutex;
+use std::time::Instant;
+
+use serde_json::Value;
+
+use crate::cargo;
+use crate::error::Error;
+use crate::out::print_line;
+
+/// A compiled test target.
+#[derive(Debug, PartialEq)]
+pub(crate) struct TestBinary {
+    /// The folder of its package, in which it runs.
+    folder: PathBuf,
+    /// The name of its target, such as `vigil_query` or `cluster`.
+    target: String,
+    executable: PathBuf,
+}
+
+/// The number of binaries that run at a time. Each runs one test per processor, and many tests mostly wait.
+const BINARIES_AT_A_TIME: usize = 3;
+
+/// How to run a set of test binaries.
+#[derive(Default)]
+pub(crate) struct Run<'a> {
+    pub(crate) priority: cargo::Priority,
+    /// The program that black-box tests start, if it was built.
+    pub(crate) vigil: Option<&'a Path>,
+    /// Only tests whose names contain one of these words run. Without any, all do.
+    pub(crate) filters: &'a [String],
+}
+
+/// Runs a cargo command that compiles tests, and returns the binaries.
+pub(crate) fn build(command: &mut Command) -> Result<Vec<TestBinary>, Error> {
+    let messages = cargo::output(command.arg("--message-format=json-render-diagnostics"))?;
+    let mut binaries: Vec<TestBinary> = messages.lines().filter_map(TestBinary::from_message).collect();
+    binaries.sort_by_key(TestBinary::name);
+    Ok(binaries)
+}
+
+impl TestBinary {
+    fn from_message(line: &str) -> Option<TestBinary> {
+        let message: Value = serde_json::from_str(line).ok()?;
+        if message["profile"]["test"] != true {
+            return None;
+        }
+        Some(TestBinary {
+            folder: Path::new(message["manifest_path"].as_str()?).parent()?.to_owned(),
+            target: message["target"]["name"].as_str()?.to_owned(),
+            executable: PathBuf::from(message["executable"].as_str()?),
+        })
+    }
+
+    /// The folder of its package, relative to the workspace root, and its target: `query: it`.
+    fn name(&self) -> String {
+        let root = std::env::current_dir().unwrap_or_default();
+        let folder = self.folder.strip_prefix(root).unwrap_or(&self.folder);
+        format!("{}: {}", folder.display(), self.target)
+    }
+}
+
+impl Run<'_> {
+    /// Runs the binaries and prints the output of each when it ends. Returns a message for each failure.
+    pub(crate) fn findings(&self, binaries: &[TestBinary]) -> Vec<String> {
+        let waiting = Mutex::new(binaries.iter().enumerate());
+        let next = || waiting.lock().expect("no worker panics with the lock").next();
+        let work = || {
+            let mut findings = Vec::new();
+            while let Some((index, binary)) = next() {
+                let position = format!("{} of {}", index + 1, binaries.len());
+                findings.extend(self.run_one(binary, &position).unwrap_or_else(|error| vec![error.to_string()]));
+            }
+            findings
+        };
+        std::thread::scope(|scope| {
+            let workers: Vec<_> = (0..BINARIES_AT_A_TIME).map(|_| scope.spawn(work)).collect();
+            workers.into_iter().flat_map(|worker| worker.join().expect("no worker panics")).collect()
+        })
+    }
+
+    fn run_one(&self, binary: &TestBinary, position: &str) -> Result<Vec<String>, Error> {
+        let name = binary.name();
+        print_line(&format!("   running {name} ({position})"));
+        let start = Instant::now();
+        let (passed, output) = self.execute(binary)?;
+        let seconds = start.elapsed().as_secs();
+        print_line(&format!("   finished {name} in {seconds} s\n{}", output.trim()));
+        Ok(if passed { Vec::new() } else { failures(&name, &output) })
+    }
+
+    /// Returns whether the binary passed, and its output.
+    fn execute(&self, binary: &TestBinary) -> Result<(bool, String), Error> {
+        // With a pipe, a process that a test left behind would keep the output open for ever.
+        let log_path = binary.executable.with_extension("log");
+        let log = std::fs::File::create(&log_path).map_err(Error::file(&log_path))?;
+        let log_for_errors = log.try_clone().map_err(Error::file(&log_path))?;
+
+        let mut command = self.priority.command(&binary.executable);
+        command.args(self.filters).current_dir(&binary.folder).env("CARGO_MANIFEST_DIR", &binary.folder);
+        if let Some(vigil) = self.vigil {
+            command.env("VIGIL_BIN", vigil);
+        }
+        let passed = cargo::succeeds(command.stdin(Stdio::null()).stdout(log).stderr(log_for_errors))?;
+        let output = std::fs::read(&log_path).map_err(Error::file(&log_path))?;
+        Ok((passed, String::from_utf8_lossy(&output).into_owned()))
+    }
+}
+
+/// Names the failed tests of a binary, or the binary itself if it crashed.
+fn failures(binary: &str, output: &str) -> Vec<String> {
+    let tests = output.lines().filter_map(|line| line.strip_prefix("test ")?.strip_suffix(" ... FAILED"));
+    let failures: Vec<String> = tests.map(|test| format!("{binary}: {test} failed")).collect();
+    if failures.is_empty() { vec![format!("{binary} failed; see its output above")] } else { failures }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_test_targets_are_read_from_cargos_messages() {
+        let message = |is_test: bool| {
+            let message = serde_json::json!({
+                "manifest_path": "/src/query/Cargo.toml",
+                "target": {"name": "it"},
+                "profile": {"test": is_test},
+                "executable": "/target/it-1",
+            });
+            TestBinary::from_message(&message.to_string())
+        };
+        let expected =
+            TestBinary { folder: "/src/query".into(), target: "it".to_owned(), executable: "/target/it-1".into() };
+        assert_eq!(message(true), Some(expected));
+        assert_eq!(message(false), None);
+        assert_eq!(TestBinary::from_message(r#"{"reason":"build-finished"}"#), None);
+    }
+
+    #[test]
+    fn a_failed_binary_always_gives_a_finding() {
+        let output = "test a::passes ... ok\ntest a::fails ... FAILED\n\ntest result: FAILED. 1 passed; 1 failed";
+        assert_eq!(failures("query: it", output), ["query: it: a::fails failed"]);
+        assert_eq!(failures("query: it", "test a::aborts ... "), ["query: it failed; see its output above"]);
+    }
+}
