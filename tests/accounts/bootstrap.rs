@@ -145,3 +145,25 @@ fn join_waits_without_credentials_of_the_new_cluster() {
     assert_eq!(get(third, "/v1/cluster", &pass.replacen("_0", "_1", 1)).status, 401, "with a later expiry");
     assert_eq!(get(&cluster.sites[1], "/v1/cluster", pass).status, 401);
 }
+
+#[test]
+fn a_node_that_has_left_neither_revives_a_revoked_token_nor_opens_to_everyone() {
+    let mut cluster = Cluster::start(2);
+    let [founder, leaver] = &mut cluster.sites[..] else { unreachable!("there are two") };
+    for site in [&mut *founder, &mut *leaver] {
+        site.stop();
+        give_tokens(site, &format!("shipper writer {SHIPPER}\nops admin {ADMIN}\n"));
+        site.set("VIGIL_INSECURE_HTTP", "true");
+        site.start();
+    }
+    leaver.wait("the tokens arrive", |site| ingest_status(site, SHIPPER) == 200);
+    delete(leaver, "/v1/tokens/shipper");
+    let bearer = format!("Bearer {ADMIN}");
+    let left = leaver.client().post("/v1/leave", &[("authorization", &bearer)], b"").expect("reachable");
+    assert_eq!(left.status, 200, "{}", left.text);
+
+    leaver.wait("it is alone and has no tokens", |site| site.cluster().is_some_and(|it| it["members"] == 1));
+    assert_eq!(ingest_status(leaver, SHIPPER), 401);
+    let from_afar = leaver.client().get_with("/v1/status", &[], &[("x-forwarded-for", "192.0.2.7")]);
+    assert_eq!(from_afar.expect("reachable").status, 401);
+}

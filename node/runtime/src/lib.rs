@@ -114,7 +114,8 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         name: started.name.clone(),
         assets: web::assets(),
         loopback: settings.http.ip().is_loopback(),
-        open: settings.insecure_http,
+        // Whoever configures credentials expects them to be required, also where they could not be created.
+        open: settings.insecure_http && !access::bootstrap::is_asked_for(&settings.bootstrap),
         connections: os::open_files::connections(settings.connections),
         tls: tls.clone(),
         sso: loaded.sso.clone(),
@@ -126,7 +127,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
     };
     let node = threads::start(opened, settings.clone(), network)?;
     let served = runtime.block_on(async {
-        access::bootstrap::apply(&settings.bootstrap, &node.admin_service, &node.backend).await?;
+        access::bootstrap::apply(&settings, &node.admin_service, &node.backend).await?;
         if unattended::is_asked_for(&settings, &layers.variables) {
             supervision::start(&node.admin_service, &settings, runtime.handle())?;
         }

@@ -10,11 +10,12 @@ use std::time::Duration;
 
 use vigil_backend::{Backend, TOKEN_PREFIX, TokenOrder, TokenRequest, token_hash};
 use vigil_crdt::control::Role;
-use vigil_settings::BootstrapSettings;
+use vigil_settings::{BootstrapSettings, Settings};
 
 use super::accounts;
 use crate::RunError;
 use crate::membership::admin_service::AdminService;
+use crate::membership::identity;
 use crate::os::clock;
 use crate::os::files::read_secrets;
 
@@ -29,13 +30,23 @@ struct WantedToken {
     secret: String,
 }
 
+/// Returns whether the settings name any credentials.
+pub(crate) fn is_asked_for(settings: &BootstrapSettings) -> bool {
+    settings.admin.is_some() || settings.tokens_file.is_some()
+}
+
 /// Creates what the cluster never had. Resolves once it is in effect.
 pub(crate) async fn apply(
-    settings: &BootstrapSettings,
+    settings: &Settings,
     service: &AdminService,
     backend: &Arc<dyn Backend>,
 ) -> Result<(), RunError> {
-    if settings.admin.is_none() && settings.tokens_file.is_none() {
+    if !is_asked_for(&settings.bootstrap) {
+        return Ok(());
+    }
+    // A node that has left keeps the cluster's events, but no longer knows which credentials were revoked.
+    if identity::has_left(&settings.data_dir)? {
+        tracing::warn!("`bootstrap` settings have no effect on a node that has left a cluster");
         return Ok(());
     }
     // A founder that was restored may not know yet what the other members have seen since.
@@ -47,7 +58,7 @@ pub(crate) async fn apply(
         }
         return Ok(());
     }
-    create(settings, service, backend).await.map_err(RunError::Bootstrap)
+    create(&settings.bootstrap, service, backend).await.map_err(RunError::Bootstrap)
 }
 
 async fn create(
