@@ -145,11 +145,13 @@ fn split_lines_and_rotated_files_are_read_once() {
     rotate("100200");
     assert!(Command::new("gzip").args([first, second]).status().expect("gzip exists").success());
     append(&log, &["stdout F before the restart"]);
+    append(&log.with_file_name("1.log.20250301-100300"), &["stdout F rotated before it was found"]);
     append(&log.with_file_name("1.log"), &["stdout F restarted container"]);
     let node = machine.start();
 
     let mut expected = vec!["a split line", "between", "after the renaming", "across two files", "while stopped"];
     expected.extend(["never seen under its name", "before the restart", "restarted container"]);
+    expected.push("rotated before it was found");
     for message in &expected {
         assert_eq!(pod_fields(&node, message)["k8s.pod.label.app"], "web", "{message}");
     }

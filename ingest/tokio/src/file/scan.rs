@@ -41,11 +41,12 @@ impl Watcher {
         let (mut found, problems) = find::files(&globs);
         problems.iter().for_each(|problem| self.job.note(problem));
         self.open.values_mut().for_each(|follow| follow.found = found.contains_key(&follow.id));
-        if std::mem::take(&mut self.from_end) {
+        let from_end = std::mem::take(&mut self.from_end);
+        if from_end {
             self.skip_old(&found);
         }
         self.positions.read_by(&globs);
-        self.note_logs(&found);
+        self.note_logs(&found, from_end);
         self.notice_truncated(&found);
         self.assign(&mut found);
         let beside = self.beside(&found);
@@ -78,10 +79,12 @@ impl Watcher {
     }
 
     /// Records when following each log started.
-    fn note_logs(&mut self, found: &Files) {
-        let now = self.job.now().0;
+    fn note_logs(&mut self, found: &Files, from_end: bool) {
+        // A container may have started and rotated its log while this node was down.
+        let reads_earlier_rotations = self.job.source().spec.kubernetes.is_some() && !from_end;
+        let since = if reads_earlier_rotations { 0 } else { self.job.now().0 };
         for (_, file) in found.iter().filter(|(id, _)| !self.seen.contains_key(id)) {
-            self.positions.found_log(&file.path, now);
+            self.positions.found_log(&file.path, since);
         }
     }
 
