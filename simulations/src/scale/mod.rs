@@ -6,7 +6,7 @@
 //! The baseline is `simulations/baseline.json`. The 1,000-node scenario takes five CPU-minutes and is run manually. In
 //! a full mesh of n members, a block goes directly to about √n of them, which relay it within 250 ms. With twelve links
 //! it needs four or five hops, each with that delay. No header is sent twice. Catching up on 100, 200 and 200 missed
-//! blocks takes 0.1, 0.2 and 0.5 s in the three scenarios, with 1.0, 5.0 and 13.5 KB of overhead per link.
+//! blocks takes 0.1, 0.2 and 0.5 s in the three scenarios, with 1.3, 5.0 and 16.2 KB of overhead per link.
 //!
 //! # Extrapolation to 10,000 nodes
 //!
