@@ -7,6 +7,7 @@ use std::sync::OnceLock;
 use crate::args::Args;
 use crate::cargo::{self, Priority};
 use crate::error::Error;
+use crate::out::print_line;
 use crate::sim::{self, Plan};
 use crate::step::{Report, Step};
 use crate::test_binaries::{self, Run, TestBinary};
@@ -30,6 +31,7 @@ These steps start real nodes, and often wait:
   python    scripts/test-python
   web       scripts/test-web
   packages  scripts/test-packages
+  deploy    scripts/test-deploy, if micromamba is installed
 
 These use the processors meanwhile:
 
@@ -66,7 +68,7 @@ fn run_everything(workspace: &Workspace, report: &mut Report) {
     report.run_side_by_side(&[&preparation, &[build_step]]);
     let Some(Built { vigil, black_box_tests }) = built.get() else { return };
 
-    let with_nodes = [
+    let mut with_nodes = vec![
         Step::new("nodes", "black-box tests of the program", || {
             Ok(Run { vigil: Some(vigil), ..Run::default() }.findings(black_box_tests))
         }),
@@ -74,6 +76,11 @@ fn run_everything(workspace: &Workspace, report: &mut Report) {
         Step::new("web", "lint, types, build and browser tests", || script("scripts/test-web", vigil)),
         Step::new("packages", "the release packages", || script("scripts/test-packages", vigil)),
     ];
+    if Command::new("micromamba").arg("--version").output().is_ok() {
+        with_nodes.push(Step::new("deploy", "the deployment files", || script("scripts/test-deploy", vigil)));
+    } else {
+        print_line("── deploy: skipped, because its tools come from conda-forge and micromamba is not installed");
+    }
     let in_background = [
         check::clippy(Priority::Background),
         Step::new("crates", "the tests of every other crate", || crate_tests(workspace)),
