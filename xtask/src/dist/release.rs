@@ -94,7 +94,9 @@ impl Drop for Release {
 fn epoch() -> Result<u64, Error> {
     let text = match std::env::var("SOURCE_DATE_EPOCH") {
         Ok(text) => text,
-        Err(_) if Path::new(".git").exists() => cargo::output(Command::new("git").args(["log", "-1", "--format=%ct"]))?,
+        Err(_) if Path::new(".git").try_exists().map_err(Error::file(".git"))? => {
+            cargo::output(Command::new("git").args(["log", "-1", "--format=%ct"]))?
+        }
         Err(_) => cargo::output(Command::new("date").args(["--reference=Cargo.lock", "+%s"]))?,
     };
     text.trim().parse().map_err(|_| Error::Unfit(format!("SOURCE_DATE_EPOCH is `{text}`, not a number of seconds")))
