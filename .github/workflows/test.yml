@@ -29,11 +29,23 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     # The scripts install Debian's packages, such as its Chromium.
-    container: rust:1-trixie
+    container:
+      image: rust:1-trixie
+      # The deployment tests create namespaces and mounts, which Docker forbids by default. Without an init, a node
+      # whose parent a test has killed would remain as a zombie.
+      options: --privileged --init
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - name: Check that micromamba is found, because the deployment tests are skipped without it
+        run: micromamba --version
+      # In a container, github.workspace still names the path on the host.
       - run: CARGO_TARGET_DIR="$PWD/target" scripts/test
 
   coverage:
@@ -41,6 +53,8 @@ jobs:
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
       - uses: actions/setup-python@v5
         with:
           python-version: "3.11"
@@ -80,6 +94,8 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
       - name: Cargo.lock
         run: cargo install --locked cargo-deny && cargo deny --locked check advisories
       - name: web/package-lock.json
