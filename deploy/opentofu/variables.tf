@@ -59,4 +59,9 @@ variable "settings" {
   description = "Merged into vigil.yaml. Without tls_cert and tls_key, a node serves HTTPS with a certificate of its own."
   type        = any
   default     = {}
+  # The merge is shallow, so these keys would replace all that forms the cluster and protects it.
+  validation {
+    condition     = !can(var.settings.join) && !can(var.settings.bootstrap)
+    error_message = "The module sets join and bootstrap itself."
+  }
 }

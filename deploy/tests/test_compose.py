@@ -12,8 +12,11 @@ def test_three_services_form_a_cluster(network: Network, tmp_path: Path) -> None
     project = shutil.copytree(DEPLOY / "compose", tmp_path / "compose", ignore=shutil.ignore_patterns("secrets"))
     run(project / "create-secrets")
     token = (project / "secrets/admin.token").read_text()
+    edited_tokens = (project / "secrets/tokens").read_text() + f"grafana reader {'a1' * 16}\n"
+    (project / "secrets/tokens").write_text(edited_tokens)
     run(project / "create-secrets")
     assert (project / "secrets/admin.token").read_text() == token
+    assert (project / "secrets/tokens").read_text() == edited_tokens
     assert (project / "secrets").stat().st_mode & 0o077 == 0
 
     model = json.loads(run("docker-compose", "config", "--format", "json", env={"IMAGE": "vigil"}, cwd=project))

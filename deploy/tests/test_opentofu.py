@@ -30,7 +30,7 @@ VARIABLES = {
 }
 
 
-def apply(directory: Path, **changes: str) -> subprocess.CompletedProcess[str]:
+def apply(directory: Path, **changes: object) -> subprocess.CompletedProcess[str]:
     module = shutil.copytree(DEPLOY / "opentofu", directory / "module")
     (module / "terraform.tfvars.json").write_text(json.dumps(VARIABLES | changes))
     return attempt("tofu", "apply", "-auto-approve", "-no-color", cwd=module)
@@ -65,6 +65,10 @@ def test_the_user_data_is_valid(tmp_path: Path) -> None:
 
 def test_an_unknown_founder_is_refused(tmp_path: Path) -> None:
     assert "The founder must be one of the nodes." in apply(tmp_path, founder="site-z").stderr
+
+
+def test_settings_cannot_replace_those_for_joining(tmp_path: Path) -> None:
+    assert "The module sets join" in apply(tmp_path, settings={"join": {"founder": "site-a"}}).stderr
 
 
 @pytest.mark.full

@@ -66,6 +66,7 @@ ingress:
 networkPolicy:
   enabled: true
   # Who may reach the HTTP port and extraPorts; by default, every pod. Only Vigil's pods reach the peer ports.
+  # A load balancer outside the cluster is not a pod, and needs an ipBlock here. So may a controller in the host's network.
   clients:
     - namespaceSelector: {}
 
@@ -81,6 +82,7 @@ edge:
   # Holds each node's identity, its read positions and up to 3 GiB of events, in NAMESPACE/RELEASE below this path.
   hostPath: /var/lib/vigil-edge
   # Edge nodes inherit formats, pipeline, retention and alerts from `settings`, and the extra variables and volumes.
+  # They do not inherit storage.encryption.
   settings:
     sources:
       pods:
@@ -90,6 +92,6 @@ edge:
   resources:
     requests: {cpu: 50m, memory: 256Mi}
     limits: {memory: 768Mi}
-  nodeSelector: {}
+  nodeSelector: {kubernetes.io/os: linux}
   tolerations:
     - operator: Exists

@@ -10,6 +10,11 @@
     # The package must not start or restart the node before its settings are checked.
     policy_rc_d: 101
 
+# The task above skips a package whose version is installed, even if it holds another build.
+- name: Check that the installed program is that of the package; another build needs another version
+  ansible.builtin.shell: dpkg-deb --fsys-tarfile /var/cache/vigil.deb | tar -xO --wildcards '*usr/bin/vigil' | cmp - /usr/bin/vigil
+  changed_when: false
+
 - name: Create the directory for secrets
   ansible.builtin.file:
     path: /etc/vigil/secrets
