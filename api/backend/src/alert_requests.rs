@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use vigil_model::{Severity, Timestamp};
 
-use crate::{ClusterFailure, mask_secrets, read_time};
+use crate::{ClusterFailure, FailureKind, mask_secrets, read_time};
 
 /// A filter for incidents. Empty fields match everything.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -177,7 +177,7 @@ pub fn bad_alert_request(code: &str, message: impl Into<String>) -> ClusterFailu
         "bad_decision" => "the decisions are acknowledge, unacknowledge, resolve, reopen, assign, note",
         _ => "",
     };
-    ClusterFailure { code: code.to_owned(), status: 400, message: message.into(), hint: hint.to_owned() }
+    ClusterFailure { code: code.to_owned(), kind: FailureKind::Invalid, message: message.into(), hint: hint.to_owned() }
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use tokio::sync::broadcast;
 use crate::{Boxed, ClusterFailure, DecisionOrder, IncidentFilter, SilenceOrder};
 
 /// The alerting operations of a node. Label tests are strings such as `host=~"web.*"`; an invalid one is refused with
-/// status 400 and the code `bad_label_test`. An incident or silence is identified by any of its ids or a prefix of one,
+/// the code `bad_label_test`. An incident or silence is identified by any of its ids or a prefix of one,
 /// see [`find_by_prefix`](crate::find_by_prefix).
 pub trait AlertBackend: Send + Sync {
     /// Returns the matching incidents, most recently changed first.

@@ -1,6 +1,6 @@
 //! Resolves an id or id prefix to an incident or silence.
 
-use crate::ClusterFailure;
+use crate::{ClusterFailure, FailureKind};
 
 /// Returns the only item whose id starts with `prefix`; an exact match wins. `what` names the kind in errors:
 /// `incident` or `silence`. `ids` has one pair per id, so an item with several ids is found by any of them.
@@ -20,19 +20,23 @@ pub fn find_by_prefix<T: PartialEq>(
         }
     }
     match found {
-        Some(_) if others => {
-            Err(refusal(what, 409, "ambiguous", format!("several ids begin with `{prefix}`; give a longer prefix")))
-        }
-        found => found.ok_or_else(|| refusal(what, 404, "unknown", format!("there is no {what} `{prefix}`"))),
+        Some(_) if others => Err(refusal(
+            what,
+            FailureKind::Conflict,
+            "ambiguous",
+            format!("several ids begin with `{prefix}`; give a longer prefix"),
+        )),
+        found => found
+            .ok_or_else(|| refusal(what, FailureKind::NotFound, "unknown", format!("there is no {what} `{prefix}`"))),
     }
 }
 
-fn refusal(what: &str, status: u16, code: &str, message: String) -> ClusterFailure {
+fn refusal(what: &str, kind: FailureKind, code: &str, message: String) -> ClusterFailure {
     let hint = match what {
         "silence" => "`vigil silence list --all` shows the ids",
         _ => "`vigil alerts --all` shows the ids",
     };
-    ClusterFailure { code: format!("{code}_{what}"), status, message, hint: hint.to_owned() }
+    ClusterFailure { code: format!("{code}_{what}"), kind, message, hint: hint.to_owned() }
 }
 
 #[cfg(test)]

@@ -55,7 +55,7 @@ pub use erasure::{
     ErasureOrder, ErasureRequest, ErasureStarted, ErasureStatus, Found, FoundClass, LateOrder, MemberErasure,
 };
 pub use evidence::{CheckpointLog, CheckpointStatus, Evidence, WitnessStatus};
-pub use failure::ClusterFailure;
+pub use failure::{ClusterFailure, FailureKind, fail};
 pub use health::{BackupSchedule, CertificateStatus, ProblemStatus};
 pub use id_prefix::find_by_prefix;
 pub use join::{

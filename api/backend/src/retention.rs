@@ -5,7 +5,7 @@ use vigil_model::limits::{CONTROL_REASON_BYTES_MAX, HOLD_FILTER_BYTES_MAX, NAME_
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
 
-use crate::{Access, Boxed, ClusterFailure, mask_secrets};
+use crate::{Access, Boxed, ClusterFailure, FailureKind, mask_secrets};
 
 /// A node's legal holds and retention status.
 pub trait RetentionBackend: Send + Sync + 'static {
@@ -233,7 +233,12 @@ fn time(name: &str, text: Option<&str>) -> Result<Option<Timestamp>, ClusterFail
 }
 
 fn wrong(code: &str, message: &str, hint: &str) -> ClusterFailure {
-    ClusterFailure { code: code.to_owned(), status: 400, message: message.to_owned(), hint: hint.to_owned() }
+    ClusterFailure {
+        code: code.to_owned(),
+        kind: FailureKind::Invalid,
+        message: message.to_owned(),
+        hint: hint.to_owned(),
+    }
 }
 
 #[cfg(test)]

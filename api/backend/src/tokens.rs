@@ -6,7 +6,7 @@ use vigil_model::limits::{NAME_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
 
-use crate::ClusterFailure;
+use crate::{ClusterFailure, FailureKind};
 
 /// Maximum lifetime of a token.
 const EXPIRY_SECONDS_MAX: u64 = 100 * 366 * 86_400;
@@ -175,5 +175,5 @@ fn classes(names: &[String]) -> Result<ClassSet, ClusterFailure> {
 }
 
 fn wrong(what: &str, message: String, hint: &str) -> ClusterFailure {
-    ClusterFailure { code: format!("bad_{what}"), status: 400, message, hint: hint.to_owned() }
+    ClusterFailure { code: format!("bad_{what}"), kind: FailureKind::Invalid, message, hint: hint.to_owned() }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::Request;
 use axum::http::Extensions;
-use vigil_backend::{Access, ClusterFailure};
+use vigil_backend::{Access, ClusterFailure, FailureKind};
 use vigil_crdt::control::{Role, Scope};
 use vigil_ingest::WriteFilter;
 use vigil_model::{Class, ClassSet, Timestamp};
@@ -88,7 +88,7 @@ pub(crate) fn unlimited(access: &Access) -> Result<(), Failure> {
 fn scope_limited(access: &Access) -> Failure {
     Failure::Cluster(ClusterFailure {
         code: "scope_limited".to_owned(),
-        status: 403,
+        kind: FailureKind::Forbidden,
         message: format!("`{}` has a limited scope, but this endpoint requires access to all events", access.name),
         hint: "use a token without a filter and without classes".to_owned(),
     })

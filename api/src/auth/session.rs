@@ -1,7 +1,7 @@
 //! Derives the access of a signed-in user from a session.
 
 use vigil_accounts::{Grant, Mark, PersonId, Session};
-use vigil_backend::{Access, Backend};
+use vigil_backend::{Access, Backend, FailureKind};
 use vigil_crdt::control::Role;
 use vigil_model::ClassSet;
 
@@ -19,7 +19,14 @@ pub(crate) fn caller_name(person: PersonId) -> String {
 /// Returns a session's access on a route that requires `need`. Only roles that satisfy it count, so the scope of one
 /// role never widens another.
 pub(crate) fn access(backend: &dyn Backend, text: &str, need: Need) -> Result<Access, Failure> {
-    let ended = || refusal(401, "session_ended", "the session has expired or was ended", "sign in again: vigil login");
+    let ended = || {
+        refusal(
+            FailureKind::Unauthenticated,
+            "session_ended",
+            "the session has expired or was ended",
+            "sign in again: vigil login",
+        )
+    };
     let store = backend.accounts().ok_or_else(ended)?;
     let is_open = |session: &Session| !store.is_set(&Mark::signed_out(session.person, session.id));
     let session = store.verify(text).filter(is_open).ok_or_else(ended)?;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
-use vigil_backend::{ClusterFailure, ContainsSecret, mask_secrets};
+use vigil_backend::{ClusterFailure, ContainsSecret, FailureKind, fail, mask_secrets};
 use vigil_crdt::control::Role;
 use vigil_index::MemoryExceeded;
 use vigil_model::limits::{IDEMPOTENCY_KEY_BYTES_MAX, INGEST_REQUESTS_MAX, KEYED_REQUEST_BYTES_MAX, TAILS_MAX};
@@ -208,7 +208,7 @@ impl Failure {
             Failure::RateLimited { .. } => (StatusCode::TOO_MANY_REQUESTS, "rate_limited"),
             Failure::Request(_) => (StatusCode::BAD_REQUEST, "bad_request"),
             Failure::Secret => (StatusCode::BAD_REQUEST, "secret_in_request"),
-            Failure::Cluster(failure) => (cluster_status(failure.status), "cluster"),
+            Failure::Cluster(failure) => (status_of(failure.kind), "cluster"),
             Failure::Internal(_) => (StatusCode::INTERNAL_SERVER_ERROR, "internal"),
         }
     }
@@ -382,8 +382,8 @@ impl From<ContainsSecret> for Failure {
 }
 
 /// Builds an error response. It is written to the audit log, so it must not contain a name or an address.
-pub(crate) fn refusal(status: u16, code: &str, message: &str, hint: &str) -> Failure {
-    ClusterFailure { code: code.to_owned(), status, message: message.to_owned(), hint: hint.to_owned() }.into()
+pub(crate) fn refusal(kind: FailureKind, code: &str, message: &str, hint: &str) -> Failure {
+    fail(kind, code, message, hint).into()
 }
 
 fn refusal_kind(refusal: &Refusal) -> (StatusCode, &'static str) {
@@ -397,10 +397,23 @@ fn refusal_kind(refusal: &Refusal) -> (StatusCode, &'static str) {
     }
 }
 
-/// Validates the status that the node chose for a failure. Anything but an error status is a bug and becomes 500.
-fn cluster_status(status: u16) -> StatusCode {
-    let known = StatusCode::from_u16(status).ok().filter(|status| status.is_client_error() || status.is_server_error());
-    known.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
+/// Returns the HTTP status of a failure that the node reports.
+fn status_of(kind: FailureKind) -> StatusCode {
+    match kind {
+        FailureKind::Invalid => StatusCode::BAD_REQUEST,
+        FailureKind::Unauthenticated => StatusCode::UNAUTHORIZED,
+        FailureKind::Forbidden => StatusCode::FORBIDDEN,
+        FailureKind::NotFound => StatusCode::NOT_FOUND,
+        FailureKind::Conflict => StatusCode::CONFLICT,
+        FailureKind::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
+        FailureKind::Incomplete => StatusCode::UNPROCESSABLE_ENTITY,
+        FailureKind::Busy => StatusCode::TOO_MANY_REQUESTS,
+        FailureKind::Internal => StatusCode::INTERNAL_SERVER_ERROR,
+        FailureKind::Upstream => StatusCode::BAD_GATEWAY,
+        FailureKind::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
+        FailureKind::Timeout => StatusCode::GATEWAY_TIMEOUT,
+        FailureKind::NoSpace => StatusCode::INSUFFICIENT_STORAGE,
+    }
 }
 
 fn known_parameters(known: &[&str]) -> String {

@@ -7,7 +7,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::Response;
 use futures::StreamExt;
-use vigil_backend::{ArchiveImport, ArchiveSelection, ClusterFailure, Imported, read_time};
+use vigil_backend::{ArchiveImport, ArchiveSelection, ClusterFailure, FailureKind, Imported, read_time};
 use vigil_crdt::archive::{ArchiveError, Decoder, Item};
 use vigil_model::limits::ARCHIVE_BYTES_MAX;
 use vigil_model::{Class, ClassSet, Epoch, LogId, NodeId, Timestamp};
@@ -122,7 +122,7 @@ fn begun(intake: &mut Option<Box<dyn ArchiveImport>>) -> &mut dyn ArchiveImport 
 fn bad(error: ArchiveError) -> Failure {
     Failure::Cluster(ClusterFailure {
         code: "bad_archive".to_owned(),
-        status: 400,
+        kind: FailureKind::Invalid,
         message: error.to_string(),
         hint: "blocks imported before the error are kept; importing them again has no effect".to_owned(),
     })

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{Backend, BackupBackend, BackupRequest, ClusterFailure};
+use vigil_backend::{Backend, BackupBackend, BackupRequest, ClusterFailure, FailureKind};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
@@ -44,7 +44,7 @@ pub(crate) async fn redundancy(State(app): State<Arc<App>>, request: Request) ->
 pub(crate) fn backups_of(backend: &dyn Backend) -> Result<Arc<dyn BackupBackend>, ClusterFailure> {
     backend.backups().ok_or_else(|| ClusterFailure {
         code: "not_supported".to_owned(),
-        status: 404,
+        kind: FailureKind::NotFound,
         message: "this node does not support backups or archives".to_owned(),
         hint: String::new(),
     })

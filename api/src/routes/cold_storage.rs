@@ -6,7 +6,7 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use axum::routing::{get, post};
-use vigil_backend::{ClusterFailure, ColdStorage, TierReport, VerifyObject};
+use vigil_backend::{ClusterFailure, ColdStorage, FailureKind, TierReport, VerifyObject};
 
 use crate::app::App;
 use crate::auth::need::Need;
@@ -41,7 +41,7 @@ fn cold_storage_of(app: &App) -> Result<Arc<dyn ColdStorage>, Failure> {
     app.backend.cold_storage().ok_or_else(|| {
         Failure::Cluster(ClusterFailure {
             code: "no_archive".to_owned(),
-            status: 404,
+            kind: FailureKind::NotFound,
             message: "this node has no cold storage".to_owned(),
             hint: "ask another node".to_owned(),
         })

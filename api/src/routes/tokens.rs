@@ -6,7 +6,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use vigil_backend::{Access, ClusterFailure, TOKEN_PREFIX, TokenRequest, TokenStatus, token_candidates};
+use vigil_backend::{Access, ClusterFailure, FailureKind, TOKEN_PREFIX, TokenRequest, TokenStatus, token_candidates};
 use vigil_crdt::control::Role;
 
 use crate::app::App;
@@ -83,7 +83,7 @@ fn by_secret(app: &App, text: &str) -> Result<String, Failure> {
         let hint =
             "it is incomplete or mistyped, was revoked, has expired, or belongs to another cluster: vigil token list"
                 .to_owned();
-        ClusterFailure { code: "unknown_token".to_owned(), status: 404, message, hint }.into()
+        ClusterFailure { code: "unknown_token".to_owned(), kind: FailureKind::NotFound, message, hint }.into()
     })
 }
 
@@ -135,5 +135,5 @@ fn keeps_an_admin(tokens: &[TokenStatus], revoked: &str) -> Result<(), Failure> 
 }
 
 fn refused(code: &str, message: String, hint: String) -> Failure {
-    ClusterFailure { code: code.to_owned(), status: 409, message, hint }.into()
+    ClusterFailure { code: code.to_owned(), kind: FailureKind::Conflict, message, hint }.into()
 }

@@ -5,7 +5,7 @@ use axum::extract::{Request, State};
 use axum::response::Response;
 use axum::routing::get;
 use tokio::sync::watch;
-use vigil_backend::WAITING_TO_JOIN;
+use vigil_backend::{FailureKind, WAITING_TO_JOIN};
 
 use crate::http::body;
 use crate::http::failure::refusal;
@@ -22,5 +22,5 @@ async fn refuse(State(reason): State<watch::Receiver<String>>, request: Request)
     let dialect = Dialect::of(&request);
     let (parts, body) = request.into_parts();
     body::refuse(&parts.headers, body).await;
-    dialect.refusal(refusal(503, WAITING_TO_JOIN, &message, "use a member meanwhile"))
+    dialect.refusal(refusal(FailureKind::Unavailable, WAITING_TO_JOIN, &message, "use a member meanwhile"))
 }

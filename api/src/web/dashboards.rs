@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use vigil_backend::{Credentials, Dashboard, WebBackend};
+use vigil_backend::{Credentials, Dashboard, FailureKind, WebBackend};
 use vigil_crdt::control::is_document;
 
 use crate::app::App;
@@ -91,7 +91,7 @@ fn open(app: &App, request: &Request) -> Result<Arc<dyn WebBackend>, Failure> {
 }
 
 fn check(app: &App, id: &str, dashboard: &Value) -> Result<(), Failure> {
-    let invalid = |message: &str| refusal(400, "bad_dashboard", message, "nothing was saved");
+    let invalid = |message: &str| refusal(FailureKind::Invalid, "bad_dashboard", message, "nothing was saved");
     if !is_document(id) {
         return Err(invalid("the id of a dashboard has 1 to 128 ASCII letters, digits, `-`, `_` or `.`"));
     }
@@ -102,14 +102,16 @@ fn check(app: &App, id: &str, dashboard: &Value) -> Result<(), Failure> {
     let text = dashboard.to_string();
     if text.len() > CONTENT_BYTES_MAX {
         let message = format!("the dashboard has {} bytes; the limit is {CONTENT_BYTES_MAX}", text.len());
-        return Err(refusal(413, "too_large", &message, "split it into several"));
+        return Err(refusal(FailureKind::TooLarge, "too_large", &message, "split it into several"));
     }
     Ok(Credentials::of(&*app.backend).refuse(&format!("{id} {text}"))?)
 }
 
 async fn find(backend: &dyn WebBackend, id: &str) -> Result<Arc<Dashboard>, Failure> {
     let found = backend.dashboards().await?.into_iter().find(|dashboard| dashboard.id == id);
-    found.ok_or_else(|| refusal(404, "unknown_dashboard", "there is no such dashboard", "it may have been deleted"))
+    found.ok_or_else(|| {
+        refusal(FailureKind::NotFound, "unknown_dashboard", "there is no such dashboard", "it may have been deleted")
+    })
 }
 
 async fn details(backend: &dyn WebBackend, id: &str) -> Result<Response, Failure> {

@@ -11,7 +11,7 @@ mod tools;
 use std::sync::Arc;
 
 use axum::routing::{get, post};
-use vigil_backend::WebBackend;
+use vigil_backend::{FailureKind, WebBackend};
 
 use crate::app::App;
 use crate::auth::need::Need;
@@ -40,5 +40,7 @@ pub(crate) fn routes() -> Vec<Route> {
 }
 
 fn backend(app: &App) -> Result<Arc<dyn WebBackend>, Failure> {
-    app.backend.web().ok_or_else(|| refusal(404, "no_web_interface", "this node has no web interface", ""))
+    app.backend
+        .web()
+        .ok_or_else(|| refusal(FailureKind::NotFound, "no_web_interface", "this node has no web interface", ""))
 }

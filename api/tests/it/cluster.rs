@@ -117,9 +117,10 @@ async fn a_join_that_waits_for_approval_is_accepted_only() {
 }
 
 #[tokio::test]
-async fn a_failure_without_a_status_of_its_own_is_ours() {
+async fn an_internal_failure_keeps_its_code() {
     let node = node();
-    node.fake.others(|others| others.failure = Some(vigil_backend::ClusterFailure { status: 0, ..used_ticket() }));
+    let failure = vigil_backend::ClusterFailure { kind: vigil_backend::FailureKind::Internal, ..used_ticket() };
+    node.fake.others(|others| others.failure = Some(failure));
     assert_eq!(send(&node, "POST", "/v1/leave", "").await.code(), (500, "ticket_used".to_owned()));
 }
 

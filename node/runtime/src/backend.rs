@@ -8,9 +8,10 @@ use crossbeam_channel::{Sender, TrySendError};
 use tokio::sync::{broadcast, oneshot};
 use vigil_backend::{
     Access, AlertBackend, Backend, BackupBackend, Boxed, ClusterFailure, ClusterStatus, Departure, ErasureOrder,
-    ErasureStarted, ErasureStatus, Handover, Invite, InviteRequest, InviteStatus, JoinOffer, JoinOfferRequest,
-    JoinRequest, JoinStatus, LogLag, Missing, PeerStatus, QueryAnswer, QueryFailure, QueryRequest, Removed, Status,
-    SubmitOptions, TailBatch, TailReceiver, TokenRequest, TokenStatus, VerifyRequest, VerifyStatus,
+    ErasureStarted, ErasureStatus, FailureKind, Handover, Invite, InviteRequest, InviteStatus, JoinOffer,
+    JoinOfferRequest, JoinRequest, JoinStatus, LogLag, Missing, PeerStatus, QueryAnswer, QueryFailure, QueryRequest,
+    Removed, Status, SubmitOptions, TailBatch, TailReceiver, TokenRequest, TokenStatus, VerifyRequest, VerifyStatus,
+    fail,
 };
 use vigil_crdt::{IdempotencyRow, LogStore, PlacedBlock, Recovered};
 use vigil_index::Row;
@@ -29,7 +30,6 @@ use super::erasure::requests::Privacy;
 use super::indexing::memory_buffer::MemoryBuffer;
 use super::integrity::audit::AuditTracker;
 use super::membership::admin_service::AdminService;
-use super::membership::changes::fail;
 use super::membership::identity::Identity;
 use super::membership::join::pass;
 use super::monitoring::metrics;
@@ -460,7 +460,9 @@ pub(super) async fn spawned<T: Send + 'static>(work: impl Future<Output = T> + S
 
 /// Turns a panic of the task into an ordinary failure.
 pub(super) fn flat<T>(done: Result<Result<T, ClusterFailure>, String>) -> Result<T, ClusterFailure> {
-    done.unwrap_or_else(|why| Err(fail(500, "internal", &why, "the node keeps running; see its log for the cause")))
+    done.unwrap_or_else(|why| {
+        Err(fail(FailureKind::Internal, "internal", &why, "the node keeps running; see its log for the cause"))
+    })
 }
 
 fn core_busy() -> Refusal {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::Request;
 use serde_json::Value;
-use vigil_backend::QueryAnswer;
+use vigil_backend::{FailureKind, QueryAnswer};
 use vigil_model::limits::EXTRA_FILTERS_MAX;
 use vigil_model::{Class, Timestamp};
 use vigil_query::{FieldTest, Filter, ParseOptions, Pipe, Query, Set, TimeRange, logsql};
@@ -98,7 +98,12 @@ impl Args {
         match &answer.answer.partial_reason {
             Some(reason) if !self.allows_partial => {
                 let hint = "narrow the query, or accept a part with allow_partial_response=1";
-                Err(refusal(422, "partial_result", &format!("the result would be incomplete: {reason}"), hint))
+                Err(refusal(
+                    FailureKind::Incomplete,
+                    "partial_result",
+                    &format!("the result would be incomplete: {reason}"),
+                    hint,
+                ))
             }
             _ => Ok(()),
         }

@@ -1,7 +1,7 @@
 //! Validates the role and scope that a request gives to a user or a group.
 
 use vigil_accounts::Grant;
-use vigil_backend::TokenRequest;
+use vigil_backend::{FailureKind, TokenRequest};
 use vigil_model::Timestamp;
 
 use crate::http::failure::{Failure, refusal};
@@ -14,7 +14,8 @@ pub(super) fn grant(
     now: Timestamp,
 ) -> Result<Option<Grant>, Failure> {
     let Some(role) = role.filter(|role| *role != "none") else {
-        let needless = refusal(400, "bad_scope", "`classes` and `filter` require a role", "name a role");
+        let needless =
+            refusal(FailureKind::Invalid, "bad_scope", "`classes` and `filter` require a role", "name a role");
         return if classes.is_none() && filter.is_empty() { Ok(None) } else { Err(needless) };
     };
     let order = TokenRequest { name: "-".to_owned(), role: role.to_owned(), for_s: None, classes, filter }.read(now)?;

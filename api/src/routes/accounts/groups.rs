@@ -7,7 +7,7 @@ use axum::http::{Method, StatusCode};
 use axum::response::Response;
 use serde_json::json;
 use vigil_accounts::{Directory, Edit, Group, GroupId, GroupSettings};
-use vigil_backend::{Credentials, GrantStatus, GroupRequest, GroupStatus};
+use vigil_backend::{Credentials, FailureKind, GrantStatus, GroupRequest, GroupStatus};
 use vigil_model::Timestamp;
 use vigil_model::limits::NAME_BYTES_MAX;
 
@@ -31,13 +31,19 @@ fn lookup<'a>(directory: &'a Directory, text: &str) -> Result<Option<&'a Group>,
     let mut found = directory.groups().filter(|group| group.settings.name == text || group.id.to_string() == text);
     match (found.next(), found.next()) {
         (group, None) => Ok(group),
-        _ => Err(refusal(409, "ambiguous", "several groups have this name", "name one by its id: vigil group list")),
+        _ => Err(refusal(
+            FailureKind::Conflict,
+            "ambiguous",
+            "several groups have this name",
+            "name one by its id: vigil group list",
+        )),
     }
 }
 
 pub(super) fn find<'a>(directory: &'a Directory, text: &str) -> Result<&'a Group, Failure> {
-    lookup(directory, text)?
-        .ok_or_else(|| refusal(404, "unknown_group", "there is no such group", "see: vigil group list"))
+    lookup(directory, text)?.ok_or_else(|| {
+        refusal(FailureKind::NotFound, "unknown_group", "there is no such group", "see: vigil group list")
+    })
 }
 
 fn status(group: &Group, directory: &Directory, now: Timestamp) -> GroupStatus {
@@ -84,7 +90,7 @@ fn check(name: &str, external: &[String]) -> Result<(), Failure> {
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.');
     if !(1..=NAME_BYTES_MAX).contains(&name.len()) || !name.bytes().all(fits) {
         return Err(refusal(
-            400,
+            FailureKind::Invalid,
             "bad_name",
             "this is not a valid name of a group",
             "1 to 63 ASCII letters, digits, `-`, `_` or `.`",
@@ -93,7 +99,7 @@ fn check(name: &str, external: &[String]) -> Result<(), Failure> {
     let is_name = |name: &String| (1..=EXTERNAL_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control);
     if external.len() > EXTERNAL_MAX || !external.iter().all(is_name) {
         let hint = format!("at most {EXTERNAL_MAX} names of 1 to {EXTERNAL_BYTES_MAX} bytes");
-        return Err(refusal(400, "bad_external", "invalid provider group names", &hint));
+        return Err(refusal(FailureKind::Invalid, "bad_external", "invalid provider group names", &hint));
     }
     Ok(())
 }

@@ -9,7 +9,9 @@ use tokio::sync::Mutex;
 use vigil_accounts::{
     Directory, Edit, FACTS_KIND, Grant, GroupId, MARKS_KIND, Mark, PROFILE_TOPIC, Person, PersonId, Profile, Session,
 };
-use vigil_backend::{AccountReport, AccountStore, Backend, SignedIn, TokenRequest, TokenStatus, UserStatus};
+use vigil_backend::{
+    AccountReport, AccountStore, Backend, FailureKind, SignedIn, TokenRequest, TokenStatus, UserStatus,
+};
 use vigil_crdt::control::Role;
 use vigil_model::RequestId;
 
@@ -62,12 +64,13 @@ impl Accounts {
             Err(_) => directory.people().filter(|person| person.profile.as_ref().is_some_and(is_called)).collect(),
         };
         found.sort_by_key(|person| (person.created, person.id));
-        let unknown = || refusal(404, "unknown_user", "there is no such user", "see: vigil user list");
+        let unknown =
+            || refusal(FailureKind::NotFound, "unknown_user", "there is no such user", "see: vigil user list");
         let first = *found.first().filter(|_| !text.is_empty()).ok_or_else(unknown)?;
         let same = directory.duplicates(first);
         if found.iter().any(|person| !same.contains(&person.id)) {
             return Err(refusal(
-                409,
+                FailureKind::Conflict,
                 "ambiguous",
                 "several users have this name",
                 "name one by its id: vigil user list",
@@ -94,7 +97,12 @@ impl Accounts {
     pub(crate) async fn create_first(&self, profile: Profile, data: Data) -> Result<PersonId, Failure> {
         let _writing = self.writing.lock().await;
         if !self.directory().is_empty() {
-            return Err(refusal(409, "already_set_up", "there are users already", "sign in: vigil login"));
+            return Err(refusal(
+                FailureKind::Conflict,
+                "already_set_up",
+                "there are users already",
+                "sign in: vigil login",
+            ));
         }
         self.check(&profile, None)?;
         let id = self.add(profile, Some(Grant::admin()), &[], data).await?;
@@ -127,7 +135,12 @@ impl Accounts {
         // An unreadable account may be this person's, and may be disabled.
         if directory.people().any(|person| person.profile.is_none() && !person.erased) {
             let hint = "wait until it is in sync; or erase the accounts that `vigil user list` shows as unreadable";
-            return Err(refusal(503, "account_unreadable", "this node cannot read all accounts", hint));
+            return Err(refusal(
+                FailureKind::Unavailable,
+                "account_unreadable",
+                "this node cannot read all accounts",
+                hint,
+            ));
         }
         self.check_guarded()?;
         self.add(profile, None, &[], Vec::new()).await
@@ -136,14 +149,19 @@ impl Accounts {
     /// Fails unless an administrator exists, because the first user ends access without credentials.
     fn check_guarded(&self) -> Result<(), Failure> {
         let hint = "make one with `vigil user setup`, or a token with `vigil token create NAME --role admin`";
-        let refused = refusal(409, "first_user", "there is no administrator yet", hint);
+        let refused = refusal(FailureKind::Conflict, "first_user", "there is no administrator yet", hint);
         if self.backend.has_tokens() { Ok(()) } else { Err(refused) }
     }
 
     fn check(&self, profile: &Profile, own: Option<PersonId>) -> Result<(), Failure> {
-        profile.check().map_err(|why| refusal(400, "bad_profile", why, "nothing was changed"))?;
+        profile.check().map_err(|why| refusal(FailureKind::Invalid, "bad_profile", why, "nothing was changed"))?;
         if self.directory().local(&profile.name).is_some_and(|other| Some(other.id) != own) {
-            return Err(refusal(409, "name_taken", "another user has this login name", "choose another name"));
+            return Err(refusal(
+                FailureKind::Conflict,
+                "name_taken",
+                "another user has this login name",
+                "choose another name",
+            ));
         }
         Ok(())
     }
@@ -191,7 +209,7 @@ impl Accounts {
         let is_admin = |token: &TokenStatus| token.role == Role::Admin.name() && token.state == "good";
         if self.has_admin(&before) && !self.has_admin(&after) && !self.backend.tokens().iter().any(is_admin) {
             let hint = "make another first: `vigil user role USER admin`, or `vigil token create NAME --role admin`";
-            return Err(refusal(409, "last_admin", "this would leave no administrator", hint));
+            return Err(refusal(FailureKind::Conflict, "last_admin", "this would leave no administrator", hint));
         }
         Ok(self.store.change(FACTS_KIND, changes).await?)
     }
@@ -214,8 +232,14 @@ impl Accounts {
 
     /// Reads personal data. An error means that data exists, so it must not be treated as absent.
     pub(crate) fn read<T: DeserializeOwned>(&self, person: PersonId, topic: &str) -> Result<Option<T>, Failure> {
-        let unknown =
-            |_| refusal(503, "account_unreadable", "this account was written by a newer release", "upgrade this node");
+        let unknown = |_| {
+            refusal(
+                FailureKind::Unavailable,
+                "account_unreadable",
+                "this account was written by a newer release",
+                "upgrade this node",
+            )
+        };
         self.store.read(person, topic)?.map(|bytes| serde_json::from_slice(&bytes).map_err(unknown)).transpose()
     }
 

@@ -7,7 +7,7 @@ use axum::http::{StatusCode, header};
 use axum::response::Response;
 use serde_json::json;
 use vigil_accounts::{Method, PersonId, Session, SessionId};
-use vigil_backend::SignedIn;
+use vigil_backend::{FailureKind, SignedIn};
 use vigil_model::Timestamp;
 
 use crate::app::App;
@@ -49,7 +49,7 @@ pub(crate) async fn sign_in(app: &App, act: AuditedAction, proof: Proof) -> Resu
 /// Returns the error used for every failed sign-in, so that it does not reveal which accounts exist.
 pub(crate) fn sign_in_failed() -> Failure {
     let hint = "check what you entered; an administrator can tell whether the account is disabled";
-    refusal(401, "sign_in_failed", "the sign-in failed", hint)
+    refusal(FailureKind::Unauthenticated, "sign_in_failed", "the sign-in failed", hint)
 }
 
 /// Returns the session of a request to a route with [`Need::Person`].

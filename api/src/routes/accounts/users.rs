@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::json;
 use vigil_accounts::{Edit, Grant, PersonId, Profile};
-use vigil_backend::{GrantStatus, ProfileRequest, RoleRequest, UserRequest, UserStatus};
+use vigil_backend::{FailureKind, GrantStatus, ProfileRequest, RoleRequest, UserRequest, UserStatus};
 
 use super::grant::grant;
 use super::{groups, session_of};
@@ -112,7 +112,7 @@ pub(super) async fn profile(State(app): State<Arc<App>>, Path(user): Path<String
     let person = accounts.find(&user)?;
     let Some(old) = person.profile.filter(|profile| profile.external.is_none()) else {
         let hint = "the profile of a company account comes from its provider at each sign-in";
-        return Err(refusal(409, "not_local", "this is not a local account", hint));
+        return Err(refusal(FailureKind::Conflict, "not_local", "this is not a local account", hint));
     };
     let profile = Profile {
         name: wanted.name.unwrap_or(old.name),

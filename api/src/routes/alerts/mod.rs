@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use axum::extract::Request;
 use axum::routing::{delete, get};
-use vigil_backend::{Access, AlertBackend, ClusterFailure};
+use vigil_backend::{Access, AlertBackend, ClusterFailure, FailureKind};
 use vigil_model::limits::ANSWER_ROWS_MAX;
 
 use crate::app::App;
@@ -52,7 +52,7 @@ pub(crate) fn routes() -> Vec<Route> {
 fn not_running() -> ClusterFailure {
     ClusterFailure {
         code: "no_alerts".to_owned(),
-        status: 503,
+        kind: FailureKind::Unavailable,
         message: "alerts are not running on this node".to_owned(),
         hint: "ask another node of the cluster".to_owned(),
     }

@@ -10,6 +10,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use vigil_accounts::PersonId;
+use vigil_backend::FailureKind;
 
 use super::invitation::check_password;
 use super::login::start_session;
@@ -57,7 +58,7 @@ impl OwnAccountRequest {
 fn load(app: &App, id: PersonId) -> Result<Account, Failure> {
     let hint = "the password and second factor of a company account are managed by the company";
     Account::load(app.accounts()?, id)?
-        .ok_or_else(|| refusal(409, "not_local", "this account has no password here", hint))
+        .ok_or_else(|| refusal(FailureKind::Conflict, "not_local", "this account has no password here", hint))
 }
 
 /// `GET /v1/account/factors`
@@ -136,7 +137,7 @@ pub(super) async fn enable_totp(app: &App, account: &mut Account, code: &str) ->
 
 fn not_begun() -> Failure {
     refusal(
-        409,
+        FailureKind::Conflict,
         "not_begun",
         "no second factor is being set up on this node",
         "start again and finish within ten minutes",
@@ -149,7 +150,7 @@ pub(super) async fn begin_passkey(State(app): State<Arc<App>>, request: Request)
     let challenge = new_id()?;
     let ceremony = ceremony(&app, &challenge).ok_or_else(|| {
         refusal(
-            409,
+            FailureKind::Conflict,
             "public_url_needed",
             "a passkey is bound to a host name",
             "set web.public_url to an address with one",
@@ -184,7 +185,7 @@ pub(super) async fn add_passkey(State(app): State<Arc<App>>, request: Request) -
         passkeys.retain(|key| key.id != order.credential.id);
         if passkeys.len() >= PASSKEYS_MAX {
             return Err(refusal(
-                409,
+                FailureKind::Conflict,
                 "too_many_passkeys",
                 "the account has the maximum number of passkeys",
                 "remove one",
@@ -225,11 +226,22 @@ pub(super) async fn remove_factor(State(app): State<Arc<App>>, request: Request)
         None => drop(factors.totp.take_if(|_| order.factor == "totp").ok_or_else(no_such_factor)?),
     }
     if factors.is_empty() && app.options.second_factor_required {
-        return Err(refusal(409, "last_factor", "this node requires a second factor", "add another one first").into());
+        return Err(refusal(
+            FailureKind::Conflict,
+            "last_factor",
+            "this node requires a second factor",
+            "add another one first",
+        )
+        .into());
     }
     Ok(own.changed(&app, account.save_factors(app.accounts()?).await).await?)
 }
 
 fn no_such_factor() -> Failure {
-    refusal(404, "no_such_factor", "the account has no such second factor", "`vigil account show` lists them")
+    refusal(
+        FailureKind::NotFound,
+        "no_such_factor",
+        "the account has no such second factor",
+        "`vigil account show` lists them",
+    )
 }

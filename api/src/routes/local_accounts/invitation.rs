@@ -9,7 +9,7 @@ use axum::response::Response;
 use serde::Deserialize;
 use serde_json::json;
 use vigil_accounts::{Method, PersonId, Profile};
-use vigil_backend::{Backend, INVITATION_PREFIX as PREFIX};
+use vigil_backend::{Backend, FailureKind, INVITATION_PREFIX as PREFIX};
 use vigil_model::{Hash, Timestamp};
 
 use super::proof::Caller;
@@ -28,8 +28,9 @@ const VALID_USUAL_S: u32 = 3 * 86_400;
 const VALID_MAX_S: u32 = 14 * 86_400;
 
 pub(super) fn check_password(password: &str, name: &str) -> Result<(), Failure> {
-    password::check(password, name)
-        .map_err(|why| refusal(400, "weak_password", why, "use a password manager, or several unrelated words"))
+    password::check(password, name).map_err(|why| {
+        refusal(FailureKind::Invalid, "weak_password", why, "use a password manager, or several unrelated words")
+    })
 }
 
 #[derive(Deserialize)]
@@ -101,10 +102,10 @@ pub(super) async fn invite(
     let person = accounts.find(&user)?;
     let expires = app.backend.now().plus_millis(i64::from(valid_s) * 1_000);
     let invited = if local_name(&person).is_none() || !person.is_active() {
-        Err(refusal(409, "not_local", "only a local account that is enabled can be invited", ""))
+        Err(refusal(FailureKind::Conflict, "not_local", "only a local account that is enabled can be invited", ""))
     } else if by == Some(person.id) {
         Err(refusal(
-            409,
+            FailureKind::Conflict,
             "own_account",
             "this would sign you out and void your password",
             "use `vigil account password`",
@@ -193,5 +194,10 @@ fn hash(invitation: &str) -> String {
 
 fn invalid() -> Failure {
     let message = "the invitation is mistyped, used, replaced or expired, or has not reached this node yet";
-    refusal(401, "wrong_invitation", message, "an administrator makes a new one with `vigil user reset NAME`")
+    refusal(
+        FailureKind::Unauthenticated,
+        "wrong_invitation",
+        message,
+        "an administrator makes a new one with `vigil user reset NAME`",
+    )
 }

@@ -7,6 +7,7 @@ use axum::response::Response;
 use serde::Deserialize;
 use serde_json::json;
 use vigil_accounts::Method;
+use vigil_backend::FailureKind;
 
 use super::account::{enable_totp, offer_totp};
 use super::proof::{Caller, Claim, Device, GivenCredentials, Proved, Refused};
@@ -41,7 +42,12 @@ pub(super) async fn login(State(app): State<Arc<App>>, request: Request) -> Resu
         if code.is_empty() {
             caller.unfinished(&app, proved.account.id).await;
             let hint = "add `totp` to an authenticator app, and send the request again with its `code`";
-            let failure = refusal(401, "second_factor_setup", "this node requires a second factor", hint);
+            let failure = refusal(
+                FailureKind::Unauthenticated,
+                "second_factor_setup",
+                "this node requires a second factor",
+                hint,
+            );
             return Err(Refused { failure, next: Some(("totp", offer_totp(&app, &proved.account)?)) });
         }
         let act = caller.act.clone().named("user.totp.add").signing_in(person, Method::Password);

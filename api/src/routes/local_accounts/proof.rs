@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::sync::MutexGuard;
 use vigil_accounts::{Method, PersonId};
+use vigil_backend::FailureKind;
 
 use super::passkey::{Ceremony, Credential};
 use super::stored::{Account, Totp, new_id};
@@ -191,7 +192,8 @@ fn second_factor_needed(app: &App, account: &Account) -> Result<Refused, Failure
     let options = ceremony(app, &challenge).and_then(|ceremony| ceremony.request_options(&account.factors.passkeys));
     Pending::LoginChallenge.put(app, account.generation(), &challenge);
     let hint = "send the request again with `code` (a one-time code or a recovery code) or `passkey`";
-    let failure = refusal(401, "second_factor_needed", "this account has a second factor", hint);
+    let failure =
+        refusal(FailureKind::Unauthenticated, "second_factor_needed", "this account has a second factor", hint);
     Ok(Refused {
         failure,
         next: Some(("second_factor", json!({"totp": account.factors.totp.is_some(), "passkey": options}))),
@@ -227,5 +229,10 @@ async fn spend(app: &App, account: &Account, mark: Option<String>) -> Result<(),
 
 pub(super) fn wrong_factor() -> Failure {
     let hint = "each code works once: wait for the next one, and check the clocks of phone and node";
-    refusal(401, "wrong_second_factor", "the second factor is wrong, expired or already used", hint)
+    refusal(
+        FailureKind::Unauthenticated,
+        "wrong_second_factor",
+        "the second factor is wrong, expired or already used",
+        hint,
+    )
 }

@@ -7,7 +7,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_backend::{
-    ClusterFailure, Credentials, RuleEdit, RuleEnable, RuleSwitch, RuleText, RulesRequest, RulesStored,
+    ClusterFailure, Credentials, FailureKind, RuleEdit, RuleEnable, RuleSwitch, RuleText, RulesRequest, RulesStored,
 };
 use vigil_model::limits::RULES_REQUEST_BYTES_MAX;
 
@@ -77,7 +77,12 @@ fn whole(stored: RulesStored) -> Result<RulesStored, ClusterFailure> {
 }
 
 fn wrong(code: &str, message: &str, hint: &str) -> ClusterFailure {
-    ClusterFailure { code: code.to_owned(), status: 400, message: message.to_owned(), hint: hint.to_owned() }
+    ClusterFailure {
+        code: code.to_owned(),
+        kind: FailureKind::Invalid,
+        message: message.to_owned(),
+        hint: hint.to_owned(),
+    }
 }
 
 /// `POST /v1/rules/{rule}/enable`

@@ -1,5 +1,6 @@
 //! The identity that single sign-on yields, and its errors.
 
+use vigil_backend::FailureKind;
 use vigil_model::Timestamp;
 
 use crate::http::failure::{Failure, refusal};
@@ -42,14 +43,18 @@ impl SsoError {
 /// Details about the company's servers go to the node's log, not to the unauthenticated client.
 impl From<SsoError> for Failure {
     fn from(error: SsoError) -> Failure {
-        let (status, code, message) = match &error {
+        let (kind, code, message) = match &error {
             SsoError::Refused(why) => {
-                return refusal(401, "sso_refused", why, "try again, or ask an administrator");
+                return refusal(FailureKind::Unauthenticated, "sso_refused", why, "try again, or ask an administrator");
             }
-            SsoError::Unreachable(_) => (503, "sso_unreachable", "the identity provider cannot be reached"),
-            SsoError::Provider(_) => (502, "sso_provider", "the identity provider's answer cannot be used"),
+            SsoError::Unreachable(_) => {
+                (FailureKind::Unavailable, "sso_unreachable", "the identity provider cannot be reached")
+            }
+            SsoError::Provider(_) => {
+                (FailureKind::Upstream, "sso_provider", "the identity provider's answer cannot be used")
+            }
         };
         tracing::warn!(%error, "single sign-on failed");
-        refusal(status, code, message, "local accounts still work; an administrator sees why with `vigil sso test`")
+        refusal(kind, code, message, "local accounts still work; an administrator sees why with `vigil sso test`")
     }
 }

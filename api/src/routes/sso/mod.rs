@@ -26,7 +26,7 @@ use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use vigil_accounts::{External, Method, PersonId, Profile};
-use vigil_backend::{SignedIn, SsoCheck, SsoReport};
+use vigil_backend::{FailureKind, SignedIn, SsoCheck, SsoReport};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
@@ -231,7 +231,12 @@ async fn account(app: &App, identity: &Identity) -> Result<PersonId, Failure> {
         let hint = format!(
             "groups that the provider reports: {count}; an administrator maps one with `vigil group set --external`"
         );
-        return Err(refusal(403, "sso_no_group", "none of your groups has access to this cluster", &hint));
+        return Err(refusal(
+            FailureKind::Forbidden,
+            "sso_no_group",
+            "none of your groups has access to this cluster",
+            &hint,
+        ));
     }
     let name = identity.name.as_ref().or(identity.email.as_ref()).unwrap_or(&identity.subject).clone();
     let email = identity.email.clone().unwrap_or_default();
@@ -240,7 +245,7 @@ async fn account(app: &App, identity: &Identity) -> Result<PersonId, Failure> {
 
 fn not_set_up(section: &str) -> Failure {
     let hint = format!("an administrator sets `sso.{section}`: see the guide on single sign-on");
-    refusal(404, "sso_not_set_up", "this node does not offer this way to sign in", &hint)
+    refusal(FailureKind::NotFound, "sso_not_set_up", "this node does not offer this way to sign in", &hint)
 }
 
 fn now_s(app: &App) -> i64 {

@@ -10,6 +10,7 @@ use data_encoding::BASE64URL_NOPAD;
 use serde::Deserialize;
 use serde_json::json;
 use vigil_accounts::Method;
+use vigil_backend::FailureKind;
 use vigil_model::limits::CLUSTER_REQUEST_BYTES_MAX;
 
 use super::identity::SsoError;
@@ -89,7 +90,12 @@ async fn finish(app: Arc<App>, request: Request) -> Result<Response, Failure> {
         }
         (None, _) => {
             let hint = "start again at the node's public address and with cookies allowed";
-            Err(refusal(401, "sso_refused", "this browser did not begin this sign-in, or took too long", hint))
+            Err(refusal(
+                FailureKind::Unauthenticated,
+                "sso_refused",
+                "this browser did not begin this sign-in, or took too long",
+                hint,
+            ))
         }
     };
     let signed_in = sign_in.finish(identity).await?;

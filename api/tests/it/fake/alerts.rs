@@ -7,8 +7,8 @@ use std::sync::Mutex;
 use tokio::sync::broadcast;
 use vigil_backend::{
     AlertBackend, Boxed, Change, ClusterFailure, Decision, DecisionOrder, DeliveryStatus, DestinationStatus,
-    IncidentFilter, IncidentStatus, IncidentStory, RiskStatus, SilenceOrder, SilenceStatus, TimelineEntryStatus,
-    find_by_prefix,
+    FailureKind, IncidentFilter, IncidentStatus, IncidentStory, RiskStatus, SilenceOrder, SilenceStatus,
+    TimelineEntryStatus, find_by_prefix,
 };
 
 use super::NOW;
@@ -101,7 +101,12 @@ impl Alerts {
         if let Some(wrong) = order.tests.iter().find(|test| !test.contains('=')) {
             let message = format!("`{wrong}` is no test of a label");
             let hint = "write host=\"web1\"".to_owned();
-            return Err(ClusterFailure { code: "bad_label_test".to_owned(), status: 400, message, hint });
+            return Err(ClusterFailure {
+                code: "bad_label_test".to_owned(),
+                kind: FailureKind::Invalid,
+                message,
+                hint,
+            });
         }
         let mut silences = self.silences.lock().expect("no test panics with the lock");
         let silence = SilenceStatus {

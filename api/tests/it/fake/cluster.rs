@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use vigil_backend::{
-    Access, Boxed, ClusterFailure, ClusterStatus, Invite, JoinStatus, LogEnd, LogLag, Missing, PeerStatus,
+    Access, Boxed, ClusterFailure, ClusterStatus, FailureKind, Invite, JoinStatus, LogEnd, LogLag, Missing, PeerStatus,
     TokenRequest, TokenStatus,
 };
 use vigil_crdt::control::{Role, Scope, TokenId};
@@ -44,7 +44,7 @@ pub(crate) fn site_d() -> Missing {
 pub(crate) fn used_ticket() -> ClusterFailure {
     ClusterFailure {
         code: "ticket_used".to_owned(),
-        status: 409,
+        kind: FailureKind::Conflict,
         message: "the ticket was used by site-b at 14:02".to_owned(),
         hint: "ask for another: `vigil invite`".to_owned(),
     }
@@ -149,7 +149,7 @@ pub(super) fn lag(peer: &str) -> Result<Vec<LogLag>, ClusterFailure> {
     if peer == "nobody" {
         let message = "there is no peer `nobody`".to_owned();
         let hint = "see `vigil peers`".to_owned();
-        return Err(ClusterFailure { code: "unknown_peer".to_owned(), status: 404, message, hint });
+        return Err(ClusterFailure { code: "unknown_peer".to_owned(), kind: FailureKind::NotFound, message, hint });
     }
     Ok(vec![LogLag { author: peer.to_owned(), ours: 90, theirs: Some(130), ..LogLag::default() }])
 }

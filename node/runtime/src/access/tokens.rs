@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use vigil_backend::{
-    Access, ClusterFailure, TOKEN_PREFIX, TokenOrder, TokenRequest, TokenStatus, scope_warning, token_hash,
+    Access, ClusterFailure, FailureKind, TOKEN_PREFIX, TokenOrder, TokenRequest, TokenStatus, fail, scope_warning,
+    token_hash,
 };
 use vigil_crdt::control::{Op, Scope, Token, TokenId};
 use vigil_model::Timestamp;
 
-use crate::membership::changes::{Admin, fail};
+use crate::membership::changes::Admin;
 use crate::membership::identity::random;
 use crate::membership::members::Members;
 use crate::os::clock;
@@ -27,7 +28,8 @@ impl Tokens {
     /// Creates a token. The secret appears only in the response.
     pub(crate) async fn create(&self, request: TokenRequest) -> Result<TokenStatus, ClusterFailure> {
         let order = request.read(clock::now())?;
-        let bytes: [u8; 32] = random().map_err(|error| fail(500, "internal", &error.to_string(), "try again"))?;
+        let bytes: [u8; 32] =
+            random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?;
         let secret = format!("{TOKEN_PREFIX}{}", vigil_model::ClusterId(bytes));
         self.create_with(order, secret).await
     }
@@ -90,14 +92,17 @@ impl Tokens {
         match (found.next(), found.next()) {
             (Some(token), None) => Ok(token.id),
             (Some(_), Some(_)) => Err(fail(
-                409,
+                FailureKind::Conflict,
                 "ambiguous",
                 &format!("several tokens are called `{text}`"),
                 "name one by its id: vigil token list",
             )),
-            (None, _) => {
-                Err(fail(404, "unknown_token", &format!("there is no token `{text}`"), "see: vigil token list"))
-            }
+            (None, _) => Err(fail(
+                FailureKind::NotFound,
+                "unknown_token",
+                &format!("there is no token `{text}`"),
+                "see: vigil token list",
+            )),
         }
     }
 

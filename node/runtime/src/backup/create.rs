@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
-use vigil_backend::{BackupDone, BackupProgress, BackupRequest, ClusterFailure, KnownErasure};
+use vigil_backend::{BackupDone, BackupProgress, BackupRequest, ClusterFailure, FailureKind, KnownErasure, fail};
 use vigil_crdt::CommitError;
 use vigil_crdt::control::Request;
 use vigil_model::RequestId;
@@ -21,7 +21,6 @@ use crate::backup::directory::{
     BackupError, Extra, HOME_FILE, Job, KEY_FILE, LOG_DIR, LogEnd, Manifest, Progress, Stamp, Written,
 };
 use crate::encryption;
-use crate::membership::changes::fail;
 use crate::membership::identity::NAME_FILE;
 use crate::os::clock;
 use crate::shared::Shared;
@@ -82,7 +81,12 @@ impl<'a> BackupGuard<'a> {
     fn take(shared: &'a Shared) -> Result<BackupGuard<'a>, ClusterFailure> {
         let mut slot = shared.backing_up.lock();
         if slot.is_some() {
-            return Err(fail(409, "backup_running", "a backup is already running", "wait until it is done"));
+            return Err(fail(
+                FailureKind::Conflict,
+                "backup_running",
+                "a backup is already running",
+                "wait until it is done",
+            ));
         }
         let progress = Arc::<Progress>::default();
         *slot = Some(progress.clone());
@@ -102,7 +106,7 @@ impl BackupRun<'_> {
         let began = Instant::now();
         let dest = self.dest(&request.path)?;
         if request.keep == Some(0) {
-            return Err(fail(400, "bad_keep", "at least one backup is kept", "use --keep 1 or more"));
+            return Err(fail(FailureKind::Invalid, "bad_keep", "at least one backup is kept", "use --keep 1 or more"));
         }
         let is_new = !dest.is_dir();
         let guard = BackupGuard::take(&self.service.shared)?;
@@ -146,10 +150,15 @@ impl BackupRun<'_> {
         let checkpoint = self.service.data_dir.join(CHECKPOINT_DIR);
         clean(&self.service.data_dir);
         self.service.store.checkpoint(&checkpoint).map_err(|error| match error {
-            CommitError::Full(_) => fail(507, "no_space", &error.to_string(), "free some space, then try again"),
-            CommitError::Io(_) | CommitError::Damaged(_) => {
-                fail(500, "no_checkpoint", &error.to_string(), "the node keeps running; see: vigil doctor")
+            CommitError::Full(_) => {
+                fail(FailureKind::NoSpace, "no_space", &error.to_string(), "free some space, then try again")
             }
+            CommitError::Io(_) | CommitError::Damaged(_) => fail(
+                FailureKind::Internal,
+                "no_checkpoint",
+                &error.to_string(),
+                "the node keeps running; see: vigil doctor",
+            ),
         })?;
         let reported = Some(self.service.shared.damage.lock().clone()).filter(|damage| !damage.is_empty());
         let in_files = vigil_crdt_rocksdb::verify_checksums(&checkpoint).err();
@@ -187,7 +196,9 @@ impl BackupRun<'_> {
 
     /// Validates the destination directory and returns its path.
     fn dest(&self, text: &str) -> Result<PathBuf, ClusterFailure> {
-        let wrong = |message: String| fail(400, "bad_path", &message, "name a directory of the node's machine");
+        let wrong = |message: String| {
+            fail(FailureKind::Invalid, "bad_path", &message, "name a directory of the node's machine")
+        };
         let path = Path::new(text);
         if !path.is_absolute() || path.components().any(|part| part == Component::ParentDir) {
             return Err(wrong(format!("`{text}` is not an absolute path without `..`")));
@@ -224,9 +235,9 @@ fn real(path: &Path) -> PathBuf {
 fn failed(error: &BackupError) -> ClusterFailure {
     let text = error.to_string();
     if matches!(error, BackupError::File { kind: ErrorKind::StorageFull | ErrorKind::QuotaExceeded, .. }) {
-        return fail(507, "no_space", &text, "free some space there, or name another directory");
+        return fail(FailureKind::NoSpace, "no_space", &text, "free some space there, or name another directory");
     }
-    fail(500, "backup_failed", &text, "no existing file was changed")
+    fail(FailureKind::Internal, "backup_failed", &text, "no existing file was changed")
 }
 
 #[cfg(test)]

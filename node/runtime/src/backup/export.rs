@@ -8,7 +8,7 @@ use std::sync::Arc;
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
 use tokio::sync::mpsc;
-use vigil_backend::{ArchiveSelection, ClusterFailure};
+use vigil_backend::{ArchiveSelection, ClusterFailure, FailureKind, fail};
 use vigil_crdt::archive::{Encoder, Manifest, Stretch};
 use vigil_crdt::merkle::{self, Peaks};
 use vigil_crdt::transfer::{BlockFrame, WireBody};
@@ -17,7 +17,6 @@ use vigil_model::limits::ARCHIVE_LOGS_MAX;
 use vigil_model::{BlockRef, Class, ClassSet, ClusterId, Hash, LogNumber, NodeId};
 
 use crate::headers::{held, sealed_before};
-use crate::membership::changes::fail;
 use crate::os::clock;
 use crate::retention::sealed;
 
@@ -75,7 +74,12 @@ impl Selection {
         heads.sort_by_key(|head| head.log);
         for head in heads {
             let found = stretch(&*store, &head, choice).map_err(|error| {
-                fail(500, "damaged", &error.to_string(), "the log is damaged there: vigil audit verify")
+                fail(
+                    FailureKind::Internal,
+                    "damaged",
+                    &error.to_string(),
+                    "the log is damaged there: vigil audit verify",
+                )
             })?;
             if let Some(stretch) = found {
                 stretches.insert(head.number, (stretch.first(), stretch.until));
@@ -84,14 +88,19 @@ impl Selection {
         }
         if logs.is_empty() {
             return Err(fail(
-                404,
+                FailureKind::NotFound,
                 "no_blocks",
                 "no block on this node matches the selection",
                 "see the logs: vigil cluster --full",
             ));
         }
         if logs.len() > ARCHIVE_LOGS_MAX {
-            return Err(fail(400, "too_many", "too many logs for one archive", "export a few nodes at a time: --node"));
+            return Err(fail(
+                FailureKind::Invalid,
+                "too_many",
+                "too many logs for one archive",
+                "export a few nodes at a time: --node",
+            ));
         }
         let manifest = Manifest { cluster, node, made: clock::now(), classes: choice.classes, logs };
         Ok(Selection { store, manifest, stretches })

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::Sender;
 use tokio::sync::{Semaphore, oneshot};
-use vigil_backend::{ArchiveImport, Boxed, ClusterFailure, Imported};
+use vigil_backend::{ArchiveImport, Boxed, ClusterFailure, FailureKind, Imported, fail};
 use vigil_crdt::LogStore;
 use vigil_crdt::transfer::BlockFrame;
 use vigil_gossip::Link;
@@ -17,7 +17,6 @@ use crate::backend::{blocking, flat};
 use crate::cold_storage::Repairs;
 use crate::engine::message::{CoreMessage, send_to_core};
 use crate::engine::offers::Held;
-use crate::membership::changes::fail;
 use crate::replication::pulls::{offer_of, permits};
 
 /// A link id that no transport assigns.
@@ -180,23 +179,29 @@ impl Importer {
         if !is_known {
             let message = format!("log {log} is of a node that this cluster does not know here");
             let hint = "import an archive with the control records that admit it: one of all logs";
-            return Refused { time_limit: SHORT_TIMEOUT, failure: fail(409, "unknown_author", &message, hint) };
+            return Refused {
+                time_limit: SHORT_TIMEOUT,
+                failure: fail(FailureKind::Conflict, "unknown_author", &message, hint),
+            };
         }
         if ends.is_some_and(|ends| ends <= seq) {
             let message = format!("log {log} ends before block {seq}: its author was removed, or it is forked");
             let hint = "ingest the later events as new ones: vigil export --blocks FILE --file events.ndjson, then \
                 vigil ingest";
-            return Refused { time_limit: SHORT_TIMEOUT, failure: fail(409, "log_ended", &message, hint) };
+            return Refused {
+                time_limit: SHORT_TIMEOUT,
+                failure: fail(FailureKind::Conflict, "log_ended", &message, hint),
+            };
         }
         let held = self.store.log_head(&log).map_or(0, |head| head.seq + 1);
         if held < seq {
             let message = format!("the archive has log {log} from block {seq} on, this node has it up to {held}");
             let hint = "import an archive that begins earlier first";
-            return Refused { time_limit: SHORT_TIMEOUT, failure: fail(409, "gap", &message, hint) };
+            return Refused { time_limit: SHORT_TIMEOUT, failure: fail(FailureKind::Conflict, "gap", &message, hint) };
         }
         let message = format!("block {seq} of log {log} was not accepted");
         let hint = "the node is out of space or busy: vigil status";
-        Refused { time_limit: TIME_LIMIT, failure: fail(409, "not_taken", &message, hint) }
+        Refused { time_limit: TIME_LIMIT, failure: fail(FailureKind::Conflict, "not_taken", &message, hint) }
     }
 }
 
@@ -252,5 +257,5 @@ fn held(store: &dyn LogStore, frame: &BlockFrame) -> Option<SignedHeader> {
 fn forked(frame: &BlockFrame) -> ClusterFailure {
     let message = format!("log {} is forked: the archive has another block {} than this node", frame.log, frame.seq);
     let hint = "if its author signed both, the proof has now been recorded: vigil cluster";
-    fail(409, "forked", &message, hint)
+    fail(FailureKind::Conflict, "forked", &message, hint)
 }

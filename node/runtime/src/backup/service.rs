@@ -7,7 +7,7 @@ use crossbeam_channel::Sender;
 use futures::stream::BoxStream;
 use vigil_backend::{
     ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, Boxed, ClusterFailure,
-    RebuildRequest, RebuildStatus, Redundancy,
+    FailureKind, RebuildRequest, RebuildStatus, Redundancy, fail,
 };
 use vigil_crdt::LogStore;
 use vigil_model::ClusterId;
@@ -19,7 +19,6 @@ use super::redundancy;
 use crate::backend::{blocking, flat, spawned};
 use crate::cold_storage::{ColdStorage, Repairs};
 use crate::engine::message::CoreMessage;
-use crate::membership::changes::fail;
 use crate::membership::identity::Identity;
 use crate::membership::members::{Found, Members};
 use crate::shared::Shared;
@@ -93,7 +92,7 @@ impl BackupBackend for BackupService {
                  another cluster's logs"
             );
             Err(fail(
-                409,
+                FailureKind::Conflict,
                 "foreign_cluster",
                 &message,
                 "to ingest its events as new ones: vigil export --blocks FILE --file events.ndjson, then vigil ingest",
@@ -107,10 +106,18 @@ impl BackupService {
     fn nodes(&self, named: &[String]) -> Result<Vec<vigil_model::NodeId>, ClusterFailure> {
         let find = |text: &String| match self.members.find(text) {
             Found::One(member) => Ok(member.node),
-            Found::NoMatch => Err(fail(404, "unknown_peer", &format!("there is no node `{text}`"), "see: vigil peers")),
-            Found::Several => {
-                Err(fail(409, "ambiguous", &format!("several keys begin with `{text}`"), "give more of the key"))
-            }
+            Found::NoMatch => Err(fail(
+                FailureKind::NotFound,
+                "unknown_peer",
+                &format!("there is no node `{text}`"),
+                "see: vigil peers",
+            )),
+            Found::Several => Err(fail(
+                FailureKind::Conflict,
+                "ambiguous",
+                &format!("several keys begin with `{text}`"),
+                "give more of the key",
+            )),
         };
         named.iter().map(find).collect()
     }

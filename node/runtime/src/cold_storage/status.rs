@@ -4,14 +4,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use vigil_backend::{Boxed, ClusterFailure, ObjectStatus, TierStatus};
+use vigil_backend::{Boxed, ClusterFailure, FailureKind, ObjectStatus, TierStatus, fail};
 use vigil_crdt::control::ColdObject;
 
 use super::ColdStorage;
 use super::damaged_objects::Broken;
 use super::object::name;
 use crate::backend::{blocking, flat};
-use crate::membership::changes::fail;
 use crate::monitoring::metrics::put;
 
 /// Cold storage counters and problems of this process.
@@ -156,8 +155,18 @@ impl vigil_backend::ColdStorage for ColdStorageService {
 }
 
 fn verify(cold_storage: &ColdStorage, wanted: &str) -> Result<ObjectStatus, ClusterFailure> {
-    let unknown = || fail(404, "unknown_object", &format!("no object `{wanted}` is listed"), "see: vigil archive list");
+    let unknown = || {
+        fail(
+            FailureKind::NotFound,
+            "unknown_object",
+            &format!("no object `{wanted}` is listed"),
+            "see: vigil archive list",
+        )
+    };
     let object = cold_storage.find(wanted).ok_or_else(unknown)?;
     let hint = "the events may be on another node; `vigil archive status` says whether the store answers";
-    cold_storage.fetch(&object).map(|_| cold_storage.row(&object)).map_err(|why| fail(502, "not_verified", &why, hint))
+    cold_storage
+        .fetch(&object)
+        .map(|_| cold_storage.row(&object))
+        .map_err(|why| fail(FailureKind::Upstream, "not_verified", &why, hint))
 }

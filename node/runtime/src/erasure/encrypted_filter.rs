@@ -8,7 +8,7 @@
 //! data. The key is BLAKE3 keyed with the hexadecimal `KEY` over 28 zero bytes.
 
 use data_encoding::BASE64;
-use vigil_backend::ClusterFailure;
+use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::LogStore;
 use vigil_model::cipher::{Key, Note};
 use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, Value};
@@ -16,7 +16,6 @@ use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, Value}
 use crate::alerts::detection::submit;
 use crate::encryption::OneKey;
 use crate::membership::admin_service::AdminService;
-use crate::membership::changes::fail;
 use crate::membership::identity::random;
 use crate::os::clock;
 
@@ -83,7 +82,7 @@ fn cipher(key: &Hash) -> OneKey {
 
 /// Writes the encrypted filter and returns the reference for the control record.
 pub(crate) async fn write(admin_service: &AdminService, owner: &Owner, filter: &str) -> Result<String, ClusterFailure> {
-    let key = Hash(random().map_err(|error| fail(500, "internal", &error.to_string(), "try again"))?);
+    let key = Hash(random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?);
     let mut ciphertext = Vec::new();
     cipher(&key).encrypt(0, &owner.id, filter.as_bytes(), &mut ciphertext);
     let mut fields = RecordBuilder::new();
@@ -92,9 +91,12 @@ pub(crate) async fn write(admin_service: &AdminService, owner: &Owner, filter: &
     fields.push(owner.fields.ciphertext, Value::Str(&BASE64.encode(&ciphertext)));
     let mut records = Records::new();
     let pushed = records.push(&mut fields, clock::now(), false);
-    pushed.map_err(|_| fail(400, "too_large", "the filter is too long", "split it into several requests"))?;
+    pushed.map_err(|_| {
+        fail(FailureKind::Invalid, "too_large", "the filter is too long", "split it into several requests")
+    })?;
     let written = submit(&admin_service.core, Class::Audit, records).await;
-    let receipt = written.map_err(|why| fail(503, "not_written", &why, "nothing was changed; try again"))?;
+    let receipt =
+        written.map_err(|why| fail(FailureKind::Unavailable, "not_written", &why, "nothing was changed; try again"))?;
     let event =
         EventId { log: receipt.log, seq: receipt.placed.seq, class: Class::Audit, offset: receipt.placed.first };
     Ok(format!("{PREFIX}{event} {}", key.to_hex()))

@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::Sender;
 use vigil_backend::{
-    ClusterFailure, ClusterStatus, Departure, Handover, Invite, InviteRequest, JoinStatus, LogLag, Missing,
+    ClusterFailure, ClusterStatus, Departure, FailureKind, Handover, Invite, InviteRequest, JoinStatus, LogLag,
+    Missing, fail,
 };
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Member, MemberState, Op};
@@ -17,7 +18,7 @@ use vigil_model::ticket::Ticket;
 use vigil_model::{Class, LogId, NodeId};
 use vigil_node::{Node, Receipt};
 
-use super::changes::{Admin, fail, failure};
+use super::changes::{Admin, failure};
 use super::identity::{Identity, retire_identity};
 use super::join::{JoinEndpoint, Joined, Joining, Undecided, shown_id};
 use super::members::{Found, Members};
@@ -64,7 +65,7 @@ pub(crate) struct AdminService {
 }
 
 fn unknown_peer(text: &str) -> ClusterFailure {
-    fail(404, "unknown_peer", &format!("there is no peer `{text}`"), "see: vigil peers")
+    fail(FailureKind::NotFound, "unknown_peer", &format!("there is no peer `{text}`"), "see: vigil peers")
 }
 
 impl AdminService {
@@ -75,7 +76,12 @@ impl AdminService {
             Found::NoMatch => Err(unknown_peer(text)),
             Found::Several => {
                 let message = format!("several keys begin with `{text}`");
-                Err(fail(409, "ambiguous", &message, "give more of the key, or the name: vigil peers"))
+                Err(fail(
+                    FailureKind::Conflict,
+                    "ambiguous",
+                    &message,
+                    "give more of the key, or the name: vigil peers",
+                ))
             }
         }
     }
@@ -84,7 +90,7 @@ impl AdminService {
     pub(crate) fn lag(&self, text: &str) -> Result<Vec<LogLag>, ClusterFailure> {
         let node = self.find(text)?.node;
         let heads = self.inspect(move |machine| machine.gossip().heads_of(&node));
-        let heads = heads.ok_or_else(|| fail(503, "busy", "the node is busy", "try again"))?;
+        let heads = heads.ok_or_else(|| fail(FailureKind::Unavailable, "busy", "the node is busy", "try again"))?;
         Ok(self.rows.lag(&node, &heads))
     }
 
@@ -112,7 +118,7 @@ impl AdminService {
 
     /// Creates a join ticket.
     pub(crate) fn invite(&self, request: &InviteRequest) -> Result<Invite, ClusterFailure> {
-        let wrong = |message: &str, hint: &str| Err(fail(400, "invite", message, hint));
+        let wrong = |message: &str, hint: &str| Err(fail(FailureKind::Invalid, "invite", message, hint));
         if !matches!(request.profile.as_str(), "full" | "edge") {
             return wrong(&format!("`{}` is not a profile", request.profile), "the profiles are full and edge");
         }
@@ -121,7 +127,8 @@ impl AdminService {
         }
         let expires = clock::now().plus_millis(request.for_s as i64 * 1_000);
         let made = self.endpoint.invite(expires, request);
-        let secret = made.map_err(|why| fail(507, "not_written", &why, "free some space, then try again"))?;
+        let secret =
+            made.map_err(|why| fail(FailureKind::NoSpace, "not_written", &why, "free some space, then try again"))?;
         let ticket = Ticket {
             cluster: self.identity.home.cluster,
             inviter: self.identity.log.node,
@@ -155,12 +162,15 @@ impl AdminService {
     /// Approves or rejects a pending node.
     pub(crate) fn decide(&self, text: &str, approve: bool) -> Result<NodeId, ClusterFailure> {
         self.endpoint.decide(text, approve).map_err(|undecided| match undecided {
-            Undecided::NoMatch => {
-                fail(404, "not_pending", &format!("no node named `{text}` is waiting for approval"), "see: vigil peers")
-            }
+            Undecided::NoMatch => fail(
+                FailureKind::NotFound,
+                "not_pending",
+                &format!("no node named `{text}` is waiting for approval"),
+                "see: vigil peers",
+            ),
             Undecided::Several => {
                 let message = format!("several pending nodes are named `{text}`");
-                fail(409, "ambiguous", &message, "name one by its key: vigil peers show")
+                fail(FailureKind::Conflict, "ambiguous", &message, "name one by its key: vigil peers show")
             }
         })
     }
@@ -182,7 +192,12 @@ impl AdminService {
     ) -> Result<Handover, ClusterFailure> {
         let me = self.identity.log.node;
         if node == me {
-            return Err(fail(409, "self", "this is the node itself", "to take it out of the cluster: vigil leave"));
+            return Err(fail(
+                FailureKind::Conflict,
+                "self",
+                "this is the node itself",
+                "to take it out of the cluster: vigil leave",
+            ));
         }
         // Taken first, so that it has no record beyond the trusted positions.
         let control = self.members.snapshot();
@@ -210,11 +225,16 @@ impl AdminService {
     /// Removes this node from the cluster. Its data stays, and its key is set aside because a removal is permanent.
     pub(crate) async fn leave(&self, departure: Departure) -> Result<Handover, ClusterFailure> {
         if self.members.snapshot().active_members().count() < 2 {
-            return Err(fail(409, "alone", "this node is the only member of its cluster", "there is nothing to leave"));
+            return Err(fail(
+                FailureKind::Conflict,
+                "alone",
+                "this node is the only member of its cluster",
+                "there is nothing to leave",
+            ));
         }
         if self.rows.connected() == 0 {
             let hint = "leave while another member is connected, so that it receives the removal";
-            return Err(fail(409, "nobody_hears", "no other member is connected", hint));
+            return Err(fail(FailureKind::Conflict, "nobody_hears", "no other member is connected", hint));
         }
         let node = self.identity.log.node;
         let handover = self.drain(node, departure, &self.members.snapshot()).await?;
@@ -226,14 +246,14 @@ impl AdminService {
         if !self.removal_received(&receipt).await {
             let hint = "the node stays up to replicate its removal; try again once a member has received it";
             return Err(fail(
-                504,
+                FailureKind::Timeout,
                 "nobody_heard",
                 "the removal of this node is written, but no member has received it",
                 hint,
             ));
         }
         retire_identity(&self.data_dir)
-            .map_err(|error| fail(500, "not_written", &error.to_string(), "free some space"))?;
+            .map_err(|error| fail(FailureKind::Internal, "not_written", &error.to_string(), "free some space"))?;
         self.restart();
         Ok(handover)
     }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::Sender;
 use tokio::sync::oneshot;
-use vigil_backend::ClusterFailure;
+use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::control::{ControlError, Op};
 use vigil_model::{Class, RecordBuilder, Records, Value};
 use vigil_node::{Receipt, Refusal};
@@ -62,34 +62,31 @@ impl Admin {
 pub(super) fn failure(denied: &Denied) -> ClusterFailure {
     match denied {
         Denied::Control(error) => {
-            let (code, status) = code(error);
-            fail(status, code, &error.to_string(), "nothing was changed")
+            let (code, kind) = code(error);
+            fail(kind, code, &error.to_string(), "nothing was changed")
         }
         Denied::Departing => {
             let message = "this node is being taken out of its cluster and accepts no changes";
-            fail(503, "departing", message, "nothing was changed; use another member")
+            fail(FailureKind::Unavailable, "departing", message, "nothing was changed; use another member")
         }
-        Denied::Refused(refusal) => fail(503, "not_written", &refusal.to_string(), "nothing was changed; try again"),
+        Denied::Refused(refusal) => {
+            fail(FailureKind::Unavailable, "not_written", &refusal.to_string(), "nothing was changed; try again")
+        }
     }
 }
 
-fn code(error: &ControlError) -> (&'static str, u16) {
+fn code(error: &ControlError) -> (&'static str, FailureKind) {
     match error {
-        ControlError::NotMember => ("not_member", 409),
-        ControlError::LogForked => ("log_forked", 409),
-        ControlError::Unknown(_) => ("unknown_peer", 404),
-        ControlError::AlreadyMember(_) => ("already_member", 409),
-        ControlError::WasRemoved { .. } => ("removed", 409),
-        ControlError::NameTaken(_) => ("name_taken", 409),
-        ControlError::Name(_) => ("name", 400),
-        ControlError::UnknownToken(_) => ("unknown_token", 404),
-        ControlError::UnknownHold(_) => ("unknown_hold", 404),
-        ControlError::TooMany { .. } => ("too_many", 400),
-        ControlError::Malformed(_) => ("malformed", 400),
+        ControlError::NotMember => ("not_member", FailureKind::Conflict),
+        ControlError::LogForked => ("log_forked", FailureKind::Conflict),
+        ControlError::Unknown(_) => ("unknown_peer", FailureKind::NotFound),
+        ControlError::AlreadyMember(_) => ("already_member", FailureKind::Conflict),
+        ControlError::WasRemoved { .. } => ("removed", FailureKind::Conflict),
+        ControlError::NameTaken(_) => ("name_taken", FailureKind::Conflict),
+        ControlError::Name(_) => ("name", FailureKind::Invalid),
+        ControlError::UnknownToken(_) => ("unknown_token", FailureKind::NotFound),
+        ControlError::UnknownHold(_) => ("unknown_hold", FailureKind::NotFound),
+        ControlError::TooMany { .. } => ("too_many", FailureKind::Invalid),
+        ControlError::Malformed(_) => ("malformed", FailureKind::Invalid),
     }
-}
-
-/// Builds an API error.
-pub(crate) fn fail(status: u16, code: &str, message: &str, hint: &str) -> ClusterFailure {
-    ClusterFailure { code: code.to_owned(), status, message: message.to_owned(), hint: hint.to_owned() }
 }

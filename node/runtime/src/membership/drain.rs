@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use vigil_backend::{ClusterFailure, Departure, Handover};
+use vigil_backend::{ClusterFailure, Departure, FailureKind, Handover, fail};
 use vigil_crdt::control::{Control, Op};
 use vigil_gossip::{Event, Lag};
 use vigil_model::units::events_text;
@@ -10,7 +10,6 @@ use vigil_model::{BlockRef, Class, NodeId, Timestamp};
 use vigil_node::{Node, Undrained};
 
 use super::admin_service::AdminService;
-use super::changes::fail;
 use crate::engine::message::{CoreMessage, send_to_core};
 use crate::os::clock;
 
@@ -65,7 +64,7 @@ impl AdminService {
                 };
                 let hint = "nothing was changed; another member must be connected, have room and follow these events \
                             (see `vigil peers`), or accept the loss with --now";
-                Err(fail(409, "not_drained", &message, hint))
+                Err(fail(FailureKind::Conflict, "not_drained", &message, hint))
             }
             Outcome::Stalled(undrained) => Ok(self.not_drained(&member, "could not be reached", &undrained)),
             Outcome::Drained { .. } if !is_reachable => {

@@ -19,7 +19,7 @@ mod rescue;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
-use vigil_backend::{ClusterFailure, RebuildRequest, RebuildStage, RebuildStatus};
+use vigil_backend::{ClusterFailure, FailureKind, RebuildRequest, RebuildStage, RebuildStatus, fail};
 use vigil_crdt_rocksdb::{Options, RocksStore, Wreck};
 use vigil_settings::Settings;
 
@@ -35,7 +35,6 @@ use rescue::Rescued;
 use crate::RunError;
 use crate::backup::directory::LOG_DIR;
 use crate::encryption::unlock;
-use crate::membership::changes::fail;
 use crate::open::store_options;
 use crate::shared::Shared;
 
@@ -51,7 +50,7 @@ pub(crate) fn is_recovering(dir: &Path) -> Result<bool, RunError> {
 
 /// Handles `POST /v1/rebuild` on a running node.
 pub(crate) fn request(dir: &Path, shared: &Shared, request: &RebuildRequest) -> Result<RebuildStatus, ClusterFailure> {
-    let failed = |error: RunError| fail(409, "not_rebuilt", &error.to_string(), "see: vigil doctor");
+    let failed = |error: RunError| fail(FailureKind::Conflict, "not_rebuilt", &error.to_string(), "see: vigil doctor");
     if request.accept_loss {
         return accept_loss(dir, None).map_err(failed);
     }

@@ -1,6 +1,8 @@
 //! Serves API requests for legal holds and retention.
 
-use vigil_backend::{Access, Boxed, ClusterFailure, HoldRequest, HoldStatus, RetentionBackend, RetentionStatus};
+use vigil_backend::{
+    Access, Boxed, ClusterFailure, FailureKind, HoldRequest, HoldStatus, RetentionBackend, RetentionStatus, fail,
+};
 use vigil_crdt::control::{Hold, Op};
 use vigil_model::HoldId;
 use vigil_respond::MemberProblem;
@@ -9,7 +11,6 @@ use super::cluster_view;
 use super::legal_holds::hold_filter;
 use crate::backend::{LiveNode, blocking};
 use crate::membership::admin_service::AdminService;
-use crate::membership::changes::fail;
 use crate::membership::identity::random;
 use crate::membership::members::Members;
 use crate::os::clock;
@@ -22,9 +23,10 @@ impl RetentionBackend for LiveNode {
             let taken = admin_service.members.snapshot().holds().active().any(|hold| hold.name == order.name);
             if taken {
                 let message = format!("there is a hold called `{}` in force", order.name);
-                return Err(fail(409, "name_taken", &message, "choose another name"));
+                return Err(fail(FailureKind::Conflict, "name_taken", &message, "choose another name"));
             }
-            let id: [u8; 16] = random().map_err(|error| fail(500, "internal", &error.to_string(), "try again"))?;
+            let id: [u8; 16] =
+                random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?;
             let id = HoldId(id);
             let filter = match request.clear_text || order.filter.is_empty() {
                 true => order.filter,
@@ -79,8 +81,10 @@ impl RetentionBackend for LiveNode {
                 }
                 Some(report)
             });
-            let report = report.await.map_err(|why| fail(500, "internal", &why, "try again"))?;
-            report.ok_or_else(|| fail(503, "stopping", "the node is stopping", "try again after its restart"))
+            let report = report.await.map_err(|why| fail(FailureKind::Internal, "internal", &why, "try again"))?;
+            report.ok_or_else(|| {
+                fail(FailureKind::Unavailable, "stopping", "the node is stopping", "try again after its restart")
+            })
         })
     }
 }
@@ -106,11 +110,11 @@ fn find(members: &Members, text: &str) -> Result<Hold, ClusterFailure> {
         (Some(hold), None) => Ok(hold.clone()),
         (Some(_), Some(_)) => {
             let message = format!("several holds are called `{text}`");
-            Err(fail(409, "ambiguous", &message, "name one by its id: vigil privacy hold list"))
+            Err(fail(FailureKind::Conflict, "ambiguous", &message, "name one by its id: vigil privacy hold list"))
         }
         (None, _) => {
             let message = format!("no hold `{text}` is in force");
-            Err(fail(404, "unknown_hold", &message, "see: vigil privacy hold list"))
+            Err(fail(FailureKind::NotFound, "unknown_hold", &message, "see: vigil privacy hold list"))
         }
     }
 }

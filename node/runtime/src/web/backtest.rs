@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde_json::Value;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
-use vigil_backend::{BacktestOrder, ClusterFailure, QueryAnswer, QueryFailure, QueryRequest};
+use vigil_backend::{BacktestOrder, ClusterFailure, FailureKind, QueryAnswer, QueryFailure, QueryRequest, fail};
 use vigil_client::row::Row;
 use vigil_index::Cursor;
 use vigil_model::limits::ANSWER_ROWS_MAX;
@@ -14,7 +14,6 @@ use vigil_query::{Filter, TimeRange};
 
 use crate::alerts::backtest::{self, Events, record_of};
 use crate::backend::{blocking, flat};
-use crate::membership::changes::fail;
 use crate::os::clock;
 use crate::search::queries::Queries;
 
@@ -52,7 +51,12 @@ impl Local {
     fn test(&self) -> Result<Vec<Value>, ClusterFailure> {
         let (rules, refused) = vigil_detect::read("rule", &self.order.text);
         if let Some(fault) = refused.first() {
-            return Err(fail(400, "bad_rule", &fault.to_string(), "a correlation needs its rules in the same text"));
+            return Err(fail(
+                FailureKind::Invalid,
+                "bad_rule",
+                &fault.to_string(),
+                "a correlation needs its rules in the same text",
+            ));
         }
         if rules.len() > RULES_MAX {
             return Err(untestable(&format!("the text has {} rules; test at most {RULES_MAX} at once", rules.len())));
@@ -73,7 +77,8 @@ impl Local {
         let mut query = vigil_query::parse(text, self.asked).map_err(|error| untestable(&error.to_string()))?;
         query.narrow(&TimeRange { from: self.order.from, to: Timestamp::MAX });
         let question = self.order.permission.allow(query, Class::Logs);
-        let question = question.map_err(|denied| fail(403, "class_denied", &denied.to_string(), ""))?;
+        let question =
+            question.map_err(|denied| fail(FailureKind::Forbidden, "class_denied", &denied.to_string(), ""))?;
         let request = QueryRequest {
             permitted: question,
             limit,
@@ -92,7 +97,7 @@ impl Local {
             }
         });
         answer.map_err(|failure| match failure {
-            QueryFailure::Busy { .. } => fail(429, "busy", &failure.to_string(), ""),
+            QueryFailure::Busy { .. } => fail(FailureKind::Busy, "busy", &failure.to_string(), ""),
             QueryFailure::Query(_) => untestable(&failure.to_string()),
             _ => internal(failure),
         })
@@ -141,9 +146,9 @@ fn is_complete(page: &QueryAnswer) -> bool {
 }
 
 fn untestable(why: &str) -> ClusterFailure {
-    fail(400, "no_backtest", why, "")
+    fail(FailureKind::Invalid, "no_backtest", why, "")
 }
 
 fn internal(why: impl ToString) -> ClusterFailure {
-    fail(500, "internal", &why.to_string(), "try again")
+    fail(FailureKind::Internal, "internal", &why.to_string(), "try again")
 }

@@ -9,13 +9,13 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use serde_json::Value;
-use vigil_backend::{ClusterFailure, Dashboard, DashboardVersion};
+use vigil_backend::{ClusterFailure, Dashboard, DashboardVersion, FailureKind, fail};
 use vigil_crdt::control::{Change, DocumentHistory, Op};
 use vigil_crdt_automerge::{Document, EditError, Version, edit};
 use vigil_model::Hash;
 
 use crate::backend::{blocking, flat};
-use crate::membership::changes::{Admin, fail};
+use crate::membership::changes::Admin;
 use crate::membership::members::Members;
 
 /// The kind of their documents. Earlier releases replicate it and do not read it.
@@ -94,7 +94,9 @@ impl Dashboards {
             documents.get(&change.document).is_some_and(|it| it.changes().any(|(_, bytes)| *bytes == *change.bytes))
         };
         let waiting = async { while !shows() && updates.changed().await.is_ok() {} };
-        let slow = |_| fail(504, "slow", "the change is written but not yet in effect", "check again in a moment");
+        let slow = |_| {
+            fail(FailureKind::Timeout, "slow", "the change is written but not yet in effect", "check again in a moment")
+        };
         tokio::time::timeout(SHOW_TIMEOUT, waiting).await.map_err(slow)
     }
 
@@ -110,17 +112,17 @@ impl Dashboards {
         let latest: BTreeSet<&String> = current.iter().flat_map(|dashboard| &dashboard.base).collect();
         if base.is_some_and(|base| base.iter().collect::<BTreeSet<_>>() != latest) {
             let message = "another user has saved or deleted this dashboard in the meantime";
-            return Err(fail(409, "edit_conflict", message, "nothing was changed; load it again"));
+            return Err(fail(FailureKind::Conflict, "edit_conflict", message, "nothing was changed; load it again"));
         }
         if current.is_none() && self.all().len() >= DASHBOARDS_MAX {
             let message = format!("there are {DASHBOARDS_MAX} dashboards already");
-            return Err(fail(409, "too_many", &message, "delete one first"));
+            return Err(fail(FailureKind::Conflict, "too_many", &message, "delete one first"));
         }
         let text = content.map(|content| content.to_string()).unwrap_or_default();
         match edit(id, &written, Document::of(&written).heads(), &text) {
             Ok(edit) => Ok(Some(edit.change)),
             Err(EditError::Unchanged) => Ok(None),
-            Err(error) => Err(fail(400, "bad_dashboard", &error.to_string(), "nothing was changed")),
+            Err(error) => Err(fail(FailureKind::Invalid, "bad_dashboard", &error.to_string(), "nothing was changed")),
         }
     }
 }

@@ -10,7 +10,9 @@ use data_encoding::BASE32_NOPAD;
 use serde_json::Value;
 use tokio::sync::Semaphore;
 use vigil_api::Assets;
-use vigil_backend::{BacktestOrder, Boxed, ClusterFailure, Dashboard, Provenance, ScrubRequest, Watcher, WebBackend};
+use vigil_backend::{
+    BacktestOrder, Boxed, ClusterFailure, Dashboard, FailureKind, Provenance, ScrubRequest, Watcher, WebBackend, fail,
+};
 use vigil_ingest::{InputKind, Sources};
 use vigil_model::EventId;
 use vigil_settings::Settings;
@@ -19,7 +21,6 @@ use self::dashboards::Dashboards;
 use super::backend::{blocking, flat, spawned};
 use super::integrity::evidence;
 use super::membership::admin_service::AdminService;
-use super::membership::changes::fail;
 use super::membership::identity;
 use super::search::queries::Queries;
 use crate::inputs::scrubbed::{Scrubbed, with_option};
@@ -87,7 +88,8 @@ impl WebBackend for Web {
 }
 
 fn scrub_test(sources: &Sources, request: &ScrubRequest) -> Result<Value, ClusterFailure> {
-    let unknown = || fail(404, "unknown_source", "there is no source of this name", "/v1/status lists them");
+    let unknown =
+        || fail(FailureKind::NotFound, "unknown_source", "there is no source of this name", "/v1/status lists them");
     let source = match &request.source {
         Some(name) => sources.all().find(|source| source.spec.name == *name).ok_or_else(unknown)?.clone(),
         None => sources.at(InputKind::Ingest, None),
@@ -98,7 +100,7 @@ fn scrub_test(sources: &Sources, request: &ScrubRequest) -> Result<Value, Cluste
         None => source.decoder_config.pipeline.scrubbers().collect(),
     };
     let scrubbed = if request.event {
-        let invalid = |why: String| fail(400, "bad_event", &why, "an event is one JSON object");
+        let invalid = |why: String| fail(FailureKind::Invalid, "bad_event", &why, "an event is one JSON object");
         Scrubbed::event(scrubbers.iter().copied(), &request.text).map_err(invalid)?
     } else {
         Scrubbed::text(scrubbers.iter().copied(), &request.text)

@@ -8,7 +8,7 @@ use data_encoding::BASE64;
 use parking_lot::Mutex;
 use vigil_accounts::PersonId;
 use vigil_accounts::personal::{self, Location, Topic, VALUE_BYTES_MAX};
-use vigil_backend::ClusterFailure;
+use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::control::{Change, Control, Op};
 use vigil_model::cipher::Key;
 use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, RequestId, Timestamp, Value};
@@ -16,7 +16,6 @@ use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, Reques
 use super::keys::{self, Keys};
 use crate::alerts::detection::submit;
 use crate::membership::admin_service::AdminService;
-use crate::membership::changes::fail;
 use crate::membership::identity;
 use crate::os::clock;
 
@@ -90,7 +89,7 @@ impl Store {
     pub(super) async fn put(&self, owner: PersonId, topic: &str, value: &[u8]) -> Result<Location, ClusterFailure> {
         if value.len() > VALUE_BYTES_MAX {
             let message = format!("the data of a user has more than {VALUE_BYTES_MAX} bytes for one topic");
-            return Err(fail(400, "too_large", &message, "nothing was changed"));
+            return Err(fail(FailureKind::Invalid, "too_large", &message, "nothing was changed"));
         }
         let (key, salt, mut encrypted) = (self.key_to_write().await?, Hash(random()?), Vec::new());
         keys::cipher(&key, &salt.0).encrypt(0, &context(owner, topic), value, &mut encrypted);
@@ -99,7 +98,8 @@ impl Store {
         fields.push(CIPHERTEXT, Value::Str(&BASE64.encode(&encrypted)));
         records.push(&mut fields, clock::now(), false).expect("a value is far shorter than a record may be");
         let written = submit(&self.admin_service.core, Class::Audit, records).await;
-        let receipt = written.map_err(|why| fail(503, "not_written", &why, "nothing was changed; try again"))?;
+        let receipt = written
+            .map_err(|why| fail(FailureKind::Unavailable, "not_written", &why, "nothing was changed; try again"))?;
         let event =
             EventId { log: receipt.log, seq: receipt.placed.seq, class: Class::Audit, offset: receipt.placed.first };
         Ok(Location { event, key: keys::id_of(&key), salt })
@@ -148,7 +148,9 @@ impl Store {
         let mut changes = self.admin_service.members.changes();
         let waiting =
             async { while !shows(&self.admin_service.members.snapshot()) && changes.changed().await.is_ok() {} };
-        let slow = |_| fail(504, "slow", "the change is written but not yet in effect", "check again in a moment");
+        let slow = |_| {
+            fail(FailureKind::Timeout, "slow", "the change is written but not yet in effect", "check again in a moment")
+        };
         tokio::time::timeout(SHOW_TIMEOUT, waiting).await.map_err(slow)
     }
 
@@ -184,11 +186,11 @@ fn context(owner: PersonId, topic: &str) -> Vec<u8> {
 }
 
 fn random<const N: usize>() -> Result<[u8; N], ClusterFailure> {
-    identity::random().map_err(|error| fail(500, "internal", &error.to_string(), "try again"))
+    identity::random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))
 }
 
 fn unreadable() -> ClusterFailure {
     let hint =
         "a new member can read it once it is in sync; if that does not help, an administrator resets the account";
-    fail(503, "account_unreadable", "this node cannot read the data of the account", hint)
+    fail(FailureKind::Unavailable, "account_unreadable", "this node cannot read the data of the account", hint)
 }

@@ -8,7 +8,8 @@ use crossbeam_channel::{Sender, TrySendError};
 use tokio::sync::{broadcast, oneshot};
 use vigil_backend::{
     AlertBackend, Boxed, Change, ClusterFailure, Decision as Ordered, DecisionOrder, DeliveryStatus, DestinationStatus,
-    IncidentFilter, IncidentStatus, IncidentStory, RiskStatus, SilenceOrder, SilenceStatus, find_by_prefix,
+    FailureKind, IncidentFilter, IncidentStatus, IncidentStory, RiskStatus, SilenceOrder, SilenceStatus, fail,
+    find_by_prefix,
 };
 use vigil_model::{Class, Hash, IncidentId, RecordBuilder, Records, Severity, SilenceId, Timestamp};
 use vigil_respond::{Action, ActionKind, Decision, LabelMatcher, Labels, Silence};
@@ -17,7 +18,6 @@ use super::outbox::submit;
 use super::risks::risks;
 use super::{Call, Detector, responses, test_notification};
 use crate::membership::admin_service::AdminService;
-use crate::membership::changes::fail;
 use crate::os::clock;
 
 /// How often to check whether the detection thread has processed a write.
@@ -61,11 +61,13 @@ impl IncidentService {
         let (mut fields, mut records) = (RecordBuilder::new(), Records::new());
         let written = action.write(&mut fields).map_err(|error| error.to_string());
         let written = written.and_then(|()| records.push(&mut fields, action.at, false).map_err(|e| e.to_string()));
-        written.map_err(|why| fail(400, "bad_action", &why, "nothing was changed"))?;
+        written.map_err(|why| fail(FailureKind::Invalid, "bad_action", &why, "nothing was changed"))?;
         let receipt = submit(&self.admin_service.core, Class::Findings, records).await;
         let (local_seq, begun) = match receipt {
             Ok(receipt) => (receipt.local_seq, std::time::Instant::now()),
-            Err(why) => return Err(fail(503, "not_written", &why, "nothing was changed; try again")),
+            Err(why) => {
+                return Err(fail(FailureKind::Unavailable, "not_written", &why, "nothing was changed; try again"));
+            }
         };
         while !self.call(move |detector| detector.seen >= local_seq).await? && begun.elapsed() < APPLY_TIMEOUT {
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -98,7 +100,7 @@ impl IncidentService {
 
 fn unavailable() -> ClusterFailure {
     fail(
-        503,
+        FailureKind::Unavailable,
         "no_alerts",
         "detection is restarting on this node, or the node is stopping",
         "try again in a few seconds",
@@ -107,7 +109,8 @@ fn unavailable() -> ClusterFailure {
 
 fn tests(texts: &[String]) -> Answer<Vec<LabelMatcher>> {
     let read = |text: &String| text.parse::<LabelMatcher>();
-    let wrong = |error: vigil_respond::LabelMatcherError| fail(400, "bad_label_test", &error.to_string(), "");
+    let wrong =
+        |error: vigil_respond::LabelMatcherError| fail(FailureKind::Invalid, "bad_label_test", &error.to_string(), "");
     texts.iter().map(read).collect::<Result<_, _>>().map_err(wrong)
 }
 
@@ -157,7 +160,9 @@ impl AlertBackend for IncidentService {
                     clock::now(),
                 )
             };
-            let gone = || fail(404, "unknown_incident", &format!("there is no incident `{id}` any more"), "");
+            let gone = || {
+                fail(FailureKind::NotFound, "unknown_incident", &format!("there is no incident `{id}` any more"), "")
+            };
             service.call(operation).await?.ok_or_else(gone)
         })
     }

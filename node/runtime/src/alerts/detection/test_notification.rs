@@ -2,13 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_backend::{ClusterFailure, DeliveryStatus};
+use vigil_backend::{ClusterFailure, DeliveryStatus, FailureKind, fail};
 use vigil_model::{IncidentId, Timestamp};
 use vigil_respond::{Labels, Notice, OWN_LABELS, Outcome, Status};
 
 use super::delivery::attempt;
 use crate::alerts::settings::Alerting;
-use crate::membership::changes::fail;
 use crate::membership::identity::random;
 use crate::os::clock;
 
@@ -20,12 +19,14 @@ pub(super) async fn send(
 ) -> Result<Vec<DeliveryStatus>, ClusterFailure> {
     let ((_, settings), receivers, now) = (alerting.settings(), alerting.receivers(), clock::now());
     let destinations = settings.destinations(&labels, now).into_iter().filter(|to| to.muted_by.is_none());
-    let unknown = || fail(404, "unknown_receiver", "there is no receiver of this name", "/v1/receivers lists them");
+    let unknown = || {
+        fail(FailureKind::NotFound, "unknown_receiver", "there is no receiver of this name", "/v1/receivers lists them")
+    };
     let channels: BTreeSet<&String> = match receiver {
         Some(name) => settings.names.get(&name).ok_or_else(unknown)?.iter().collect(),
         None => destinations.filter_map(|to| settings.names.get(&to.receiver?)).flatten().collect(),
     };
-    let internal = |why: String| fail(500, "internal", &why, "try again");
+    let internal = |why: String| fail(FailureKind::Internal, "internal", &why, "try again");
     let id = IncidentId(random().map_err(|error| internal(error.to_string()))?);
     let notice = notice(id, labels, settings.url.clone(), now);
     let start = |channel: &String| {

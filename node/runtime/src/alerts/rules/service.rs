@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use vigil_backend::{
-    Boxed, ClusterFailure, RuleBackend, RuleDetails, RuleList, RuleStatus, RuleSwitch, RuleText, RulesRequest,
-    RulesStored,
+    Boxed, ClusterFailure, FailureKind, RuleBackend, RuleDetails, RuleList, RuleStatus, RuleSwitch, RuleText,
+    RulesRequest, RulesStored, fail,
 };
 use vigil_crdt::control::{Choice, Op};
 use vigil_crdt_automerge::edit;
@@ -16,7 +16,6 @@ use super::snapshot::{Entry, RulesSnapshot};
 use super::{KIND, Rules, parts};
 use crate::alerts::detection::IncidentService;
 use crate::backend::{LiveNode, blocking};
-use crate::membership::changes::fail;
 use crate::os::clock;
 
 /// How long detection may take to apply a rule change, and the polling interval.
@@ -129,18 +128,24 @@ async fn in_force(rules: &Arc<Rules>, incident_service: &IncidentService) -> Res
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     let message = "the change is stored, but detection on this node has not applied it yet";
-    Err(fail(503, "not_in_force", message, "it takes effect automatically; `vigil status` shows what delays the node"))
+    Err(fail(
+        FailureKind::Unavailable,
+        "not_in_force",
+        message,
+        "it takes effect automatically; `vigil status` shows what delays the node",
+    ))
 }
 
 /// Runs `work` off the async threads.
 async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ClusterFailure> + Send + 'static,
 ) -> Result<T, ClusterFailure> {
-    blocking(work).await.unwrap_or_else(|why| Err(fail(500, "internal", &why, "try again")))
+    blocking(work).await.unwrap_or_else(|why| Err(fail(FailureKind::Internal, "internal", &why, "try again")))
 }
 
 fn find<'p>(snapshot: &'p RulesSnapshot, rule: &str) -> Result<&'p Arc<Entry>, ClusterFailure> {
-    let missing = || fail(404, "unknown_rule", &format!("there is no rule `{rule}`"), "see: vigil rules list");
+    let missing =
+        || fail(FailureKind::NotFound, "unknown_rule", &format!("there is no rule `{rule}`"), "see: vigil rules list");
     snapshot.entries.get(rule).ok_or_else(missing)
 }
 
@@ -149,16 +154,27 @@ fn chosen(rule: &str, entry: &Entry, version: Option<&str>) -> Result<Hash, Clus
     let hint = format!("see: vigil rules show {rule}");
     let Some(text) = version else {
         let several = format!("several people edited `{rule}` at once, and no version is the latest");
-        let current = entry.document.current().ok_or_else(|| fail(409, "conflict", &several, &hint))?;
-        let deleted =
-            || fail(409, "deleted", &format!("`{rule}` is deleted"), "name an earlier version, or import the rule");
+        let current =
+            entry.document.current().ok_or_else(|| fail(FailureKind::Conflict, "conflict", &several, &hint))?;
+        let deleted = || {
+            fail(
+                FailureKind::Conflict,
+                "deleted",
+                &format!("`{rule}` is deleted"),
+                "name an earlier version, or import the rule",
+            )
+        };
         return if current.text.is_empty() { Err(deleted()) } else { Ok(current.id) };
     };
     let versions = entry.document.versions().iter().filter(|version| version.id.to_hex().starts_with(text));
     let mut found = versions.filter(|version| !version.text.is_empty());
     match (found.next(), found.next()) {
         (Some(version), None) => Ok(version.id),
-        (Some(_), Some(_)) => Err(fail(409, "ambiguous", &format!("several versions begin with `{text}`"), &hint)),
-        (None, _) => Err(fail(404, "unknown_version", &format!("`{rule}` has no version `{text}`"), &hint)),
+        (Some(_), Some(_)) => {
+            Err(fail(FailureKind::Conflict, "ambiguous", &format!("several versions begin with `{text}`"), &hint))
+        }
+        (None, _) => {
+            Err(fail(FailureKind::NotFound, "unknown_version", &format!("`{rule}` has no version `{text}`"), &hint))
+        }
     }
 }

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use vigil_backend::{ClusterFailure, ErasureOrder, ErasureStarted, ErasureStatus};
+use vigil_backend::{ClusterFailure, ErasureOrder, ErasureStarted, ErasureStatus, FailureKind, fail};
 use vigil_crdt::control::Op;
 use vigil_index::SourceError;
 use vigil_model::cipher::Cipher;
@@ -22,7 +22,7 @@ use vigil_settings::{PrivacySettings, Settings};
 use super::worker::{ErasureContext, ErasureMask};
 use crate::encryption::Notes;
 use crate::membership::admin_service::AdminService;
-use crate::membership::changes::{Admin, fail};
+use crate::membership::changes::Admin;
 use crate::membership::identity::random;
 use crate::membership::members::Members;
 use crate::os::clock;
@@ -94,14 +94,16 @@ impl Privacy {
 
     /// Writes the request in chunks. Resolves once it is durable and its events are hidden locally.
     pub(crate) async fn erase(&self, order: ErasureOrder) -> Result<ErasureStarted, ClusterFailure> {
-        let request = RequestId(random().map_err(|error| fail(500, "internal", &error.to_string(), "try again"))?);
+        let request = RequestId(
+            random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?,
+        );
         let ErasureOrder { mut ids, reason, late, search } = order;
         search.iter().try_for_each(|search| self.check_searchable(search))?;
         let late = late.and_then(|order| LateFilter::new(order, &reason, self.settings.late_ms));
         if let Some(late) = &late {
             let hint = "free some space, or set no_late";
             let kept = late.keep(&self.notes, &request);
-            kept.map_err(|error| fail(507, "not_written", &error.to_string(), hint))?;
+            kept.map_err(|error| fail(FailureKind::NoSpace, "not_written", &error.to_string(), hint))?;
         }
         let filters_in_use = search_filter::events_in_use(&self.members.snapshot());
         ids.retain(|id| !filters_in_use.contains(id));
@@ -170,7 +172,7 @@ impl Privacy {
         while !self.erasure_mask.hides(request, events) {
             if begun.elapsed() > HIDE_TIMEOUT {
                 let why = "the request is stored, but this node has not started the erasure yet";
-                return Err(fail(504, "slow", why, "see: vigil privacy status"));
+                return Err(fail(FailureKind::Timeout, "slow", why, "see: vigil privacy status"));
             }
             tokio::time::sleep(HIDE_EVERY).await;
         }

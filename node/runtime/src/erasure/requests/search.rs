@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Weak;
 use std::time::{Duration, Instant};
 
-use vigil_backend::{ClusterFailure, Coverage, LateOrder};
+use vigil_backend::{ClusterFailure, Coverage, FailureKind, LateOrder, fail};
 use vigil_crdt::control::{Control, CoverageStep, Extent, Op, Search};
 use vigil_model::{BlockRef, ClassSet, EventId, NodeId, RequestId, Timestamp};
 use vigil_query::{Permission, Query, TimeRange};
@@ -17,7 +17,6 @@ use super::late::LateFilter;
 use super::search_filter::{self, EncryptedFilter, SearchFilter};
 use crate::backend::blocking;
 use crate::cold_storage::ColdMatches;
-use crate::membership::changes::fail;
 use crate::os::clock;
 use crate::retention::gaps;
 
@@ -89,7 +88,12 @@ impl Privacy {
         let has_objects = self.members.snapshot().cold_objects().next().is_some();
         if has_objects && Permission::new(ClassSet::ALL, &order.filter, clock::now()).is_err() {
             let why = "other members must search their cold storage too, which is not possible with a subquery";
-            return Err(fail(400, "subquery", why, "nothing was erased; write the values out: `in(a, b)`"));
+            return Err(fail(
+                FailureKind::Invalid,
+                "subquery",
+                why,
+                "nothing was erased; write the values out: `in(a, b)`",
+            ));
         }
         Ok(())
     }

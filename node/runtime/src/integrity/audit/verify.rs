@@ -1,13 +1,12 @@
 //! Starts, stops and resumes verifications on request, one at a time.
 
 use parking_lot::Mutex;
-use vigil_backend::{ClusterFailure, VerifyRequest, WalkStatus};
+use vigil_backend::{ClusterFailure, FailureKind, VerifyRequest, WalkStatus, fail};
 use vigil_crdt::LogStore;
 use vigil_crdt::audit::{Damage, Round, Serial};
 use vigil_model::{LogId, Timestamp};
 
 use super::status::walk_status;
-use crate::membership::changes::fail;
 use crate::os::clock;
 
 /// The most recently requested verification.
@@ -58,7 +57,12 @@ impl Verification {
             Some(job) if job.state == "running" => {
                 let (done, total) = (job.round.report().done(), job.round.report().total);
                 let message = format!("a verification is under way: {done} of {total} blocks and rows");
-                return Err(fail(409, "verifying", &message, "follow it with --resume, or stop it with DELETE"));
+                return Err(fail(
+                    FailureKind::Conflict,
+                    "verifying",
+                    &message,
+                    "follow it with --resume, or stop it with DELETE",
+                ));
             }
             Some(job) if wanted.resume && matches!(job.state, "stopped" | "failed") && job.only == only => {
                 (job.state, job.finished, job.error) = ("running", None, String::new());
@@ -81,7 +85,14 @@ impl Verification {
     pub(crate) fn stop(&self) -> Result<(), ClusterFailure> {
         let mut slot = self.job.lock();
         let running = slot.as_mut().filter(|job| job.state == "running");
-        let none = || fail(409, "not_verifying", "no verification is under way", "start one: vigil audit verify");
+        let none = || {
+            fail(
+                FailureKind::Conflict,
+                "not_verifying",
+                "no verification is under way",
+                "start one: vigil audit verify",
+            )
+        };
         running.ok_or_else(none)?.end("stopped");
         self.show(slot.as_ref());
         Ok(())
@@ -116,7 +127,7 @@ fn log_of(store: &dyn LogStore, text: &str) -> Result<Option<LogId>, ClusterFail
     }
     let log = LogId::parse(text).ok_or_else(|| {
         fail(
-            400,
+            FailureKind::Invalid,
             "bad_log",
             &format!("`{text}` is not a log"),
             "logs are written node.epoch: vigil cluster --full lists them",
@@ -124,7 +135,7 @@ fn log_of(store: &dyn LogStore, text: &str) -> Result<Option<LogId>, ClusterFail
     })?;
     match store.log_head(&log) {
         Some(_) => Ok(Some(log)),
-        None => Err(fail(404, "unknown_log", &format!("this node holds nothing of log {text}"), "")),
+        None => Err(fail(FailureKind::NotFound, "unknown_log", &format!("this node holds nothing of log {text}"), "")),
     }
 }
 

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use vigil_backend::{Boxed, CheckpointLog, CheckpointStatus, ClusterFailure, Evidence, WitnessStatus};
+use vigil_backend::{
+    Boxed, CheckpointLog, CheckpointStatus, ClusterFailure, Evidence, FailureKind, WitnessStatus, fail,
+};
 use vigil_crdt::control::{Checkpoint, MemberState};
 use vigil_model::{EventId, Timestamp};
 
@@ -10,14 +12,14 @@ use super::checkpoints;
 use super::prover::Prover;
 use crate::backend::{LiveNode, blocking};
 use crate::membership::admin_service::AdminService;
-use crate::membership::changes::fail;
 
 impl Evidence for LiveNode {
     fn proof(&self, id: EventId, blocks: Option<u64>) -> Boxed<'static, Result<Option<String>, ClusterFailure>> {
         let admin_service = self.admin_service.clone();
         Box::pin(async move {
             let made = blocking(move || prove(&admin_service, &id, blocks)).await;
-            made.unwrap_or_else(Err).map_err(|why| fail(409, "not_proved", &why, "see: vigil audit checkpoints"))
+            made.unwrap_or_else(Err)
+                .map_err(|why| fail(FailureKind::Conflict, "not_proved", &why, "see: vigil audit checkpoints"))
         })
     }
 
@@ -38,7 +40,7 @@ impl Evidence for LiveNode {
 }
 
 fn broken(why: &str) -> ClusterFailure {
-    fail(500, "internal", why, "the node keeps running; see its log for the cause")
+    fail(FailureKind::Internal, "internal", why, "the node keeps running; see its log for the cause")
 }
 
 fn prove(admin_service: &AdminService, id: &EventId, blocks: Option<u64>) -> Result<Option<String>, String> {

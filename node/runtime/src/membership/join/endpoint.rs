@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use vigil_backend::{ClusterFailure, InviteRequest, JoinOffer, JoinOfferRequest};
+use vigil_backend::{ClusterFailure, FailureKind, InviteRequest, JoinOffer, JoinOfferRequest, fail};
 use vigil_crdt::control::{Adopted, MemberState, Op, Profile};
 use vigil_model::limits::{JOIN_CLOCK_OFF_MAX_MS, JOIN_PENDING_MAX};
 use vigil_model::ticket::{self, JoinContext, JoinSide};
@@ -18,7 +18,7 @@ use super::invites::{Invites, shown_id};
 use super::messages::{Answer, Hello, Refused, Request, VERSION, WrittenLog, decode, encode};
 use super::shared_secret::{Offer, SharedSecret};
 use super::words;
-use crate::membership::changes::{Admin, fail};
+use crate::membership::changes::Admin;
 use crate::membership::home_cluster::Home;
 use crate::membership::identity::{Identity, random};
 use crate::membership::members::Members;
@@ -112,11 +112,16 @@ impl JoinEndpoint {
     pub(crate) fn offer(&self, request: &JoinOfferRequest) -> Result<JoinOffer, ClusterFailure> {
         let Some(secret) = &self.shared_secret else {
             let message = "this node admits no one by a shared secret";
-            return Err(fail(404, "no_join_secret", message, "set join.secret_file on it, or use a ticket"));
+            return Err(fail(
+                FailureKind::NotFound,
+                "no_join_secret",
+                message,
+                "set join.secret_file on it, or use a ticket",
+            ));
         };
         if !secret.is_proved_by(request) {
             return Err(fail(
-                403,
+                FailureKind::Forbidden,
                 "secret_refused",
                 "the shared secrets differ",
                 "compare join.secret_file on both nodes",
@@ -125,7 +130,7 @@ impl JoinEndpoint {
         let (control, node) = (self.members.snapshot(), self.identity.log.node);
         if !control.active(&node) {
             let message = "this node was removed from its cluster, or has only just joined it";
-            return Err(fail(409, "not_member", message, "ask another member"));
+            return Err(fail(FailureKind::Conflict, "not_member", message, "ask another member"));
         }
         let members = control.authors().len() as u64;
         Ok(secret

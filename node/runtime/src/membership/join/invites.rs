@@ -4,13 +4,12 @@ use std::path::{Path, PathBuf};
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde::{Deserialize, Serialize};
-use vigil_backend::{ClusterFailure, InviteRequest, InviteStatus, Uses};
+use vigil_backend::{ClusterFailure, FailureKind, InviteRequest, InviteStatus, Uses, fail};
 use vigil_model::ticket::ticket_id;
 use vigil_model::{Hash, NodeId, Timestamp};
 
 use super::messages::Refused;
 use crate::RunError;
-use crate::membership::changes::fail;
 use crate::os::files::write_private;
 
 const FILE: &str = "invites.json";
@@ -220,13 +219,30 @@ impl Invites {
             [at] => at,
             [] => {
                 let hint = "a ticket is revoked on the node that issued it: vigil invite list";
-                return Err(fail(404, "ticket_unknown", "this node has issued no ticket with this id", hint));
+                return Err(fail(
+                    FailureKind::NotFound,
+                    "ticket_unknown",
+                    "this node has issued no ticket with this id",
+                    hint,
+                ));
             }
-            _ => return Err(fail(409, "ambiguous", "several ids begin like this", "give the whole id")),
+            _ => {
+                return Err(fail(
+                    FailureKind::Conflict,
+                    "ambiguous",
+                    "several ids begin like this",
+                    "give the whole id",
+                ));
+            }
         };
         if self.invites[at].revoked_ms.is_none() {
             self.change(at, |invite| invite.revoked_ms = Some(now.millis())).map_err(|why| {
-                fail(507, "not_written", &why, "the ticket is still valid; free some space, then try again")
+                fail(
+                    FailureKind::NoSpace,
+                    "not_written",
+                    &why,
+                    "the ticket is still valid; free some space, then try again",
+                )
             })?;
         }
         Ok(self.invites[at].status(now))

@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crossbeam_channel::Sender;
-use vigil_backend::{ClusterFailure, JoinStatus};
+use vigil_backend::{ClusterFailure, FailureKind, JoinStatus, fail};
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Adopted, Control};
 use vigil_gossip_libp2p::{DialFailure, Transport};
@@ -21,7 +21,6 @@ use vigil_model::{ClusterId, Hash, NodeId};
 use super::messages::{Answer, Hello, Request, VERSION, WrittenLog, decode, encode};
 use super::{pass, words};
 use crate::engine::message::{CoreMessage, send_to_core};
-use crate::membership::changes::fail;
 use crate::membership::home_cluster::{Contact, Home};
 use crate::membership::identity::{Identity, random};
 use crate::membership::members::Members;
@@ -119,7 +118,12 @@ impl Joining {
 
     async fn join_at(&self, target: &Target) -> Joined {
         let Ok(mut shown) = self.busy.try_lock() else {
-            let failure = fail(409, "joining", "this node is joining a cluster already", "wait until it has finished");
+            let failure = fail(
+                FailureKind::Conflict,
+                "joining",
+                "this node is joining a cluster already",
+                "wait until it has finished",
+            );
             return Joined { result: Err(failure), restart: false };
         };
         let greeted = match self.check(target) {
@@ -148,7 +152,7 @@ impl Joining {
         let active = snapshot.active_members().count();
         if active > 1 && snapshot.active(&self.identity.log.node) && !is_rejoining {
             let message = format!("this node is already in a cluster with {} others", active - 1);
-            return Err(fail(409, "already_in_cluster", &message, "leave it first: vigil leave"));
+            return Err(fail(FailureKind::Conflict, "already_in_cluster", &message, "leave it first: vigil leave"));
         }
         Ok(())
     }
@@ -164,7 +168,7 @@ impl Joining {
         self.check_alone(target.ticket.as_ref().is_some_and(|ticket| self.is_cut_off(ticket)))?;
         if target.ticket.as_ref().is_some_and(|ticket| ticket.inviter == self.identity.log.node) {
             return Err(fail(
-                400,
+                FailureKind::Invalid,
                 "own_ticket",
                 "this node made that ticket itself",
                 "use it on the node that is to join",
@@ -174,7 +178,8 @@ impl Joining {
     }
 
     async fn greet(&self, target: &Target, shown: &mut Option<Shown>) -> Result<Greeting, ClusterFailure> {
-        let nonce: [u8; 32] = random().map_err(|error| fail(500, "internal", &error.to_string(), "try again"))?;
+        let nonce: [u8; 32] =
+            random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?;
         let invite = target.ticket.as_ref().map(Ticket::id);
         let hello = Request::Hello(Hello {
             version: VERSION,
@@ -236,7 +241,12 @@ impl Joining {
         };
         if !ticket::same(&ticket::mac(&ticket.secret, &context, JoinSide::Inviter), proof) {
             let message = "the other side does not know the secret of the ticket";
-            return Err(fail(409, "issuer_unproved", message, "ask for a new ticket; someone may be in the middle"));
+            return Err(fail(
+                FailureKind::Conflict,
+                "issuer_unproved",
+                message,
+                "ask for a new ticket; someone may be in the middle",
+            ));
         }
         let proof = ticket::mac(&ticket.secret, &context, JoinSide::Joiner);
         Ok(Redeem { invite: Some(ticket.id()), proof })
@@ -302,7 +312,14 @@ impl Joining {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
-        let late = |_| fail(503, "busy", "the node could not write what it had accepted in time", "join again");
+        let late = |_| {
+            fail(
+                FailureKind::Unavailable,
+                "busy",
+                "the node could not write what it had accepted in time",
+                "join again",
+            )
+        };
         tokio::time::timeout(DRAIN, stopped).await.map_err(late)
     }
 
@@ -324,7 +341,7 @@ impl Joining {
         let promised = ticket.is_none_or(|ticket| ticket.cluster == contacted.cluster);
         if Control::cluster_of(&founder) != contacted.cluster || !promised {
             return Err(fail(
-                409,
+                FailureKind::Conflict,
                 "wrong_cluster",
                 "the other node reports an unexpected cluster",
                 "ask for a new ticket",
@@ -346,8 +363,9 @@ impl Joining {
         home: &Home,
         warning: Option<String>,
     ) -> Result<JoinStatus, ClusterFailure> {
-        let failed =
-            |why: String| fail(500, "not_written", &why, "free some space, then join again with the same ticket");
+        let failed = |why: String| {
+            fail(FailureKind::Internal, "not_written", &why, "free some space, then join again with the same ticket")
+        };
         home.save(&self.data_dir).map_err(|error| failed(error.to_string()))?;
         Ok(JoinStatus {
             state: "joined".to_owned(),
@@ -388,7 +406,12 @@ fn keep_newest(logs: &mut Vec<Adopted>) -> Option<String> {
 }
 
 fn unexpected_response() -> ClusterFailure {
-    fail(502, "protocol", "unexpected response from the other node", "upgrade the older of the two programs")
+    fail(
+        FailureKind::Upstream,
+        "protocol",
+        "unexpected response from the other node",
+        "upgrade the older of the two programs",
+    )
 }
 
 /// Returns whether the text looks like a ticket; parsing it then reports any error.
@@ -404,7 +427,7 @@ fn read_ticket(text: &str) -> Result<Target, ClusterFailure> {
             TicketError::Truncated { .. } => "ticket_truncated",
             TicketError::Mistyped(_) => "ticket_mistyped",
         };
-        fail(400, code, &error.to_string(), "or ask for a new one: vigil invite")
+        fail(FailureKind::Invalid, code, &error.to_string(), "or ask for a new one: vigil invite")
     })?;
     // Expiry is checked by the issuer, because this node's clock may be wrong.
     Ok(Target::from(ticket))
@@ -414,7 +437,12 @@ fn read_address(text: &str) -> Result<Target, ClusterFailure> {
     let port = text.rsplit_once(':').is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok());
     if !port || text.chars().any(char::is_whitespace) {
         let message = format!("`{text}` is neither a ticket (vigil1…) nor an address (host:port)");
-        return Err(fail(400, "not_a_ticket", &message, "make a ticket on the other node: vigil invite"));
+        return Err(fail(
+            FailureKind::Invalid,
+            "not_a_ticket",
+            &message,
+            "make a ticket on the other node: vigil invite",
+        ));
     }
     Ok(Target { addresses: vec![text.to_owned()], ticket: None })
 }
@@ -425,11 +453,16 @@ fn unreachable(failures: &[DialFailure]) -> ClusterFailure {
     let words = words.join("; ");
     if failures.iter().any(|failure| matches!(failure, DialFailure::WrongKey { .. })) {
         let hint = "the ticket is from another node, or someone is in the middle; ask for a new ticket";
-        return fail(409, "wrong_key", &format!("the key of the peer does not match the ticket: {words}"), hint);
+        return fail(
+            FailureKind::Conflict,
+            "wrong_key",
+            &format!("the key of the peer does not match the ticket: {words}"),
+            hint,
+        );
     }
     if failures.iter().any(|failure| matches!(failure, DialFailure::Protocol { .. })) {
-        return fail(409, "version", &words, "upgrade the older of the two programs");
+        return fail(FailureKind::Conflict, "version", &words, "upgrade the older of the two programs");
     }
     let hint = "is the node up, is its peer port (UDP) open, is the address right?";
-    fail(504, "unreachable", &format!("no address answers: {words}"), hint)
+    fail(FailureKind::Timeout, "unreachable", &format!("no address answers: {words}"), hint)
 }

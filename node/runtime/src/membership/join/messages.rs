@@ -14,7 +14,7 @@
 //! keys and both nonces. Any response may be `Refused`.
 
 use serde::{Deserialize, Serialize};
-use vigil_backend::ClusterFailure;
+use vigil_backend::{ClusterFailure, FailureKind};
 use vigil_crdt::control::Adopted;
 use vigil_model::{ClusterId, Hash, LogId, NodeId};
 
@@ -141,7 +141,7 @@ impl Refused {
 
 impl From<Refused> for ClusterFailure {
     fn from(refused: Refused) -> ClusterFailure {
-        ClusterFailure { code: refused.code, status: 409, message: refused.message, hint: refused.hint }
+        ClusterFailure { code: refused.code, kind: FailureKind::Conflict, message: refused.message, hint: refused.hint }
     }
 }
 
