@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use vigil_model::{Class, EventId};
 
-use crate::{AccountReport, Missing};
+use crate::{Access, AccountReport, Boxed, ClusterFailure, Missing, QueryFailure};
 
 /// `POST /v1/privacy/erase`: selects events by id or by filter.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -161,4 +161,20 @@ pub struct MemberErasure {
     /// What the erasure has not reached there, such as unreadable objects.
     #[serde(default)]
     pub unreached: Vec<String>,
+}
+
+/// Erases events on all members.
+pub trait ErasureBackend: Send + Sync {
+    /// Counts how many of these events are under a legal hold.
+    fn held(&self, ids: Vec<EventId>) -> Boxed<'static, Result<u64, QueryFailure>>;
+
+    /// Requests a cluster-wide erasure. Resolves when the request is durable here and local queries no longer find the
+    /// events. [`Self::erasures`] reports the progress of each member.
+    fn erase(&self, order: ErasureOrder, by: Access) -> Boxed<'static, Result<ErasureStarted, ClusterFailure>>;
+
+    /// Whether this node has deleted events that the query covers, and that other members may not have deleted yet.
+    fn has_deleted(&self, query: &LateOrder) -> bool;
+
+    /// Returns the erasure requests whose id starts with `prefix`, newest last.
+    fn erasures(&self, prefix: &str) -> Vec<ErasureStatus>;
 }

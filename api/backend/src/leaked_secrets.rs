@@ -45,7 +45,7 @@ pub async fn leaked_secrets(
     let reference_time = backend.now();
     let query = vigil_query::parse(&format!("*{TOKEN_PREFIX}*"), reference_time).expect("a part of a text is a query");
     let permitted = permission.allow(query, class).map_err(|denied| QueryFailure::Failed(denied.to_string()))?;
-    let (tokens, mut found, mut cursor) = (backend.tokens(), LeakedSecrets::default(), None);
+    let (tokens, mut found, mut cursor) = (backend.token_store().tokens(), LeakedSecrets::default(), None);
     loop {
         let permitted = permitted.clone();
         let request = QueryRequest {
@@ -57,7 +57,7 @@ pub async fn leaked_secrets(
             cold_storage: false,
             hints: false,
         };
-        let answer = backend.query(request).await?.answer;
+        let answer = backend.search().query(request).await?.answer;
         found.partial_reason = found.partial_reason.or(answer.partial_reason);
         found.secrets.extend(answer.rows.iter().flat_map(|row| of_row(row, &tokens)));
         let Some(next) = answer.cursor else { return Ok(found) };

@@ -15,13 +15,17 @@ mod evidence;
 mod failure;
 mod health;
 mod id_prefix;
+mod ingest;
 mod join;
 mod leaked_secrets;
+mod membership;
 mod node;
 mod query;
 mod rebuild;
+mod replication;
 mod retention;
 mod rules;
+mod search;
 mod secrets;
 mod sso;
 mod status;
@@ -52,20 +56,24 @@ pub use cluster::{
 };
 pub use cold_storage::{ColdStorage, ObjectStatus, TierReport, TierStatus, VerifyObject};
 pub use erasure::{
-    ErasureOrder, ErasureRequest, ErasureStarted, ErasureStatus, Found, FoundClass, LateOrder, MemberErasure,
+    ErasureBackend, ErasureOrder, ErasureRequest, ErasureStarted, ErasureStatus, Found, FoundClass, LateOrder,
+    MemberErasure,
 };
 pub use evidence::{CheckpointLog, CheckpointStatus, Evidence, WitnessStatus};
 pub use failure::{ClusterFailure, FailureKind, fail};
 pub use health::{BackupSchedule, CertificateStatus, ProblemStatus};
 pub use id_prefix::find_by_prefix;
+pub use ingest::{IngestBackend, SubmitOptions};
 pub use join::{
     Invite, InviteRequest, InviteStatus, JOIN_PASS_PREFIX, JoinOffer, JoinOfferRequest, JoinRequest, JoinStatus, Uses,
     WAITING_TO_JOIN,
 };
 pub use leaked_secrets::{LeakedSecret, LeakedSecrets, leaked_secrets};
-pub use node::{Backend, Boxed, SubmitOptions};
+pub use membership::MembershipBackend;
+pub use node::{Backend, Boxed};
 pub use query::{QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailReceiver};
 pub use rebuild::{RebuildRequest, RebuildStage, RebuildStatus};
+pub use replication::ReplicationBackend;
 pub use retention::{
     ClassRetention, Expiring, HoldOrder, HoldRequest, HoldStatus, KeepStatus, Protected, RetentionBackend,
     RetentionStatus,
@@ -74,14 +82,15 @@ pub use rules::{
     RuleActivation, RuleBackend, RuleDetails, RuleEdit, RuleEnable, RuleFault, RuleList, RuleStatus, RuleStored,
     RuleSwitch, RuleText, RuleVersion, RulesRequest, RulesStored,
 };
+pub use search::SearchBackend;
 pub use secrets::{
     ContainsSecret, Credentials, INVITATION_PREFIX, TOKEN_PREFIX, mask_secrets, token_candidates, token_hash,
 };
 pub use sso::{SsoCheck, SsoReport};
 pub use status::{IndexStatus, IngestStatus, ModeCode, ResourceStatus, SourceStatus, Status, StorageStatus};
 pub use time::read_time;
-pub use tokens::{TokenOrder, TokenRequest, TokenStatus, scope_warning};
-pub use verify::{DamageStatus, VerifyRequest, VerifyStatus, WalkStatus};
+pub use tokens::{TokenBackend, TokenOrder, TokenRequest, TokenStatus, scope_warning};
+pub use verify::{DamageStatus, VerifyBackend, VerifyRequest, VerifyStatus, WalkStatus};
 pub use web::{
     BacktestOrder, Dashboard, DashboardVersion, Provenance, ReplicaState, ReplicaStatus, ScrubRequest, Topic, Watcher,
     WebBackend,

@@ -19,7 +19,7 @@ pub trait RetentionBackend: Send + Sync + 'static {
     fn holds(&self) -> Vec<HoldStatus>;
 
     /// Returns what is stored, what expires when, and what is protected. Slow, because it reads headers.
-    fn retention(&self) -> Boxed<'static, Result<RetentionStatus, ClusterFailure>>;
+    fn report(&self) -> Boxed<'static, Result<RetentionStatus, ClusterFailure>>;
 }
 
 /// Fields that describe an event's location. A hold's filter is matched against event content, so they are not allowed.

@@ -101,9 +101,9 @@ pub struct Credentials {
 impl Credentials {
     /// Collects the credentials of this node.
     pub fn of(backend: &dyn Backend) -> Credentials {
-        let token_ids = backend.tokens().into_iter().map(|token| token.id).collect();
+        let token_ids = backend.token_store().tokens().into_iter().map(|token| token.id).collect();
         let mut credentials = Credentials { token_ids, texts: Vec::new() };
-        let sources = backend.sources();
+        let sources = backend.ingest().sources();
         let lists = sources.all().filter_map(|source| source.spec.secret.as_deref());
         lists.flat_map(|list| list.split([' ', ',', '\n'])).for_each(|secret| credentials.add(secret));
         credentials

@@ -6,7 +6,7 @@ use vigil_model::limits::{NAME_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
 
-use crate::{ClusterFailure, FailureKind};
+use crate::{Access, Boxed, ClusterFailure, FailureKind};
 
 /// Maximum lifetime of a token.
 const EXPIRY_SECONDS_MAX: u64 = 100 * 366 * 86_400;
@@ -176,4 +176,22 @@ fn classes(names: &[String]) -> Result<ClassSet, ClusterFailure> {
 
 fn wrong(what: &str, message: String, hint: &str) -> ClusterFailure {
     ClusterFailure { code: format!("bad_{what}"), kind: FailureKind::Invalid, message, hint: hint.to_owned() }
+}
+
+/// Manages and checks API tokens.
+pub trait TokenBackend: Send + Sync {
+    /// Creates a token. Only this result contains the secret.
+    fn create_token(&self, request: TokenRequest, by: Access) -> Boxed<'static, Result<TokenStatus, ClusterFailure>>;
+
+    /// Returns all tokens, without secrets.
+    fn tokens(&self) -> Vec<TokenStatus>;
+
+    /// Revokes a token (by id or name).
+    fn revoke_token(&self, token: String, by: Access) -> Boxed<'static, Result<TokenStatus, ClusterFailure>>;
+
+    /// Returns the access of the token with this secret, or `None` if it is unknown, expired or revoked.
+    fn access(&self, secret: &str) -> Option<Access>;
+
+    /// Returns whether any token or user was ever created. Until then loopback needs no credentials.
+    fn has_tokens(&self) -> bool;
 }

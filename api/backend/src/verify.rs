@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::{Access, Boxed, ClusterFailure};
+
 /// What to verify: the body of `POST /v1/audit/verify`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
 #[serde(deny_unknown_fields)]
@@ -79,4 +81,16 @@ pub struct VerifyStatus {
     pub found: u64,
     /// Number of items repaired since then.
     pub healed: u64,
+}
+
+/// Checks the stored log against its signatures.
+pub trait VerifyBackend: Send + Sync {
+    /// Returns the status of log verification.
+    fn verification(&self) -> VerifyStatus;
+
+    /// Starts or resumes verification of all retained data and returns its status. Only one runs at a time.
+    fn verify(&self, request: VerifyRequest, by: Access) -> Boxed<'static, Result<VerifyStatus, ClusterFailure>>;
+
+    /// Pauses the running verification, so that it can be resumed, and returns its status.
+    fn stop_verification(&self) -> Boxed<'static, Result<VerifyStatus, ClusterFailure>>;
 }

@@ -118,7 +118,7 @@ impl AuditedAction {
         let mut credentials = Credentials::of(&*app.backend);
         // A path segment that should name a token but matches none is most likely a secret, whatever its form.
         if let Some(given) = path.strip_prefix("/v1/tokens/").map(str::trim)
-            && !app.backend.tokens().iter().any(|token| token.name == given || token.id == given)
+            && !app.backend.token_store().tokens().iter().any(|token| token.name == given || token.id == given)
         {
             credentials.add(given);
         }
@@ -166,12 +166,12 @@ impl AuditedAction {
 async fn submit(app: &App, mut records: Records) -> Result<(), Refusal> {
     let options = SubmitOptions { class: Class::Audit, seal_now: true, idempotent: None };
     for pause_ms in PAUSES_MS {
-        match app.backend.submit(records, options.clone()).await {
+        match app.backend.ingest().submit(records, options.clone()).await {
             Ok(_) => return Ok(()),
             Err((Refusal::Busy { .. }, again)) if !again.is_empty() => records = again,
             Err((refusal, _)) => return Err(refusal),
         }
         tokio::time::sleep(Duration::from_millis(pause_ms)).await;
     }
-    app.backend.submit(records, options).await.map(drop).map_err(|(refusal, _)| refusal)
+    app.backend.ingest().submit(records, options).await.map(drop).map_err(|(refusal, _)| refusal)
 }

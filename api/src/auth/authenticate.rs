@@ -37,21 +37,25 @@ pub(crate) fn authenticate(app: &App, request: &Request, need: Need) -> Result<A
         if is_setup_code(app, request.uri().path(), &secret) {
             return Ok(Access { name: "setup-code".to_owned(), ..access::local() });
         }
-        if JOIN_PASS_PATHS.contains(&request.uri().path()) && app.backend.is_join_pass(&secret) {
+        if JOIN_PASS_PATHS.contains(&request.uri().path()) && app.backend.membership().is_join_pass(&secret) {
             return Ok(Access { name: "join-pass".to_owned(), role: Role::Operator, ..access::local() });
         }
-        let access = app.backend.access(&secret).or_else(|| hec_secret::access(app, request.uri().path(), &secret));
+        let access = app
+            .backend
+            .token_store()
+            .access(&secret)
+            .or_else(|| hec_secret::access(app, request.uri().path(), &secret));
         return access.ok_or(Failure::WrongToken);
     }
     match is_free(app, request) {
         true => Ok(access::local()),
-        false => Err(Failure::NoToken { first: !app.backend.has_tokens() }),
+        false => Err(Failure::NoToken { first: !app.backend.token_store().has_tokens() }),
     }
 }
 
 /// Whether the sender may do everything without credentials.
 pub(crate) fn is_free(app: &App, request: &Request) -> bool {
-    (app.options.open || is_of_this_machine(request, app.options.loopback)) && !app.backend.has_tokens()
+    (app.options.open || is_of_this_machine(request, app.options.loopback)) && !app.backend.token_store().has_tokens()
 }
 
 /// Rechecks a caller's access during a streaming response, since tokens may be created or revoked meanwhile.
@@ -97,8 +101,8 @@ impl AccessRecheck {
             Some(secret) if self.access.session.is_some() => {
                 session::access(&*backend, secret, self.need).as_ref() == Ok(&self.access)
             }
-            Some(secret) => backend.access(secret).as_ref() == Some(&self.access),
-            None => !backend.has_tokens(),
+            Some(secret) => backend.token_store().access(secret).as_ref() == Some(&self.access),
+            None => !backend.token_store().has_tokens(),
         }
     }
 }
@@ -119,7 +123,7 @@ fn presented_secret(app: &App, request: &Request) -> Result<Option<String>, Fail
     match secret(request.headers())?.or_else(|| datadog_key::key(request.uri(), request.headers())) {
         Some(secret) => Ok(Some(secret)),
         // Cookies ignore ports: a node without accounts gets those of another node on the same host.
-        None if !app.backend.has_tokens() => Ok(None),
+        None if !app.backend.token_store().has_tokens() => Ok(None),
         None => Ok(cookies::session(app, request)?.filter(|secret| secret.starts_with(SESSION_PREFIX))),
     }
 }

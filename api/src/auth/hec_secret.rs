@@ -24,7 +24,7 @@ pub(crate) fn access(app: &App, path: &str, secret: &str) -> Option<Access> {
         return None;
     }
     let shown = Hash::of(SECRET_DOMAIN, secret.as_bytes());
-    let sources = app.backend.sources();
+    let sources = app.backend.ingest().sources();
     let source = sources.all().find(|source| knows(source, shown))?;
     let token = shown.0.first_chunk().copied().map(TokenId);
     let scope = Scope { classes: ClassSet::NONE, ..Scope::default() };

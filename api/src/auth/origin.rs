@@ -44,7 +44,7 @@ pub(crate) fn check_page(app: &App, request: &Request) -> Result<(), Failure> {
         return Ok(());
     }
     let is_https = app.options.tls.is_some() || headers.get("x-forwarded-proto").is_some_and(|proto| proto == "https");
-    check_origin(headers, host(request.uri(), headers).as_deref(), is_https, app.backend.has_tokens())
+    check_origin(headers, host(request.uri(), headers).as_deref(), is_https, app.backend.token_store().has_tokens())
 }
 
 /// Allows this node's own pages. Other local pages are allowed only while there are no tokens: after that, the browser

@@ -17,5 +17,5 @@ pub(crate) fn is_setup_code(app: &App, path: &str, secret: &str) -> bool {
     app.options.setup_code.as_ref().is_some_and(|code| is_same(code, secret))
         && CODE_PATHS.contains(&path)
         && app.options.clock.now() < CODE_LIFETIME
-        && !app.backend.has_tokens()
+        && !app.backend.token_store().has_tokens()
 }

@@ -69,7 +69,7 @@ pub(crate) fn decoder_config(
     parts: &Parts,
     name: Option<&str>,
 ) -> Result<DecoderConfig, Failure> {
-    let source = app.backend.sources().at(input_kind, access::source_of(&parts.extensions).or(name));
+    let source = app.backend.ingest().sources().at(input_kind, access::source_of(&parts.extensions).or(name));
     if !source.spec.enabled {
         return Err(Failure::Closed(input_kind.name()));
     }

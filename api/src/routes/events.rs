@@ -29,7 +29,7 @@ pub(crate) async fn event(
     let permission = access::permission(access::of(&request), app.backend.now())?;
     let event = read_id(&id)?;
     // An event that the caller may not see is reported as missing.
-    let row = app.backend.event(event, permission).await?;
+    let row = app.backend.search().event(event, permission).await?;
     let row = row.ok_or_else(|| Failure::EventMissing { id, behind: behind(&app) })?;
     let mut json = Vec::new();
     row.write_json(&mut json);
@@ -49,11 +49,11 @@ pub(crate) async fn context(
     let mut params = Params::of_uri(request.uri());
     let (before, after) = (neighbours(&mut params, "before")?, neighbours(&mut params, "after")?);
     params.finish(&["before", "after"])?;
-    let mut coverage = app.backend.coverage(event.class);
-    let rows = app.backend.context(event, before, after, permission).await?;
+    let mut coverage = app.backend.replication().coverage(event.class);
+    let rows = app.backend.search().context(event, before, after, permission).await?;
     let mut rows = rows.ok_or_else(|| Failure::EventMissing { id, behind: behind(&app) })?;
     let searched = searched_blocks(&rows, event, before, after);
-    coverage.missing.extend(app.backend.deleted_within(&event.log, event.class, searched));
+    coverage.missing.extend(app.backend.search().deleted_within(&event.log, event.class, searched));
     for row in rows.iter_mut().filter(|row| is(row, event)) {
         row.push(HERE.into(), OwnedValue::Bool(true));
     }
@@ -91,6 +91,6 @@ pub(crate) fn read_id(id: &str) -> Result<EventId, Failure> {
 
 /// Lists the nodes that may hold data that this one lacks.
 pub(crate) fn behind(app: &App) -> String {
-    let names: Vec<String> = app.backend.missing().into_iter().map(|missing| missing.node).collect();
+    let names: Vec<String> = app.backend.replication().missing().into_iter().map(|missing| missing.node).collect();
     names.join(", ")
 }

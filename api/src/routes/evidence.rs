@@ -34,8 +34,8 @@ pub(crate) async fn proof(
     params.finish(&["blocks"])?;
     let act = AuditedAction::of("audit.prove", &request).with("audit.event", event.to_string());
     let missing = || Failure::EventMissing { id, behind: behind(&app) };
-    let proved = match app.backend.event(event, permission).await? {
-        Some(_) => app.backend.proof(event, blocks).await.map_err(Failure::Cluster),
+    let proved = match app.backend.search().event(event, permission).await? {
+        Some(_) => app.backend.evidence().proof(event, blocks).await.map_err(Failure::Cluster),
         None => Ok(None),
     };
     let text = act.end(&app, proved.and_then(|text| text.ok_or_else(missing))).await?;
@@ -44,13 +44,13 @@ pub(crate) async fn proof(
 
 /// `GET /v1/audit/checkpoints`
 pub(crate) async fn list(State(app): State<Arc<App>>) -> Result<Response, Failure> {
-    let checkpoints = app.backend.checkpoints().await.map_err(Failure::Cluster)?;
+    let checkpoints = app.backend.evidence().checkpoints().await.map_err(Failure::Cluster)?;
     Ok(reply::json(StatusCode::OK, &Listed { checkpoints }))
 }
 
 /// `POST /v1/audit/checkpoints`
 pub(crate) async fn write(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("audit.checkpoint", &request);
-    let checkpoints = act.end(&app, app.backend.checkpoint().await.map_err(Failure::Cluster)).await?;
+    let checkpoints = act.end(&app, app.backend.evidence().checkpoint().await.map_err(Failure::Cluster)).await?;
     Ok(reply::json(StatusCode::OK, &Listed { checkpoints }))
 }

@@ -32,7 +32,7 @@ struct Invites {
 /// `GET /v1/invites`
 pub(crate) async fn invites(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
-    Ok(reply::json(StatusCode::OK, &Invites { invites: app.backend.invites() }))
+    Ok(reply::json(StatusCode::OK, &Invites { invites: app.backend.membership().invites() }))
 }
 
 /// `POST /v1/invites`
@@ -41,7 +41,7 @@ pub(crate) async fn invite(State(app): State<Arc<App>>, request: Request) -> Res
     let order: InviteRequest = json_body::read(&app, request).await?;
     let act = act.with("invite.profile", &order.profile).with("invite.for_s", order.for_s.to_string());
     let act = act.with("invite.uses", order.uses.to_string());
-    let made = app.backend.invite(order, by).await.map_err(Failure::Cluster);
+    let made = app.backend.membership().invite(order, by).await.map_err(Failure::Cluster);
     let act = if let Ok(invite) = &made { act.with("invite.id", &invite.id) } else { act };
     Ok(reply::json(StatusCode::OK, &act.end(&app, made).await?))
 }
@@ -53,7 +53,7 @@ pub(crate) async fn revoke_invite(
     request: Request,
 ) -> Result<Response, Failure> {
     let (act, by) = (AuditedAction::of("cluster.invite.revoke", &request), access::of(&request).clone());
-    let revoked = app.backend.revoke_invite(id, by).await.map_err(Failure::Cluster);
+    let revoked = app.backend.membership().revoke_invite(id, by).await.map_err(Failure::Cluster);
     let act = if let Ok(invite) = &revoked { act.with("invite.id", &invite.id) } else { act };
     Ok(reply::json(StatusCode::OK, &act.end(&app, revoked).await?))
 }
@@ -61,7 +61,7 @@ pub(crate) async fn revoke_invite(
 /// `POST /v1/join/offer`
 pub(crate) async fn offer(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let asked: JoinOfferRequest = json_body::read(&app, request).await?;
-    Ok(reply::json(StatusCode::OK, &app.backend.join_offer(&asked)?))
+    Ok(reply::json(StatusCode::OK, &app.backend.membership().join_offer(&asked)?))
 }
 
 /// `POST /v1/join`
@@ -70,7 +70,7 @@ pub(crate) async fn join(State(app): State<Arc<App>>, request: Request) -> Resul
     let order: JoinRequest = json_body::read(&app, request).await?;
     // After joining, this process may exit before it can record the outcome.
     act.begin(&app).await;
-    let status = act.end(&app, app.backend.join(order, by).await.map_err(Failure::Cluster)).await?;
+    let status = act.end(&app, app.backend.membership().join(order, by).await.map_err(Failure::Cluster)).await?;
     let joined = status.state == "joined";
     Ok(reply::json(if joined { StatusCode::OK } else { StatusCode::ACCEPTED }, &status))
 }
@@ -80,7 +80,7 @@ pub(crate) async fn leave(State(app): State<Arc<App>>, request: Request) -> Resu
     let departure = super::peers::departure(&mut Params::of_uri(request.uri()))?;
     let act = AuditedAction::of("cluster.leave", &request);
     act.begin(&app).await;
-    let left = app.backend.leave(departure, access::of(&request).clone()).await.map_err(Failure::Cluster);
+    let left = app.backend.membership().leave(departure, access::of(&request).clone()).await.map_err(Failure::Cluster);
     let handover = act.end(&app, left).await?;
     Ok(reply::json(StatusCode::OK, &Left { left: true, handover }))
 }

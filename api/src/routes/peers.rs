@@ -45,13 +45,13 @@ pub(crate) async fn cluster(State(app): State<Arc<App>>, request: Request) -> Re
     let mut params = Params::of_uri(request.uri());
     let full = params.read::<bool>("full")?.unwrap_or(false);
     params.finish(&["full"])?;
-    Ok(reply::json(StatusCode::OK, &app.backend.cluster(full)))
+    Ok(reply::json(StatusCode::OK, &app.backend.replication().cluster(full)))
 }
 
 /// `GET /v1/peers`
 pub(crate) async fn peers(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
-    Ok(reply::json(StatusCode::OK, &Peers { peers: app.backend.peers() }))
+    Ok(reply::json(StatusCode::OK, &Peers { peers: app.backend.membership().peers() }))
 }
 
 /// `GET /v1/peers/{peer}/lag`
@@ -61,7 +61,7 @@ pub(crate) async fn lag(
     request: Request,
 ) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
-    Ok(reply::json(StatusCode::OK, &Lag { logs: app.backend.lag(peer)? }))
+    Ok(reply::json(StatusCode::OK, &Lag { logs: app.backend.replication().lag(peer)? }))
 }
 
 /// `POST /v1/peers/{peer}/approve`
@@ -71,7 +71,7 @@ pub(crate) async fn approve(
     request: Request,
 ) -> Result<Response, Failure> {
     let act = AuditedAction::of("peer.approve", &request).with("peer.name", &peer);
-    let approved = app.backend.approve(peer, access::of(&request).clone()).await.map_err(Failure::Cluster);
+    let approved = app.backend.membership().approve(peer, access::of(&request).clone()).await.map_err(Failure::Cluster);
     Ok(reply::json(StatusCode::OK, &act.end(&app, approved).await?))
 }
 
@@ -82,7 +82,8 @@ pub(crate) async fn reject(
     request: Request,
 ) -> Result<Response, Failure> {
     let act = AuditedAction::of("peer.reject", &request).with("peer.name", &peer);
-    let rejected = app.backend.reject(peer.clone(), access::of(&request).clone()).await.map_err(Failure::Cluster);
+    let rejected =
+        app.backend.membership().reject(peer.clone(), access::of(&request).clone()).await.map_err(Failure::Cluster);
     act.end(&app, rejected).await?;
     Ok(reply::json(StatusCode::OK, &Rejected { rejected: peer }))
 }
@@ -96,7 +97,7 @@ pub(crate) async fn rename(
     let (act, by) = (AuditedAction::of("peer.rename", &request).with("peer.name", &peer), access::of(&request).clone());
     let order: Rename = json_body::read(&app, request).await?;
     let act = act.with("peer.new_name", &order.name);
-    let renamed = app.backend.rename(peer, order.name, by).await.map_err(Failure::Cluster);
+    let renamed = app.backend.membership().rename(peer, order.name, by).await.map_err(Failure::Cluster);
     Ok(reply::json(StatusCode::OK, &act.end(&app, renamed).await?))
 }
 
@@ -113,7 +114,7 @@ pub(crate) async fn remove(
     Credentials::of(&*app.backend).refuse(&reason)?;
     let reason = mask_secrets(&reason).into_owned();
     let act = AuditedAction::of("peer.remove", &request).with("peer.name", &peer).with("peer.reason", &reason);
-    let removed = app.backend.remove(peer, reason, departure, access::of(&request).clone()).await;
+    let removed = app.backend.membership().remove(peer, reason, departure, access::of(&request).clone()).await;
     let warning = removed.as_ref().map(|removed| removed.handover.warning.clone()).unwrap_or_default();
     let act = act.with("peer.warning", warning);
     let removed = removed.map_err(Failure::Cluster);

@@ -33,8 +33,8 @@ pub(crate) async fn sync(State(app): State<Arc<App>>, request: Request) -> Resul
     let peer = params.take("peer")?.filter(|peer| !peer.is_empty());
     let time_limit = time_limit(&mut params)?.unwrap_or(TIME_LIMIT);
     params.finish(&["peer", "timeout"])?;
-    let missing = app.backend.sync(peer, time_limit).await?;
-    let connected = app.backend.cluster(false).connected;
+    let missing = app.backend.replication().sync(peer, time_limit).await?;
+    let connected = app.backend.replication().cluster(false).connected;
     Ok(reply::json(StatusCode::OK, &Synced { in_step: missing.is_empty(), connected, missing }))
 }
 

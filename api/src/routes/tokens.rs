@@ -26,7 +26,7 @@ struct Tokens {
 pub(crate) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
     let shown = |token: TokenStatus| TokenStatus { secret: None, ..token };
-    let tokens = app.backend.tokens().into_iter().map(shown).collect();
+    let tokens = app.backend.token_store().tokens().into_iter().map(shown).collect();
     Ok(reply::json(StatusCode::OK, &Tokens { tokens }))
 }
 
@@ -37,7 +37,7 @@ pub(crate) async fn create(State(app): State<Arc<App>>, request: Request) -> Res
     let act = act.with("token.name", &wanted.name).with("token.role", &wanted.role);
     let act = act.with("token.filter", &wanted.filter);
     let made = match check(&app, &wanted) {
-        Ok(()) => app.backend.create_token(wanted, by).await.map_err(Failure::Cluster),
+        Ok(()) => app.backend.token_store().create_token(wanted, by).await.map_err(Failure::Cluster),
         Err(failure) => Err(failure),
     };
     Ok(reply::json(StatusCode::OK, &act.end(&app, made).await?))
@@ -55,10 +55,12 @@ pub(crate) async fn revoke(
     let is_person = access::of(&request).session.is_some();
     let may = match is_person && app.accounts().is_ok_and(|accounts| accounts.has_admin(&accounts.directory())) {
         true => named,
-        false => named.and_then(|token| keeps_an_admin(&app.backend.tokens(), &token).map(|()| token)),
+        false => named.and_then(|token| keeps_an_admin(&app.backend.token_store().tokens(), &token).map(|()| token)),
     };
     let revoked = match may {
-        Ok(token) => app.backend.revoke_token(token, access::of(&request).clone()).await.map_err(Failure::Cluster),
+        Ok(token) => {
+            app.backend.token_store().revoke_token(token, access::of(&request).clone()).await.map_err(Failure::Cluster)
+        }
         Err(failure) => Err(failure),
     };
     Ok(reply::json(StatusCode::OK, &act.end(&app, revoked).await?))
@@ -70,14 +72,14 @@ fn by_secret(app: &App, text: &str) -> Result<String, Failure> {
     let text = text.trim();
     let secrets: Vec<String> = token_candidates(text).map(|(_, secret)| secret).collect();
     // Earlier releases allowed token names that look like secrets.
-    let is_name = || app.backend.tokens().iter().any(|token| token.name == text);
+    let is_name = || app.backend.token_store().tokens().iter().any(|token| token.name == text);
     if (secrets.is_empty() && !text.contains(TOKEN_PREFIX)) || is_name() {
         return Ok(text.to_owned());
     }
     if secrets.len() > 1 {
         return Err(Failure::Request("the text contains several secrets; revoke one at a time".to_owned()));
     }
-    let id = secrets.first().and_then(|secret| app.backend.access(secret)?.token);
+    let id = secrets.first().and_then(|secret| app.backend.token_store().access(secret)?.token);
     id.map(|id| id.to_string()).ok_or_else(|| {
         let message = "invalid token".to_owned();
         let hint =
@@ -89,14 +91,14 @@ fn by_secret(app: &App, text: &str) -> Result<String, Failure> {
 
 fn check(app: &App, wanted: &TokenRequest) -> Result<(), Failure> {
     let order = wanted.read(app.backend.now())?;
-    if order.role != Role::Admin && !app.backend.has_tokens() {
+    if order.role != Role::Admin && !app.backend.token_store().has_tokens() {
         let message = "the first token must be an admin's: from then on everything needs a token".to_owned();
         let hint = "`vigil token create NAME --role admin`, keep its secret, and then make this one with it".to_owned();
         return Err(refused("first_token", message, hint));
     }
     // The audit log identifies actors by this name.
     let taken = |token: &TokenStatus| token.name == order.name && token.state == "good";
-    if app.backend.tokens().iter().any(taken) {
+    if app.backend.token_store().tokens().iter().any(taken) {
         let message = format!("there is already a valid token called `{}`", order.name);
         return Err(refused("name_taken", message, "choose another name, or revoke it first".to_owned()));
     }
@@ -108,7 +110,7 @@ fn check(app: &App, wanted: &TokenRequest) -> Result<(), Failure> {
 fn spares_other_admins(app: &App, caller: &Access, revoked: &str) -> Result<(), Failure> {
     let Err(why) = app.backend.serving() else { return Ok(()) };
     let own = caller.token.map(|id| id.to_string());
-    let tokens = app.backend.tokens();
+    let tokens = app.backend.token_store().tokens();
     let mut others = tokens.iter().filter(|token| is_valid_admin(token) && own.as_ref() != Some(&token.id));
     match others.any(|token| token.id == revoked || token.name == revoked) {
         true => Err(Failure::NotServing(why)),

@@ -125,7 +125,7 @@ impl Subscription {
     }
 
     fn peers_changed(&mut self) -> Option<bool> {
-        let (now, (before, sent)) = (self.backend.upgrade()?.peers(), &self.peers);
+        let (now, (before, sent)) = (self.backend.upgrade()?.membership().peers(), &self.peers);
         let with_lag = sent.elapsed() >= LAG_EVERY;
         let differs = |(a, b): (&PeerStatus, &PeerStatus)| {
             let is_linked = |peer: &PeerStatus| matches!(peer.state.as_str(), "in step" | "catching up" | "behind");

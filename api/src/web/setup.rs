@@ -18,7 +18,7 @@ pub(super) async fn state(State(app): State<Arc<App>>, request: Request) -> Resp
     let state = json!({
         "node": options.name,
         "has_users": app.accounts().is_ok_and(|accounts| !accounts.directory().is_empty()),
-        "has_tokens": app.backend.has_tokens(),
+        "has_tokens": app.backend.token_store().has_tokens(),
         "anonymous_access": is_free(&app, &request),
         "public_url": options.public.as_ref().map(ToString::to_string),
         "tls_fingerprint": options.tls.as_ref().filter(|tls| tls.is_generated).map(Tls::fingerprint),

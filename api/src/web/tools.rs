@@ -62,7 +62,7 @@ pub(super) async fn provenance(
     let event = read_id(&id)?;
     Params::of_uri(request.uri()).finish(&[])?;
     // An event that the caller may not see is answered like one that does not exist.
-    let provenance = match app.backend.event(event, permission).await? {
+    let provenance = match app.backend.search().event(event, permission).await? {
         Some(_) => backend(&app)?.provenance(event).await?,
         None => None,
     };

@@ -24,16 +24,20 @@ mod search;
 mod shared;
 mod shutdown_watchdog;
 mod started;
+mod subsystem;
+mod subsystems;
 mod threads;
 mod web;
 
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use vigil_api::{HttpOptions, Server, Stopper, TlsOptions};
+use vigil_backend::Backend;
 use vigil_settings::{Layers, Loaded};
 use vigil_settings::{Settings, Tls};
 
@@ -126,24 +130,36 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         ..HttpOptions::default()
     };
     let node = threads::start(opened, settings.clone(), network)?;
+    let backend: Arc<dyn Backend> = node.live.clone();
     let served = runtime.block_on(async {
-        access::bootstrap::apply(&settings, &node.admin_service, &node.backend).await?;
+        access::bootstrap::apply(&node.foundation, &node.live.access, &backend).await?;
         if unattended::is_asked_for(&settings, &layers.variables) {
-            supervision::start(&node.admin_service, &settings, runtime.handle())?;
+            supervision::start(&node.live.membership, &settings, runtime.handle())?;
         }
-        started.setup_code = web::setup_code(&settings, node.backend.has_tokens());
+        started.setup_code = web::setup_code(&settings, backend.token_store().has_tokens());
         options.setup_code.clone_from(&started.setup_code);
         let (stop, server) = server(&node, options);
-        let (shared, backend) = (&node.shared, &node.backend);
-        let opening = Opening { loaded, layers, settings, shared, backend, server: &server, tls, reload_requests };
+        let opening = Opening {
+            loaded,
+            layers,
+            settings,
+            shared: &node.foundation.shared,
+            state: node.input_state.clone(),
+            alert_state: node.alert_state.clone(),
+            backend: &backend,
+            server: &server,
+            tls,
+            reload_requests,
+        };
         let inputs = Inputs::open(opening).await.map_err(RunError::Inputs)?;
         on_ready(&started);
         service_manager::ready(&format!("serving on {http} as {}", started.name));
-        tokio::spawn(access::leaked_secrets::watch(node.backend.clone(), node.shared.clone()));
+        tokio::spawn(access::leaked_secrets::watch(backend.clone(), node.live.access.leaks.clone()));
         serve(listener, &node, &server, stop, (inputs, signals.stop_requested.clone())).await;
         Ok(())
     });
-    let moved = node.shared.moved.load(Ordering::Acquire);
+    drop(backend);
+    let moved = node.foundation.shared.moved.load(Ordering::Acquire);
     node.stop();
     runtime.shutdown_timeout(Duration::from_secs(1));
     // Checked last: a node that was signalled while changing clusters does not restart.
@@ -170,11 +186,11 @@ fn recover(
     runtime.block_on(async {
         tokio::select! {
             _ = stop_requested.changed() => service_manager::stopping(),
-            () = node.shared.restart.notified() => {}
+            () = node.foundation.shared.restart.notified() => {}
         }
     });
-    node.shared.stopping.store(true, Ordering::Relaxed);
-    let is_recovered = node.shared.moved.load(Ordering::Acquire);
+    node.foundation.shared.stopping.store(true, Ordering::Relaxed);
+    let is_recovered = node.foundation.shared.moved.load(Ordering::Acquire);
     node.stop();
     Ok(if is_recovered && signals.prepare_restart() { Ended::Moved } else { Ended::Stopped })
 }
@@ -207,7 +223,7 @@ async fn bind(settings: &Settings) -> Result<TcpListener, RunError> {
 /// Creates the HTTP server and the handle that stops it.
 fn server(node: &threads::Running, options: HttpOptions) -> (Stopper, Server) {
     let (stopper, stop) = vigil_api::Stop::pair();
-    (stopper, Server::new(node.backend.clone(), HttpOptions { stop, ..options }))
+    (stopper, Server::new(node.live.clone(), HttpOptions { stop, ..options }))
 }
 
 /// Serves until shutdown, then drains in-flight requests.
@@ -218,7 +234,7 @@ async fn serve(
     stopper: Stopper,
     (inputs, mut stop_requested): (Inputs, watch::Receiver<bool>),
 ) {
-    let shared = node.shared.clone();
+    let shared = node.foundation.shared.clone();
     let (end, ended) = watch::channel(false);
     let following = tokio::spawn(inputs.follow(ended));
     tokio::spawn(async move {

@@ -1,23 +1,18 @@
-//! State shared between threads: counters and latest reports for status and metrics.
+//! What the engine publishes, and the state that it shares with subsystems. What only one subsystem writes and
+//! reports belongs in that subsystem.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::Notify;
 
-use super::alerts::overflow::OverflowTracker;
-use super::alerts::settings::Alerting;
-use super::encryption::EncryptionProgress;
 use super::erasure::restore_marker::Restored;
 use super::erasure::startup_barrier::StartupBarrier;
-use super::integrity::evidence::EvidenceTracker;
 use super::replication::block_rate::BlockRate;
 use super::replication::last_contact::LastContacts;
 use super::replication::peer_snapshot::PeerTracker;
 use super::retention::RetentionTracker;
-use crate::backup::directory::Progress;
 use crate::monitoring::health::Health;
 use crate::os::disk_usage::DiskUsage;
 
@@ -50,8 +45,6 @@ pub(crate) struct Shared {
     /// How often the index, or a part of it, was rebuilt from the first block of the log on.
     pub(super) rebuilds: AtomicU64,
     pub(super) disk_usage: Arc<DiskUsage>,
-    /// Number of audit events that contain token secrets.
-    pub(super) leaks: AtomicU64,
     /// The node is stopping.
     pub(super) stopping: AtomicBool,
     /// The core thread has stopped: everything accepted is durable or refused.
@@ -60,38 +53,14 @@ pub(crate) struct Shared {
     pub(super) fenced: Mutex<String>,
     /// The node's own problems, which open incidents.
     pub(super) health: Health,
-    /// Members with an open incident about them.
-    pub(super) member_problems: Mutex<Vec<(vigil_model::NodeId, vigil_respond::MemberProblem)>>,
     /// All configured inputs; replaced as a whole when the settings change.
     pub(super) sources: RwLock<Arc<vigil_ingest::Sources>>,
-    /// Why changed input settings were not applied; empty if they were.
-    pub(super) settings_problem: Mutex<String>,
-    /// The settings files have changes that only a restart applies.
-    pub(super) needs_restart: AtomicBool,
-    /// The certificates that listeners present.
-    pub(super) certificates: Mutex<Vec<vigil_backend::CertificateStatus>>,
-    /// The state of scheduled backups; `None` without a schedule.
-    pub(super) backup_schedule: Mutex<Option<vigil_backend::BackupSchedule>>,
-    /// The settings file that takes precedence.
-    pub(super) config_file: Mutex<Option<PathBuf>>,
-    /// Grows whenever an incident may have changed, other than by the passing of time.
-    pub(super) incident_revision: AtomicU64,
-    /// The same for silences.
-    pub(super) silence_revision: AtomicU64,
     /// Retention rules and status.
     pub(super) retention: Arc<RetentionTracker>,
-    /// Alert receivers and routes.
-    pub(super) alerting: Alerting,
     /// Whether the node may serve data.
     pub(super) startup_barrier: StartupBarrier,
-    /// Memory use and overflow of detection.
-    pub(super) overflow: OverflowTracker,
     /// Rate of incoming peer blocks.
     pub(super) block_rate: BlockRate,
-    /// Checkpoint state and cached Merkle trees.
-    pub(super) evidence: EvidenceTracker,
-    /// Status of encryption at rest.
-    pub(super) encryption: EncryptionProgress,
     /// Replication state of the peers.
     pub(super) peers: PeerTracker,
     /// When members were last heard from, also before this start.
@@ -100,12 +69,6 @@ pub(crate) struct Shared {
     pub(super) restored: Restored,
     /// What a rebuild has not got back.
     pub(super) rebuild_gaps: crate::rebuild::RebuildGaps,
-    /// Progress of the running backup, if any.
-    pub(super) backing_up: Mutex<Option<Arc<Progress>>>,
-    /// The node has joined at its start, and has not yet received the records of its admission and of access.
-    pub(super) awaits_admission: AtomicBool,
-    /// Why the node is not in one cluster with those that its `join` settings name.
-    pub(super) join_warning: Mutex<Option<String>>,
     /// The process restarts, because the node has changed clusters or for a rebuild.
     pub(super) moved: AtomicBool,
     /// Notified once `moved` is set.
@@ -135,34 +98,18 @@ impl Shared {
             rebuilt: AtomicU64::new(100),
             rebuilds: AtomicU64::new(0),
             disk_usage: Arc::default(),
-            leaks: AtomicU64::new(0),
             stopping: AtomicBool::new(false),
             stopped: AtomicBool::new(false),
             fenced: Mutex::new(String::new()),
             health: Health::default(),
-            member_problems: Mutex::default(),
             sources: RwLock::new(Arc::new(vigil_ingest::Sources::usual())),
-            settings_problem: Mutex::new(String::new()),
-            needs_restart: AtomicBool::new(false),
-            certificates: Mutex::default(),
-            backup_schedule: Mutex::default(),
-            config_file: Mutex::default(),
-            incident_revision: AtomicU64::new(0),
-            silence_revision: AtomicU64::new(0),
             retention: Arc::default(),
-            alerting: Alerting::default(),
             startup_barrier: StartupBarrier::default(),
-            overflow: OverflowTracker::default(),
             block_rate: BlockRate::default(),
-            evidence: EvidenceTracker::default(),
-            encryption: EncryptionProgress::default(),
             peers: PeerTracker::default(),
             last_contacts: LastContacts::default(),
             restored: Restored::default(),
             rebuild_gaps: Default::default(),
-            backing_up: Mutex::new(None),
-            awaits_admission: AtomicBool::new(false),
-            join_warning: Mutex::default(),
             moved: AtomicBool::new(false),
             restart: Notify::new(),
         }

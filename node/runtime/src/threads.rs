@@ -1,29 +1,24 @@
-//! Starts the node's threads, connects them, and stops them in order.
+//! Starts the engine's threads and then the subsystems, and stops them in the opposite order.
 
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::Ordering;
 use std::thread::{Builder, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
-use tokio::sync::{Semaphore, broadcast, mpsc};
-use vigil_backend::Backend;
+use tokio::sync::{broadcast, mpsc};
 use vigil_crdt::LogStore;
 use vigil_gossip::Interest;
 use vigil_gossip_libp2p::{Transport, TransportEvent};
-use vigil_model::Timestamp;
 use vigil_model::limits::{PENDING_BLOCKS_MAX, RECEIVED_BLOCKS_MAX};
 use vigil_node::Node;
 use vigil_settings::{Settings, Sync};
 
-use super::access::accounts::Accounts;
-use super::alerts::detection::{self, Call, DetectionContext, IncidentService};
-use super::alerts::rules::{self, Rules};
+use super::alerts::state::AlertState;
 use super::backend::LiveNode;
-use super::backup::schedule::Scheduler;
-use super::cold_storage::{ColdStorage, ColdStorageWorker};
+use super::cold_storage::ColdStorage;
 use super::engine::core::Core;
 use super::engine::disk_space::{Space, SpaceJob};
 use super::engine::hasher;
@@ -32,37 +27,25 @@ use super::engine::merger::Merger;
 use super::engine::message::CoreMessage;
 use super::engine::start_record::note_start;
 use super::engine::writer::{Writer, WriterMessage};
-use super::erasure::requests::{Privacy, serve_searches, watch_late_events};
-use super::erasure::restore_marker::clear_when_synced;
-use super::erasure::restored_erasures;
-use super::erasure::startup_barrier;
 use super::erasure::worker::{Destroyer, EraserMessage, ErasureContext, PurgeJob, PurgeQueue, Purger, Recheck};
 use super::error::RunError;
 use super::indexing::follower::{Follower, Published};
 use super::indexing::memory_buffer::MemoryBuffer;
-use super::integrity::audit::{Auditor, HeaderFetcher};
-use super::integrity::evidence;
-use super::membership::admin_service::AdminService;
+use super::inputs::InputState;
+use super::membership::changes::Admin;
 use super::membership::identity::Identity;
 use super::membership::members::Members;
-use super::monitoring::health::Problem;
 use super::open::Opened;
 use super::os::clock;
-use super::rebuild::{Refill, remember_contacts};
 use super::replication::interest::interest;
-use super::replication::last_contact;
 use super::replication::links::Links;
 use super::replication::network::Network;
 use super::replication::peering::Peering;
-use super::retention::{RetentionWorker, sealed};
 use super::search::dropped::DroppedBodies;
-use super::search::first_pages::FirstPages;
-use super::search::pool::Pool;
-use super::search::queries::Queries;
-use super::search::query_metrics::Tally;
-use super::search::unindexed::Unindexed;
 use super::shared::Shared;
 use super::shutdown_watchdog::start_watchdog;
+use super::subsystem::{Foundation, Tasks};
+use super::subsystems::{Assembled, Parts, assemble};
 
 /// Capacity of the core thread's queue. Submissions are refused when it is full.
 const CORE_QUEUE: usize = 4_096;
@@ -70,46 +53,37 @@ const CORE_QUEUE: usize = 4_096;
 const WORK_QUEUE: usize = 2 * (PENDING_BLOCKS_MAX + RECEIVED_BLOCKS_MAX) + 64;
 /// Capacity of the eraser queue, which holds one job and notices of new requests.
 const ERASE_QUEUE: usize = 256;
-/// Capacity of the detection queue, which holds API requests and notification outcomes.
-const CALL_QUEUE: usize = 1_024;
-/// Number of incident changes that a subscriber may lag behind before it skips some.
-const CHANGES_QUEUE: usize = 1_024;
 /// Number of batches that a live tail may lag behind before it skips some.
 const LIVE_QUEUE: usize = 256;
 
 /// A running node.
 pub(super) struct Running {
-    /// The backend of the HTTP API.
-    pub(super) backend: Arc<dyn Backend>,
-    pub(super) shared: Arc<Shared>,
-    pub(super) admin_service: Arc<AdminService>,
-    core: Sender<CoreMessage>,
+    pub(super) live: Arc<LiveNode>,
+    pub(super) foundation: Foundation,
+    pub(super) input_state: Arc<InputState>,
+    pub(super) alert_state: Arc<AlertState>,
     transport: Transport,
-    runtime: tokio::runtime::Handle,
     threads: Vec<JoinHandle<()>>,
-    detection_thread: (Sender<Call>, JoinHandle<()>),
 }
 
 impl Running {
     /// Makes all accepted events durable, commits the index, and joins the threads.
     pub(super) fn stop(self) {
+        let Running { live, foundation, transport, threads, .. } = self;
+        let shared = foundation.shared.clone();
         start_watchdog();
         // Not yet set if the start has failed. Detection would then begin again instead of ending.
-        self.shared.stopping.store(true, Ordering::Release);
-        // Detection stops first because it has final records to write to the log.
-        let (calls, detection_thread) = self.detection_thread;
-        let _ = calls.send(Call::Stop);
-        if detection_thread.join().is_err() {
-            tracing::error!("detection panicked during shutdown");
-        }
+        shared.stopping.store(true, Ordering::Release);
+        // Subsystems stop before the engine, because they may have final records to write to the log.
+        live.subsystems.iter().rev().for_each(|subsystem| subsystem.stop());
         // The core thread may have stopped already.
-        let _ = self.core.send(CoreMessage::Stop);
-        self.runtime.block_on(self.transport.stop());
-        self.shared.last_contacts.save(&self.shared.peers.snapshot());
-        drop(self.backend);
-        drop(self.admin_service);
-        drop(self.core);
-        for thread in self.threads {
+        let _ = foundation.admin.core.send(CoreMessage::Stop);
+        foundation.runtime.block_on(transport.stop());
+        // Only now, when no peer can be heard any more.
+        shared.last_contacts.save(&shared.peers.snapshot());
+        drop(live);
+        drop(foundation);
+        for thread in threads {
             let name = thread.thread().name().unwrap_or("?").to_owned();
             if thread.join().is_err() {
                 tracing::error!(name, "a thread panicked");
@@ -151,9 +125,6 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     shared.restored.open(&settings.data_dir);
     shared.last_contacts.open(&settings.data_dir);
     shared.rebuild_gaps.look_for_remains(&settings.data_dir);
-    if cipher.is_some() {
-        shared.encryption.set(if encryptor.is_some() { "on, 0 % of what was there before" } else { "on" });
-    }
     let peering = Peering::new(&identity, &store, &core_in, &network);
     peering.members.update(node.control());
     network.transport.set_removed(node.control().authors().into_iter().filter(|author| !node.control().active(author)));
@@ -185,119 +156,54 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         marks: erasing.marks.clone(),
         purges: Vec::new(),
     };
-    let admin_service = peering.admin_service(&settings, &shared, &transport, listen, interest)?;
-    let accounts = Accounts::start(admin_service.clone(), &runtime);
-    follow_links(&runtime, peering.links(&admin_service), events);
-    let cold_storage =
-        ColdStorage::new(&settings.cold_storage, settings.data_dir.clone(), &admin_service, &core_in, &runtime);
-    let queries = Arc::new(Queries {
-        pool: Pool::start(settings.query.threads)?,
-        store: store.clone(),
-        buffer: buffer.clone(),
-        index,
-        unindexed: Unindexed::default(),
-        first_pages: FirstPages::default(),
-        erasure_mask: erasing.erasure_mask.clone(),
-        admin_service: admin_service.clone(),
-        shared: shared.clone(),
-        cold_storage: cold_storage.clone(),
-        node: identity.log.node,
-        limits: settings.query.clone(),
-        memory: super::search::queries::memory_budget(&settings.query),
-        permits: Arc::new(Semaphore::new(settings.query.concurrency)),
-        waiting: AtomicUsize::new(0),
-        tally: Tally::default(),
-    });
-    shared.retention.set_rules(settings.retention.clone());
-    let last_sealed = recovered.heads.iter().map(sealed).max();
-    let privacy = Privacy::new(&settings, &admin_service, &queries, &erasing, cipher);
-    runtime.spawn(watch_late_events(Arc::downgrade(&privacy)));
-    runtime.spawn(serve_searches(Arc::downgrade(&privacy)));
-    let common = Common {
-        store: &store,
-        identity: &identity,
-        settings: &settings,
-        core: &core_in,
-        shared: &shared,
-        erasing,
-        last_sealed,
-        cold_storage: &cold_storage,
-        members: &admin_service.members,
-    };
-    let mut threads = spawn_all(core, core_out, (follower, destroyer), queues, &common)?;
-    let headers = HeaderFetcher { transport: transport.clone(), runtime: runtime.clone() };
-    let auditor = Auditor::new(&settings, rocks.clone(), headers, shared.clone(), core_in.clone(), damage_reports);
-    let audit = auditor.tracker.clone();
-    if !lost_end.is_empty() {
-        *audit.lost_end.lock() = Some(Problem::warning(&lost_end, "check the disk; a restart ends this warning"));
-    }
-    Refill { admin_service: admin_service.clone(), audit: audit.clone(), options: rocks.options().clone() }
-        .start(&runtime)?;
-    runtime.spawn(remember_contacts(admin_service.clone()));
-    let scrub = auditor.load_scrub();
-    let checker = Arc::new(auditor);
-    let repairer = checker.clone();
-    threads.push(spawn("vigil-audit", move || checker.check(scrub))?);
-    threads.push(spawn("vigil-repair", move || repairer.repair())?);
-    let (stopping, core) = (shared.clone(), core_in.clone());
-    threads.push(spawn("vigil-recheck", move || recheck.work(&stopping, &core))?);
-    let rules = Rules::new(admin_service.members.clone(), admin_service.admin.clone());
-    runtime.spawn(rules::follow(Arc::downgrade(&rules)));
-    let ((calls, called), (changes, _)) = (bounded(CALL_QUEUE), broadcast::channel(CHANGES_QUEUE));
-    let context = DetectionContext {
-        admin_service: admin_service.clone(),
-        queries: queries.clone(),
-        rules: rules.clone(),
-        calls: calls.clone(),
-        changes: changes.clone(),
-        begins_after: recovered.local_seq,
-        data_dir: settings.data_dir.clone(),
-        window_bytes: settings.rules_memory as usize,
-    };
-    let incident_service =
-        Arc::new(IncidentService { admin_service: admin_service.clone(), calls: calls.clone(), changes });
-    let detection_thread = (calls, spawn("vigil-detect", move || detection::work(&context, &called))?);
-    if let Some(encryptor) = encryptor {
-        let shared = shared.clone();
-        threads.push(spawn("vigil-encrypt", move || encryptor.work(&shared))?);
-    }
-    let backend = LiveNode {
-        web: super::web::Web::new(admin_service.clone(), queries.clone()),
-        accounts,
-        core: core_in.clone(),
-        store,
-        buffer,
-        live,
-        shared: shared.clone(),
-        identity,
-        queries,
+    let foundation = Foundation {
         settings,
-        recovered,
-        lost_end,
-        started: (clock::now(), Instant::now()),
-        privacy,
-        admin_service,
-        audit,
-        rules,
-        incident_service,
-    };
-    runtime.block_on(restored_erasures::apply(&backend))?;
-    note_start(&backend);
-    introduce(&backend, &runtime);
-    if let Some(schedule) = backend.settings.backup.clone() {
-        runtime.spawn(Scheduler::new(backend.backup_service(), schedule).run());
-    }
-    let admin_service = backend.admin_service.clone();
-    Ok(Running {
-        backend: Arc::new(backend),
+        identity,
+        store,
+        admin: Admin { core: core_in.clone() },
+        members: peering.members.clone(),
+        rows: Arc::new(peering.rows(&shared, &transport, listen, interest)),
         shared,
-        admin_service,
-        core: core_in,
-        transport,
         runtime,
-        threads,
-        detection_thread,
-    })
+    };
+    let cold_storage = ColdStorage::new(&foundation);
+    let parts = Parts {
+        recovered,
+        lost_end: lost_end.clone(),
+        rocks,
+        damage_reports,
+        cipher,
+        encryptor,
+        buffer,
+        index,
+        live,
+        erasing: erasing.clone(),
+        copies: peering.copies.clone(),
+        cold_storage: cold_storage.clone(),
+    };
+    let Assembled { mut node, input_state, alert_state } = assemble(&foundation, parts)?;
+    follow_links(&foundation.runtime, peering.links(node.membership.endpoint()), events);
+
+    // The engine comes first, because subsystems write to the log as they start.
+    let common = Common {
+        store: &foundation.store,
+        identity: &foundation.identity,
+        settings: &foundation.settings,
+        core: &core_in,
+        shared: &foundation.shared,
+        erasing,
+        cold_storage: &cold_storage,
+        members: &foundation.members,
+    };
+    let threads = spawn_all(core, core_out, (follower, destroyer), queues, &common)?;
+    let mut tasks = Tasks { runtime: foundation.runtime.clone(), threads };
+    let shared = foundation.shared.clone();
+    tasks.thread("vigil-recheck", move || recheck.work(&shared, &core_in))?;
+    for subsystem in &mut node.subsystems {
+        subsystem.start(&mut tasks)?;
+    }
+    note_start(&node, &lost_end);
+    Ok(Running { live: Arc::new(node), foundation, input_state, alert_state, transport, threads: tasks.threads })
 }
 
 /// A panic of this task aborts the process: without it, the node would silently receive nothing from peers.
@@ -309,16 +215,6 @@ fn follow_links(runtime: &tokio::runtime::Handle, links: Links, events: mpsc::Re
             std::process::abort();
         }
     });
-}
-
-/// Spawns the tasks that publish this node's name and addresses, write checkpoints, and wait for the first sync.
-fn introduce(backend: &LiveNode, runtime: &tokio::runtime::Handle) {
-    let admin_service = backend.admin_service.clone();
-    runtime.spawn(evidence::maintain(admin_service.clone(), backend.settings.audit.checkpoint_ms));
-    runtime.spawn(last_contact::keep_saved(Arc::downgrade(&backend.shared)));
-    runtime.spawn(clear_when_synced(admin_service.clone()));
-    runtime.spawn(startup_barrier::release_when_synced(admin_service.clone(), backend.queries.erasure_mask.clone()));
-    runtime.spawn(async move { admin_service.introduce().await });
 }
 
 /// The receiving ends of [`Workers`].
@@ -387,8 +283,6 @@ struct Common<'a> {
     core: &'a Sender<CoreMessage>,
     shared: &'a Arc<Shared>,
     erasing: ErasureContext,
-    /// The newest seal time in the headers when the store was opened.
-    last_sealed: Option<Timestamp>,
     cold_storage: &'a Arc<ColdStorage>,
     members: &'a Arc<Members>,
 }
@@ -423,18 +317,6 @@ fn spawn_all(
         core: common.core.clone(),
     };
     threads.push(spawn("vigil-scour", move || purger.work(&queues.purger))?);
-    let worker = RetentionWorker {
-        store: common.store.clone(),
-        shared: common.shared.clone(),
-        core: common.core.clone(),
-        dir: common.settings.data_dir.clone(),
-        members: common.members.clone(),
-        last_sealed: common.last_sealed,
-        relies_on_copies: common.settings.storage.drop_replicated_limit().is_some(),
-    };
-    threads.push(spawn("vigil-retention", move || worker.work())?);
-    let worker = ColdStorageWorker::new(common.cold_storage.clone(), common.last_sealed);
-    threads.push(spawn("vigil-archive", move || worker.work())?);
     Ok(threads)
 }
 

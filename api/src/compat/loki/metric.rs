@@ -32,7 +32,7 @@ pub(super) async fn respond(
     let seen = TimeRange { from: Timestamp(steps.start.saturating_sub(FIELDS_SINCE)), to: Timestamp(steps.end) };
     let labels = fields::known(args, text, seen).await?;
     let plan = logql::plan(metric, steps, &labels, args.now.0).map_err(metric_failure)?;
-    let supervisor = args.app.backend.supervise_query();
+    let supervisor = args.app.backend.search().supervise_query();
     let _cancel = supervisor.stop_on_drop();
     let (mut leaves, mut reservations, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
     for leaf in &plan.leaves {

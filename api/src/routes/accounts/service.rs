@@ -106,12 +106,12 @@ impl Accounts {
         }
         self.check(&profile, None)?;
         let id = self.add(profile, Some(Grant::admin()), &[], data).await?;
-        if self.backend.tokens().is_empty() {
+        if self.backend.token_store().tokens().is_empty() {
             // Earlier releases have no users and require credentials only once a token has existed. This token's secret
             // is discarded.
             let (name, role) = ("ends-free-access".to_owned(), Role::Writer.name().to_owned());
             let token = TokenRequest { name, role, for_s: Some(1), classes: None, filter: String::new() };
-            if let Err(failure) = self.backend.create_token(token, access::local()).await {
+            if let Err(failure) = self.backend.token_store().create_token(token, access::local()).await {
                 tracing::warn!(
                     why = failure.message,
                     "members that run earlier releases need no credentials until a token is created"
@@ -150,7 +150,7 @@ impl Accounts {
     fn check_guarded(&self) -> Result<(), Failure> {
         let hint = "make one with `vigil user setup`, or a token with `vigil token create NAME --role admin`";
         let refused = refusal(FailureKind::Conflict, "first_user", "there is no administrator yet", hint);
-        if self.backend.has_tokens() { Ok(()) } else { Err(refused) }
+        if self.backend.token_store().has_tokens() { Ok(()) } else { Err(refused) }
     }
 
     fn check(&self, profile: &Profile, own: Option<PersonId>) -> Result<(), Failure> {
@@ -207,7 +207,10 @@ impl Accounts {
         }
         let after = (*before).clone().with(changes.iter().map(|change| (change.document.as_str(), &*change.bytes)));
         let is_admin = |token: &TokenStatus| token.role == Role::Admin.name() && token.state == "good";
-        if self.has_admin(&before) && !self.has_admin(&after) && !self.backend.tokens().iter().any(is_admin) {
+        if self.has_admin(&before)
+            && !self.has_admin(&after)
+            && !self.backend.token_store().tokens().iter().any(is_admin)
+        {
             let hint = "make another first: `vigil user role USER admin`, or `vigil token create NAME --role admin`";
             return Err(refusal(FailureKind::Conflict, "last_admin", "this would leave no administrator", hint));
         }

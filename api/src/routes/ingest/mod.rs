@@ -78,7 +78,7 @@ fn prepare(app: &App, parts: &Parts) -> Result<(IngestOptions, Option<Hash>, Own
 
 /// Rejects an unreachable number of copies immediately instead of after the timeout.
 fn check_copies(app: &App, copies: u32) -> Result<(), Failure> {
-    let peers = app.backend.cluster(false).members.saturating_sub(1);
+    let peers = app.backend.replication().cluster(false).members.saturating_sub(1);
     match copies as usize <= peers {
         true => Ok(()),
         false => {
@@ -153,7 +153,7 @@ fn outcome(app: &App, submitter: Submitter, batch: &Batch, end: End) -> Outcome 
         time_assumed: batch.time_assumed(),
         failure: unread.or(refusal),
         replayed: false,
-        durable: app.backend.acknowledged_is_durable(),
+        durable: app.backend.ingest().acknowledged_is_durable(),
         peers: None,
     }
 }
@@ -225,7 +225,7 @@ fn with_source(app: &App, parts: &Parts, mut decoder_config: DecoderConfig, name
         decoder_config.labels.push((SOURCE.to_owned(), name));
         return decoder_config;
     }
-    let source_is_configured = app.backend.sources().is_configured(&name);
+    let source_is_configured = app.backend.ingest().sources().is_configured(&name);
     DecoderConfig { source: Some(name), source_is_configured, ..decoder_config }
 }
 

@@ -101,7 +101,7 @@ impl Outcome {
     pub(crate) async fn await_copies(&mut self, backend: &dyn Backend, requested: u32, time_limit: Duration) {
         let Some(log) = self.log else { return };
         let blocks = merged(std::mem::take(&mut self.blocks));
-        let reached = backend.copies(log, blocks.clone(), requested as usize, time_limit).await;
+        let reached = backend.replication().copies(log, blocks.clone(), requested as usize, time_limit).await;
         self.blocks = blocks;
         self.peers = Some(Peers { requested, reached: u32::try_from(reached).unwrap_or(u32::MAX) });
     }

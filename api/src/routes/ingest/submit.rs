@@ -120,7 +120,7 @@ impl Submitter {
     }
 
     fn send(&mut self, part: Part) {
-        let submitted = self.backend.submit(part.records, part.options.clone());
+        let submitted = self.backend.ingest().submit(part.records, part.options.clone());
         let (first, count, options) = (part.first, part.count, part.options);
         self.under_way.push(Box::pin(async move {
             match submitted.await {
@@ -187,7 +187,7 @@ impl Submitter {
             let wait = pause.max(Duration::from_millis(retry_after_ms)).min(PAUSE_MAX);
             tokio::time::sleep_until((Instant::now() + wait).min(deadline)).await;
             pause *= 2;
-            match self.backend.submit(part.records, part.options.clone()).await {
+            match self.backend.ingest().submit(part.records, part.options.clone()).await {
                 Ok(receipt) => return self.accept(receipt),
                 Err((again, records)) => (part.records, refusal) = (records, again),
             }

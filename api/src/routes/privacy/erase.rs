@@ -43,11 +43,11 @@ pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Resu
         let requests = act.clone().about(person.id).end(&app, erased).await?;
         account_requests.extend(requests.iter().map(ToString::to_string));
     }
-    found.held = app.backend.held(ids.clone()).await?;
+    found.held = app.backend.erasure().held(ids.clone()).await?;
     let act = act.with("erasure.events", ids.len().to_string()).with("erasure.reason", &wanted.reason);
     let act = act.with("erasure.dry_run", if wanted.dry_run { "true" } else { "" });
     let is_incomplete = !found.missing.is_empty() || found.partial_reason.is_some();
-    let search = late.clone().filter(|query| is_incomplete || app.backend.has_deleted(query));
+    let search = late.clone().filter(|query| is_incomplete || app.backend.erasure().has_deleted(query));
     let members_search = search.is_some();
     let nothing = ids.is_empty() && late.is_none();
     let done = match wanted.dry_run || nothing {
@@ -59,7 +59,7 @@ pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Resu
                 late: late.filter(|_| !wanted.no_late),
                 search,
             };
-            app.backend.erase(order, by).await.map_err(Failure::Cluster)
+            app.backend.erasure().erase(order, by).await.map_err(Failure::Cluster)
         }
     };
     let act = match done.as_ref().ok().and_then(|started| started.request.as_ref()) {
@@ -139,7 +139,7 @@ async fn named(
     ids.sort_unstable();
     ids.dedup();
     for ids in ids.chunks(BLOCK_RECORDS_MAX) {
-        for (id, row) in ids.iter().zip(app.backend.events(ids.to_vec(), permission.clone()).await?) {
+        for (id, row) in ids.iter().zip(app.backend.search().events(ids.to_vec(), permission.clone()).await?) {
             match row {
                 Some(row) => {
                     find.row(&row, false);

@@ -193,7 +193,7 @@ fn count(counts: &mut BTreeMap<String, u64>, name: &str) {
 
 /// Returns the node names by public key.
 fn names(app: &App) -> BTreeMap<String, String> {
-    app.backend.peers().into_iter().map(|peer| (peer.node, peer.name)).collect()
+    app.backend.membership().peers().into_iter().map(|peer| (peer.node, peer.name)).collect()
 }
 
 fn classes(names: &[String], permission: &Permission) -> Result<Vec<Class>, Failure> {

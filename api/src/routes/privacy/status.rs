@@ -26,6 +26,6 @@ pub(super) async fn erasures(State(app): State<Arc<App>>, request: Request) -> R
     let mut params = Params::of_uri(request.uri());
     let prefix = params.take("request")?.unwrap_or_default();
     params.finish(&["request"])?;
-    let erasures = app.backend.erasures(&prefix);
+    let erasures = app.backend.erasure().erasures(&prefix);
     Ok(reply::json(StatusCode::OK, &Erasures { erasures }))
 }

@@ -90,7 +90,7 @@ impl Envelope {
         let missing = Missing::shown_to(access, coverage.missing);
         Envelope {
             as_of: AsOf {
-                frontier: app.backend.cluster(false).frontier,
+                frontier: app.backend.replication().cluster(false).frontier,
                 local_seq: app.backend.status().storage.local_seq,
                 time: coverage.as_of.to_string(),
             },

@@ -33,7 +33,7 @@ impl Deadline {
 
 /// Runs a query and cancels it at the deadline.
 pub(crate) async fn run(app: &App, request: QueryRequest, deadline: Deadline) -> Result<QueryAnswer, Failure> {
-    Ok(deadline.limit(app.backend.query(request)).await??)
+    Ok(deadline.limit(app.backend.search().query(request)).await??)
 }
 
 /// Collects all pages of a small result, such as groups. Stops fetching at [`GROUPS_MAX`] rows.
@@ -46,7 +46,7 @@ pub(crate) async fn run_whole(
     let mut pager = Pager::new(permitted, reference_time, None);
     let mut whole = pager.next(app, deadline).await?.expect("there is a first page");
     let size_of_page = |page: &QueryAnswer| page.answer.rows.iter().map(Row::size).sum();
-    let mut memory = app.backend.supervise_query().reserve(size_of_page(&whole));
+    let mut memory = app.backend.search().supervise_query().reserve(size_of_page(&whole));
     while whole.answer.rows.len() < GROUPS_MAX {
         let Some(page) = pager.next(app, deadline).await? else { return Ok(whole) };
         memory.grow(size_of_page(&page));

@@ -28,7 +28,7 @@ struct Holds {
 pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     access::unlimited(access::of(&request))?;
     Params::of_uri(request.uri()).finish(&[])?;
-    let mut holds = app.backend.holds();
+    let mut holds = app.backend.retention().holds();
     if !access::sees_hold_filters(access::of(&request)) {
         for hold in holds.iter_mut().filter(|hold| !hold.filter.is_empty()) {
             HIDDEN_FILTER.clone_into(&mut hold.filter);
@@ -44,7 +44,7 @@ pub(super) async fn place(State(app): State<Arc<App>>, request: Request) -> Resu
     // The filter is not audited: it may name a person, and the audit log outlasts the hold.
     let act = act.with("hold.name", &wanted.name).with("reason", &wanted.reason);
     let placed = match wanted.read(app.backend.now()) {
-        Ok(_) => app.backend.place_hold(wanted, by).await,
+        Ok(_) => app.backend.retention().place_hold(wanted, by).await,
         // The message quotes the filter, so this refusal is not audited.
         Err(failure) if failure.code == "filter" => return Err(Failure::Cluster(failure)),
         Err(failure) => Err(failure),
@@ -59,6 +59,7 @@ pub(super) async fn release(
     request: Request,
 ) -> Result<Response, Failure> {
     let act = AuditedAction::of("hold.release", &request).with("hold.name", &hold);
-    let released = app.backend.release_hold(hold, access::of(&request).clone()).await.map_err(Failure::Cluster);
+    let released =
+        app.backend.retention().release_hold(hold, access::of(&request).clone()).await.map_err(Failure::Cluster);
     Ok(reply::json(StatusCode::OK, &act.end(&app, released).await?))
 }

@@ -16,6 +16,6 @@ use crate::http::reply;
 pub(super) async fn show(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     access::unlimited(access::of(&request))?;
     Params::of_uri(request.uri()).finish(&[])?;
-    let status = app.backend.retention().await.map_err(Failure::Cluster)?;
+    let status = app.backend.retention().report().await.map_err(Failure::Cluster)?;
     Ok(reply::json(StatusCode::OK, &status))
 }

@@ -57,7 +57,7 @@ impl Follower {
         let place = app.tail_place()?;
         // Read the position before subscribing, so that events arriving in between are not mistaken for old ones.
         let status = app.backend.status();
-        let receiver = app.backend.tail();
+        let receiver = app.backend.search().tail();
         let Tail { lens, class, reference_time, start, format } = tail;
         let mut follower = Follower {
             backend: Arc::downgrade(&app.backend),
@@ -141,8 +141,8 @@ impl Follower {
             return None;
         }
         let backend = self.backend.upgrade()?;
-        (self.receiver, self.expected) = (backend.tail(), None);
-        let requested = backend.batches_after(self.passed.floor(), TAIL_CATCH_UP_BYTES);
+        (self.receiver, self.expected) = (backend.search().tail(), None);
+        let requested = backend.search().batches_after(self.passed.floor(), TAIL_CATCH_UP_BYTES);
         drop(backend);
         let batches = tokio::select! {
             biased;

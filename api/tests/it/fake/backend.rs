@@ -4,10 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use vigil_backend::{
-    Access, AlertBackend, Backend, Boxed, ClusterFailure, ClusterStatus, Departure, ErasureOrder, ErasureStarted,
-    ErasureStatus, Handover, Invite, InviteRequest, InviteStatus, JoinOffer, JoinOfferRequest, JoinRequest, JoinStatus,
-    LogLag, Missing, PeerStatus, QueryAnswer, QueryFailure, QueryRequest, Removed, Status, StorageStatus,
-    SubmitOptions, TailBatch, TailReceiver, TokenRequest, TokenStatus, VerifyRequest, VerifyStatus, WalkStatus,
+    Access, AlertBackend, Backend, Boxed, ClusterFailure, ClusterStatus, Departure, ErasureBackend, ErasureOrder,
+    ErasureStarted, ErasureStatus, Evidence, Handover, IngestBackend, Invite, InviteRequest, InviteStatus, JoinOffer,
+    JoinOfferRequest, JoinRequest, JoinStatus, LogLag, MembershipBackend, Missing, PeerStatus, QueryAnswer,
+    QueryFailure, QueryRequest, Removed, ReplicationBackend, RetentionBackend, SearchBackend, Status, StorageStatus,
+    SubmitOptions, TailBatch, TailReceiver, TokenBackend, TokenRequest, TokenStatus, VerifyBackend, VerifyRequest,
+    VerifyStatus, WalkStatus,
 };
 use vigil_crdt::{IdempotencyRow, PlacedBlock};
 use vigil_index::Row;
@@ -18,10 +20,67 @@ use vigil_query::Permission;
 use super::{Handle, LOG, NOW, UnderWay, cluster};
 
 impl Backend for Handle {
-    fn acknowledged_is_durable(&self) -> bool {
-        !self.0.state().script.lazy
+    fn status(&self) -> Status {
+        let storage = StorageStatus { local_seq: self.0.state().blocks.len() as u64, ..StorageStatus::default() };
+        let (name, mode) = ("fake".to_owned(), "ok".to_owned());
+        Status { name, node: "fake".to_owned(), log: LOG.to_string(), mode, storage, ..Status::default() }
     }
 
+    fn metrics(&self) -> String {
+        assert!(!self.0.state().metrics_panics, "this panic is part of a test");
+        "vigil_fake 1".to_owned()
+    }
+
+    fn alerts(&self) -> Option<Arc<dyn AlertBackend>> {
+        self.0.state().script.alerts.then(|| Arc::clone(&self.0.alerts) as Arc<dyn AlertBackend>)
+    }
+
+    fn ready(&self) -> Result<(), String> {
+        self.0.state().script.not_ready.clone().map_or(Ok(()), Err)
+    }
+
+    fn now(&self) -> Timestamp {
+        NOW
+    }
+
+    fn ingest(&self) -> &dyn IngestBackend {
+        self
+    }
+
+    fn search(&self) -> &dyn SearchBackend {
+        self
+    }
+
+    fn replication(&self) -> &dyn ReplicationBackend {
+        self
+    }
+
+    fn membership(&self) -> &dyn MembershipBackend {
+        self
+    }
+
+    fn erasure(&self) -> &dyn ErasureBackend {
+        self
+    }
+
+    fn token_store(&self) -> &dyn TokenBackend {
+        self
+    }
+
+    fn verifier(&self) -> &dyn VerifyBackend {
+        self
+    }
+
+    fn evidence(&self) -> &dyn Evidence {
+        self
+    }
+
+    fn retention(&self) -> &dyn RetentionBackend {
+        self
+    }
+}
+
+impl IngestBackend for Handle {
     fn submit(&self, records: Records, options: SubmitOptions) -> Boxed<'static, Result<Receipt, (Refusal, Records)>> {
         let fake = Arc::clone(&self.0);
         Box::pin(async move {
@@ -41,28 +100,21 @@ impl Backend for Handle {
         })
     }
 
+    fn acknowledged_is_durable(&self) -> bool {
+        !self.0.state().script.lazy
+    }
+
     fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<IdempotencyRow>, String>> {
         let row = self.0.state().rows.get(&key).cloned();
         Box::pin(async move { Ok(row) })
     }
 
-    fn verification(&self) -> VerifyStatus {
-        VerifyStatus::default()
-    }
-
-    fn verify(&self, request: VerifyRequest, _: Access) -> Boxed<'static, Result<VerifyStatus, ClusterFailure>> {
-        let verify = WalkStatus { state: "running".to_owned(), only: request.log, ..WalkStatus::default() };
-        Box::pin(async move { Ok(VerifyStatus { verify, ..VerifyStatus::default() }) })
-    }
-
-    fn stop_verification(&self) -> Boxed<'static, Result<VerifyStatus, ClusterFailure>> {
-        Box::pin(async move { Ok(VerifyStatus::default()) })
-    }
-
     fn sources(&self) -> Arc<vigil_ingest::Sources> {
         Arc::clone(&self.0.sources)
     }
+}
 
+impl SearchBackend for Handle {
     fn query(&self, request: QueryRequest) -> Boxed<'static, Result<QueryAnswer, QueryFailure>> {
         self.0.state().requests.push(request.clone());
         if self.0.state().script.hang {
@@ -108,30 +160,17 @@ impl Backend for Handle {
         Box::pin(async move { Ok(rows) })
     }
 
-    fn batches_after(&self, local_seq: u64, bytes: usize) -> Boxed<'static, Result<Vec<TailBatch>, QueryFailure>> {
-        let batches = self.0.batches_after(local_seq, bytes);
-        Box::pin(async move { Ok(batches) })
-    }
-
     fn tail(&self) -> TailReceiver {
         self.0.tail.subscribe()
     }
 
-    fn status(&self) -> Status {
-        let storage = StorageStatus { local_seq: self.0.state().blocks.len() as u64, ..StorageStatus::default() };
-        let (name, mode) = ("fake".to_owned(), "ok".to_owned());
-        Status { name, node: "fake".to_owned(), log: LOG.to_string(), mode, storage, ..Status::default() }
+    fn batches_after(&self, local_seq: u64, bytes: usize) -> Boxed<'static, Result<Vec<TailBatch>, QueryFailure>> {
+        let batches = self.0.batches_after(local_seq, bytes);
+        Box::pin(async move { Ok(batches) })
     }
+}
 
-    fn metrics(&self) -> String {
-        assert!(!self.0.state().metrics_panics, "this panic is part of a test");
-        "vigil_fake 1".to_owned()
-    }
-
-    fn peers(&self) -> Vec<PeerStatus> {
-        vec![cluster::peer("site-a"), cluster::peer("site-c")]
-    }
-
+impl ReplicationBackend for Handle {
     fn lag(&self, peer: String) -> Result<Vec<LogLag>, ClusterFailure> {
         cluster::lag(&peer)
     }
@@ -144,12 +183,30 @@ impl Backend for Handle {
         self.0.state().others.missing.clone()
     }
 
+    fn coverage(&self, _: vigil_model::Class) -> vigil_backend::Coverage {
+        vigil_backend::Coverage { as_of: NOW, missing: self.missing() }
+    }
+
     fn copies(&self, _: LogId, blocks: Vec<PlacedBlock>, copies: usize, time_limit: Duration) -> Boxed<'static, usize> {
         let mut state = self.0.state();
         let kind = format!("{copies} copies of {} blocks within {}", blocks.len(), cluster::seconds(time_limit));
         state.others.effects.push(kind);
         let reached = state.others.copies.min(copies);
         Box::pin(async move { reached })
+    }
+
+    fn sync(&self, peer: Option<String>, time_limit: Duration) -> Boxed<'static, Result<Vec<Missing>, ClusterFailure>> {
+        let mut state = self.0.state();
+        let whom = peer.unwrap_or_else(|| "everyone".to_owned());
+        state.others.effects.push(format!("sync with {whom} within {}", cluster::seconds(time_limit)));
+        let result = state.others.failure.clone().map_or(Ok(state.others.missing.clone()), Err);
+        Box::pin(async move { result })
+    }
+}
+
+impl MembershipBackend for Handle {
+    fn peers(&self) -> Vec<PeerStatus> {
+        vec![cluster::peer("site-a"), cluster::peer("site-c")]
     }
 
     fn invite(&self, request: InviteRequest, by: Access) -> Boxed<'static, Result<Invite, ClusterFailure>> {
@@ -203,22 +260,12 @@ impl Backend for Handle {
     fn leave(&self, _: Departure, by: Access) -> Boxed<'static, Result<Handover, ClusterFailure>> {
         self.0.act(&by, "leave".to_owned(), Handover::default())
     }
+}
 
-    fn sync(&self, peer: Option<String>, time_limit: Duration) -> Boxed<'static, Result<Vec<Missing>, ClusterFailure>> {
-        let mut state = self.0.state();
-        let whom = peer.unwrap_or_else(|| "everyone".to_owned());
-        state.others.effects.push(format!("sync with {whom} within {}", cluster::seconds(time_limit)));
-        let result = state.others.failure.clone().map_or(Ok(state.others.missing.clone()), Err);
-        Box::pin(async move { result })
-    }
-
+impl ErasureBackend for Handle {
     fn held(&self, ids: Vec<EventId>) -> Boxed<'static, Result<u64, QueryFailure>> {
         let held = self.0.state().others.held.min(ids.len() as u64);
         Box::pin(async move { Ok(held) })
-    }
-
-    fn has_deleted(&self, _: &vigil_backend::LateOrder) -> bool {
-        false
     }
 
     fn erase(&self, order: ErasureOrder, by: Access) -> Boxed<'static, Result<ErasureStarted, ClusterFailure>> {
@@ -228,11 +275,17 @@ impl Backend for Handle {
         self.0.act(&by, kind, ErasureStarted { request, records: 1, ..ErasureStarted::default() })
     }
 
+    fn has_deleted(&self, _: &vigil_backend::LateOrder) -> bool {
+        false
+    }
+
     fn erasures(&self, prefix: &str) -> Vec<ErasureStatus> {
         let of = |request: &str| ErasureStatus { request: request.to_owned(), ..ErasureStatus::default() };
         ["r1", "r2"].into_iter().filter(|request| request.starts_with(prefix)).map(of).collect()
     }
+}
 
+impl TokenBackend for Handle {
     fn create_token(&self, request: TokenRequest, by: Access) -> Boxed<'static, Result<TokenStatus, ClusterFailure>> {
         self.0.create(request, &by)
     }
@@ -254,16 +307,19 @@ impl Backend for Handle {
     fn has_tokens(&self) -> bool {
         !self.0.state().others.tokens.is_empty()
     }
+}
 
-    fn alerts(&self) -> Option<Arc<dyn AlertBackend>> {
-        self.0.state().script.alerts.then(|| Arc::clone(&self.0.alerts) as Arc<dyn AlertBackend>)
+impl VerifyBackend for Handle {
+    fn verification(&self) -> VerifyStatus {
+        VerifyStatus::default()
     }
 
-    fn ready(&self) -> Result<(), String> {
-        self.0.state().script.not_ready.clone().map_or(Ok(()), Err)
+    fn verify(&self, request: VerifyRequest, _: Access) -> Boxed<'static, Result<VerifyStatus, ClusterFailure>> {
+        let verify = WalkStatus { state: "running".to_owned(), only: request.log, ..WalkStatus::default() };
+        Box::pin(async move { Ok(VerifyStatus { verify, ..VerifyStatus::default() }) })
     }
 
-    fn now(&self) -> Timestamp {
-        NOW
+    fn stop_verification(&self) -> Boxed<'static, Result<VerifyStatus, ClusterFailure>> {
+        Box::pin(async move { Ok(VerifyStatus::default()) })
     }
 }

@@ -20,7 +20,7 @@ impl RetentionBackend for Handle {
         vec![held("case-7", true)]
     }
 
-    fn retention(&self) -> Boxed<'static, Result<RetentionStatus, ClusterFailure>> {
+    fn report(&self) -> Boxed<'static, Result<RetentionStatus, ClusterFailure>> {
         let class = ClassRetention {
             age_s: Some(60),
             size: Some(1),

@@ -10,14 +10,16 @@ use std::time::Duration;
 
 use vigil_backend::{Backend, TOKEN_PREFIX, TokenOrder, TokenRequest, token_hash};
 use vigil_crdt::control::Role;
-use vigil_settings::{BootstrapSettings, Settings};
+use vigil_settings::BootstrapSettings;
 
 use super::accounts;
+use super::service::AccessService;
+use super::tokens::Tokens;
 use crate::RunError;
-use crate::membership::admin_service::AdminService;
 use crate::membership::identity;
 use crate::os::clock;
 use crate::os::files::read_secrets;
+use crate::subsystem::Foundation;
 
 /// Allowed length of a token's secret, without the optional prefix.
 const SECRET_CHARS: std::ops::RangeInclusive<usize> = 32..=256;
@@ -37,10 +39,12 @@ pub(crate) fn is_asked_for(settings: &BootstrapSettings) -> bool {
 
 /// Creates what the cluster never had. Resolves once it is in effect.
 pub(crate) async fn apply(
-    settings: &Settings,
-    service: &AdminService,
+    foundation: &Foundation,
+    access: &AccessService,
     backend: &Arc<dyn Backend>,
 ) -> Result<(), RunError> {
+    let Foundation { settings, identity: this_node, members, shared, .. } = foundation;
+    let service = &*access.tokens;
     if !is_asked_for(&settings.bootstrap) {
         return Ok(());
     }
@@ -50,10 +54,9 @@ pub(crate) async fn apply(
         return Ok(());
     }
     // A founder that was restored may not know yet what the other members have seen since.
-    let may_be_stale =
-        service.shared.restored.known_until().is_some() && service.members.snapshot().authors().len() > 1;
-    if service.identity.home.is_joined() || may_be_stale {
-        if !service.tokens.any() {
+    let may_be_stale = shared.restored.known_until().is_some() && members.snapshot().authors().len() > 1;
+    if this_node.home.is_joined() || may_be_stale {
+        if !service.any() {
             tracing::warn!("the cluster has no user or token: `bootstrap` settings take effect only on its founder");
         }
         return Ok(());
@@ -61,17 +64,13 @@ pub(crate) async fn apply(
     create(&settings.bootstrap, service, backend).await.map_err(RunError::Bootstrap)
 }
 
-async fn create(
-    settings: &BootstrapSettings,
-    service: &AdminService,
-    backend: &Arc<dyn Backend>,
-) -> Result<(), String> {
+async fn create(settings: &BootstrapSettings, service: &Tokens, backend: &Arc<dyn Backend>) -> Result<(), String> {
     let tokens = match &settings.tokens_file {
         Some(path) => read_tokens(path, service)?,
         None => Vec::new(),
     };
     let names_an_admin = settings.admin.is_some() || tokens.iter().any(|token| token.order.role == Role::Admin);
-    if !names_an_admin && !service.tokens.any() {
+    if !names_an_admin && !service.any() {
         return Err("no one could manage the cluster: set bootstrap.admin, or list a token with the role admin".into());
     }
     // The administrator comes first: a weak password must not leave a cluster that has only a reader's token.
@@ -90,7 +89,7 @@ async fn create(
 async fn create_admin(
     name: &str,
     password_file: &Path,
-    service: &AdminService,
+    service: &Tokens,
     backend: &Arc<dyn Backend>,
 ) -> Result<(), String> {
     let text = read_secrets(password_file).map_err(|error| format!("{}: {error}", password_file.display()))?;
@@ -102,7 +101,7 @@ async fn create_admin(
     Ok(())
 }
 
-async fn create_token(WantedToken { order, secret }: WantedToken, service: &AdminService) -> Result<(), String> {
+async fn create_token(WantedToken { order, secret }: WantedToken, service: &Tokens) -> Result<(), String> {
     let (hash, name, role) = (token_hash(&secret), order.name.clone(), order.role.name());
     let is_known = || service.members.snapshot().token_by_hash(&hash).is_some();
     if is_known() {
@@ -113,7 +112,7 @@ async fn create_token(WantedToken { order, secret }: WantedToken, service: &Admi
         return Ok(());
     }
     let mut changes = service.members.changes();
-    service.tokens.create_with(order, secret).await.map_err(|failure| format!("token {name}: {}", failure.message))?;
+    service.create_with(order, secret).await.map_err(|failure| format!("token {name}: {}", failure.message))?;
     let in_effect = async { while !is_known() && changes.changed().await.is_ok() {} };
     tokio::time::timeout(SHOW_TIMEOUT, in_effect).await.map_err(|_| format!("token {name} does not take effect"))?;
     tracing::info!(name, role, "created a token of bootstrap.tokens_file");
@@ -124,11 +123,11 @@ async fn create_token(WantedToken { order, secret }: WantedToken, service: &Admi
     Ok(())
 }
 
-fn read_tokens(path: &Path, service: &AdminService) -> Result<Vec<WantedToken>, String> {
+fn read_tokens(path: &Path, service: &Tokens) -> Result<Vec<WantedToken>, String> {
     match read_secrets(path) {
         Ok(text) => parse_tokens(&text).map_err(|why| format!("{}: {why}", path.display())),
         // An operator may delete the secrets once they have done their work.
-        Err(error) if error.kind() == ErrorKind::NotFound && service.tokens.any() => {
+        Err(error) if error.kind() == ErrorKind::NotFound && service.any() => {
             tracing::warn!(path = %path.display(), "bootstrap.tokens_file does not exist; no token is added");
             Ok(Vec::new())
         }

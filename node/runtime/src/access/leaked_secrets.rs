@@ -2,14 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use vigil_backend::{Backend, leaked_secrets};
 use vigil_model::Class;
 use vigil_query::Permission;
-
-use crate::shared::Shared;
 
 /// Interval between scans. Members running an earlier release may still write secrets.
 const SCAN_INTERVAL: Duration = Duration::from_secs(60 * 60);
@@ -18,15 +16,15 @@ const RESCAN_INTERVAL: Duration = Duration::from_secs(60);
 /// How often to check for new erasures during that interval.
 const ERASURES_EVERY: Duration = Duration::from_secs(10);
 
-/// Scans periodically while the node runs.
-pub(crate) async fn watch(backend: Arc<dyn Backend>, shared: Arc<Shared>) {
+/// Scans periodically while the node runs, and keeps the number of affected events in `leaks`.
+pub(crate) async fn watch(backend: Arc<dyn Backend>, leaks: Arc<AtomicU64>) {
     let mut interval = RESCAN_INTERVAL;
     loop {
-        let erasures = backend.erasures("").len();
+        let erasures = backend.erasure().erasures("").len();
         let is_clean = match leaked_secrets(&*backend, &Permission::everything(), Class::Audit).await {
             Ok(found) => {
                 let events: BTreeSet<&str> = found.secrets.iter().map(|secret| secret.event.as_str()).collect();
-                let before = shared.leaks.swap(events.len() as u64, Ordering::Relaxed);
+                let before = leaks.swap(events.len() as u64, Ordering::Relaxed);
                 if events.len() as u64 > before {
                     tracing::warn!("{}", warning(events.len() as u64));
                 }
@@ -50,7 +48,7 @@ pub(crate) async fn watch(backend: Arc<dyn Backend>, shared: Arc<Shared>) {
 async fn next_erasure(backend: &dyn Backend, known: usize) {
     loop {
         tokio::time::sleep(ERASURES_EVERY).await;
-        if backend.erasures("").len() != known {
+        if backend.erasure().erasures("").len() != known {
             return;
         }
     }

@@ -3,4 +3,5 @@
 pub(crate) mod accounts;
 pub(crate) mod bootstrap;
 pub(crate) mod leaked_secrets;
+pub(crate) mod service;
 pub(crate) mod tokens;

@@ -7,3 +7,5 @@ pub mod forwarded;
 pub(crate) mod overflow;
 pub(crate) mod rules;
 pub(crate) mod settings;
+pub(crate) mod state;
+pub(crate) mod subsystem;

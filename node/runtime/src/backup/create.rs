@@ -23,7 +23,6 @@ use crate::backup::directory::{
 use crate::encryption;
 use crate::membership::identity::NAME_FILE;
 use crate::os::clock;
-use crate::shared::Shared;
 
 /// Subdirectory of the data directory that holds the checkpoint until it is copied.
 pub(crate) const CHECKPOINT_DIR: &str = "backup.tmp";
@@ -40,8 +39,8 @@ pub(crate) fn clean(data_dir: &Path) {
 
 /// Returns the progress of the running backup.
 pub(crate) fn progress(service: &BackupService) -> BackupProgress {
-    let (shared, erasures) = (&service.shared, erasures(service));
-    let Some(progress) = shared.backing_up.lock().clone() else {
+    let erasures = erasures(service);
+    let Some(progress) = service.running.lock().clone() else {
         return BackupProgress { erasures, ..BackupProgress::default() };
     };
     let read = |number: &std::sync::atomic::AtomicU64| number.load(Ordering::Relaxed);
@@ -73,13 +72,13 @@ pub(crate) struct BackupRun<'a> {
 
 /// Guard that allows only one backup at a time.
 struct BackupGuard<'a> {
-    shared: &'a Shared,
+    service: &'a BackupService,
     progress: Arc<Progress>,
 }
 
 impl<'a> BackupGuard<'a> {
-    fn take(shared: &'a Shared) -> Result<BackupGuard<'a>, ClusterFailure> {
-        let mut slot = shared.backing_up.lock();
+    fn take(service: &'a BackupService) -> Result<BackupGuard<'a>, ClusterFailure> {
+        let mut slot = service.running.lock();
         if slot.is_some() {
             return Err(fail(
                 FailureKind::Conflict,
@@ -90,13 +89,13 @@ impl<'a> BackupGuard<'a> {
         }
         let progress = Arc::<Progress>::default();
         *slot = Some(progress.clone());
-        Ok(BackupGuard { shared, progress })
+        Ok(BackupGuard { service, progress })
     }
 }
 
 impl Drop for BackupGuard<'_> {
     fn drop(&mut self) {
-        *self.shared.backing_up.lock() = None;
+        *self.service.running.lock() = None;
     }
 }
 
@@ -109,7 +108,7 @@ impl BackupRun<'_> {
             return Err(fail(FailureKind::Invalid, "bad_keep", "at least one backup is kept", "use --keep 1 or more"));
         }
         let is_new = !dest.is_dir();
-        let guard = BackupGuard::take(&self.service.shared)?;
+        let guard = BackupGuard::take(self.service)?;
         let written = self.write(&dest, request.with_identity, &guard.progress);
         clean(&self.service.data_dir);
         let Written { path, manifest, new_bytes, changed } = written?;

@@ -16,8 +16,8 @@ use super::create::remark;
 use super::directory::{Manifest, known_damage};
 use super::redundancy::noted_backup;
 use super::service::BackupService;
-use crate::alerts::detection::submit;
 use crate::backend::blocking;
+use crate::membership::changes::Admin;
 use crate::monitoring::health::Problem;
 use crate::os::clock;
 use crate::os::files::write_private;
@@ -170,7 +170,7 @@ impl Scheduler {
         while !self.service.shared.is_stopping() {
             self.look_at_directory().await;
             let now = clock::now();
-            let is_idle = self.service.shared.backing_up.lock().is_none();
+            let is_idle = self.service.running.lock().is_none();
             if is_idle && self.schedule.next_attempt(now) <= now {
                 self.attempt(now).await;
             }
@@ -225,7 +225,7 @@ impl Scheduler {
 
     fn publish(&self) {
         let now = clock::now();
-        *self.service.shared.backup_schedule.lock() = Some(self.schedule.status(now));
+        *self.service.schedule_status.lock() = Some(self.schedule.status(now));
         self.service.shared.health.report(MemberProblem::Backup, self.schedule.problem(now));
     }
 
@@ -245,10 +245,10 @@ impl Scheduler {
         fields.push("backup.scheduled", Value::Str("true"));
         let mut records = Records::new();
         records.push(&mut fields, clock::now(), false).expect("a few short fields are within every limit");
-        let core = self.service.core.clone();
+        let admin = Admin { core: self.service.core.clone() };
         tokio::spawn(async move {
-            if let Err(why) = submit(&core, Class::Audit, records).await {
-                tracing::warn!(why, "cannot write the audit event of a scheduled backup");
+            if let Err(refusal) = admin.append(Class::Audit, records).await {
+                tracing::warn!(%refusal, "cannot write the audit event of a scheduled backup");
             }
         });
     }

@@ -1,27 +1,34 @@
-//! Serves API requests for backups, exports and imports.
+//! The backup subsystem: runs the schedule, and serves API requests for backups, exports and imports.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use crossbeam_channel::Sender;
 use futures::stream::BoxStream;
+use parking_lot::Mutex;
 use vigil_backend::{
-    ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, Boxed, ClusterFailure,
-    FailureKind, RebuildRequest, RebuildStatus, Redundancy, fail,
+    ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, BackupSchedule, Boxed,
+    ClusterFailure, FailureKind, RebuildRequest, RebuildStatus, Redundancy, Status, fail,
 };
 use vigil_crdt::LogStore;
 use vigil_model::ClusterId;
+use vigil_settings::BackupSettings;
 
 use super::create::{BackupRun, progress};
+use super::directory::Progress;
 use super::export::Selection;
 use super::import::Importer;
 use super::redundancy;
+use super::schedule::Scheduler;
+use crate::RunError;
 use crate::backend::{blocking, flat, spawned};
 use crate::cold_storage::{ColdStorage, Repairs};
 use crate::engine::message::CoreMessage;
 use crate::membership::identity::Identity;
 use crate::membership::members::{Found, Members};
+use crate::monitoring::metrics;
 use crate::shared::Shared;
+use crate::subsystem::{Foundation, Subsystem, Tasks};
 
 /// The parts of the node that these requests need.
 #[derive(Clone)]
@@ -33,6 +40,47 @@ pub(crate) struct BackupService {
     pub(crate) core: Sender<CoreMessage>,
     pub(crate) data_dir: PathBuf,
     pub(crate) cold_storage: Arc<ColdStorage>,
+    /// Progress of the running backup, if any.
+    pub(super) running: Arc<Mutex<Option<Arc<Progress>>>>,
+    /// The state of scheduled backups; `None` without a schedule.
+    pub(super) schedule_status: Arc<Mutex<Option<BackupSchedule>>>,
+    schedule: Option<BackupSettings>,
+}
+
+impl BackupService {
+    pub(crate) fn new(foundation: &Foundation, cold_storage: Arc<ColdStorage>) -> BackupService {
+        BackupService {
+            identity: foundation.identity.clone(),
+            store: foundation.store.clone(),
+            shared: foundation.shared.clone(),
+            members: foundation.members.clone(),
+            core: foundation.admin.core.clone(),
+            data_dir: foundation.settings.data_dir.clone(),
+            cold_storage,
+            running: Arc::default(),
+            schedule_status: Arc::default(),
+            schedule: foundation.settings.backup.clone(),
+        }
+    }
+}
+
+impl Subsystem for BackupService {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        if let Some(schedule) = self.schedule.clone() {
+            tasks.task(Scheduler::new(self.clone(), schedule).run());
+        }
+        Ok(())
+    }
+
+    fn status(&self, status: &mut Status) {
+        status.backup.clone_from(&self.schedule_status.lock());
+    }
+
+    fn metrics(&self, out: &mut String) {
+        if let Some(schedule) = &*self.schedule_status.lock() {
+            metrics::put_backups(out, schedule);
+        }
+    }
 }
 
 impl BackupBackend for BackupService {

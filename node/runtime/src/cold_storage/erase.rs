@@ -16,14 +16,14 @@ impl ColdStorage {
     /// Destroys the events of these requests in the objects of this node's logs; other nodes clean their own. Returns,
     /// per request, how many events a legal hold preserves there that are not on this disk.
     pub(crate) fn erase(&self, ids: &[RequestId]) -> Result<BTreeMap<RequestId, u64>, String> {
-        self.erase_from(&self.admin_service.members.me(), ids)
+        self.erase_from(&self.members.me(), ids)
     }
 
     /// Like [`ColdStorage::erase`], for the objects of `owner`: this node or a removed member.
     pub(super) fn erase_from(&self, owner: &NodeId, ids: &[RequestId]) -> Result<BTreeMap<RequestId, u64>, String> {
         self.cache.lock().clear();
         let mut packer = self.busy.lock();
-        let snapshot = self.admin_service.members.snapshot();
+        let snapshot = self.members.snapshot();
         let requests: Vec<_> = ids.iter().filter_map(|id| Some((*id, snapshot.erasures().request(id)?))).collect();
         let bodies = requests.iter().flat_map(|(_, request)| request.bodies()).filter(|(log, ..)| log.node == *owner);
         let logs: BTreeSet<(LogId, Class)> = bodies.map(|(log, _, class, _)| (*log, class)).collect();
@@ -41,7 +41,7 @@ impl ColdStorage {
 
     /// Applies all erasure requests to an object.
     pub(super) fn clean(&self, object: &ColdObject) -> Result<(), String> {
-        let snapshot = self.admin_service.members.snapshot();
+        let snapshot = self.members.snapshot();
         let named = |from: u64, until: u64| {
             let mut seqs = from.max(object.from)..until.min(object.until);
             seqs.any(|seq| !snapshot.erasures().offsets(&object.log, seq, object.class).is_empty())
@@ -60,7 +60,7 @@ impl ColdStorage {
         (log, class): (&LogId, Class),
         named: &dyn Fn(u64, u64) -> bool,
     ) -> Result<(), String> {
-        let is_own = log.node == self.admin_service.members.me();
+        let is_own = log.node == self.members.me();
         if ClassSet::ALWAYS.has(class) {
             return Ok(());
         }
@@ -77,7 +77,7 @@ impl ColdStorage {
             ));
         }
         self.list_sound(&unlisted)?;
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         for object in control.cold_objects_of(log, class).filter(|object| named(object.from, object.until)) {
             self.rewrite(packer, &control, object)?;
         }
@@ -107,7 +107,7 @@ impl ColdStorage {
         let name = name(listed);
         let size = self.wait(self.objects()?.size(&name))?;
         // Another node's object that is not in this store may well be in another, which a new copy would not reach.
-        let is_reached = listed.log.node == self.admin_service.members.me() || size.is_some();
+        let is_reached = listed.log.node == self.members.me() || size.is_some();
         let can_write_again = is_reached && is_here(&*self.store, &ObjectName::of(listed));
         let again = can_write_again.then(|| self.write_again(packer, listed, &Bodies::new()));
         if again == Some(Ok(())) {
@@ -134,8 +134,7 @@ impl ColdStorage {
             return Ok(Vec::new());
         }
         let mut found = self.wait(self.objects()?.list(&object::directory(log, class)))?;
-        let listed: BTreeSet<String> =
-            self.admin_service.members.snapshot().cold_objects_of(log, class).map(name).collect();
+        let listed: BTreeSet<String> = self.members.snapshot().cold_objects_of(log, class).map(name).collect();
         found.retain(|found| {
             !listed.contains(found) && ObjectName::parse(found).is_some_and(|it| is_named(it.from, it.until))
         });
@@ -145,7 +144,7 @@ impl ColdStorage {
     /// Removes a replaced or damaged object. Intact ones that are needed have been listed by now.
     fn remove_unlisted(&self, found: &str) -> Result<(), String> {
         let Some(named) = ObjectName::parse(found) else { return Ok(()) };
-        if !self.is_over(&self.admin_service.members.snapshot(), found, &named)? && !is_here(&*self.store, &named) {
+        if !self.is_over(&self.members.snapshot(), found, &named)? && !is_here(&*self.store, &named) {
             return Err(format!(
                 "object {found} has events that are to be destroyed and others that may be nowhere else, and is \
                  damaged; put \

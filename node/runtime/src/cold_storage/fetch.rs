@@ -159,7 +159,7 @@ impl ColdStorage {
         time: &TimeRange,
         stop: &AtomicBool,
     ) -> FetchedData {
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         let legal_holds = if wanted { LegalHolds::read(control.holds(), &*self.store) } else { LegalHolds::default() };
         let mut data = FetchedData {
             store: self.store.clone(),
@@ -197,12 +197,12 @@ impl ColdStorage {
 
     /// Returns what a result is missing because it is only in cold storage.
     pub(crate) fn missing(&self, data: &FetchedData, time: &TimeRange) -> Vec<Missing> {
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         let mut left = self.lacking(&control, data.class, time);
         left.retain(|object| !data.objects.contains(&object.hash));
         let Some(oldest) = left.iter().map(|object| object.first).min() else { return Vec::new() };
         let row = |reason: String, events: Option<u64>, oldest: Option<Timestamp>| Missing {
-            node: self.admin_service.members.name(&self.admin_service.members.me()),
+            node: self.members.name(&self.members.me()),
             behind_events: events,
             oldest_missing: oldest.map(|at| at.to_string()),
             last_heard: None,

@@ -17,7 +17,7 @@ impl ColdStorage {
         &self,
         bodies: impl Iterator<Item = (&'a LogId, u64, Class, &'a [u32])>,
     ) -> Result<u64, String> {
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         let legal_holds = LegalHolds::read(control.holds(), &*self.store);
         if legal_holds.is_empty() {
             return Ok(0);
@@ -40,7 +40,7 @@ impl ColdStorage {
 
     /// Returns how many of these events are still on this disk under a legal hold.
     pub(super) fn held_on_disk<'a>(&self, bodies: impl Iterator<Item = (&'a LogId, u64, Class, &'a [u32])>) -> u64 {
-        let legal_holds = LegalHolds::read(self.admin_service.members.snapshot().holds(), &*self.store);
+        let legal_holds = LegalHolds::read(self.members.snapshot().holds(), &*self.store);
         if legal_holds.is_empty() {
             return 0;
         }

@@ -16,6 +16,7 @@ mod pack;
 mod repair;
 mod search;
 mod status;
+pub(crate) mod subsystem;
 mod sweep;
 mod unlisted;
 mod worker;
@@ -47,7 +48,11 @@ pub(super) use self::status::ColdStorageService;
 use self::status::ColdStorageTracker;
 pub(super) use self::worker::ColdStorageWorker;
 use super::engine::message::CoreMessage;
-use super::membership::admin_service::AdminService;
+use super::membership::changes::Admin;
+use super::membership::members::Members;
+use super::replication::peer_status::PeerRows;
+use super::shared::Shared;
+use super::subsystem::Foundation;
 
 /// How often to check for shutdown while waiting for the object store.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -56,7 +61,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 pub(crate) struct ColdStorage {
     settings: ColdStorageSettings,
     store: Arc<dyn LogStore>,
-    admin_service: Arc<AdminService>,
+    members: Arc<Members>,
+    admin: Admin,
+    rows: Arc<PeerRows>,
+    shared: Arc<Shared>,
     core: Sender<CoreMessage>,
     runtime: Handle,
     dir: PathBuf,
@@ -72,25 +80,23 @@ pub(crate) struct ColdStorage {
 
 impl ColdStorage {
     /// Creates the handle without contacting the object store.
-    pub(super) fn new(
-        settings: &ColdStorageSettings,
-        dir: PathBuf,
-        admin_service: &Arc<AdminService>,
-        core: &Sender<CoreMessage>,
-        runtime: &Handle,
-    ) -> Arc<ColdStorage> {
+    pub(super) fn new(foundation: &Foundation) -> Arc<ColdStorage> {
+        let dir = foundation.settings.data_dir.clone();
         let broken = Mutex::new(damaged_objects::Broken::load(
             &dir,
-            admin_service.members.snapshot().cold_objects().map(object::name),
+            foundation.members.snapshot().cold_objects().map(object::name),
         ));
-        let identity = &admin_service.identity;
+        let identity = &foundation.identity;
         let packer = Packer { cluster: identity.home.cluster, node: identity.log.node, before: BTreeMap::new() };
         Arc::new(ColdStorage {
-            settings: settings.clone(),
-            store: admin_service.store.clone(),
-            admin_service: admin_service.clone(),
-            core: core.clone(),
-            runtime: runtime.clone(),
+            settings: foundation.settings.cold_storage.clone(),
+            store: foundation.store.clone(),
+            members: foundation.members.clone(),
+            admin: foundation.admin.clone(),
+            rows: foundation.rows.clone(),
+            shared: foundation.shared.clone(),
+            core: foundation.admin.core.clone(),
+            runtime: foundation.runtime.clone(),
             dir,
             objects: Mutex::default(),
             busy: Mutex::new(packer),
@@ -108,8 +114,7 @@ impl ColdStorage {
     /// Returns the object store if it has the marker or may be initialized: an unmounted directory would look as if
     /// every object were lost.
     fn objects(&self) -> Result<Objects, String> {
-        let (objects, control, me) =
-            (self.opened()?, self.admin_service.members.snapshot(), self.admin_service.members.me());
+        let (objects, control, me) = (self.opened()?, self.members.snapshot(), self.members.me());
         let is_new = !control.cold_objects().any(|object| object.log.node == me);
         if self.wait(objects.is_marked(is_new))? {
             return Ok(objects);
@@ -149,12 +154,12 @@ impl ColdStorage {
     }
 
     fn is_stopping(&self) -> bool {
-        self.admin_service.shared.is_stopping()
+        self.shared.is_stopping()
     }
 
     /// Returns whether all unretired bodies of a class of a log below `until` are in cold storage.
     pub(super) fn has_below(&self, log: &LogId, class: Class, until: u64) -> bool {
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         control.cold_storage_until(log, class, control.retired(log, class)) >= until
     }
 
@@ -204,9 +209,9 @@ impl ColdStorage {
         // An unmounted directory says nothing about its objects.
         self.objects()?;
         // Other nodes may use their own object stores, and an erasure may have replaced the object in the meantime.
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         let is_listed = control.cold_objects_of(&listed.log, listed.class).any(|object| object == listed);
-        if is_listed && listed.log.node == self.admin_service.members.me() {
+        if is_listed && listed.log.node == self.members.me() {
             self.tracker.broken.lock().insert(name);
         }
         Ok(false)
@@ -214,7 +219,7 @@ impl ColdStorage {
 
     /// Verifies an object, uploads it, reads it back, and lists it. Nothing relies on it until it is listed.
     fn upload(&self, listed: ColdObject, bytes: Vec<u8>) -> Result<(), String> {
-        if self.admin_service.is_departing() {
+        if self.admin.is_departing() {
             return Err("nothing is uploaded while this node is being taken out of its cluster".to_owned());
         }
         let (objects, name) = (self.objects()?, name(&listed));
@@ -226,7 +231,7 @@ impl ColdStorage {
             return Err(format!("object {name} does not read back as it was written"));
         }
         let objects = vec![listed];
-        let is_own = listed.log.node == self.admin_service.members.me();
+        let is_own = listed.log.node == self.members.me();
         self.change(if is_own { Op::ColdObjects { objects } } else { Op::ReplaceObjects { objects } })?;
         self.tracker.broken.lock().remove(&name);
         self.tracker.uploaded.fetch_add(listed.bytes, Ordering::Relaxed);
@@ -245,7 +250,7 @@ impl ColdStorage {
     fn change(&self, op: Op) -> Result<(), String> {
         let changed = self.runtime.block_on(async {
             tokio::select! {
-                changed = self.admin_service.admin.change(op) => changed.map(drop).map_err(|failure| failure.message),
+                changed = self.admin.change(op) => changed.map(drop).map_err(|failure| failure.message),
                 () = self.stopping() => Err("the node is stopping".to_owned()),
             }
         });

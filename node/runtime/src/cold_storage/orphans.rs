@@ -38,7 +38,7 @@ pub(super) struct Orphans {
 impl Orphans {
     /// Does the jobs that are due.
     pub(super) fn work(&mut self, cold_storage: &ColdStorage) {
-        let members = &cold_storage.admin_service.members;
+        let members = &cold_storage.members;
         let control = members.snapshot();
         let Some(rank) = control.active_members().position(|member| *member == members.me()) else { return };
         let first_attempt = Instant::now() + TURN * u32::try_from(rank).unwrap_or(u32::MAX).min(60);
@@ -84,7 +84,7 @@ impl Orphans {
 impl ColdStorage {
     /// Erases the events of a request from the objects of a removed member, and records that.
     fn clean_for(&self, owner: &NodeId, id: &RequestId) -> Result<(), String> {
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         let Some(request) = control.erasures().request(id) else { return Ok(()) };
         let held = self.erase_from(owner, &[*id])?.get(id).copied().unwrap_or(0);
         // Such events are in the objects too.

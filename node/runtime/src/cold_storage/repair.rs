@@ -35,7 +35,7 @@ impl ColdStorage {
         listed: &ColdObject,
         imported: &Bodies,
     ) -> Result<(), String> {
-        let (control, old) = (self.admin_service.members.snapshot(), name(listed));
+        let (control, old) = (self.members.snapshot(), name(listed));
         if !control.cold_objects_of(&listed.log, listed.class).any(|object| object == listed) {
             // An erasure has replaced it in the meantime.
             return Ok(());

@@ -36,9 +36,9 @@ impl ColdStorage {
         let mut matches = ColdMatches::default();
         if self.is_on() && !self.knows_list.load(Ordering::Acquire) {
             let why = "this node has not looked for its objects in cold storage yet; see: vigil archive status";
-            matches.unreadable.insert(self.admin_service.members.me(), vec![why.to_owned()]);
+            matches.unreadable.insert(self.members.me(), vec![why.to_owned()]);
         }
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         let objects = classes.iter().flat_map(|class| self.lacking(&control, class, time));
         for object in objects.filter(|object| owners(&object.log.node)) {
             let owner = object.log.node;

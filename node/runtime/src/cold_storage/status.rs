@@ -64,20 +64,20 @@ impl ColdStorage {
 
     /// Returns the listed objects, except those found damaged or missing.
     pub(crate) fn sound_objects(&self) -> Vec<ColdObject> {
-        let (control, broken) = (self.admin_service.members.snapshot(), self.tracker.broken.lock());
+        let (control, broken) = (self.members.snapshot(), self.tracker.broken.lock());
         control.cold_objects().filter(|object| !broken.names().contains(&name(object))).copied().collect()
     }
 
     /// Returns the listed objects found damaged or missing.
     pub(super) fn broken_objects(&self) -> Vec<ColdObject> {
-        let (control, broken) = (self.admin_service.members.snapshot(), self.tracker.broken.lock());
+        let (control, broken) = (self.members.snapshot(), self.tracker.broken.lock());
         let listed = control.cold_objects().take_while(|_| !broken.names().is_empty());
         listed.filter(|object| broken.names().contains(&name(object))).copied().collect()
     }
 
     /// Returns the listed objects that some member can read, split into intact ones and those found damaged or missing.
     pub(crate) fn reachable_objects(&self) -> (Vec<ColdObject>, Vec<ColdObject>) {
-        let (control, broken) = (self.admin_service.members.snapshot(), self.tracker.broken.lock());
+        let (control, broken) = (self.members.snapshot(), self.tracker.broken.lock());
         let reachable = control.cold_objects().filter(|object| self.is_on() || control.active(&object.log.node));
         reachable.copied().partition(|object| !broken.names().contains(&name(object)))
     }
@@ -98,7 +98,7 @@ impl ColdStorage {
     }
 
     fn summary(&self) -> TierStatus {
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         let mut status = TierStatus {
             to: self.settings.location.to.clone(),
             problem: self.tracker.describe(),
@@ -119,7 +119,7 @@ impl ColdStorage {
     fn row(&self, object: &ColdObject) -> ObjectStatus {
         ObjectStatus {
             name: name(object),
-            node: self.admin_service.members.name(&object.log.node),
+            node: self.members.name(&object.log.node),
             class: object.class.to_string(),
             from: object.first.to_string(),
             to: object.last.to_string(),
@@ -130,7 +130,7 @@ impl ColdStorage {
     }
 
     fn find(&self, wanted: &str) -> Option<ColdObject> {
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         control.cold_objects().find(|object| name(object) == wanted).copied()
     }
 }
@@ -144,7 +144,7 @@ impl vigil_backend::ColdStorage for ColdStorageService {
     }
 
     fn objects(&self) -> Vec<ObjectStatus> {
-        let control = self.0.admin_service.members.snapshot();
+        let control = self.0.members.snapshot();
         control.cold_objects().map(|object| self.0.row(object)).collect()
     }
 

@@ -12,8 +12,8 @@ impl ColdStorage {
     /// its blocks.
     pub(super) fn sweep(&self) -> Result<(), String> {
         let _alone = self.busy.lock();
-        let (objects, control) = (self.objects()?, self.admin_service.members.snapshot());
-        let ours = self.admin_service.members.me().to_string();
+        let (objects, control) = (self.objects()?, self.members.snapshot());
+        let ours = self.members.me().to_string();
         self.wait(objects.remove_unfinished(&ours))?;
         // Nearly all objects are listed, and `is_over` would search the list for each.
         let listed: BTreeSet<String> = control.cold_objects().map(name).collect();

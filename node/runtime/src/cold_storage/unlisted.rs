@@ -18,7 +18,7 @@ impl ColdStorage {
     /// Lists the unlisted objects and appends them to `listed`. One that fails verification is left in place and
     /// reported in the status.
     pub(super) fn list_unlisted(&self, listed: &mut Vec<ColdObject>) -> Result<(), String> {
-        let names = self.wait(self.objects()?.list(&self.admin_service.members.me().to_string()))?;
+        let names = self.wait(self.objects()?.list(&self.members.me().to_string()))?;
         for names in names.chunks(AT_ONCE) {
             let _alone = self.busy.lock();
             listed.extend(self.list_sound(names)?);
@@ -48,7 +48,7 @@ impl ColdStorage {
 
     /// Returns the listing for an object; `None` if it is already listed, obsolete, damaged or foreign.
     fn unlisted(&self, found: &str) -> Result<Option<ColdObject>, String> {
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         let Some(named) = ObjectName::parse(found) else { return Ok(None) };
         let rival = control.cold_objects_of(&named.log, named.class).find(|object| ObjectName::of(object) == named);
         if rival.is_some_and(|rival| name(rival) == found) {

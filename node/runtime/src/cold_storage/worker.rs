@@ -55,7 +55,7 @@ pub(crate) struct ColdStorageWorker {
 impl ColdStorageWorker {
     /// `last_sealed` is the newest seal time in the headers when this process started.
     pub(crate) fn new(cold_storage: Arc<ColdStorage>, last_sealed: Option<Timestamp>) -> ColdStorageWorker {
-        let me = cold_storage.admin_service.identity.log.node;
+        let me = cold_storage.members.me();
         let clock_guard = ClockGuard::open(cold_storage.dir.join("archive.looked"));
         ColdStorageWorker {
             cold_storage,
@@ -89,7 +89,7 @@ impl ColdStorageWorker {
                 continue;
             }
             // Its removal would void the list of new objects, and the bodies on disk are being handed over.
-            if self.cold_storage.admin_service.is_departing() {
+            if self.cold_storage.admin.is_departing() {
                 next = Instant::now() + PAUSE.0;
                 continue;
             }
@@ -166,9 +166,8 @@ impl ColdStorageWorker {
     /// Runs once, before anything is uploaded or removed. Waits for members first, because they may list the objects of
     /// a restored node.
     fn list_unlisted(&mut self) -> Result<(), String> {
-        let is_ready = |began: &Instant| {
-            self.cold_storage.admin_service.rows.has_control_of_a_peer() || began.elapsed() > PEER_TIMEOUT
-        };
+        let is_ready =
+            |began: &Instant| self.cold_storage.rows.has_control_of_a_peer() || began.elapsed() > PEER_TIMEOUT;
         if self.unlisted.as_ref().is_some_and(is_ready) {
             self.cold_storage.list_unlisted(&mut self.adopted)?;
             self.unlisted = None;
@@ -187,7 +186,7 @@ impl ColdStorageWorker {
 
     /// Applies erasures to objects whose blocks are not stored locally, because requests do not find those in the log.
     fn erase_unheld(&mut self) -> Result<(), String> {
-        let control = self.cold_storage.admin_service.members.snapshot();
+        let control = self.cold_storage.members.snapshot();
         let erased_events = control.erasures().requests().map(|(_, request)| request.events()).sum();
         // Events under a hold are erased when it is released.
         let wanted = (erased_events, control.holds().released());
@@ -210,7 +209,7 @@ impl ColdStorageWorker {
         let limits = Limits { before: old, waited, bytes: settings.object_size };
         while !self.cold_storage.is_stopping() {
             let mut packer = self.cold_storage.busy.lock();
-            let control = self.cold_storage.admin_service.members.snapshot();
+            let control = self.cold_storage.members.snapshot();
             let legal_holds = LegalHolds::read(control.holds(), &*self.cold_storage.store);
             let erasure_filter = ErasureFilter { erasures: control.erasures(), legal_holds: &legal_holds };
             let from = first_unarchived(&control, head, class);
@@ -223,7 +222,7 @@ impl ColdStorageWorker {
 
     /// Retires objects older than `archive.keep` for all nodes, unless a legal hold may cover them.
     fn end(&self, classes: &[Class], before: Timestamp) -> Result<(), String> {
-        let control = self.cold_storage.admin_service.members.snapshot();
+        let control = self.cold_storage.members.snapshot();
         let legal_holds = LegalHolds::read(control.holds(), &*self.cold_storage.store);
         let mut over: Vec<(LogId, Class, u64)> = Vec::new();
         // Some logs only exist in cold storage.
@@ -243,7 +242,7 @@ impl ColdStorageWorker {
         for positions in over.chunks(vigil_model::limits::RETIRE_POSITIONS_MAX) {
             self.cold_storage.change(Op::Retire { positions: positions.to_vec() })?;
         }
-        self.cold_storage.admin_service.shared.retention.wake_up();
+        self.cold_storage.shared.retention.wake_up();
         self.cold_storage.sweep()
     }
 
@@ -251,7 +250,7 @@ impl ColdStorageWorker {
     /// only copy.
     fn drop_local(&self, head: &LogHead, class: Class, before: Timestamp) -> Result<(), String> {
         let floor = floor(head, class);
-        let control = self.cold_storage.admin_service.members.snapshot();
+        let control = self.cold_storage.members.snapshot();
         let dropped = head.dropped_seqs(class);
         let (mut due, mut end) = (Vec::new(), floor);
         for object in control.cold_objects_of(&head.log, class).filter(|object| object.until > floor) {
@@ -313,8 +312,7 @@ impl ColdStorageWorker {
     /// Stops requesting bodies that only exist in cold storage. A node that joined late would otherwise request them
     /// forever.
     fn give_up_lost(&mut self) {
-        let (control, rows) =
-            (self.cold_storage.admin_service.members.snapshot(), &self.cold_storage.admin_service.rows);
+        let (control, rows) = (self.cold_storage.members.snapshot(), &self.cold_storage.rows);
         // A peer that is disconnected or still has data in flight may hold them.
         let is_in_sync = rows.connected() > 0 && rows.missing(None).is_empty();
         if control.cold_objects().next().is_none() || !is_in_sync {

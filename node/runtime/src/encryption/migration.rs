@@ -7,12 +7,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use vigil_crdt::{CommitError, LogStore};
 use vigil_crdt_rocksdb::RocksStore;
 use vigil_model::Class;
 
 use super::ring::mark_fully_encrypted;
+use super::subsystem::EncryptionProgress;
 use crate::shared::Shared;
 
 /// Maximum time by which this thread delays shutdown, except during a compaction.
@@ -20,22 +20,6 @@ const SLICE: Duration = Duration::from_millis(250);
 /// Delay before a retry, doubled after each further failure: a failure may force the store to reopen.
 const RETRY: Duration = Duration::from_secs(60);
 const RETRY_MAX: Duration = Duration::from_secs(24 * 60 * 60);
-
-/// Progress text for `vigil status`.
-#[derive(Default)]
-pub(crate) struct EncryptionProgress(Mutex<String>);
-
-impl EncryptionProgress {
-    /// Returns `off` if the directory is not encrypted.
-    pub(crate) fn text(&self) -> String {
-        let text = self.0.lock().clone();
-        if text.is_empty() { "off".to_owned() } else { text }
-    }
-
-    pub(crate) fn set(&self, text: impl Into<String>) {
-        *self.0.lock() = text.into();
-    }
-}
 
 /// Encrypts existing plaintext bodies.
 pub(crate) struct BodyEncryptor {
@@ -45,14 +29,14 @@ pub(crate) struct BodyEncryptor {
 
 impl BodyEncryptor {
     /// Runs until everything is encrypted or the node stops.
-    pub(crate) fn work(self, shared: &Shared) {
+    pub(super) fn work(self, shared: &Shared, progress: &EncryptionProgress) {
         let mut backoff = RETRY;
         while !shared.is_stopping() {
-            match self.run(shared) {
+            match self.run(shared, progress) {
                 Ok(()) => return,
                 Err(why) => {
                     tracing::warn!(why, "older bodies are not all encrypted yet; retrying");
-                    shared.encryption.set(format!("on, but not of all that was there before: {why}"));
+                    progress.set(format!("on, but not of all that was there before: {why}"));
                     wait(shared, backoff);
                     backoff = (backoff * 2).min(RETRY_MAX);
                 }
@@ -61,17 +45,17 @@ impl BodyEncryptor {
     }
 
     /// Makes one attempt, to completion or until the node stops.
-    fn run(&self, shared: &Shared) -> Result<(), String> {
+    fn run(&self, shared: &Shared, progress: &EncryptionProgress) -> Result<(), String> {
         let (mut passed, mut damaged) = (0, 0);
         let mut sound = Vec::new();
         for class in Class::ALL {
-            let found = self.class(class, &mut passed, shared).map_err(|error| error.to_string())?;
+            let found = self.class(class, &mut passed, shared, progress).map_err(|error| error.to_string())?;
             damaged += found;
             // A damaged file cannot be compacted: every attempt would fail.
             sound.extend((found == 0).then_some(class));
         }
         if !shared.is_stopping() {
-            shared.encryption.set("on, older files are being replaced");
+            progress.set("on, older files are being replaced");
         }
         for class in sound {
             if shared.is_stopping() {
@@ -82,17 +66,23 @@ impl BodyEncryptor {
         if damaged > 0 {
             tracing::warn!(damaged, "some older bodies are damaged: their files stay unchanged until the next start");
             let text = format!("on, but files with {damaged} damaged bodies are plain still: vigil audit verify");
-            shared.encryption.set(text);
+            progress.set(text);
             return Ok(());
         }
         mark_fully_encrypted(&self.dir).map_err(|error| error.to_string())?;
         tracing::info!("all bodies are encrypted");
-        shared.encryption.set("on");
+        progress.set("on");
         Ok(())
     }
 
     /// Encrypts the bodies of a class and returns how many are damaged.
-    fn class(&self, class: Class, passed: &mut u64, shared: &Shared) -> Result<u64, CommitError> {
+    fn class(
+        &self,
+        class: Class,
+        passed: &mut u64,
+        shared: &Shared,
+        progress: &EncryptionProgress,
+    ) -> Result<u64, CommitError> {
         let (mut from, mut damaged) = (Some(Vec::new()), 0);
         while let Some(key) = from.filter(|_| !shared.is_stopping()) {
             let began = Instant::now();
@@ -100,7 +90,7 @@ impl BodyEncryptor {
             (*passed, damaged, from) = (*passed + step.passed, damaged + step.damaged, step.next);
             // Every block is visited once per class.
             let all = self.store.stats().blocks.max(1) * Class::ALL.len() as u64;
-            shared.encryption.set(format!("on, {} % of what was there before", (*passed * 100 / all).min(99)));
+            progress.set(format!("on, {} % of what was there before", (*passed * 100 / all).min(99)));
             // Yield to other writers for as long as they were blocked.
             wait(shared, began.elapsed());
         }

@@ -13,6 +13,7 @@ mod master;
 mod migration;
 mod notes;
 mod ring;
+mod subsystem;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -27,9 +28,10 @@ use crate::backup::directory::{LOG_DIR, is_in_use};
 pub(super) use cipher::OneKey;
 pub use error::EncryptionError;
 pub use master::MasterKey;
-pub(super) use migration::{BodyEncryptor, EncryptionProgress};
+pub(super) use migration::BodyEncryptor;
 pub(super) use notes::Notes;
 pub use ring::{FILE, KeyRing};
+pub(super) use subsystem::Encryption;
 
 /// The keys of an encrypted data directory.
 pub(super) struct Unlocked {

@@ -11,7 +11,9 @@ use vigil_gossip::Pull;
 use vigil_gossip_libp2p::Serving;
 use vigil_model::ranges::Ranges;
 use vigil_model::{Class, LogId, Records, RequestId};
-use vigil_node::{Destroyed, Node, Offer, OfferId, Receipt, Refusal, RetireWhy, Submission, Ticket, WriteFailure};
+use vigil_node::{
+    Destroyed, Node, Offer, OfferId, Receipt, Refusal, RetireWhy, Submission, SubmissionId, Ticket, WriteFailure,
+};
 
 use super::checker::Outcome;
 use super::hasher::Prepared;
@@ -91,4 +93,21 @@ pub(crate) enum Denied {
     Departing,
     /// It could not be written.
     Refused(Refusal),
+}
+
+/// Where the result of a submission arrives.
+pub(crate) type PendingReceipt = oneshot::Receiver<Result<Receipt, (Refusal, Records)>>;
+
+/// Returns the message that submits records of the node's own making, to be sealed at once.
+pub(crate) fn own_submission(class: Class, records: Records) -> (CoreMessage, PendingReceipt) {
+    let submission = Box::new(Submission {
+        id: SubmissionId(0),
+        class,
+        records: records.len() as u32,
+        bytes: records.bytes().len() as u32,
+        seal_now: true,
+        idempotent: None,
+    });
+    let (reply, receipt) = oneshot::channel();
+    (CoreMessage::Submit { submission, records, reply }, receipt)
 }

@@ -5,6 +5,7 @@ pub(crate) mod core;
 pub(crate) mod disk_space;
 pub(crate) mod hasher;
 pub(crate) mod in_flight;
+pub(crate) mod ingest;
 pub(crate) mod merger;
 pub(crate) mod message;
 pub(crate) mod offers;

@@ -13,9 +13,8 @@ use vigil_crdt::LogStore;
 use vigil_model::cipher::{Key, Note};
 use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, Value};
 
-use crate::alerts::detection::submit;
 use crate::encryption::OneKey;
-use crate::membership::admin_service::AdminService;
+use crate::membership::changes::{Admin, not_written};
 use crate::membership::identity::random;
 use crate::os::clock;
 
@@ -81,7 +80,7 @@ fn cipher(key: &Hash) -> OneKey {
 }
 
 /// Writes the encrypted filter and returns the reference for the control record.
-pub(crate) async fn write(admin_service: &AdminService, owner: &Owner, filter: &str) -> Result<String, ClusterFailure> {
+pub(crate) async fn write(admin: &Admin, owner: &Owner, filter: &str) -> Result<String, ClusterFailure> {
     let key = Hash(random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?);
     let mut ciphertext = Vec::new();
     cipher(&key).encrypt(0, &owner.id, filter.as_bytes(), &mut ciphertext);
@@ -94,9 +93,7 @@ pub(crate) async fn write(admin_service: &AdminService, owner: &Owner, filter: &
     pushed.map_err(|_| {
         fail(FailureKind::Invalid, "too_large", "the filter is too long", "split it into several requests")
     })?;
-    let written = submit(&admin_service.core, Class::Audit, records).await;
-    let receipt =
-        written.map_err(|why| fail(FailureKind::Unavailable, "not_written", &why, "nothing was changed; try again"))?;
+    let receipt = admin.append(Class::Audit, records).await.map_err(|refusal| not_written(&refusal))?;
     let event =
         EventId { log: receipt.log, seq: receipt.placed.seq, class: Class::Audit, offset: receipt.placed.first };
     Ok(format!("{PREFIX}{event} {}", key.to_hex()))

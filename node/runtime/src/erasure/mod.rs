@@ -4,5 +4,6 @@ pub(crate) mod encrypted_filter;
 pub(crate) mod requests;
 pub(crate) mod restore_marker;
 pub(crate) mod restored_erasures;
+pub(crate) mod service;
 pub(crate) mod startup_barrier;
 pub(crate) mod worker;

@@ -11,8 +11,9 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use crate::backup::directory::RESTORED_FILE;
-use crate::membership::admin_service::AdminService;
 use crate::os::files::write_private;
+use crate::replication::peer_status::PeerRows;
+use crate::shared::Shared;
 
 /// How often to check whether the node is in sync with a member.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -58,10 +59,10 @@ fn report(path: &Path, done: Result<(), String>) {
 }
 
 /// Clears the restore marker once the node is in sync with a member.
-pub(crate) async fn clear_when_synced(admin_service: Arc<AdminService>) {
-    while admin_service.shared.restored.known_until().is_some() {
-        if admin_service.rows.is_in_sync_with_a_peer() {
-            admin_service.shared.restored.forget();
+pub(crate) async fn clear_when_synced(shared: Arc<Shared>, rows: Arc<PeerRows>) {
+    while shared.restored.known_until().is_some() {
+        if rows.is_in_sync_with_a_peer() {
+            shared.restored.forget();
             tracing::info!("in sync with a member: all erasures since the backup are known");
         }
         tokio::time::sleep(POLL_INTERVAL).await;

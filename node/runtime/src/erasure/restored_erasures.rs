@@ -10,7 +10,7 @@ use vigil_crdt::archive::{Decoder, Item};
 use vigil_model::{RequestId, Timestamp};
 use vigil_node::Node;
 
-use crate::backend::LiveNode;
+use super::service::ErasureSubsystem;
 use crate::backup::directory::ERASURES_FILE;
 use crate::backup::import::Importer;
 use crate::engine::message::{CoreMessage, send_to_core};
@@ -23,8 +23,8 @@ const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(2);
 
 /// Imports the archive, if there is one, and hides the events that its requests name. A failure prevents startup: the
 /// operator who supplied it does not want the node to serve without it.
-pub(crate) async fn apply(node: &LiveNode) -> Result<(), RunError> {
-    let path = node.settings.data_dir.join(ERASURES_FILE);
+pub(super) async fn apply(node: &ErasureSubsystem) -> Result<(), RunError> {
+    let path = node.data_dir.join(ERASURES_FILE);
     let file = match File::open(&path) {
         Ok(file) => file,
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
@@ -44,7 +44,7 @@ pub(crate) async fn apply(node: &LiveNode) -> Result<(), RunError> {
 }
 
 /// Returns the archive's creation time if all of it was imported.
-async fn import(node: &LiveNode, mut file: File) -> Result<Option<Timestamp>, String> {
+async fn import(node: &ErasureSubsystem, mut file: File) -> Result<Option<Timestamp>, String> {
     let (mut decoder, mut piece) = (Decoder::default(), vec![0; PIECE_BYTES]);
     let mut intake = Importer::new(node.store.clone(), node.core.clone(), node.identity.log.node);
     let (mut made, mut whole) = (None, true);
@@ -83,7 +83,7 @@ fn counted<T>(taken: Result<T, ClusterFailure>) -> Result<bool, String> {
 }
 
 /// Waits until the state machine has processed everything in the store, then returns the erasures to hide.
-async fn open_erasures_after_import(node: &LiveNode) -> BTreeMap<RequestId, u64> {
+async fn open_erasures_after_import(node: &ErasureSubsystem) -> BTreeMap<RequestId, u64> {
     let last = node.store.last_local_seq();
     while node.buffer.local_seq() < last {
         tokio::time::sleep(POLL_INTERVAL).await;

@@ -13,7 +13,9 @@ use vigil_crdt::control::Control;
 use vigil_model::RequestId;
 
 use super::worker::ErasureMask;
-use crate::membership::admin_service::AdminService;
+use crate::membership::members::Members;
+use crate::replication::peer_status::PeerRows;
+use crate::shared::Shared;
 
 /// How long to wait for a member to connect. Most nodes that are alone for this long stay so.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
@@ -34,19 +36,22 @@ impl StartupBarrier {
 }
 
 /// Holds back queries until a member has sent its control records and the events of new erasure requests are hidden.
-pub(crate) async fn release_when_synced(admin_service: Arc<AdminService>, erasure_mask: Arc<ErasureMask>) {
-    let (begun, known) = (Instant::now(), requests(&admin_service.members.snapshot()));
-    while !admin_service.rows.has_control_of_a_peer()
-        || !is_hidden(&requests(&admin_service.members.snapshot()), &known, &erasure_mask)
-    {
-        let time_limit = if admin_service.rows.connected() > 0 { RECORDS_TIMEOUT } else { CONNECT_TIMEOUT };
+pub(crate) async fn release_when_synced(
+    shared: Arc<Shared>,
+    members: Arc<Members>,
+    rows: Arc<PeerRows>,
+    erasure_mask: Arc<ErasureMask>,
+) {
+    let (begun, known) = (Instant::now(), requests(&members.snapshot()));
+    while !rows.has_control_of_a_peer() || !is_hidden(&requests(&members.snapshot()), &known, &erasure_mask) {
+        let time_limit = if rows.connected() > 0 { RECORDS_TIMEOUT } else { CONNECT_TIMEOUT };
         if begun.elapsed() > time_limit {
             tracing::info!("no member has reported recent erasures yet; query results name the missing members");
             break;
         }
         sleep(POLL_INTERVAL).await;
     }
-    admin_service.shared.startup_barrier.0.send_replace(true);
+    shared.startup_barrier.0.send_replace(true);
 }
 
 /// Returns the number of events in each request.

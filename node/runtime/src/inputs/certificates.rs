@@ -11,10 +11,10 @@ use vigil_model::Timestamp;
 use vigil_model::units::span_round;
 use vigil_respond::MemberProblem;
 
+use super::InputState;
 use super::http_sockets::ExtraSockets;
-use crate::monitoring::health::Problem;
+use crate::monitoring::health::{Health, Problem};
 use crate::os::clock;
-use crate::shared::Shared;
 
 /// The name of the node's own listener in the status. Names of sources follow `source:`.
 const NODE_LISTENER: &str = "http";
@@ -49,7 +49,7 @@ impl Certificates {
     }
 
     /// Loads the certificates that have changed, and publishes the state of all.
-    pub(super) fn refresh(&mut self, sockets: &ExtraSockets, listeners: &Running, shared: &Shared) {
+    pub(super) fn refresh(&mut self, sockets: &ExtraSockets, listeners: &Running, health: &Health, state: &InputState) {
         let holders = holders(sockets, listeners);
         self.loaded.retain(|name, _| holders.contains_key(name));
         let (mut rows, mut problems) = (Vec::new(), Vec::new());
@@ -63,8 +63,8 @@ impl Certificates {
             problems.extend(expiry_problem(name, &file, expires_s, clock::now(), self.warn_before));
             rows.push(CertificateStatus { listener: name.clone(), file, expires_s });
         }
-        *shared.certificates.lock() = rows;
-        shared.health.report(MemberProblem::Certificate, problems);
+        *state.certificates.lock() = rows;
+        health.report(MemberProblem::Certificate, problems);
     }
 
     /// Compares contents, because a renewal may keep size and time, or only redirect a link. Files that cannot be used

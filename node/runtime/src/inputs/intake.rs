@@ -42,7 +42,7 @@ pub(super) async fn submit(backend: &dyn Backend, mut records: Records) -> Resul
     let options = SubmitOptions { class: Class::Logs, seal_now: false, idempotent: None };
     let mut pause = Duration::from_millis(20);
     loop {
-        match backend.submit(records, options.clone()).await {
+        match backend.ingest().submit(records, options.clone()).await {
             Ok(_) => return Ok(()),
             Err((refusal @ (Refusal::Stopping | Refusal::KeyReused), _)) => return Err(refusal.to_string()),
             // Retry even if the store fails or the node may not write, so that nothing is lost; senders hold on to the

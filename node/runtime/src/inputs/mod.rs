@@ -7,6 +7,7 @@ mod intake;
 mod kubernetes;
 pub(crate) mod reverse_dns;
 pub mod scrubbed;
+mod state;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -26,6 +27,8 @@ use self::certificates::Certificates;
 use self::http_sockets::ExtraSockets;
 use self::intake::NodeIntake;
 use self::reverse_dns::Names;
+pub(crate) use self::state::InputState;
+use super::alerts::state::AlertState;
 use super::os::{clock, service_manager};
 use super::shared::Shared;
 
@@ -39,7 +42,7 @@ const TIME_LIMIT: Duration = Duration::from_secs(3);
 const POSITIONS: &str = "positions";
 
 /// The warning about changed settings that cannot be reloaded.
-pub(crate) const NEEDS_RESTART: &str = "settings other than `sources`, `pipeline`, `retention` and `alerts` have changed; \
+const NEEDS_RESTART: &str = "settings other than `sources`, `pipeline`, `retention` and `alerts` have changed; \
     they take effect at the next start";
 
 /// The open inputs, and the settings files that they were read from.
@@ -48,6 +51,8 @@ pub(super) struct Inputs {
     /// The settings that the node was started with.
     settings: Settings,
     shared: Arc<Shared>,
+    state: Arc<InputState>,
+    alert_state: Arc<AlertState>,
     backend: Arc<dyn Backend>,
     resolver: Arc<dyn Resolver>,
     watched: Vec<Watched>,
@@ -63,6 +68,8 @@ pub(super) struct Opening<'a> {
     pub(super) layers: Layers,
     pub(super) settings: Settings,
     pub(super) shared: &'a Arc<Shared>,
+    pub(super) state: Arc<InputState>,
+    pub(super) alert_state: Arc<AlertState>,
     pub(super) backend: &'a Arc<dyn Backend>,
     /// Serves the additional HTTP sockets.
     pub(super) server: &'a Server,
@@ -89,7 +96,8 @@ impl Watched {
 impl Inputs {
     /// Opens all configured inputs, or reports which cannot be opened.
     pub(super) async fn open(opening: Opening<'_>) -> Result<Inputs, String> {
-        let Opening { loaded, layers, settings, shared, backend, server, tls, reload_requests } = opening;
+        let Opening { loaded, layers, settings, shared, state, alert_state, backend, server, tls, reload_requests } =
+            opening;
         let resolver: Arc<dyn Resolver> = Arc::new(Names::start());
         let read = inputs(&loaded.sections, Arc::clone(&resolver));
         let mut alerts = alerts(&loaded.sections);
@@ -98,8 +106,8 @@ impl Inputs {
         if !read.problems.is_empty() {
             return Err(listed(&read.problems));
         }
-        shared.alerting.replace(alerts);
-        *shared.config_file.lock() = loaded.files.first().and_then(|file| std::path::absolute(file).ok());
+        alert_state.alerting.replace(alerts);
+        *state.config_file.lock() = loaded.files.first().and_then(|file| std::path::absolute(file).ok());
         let mut sockets = ExtraSockets::new(server.clone(), tls, settings.insecure_http);
         let plan = sockets.plan(&read.sources, SpareSockets::new()).await.map_err(|errors| listed(&errors))?;
         let (shared, backend) = (Arc::clone(shared), Arc::clone(backend));
@@ -111,11 +119,13 @@ impl Inputs {
         *shared.sources.write() = Arc::new(read.sources);
         sockets.apply(plan).await;
         let mut certificates = Certificates::new(settings.certificate_warning);
-        certificates.refresh(&sockets, &listeners, &shared);
+        certificates.refresh(&sockets, &listeners, &shared.health, &state);
         Ok(Inputs {
             layers,
             settings,
             shared,
+            state,
+            alert_state,
             backend,
             resolver,
             watched,
@@ -156,7 +166,7 @@ impl Inputs {
         if self.changed() {
             self.reload().await;
         }
-        self.certificates.refresh(&self.sockets, &self.listeners, &self.shared);
+        self.certificates.refresh(&self.sockets, &self.listeners, &self.shared.health, &self.state);
     }
 
     /// Returns whether a watched file has changed.
@@ -169,13 +179,13 @@ impl Inputs {
         service_manager::reloading("reloading the settings");
         match self.read_again().await {
             Ok(()) => {
-                self.shared.settings_problem.lock().clear();
+                self.state.settings_problem.lock().clear();
                 tracing::info!("reloaded the settings");
                 service_manager::ready("serving; reloaded the settings");
             }
             Err(why) => {
                 tracing::warn!("cannot reload the settings, they stay unchanged: {why}");
-                *self.shared.settings_problem.lock() = why;
+                *self.state.settings_problem.lock() = why;
                 service_manager::ready(
                     "serving with the previous settings; `vigil status` shows why the reload failed",
                 );
@@ -208,14 +218,14 @@ impl Inputs {
         // Nothing has changed so far, and nothing fails from here on.
         let settings = loaded.settings();
         self.shared.retention.set_rules(settings.retention.clone());
-        self.shared.alerting.replace(alerts);
+        self.alert_state.alerting.replace(alerts);
         self.sockets.apply(socket_plan).await;
         self.listeners.apply(listener_plan).await;
         *self.shared.sources.write() = Arc::new(sources);
         // Otherwise about a second of the old stages' counts is lost.
         summarise(&before, &*self.backend, true).await;
         let needs_restart = (Settings { retention: self.settings.retention.clone(), ..settings }) != self.settings;
-        self.shared.needs_restart.store(needs_restart, Ordering::Relaxed);
+        self.state.needs_restart.store(needs_restart, Ordering::Relaxed);
         if needs_restart {
             tracing::warn!("{NEEDS_RESTART}");
         }

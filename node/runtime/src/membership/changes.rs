@@ -7,10 +7,9 @@ use tokio::sync::oneshot;
 use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::control::{ControlError, Op};
 use vigil_model::{Class, RecordBuilder, Records, Value};
-use vigil_node::{Receipt, Refusal};
+use vigil_node::{Node, Receipt, Refusal};
 
-use crate::alerts::detection::submit;
-use crate::engine::message::{CoreMessage, Denied, send_to_core};
+use crate::engine::message::{CoreMessage, Denied, own_submission, send_to_core};
 use crate::os::clock;
 
 /// How long a change is retried while the queues are full.
@@ -18,7 +17,10 @@ const BUSY_TIME_LIMIT: Duration = Duration::from_secs(10);
 /// Much shorter than the pause that ingest clients are told to make, so that a change gets the next free place.
 const BUSY_PAUSE: Duration = Duration::from_millis(2);
 
-/// Sends changes to the core thread.
+/// Timeout for inspecting the state machine.
+const INSPECT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Sends changes, records and questions to the core thread.
 #[derive(Clone)]
 pub(crate) struct Admin {
     pub(crate) core: Sender<CoreMessage>,
@@ -46,9 +48,30 @@ impl Admin {
             fields.push(name, Value::Str(value));
         }
         records.push(&mut fields, clock::now(), false).expect("a few short fields are within every limit");
-        if let Err(why) = submit(&self.core, Class::Audit, records).await {
-            tracing::error!(action, why, "cannot write an audit event");
+        if let Err(refusal) = self.append(Class::Audit, records).await {
+            tracing::error!(action, %refusal, "cannot write an audit event");
         }
+    }
+
+    /// Writes records to this node's log at once; resolves when they are durable.
+    pub(crate) async fn append(&self, class: Class, records: Records) -> Result<Receipt, Refusal> {
+        let (message, receipt) = own_submission(class, records);
+        send_to_core(&self.core, message).await;
+        receipt.await.map_err(|_| Refusal::Stopping)?.map_err(|(refusal, _)| refusal)
+    }
+
+    /// Runs `read` on the state machine. Returns `None` if it does not respond in time.
+    pub(crate) fn inspect<T: Send + 'static>(&self, read: impl FnOnce(&Node) -> T + Send + 'static) -> Option<T> {
+        let (answer, seen) = crossbeam_channel::bounded(1);
+        let read = move |machine: &Node| drop(answer.send(read(machine)));
+        self.core.try_send(CoreMessage::Inspect(Box::new(read))).ok()?;
+        // Called from async tasks: let other tasks run meanwhile.
+        tokio::task::block_in_place(|| seen.recv_timeout(INSPECT_TIMEOUT).ok())
+    }
+
+    /// Whether this node is being taken out of its cluster.
+    pub(crate) fn is_departing(&self) -> bool {
+        self.inspect(Node::is_pausing) == Some(true)
     }
 
     async fn submit(&self, op: Op) -> Result<Receipt, Denied> {
@@ -69,10 +92,13 @@ pub(super) fn failure(denied: &Denied) -> ClusterFailure {
             let message = "this node is being taken out of its cluster and accepts no changes";
             fail(FailureKind::Unavailable, "departing", message, "nothing was changed; use another member")
         }
-        Denied::Refused(refusal) => {
-            fail(FailureKind::Unavailable, "not_written", &refusal.to_string(), "nothing was changed; try again")
-        }
+        Denied::Refused(refusal) => not_written(refusal),
     }
+}
+
+/// Converts the log's refusal of a write into an API error.
+pub(crate) fn not_written(refusal: &Refusal) -> ClusterFailure {
+    fail(FailureKind::Unavailable, "not_written", &refusal.to_string(), "nothing was changed; try again")
 }
 
 fn code(error: &ControlError) -> (&'static str, FailureKind) {

@@ -9,7 +9,7 @@ use vigil_model::units::events_text;
 use vigil_model::{BlockRef, Class, NodeId, Timestamp};
 use vigil_node::{Node, Undrained};
 
-use super::admin_service::AdminService;
+use super::service::Membership;
 use crate::engine::message::{CoreMessage, send_to_core};
 use crate::os::clock;
 
@@ -36,12 +36,7 @@ enum Outcome {
     Stalled(Undrained),
 }
 
-impl AdminService {
-    /// Whether this node is being taken out of its cluster.
-    pub(crate) fn is_departing(&self) -> bool {
-        self.inspect(Node::is_pausing) == Some(true)
-    }
-
+impl Membership {
     /// Prepares the departure of `member`, which may be this node. Fails if a reachable member cannot be drained.
     /// `trusted` has those of its records that will still count afterwards.
     pub(super) async fn drain(
@@ -109,7 +104,7 @@ impl AdminService {
         let time_limit = if is_reachable { STALL_TIMEOUT } else { UNREACHABLE_TIMEOUT };
         self.request_pause(member).await;
         // The state machine handles its messages in order, so the request has been sent once this returns.
-        self.inspect(|_| ());
+        self.admin.inspect(|_| ());
         let begun = clock::now();
         let mut last = Undrained::default();
         let mut least = u64::MAX;
@@ -144,13 +139,13 @@ impl AdminService {
             true => CoreMessage::Pause,
             false => CoreMessage::Gossip(Box::new(Event::PausePeer(member))),
         };
-        send_to_core(&self.core, message).await;
+        send_to_core(&self.admin.core, message).await;
     }
 
     /// Returns `None` if the state machine is too busy to respond.
     fn progress(&self, member: NodeId, begun: Timestamp, trusted: &Control) -> Option<Progress> {
         let trusted = trusted.clone();
-        self.inspect(move |machine: &Node| {
+        self.admin.inspect(move |machine: &Node| {
             let undrained = machine.undrained(&member, &trusted);
             if member == machine.log().node {
                 return Progress { undrained, is_known: machine.has_paused(), is_paused: true };

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use parking_lot::RwLock;
 use tokio::sync::watch;
+use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::control::{Control, Member, MemberState};
 use vigil_model::NodeId;
 
@@ -83,6 +84,26 @@ impl Members {
     /// Returns an unused name for `node`, as close to `wanted` as possible.
     pub(crate) fn free_name(&self, wanted: &str, node: &NodeId) -> String {
         self.snapshot().free_name(wanted, node)
+    }
+
+    /// Like [`Members::find`], for a request that must name exactly one member.
+    pub(crate) fn named(&self, text: &str) -> Result<Member, ClusterFailure> {
+        match self.find(text) {
+            Found::One(member) => Ok(*member),
+            Found::NoMatch => {
+                let message = format!("there is no peer `{text}`");
+                Err(fail(FailureKind::NotFound, "unknown_peer", &message, "see: vigil peers"))
+            }
+            Found::Several => {
+                let message = format!("several keys begin with `{text}`");
+                Err(fail(
+                    FailureKind::Conflict,
+                    "ambiguous",
+                    &message,
+                    "give more of the key, or the name: vigil peers",
+                ))
+            }
+        }
     }
 
     /// Finds a member by name or key prefix.

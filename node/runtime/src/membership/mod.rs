@@ -1,9 +1,10 @@
 //! Manages the node's identity and the members of its cluster.
 
-pub(crate) mod admin_service;
 pub(crate) mod changes;
 mod drain;
 pub(crate) mod home_cluster;
 pub(crate) mod identity;
 pub(crate) mod join;
 pub(crate) mod members;
+mod requests;
+pub(crate) mod service;

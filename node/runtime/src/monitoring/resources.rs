@@ -17,7 +17,6 @@ pub(crate) fn measure(
     stats: &StoreStats,
     shared: &Shared,
 ) -> ResourceStatus {
-    let held = shared.overflow.held();
     let files = |dir: &Path| fs::read_dir(dir).map_or(0, |entries| entries.count() as u64);
     ResourceStatus {
         cpu_ms: vigil_crdt_rocksdb::bench::cpu_time().as_millis() as u64,
@@ -30,10 +29,8 @@ pub(crate) fn measure(
         unmerged_blocks: store.last_local_seq().saturating_sub(shared.merged.load(Ordering::Relaxed)),
         control_records: store.record_counts()[usize::from(Class::Control.number())],
         pending_erasures: shared.machine.lock().erasing as u64,
-        window_bytes: held.window_bytes as u64,
-        window_bytes_limit: settings.rules_memory,
-        findings: held.findings as u64,
-        incidents: held.incidents as u64,
+        // The alerts subsystem fills in what detection holds.
+        ..ResourceStatus::default()
     }
 }
 

@@ -36,12 +36,7 @@ impl LiveNode {
         }
     }
 
-    /// Says why the last change of the settings was not applied, if it was not.
-    pub(crate) fn settings_problem(&self) -> Option<String> {
-        let why = self.shared.settings_problem.lock().clone();
-        (!why.is_empty()).then(|| format!("the settings were not reloaded, the previous ones stay in force: {why}"))
-    }
-
+    /// Returns the warnings about the engine and the index. Each subsystem adds its own.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = Vec::new();
         let index = self.shared.index_problem.lock().clone();
@@ -63,46 +58,17 @@ impl LiveNode {
         if let Err(why) = self.serving() {
             warnings.push(format!("no data is served: {why}"));
         }
-        // A node that was not connected at its removal never receives the signed record, so it is not fenced.
-        if self.admin_service.rows.tracker.removal_reported() && self.shared.fenced.lock().is_empty() {
-            warnings.push(
-                "a member reports that this node was removed from the cluster, so new events reach no other node; export \
-                 them if you need them, then join again with a new data directory"
-                    .to_owned(),
-            );
-        }
-        warnings.extend(self.shared.join_warning.lock().clone());
-        warnings.extend(self.privacy.warnings());
         if self.settings.insecure_http {
             warnings.push("HTTP is open beyond loopback without protection (--insecure-http)".to_owned());
-        }
-        let leaks = self.shared.leaks.load(Ordering::Relaxed);
-        if leaks > 0 {
-            warnings.push(crate::access::leaked_secrets::warning(leaks));
         }
         if !self.recovered.cut.is_empty() {
             warnings.push(format!("{} torn blocks were cut at the last start", self.recovered.cut.len()));
         }
-        warnings.extend(self.shared.evidence.warnings());
-        warnings.extend(self.shared.overflow.warnings());
-        let of_retention = [&self.shared.retention.problem, &self.shared.retention.last_cleanup];
-        warnings.extend(of_retention.map(|text| text.lock().clone()).into_iter().filter(|text| !text.is_empty()));
-        warnings.extend(self.admin_service.rows.restored().map(|until| {
-            format!(
-                "restored from a backup: events that were erased after {until} may be shown until this node syncs \
-                 with a member"
-            )
-        }));
-        warnings.extend(Some(self.queries.cold_storage.warning()).filter(|text| !text.is_empty()));
         let damage = self.shared.damage.lock().clone();
         if !damage.is_empty() && !self.shared.health.kinds().contains(&MemberProblem::Damaged) {
             warnings.push(format!("a query skipped damaged data: {damage}; see `vigil audit verify`"));
         }
         warnings.extend(self.shared.health.status().into_iter().map(|problem| problem.detail));
-        warnings.extend(self.settings_problem());
-        if self.shared.needs_restart.load(Ordering::Relaxed) {
-            warnings.push(crate::inputs::NEEDS_RESTART.to_owned());
-        }
         warnings.extend(crate::os::open_files::warning());
         warnings
     }
@@ -122,7 +88,8 @@ impl LiveNode {
                 Sync::Interval => "interval",
             }
             .to_owned(),
-            encryption: self.shared.encryption.text(),
+            // The encryption subsystem fills this in.
+            encryption: String::new(),
             cut: self.recovered.cut.iter().map(|(log, seq, why)| format!("block {seq} of {log}: {why}")).collect(),
         }
     }

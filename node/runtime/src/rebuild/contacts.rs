@@ -1,14 +1,14 @@
 //! Keeps a list of the members outside the store, so that a node whose control records are lost still finds its peers.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use vigil_model::NodeId;
 
 use super::is_recovering;
-use crate::membership::admin_service::AdminService;
 use crate::membership::home_cluster::Contact;
+use crate::membership::members::Members;
 use crate::os::files::write_private;
 
 const FILE: &str = "members.json";
@@ -31,14 +31,14 @@ fn load(dir: &Path) -> Listed {
 }
 
 /// Updates the list whenever the members or their addresses change.
-pub(crate) async fn remember_contacts(admin_service: Arc<AdminService>) {
-    let dir = &admin_service.data_dir;
+pub(super) async fn remember_contacts(members: Arc<Members>, data_dir: PathBuf) {
+    let dir = &data_dir;
     if is_recovering(dir).unwrap_or(true) {
         return;
     }
-    let (mut changes, mut written) = (admin_service.members.changes(), load(dir));
+    let (mut changes, mut written) = (members.changes(), load(dir));
     loop {
-        let contacts = admin_service.members.contacts();
+        let contacts = members.contacts();
         let listed: Listed = contacts.into_iter().map(|(node, addresses)| (node.to_string(), addresses)).collect();
         if listed != written {
             let text = serde_json::to_string(&listed).expect("plain data");

@@ -24,7 +24,7 @@ use vigil_crdt_rocksdb::{Options, RocksStore, Wreck};
 use vigil_settings::Settings;
 
 pub(crate) use closed::{ClosedDoor, settings_while_recovering};
-pub(crate) use contacts::{contacts_while_recovering, remember_contacts};
+pub(crate) use contacts::contacts_while_recovering;
 pub(crate) use copy::finish_swap;
 pub use copy::rebuild_store;
 pub(crate) use gaps::RebuildGaps;

@@ -1,43 +1,73 @@
 //! Follows what a rebuilt store gets back from peers, and reports the rest.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use crossbeam_channel::Sender;
 use vigil_backend::{ArchiveImport, RebuildStage, RebuildStatus};
+use vigil_crdt::LogStore;
 use vigil_crdt::salvage::{LostBody, Remains};
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt_rocksdb::{Options, Wreck};
 use vigil_model::Class;
 use vigil_model::units::{count_text, events_text};
 
+use super::contacts::remember_contacts;
 use super::journal::{Journal, WantedEnd};
 use crate::RunError;
 use crate::backend::blocking;
 use crate::backup::import::Importer;
+use crate::engine::message::CoreMessage;
 use crate::integrity::audit::AuditTracker;
-use crate::membership::admin_service::AdminService;
+use crate::membership::members::Members;
 use crate::monitoring::health::Problem;
+use crate::replication::peer_status::PeerRows;
+use crate::shared::Shared;
+use crate::subsystem::{Foundation, Subsystem, Tasks};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause after an import that failed. It doubles up to the maximum, since each attempt reads the damaged store.
 const RETRY_FIRST: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(15 * 60);
 
-/// The task that follows a rebuild.
+/// The subsystem that follows a rebuild, and prepares for the next one.
+#[derive(Clone)]
 pub(crate) struct Refill {
-    pub(crate) admin_service: Arc<AdminService>,
-    pub(crate) audit: Arc<AuditTracker>,
+    store: Arc<dyn LogStore>,
+    core: Sender<CoreMessage>,
+    members: Arc<Members>,
+    rows: Arc<PeerRows>,
+    shared: Arc<Shared>,
+    data_dir: PathBuf,
+    audit: Arc<AuditTracker>,
     /// The options of the store, with which the damaged one is read too.
-    pub(crate) options: Options,
+    options: Options,
+}
+
+impl Subsystem for Refill {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        // Results are marked as incomplete before any is served.
+        self.shared.rebuild_gaps.set(&Journal::load(&self.data_dir)?);
+        tasks.task(self.clone().run());
+        tasks.task(remember_contacts(self.members.clone(), self.data_dir.clone()));
+        Ok(())
+    }
 }
 
 impl Refill {
-    /// Marks results as incomplete before any is served, and spawns the task.
-    pub(crate) fn start(self, runtime: &tokio::runtime::Handle) -> Result<(), RunError> {
-        self.admin_service.shared.rebuild_gaps.set(&Journal::load(&self.admin_service.data_dir)?);
-        runtime.spawn(self.run());
-        Ok(())
+    pub(crate) fn new(foundation: &Foundation, audit: Arc<AuditTracker>, options: Options) -> Refill {
+        Refill {
+            store: foundation.store.clone(),
+            core: foundation.admin.core.clone(),
+            members: foundation.members.clone(),
+            rows: foundation.rows.clone(),
+            shared: foundation.shared.clone(),
+            data_dir: foundation.settings.data_dir.clone(),
+            audit,
+            options,
+        }
     }
 
     /// Runs until nothing is missing, or its loss is accepted.
@@ -46,14 +76,13 @@ impl Refill {
         let mut tried_at = Vec::new();
         let mut retry_at: Option<Instant> = None;
         let mut pause = RETRY_FIRST;
-        while !refill.admin_service.shared.is_stopping() {
+        while !refill.shared.is_stopping() {
             let this = refill.clone();
             match blocking(move || this.step()).await {
                 Ok(Ok(None)) => break,
                 Ok(Ok(Some(journal))) => {
                     // The damaged store is read again only after peers have delivered more, or after a failure.
-                    let held: Vec<u64> =
-                        journal.ends.iter().map(|end| end.held(&*refill.admin_service.store)).collect();
+                    let held: Vec<u64> = journal.ends.iter().map(|end| end.held(&*refill.store)).collect();
                     let is_due = held != tried_at || retry_at.is_some_and(|at| at <= Instant::now());
                     if !held.is_empty() && is_due && refill.has_heard_a_member() {
                         tried_at = held;
@@ -77,7 +106,7 @@ impl Refill {
 
     /// Updates the journal. Returns it while there is more to wait for.
     fn step(&self) -> Result<Option<Journal>, RunError> {
-        let AdminService { data_dir, store, shared, .. } = &*self.admin_service;
+        let Refill { data_dir, store, shared, .. } = self;
         let before = Journal::load(data_dir)?;
         let stage = before.status.stage;
         let mut journal = before.clone();
@@ -120,19 +149,19 @@ impl Refill {
     }
 
     fn has_heard_a_member(&self) -> bool {
-        let AdminService { rows, members, .. } = &*self.admin_service;
+        let Refill { rows, members, .. } = self;
         members.snapshot().active_members().count() > 1 && rows.connected() > 0 && rows.has_control_of_a_peer()
     }
 
     fn has_all_control(&self) -> bool {
-        let heads = self.admin_service.store.log_heads();
+        let heads = self.store.log_heads();
         self.has_heard_a_member()
             && heads.iter().all(|head| head.missing[usize::from(Class::Control.number())].is_empty())
     }
 
     /// Imports what only the damaged store has, as far as peers have returned the headers that it lacks. Blocks.
     fn import_remains(&self, ends: &[WantedEnd]) -> Result<(), String> {
-        let AdminService { data_dir, store, .. } = &*self.admin_service;
+        let Refill { data_dir, store, .. } = self;
         let remains = super::copy::open_remains(data_dir, &self.options).map_err(|error| error.to_string())?;
         // A log that is refused must not hold up the others, which may admit its author.
         let mut outcome = Ok(());
@@ -158,9 +187,9 @@ impl Refill {
 
     /// Returns the unreadable bodies of a cut log once all the rest is stored, or `None` while a header is missing.
     fn import_end(&self, end: &WantedEnd, remains: &Remains<Wreck>) -> Result<Option<Vec<LostBody>>, String> {
-        let AdminService { store, core, identity, .. } = &*self.admin_service;
+        let Refill { store, core, members, .. } = self;
         let runtime = tokio::runtime::Handle::current();
-        let mut importer = Importer::new(store.clone(), core.clone(), identity.log.node);
+        let mut importer = Importer::new(store.clone(), core.clone(), members.me());
         let mut lost_bodies = Vec::new();
         let mut next = end.seqs.start;
         while next < end.seqs.end {

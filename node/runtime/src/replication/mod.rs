@@ -14,4 +14,5 @@ pub(crate) mod peering;
 pub(crate) mod pulls;
 pub(crate) mod replicator;
 pub(crate) mod serve;
+pub(crate) mod service;
 pub(crate) mod wire;

@@ -1,4 +1,4 @@
-//! State shared by the components that talk to peers: links, members, copy counts and the admin service.
+//! State shared by the components that talk to peers: links, members and copy counts.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -9,23 +9,16 @@ use vigil_crdt::LogStore;
 use vigil_gossip::Interest;
 use vigil_gossip_libp2p::Transport;
 use vigil_model::limits::OFFERED_BYTES_MAX;
-use vigil_settings::Settings;
 
-use super::addresses::reachable;
 use super::copies::Copies;
 use super::link_status::LinkTracker;
 use super::links::Links;
 use super::network::Network;
 use super::peer_status::PeerRows;
 use super::replicator::Replicator;
-use crate::access::tokens::Tokens;
 use crate::engine::message::CoreMessage;
-use crate::error::RunError;
-use crate::membership::admin_service::AdminService;
-use crate::membership::changes::Admin;
 use crate::membership::identity::Identity;
-use crate::membership::join::unattended::Standing;
-use crate::membership::join::{Invites, JoinEndpoint, Joining, RunningNode, SharedSecret};
+use crate::membership::join::JoinEndpoint;
 use crate::membership::members::Members;
 use crate::shared::Shared;
 
@@ -74,62 +67,26 @@ impl Peering {
         }
     }
 
-    pub(crate) fn admin_service(
+    pub(crate) fn rows(
         &self,
-        settings: &Settings,
         shared: &Arc<Shared>,
         transport: &Transport,
         listen: SocketAddr,
         interest: Interest,
-    ) -> Result<Arc<AdminService>, RunError> {
-        let addresses = reachable(settings.peers.advertise.as_deref(), listen);
-        let admin = Admin { core: self.core.clone() };
-        let invites = Invites::load(&settings.data_dir)?;
-        let (identity, members) = (self.identity.clone(), self.members.clone());
-        // A node that has left must not draw new nodes into the cluster that it now has to itself.
-        let has_left = Standing::of(&identity, &members.snapshot(), settings)? == Standing::Left;
-        let secret = SharedSecret::load(&settings.join)?.filter(|_| !has_left);
-        let endpoint = JoinEndpoint::new(identity, members.clone(), admin.clone(), addresses.clone(), invites, secret);
-        Ok(Arc::new(AdminService {
+    ) -> PeerRows {
+        PeerRows {
             identity: self.identity.clone(),
-            members: members.clone(),
-            store: self.store.clone(),
+            members: self.members.clone(),
             shared: shared.clone(),
-            core: self.core.clone(),
-            admin: admin.clone(),
-            endpoint: Arc::new(endpoint),
-            joining: Joining {
-                identity: self.identity.clone(),
-                members: members.clone(),
-                store: self.store.clone(),
-                transport: transport.clone(),
-                running: Some(RunningNode { core: self.core.clone(), shared: shared.clone() }),
-                data_dir: settings.data_dir.clone(),
-                busy: Default::default(),
-            },
-            tokens: Tokens { members: members.clone(), admin, used: Default::default() },
-            copies: self.copies.clone(),
-            rows: PeerRows {
-                identity: self.identity.clone(),
-                members,
-                shared: shared.clone(),
-                tracker: self.tracker.clone(),
-                store: self.store.clone(),
-                listen,
-                interest,
-                transport: transport.clone(),
-            },
-            data_dir: settings.data_dir.clone(),
-            addresses,
-        }))
+            tracker: self.tracker.clone(),
+            store: self.store.clone(),
+            listen,
+            interest,
+            transport: transport.clone(),
+        }
     }
 
-    pub(crate) fn links(&self, admin_service: &Arc<AdminService>) -> Links {
-        Links {
-            core: self.core.clone(),
-            tracker: self.tracker.clone(),
-            capacity: self.capacity.clone(),
-            endpoint: admin_service.endpoint.clone(),
-        }
+    pub(crate) fn links(&self, endpoint: Arc<JoinEndpoint>) -> Links {
+        Links { core: self.core.clone(), tracker: self.tracker.clone(), capacity: self.capacity.clone(), endpoint }
     }
 }

@@ -1,26 +1,88 @@
-//! Serves API requests for legal holds and retention.
+//! The retention subsystem: starts its worker, and serves API requests for legal holds and retention.
+
+use std::path::PathBuf;
+use std::sync::Arc;
 
 use vigil_backend::{
-    Access, Boxed, ClusterFailure, FailureKind, HoldRequest, HoldStatus, RetentionBackend, RetentionStatus, fail,
+    Access, Boxed, ClusterFailure, FailureKind, HoldRequest, HoldStatus, RetentionBackend, RetentionStatus, Status,
+    fail,
 };
+use vigil_crdt::LogStore;
 use vigil_crdt::control::{Hold, Op};
-use vigil_model::HoldId;
+use vigil_model::{HoldId, Timestamp};
 use vigil_respond::MemberProblem;
 
-use super::cluster_view;
 use super::legal_holds::hold_filter;
-use crate::backend::{LiveNode, blocking};
-use crate::membership::admin_service::AdminService;
+use super::{RetentionWorker, cluster_view};
+use crate::RunError;
+use crate::backend::blocking;
+use crate::membership::changes::Admin;
 use crate::membership::identity::random;
 use crate::membership::members::Members;
 use crate::os::clock;
+use crate::shared::Shared;
+use crate::subsystem::{Foundation, Subsystem, Tasks};
 
-impl RetentionBackend for LiveNode {
+#[derive(Clone)]
+pub(crate) struct Retention {
+    store: Arc<dyn LogStore>,
+    members: Arc<Members>,
+    admin: Admin,
+    shared: Arc<Shared>,
+    data_dir: PathBuf,
+    /// The newest seal time in the headers when the store was opened.
+    last_sealed: Option<Timestamp>,
+    /// Whether this node drops its own bodies once a peer holds them.
+    relies_on_copies: bool,
+}
+
+impl Retention {
+    pub(crate) fn new(foundation: &Foundation, last_sealed: Option<Timestamp>) -> Retention {
+        let settings = &foundation.settings;
+        foundation.shared.retention.set_rules(settings.retention.clone());
+        Retention {
+            store: foundation.store.clone(),
+            members: foundation.members.clone(),
+            admin: foundation.admin.clone(),
+            shared: foundation.shared.clone(),
+            data_dir: settings.data_dir.clone(),
+            last_sealed,
+            relies_on_copies: settings.storage.drop_replicated_limit().is_some(),
+        }
+    }
+}
+
+impl Subsystem for Retention {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        let worker = RetentionWorker {
+            store: self.store.clone(),
+            shared: self.shared.clone(),
+            core: self.admin.core.clone(),
+            dir: self.data_dir.clone(),
+            members: self.members.clone(),
+            last_sealed: self.last_sealed,
+            relies_on_copies: self.relies_on_copies,
+        };
+        tasks.thread("vigil-retention", move || worker.work())
+    }
+
+    fn status(&self, status: &mut Status) {
+        let tracker = &self.shared.retention;
+        let texts = [&tracker.problem, &tracker.last_cleanup].map(|text| text.lock().clone());
+        status.warnings.extend(texts.into_iter().filter(|text| !text.is_empty()));
+    }
+
+    fn metrics(&self, out: &mut String) {
+        self.shared.retention.render(out);
+    }
+}
+
+impl RetentionBackend for Retention {
     fn place_hold(&self, request: HoldRequest, _by: Access) -> Boxed<'static, Result<HoldStatus, ClusterFailure>> {
-        let admin_service = self.admin_service.clone();
+        let service = self.clone();
         Box::pin(async move {
             let order = request.read(clock::now())?;
-            let taken = admin_service.members.snapshot().holds().active().any(|hold| hold.name == order.name);
+            let taken = service.members.snapshot().holds().active().any(|hold| hold.name == order.name);
             if taken {
                 let message = format!("there is a hold called `{}` in force", order.name);
                 return Err(fail(FailureKind::Conflict, "name_taken", &message, "choose another name"));
@@ -30,7 +92,7 @@ impl RetentionBackend for LiveNode {
             let id = HoldId(id);
             let filter = match request.clear_text || order.filter.is_empty() {
                 true => order.filter,
-                false => hold_filter::write(&admin_service, &id, &order.filter).await?,
+                false => hold_filter::write(&service.admin, &id, &order.filter).await?,
             };
             let hold = Hold {
                 id,
@@ -40,38 +102,38 @@ impl RetentionBackend for LiveNode {
                 classes: order.classes,
                 filter,
                 reason: order.reason,
-                by: admin_service.members.me(),
+                by: service.members.me(),
                 at: clock::now(),
             };
-            admin_service.admin.change(place(&hold)).await?;
-            Ok(status(&admin_service, &hold, true))
+            service.admin.change(place(&hold)).await?;
+            Ok(status(&service, &hold, true))
         })
     }
 
     fn release_hold(&self, hold: String, _by: Access) -> Boxed<'static, Result<HoldStatus, ClusterFailure>> {
-        let admin_service = self.admin_service.clone();
+        let service = self.clone();
         Box::pin(async move {
-            let found = find(&admin_service.members, &hold)?;
-            admin_service.admin.change(Op::Release { id: found.id }).await?;
-            if let Some(op) = hold_filter::erasure(&found, &admin_service.members.snapshot(), &*admin_service.store)
-                && let Err(failure) = admin_service.admin.change(op).await
+            let found = find(&service.members, &hold)?;
+            service.admin.change(Op::Release { id: found.id }).await?;
+            if let Some(op) = hold_filter::erasure(&found, &service.members.snapshot(), &*service.store)
+                && let Err(failure) = service.admin.change(op).await
             {
                 tracing::warn!(hold = %found.id, why = failure.message, "the filter is erased later");
             }
-            Ok(status(&admin_service, &found, false))
+            Ok(status(&service, &found, false))
         })
     }
 
     fn holds(&self) -> Vec<HoldStatus> {
-        let snapshot = self.admin_service.members.snapshot();
+        let snapshot = self.members.snapshot();
         let mut holds: Vec<(&Hold, bool)> = snapshot.holds().all().collect();
         holds.sort_by_key(|(hold, _)| (hold.at, hold.id));
-        holds.into_iter().map(|(hold, active)| status(&self.admin_service, hold, active)).collect()
+        holds.into_iter().map(|(hold, active)| status(self, hold, active)).collect()
     }
 
-    fn retention(&self) -> Boxed<'static, Result<RetentionStatus, ClusterFailure>> {
+    fn report(&self) -> Boxed<'static, Result<RetentionStatus, ClusterFailure>> {
         let (store, shared) = (self.store.clone(), self.shared.clone());
-        let core = self.admin_service.core.clone();
+        let core = self.admin.core.clone();
         Box::pin(async move {
             let report = blocking(move || {
                 let view = cluster_view(&core, &shared, &shared.retention.rules())?;
@@ -119,12 +181,13 @@ fn find(members: &Members, text: &str) -> Result<Hold, ClusterFailure> {
     }
 }
 
-fn status(admin_service: &AdminService, hold: &Hold, active: bool) -> HoldStatus {
+fn status(service: &Retention, hold: &Hold, active: bool) -> HoldStatus {
     let clear_text = hold_filter::is_clear_text(hold);
     let filter = match active || clear_text || hold.filter.is_empty() {
-        true => hold_filter::read(hold, &*admin_service.store)
-            .unwrap_or_else(|| "(unreadable here: keeps everything)".to_owned()),
-        false if hold_filter::read(hold, &*admin_service.store).is_some() => "(to be erased)".to_owned(),
+        true => {
+            hold_filter::read(hold, &*service.store).unwrap_or_else(|| "(unreadable here: keeps everything)".to_owned())
+        }
+        false if hold_filter::read(hold, &*service.store).is_some() => "(to be erased)".to_owned(),
         false => "(erased)".to_owned(),
     };
     HoldStatus {
@@ -137,7 +200,7 @@ fn status(admin_service: &AdminService, hold: &Hold, active: bool) -> HoldStatus
         clear_text,
         reason: hold.reason.clone(),
         placed: hold.at.to_string(),
-        by: admin_service.members.name(&hold.by),
+        by: service.members.name(&hold.by),
         active,
     }
 }

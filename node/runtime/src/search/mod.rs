@@ -5,5 +5,6 @@ pub(crate) mod first_pages;
 pub(crate) mod pool;
 pub(crate) mod queries;
 pub(crate) mod query_metrics;
+pub(crate) mod service;
 pub(crate) mod source;
 pub(crate) mod unindexed;

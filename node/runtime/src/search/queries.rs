@@ -24,8 +24,9 @@ use crate::cold_storage::ColdStorage;
 use crate::erasure::worker::{ErasureMask, read_whole};
 use crate::indexing::follower::Published;
 use crate::indexing::memory_buffer::MemoryBuffer;
-use crate::membership::admin_service::AdminService;
+use crate::membership::members::Members;
 use crate::os::{cpu, memory};
+use crate::replication::peer_status::PeerRows;
 use crate::shared::Shared;
 
 /// How long a query may wait for a slot before it is refused.
@@ -51,7 +52,8 @@ pub(crate) struct Queries {
     pub(crate) unindexed: Unindexed,
     pub(crate) first_pages: FirstPages,
     pub(crate) erasure_mask: Arc<ErasureMask>,
-    pub(crate) admin_service: Arc<AdminService>,
+    pub(crate) members: Arc<Members>,
+    pub(crate) rows: Arc<PeerRows>,
     pub(crate) shared: Arc<Shared>,
     pub(crate) cold_storage: Arc<ColdStorage>,
     /// This node.
@@ -134,7 +136,7 @@ impl Queries {
     fn run(&self, request: &QueryRequest, supervisor: &Supervisor) -> Result<QueryAnswer, QueryFailure> {
         let (class, time) = (request.permitted.class(), request.permitted.query().time);
         // Taken before the data, which can only grow meanwhile. A privacy search has no `as_of` that could excuse a lag.
-        let rows = &self.admin_service.rows;
+        let rows = &self.rows;
         let coverage = if request.sensitive { rows.strict_coverage(class) } else { rows.coverage(class) };
         let stop = supervisor.stop_flag();
         let cold = Arc::new(self.cold_storage.fetch_for_query(request.cold_storage, class, &time, &stop));
@@ -175,7 +177,7 @@ impl Queries {
         let Coverage { as_of, mut missing } = self.first_pages.coverage(request, &mut answer, coverage);
         // Last, so that data dropped in the meantime is reported.
         let gaps = &self.shared.retention.gaps;
-        missing.extend(gaps.missing(&*self.store, &self.admin_service.members, class, &time));
+        missing.extend(gaps.missing(&*self.store, &self.members, class, &time));
         missing.extend(self.cold_storage.missing(&cold, &time));
         let local_seq = answer.local_seq;
         Ok(QueryAnswer { answer, frontier, local_seq, as_of, missing })

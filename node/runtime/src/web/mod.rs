@@ -18,11 +18,14 @@ use vigil_model::EventId;
 use vigil_settings::Settings;
 
 use self::dashboards::Dashboards;
+use super::alerts::state::AlertState;
 use super::backend::{blocking, flat, spawned};
-use super::integrity::evidence;
-use super::membership::admin_service::AdminService;
+use super::integrity::evidence::{self, EvidenceService};
 use super::membership::identity;
+use super::membership::members::Members;
 use super::search::queries::Queries;
+use super::shared::Shared;
+use super::subsystem::Foundation;
 use crate::inputs::scrubbed::{Scrubbed, with_option};
 
 /// Backtests that run at once; others wait. Each takes a thread, and the memory of a window rule.
@@ -44,22 +47,38 @@ pub(super) fn setup_code(settings: &Settings, has_tokens: bool) -> Option<String
 }
 
 pub(super) struct Web {
-    admin_service: Arc<AdminService>,
+    members: Arc<Members>,
+    shared: Arc<Shared>,
+    alert_state: Arc<AlertState>,
+    evidence: EvidenceService,
     queries: Arc<Queries>,
     dashboards: Arc<Dashboards>,
     backtests: Arc<Semaphore>,
 }
 
 impl Web {
-    pub(super) fn new(admin_service: Arc<AdminService>, queries: Arc<Queries>) -> Arc<Web> {
-        let dashboards = Arc::new(Dashboards::new(admin_service.members.clone(), admin_service.admin.clone()));
-        Arc::new(Web { admin_service, queries, dashboards, backtests: Arc::new(Semaphore::new(BACKTESTS_MAX)) })
+    pub(super) fn new(
+        foundation: &Foundation,
+        queries: Arc<Queries>,
+        alert_state: Arc<AlertState>,
+        evidence: EvidenceService,
+    ) -> Arc<Web> {
+        let dashboards = Arc::new(Dashboards::new(foundation.members.clone(), foundation.admin.clone()));
+        Arc::new(Web {
+            members: foundation.members.clone(),
+            shared: foundation.shared.clone(),
+            alert_state,
+            evidence,
+            queries,
+            dashboards,
+            backtests: Arc::new(Semaphore::new(BACKTESTS_MAX)),
+        })
     }
 }
 
 impl WebBackend for Web {
     fn watch(&self) -> Watcher {
-        watch::watcher(self.admin_service.members.clone(), self.admin_service.shared.clone())
+        watch::watcher(self.members.clone(), self.alert_state.clone())
     }
 
     fn dashboards(&self) -> Answer<Vec<Arc<Dashboard>>> {
@@ -78,12 +97,12 @@ impl WebBackend for Web {
     }
 
     fn scrub_test(&self, request: ScrubRequest) -> Answer<Value> {
-        let sources = self.admin_service.shared.sources.read().clone();
+        let sources = self.shared.sources.read().clone();
         Box::pin(async move { flat(blocking(move || scrub_test(&sources, &request)).await) })
     }
 
     fn provenance(&self, id: EventId) -> Answer<Option<Provenance>> {
-        Box::pin(evidence::provenance(self.admin_service.clone(), id))
+        Box::pin(evidence::provenance(self.evidence.clone(), id))
     }
 }
 

@@ -9,12 +9,12 @@ use vigil_crdt::control::Control;
 
 use super::dashboards;
 use crate::alerts::rules;
+use crate::alerts::state::AlertState;
 use crate::membership::members::Members;
-use crate::shared::Shared;
 
-pub(super) fn watcher(members: Arc<Members>, shared: Arc<Shared>) -> Watcher {
+pub(super) fn watcher(members: Arc<Members>, alerts: Arc<AlertState>) -> Watcher {
     let revisions = move || {
-        let counters = [(Topic::Incidents, &shared.incident_revision), (Topic::Silences, &shared.silence_revision)];
+        let counters = [(Topic::Incidents, &alerts.incident_revision), (Topic::Silences, &alerts.silence_revision)];
         counters.map(|(topic, counter)| (topic, counter.load(Ordering::Relaxed)))
     };
     let mut seen = (members.snapshot(), revisions());

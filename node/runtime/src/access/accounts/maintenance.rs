@@ -40,7 +40,7 @@ pub(super) async fn run(accounts: Weak<Accounts>) {
     loop {
         sleep(POLL_INTERVAL).await;
         let Some(accounts) = accounts.upgrade() else { return };
-        let control = accounts.store.admin_service.members.snapshot();
+        let control = accounts.store.members.snapshot();
         let sweeps =
             swept.elapsed() >= accounts.store.retention_age().map_or(pause, |age| age.clamp(SWEEP_INTERVAL_MIN, pause));
         if !sweeps && Weak::ptr_eq(&seen, &Arc::downgrade(&control)) {
@@ -63,7 +63,7 @@ pub(super) async fn run(accounts: Weak<Accounts>) {
 
 impl Store {
     async fn maintain(&self, control: &Control, sweeps: bool) -> Result<(), ClusterFailure> {
-        let me = self.admin_service.members.me();
+        let me = self.members.me();
         if !control.active(&me) {
             return Ok(());
         }
@@ -76,7 +76,7 @@ impl Store {
         }
         self.copy_forward(control, &me, sweeps).await?;
         // Versions of an erased person are erased immediately: a partitioned node may have written more.
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         let documents = control.documents().of_kind(personal::KIND);
         let topics = personal::topics(&documents).filter(|topic| sweeps || topic.is_erased);
         let old = topics.flat_map(|topic| outdated(&topic)).filter(|version| is_ours(version, &control, &me));
@@ -90,13 +90,7 @@ impl Store {
 
     /// Returns how long audit events are retained; `None` means forever.
     fn retention_age(&self) -> Option<Duration> {
-        self.admin_service
-            .shared
-            .retention
-            .rules()
-            .classes
-            .get(&Class::Audit)
-            .map(|rule| rule.age.unwrap_or(MOVE_AFTER))
+        self.retention.rules().classes.get(&Class::Audit).map(|rule| rule.age.unwrap_or(MOVE_AFTER))
     }
 
     /// Copies current values to the end of this node's log.

@@ -22,8 +22,9 @@ use vigil_model::{EventId, RequestId, Timestamp};
 pub(crate) use self::store::CIPHERTEXT;
 use self::store::{Entry, Store};
 use crate::backend::{flat, spawned};
-use crate::membership::admin_service::AdminService;
 use crate::os::clock;
+use crate::replication::peer_status::PeerRows;
+use crate::subsystem::{Foundation, Tasks};
 
 /// Retry interval for an unreadable profile, whose key or event may not have replicated yet.
 const REREAD: Duration = Duration::from_millis(500);
@@ -31,6 +32,7 @@ const REREAD: Duration = Duration::from_millis(500);
 /// This node's implementation of `AccountStore`.
 pub(crate) struct Accounts {
     store: Arc<Store>,
+    rows: Arc<PeerRows>,
     cache: Mutex<Cache>,
 }
 
@@ -81,23 +83,30 @@ impl Cache {
 }
 
 impl Accounts {
-    /// Creates the account store and starts its background tasks.
-    pub(crate) fn start(admin_service: Arc<AdminService>, runtime: &tokio::runtime::Handle) -> Arc<Accounts> {
-        let (changes, snapshot) = (admin_service.members.changes(), admin_service.members.snapshot());
-        let accounts = Arc::new(Accounts { store: Arc::new(Store::new(admin_service)), cache: Mutex::default() });
-        runtime.spawn(maintenance::run(Arc::downgrade(&accounts)));
-        runtime.spawn(restate::follow(Arc::downgrade(&accounts), snapshot, changes));
+    /// Creates the account store. Call it before the core thread runs, so that no change of rights goes unseen.
+    pub(crate) fn new(foundation: &Foundation) -> Arc<Accounts> {
+        let changes = foundation.members.changes();
+        let snapshot = foundation.members.snapshot();
+        let accounts = Arc::new(Accounts {
+            store: Arc::new(Store::new(foundation)),
+            rows: foundation.rows.clone(),
+            cache: Mutex::default(),
+        });
+        foundation.runtime.spawn(restate::follow(Arc::downgrade(&accounts), snapshot, changes));
         accounts
+    }
+
+    /// Starts the upkeep of keys and personal data.
+    pub(crate) fn start(self: &Arc<Accounts>, tasks: &Tasks) {
+        tasks.task(maintenance::run(Arc::downgrade(self)));
     }
 
     /// Reports how long this node may accept a session that was revoked elsewhere; `None` while there are no users.
     pub(crate) fn status(&self) -> Option<SessionStatus> {
-        let admin_service = &self.store.admin_service;
-        if !exist(&admin_service.members.snapshot()) {
+        if !exist(&self.store.members.snapshot()) {
             return None;
         }
-        let unheard: Vec<_> =
-            admin_service.rows.missing(None).into_iter().filter(vigil_backend::Missing::is_offline).collect();
+        let unheard: Vec<_> = self.rows.missing(None).into_iter().filter(vigil_backend::Missing::is_offline).collect();
         let since = unheard.iter().map(|member| member.last_heard.clone()).min().flatten();
         Some(SessionStatus {
             idle_s: SESSION_IDLE.as_secs(),
@@ -128,7 +137,7 @@ pub(crate) fn events(control: &Control) -> BTreeSet<EventId> {
 impl AccountStore for Accounts {
     fn directory(&self) -> Arc<Directory> {
         let mut cache = self.cache.lock();
-        let control = self.store.admin_service.members.snapshot();
+        let control = self.store.members.snapshot();
         if !cache.is_of(&control) {
             *cache = cache.next(&control, &self.store);
         }
@@ -141,11 +150,11 @@ impl AccountStore for Accounts {
     }
 
     fn is_set(&self, mark: &Mark) -> bool {
-        mark.is_set(self.store.admin_service.members.snapshot().documents())
+        mark.is_set(self.store.members.snapshot().documents())
     }
 
     fn topics(&self, owner: PersonId) -> Vec<String> {
-        let documents = self.store.admin_service.members.snapshot().documents().of_kind(personal::KIND);
+        let documents = self.store.members.snapshot().documents().of_kind(personal::KIND);
         let own = personal::topics(&documents).filter(|topic| topic.owner == owner && topic.location().is_some());
         own.map(|topic| topic.name.to_owned()).collect()
     }
@@ -165,16 +174,16 @@ impl AccountStore for Accounts {
     }
 
     fn events(&self) -> BTreeSet<EventId> {
-        events(&self.store.admin_service.members.snapshot())
+        events(&self.store.members.snapshot())
     }
 
     fn sign(&self, session: &Session) -> String {
-        let identity = &self.store.admin_service.identity;
+        let identity = &self.store.identity;
         session.sign(&identity.home.cluster, &identity.key)
     }
 
     fn verify(&self, text: &str) -> Option<Session> {
-        let control = self.store.admin_service.members.snapshot();
+        let control = self.store.members.snapshot();
         Session::verify(text, &control.cluster(), |node| control.active(node), clock::now())
     }
 }

@@ -21,8 +21,8 @@ const RETRY: Duration = Duration::from_secs(1);
 pub(super) async fn follow(accounts: Weak<Accounts>, mut before: Arc<Control>, mut changes: watch::Receiver<()>) {
     while changes.changed().await.is_ok() {
         let Some(store) = accounts.upgrade().map(|accounts| accounts.store.clone()) else { return };
-        let now = store.admin_service.members.snapshot();
-        let is_due = !now.has_rights_of(&before) && now.active(&store.admin_service.members.me());
+        let now = store.members.snapshot();
+        let is_due = !now.has_rights_of(&before) && now.active(&store.members.me());
         if is_due && let Err(failure) = restate(&store, &before, &now).await {
             tracing::warn!(why = failure.message, "cannot restate the revocations of a removed member yet");
             drop(store);

@@ -9,15 +9,18 @@ use parking_lot::Mutex;
 use vigil_accounts::PersonId;
 use vigil_accounts::personal::{self, Location, Topic, VALUE_BYTES_MAX};
 use vigil_backend::{ClusterFailure, FailureKind, fail};
+use vigil_crdt::LogStore;
 use vigil_crdt::control::{Change, Control, Op};
 use vigil_model::cipher::Key;
 use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, RequestId, Timestamp, Value};
 
 use super::keys::{self, Keys};
-use crate::alerts::detection::submit;
-use crate::membership::admin_service::AdminService;
-use crate::membership::identity;
+use crate::membership::changes::{Admin, not_written};
+use crate::membership::identity::{self, Identity};
+use crate::membership::members::Members;
 use crate::os::clock;
+use crate::retention::RetentionTracker;
+use crate::subsystem::Foundation;
 
 /// The field of the audit event that holds the encrypted value, in Base64.
 pub(crate) const CIPHERTEXT: &str = "personal.ciphertext";
@@ -29,7 +32,11 @@ pub(super) type Entry = (String, Option<Vec<u8>>);
 
 /// Reads, writes and erases personal data.
 pub(super) struct Store {
-    pub(super) admin_service: Arc<AdminService>,
+    pub(super) identity: Arc<Identity>,
+    pub(super) members: Arc<Members>,
+    pub(super) retention: Arc<RetentionTracker>,
+    logs: Arc<dyn LogStore>,
+    admin: Admin,
     /// The cached keys, and the number of key documents when they were read.
     keys: Mutex<(usize, Keys)>,
     /// Held while keys are created or shared, so that each is written once.
@@ -37,22 +44,30 @@ pub(super) struct Store {
 }
 
 impl Store {
-    pub(super) fn new(admin_service: Arc<AdminService>) -> Store {
-        Store { admin_service, keys: Mutex::default(), sharing: tokio::sync::Mutex::default() }
+    pub(super) fn new(foundation: &Foundation) -> Store {
+        Store {
+            identity: foundation.identity.clone(),
+            members: foundation.members.clone(),
+            retention: foundation.shared.retention.clone(),
+            logs: foundation.store.clone(),
+            admin: foundation.admin.clone(),
+            keys: Mutex::default(),
+            sharing: tokio::sync::Mutex::default(),
+        }
     }
 
     pub(super) fn keys(&self, control: &Control) -> Keys {
         let (count, mut known) = (control.documents().of_kind(keys::KIND).len(), self.keys.lock());
         if known.0 != count {
             known.0 = count;
-            known.1.extend(keys::given(control, &self.admin_service.identity.key));
+            known.1.extend(keys::given(control, &self.identity.key));
         }
         known.1.clone()
     }
 
     /// Returns the current value of a topic.
     pub(super) fn read(&self, owner: PersonId, topic: &str) -> Result<Option<Vec<u8>>, ClusterFailure> {
-        let control = self.admin_service.members.snapshot();
+        let control = self.members.snapshot();
         let documents = control.documents().of_kind(personal::KIND);
         let Some(topic) = personal::topic(&documents, owner, topic) else { return Ok(None) };
         topic.location().map(|at| self.decrypt(&control, &topic, &at).ok_or_else(unreadable)).transpose()
@@ -61,8 +76,8 @@ impl Store {
     /// Returns `None` if the event or the key is missing locally, or the event is erased.
     pub(super) fn decrypt(&self, control: &Control, topic: &Topic<'_>, at: &Location) -> Option<Vec<u8>> {
         let key = *self.keys(control).get(&at.key).filter(|_| !control.erasures().contains(&at.event))?;
-        let block = BlockRef { log: self.admin_service.store.log_number(&at.event.log)?, seq: at.event.seq };
-        let (_, records) = self.admin_service.store.body(block, Class::Audit).ok()??;
+        let block = BlockRef { log: self.logs.log_number(&at.event.log)?, seq: at.event.seq };
+        let (_, records) = self.logs.body(block, Class::Audit).ok()??;
         let record = records.get(at.event.offset as usize)?;
         let (encrypted, mut value) = (BASE64.decode(record.get(CIPHERTEXT)?.as_str()?.as_bytes()).ok()?, Vec::new());
         let context = context(topic.owner, topic.name);
@@ -71,7 +86,7 @@ impl Store {
 
     /// Writes new values of one owner. They become visible together.
     pub(super) async fn write(&self, owner: PersonId, entries: Vec<Entry>) -> Result<(), ClusterFailure> {
-        let documents = self.admin_service.members.snapshot().documents().of_kind(personal::KIND);
+        let documents = self.members.snapshot().documents().of_kind(personal::KIND);
         let mut changes = Vec::new();
         for (topic, value) in entries {
             let latest = personal::topic(&documents, owner, &topic).and_then(|topic| topic.versions().max());
@@ -97,9 +112,7 @@ impl Store {
         fields.push("event.action", Value::Str("personal.store"));
         fields.push(CIPHERTEXT, Value::Str(&BASE64.encode(&encrypted)));
         records.push(&mut fields, clock::now(), false).expect("a value is far shorter than a record may be");
-        let written = submit(&self.admin_service.core, Class::Audit, records).await;
-        let receipt = written
-            .map_err(|why| fail(FailureKind::Unavailable, "not_written", &why, "nothing was changed; try again"))?;
+        let receipt = self.admin.append(Class::Audit, records).await.map_err(|refusal| not_written(&refusal))?;
         let event =
             EventId { log: receipt.log, seq: receipt.placed.seq, class: Class::Audit, offset: receipt.placed.first };
         Ok(Location { event, key: keys::id_of(&key), salt })
@@ -108,7 +121,7 @@ impl Store {
     /// Erases all data of a person on every member. Returns the request id, or `None` if nothing was left to erase.
     pub(super) async fn erase(&self, owner: PersonId, reason: &str) -> Result<Option<RequestId>, ClusterFailure> {
         self.change(personal::KIND, vec![personal::erased(owner)]).await?;
-        let documents = self.admin_service.members.snapshot().documents().of_kind(personal::KIND);
+        let documents = self.members.snapshot().documents().of_kind(personal::KIND);
         let versions = personal::topics(&documents).filter(|topic| topic.owner == owner);
         let events = versions.flat_map(|topic| topic.versions().collect::<Vec<_>>()).filter_map(|it| it.location);
         self.destroy(events.map(|location| location.event).collect(), reason).await
@@ -120,12 +133,12 @@ impl Store {
         mut events: Vec<EventId>,
         reason: &str,
     ) -> Result<Option<RequestId>, ClusterFailure> {
-        let erasures = self.admin_service.members.snapshot().erasures().clone();
+        let erasures = self.members.snapshot().erasures().clone();
         events.retain(|event| !erasures.contains(event));
         let Some(last) = events.iter().max().copied() else { return Ok(None) };
         let request = RequestId(random()?);
         for op in Op::erase(request, events, reason) {
-            self.admin_service.admin.change(op).await?;
+            self.admin.change(op).await?;
         }
         self.until(|control| control.erasures().contains(&last)).await?;
         Ok(Some(request))
@@ -135,7 +148,7 @@ impl Store {
     pub(super) async fn change(&self, kind: &str, changes: Vec<Change>) -> Result<(), ClusterFailure> {
         let Some(last) = changes.last().cloned() else { return Ok(()) };
         for op in Op::change(kind, changes) {
-            self.admin_service.admin.change(op).await?;
+            self.admin.change(op).await?;
         }
         self.until(|control| {
             let documents = control.documents().of_kind(kind);
@@ -145,9 +158,8 @@ impl Store {
     }
 
     async fn until(&self, shows: impl Fn(&Control) -> bool) -> Result<(), ClusterFailure> {
-        let mut changes = self.admin_service.members.changes();
-        let waiting =
-            async { while !shows(&self.admin_service.members.snapshot()) && changes.changed().await.is_ok() {} };
+        let mut changes = self.members.changes();
+        let waiting = async { while !shows(&self.members.snapshot()) && changes.changed().await.is_ok() {} };
         let slow = |_| {
             fail(FailureKind::Timeout, "slow", "the change is written but not yet in effect", "check again in a moment")
         };
@@ -158,7 +170,7 @@ impl Store {
     /// share theirs.
     async fn key_to_write(&self) -> Result<[u8; 32], ClusterFailure> {
         let _sharing = self.sharing.lock().await;
-        let mut all = self.keys(&self.admin_service.members.snapshot());
+        let mut all = self.keys(&self.members.snapshot());
         let key = all.values().next().copied().map_or_else(random, Ok)?;
         all.insert(keys::id_of(&key), key);
         self.give(&all).await?;
@@ -168,12 +180,12 @@ impl Store {
     /// Shares this node's keys with the members that lack them.
     pub(super) async fn share(&self) -> Result<(), ClusterFailure> {
         let _sharing = self.sharing.lock().await;
-        self.give(&self.keys(&self.admin_service.members.snapshot())).await
+        self.give(&self.keys(&self.members.snapshot())).await
     }
 
     async fn give(&self, all: &Keys) -> Result<(), ClusterFailure> {
         let mut changes = Vec::new();
-        for (key, member) in keys::lacking(&self.admin_service.members.snapshot(), all) {
+        for (key, member) in keys::lacking(&self.members.snapshot(), all) {
             changes.extend(keys::wrap(&key, &member, &random()?));
         }
         self.change(keys::KIND, changes).await

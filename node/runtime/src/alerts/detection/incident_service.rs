@@ -14,10 +14,10 @@ use vigil_backend::{
 use vigil_model::{Class, Hash, IncidentId, RecordBuilder, Records, Severity, SilenceId, Timestamp};
 use vigil_respond::{Action, ActionKind, Decision, LabelMatcher, Labels, Silence};
 
-use super::outbox::submit;
 use super::risks::risks;
 use super::{Call, Detector, responses, test_notification};
-use crate::membership::admin_service::AdminService;
+use crate::alerts::state::AlertState;
+use crate::membership::changes::{Admin, not_written};
 use crate::os::clock;
 
 /// How often to check whether the detection thread has processed a write.
@@ -28,7 +28,8 @@ const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Forwards requests to the detection thread.
 #[derive(Clone)]
 pub(crate) struct IncidentService {
-    pub(crate) admin_service: Arc<AdminService>,
+    pub(crate) admin: Admin,
+    pub(crate) state: Arc<AlertState>,
     pub(crate) calls: Sender<Call>,
     pub(crate) changes: broadcast::Sender<Change>,
 }
@@ -62,13 +63,9 @@ impl IncidentService {
         let written = action.write(&mut fields).map_err(|error| error.to_string());
         let written = written.and_then(|()| records.push(&mut fields, action.at, false).map_err(|e| e.to_string()));
         written.map_err(|why| fail(FailureKind::Invalid, "bad_action", &why, "nothing was changed"))?;
-        let receipt = submit(&self.admin_service.core, Class::Findings, records).await;
-        let (local_seq, begun) = match receipt {
-            Ok(receipt) => (receipt.local_seq, std::time::Instant::now()),
-            Err(why) => {
-                return Err(fail(FailureKind::Unavailable, "not_written", &why, "nothing was changed; try again"));
-            }
-        };
+        let receipt = self.admin.append(Class::Findings, records).await.map_err(|refusal| not_written(&refusal))?;
+        let local_seq = receipt.local_seq;
+        let begun = std::time::Instant::now();
         while !self.call(move |detector| detector.seen >= local_seq).await? && begun.elapsed() < APPLY_TIMEOUT {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -153,12 +150,7 @@ impl AlertBackend for IncidentService {
             let id = service.one(&id).await?.id;
             let known = IncidentId::parse(&id).expect("it was just written");
             let operation = move |detector: &mut Detector| {
-                responses::with_timeline(
-                    &detector.notifier,
-                    &detector.context.admin_service.members,
-                    &known,
-                    clock::now(),
-                )
+                responses::with_timeline(&detector.notifier, &detector.context.members, &known, clock::now())
             };
             let gone = || {
                 fail(FailureKind::NotFound, "unknown_incident", &format!("there is no incident `{id}` any more"), "")
@@ -233,7 +225,7 @@ impl AlertBackend for IncidentService {
     }
 
     fn receivers(&self) -> Boxed<'static, Answer<BTreeMap<String, Vec<String>>>> {
-        let receivers = responses::receivers(&self.admin_service.shared.alerting.settings().1);
+        let receivers = responses::receivers(&self.state.alerting.settings().1);
         Box::pin(async move { Ok(receivers) })
     }
 
@@ -249,8 +241,8 @@ impl AlertBackend for IncidentService {
         labels: BTreeMap<String, String>,
         receiver: Option<String>,
     ) -> Boxed<'static, Answer<Vec<DeliveryStatus>>> {
-        let shared = self.admin_service.shared.clone();
-        Box::pin(async move { test_notification::send(&shared.alerting, labels, receiver).await })
+        let state = self.state.clone();
+        Box::pin(async move { test_notification::send(&state.alerting, labels, receiver).await })
     }
 
     fn changes(&self) -> broadcast::Receiver<Change> {

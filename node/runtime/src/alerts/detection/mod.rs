@@ -30,6 +30,7 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
 use tokio::sync::{broadcast, watch};
 use vigil_backend::{Change, TailBatch};
+use vigil_crdt::LogStore;
 use vigil_crdt::control::Erasures;
 use vigil_detect::RuleSet;
 use vigil_detect::correlate::Revision;
@@ -44,13 +45,16 @@ pub(crate) use self::long_silences::FILE as SILENCES_FILE;
 use self::long_silences::LongSilences;
 use self::member_problems::MemberProblems;
 use self::outbox::Outbox;
-pub(crate) use self::outbox::submit;
 use self::peer_view::PeerWatermarks;
 use super::rules::{ActiveRules, Rules};
-use crate::membership::admin_service::AdminService;
+use super::state::AlertState;
+use crate::membership::changes::Admin;
+use crate::membership::members::Members;
 use crate::os::clock;
+use crate::replication::peer_status::PeerRows;
 use crate::search::queries::Queries;
 use crate::search::source::Source;
+use crate::shared::Shared;
 
 /// Maximum body bytes processed in one step.
 const STEP_BYTES: usize = 8 * 1024 * 1024;
@@ -78,7 +82,14 @@ pub(crate) enum Call {
 /// Services and channels that the thread uses.
 #[derive(Clone)]
 pub(crate) struct DetectionContext {
-    pub(crate) admin_service: Arc<AdminService>,
+    /// The log that this process writes.
+    pub(crate) log: LogId,
+    pub(crate) store: Arc<dyn LogStore>,
+    pub(crate) admin: Admin,
+    pub(crate) members: Arc<Members>,
+    pub(crate) rows: Arc<PeerRows>,
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) state: Arc<AlertState>,
     pub(crate) queries: Arc<Queries>,
     pub(crate) rules: Arc<Rules>,
     pub(crate) calls: Sender<Call>,
@@ -130,7 +141,7 @@ pub(crate) fn work(context: &DetectionContext, calls: &Receiver<Call>) {
         if outcome.is_err() {
             tracing::error!("detection panicked; restarting it from the log");
         }
-        if context.admin_service.shared.stopping.load(Ordering::Acquire) || wait_for_stop(calls) {
+        if context.shared.stopping.load(Ordering::Acquire) || wait_for_stop(calls) {
             return;
         }
     }
@@ -153,14 +164,14 @@ impl Detector {
     fn begin(context: DetectionContext) -> Result<Detector, vigil_crdt::StoreError> {
         let (now, seen) = (clock::now(), context.begins_after);
         let rules = context.rules.active();
-        let (active, log) = (context.rules.now(), context.admin_service.identity.log);
-        let (settings, of_alerts) = context.admin_service.shared.alerting.settings();
+        let (active, log) = (context.rules.now(), context.log);
+        let (settings, of_alerts) = context.state.alerting.settings();
         let mut detector = Detector {
             evaluator: LogEvaluator::new(active.clone(), RuleSet::new(active.rules.clone()), log, 0),
             episode_builder: EpisodeBuilder::new(active, now, context.window_bytes),
             notifier: Notifier::new(log.node, of_alerts),
             effects: Vec::new(),
-            outbox: Outbox::new(context.admin_service.core.clone()),
+            outbox: Outbox::new(context.admin.core.clone()),
             seen,
             read: seen,
             upto: Timestamp::MIN,
@@ -192,7 +203,7 @@ impl Detector {
     }
 
     fn time_limit(&self) -> Duration {
-        let behind = self.seen < self.context.admin_service.shared.durable.load(Ordering::Acquire);
+        let behind = self.seen < self.context.shared.durable.load(Ordering::Acquire);
         if behind || !self.outbox.is_empty() { BUSY } else { IDLE }
     }
 
@@ -208,7 +219,7 @@ impl Detector {
         self.update_episodes(now);
         if now >= self.peer_view_at.plus_millis(PEER_VIEW_EVERY_MS) {
             self.peer_view_at = now;
-            let peer_view = peer_view::build(&self.context.admin_service, self.upto, &mut self.watermarks);
+            let peer_view = peer_view::build(&self.context.rows, self.upto, &mut self.watermarks);
             self.feed_notifier(Input::PeerView(peer_view));
             self.note_overflow(now);
             self.report_member_problems(now);
@@ -228,13 +239,13 @@ impl Detector {
         let quiet_before = now.plus_millis(-self.notifier.settings().resolve_after);
         overflow.displaces_incidents =
             incidents.cases().len() >= INCIDENTS_MAX && incidents.cases().all(|case| case.episode.to > quiet_before);
-        self.context.admin_service.shared.overflow.note(overflow);
+        self.context.state.overflow.note(overflow);
     }
 
     /// Applies changed rules, receivers or routes.
     fn follow_settings(&mut self, now: Timestamp) {
-        if self.context.admin_service.shared.alerting.version() != self.settings {
-            let (version, settings) = self.context.admin_service.shared.alerting.settings();
+        if self.context.state.alerting.version() != self.settings {
+            let (version, settings) = self.context.state.alerting.settings();
             self.settings = version;
             self.notifier.set_settings(settings, now);
         }
@@ -251,7 +262,7 @@ impl Detector {
         let mut episode_builder = EpisodeBuilder::new(active.clone(), now, self.context.window_bytes);
         self.read_findings(&mut episode_builder, now)?;
         self.evaluator.finish(now, &mut self.outbox);
-        let (log, next) = (self.context.admin_service.identity.log, self.evaluator.next());
+        let (log, next) = (self.context.log, self.evaluator.next());
         tracing::info!(rules = active.rules.len(), "these rules are in force");
         self.evaluator = LogEvaluator::new(active.clone(), RuleSet::new(active.rules.clone()), log, next);
         self.episode_builder = episode_builder;
@@ -272,7 +283,7 @@ impl Detector {
 
     /// Processes newly durable blocks.
     fn follow_log(&mut self, now: Timestamp) {
-        let durable = self.context.admin_service.shared.durable.load(Ordering::Acquire);
+        let durable = self.context.shared.durable.load(Ordering::Acquire);
         if self.seen >= durable {
             self.upto = self.upto.max(now);
             return;
@@ -282,7 +293,7 @@ impl Detector {
             Err(error) => return tracing::error!(%error, "detection cannot read the log; retrying"),
         };
         let held: Vec<&TailBatch> = batches.iter().take_while(|batch| batch.local_seq <= durable).collect();
-        let (store, own) = (self.context.admin_service.store.clone(), self.context.admin_service.identity.log);
+        let (store, own) = (self.context.store.clone(), self.context.log);
         let number = store.log_number(&own);
         for batch in &held {
             if let Some(log) = number.filter(|_| batch.log == own) {
@@ -302,7 +313,7 @@ impl Detector {
     }
 
     fn apply_findings(&mut self, batch: &TailBatch) {
-        let control = self.context.admin_service.members.snapshot();
+        let control = self.context.members.snapshot();
         for (offset, record) in (0..).zip(batch.records.iter()) {
             let Some(record) = record else { continue };
             let id = EventId { log: batch.log, seq: batch.seq, class: batch.class, offset };
@@ -320,30 +331,29 @@ impl Detector {
     }
 
     fn report_fork(&mut self, log: &LogId, at: Timestamp, record: EventId) {
-        let node = self.context.admin_service.members.name(&log.node);
+        let node = self.context.members.name(&log.node);
         self.feed_notifier(Input::Report(Case::of_fork(log, &node, at, record)));
     }
 
     fn report_member_problem(&mut self, node: &NodeId, problem: MemberProblem, at: Timestamp, record: EventId) {
-        let name = self.context.admin_service.members.name(node);
+        let name = self.context.members.name(node);
         self.feed_notifier(Input::Report(Case::of_trouble(problem, node, &name, at, record)));
     }
 
     /// Reports persistent problems of members, unless another node already has.
     fn report_member_problems(&mut self, now: Timestamp) {
-        let admin_service = &self.context.admin_service;
+        let context = &self.context;
         let (mut found, members, open) =
-            (admin_service.rows.member_problems(), admin_service.members.snapshot(), self.open_member_problems(now));
+            (context.rows.member_problems(), context.members.snapshot(), self.open_member_problems(now));
         let of: Vec<_> = open.iter().map(|(_, problem)| *problem).collect();
-        let me = admin_service.identity.log.node;
-        let health = &admin_service.shared.health;
+        let me = context.log.node;
+        let health = &context.shared.health;
         found.extend(health.kinds().into_iter().map(|kind| (me, kind)));
         // A member with a full disk is also behind: one incident is enough.
         found
             .retain(|(node, problem)| *problem != MemberProblem::Behind || !of.contains(&(*node, MemberProblem::Full)));
-        admin_service.shared.member_problems.lock().clone_from(&of);
-        let index =
-            members.active_members().position(|node| *node == admin_service.identity.log.node).unwrap_or_default();
+        context.state.member_problems.lock().clone_from(&of);
+        let index = members.active_members().position(|node| *node == context.log.node).unwrap_or_default();
         let cases = self.notifier.memory();
         let is_reported = |node: &NodeId, problem: MemberProblem, since: Timestamp| {
             let group = GroupKey::of([node.to_string().as_str()]);
@@ -353,7 +363,7 @@ impl Detector {
         // An incident without new evidence resolves itself, and a lasting problem must always have an open one.
         self.member_problems.renew_older_than(now.plus_millis(-self.notifier.settings().resolve_after / 2), now);
         for (node, problem) in self.member_problems.due_reports(&found, index, now, is_reported) {
-            let name = admin_service.members.name(&node);
+            let name = context.members.name(&node);
             self.outbox.push(now, |fields| {
                 member_problems::write(&node, &name, problem, fields);
                 if let Some(detail) = health.detail(problem) {
@@ -373,17 +383,17 @@ impl Detector {
     /// Reports a clone of this node immediately: the signed block also proves to the clone that this process is
     /// running, which fences the clone.
     fn report_clone(&mut self, now: Timestamp) {
-        let admin_service = &self.context.admin_service;
-        let copy = admin_service.shared.machine.lock().cloned_node;
+        let context = &self.context;
+        let copy = context.shared.machine.lock().cloned_node;
         if let Some(log) = copy.filter(|log| self.reported_clones.insert(*log)) {
-            let name = admin_service.members.name(&log.node);
+            let name = context.members.name(&log.node);
             self.outbox.push(now, |fields| member_problems::write(&log.node, &name, MemberProblem::Copied, fields));
         }
     }
 
     /// Returns the open incidents about members.
     fn open_member_problems(&self, now: Timestamp) -> Vec<(IncidentId, (NodeId, MemberProblem))> {
-        let members = self.context.admin_service.members.snapshot();
+        let members = self.context.members.snapshot();
         let about = |case: &Case| {
             let problem = MemberProblem::of_rule(&case.episode.rule)?;
             let is_meant = |node: &&NodeId| GroupKey::of([node.to_string().as_str()]) == case.episode.group;
@@ -396,11 +406,10 @@ impl Detector {
 
     /// Passes new and changed episodes to the notifier.
     fn update_episodes(&mut self, now: Timestamp) {
-        let (admin_service, control) =
-            (self.context.admin_service.clone(), self.context.admin_service.members.snapshot());
+        let (context, control) = (self.context.clone(), self.context.members.snapshot());
         let Detector { episode_builder, watermarks, upto, .. } = self;
         let changed = episode_builder.update_episodes(&control, now, *upto, || {
-            peer_view::build(&admin_service, *upto, watermarks);
+            peer_view::build(&context.rows, *upto, watermarks);
             watermarks.clone()
         });
         let removed = self.episode_builder.take_newly_erased();
@@ -412,7 +421,7 @@ impl Detector {
             let rule = self.episode_builder.rule(&episode.rule);
             let labels = evidence::labels(&episode, rule, &source, control.erasures());
             let description = rule.map(|rule| rule.description.clone()).unwrap_or_default();
-            let arrived = episode.evidence.last().and_then(|event| replay::arrived(&*admin_service.store, event));
+            let arrived = episode.evidence.last().and_then(|event| replay::arrived(&*context.store, event));
             self.feed_notifier(Input::Case(Case {
                 late,
                 at_least,
@@ -443,7 +452,7 @@ impl Detector {
     fn feed_notifier(&mut self, input: Input) {
         let mut effects = std::mem::take(&mut self.effects);
         // A fenced node cannot record that it sent a notification, and would send it repeatedly.
-        let fenced = !self.context.admin_service.shared.fenced.lock().is_empty();
+        let fenced = !self.context.shared.fenced.lock().is_empty();
         self.note_revisions(&input);
         self.notifier.handle(input, clock::now(), &mut effects);
         for effect in effects.drain(..) {
@@ -451,7 +460,7 @@ impl Detector {
                 Effect::Append(action) => self.append(&action),
                 Effect::Send { .. } if fenced => {}
                 Effect::Send { receiver, first, id, notice } => {
-                    let receivers = self.context.admin_service.shared.alerting.receivers();
+                    let receivers = self.context.state.alerting.receivers();
                     delivery::deliver(receivers, receiver, id, *notice, first, &self.context.calls);
                 }
             }
@@ -462,14 +471,14 @@ impl Detector {
     /// For live updates of pages. What they then ask is answered by this thread, and so after the input has been
     /// handled.
     fn note_revisions(&self, input: &Input) {
-        let shared = &self.context.admin_service.shared;
+        let state = &self.context.state;
         if matches!(input, Input::Case(_) | Input::Report(_) | Input::Action(_)) {
-            shared.incident_revision.fetch_add(1, Ordering::Relaxed);
+            state.incident_revision.fetch_add(1, Ordering::Relaxed);
         }
         if let Input::Action(recorded) = input
             && recorded.action.kind.is_on_silence()
         {
-            shared.silence_revision.fetch_add(1, Ordering::Relaxed);
+            state.silence_revision.fetch_add(1, Ordering::Relaxed);
         }
     }
 

@@ -7,9 +7,9 @@ use tokio::sync::oneshot;
 use tokio::sync::oneshot::error::TryRecvError;
 use vigil_model::limits::{BODY_BYTES_MAX, SUBMISSION_RECORDS_MAX};
 use vigil_model::{Class, RecordBuilder, Records, Timestamp};
-use vigil_node::{Receipt, Refusal, Submission, SubmissionId};
+use vigil_node::Refusal;
 
-use crate::engine::message::{CoreMessage, send_to_core};
+use crate::engine::message::{CoreMessage, PendingReceipt, own_submission};
 use crate::os::clock;
 
 /// Backoff after a refusal that gives no retry delay.
@@ -19,13 +19,11 @@ const PAUSE_MS: u64 = 1_000;
 pub(super) struct Outbox {
     core: Sender<CoreMessage>,
     waiting: VecDeque<Records>,
-    flight: Option<Flight>,
+    flight: Option<PendingReceipt>,
     /// After a refusal: when to try again.
     not_before: Timestamp,
     fields: RecordBuilder,
 }
-
-type Flight = oneshot::Receiver<Result<Receipt, (Refusal, Records)>>;
 
 impl Outbox {
     pub(super) fn new(core: Sender<CoreMessage>) -> Outbox {
@@ -97,7 +95,7 @@ impl Outbox {
         if records.is_empty() {
             return;
         }
-        let (message, answer) = submission(Class::Findings, records);
+        let (message, answer) = own_submission(Class::Findings, records);
         match self.core.try_send(message) {
             Ok(()) => self.flight = Some(answer),
             Err(TrySendError::Full(CoreMessage::Submit { records, .. })) => self.waiting.push_front(records),
@@ -105,28 +103,6 @@ impl Outbox {
             Err(_) => {}
         }
     }
-}
-
-/// Returns the message that submits the records to the core thread, and the channel for their receipt.
-fn submission(class: Class, records: Records) -> (CoreMessage, Flight) {
-    let submission = Box::new(Submission {
-        id: SubmissionId(0),
-        class,
-        records: records.len() as u32,
-        bytes: records.bytes().len() as u32,
-        seal_now: true,
-        idempotent: None,
-    });
-    let (reply, answer) = oneshot::channel();
-    (CoreMessage::Submit { submission, records, reply }, answer)
-}
-
-/// Writes records immediately; resolves when they are durable.
-pub(crate) async fn submit(core: &Sender<CoreMessage>, class: Class, records: Records) -> Result<Receipt, String> {
-    let (message, answer) = submission(class, records);
-    send_to_core(core, message).await;
-    let answer = answer.await.map_err(|_| Refusal::Stopping.to_string())?;
-    answer.map_err(|(refusal, _)| refusal.to_string())
 }
 
 #[cfg(test)]

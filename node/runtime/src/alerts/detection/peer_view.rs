@@ -6,8 +6,8 @@ use vigil_gossip::{Lag, Progress};
 use vigil_model::{NodeId, Timestamp};
 use vigil_respond::{Member, PeerView};
 
-use crate::membership::admin_service::AdminService;
 use crate::replication::peer_snapshot::Peer;
+use crate::replication::peer_status::PeerRows;
 
 /// During ingest some data is always in flight. A node that was complete within this many milliseconds knows what was
 /// sent, because the others wait longer than that for their turns.
@@ -18,9 +18,8 @@ pub(super) type PeerWatermarks = BTreeMap<NodeId, Timestamp>;
 
 /// Returns the members in the form that `vigil_respond` needs. Members that are complete now are recorded in
 /// `watermarks` as of `upto`.
-pub(super) fn build(admin_service: &AdminService, upto: Timestamp, watermarks: &mut PeerWatermarks) -> PeerView {
-    let (me, snapshot, members) =
-        (admin_service.members.me(), admin_service.shared.peers.snapshot(), admin_service.members.snapshot());
+pub(super) fn build(rows: &PeerRows, upto: Timestamp, watermarks: &mut PeerWatermarks) -> PeerView {
+    let (me, snapshot, members) = (rows.members.me(), rows.shared.peers.snapshot(), rows.members.snapshot());
     let (mut peer_view, before) = (PeerView { in_step: true, ..PeerView::default() }, std::mem::take(watermarks));
     for node in members.active_members() {
         let peer = snapshot.peers.get(node);
@@ -35,6 +34,6 @@ pub(super) fn build(admin_service: &AdminService, upto: Timestamp, watermarks: &
         peer_view.members.insert(*node, Member { reachable, serves: None });
     }
     // A record travels with the next announcement, about one round trip after it was sealed.
-    peer_view.gossip_p99 = i64::try_from(admin_service.rows.longest_round_trip().as_millis()).unwrap_or(i64::MAX);
+    peer_view.gossip_p99 = i64::try_from(rows.longest_round_trip().as_millis()).unwrap_or(i64::MAX);
     peer_view
 }

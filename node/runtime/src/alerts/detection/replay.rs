@@ -23,38 +23,33 @@ pub(super) const DAY_MS: i64 = 86_400_000;
 impl Detector {
     /// Loads all incident records from the log, then evaluates the events that the previous process left unprocessed.
     pub(super) fn read_log(&mut self, now: Timestamp) -> Result<(), StoreError> {
-        let (log, control) = (self.context.admin_service.identity.log, self.context.admin_service.members.snapshot());
+        let (log, control) = (self.context.log, self.context.members.snapshot());
         // After a panic, this process has already written some findings; they must not be produced again.
-        self.read = self.context.admin_service.shared.durable.load(Ordering::Acquire);
+        self.read = self.context.shared.durable.load(Ordering::Acquire);
         let from = self.episode_builder.reads_from(now).min(now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS));
         let mut own = OwnProgress::default();
-        let mut actions = self.long_silences.load(&*self.context.admin_service.store, self.read, now)?;
+        let mut actions = self.long_silences.load(&*self.context.store, self.read, now)?;
         let (mut forks, mut member_problems) = (Vec::new(), Vec::new());
         // Block seq and local sequence number of each cursor in the current log.
         let mut cursors: Vec<(u64, u64)> = Vec::new();
         let episode_builder = &mut self.episode_builder;
-        each_finding(
-            &*self.context.admin_service.store,
-            1..=self.read,
-            from,
-            &mut |local_seq, id, parsed| match parsed {
-                FindingsRecord::Finding(finding) => episode_builder.replay_finding(&finding, &control, now),
-                FindingsRecord::Partial(partial) => {
-                    episode_builder.add_partial(&partial);
-                    if id.log.node == log.node {
-                        own.add_partial(partial);
-                    }
+        each_finding(&*self.context.store, 1..=self.read, from, &mut |local_seq, id, parsed| match parsed {
+            FindingsRecord::Finding(finding) => episode_builder.replay_finding(&finding, &control, now),
+            FindingsRecord::Partial(partial) => {
+                episode_builder.add_partial(&partial);
+                if id.log.node == log.node {
+                    own.add_partial(partial);
                 }
-                FindingsRecord::Cursor(cursor) if id.log.node == log.node => {
-                    own.add_cursor(&cursor);
-                    cursors.extend((id.log == log).then_some((id.seq, local_seq)));
-                }
-                FindingsRecord::Cursor(_) => {}
-                FindingsRecord::Action(action) => actions.push(action),
-                FindingsRecord::Fork(log, at) => forks.push((log, at, id)),
-                FindingsRecord::MemberProblem(node, problem, at) => member_problems.push((node, problem, at, id)),
-            },
-        )?;
+            }
+            FindingsRecord::Cursor(cursor) if id.log.node == log.node => {
+                own.add_cursor(&cursor);
+                cursors.extend((id.log == log).then_some((id.seq, local_seq)));
+            }
+            FindingsRecord::Cursor(_) => {}
+            FindingsRecord::Action(action) => actions.push(action),
+            FindingsRecord::Fork(log, at) => forks.push((log, at, id)),
+            FindingsRecord::MemberProblem(node, problem, at) => member_problems.push((node, problem, at, id)),
+        })?;
         let next = own.next(&log);
         let passed = cursors.into_iter().filter(|(seq, _)| *seq < next).map(|(_, local_seq)| local_seq);
         self.seen = passed.fold(self.seen, u64::max);
@@ -68,9 +63,9 @@ impl Detector {
 
     /// Loads the findings that are relevant to these rules.
     pub(super) fn read_findings(&self, episode_builder: &mut EpisodeBuilder, now: Timestamp) -> Result<(), StoreError> {
-        let (control, from) = (self.context.admin_service.members.snapshot(), episode_builder.reads_from(now));
+        let (control, from) = (self.context.members.snapshot(), episode_builder.reads_from(now));
         let upto = self.seen.max(self.read);
-        each_finding(&*self.context.admin_service.store, 1..=upto, from, &mut |_, _, parsed| match parsed {
+        each_finding(&*self.context.store, 1..=upto, from, &mut |_, _, parsed| match parsed {
             FindingsRecord::Finding(finding) => episode_builder.replay_finding(&finding, &control, now),
             FindingsRecord::Partial(partial) => episode_builder.add_partial(&partial),
             FindingsRecord::Cursor(_)
@@ -82,7 +77,7 @@ impl Detector {
 
     /// Events ingested just before the previous process ended may not have been evaluated.
     fn finish_earlier_logs(&mut self, own: &OwnProgress, now: Timestamp) -> Result<(), StoreError> {
-        let (store, current) = (self.context.admin_service.store.clone(), self.context.admin_service.identity.log);
+        let (store, current) = (self.context.store.clone(), self.context.log);
         for head in store.log_heads().into_iter().filter(|head| head.log.node == current.node && head.log != current) {
             let next = own.next(&head.log);
             // No cursor means that no rules were enabled then, and rules never apply retroactively.

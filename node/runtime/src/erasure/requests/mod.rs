@@ -17,11 +17,10 @@ use vigil_index::SourceError;
 use vigil_model::cipher::Cipher;
 use vigil_model::limits::BLOCK_RECORDS_MAX;
 use vigil_model::{ClassSet, EventId, RequestId};
-use vigil_settings::{PrivacySettings, Settings};
+use vigil_settings::PrivacySettings;
 
 use super::worker::{ErasureContext, ErasureMask};
 use crate::encryption::Notes;
-use crate::membership::admin_service::AdminService;
 use crate::membership::changes::Admin;
 use crate::membership::identity::random;
 use crate::membership::members::Members;
@@ -29,6 +28,7 @@ use crate::os::clock;
 use crate::retention::legal_holds::LegalHolds;
 use crate::search::queries::Queries;
 use crate::search::source::Source;
+use crate::subsystem::Foundation;
 
 use late::LateFilter;
 pub(crate) use late::watch_late_events;
@@ -53,19 +53,18 @@ pub(crate) struct Privacy {
 
 impl Privacy {
     pub(crate) fn new(
-        settings: &Settings,
-        admin_service: &AdminService,
+        foundation: &Foundation,
         queries: &Arc<Queries>,
         erasing: &ErasureContext,
         cipher: Option<Arc<dyn Cipher>>,
     ) -> Arc<Privacy> {
         Arc::new(Privacy {
             erasure_mask: erasing.erasure_mask.clone(),
-            members: admin_service.members.clone(),
-            admin: admin_service.admin.clone(),
+            members: foundation.members.clone(),
+            admin: foundation.admin.clone(),
             queries: queries.clone(),
-            notes: Notes::new(settings.data_dir.join("privacy"), cipher),
-            settings: settings.privacy.clone(),
+            notes: Notes::new(foundation.settings.data_dir.join("privacy"), cipher),
+            settings: foundation.settings.privacy.clone(),
         })
     }
 

@@ -105,7 +105,7 @@ impl Privacy {
         filter: &SearchFilter,
         classes: ClassSet,
     ) -> Result<(), ClusterFailure> {
-        let filter = filter.write(&self.queries.admin_service, &request).await?;
+        let filter = filter.write(&self.admin, &request).await?;
         self.report(request, CoverageStep::Search(Search { filter, classes })).await
     }
 
@@ -186,7 +186,7 @@ impl Privacy {
         time: &TimeRange,
         known_since: Timestamp,
     ) -> Task {
-        let rows = &self.queries.admin_service.rows;
+        let rows = &self.queries.rows;
         let is_current = |coverage: Coverage| coverage.missing.is_empty() && coverage.as_of >= known_since;
         let is_in_step = search.classes.iter().all(|class| is_current(rows.coverage(class)));
         let has_cold_storage = self.queries.cold_storage.is_on();

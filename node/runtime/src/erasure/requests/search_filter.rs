@@ -10,7 +10,7 @@ use vigil_crdt::control::{Control, Op, Search, closing_request};
 use vigil_model::{EventId, RequestId};
 
 use crate::erasure::encrypted_filter::{self, Fields, Owner, Reference};
-use crate::membership::admin_service::AdminService;
+use crate::membership::changes::Admin;
 
 /// The names in the audit event.
 pub(crate) static FIELDS: Fields =
@@ -43,7 +43,7 @@ fn owner(request: &RequestId) -> Owner {
 
 impl SearchFilter {
     /// Writes the filter and returns the reference for the control record.
-    pub(super) async fn write(&self, admin: &AdminService, request: &RequestId) -> Result<String, ClusterFailure> {
+    pub(super) async fn write(&self, admin: &Admin, request: &RequestId) -> Result<String, ClusterFailure> {
         let json = serde_json::to_string(self).expect("texts and numbers have a JSON form");
         encrypted_filter::write(admin, &owner(request), &json).await
     }

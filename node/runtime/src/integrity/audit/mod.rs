@@ -9,6 +9,7 @@ mod files;
 mod headers;
 mod repair;
 mod scrub;
+mod service;
 mod status;
 mod verify;
 
@@ -33,6 +34,7 @@ use scrub::Scrub;
 
 pub(crate) use headers::HeaderFetcher;
 pub(crate) use scrub::FILE as SCRUB_FILE;
+pub(crate) use service::Verifier;
 pub(crate) use status::AuditTracker;
 pub use status::{damage_status, walk_status};
 

@@ -3,7 +3,6 @@
 //! A member never witnesses a checkpoint that differs from its own copy. The status shows the dispute until the process
 //! ends; after a restart it is detected and reported again.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -15,12 +14,12 @@ use vigil_model::limits::CHECKPOINT_LOGS_MAX;
 use vigil_model::{Class, NodeId, RecordBuilder, Records, Timestamp, Value};
 use vigil_node::{Submission, SubmissionId};
 
+use super::EvidenceService;
 use super::EvidenceTracker;
 use super::schedule::{grown, is_due, summary};
 use super::summary::Unwitnessed;
 use crate::backend::blocking;
 use crate::engine::message::{CoreMessage, send_to_core};
-use crate::membership::admin_service::AdminService;
 use crate::os::clock;
 
 /// How often to check for a due checkpoint and for new checkpoints of other nodes.
@@ -36,38 +35,38 @@ struct Compared {
 }
 
 /// Maintains checkpoints until the node stops, writing its own every `every_ms` milliseconds.
-pub(crate) async fn maintain(admin_service: Arc<AdminService>, every_ms: u64) {
-    while !admin_service.shared.stopping.load(Ordering::Relaxed) {
+pub(crate) async fn maintain(evidence: EvidenceService, every_ms: u64) {
+    while !evidence.shared.stopping.load(Ordering::Relaxed) {
         tokio::time::sleep(POLL_INTERVAL).await;
-        let service = admin_service.clone();
+        let service = evidence.clone();
         let due = blocking(move || is_due(&service, every_ms)).await;
         if due.unwrap_or_default() {
             // A failed write is retried; the node reports elsewhere why it cannot write.
-            drop(write_checkpoints(&admin_service).await);
+            drop(write_checkpoints(&evidence).await);
         }
-        let service = admin_service.clone();
+        let service = evidence.clone();
         match blocking(move || compare_all(&service)).await {
-            Ok(compared) => act(&admin_service, compared).await,
+            Ok(compared) => act(&evidence, compared).await,
             Err(why) => tracing::warn!(why, "checkpoints of others were not compared"),
         }
     }
 }
 
 /// Writes checkpoints for this node's logs that grew since their last one. Returns the start time.
-pub(super) async fn write_checkpoints(admin_service: &Arc<AdminService>) -> Result<Timestamp, ClusterFailure> {
-    let (since, service) = (clock::now(), admin_service.clone());
+pub(super) async fn write_checkpoints(evidence: &EvidenceService) -> Result<Timestamp, ClusterFailure> {
+    let (since, service) = (clock::now(), evidence.clone());
     let grown = blocking(move || grown(&*service.store, &summary(&service), &service.members.me())).await;
     for positions in grown.unwrap_or_default().chunks(CHECKPOINT_LOGS_MAX) {
-        admin_service.admin.change(Op::Checkpoint { positions: positions.to_vec() }).await?;
+        evidence.admin.change(Op::Checkpoint { positions: positions.to_vec() }).await?;
     }
     Ok(since)
 }
 
 /// Compares the latest checkpoint of each log of other nodes with local data. One that covers more blocks than are
 /// stored locally is retried later.
-fn compare_all(admin_service: &AdminService) -> Compared {
-    let (store, tracker) = (&*admin_service.store, &admin_service.shared.evidence);
-    let summary = summary(admin_service);
+fn compare_all(evidence: &EvidenceService) -> Compared {
+    let (store, tracker) = (&*evidence.store, &evidence.tracker);
+    let summary = summary(evidence);
     let mut compared = Compared::default();
     for checkpoint in &summary.unwitnessed {
         if tracker.disputes.lock().contains_key(&checkpoint.place) {
@@ -108,17 +107,17 @@ fn compare(store: &dyn LogStore, checkpoint: &Unwitnessed, tracker: &EvidenceTra
     Ok(true)
 }
 
-async fn act(admin_service: &Arc<AdminService>, compared: Compared) {
+async fn act(evidence: &EvidenceService, compared: Compared) {
     for (node, positions) in compared.agreed {
         // After a failed write, the checkpoint is compared again.
-        drop(admin_service.admin.change(Op::Witness { node, positions }).await);
+        drop(evidence.admin.change(Op::Witness { node, positions }).await);
     }
     for (place, why) in compared.disputed {
         tracing::error!(why, "a checkpoint does not match the local log");
         let (submission, records) = alert(&place, &why);
-        admin_service.shared.evidence.disputes.lock().insert(place, why);
+        evidence.tracker.disputes.lock().insert(place, why);
         let (reply, _) = oneshot::channel();
-        send_to_core(&admin_service.core, CoreMessage::Submit { submission: Box::new(submission), records, reply })
+        send_to_core(&evidence.admin.core, CoreMessage::Submit { submission: Box::new(submission), records, reply })
             .await;
     }
 }

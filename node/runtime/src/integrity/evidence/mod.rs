@@ -8,17 +8,61 @@ mod schedule;
 mod summary;
 mod trees;
 
-pub(crate) use checkpoints::maintain;
 pub(crate) use provenance::provenance;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use parking_lot::Mutex;
+use vigil_backend::Status;
+use vigil_crdt::LogStore;
 use vigil_crdt::control::RecordPosition;
 use vigil_model::{LogId, Timestamp};
 
 use summary::SummaryCache;
 use trees::Trees;
+
+use crate::RunError;
+use crate::membership::changes::Admin;
+use crate::membership::members::Members;
+use crate::shared::Shared;
+use crate::subsystem::{Foundation, Subsystem, Tasks};
+
+/// The subsystem for proofs and checkpoints.
+#[derive(Clone)]
+pub(crate) struct EvidenceService {
+    store: Arc<dyn LogStore>,
+    members: Arc<Members>,
+    admin: Admin,
+    shared: Arc<Shared>,
+    tracker: Arc<EvidenceTracker>,
+    /// The time between two checkpoints of this node.
+    checkpoint_ms: u64,
+}
+
+impl EvidenceService {
+    pub(crate) fn new(foundation: &Foundation) -> EvidenceService {
+        EvidenceService {
+            store: foundation.store.clone(),
+            members: foundation.members.clone(),
+            admin: foundation.admin.clone(),
+            shared: foundation.shared.clone(),
+            tracker: Arc::default(),
+            checkpoint_ms: foundation.settings.audit.checkpoint_ms,
+        }
+    }
+}
+
+impl Subsystem for EvidenceService {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        tasks.task(checkpoints::maintain(self.clone(), self.checkpoint_ms));
+        Ok(())
+    }
+
+    fn status(&self, status: &mut Status) {
+        status.warnings.extend(self.tracker.warnings());
+    }
+}
 
 /// In-memory state for proofs and checkpoints.
 #[derive(Default)]

@@ -1,7 +1,5 @@
 //! Who signed an event, whether that holds, and which members have it.
 
-use std::sync::Arc;
-
 use data_encoding::HEXLOWER;
 use ed25519_dalek::SIGNATURE_LENGTH;
 use tokio::sync::oneshot;
@@ -10,30 +8,26 @@ use vigil_crdt::control::Profile;
 use vigil_model::{BlockRef, ClassSet, EventId, NodeId};
 use vigil_node::Node;
 
+use super::EvidenceService;
 use super::prover::Prover;
 use crate::backend::{blocking, flat};
 use crate::engine::message::{CoreMessage, send_to_core};
-use crate::membership::admin_service::AdminService;
 
 /// `None` when the event is not held here.
-pub(crate) async fn provenance(
-    admin_service: Arc<AdminService>,
-    id: EventId,
-) -> Result<Option<Provenance>, ClusterFailure> {
+pub(crate) async fn provenance(evidence: EvidenceService, id: EventId) -> Result<Option<Provenance>, ClusterFailure> {
     let (reply, answer) = oneshot::channel();
     send_to_core(
-        &admin_service.core,
+        &evidence.admin.core,
         CoreMessage::Inspect(Box::new(move |node| drop(reply.send(peer_states(node, &id))))),
     )
     .await;
     // A node that is stopping reports no peers.
     let peers = answer.await.unwrap_or_default();
-    let own = (admin_service.members.me(), ReplicaState::Held);
-    let replica =
-        |(node, state)| ReplicaStatus { name: admin_service.members.name(&node), this_node: node == own.0, state };
+    let own = (evidence.members.me(), ReplicaState::Held);
+    let replica = |(node, state)| ReplicaStatus { name: evidence.members.name(&node), this_node: node == own.0, state };
     let mut replicas: Vec<ReplicaStatus> = std::iter::once(own).chain(peers).map(replica).collect();
     replicas[1..].sort_by(|a, b| a.name.cmp(&b.name));
-    flat(blocking(move || Ok(checked(&admin_service, &id).map(|checked| Provenance { replicas, ..checked }))).await)
+    flat(blocking(move || Ok(checked(&evidence, &id).map(|checked| Provenance { replicas, ..checked }))).await)
 }
 
 fn peer_states(node: &Node, id: &EventId) -> Vec<(NodeId, ReplicaState)> {
@@ -57,12 +51,11 @@ fn peer_states(node: &Node, id: &EventId) -> Vec<(NodeId, ReplicaState)> {
 }
 
 /// All but the replicas.
-fn checked(admin_service: &AdminService, id: &EventId) -> Option<Provenance> {
-    let signed =
-        admin_service.store.header(BlockRef { log: admin_service.store.log_number(&id.log)?, seq: id.seq }).ok()??;
+fn checked(evidence: &EvidenceService, id: &EventId) -> Option<Provenance> {
+    let signed = evidence.store.header(BlockRef { log: evidence.store.log_number(&id.log)?, seq: id.seq }).ok()??;
     let bytes = signed.bytes();
     let mut provenance = Provenance {
-        author: admin_service.members.name(&id.log.node),
+        author: evidence.members.name(&id.log.node),
         author_key: id.log.node.to_string(),
         block: id.seq,
         offset: id.offset,
@@ -70,13 +63,13 @@ fn checked(admin_service: &AdminService, id: &EventId) -> Option<Provenance> {
         signature: HEXLOWER.encode(&bytes[bytes.len() - SIGNATURE_LENGTH..]),
         ..Provenance::default()
     };
-    let control = admin_service.members.snapshot();
-    let prover = Prover { store: &*admin_service.store, control: &control, tracker: &admin_service.shared.evidence };
+    let control = evidence.members.snapshot();
+    let prover = Prover { store: &*evidence.store, control: &control, tracker: &evidence.tracker };
     let bundle = prover.bundle(id, None).transpose()?;
     match bundle.and_then(|bundle| bundle.check().map_err(|fault| fault.to_string())) {
         Ok(outcome) => {
             let witnesses = outcome.vouched.iter().flat_map(|vouched| &vouched.witnesses);
-            provenance.witnesses = witnesses.map(|witness| admin_service.members.name(&witness.node)).collect();
+            provenance.witnesses = witnesses.map(|witness| evidence.members.name(&witness.node)).collect();
             provenance.checkpoint = outcome.vouched.map(|vouched| vouched.at.to_string());
             provenance.verified = true;
         }

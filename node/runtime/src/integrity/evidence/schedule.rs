@@ -6,17 +6,17 @@ use vigil_crdt::control::{self, LogPrefix, Op};
 use vigil_crdt::{LogHead, LogStore};
 use vigil_model::{BlockRef, Class, NodeId, Timestamp};
 
+use super::EvidenceService;
 use super::summary::Summary;
-use crate::membership::admin_service::AdminService;
 use crate::os::clock;
 
 /// A checkpoint dated further in the future than this was written with a wrong clock.
 const AHEAD_MS: i64 = 60_000;
 
 /// Returns the summary of the checkpoints in the current control state.
-pub(super) fn summary(admin_service: &AdminService) -> Arc<Summary> {
-    let members = &admin_service.members;
-    admin_service.shared.evidence.summary.lock().get(&members.snapshot(), &members.me())
+pub(super) fn summary(evidence: &EvidenceService) -> Arc<Summary> {
+    let members = &evidence.members;
+    evidence.tracker.summary.lock().get(&members.snapshot(), &members.me())
 }
 
 /// Returns this node's logs that grew since their last checkpoint, ordered by id.
@@ -29,17 +29,16 @@ pub(super) fn grown(store: &dyn LogStore, summary: &Summary, me: &NodeId) -> Vec
 
 /// Returns whether this node's last checkpoint (or, without one, its first block) is `every_ms` old and there is new
 /// data since.
-pub(super) fn is_due(admin_service: &AdminService, every_ms: u64) -> bool {
-    let (store, summary, me, now) =
-        (&*admin_service.store, summary(admin_service), admin_service.members.me(), clock::now());
-    *admin_service.shared.evidence.ahead.lock() = summary.written.last().copied().filter(|last| is_ahead(*last, now));
+pub(super) fn is_due(evidence: &EvidenceService, every_ms: u64) -> bool {
+    let (store, summary, me, now) = (&*evidence.store, summary(evidence), evidence.members.me(), clock::now());
+    *evidence.tracker.ahead.lock() = summary.written.last().copied().filter(|last| is_ahead(*last, now));
     let elapsed = if summary.written.is_empty() {
         has_elapsed(first_sealed(store, &me).as_slice(), every_ms, now)
     } else {
         has_elapsed(&summary.written, every_ms, now)
     };
     let has_new_data = |(head, from): (LogHead, u64)| {
-        let mut examined = admin_service.shared.evidence.examined.lock();
+        let mut examined = evidence.tracker.examined.lock();
         let next = examined.entry(head.log).or_default();
         let first_new =
             (from.max(*next)..=head.seq).find(|&seq| !is_bookkeeping(store, BlockRef { log: head.number, seq }));

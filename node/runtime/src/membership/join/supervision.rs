@@ -3,16 +3,16 @@
 //! A founder that lost its data while no member answered has founded a second cluster. Members therefore keep asking
 //! `join.url`. A founder that is still alone restarts to join the other cluster; any other node can only warn.
 
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use vigil_settings::Settings;
 
 use super::discovery::Discovery;
 use super::unattended::{Standing, outranks};
 use crate::RunError;
-use crate::membership::admin_service::AdminService;
+use crate::membership::service::Membership;
 
 /// How often a founder asks while it is alone. Clients may be writing to the wrong cluster meanwhile.
 const ASK_ALONE_EVERY: Duration = Duration::from_secs(2);
@@ -22,9 +22,18 @@ const ASK_EVERY: Duration = Duration::from_secs(60);
 const LEFT: &str = "this node has left its cluster, so it ignores its `join` settings and runs alone; to return, use \
     `vigil join` or an empty data directory";
 
+/// What these tasks report.
+#[derive(Default)]
+pub(crate) struct JoinState {
+    /// The node has joined at its start, and has not yet received the records of its admission and of access.
+    pub(crate) awaits_admission: AtomicBool,
+    /// Why the node is not in one cluster with those that its `join` settings name.
+    pub(crate) warning: Mutex<Option<String>>,
+}
+
 /// Starts the tasks. Call it before the node serves.
 pub(crate) fn start(
-    service: &Arc<AdminService>,
+    service: &Membership,
     settings: &Settings,
     runtime: &tokio::runtime::Handle,
 ) -> Result<(), RunError> {
@@ -33,7 +42,7 @@ pub(crate) fn start(
         return Ok(());
     }
     if !service.knows_its_admission() {
-        service.shared.awaits_admission.store(true, Ordering::Relaxed);
+        service.join_state.awaits_admission.store(true, Ordering::Relaxed);
         runtime.spawn(await_admission(service.clone()));
     }
     if let Some(secret) = service.endpoint.shared_secret.clone().filter(|_| !settings.join.urls.is_empty()) {
@@ -43,14 +52,14 @@ pub(crate) fn start(
 }
 
 /// Keeps a new member from looking ready while it would still refuse the cluster's tokens.
-async fn await_admission(service: Arc<AdminService>) {
+async fn await_admission(service: Membership) {
     let mut changes = service.members.changes();
     while !service.knows_its_admission() && changes.changed().await.is_ok() {}
     service.shared.startup_barrier.wait().await;
-    service.shared.awaits_admission.store(false, Ordering::Relaxed);
+    service.join_state.awaits_admission.store(false, Ordering::Relaxed);
 }
 
-async fn watch_for_split(service: Arc<AdminService>, discovery: Discovery) {
+async fn watch_for_split(service: Membership, discovery: Discovery) {
     let identity = &service.identity;
     let is_alone = || !identity.home.is_joined() && service.members.snapshot().authors().len() == 1;
     // The first pause is short, because the node's own address does not answer yet.
@@ -79,8 +88,8 @@ async fn watch_for_split(service: Arc<AdminService>, discovery: Discovery) {
 }
 
 /// Sets or clears the warning in the node's status, and logs a new one.
-fn warn(service: &AdminService, warning: Option<String>) {
-    let mut shown = service.shared.join_warning.lock();
+fn warn(service: &Membership, warning: Option<String>) {
+    let mut shown = service.join_state.warning.lock();
     if let Some(text) = warning.as_ref().filter(|_| *shown != warning) {
         tracing::warn!("{text}");
     }

@@ -10,7 +10,7 @@ use vigil_crdt::control::{Control, Hold, Holds, Op};
 use vigil_model::{Class, ClassSet, HoldId, NodeId, RequestId};
 
 use crate::erasure::encrypted_filter::{self, Fields, Owner, Reference};
-use crate::membership::admin_service::AdminService;
+use crate::membership::changes::Admin;
 
 static FIELDS: Fields = Fields { action: "hold.filter", owner: "hold.filter_of", ciphertext: "hold.encrypted_filter" };
 
@@ -44,8 +44,8 @@ pub(crate) fn in_force(holds: &Holds, store: &dyn LogStore) -> Vec<Hold> {
 }
 
 /// Writes the encrypted filter and returns the reference for the control record.
-pub(crate) async fn write(admin_service: &AdminService, hold: &HoldId, filter: &str) -> Result<String, ClusterFailure> {
-    encrypted_filter::write(admin_service, &owner(hold), filter).await
+pub(crate) async fn write(admin: &Admin, hold: &HoldId, filter: &str) -> Result<String, ClusterFailure> {
+    encrypted_filter::write(admin, &owner(hold), filter).await
 }
 
 /// Returns the request to erase a released hold's filter, unless one exists or the filter is gone. It uses the hold's

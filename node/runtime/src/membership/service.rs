@@ -1,123 +1,133 @@
-//! The cluster admin service: invite, join, approve, rename, remove, leave and sync.
+//! The membership subsystem: invite, join, approve, rename, remove and leave.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::Sender;
 use vigil_backend::{
-    ClusterFailure, ClusterStatus, Departure, FailureKind, Handover, Invite, InviteRequest, JoinStatus, LogLag,
-    Missing, fail,
+    ClusterFailure, Departure, FailureKind, Handover, Invite, InviteRequest, JoinStatus, Status, fail,
 };
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Member, MemberState, Op};
-use vigil_gossip::Event;
 use vigil_model::limits::{INVITE_SECONDS_MAX, PENDING_BLOCKS_MAX};
 use vigil_model::ticket::Ticket;
 use vigil_model::{Class, LogId, NodeId};
-use vigil_node::{Node, Receipt};
+use vigil_node::Receipt;
 
 use super::changes::{Admin, failure};
 use super::identity::{Identity, retire_identity};
-use super::join::{JoinEndpoint, Joined, Joining, Undecided, shown_id};
-use super::members::{Found, Members};
-use crate::access::tokens::Tokens;
-use crate::engine::message::{CoreMessage, Denied, send_to_core};
+use super::join::supervision::JoinState;
+use super::join::unattended::Standing;
+use super::join::{Invites, JoinEndpoint, Joined, Joining, RunningNode, SharedSecret, Undecided, shown_id};
+use super::members::Members;
+use crate::RunError;
+use crate::engine::message::Denied;
 use crate::os::clock;
+use crate::replication::addresses::reachable;
 use crate::replication::copies::Copies;
 use crate::replication::peer_status::PeerRows;
 use crate::shared::Shared;
+use crate::subsystem::{Foundation, Subsystem, Tasks};
 
-/// Duration of a sync round on a low-latency link.
-const SYNC_ROUND: Duration = Duration::from_millis(300);
-/// How often a sync checks whether it is done.
-const SYNC_EVERY: Duration = Duration::from_millis(50);
 /// How often a node checks whether the log has its membership and name.
 const INTRODUCE_EVERY: Duration = Duration::from_millis(100);
 /// Maximum backoff after a record was written but had no effect: every member stores each such record forever.
 const REWRITE_BACKOFF_MAX: Duration = Duration::from_secs(60 * 60);
 /// Maximum backoff after a failed write.
 const RETRY_BACKOFF_MAX: Duration = Duration::from_secs(5);
-/// Timeout for inspecting the state machine.
-const INSPECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a leaving node waits for a peer to receive its removal.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
+/// How often it checks for that.
+const LEAVE_POLL: Duration = Duration::from_millis(50);
 /// Number of blocks that a leaving node may still write to its log: the removal itself and the blocks in flight.
 const LAST_BLOCKS: u64 = 2 * PENDING_BLOCKS_MAX as u64;
 
-/// The cluster admin service.
-pub(crate) struct AdminService {
-    pub(crate) identity: Arc<Identity>,
-    pub(crate) members: Arc<Members>,
-    pub(crate) store: Arc<dyn LogStore>,
-    pub(crate) shared: Arc<Shared>,
-    pub(crate) core: Sender<CoreMessage>,
-    pub(crate) admin: Admin,
-    pub(crate) endpoint: Arc<JoinEndpoint>,
-    pub(crate) joining: Joining,
-    pub(crate) tokens: Tokens,
-    pub(crate) copies: Arc<Copies>,
-    pub(crate) rows: PeerRows,
-    pub(crate) data_dir: PathBuf,
+const REMOVED: &str = "a member reports that this node was removed from the cluster, so new events reach no other \
+    node; export them if you need them, then join again with a new data directory";
+
+/// Decides who belongs to the cluster.
+#[derive(Clone)]
+pub(crate) struct Membership {
+    pub(super) identity: Arc<Identity>,
+    pub(super) members: Arc<Members>,
+    pub(super) store: Arc<dyn LogStore>,
+    pub(super) shared: Arc<Shared>,
+    pub(super) admin: Admin,
+    pub(super) rows: Arc<PeerRows>,
+    pub(super) endpoint: Arc<JoinEndpoint>,
+    pub(super) join_state: Arc<JoinState>,
+    joining: Arc<Joining>,
+    copies: Arc<Copies>,
+    data_dir: PathBuf,
     /// Addresses at which peers reach this node.
-    pub(crate) addresses: Vec<String>,
+    addresses: Vec<String>,
 }
 
-fn unknown_peer(text: &str) -> ClusterFailure {
-    fail(FailureKind::NotFound, "unknown_peer", &format!("there is no peer `{text}`"), "see: vigil peers")
-}
+impl Subsystem for Membership {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        let membership = self.clone();
+        tasks.task(async move { membership.introduce().await });
+        Ok(())
+    }
 
-impl AdminService {
-    /// Finds a member by name or key prefix.
-    pub(crate) fn find(&self, text: &str) -> Result<Member, ClusterFailure> {
-        match self.members.find(text) {
-            Found::One(member) => Ok(*member),
-            Found::NoMatch => Err(unknown_peer(text)),
-            Found::Several => {
-                let message = format!("several keys begin with `{text}`");
-                Err(fail(
-                    FailureKind::Conflict,
-                    "ambiguous",
-                    &message,
-                    "give more of the key, or the name: vigil peers",
-                ))
-            }
+    fn status(&self, status: &mut Status) {
+        // A node that was not connected at its removal never receives the signed record, so it is not fenced.
+        if self.rows.tracker.removal_reported() && self.shared.fenced.lock().is_empty() {
+            status.warnings.push(REMOVED.to_owned());
         }
+        status.warnings.extend(self.join_state.warning.lock().clone());
+    }
+}
+
+impl Membership {
+    pub(crate) fn new(foundation: &Foundation, copies: Arc<Copies>) -> Result<Membership, RunError> {
+        let Foundation { settings, identity, store, admin, members, rows, shared, .. } = foundation;
+        let addresses = reachable(settings.peers.advertise.as_deref(), rows.listen);
+        let invites = Invites::load(&settings.data_dir)?;
+        let standing = Standing::of(identity, &members.snapshot(), settings)?;
+        let configured_secret = SharedSecret::load(&settings.join)?;
+        // A node that has left must not draw new nodes into the cluster that it now has to itself.
+        let secret = if standing == Standing::Left { None } else { configured_secret };
+        let endpoint =
+            JoinEndpoint::new(identity.clone(), members.clone(), admin.clone(), addresses.clone(), invites, secret);
+        let joining = Joining {
+            identity: identity.clone(),
+            members: members.clone(),
+            store: store.clone(),
+            transport: rows.transport.clone(),
+            running: Some(RunningNode { core: admin.core.clone(), shared: shared.clone() }),
+            data_dir: settings.data_dir.clone(),
+            busy: Default::default(),
+        };
+        Ok(Membership {
+            identity: identity.clone(),
+            members: members.clone(),
+            store: store.clone(),
+            shared: shared.clone(),
+            admin: admin.clone(),
+            rows: rows.clone(),
+            endpoint: Arc::new(endpoint),
+            join_state: Arc::default(),
+            joining: Arc::new(joining),
+            copies,
+            data_dir: settings.data_dir.clone(),
+            addresses,
+        })
     }
 
-    /// Returns the difference between this node and a peer for each log.
-    pub(crate) fn lag(&self, text: &str) -> Result<Vec<LogLag>, ClusterFailure> {
-        let node = self.find(text)?.node;
-        let heads = self.inspect(move |machine| machine.gossip().heads_of(&node));
-        let heads = heads.ok_or_else(|| fail(FailureKind::Unavailable, "busy", "the node is busy", "try again"))?;
-        Ok(self.rows.lag(&node, &heads))
+    /// Returns the endpoint that answers nodes that are not members yet.
+    pub(crate) fn endpoint(&self) -> Arc<JoinEndpoint> {
+        self.endpoint.clone()
     }
 
-    /// Returns the current cluster status.
-    pub(crate) fn cluster(&self, full: bool) -> ClusterStatus {
-        // Callers compare frontiers, so these must be fresh.
-        self.refresh();
-        self.rows.cluster(full)
-    }
-
-    /// Refreshes the snapshot of the peers; a stopping node keeps its last one.
-    fn refresh(&self) {
-        let shared = self.shared.clone();
-        self.inspect(move |machine| shared.peers.refresh(machine));
-    }
-
-    /// Runs `read` on the state machine. Returns `None` if it does not respond in time.
-    pub(super) fn inspect<T: Send + 'static>(&self, read: impl FnOnce(&Node) -> T + Send + 'static) -> Option<T> {
-        let (answer, seen) = crossbeam_channel::bounded(1);
-        let read = move |machine: &Node| drop(answer.send(read(machine)));
-        self.core.try_send(CoreMessage::Inspect(Box::new(read))).ok()?;
-        // Called from async tasks: let other tasks run meanwhile.
-        tokio::task::block_in_place(|| seen.recv_timeout(INSPECT_TIMEOUT).ok())
+    /// Whether the node has joined at its start, and has not yet received the records of its admission and of access.
+    pub(crate) fn awaits_admission(&self) -> bool {
+        self.join_state.awaits_admission.load(Ordering::Relaxed)
     }
 
     /// Creates a join ticket.
-    pub(crate) fn invite(&self, request: &InviteRequest) -> Result<Invite, ClusterFailure> {
+    pub(super) fn create_ticket(&self, request: &InviteRequest) -> Result<Invite, ClusterFailure> {
         let wrong = |message: &str, hint: &str| Err(fail(FailureKind::Invalid, "invite", message, hint));
         if !matches!(request.profile.as_str(), "full" | "edge") {
             return wrong(&format!("`{}` is not a profile", request.profile), "the profiles are full and edge");
@@ -141,7 +151,7 @@ impl AdminService {
     }
 
     /// Joins a cluster; on success the process restarts.
-    pub(crate) async fn join(&self, target: &str) -> Result<JoinStatus, ClusterFailure> {
+    pub(super) async fn join_cluster(&self, target: &str) -> Result<JoinStatus, ClusterFailure> {
         let Joined { result, restart } = self.joining.join(target).await;
         if restart {
             self.restart();
@@ -150,7 +160,7 @@ impl AdminService {
     }
 
     /// Returns whether the record of this node's admission is here. A founder needs none.
-    pub(crate) fn knows_its_admission(&self) -> bool {
+    pub(super) fn knows_its_admission(&self) -> bool {
         self.members.snapshot().member(&self.identity.log.node).is_some()
     }
 
@@ -160,7 +170,7 @@ impl AdminService {
     }
 
     /// Approves or rejects a pending node.
-    pub(crate) fn decide(&self, text: &str, approve: bool) -> Result<NodeId, ClusterFailure> {
+    pub(super) fn decide(&self, text: &str, approve: bool) -> Result<NodeId, ClusterFailure> {
         self.endpoint.decide(text, approve).map_err(|undecided| match undecided {
             Undecided::NoMatch => fail(
                 FailureKind::NotFound,
@@ -176,15 +186,15 @@ impl AdminService {
     }
 
     /// Renames a member.
-    pub(crate) async fn rename(&self, text: &str, name: String) -> Result<NodeId, ClusterFailure> {
-        let node = self.find(text)?.node;
+    pub(super) async fn rename_member(&self, text: &str, name: String) -> Result<NodeId, ClusterFailure> {
+        let node = self.members.named(text)?.node;
         self.admin.change(Op::Rename { node, name }).await?;
         Ok(node)
     }
 
     /// Removes a member permanently. Its events count up to the last block held here after the drain, but its control
     /// records only as far as they were held before.
-    pub(crate) async fn remove(
+    pub(super) async fn remove_member(
         &self,
         node: NodeId,
         reason: &str,
@@ -223,7 +233,7 @@ impl AdminService {
     }
 
     /// Removes this node from the cluster. Its data stays, and its key is set aside because a removal is permanent.
-    pub(crate) async fn leave(&self, departure: Departure) -> Result<Handover, ClusterFailure> {
+    pub(super) async fn leave_cluster(&self, departure: Departure) -> Result<Handover, ClusterFailure> {
         if self.members.snapshot().active_members().count() < 2 {
             return Err(fail(
                 FailureKind::Conflict,
@@ -266,31 +276,13 @@ impl AdminService {
             if holds || self.rows.tracker.removal_reported() {
                 return true;
             }
-            tokio::time::sleep(SYNC_EVERY).await;
+            tokio::time::sleep(LEAVE_POLL).await;
         }
         false
     }
 
-    /// Starts a sync round and waits until this node has everything that connected peers have.
-    pub(crate) async fn sync(&self, peer: Option<&str>, time_limit: Duration) -> Result<Vec<Missing>, ClusterFailure> {
-        let only = peer.map(|text| self.find(text)).transpose()?.map(|member| member.node);
-        send_to_core(&self.core, CoreMessage::Gossip(Box::new(Event::SyncNow))).await;
-        let begun = Instant::now();
-        // The state is only meaningful after a full round trip.
-        tokio::time::sleep(SYNC_ROUND.max(3 * self.rows.longest_round_trip()).min(time_limit)).await;
-        loop {
-            self.refresh();
-            let missing = self.rows.missing(only.as_ref());
-            let reachable = missing.iter().any(|one| !one.is_offline());
-            if !reachable || begun.elapsed() >= time_limit {
-                return Ok(missing);
-            }
-            tokio::time::sleep(SYNC_EVERY).await;
-        }
-    }
-
     /// Publishes this node's name and addresses unless the log already has them.
-    pub(crate) async fn introduce(&self) {
+    async fn introduce(&self) {
         let mut pause = INTRODUCE_EVERY;
         loop {
             let known = self.members.snapshot().member(&self.identity.log.node).cloned();

@@ -1,0 +1,37 @@
+//! The interface through which inputs submit events.
+
+use std::sync::Arc;
+
+use vigil_model::{Class, Hash, Records};
+use vigil_node::{Idempotent, Receipt, Refusal};
+
+use crate::Boxed;
+
+/// Options for submitting records.
+#[derive(Clone, Debug)]
+pub struct SubmitOptions {
+    /// The class of the records.
+    pub class: Class,
+    /// Do not wait for the seal interval.
+    pub seal_now: bool,
+    /// Set when the request carries an idempotency key.
+    pub idempotent: Option<Idempotent>,
+}
+
+/// Takes in events.
+pub trait IngestBackend: Send + Sync {
+    /// Submits records. Resolves when they are committed, or returns them with the reason if they are refused.
+    fn submit(&self, records: Records, options: SubmitOptions) -> Boxed<'static, Result<Receipt, (Refusal, Records)>>;
+
+    /// Returns whether records are on disk once [`Self::submit`] accepts them. False if the node syncs later
+    /// (`storage.sync: interval`): a machine crash can then still lose them, and receipts must not claim otherwise.
+    fn acknowledged_is_durable(&self) -> bool {
+        true
+    }
+
+    /// Looks up the row stored under an idempotency key.
+    fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<vigil_crdt::IdempotencyRow>, String>>;
+
+    /// Returns all sources according to the current settings.
+    fn sources(&self) -> Arc<vigil_ingest::Sources>;
+}

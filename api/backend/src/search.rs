@@ -1,0 +1,59 @@
+//! The interface through which the query front ends read events.
+
+use vigil_model::{Class, EventId, LogId};
+use vigil_query::Permission;
+
+use crate::{Boxed, Missing, QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailReceiver};
+
+/// Runs queries, looks up events and follows new ones.
+pub trait SearchBackend: Send + Sync {
+    /// Runs a query. Dropping the future cancels it.
+    fn query(&self, request: QueryRequest) -> Boxed<'static, Result<QueryAnswer, QueryFailure>>;
+
+    /// Returns a supervisor that charges `query.memory` for what a front end holds between queries.
+    fn supervise_query(&self) -> vigil_index::Supervisor {
+        vigil_index::QueryMemory::new(u64::MAX).supervise()
+    }
+
+    /// Returns one event as a row, with `_id`. Returns `None` if this node does not hold it or `permission` does not
+    /// admit it; the two must be indistinguishable (see [`vigil_index::Row::event`]). An erased event is
+    /// [`QueryFailure::Erased`] only for callers who may see its whole class, since for others it is no longer known
+    /// whether they could see it.
+    fn event(
+        &self,
+        id: EventId,
+        permission: Permission,
+    ) -> Boxed<'static, Result<Option<vigil_index::Row>, QueryFailure>> {
+        let rows = self.events(vec![id], permission);
+        Box::pin(async move { Ok(rows.await?.pop().flatten()) })
+    }
+
+    /// Like [`Self::event`], for each of these ids. Sorted ids are faster, because neighbours are read together.
+    fn events(
+        &self,
+        ids: Vec<EventId>,
+        permission: Permission,
+    ) -> Boxed<'static, Result<Vec<Option<vigil_index::Row>>, QueryFailure>>;
+
+    /// Returns an event with up to `before` preceding and `after` following events of the same class, in log order.
+    /// Returns `None` as [`Self::event`] does.
+    fn context(
+        &self,
+        id: EventId,
+        before: usize,
+        after: usize,
+        permission: Permission,
+    ) -> Boxed<'static, Result<Option<Vec<vigil_index::Row>>, QueryFailure>>;
+
+    /// Subscribes to records that become durable from now on.
+    fn tail(&self) -> TailReceiver;
+
+    /// Returns the bodies of blocks after this local sequence number, in order, up to about `bytes`. Used to resume an
+    /// interrupted tail. Empty if there are none.
+    fn batches_after(&self, local_seq: u64, bytes: usize) -> Boxed<'static, Result<Vec<TailBatch>, QueryFailure>>;
+
+    /// Returns what is missing from these blocks of a log because this node has deleted their bodies of `class`.
+    fn deleted_within(&self, _log: &LogId, _class: Class, _seqs: std::ops::Range<u64>) -> Option<Missing> {
+        None
+    }
+}

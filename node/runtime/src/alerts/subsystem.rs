@@ -1,0 +1,103 @@
+//! The alerts subsystem: follows the rules, and runs detection.
+
+use std::sync::Arc;
+use std::thread::JoinHandle;
+
+use crossbeam_channel::{Receiver, bounded};
+use parking_lot::Mutex;
+use tokio::sync::broadcast;
+use vigil_backend::Status;
+
+use super::detection::{self, Call, DetectionContext, IncidentService};
+use super::rules::{self, Rules};
+use super::state::AlertState;
+use crate::RunError;
+use crate::monitoring::metrics;
+use crate::search::queries::Queries;
+use crate::subsystem::{Foundation, Subsystem, Tasks};
+use crate::threads::spawn;
+
+/// Capacity of the detection queue, which holds API requests and notification outcomes.
+const CALL_QUEUE: usize = 1_024;
+/// Number of incident changes that a subscriber may lag behind before it skips some.
+const CHANGES_QUEUE: usize = 1_024;
+
+pub(crate) struct Alerts {
+    context: DetectionContext,
+    /// The thread takes it, so that calls fail once the thread has ended.
+    calls: Option<Receiver<Call>>,
+    thread: Mutex<Option<JoinHandle<()>>>,
+}
+
+impl Alerts {
+    /// `begins_after` is the local sequence number at which this process started.
+    pub(crate) fn new(foundation: &Foundation, queries: Arc<Queries>, rules: Arc<Rules>, begins_after: u64) -> Alerts {
+        let (call_sender, call_receiver) = bounded(CALL_QUEUE);
+        let context = DetectionContext {
+            log: foundation.identity.log,
+            store: foundation.store.clone(),
+            admin: foundation.admin.clone(),
+            members: foundation.members.clone(),
+            rows: foundation.rows.clone(),
+            shared: foundation.shared.clone(),
+            state: Arc::default(),
+            queries,
+            rules,
+            calls: call_sender,
+            changes: broadcast::Sender::new(CHANGES_QUEUE),
+            begins_after,
+            data_dir: foundation.settings.data_dir.clone(),
+            window_bytes: foundation.settings.rules_memory as usize,
+        };
+        Alerts { context, calls: Some(call_receiver), thread: Mutex::default() }
+    }
+
+    pub(crate) fn state(&self) -> Arc<AlertState> {
+        self.context.state.clone()
+    }
+
+    /// Returns the service that answers requests about incidents and silences.
+    pub(crate) fn incident_service(&self) -> IncidentService {
+        let DetectionContext { admin, state, calls, changes, .. } = &self.context;
+        IncidentService { admin: admin.clone(), state: state.clone(), calls: calls.clone(), changes: changes.clone() }
+    }
+}
+
+impl Subsystem for Alerts {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        let Some(calls) = self.calls.take() else { return Ok(()) };
+        tasks.task(rules::follow(Arc::downgrade(&self.context.rules)));
+        let context = self.context.clone();
+        *self.thread.get_mut() = Some(spawn("vigil-detect", move || detection::work(&context, &calls))?);
+        Ok(())
+    }
+
+    /// Waits for detection, because it has final records to write to the log.
+    fn stop(&self) {
+        let Some(thread) = self.thread.lock().take() else { return };
+        // The thread may have ended already.
+        let _ = self.context.calls.send(Call::Stop);
+        if thread.join().is_err() {
+            tracing::error!("detection panicked during shutdown");
+        }
+    }
+
+    fn status(&self, status: &mut Status) {
+        let overflow = &self.context.state.overflow;
+        status.warnings.extend(overflow.warnings());
+        let held = overflow.held();
+        status.resources.window_bytes = held.window_bytes as u64;
+        status.resources.window_bytes_limit = self.context.window_bytes as u64;
+        status.resources.findings = held.findings as u64;
+        status.resources.incidents = held.incidents as u64;
+    }
+
+    fn metrics(&self, out: &mut String) {
+        let DetectionContext { rules, state, members, .. } = &self.context;
+        rules.render(out);
+        state.overflow.render(out);
+        let problems = state.member_problems.lock().clone();
+        let named = problems.iter().map(|(node, problem)| (members.name(node), problem.rule()));
+        metrics::put_member_problems(out, &named.collect());
+    }
+}

@@ -1,0 +1,34 @@
+//! The cold storage subsystem: starts the worker that uploads and removes objects.
+
+use std::sync::Arc;
+
+use vigil_backend::Status;
+use vigil_model::Timestamp;
+
+use super::{ColdStorage, ColdStorageWorker};
+use crate::RunError;
+use crate::subsystem::{Subsystem, Tasks};
+
+pub(crate) struct ColdStorageSubsystem {
+    pub(crate) cold_storage: Arc<ColdStorage>,
+    /// The newest seal time in the headers when the store was opened.
+    pub(crate) last_sealed: Option<Timestamp>,
+}
+
+impl Subsystem for ColdStorageSubsystem {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        let worker = ColdStorageWorker::new(self.cold_storage.clone(), self.last_sealed);
+        tasks.thread("vigil-archive", move || worker.work())
+    }
+
+    fn status(&self, status: &mut Status) {
+        let warning = self.cold_storage.warning();
+        if !warning.is_empty() {
+            status.warnings.push(warning);
+        }
+    }
+
+    fn metrics(&self, out: &mut String) {
+        self.cold_storage.render(out);
+    }
+}

@@ -1,0 +1,104 @@
+//! The erasure subsystem: serves requests, and keeps erased events from being shown after a start or a restore.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use crossbeam_channel::Sender;
+use vigil_backend::{
+    Access, Boxed, ClusterFailure, ErasureBackend, ErasureOrder, ErasureStarted, ErasureStatus, QueryFailure, Status,
+};
+use vigil_crdt::LogStore;
+use vigil_model::EventId;
+
+use super::requests::{Privacy, serve_searches, watch_late_events};
+use super::restore_marker::clear_when_synced;
+use super::restored_erasures;
+use super::startup_barrier::release_when_synced;
+use crate::RunError;
+use crate::backend::{blocking, flat, spawned};
+use crate::engine::message::CoreMessage;
+use crate::indexing::memory_buffer::MemoryBuffer;
+use crate::membership::identity::Identity;
+use crate::membership::members::Members;
+use crate::replication::peer_status::PeerRows;
+use crate::search::queries::Queries;
+use crate::shared::Shared;
+use crate::subsystem::{Foundation, Subsystem, Tasks};
+
+#[derive(Clone)]
+pub(crate) struct ErasureSubsystem {
+    pub(super) privacy: Arc<Privacy>,
+    pub(super) identity: Arc<Identity>,
+    pub(super) store: Arc<dyn LogStore>,
+    pub(super) buffer: Arc<MemoryBuffer>,
+    pub(super) core: Sender<CoreMessage>,
+    pub(super) shared: Arc<Shared>,
+    pub(super) data_dir: PathBuf,
+    members: Arc<Members>,
+    rows: Arc<PeerRows>,
+    queries: Arc<Queries>,
+}
+
+impl ErasureSubsystem {
+    pub(crate) fn new(foundation: &Foundation, privacy: Arc<Privacy>, queries: Arc<Queries>) -> ErasureSubsystem {
+        ErasureSubsystem {
+            privacy,
+            identity: foundation.identity.clone(),
+            store: foundation.store.clone(),
+            buffer: queries.buffer.clone(),
+            core: foundation.admin.core.clone(),
+            shared: foundation.shared.clone(),
+            data_dir: foundation.settings.data_dir.clone(),
+            members: foundation.members.clone(),
+            rows: foundation.rows.clone(),
+            queries,
+        }
+    }
+}
+
+impl Subsystem for ErasureSubsystem {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        tasks.task(watch_late_events(Arc::downgrade(&self.privacy)));
+        tasks.task(serve_searches(Arc::downgrade(&self.privacy)));
+        // The erasures that came with a restored backup are hidden before the barrier can let a query through.
+        tasks.runtime.block_on(restored_erasures::apply(self))?;
+        tasks.task(clear_when_synced(self.shared.clone(), self.rows.clone()));
+        let erasure_mask = self.privacy.erasure_mask.clone();
+        tasks.task(release_when_synced(self.shared.clone(), self.members.clone(), self.rows.clone(), erasure_mask));
+        Ok(())
+    }
+
+    fn status(&self, status: &mut Status) {
+        status.warnings.extend(self.privacy.warnings());
+        if let Some(until) = self.rows.restored() {
+            status.warnings.push(format!(
+                "restored from a backup: events that were erased after {until} may be shown until this node syncs \
+                 with a member"
+            ));
+        }
+    }
+}
+
+impl ErasureBackend for ErasureSubsystem {
+    fn held(&self, ids: Vec<EventId>) -> Boxed<'static, Result<u64, QueryFailure>> {
+        let (privacy, source) = (self.privacy.clone(), self.queries.source());
+        Box::pin(async move {
+            let held = blocking(move || privacy.held(&source, &ids)).await.map_err(QueryFailure::Failed)?;
+            held.map_err(|error| QueryFailure::Failed(error.to_string()))
+        })
+    }
+
+    fn erase(&self, order: ErasureOrder, _: Access) -> Boxed<'static, Result<ErasureStarted, ClusterFailure>> {
+        let privacy = self.privacy.clone();
+        // Spawned so that a client disconnect does not leave a request half written.
+        Box::pin(async move { flat(spawned(async move { privacy.erase(order).await }).await) })
+    }
+
+    fn has_deleted(&self, query: &vigil_backend::LateOrder) -> bool {
+        self.privacy.has_deleted(query)
+    }
+
+    fn erasures(&self, prefix: &str) -> Vec<ErasureStatus> {
+        self.privacy.erasures(prefix)
+    }
+}

@@ -1,0 +1,46 @@
+//! What the inputs and their reloading report in the node's status.
+//!
+//! The inputs open after all other subsystems and close before them, together with the HTTP server.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use parking_lot::Mutex;
+use vigil_backend::{CertificateStatus, Status};
+
+use super::NEEDS_RESTART;
+use crate::monitoring::metrics;
+use crate::subsystem::Subsystem;
+
+#[derive(Default)]
+pub(crate) struct InputState {
+    /// Why changed settings were not applied; empty if they were.
+    pub(super) settings_problem: Mutex<String>,
+    /// The settings files have changes that only a restart applies.
+    pub(super) needs_restart: AtomicBool,
+    /// The certificates that listeners present.
+    pub(super) certificates: Mutex<Vec<CertificateStatus>>,
+    /// The settings file that takes precedence.
+    pub(super) config_file: Mutex<Option<PathBuf>>,
+}
+
+impl Subsystem for Arc<InputState> {
+    fn status(&self, status: &mut Status) {
+        let why = self.settings_problem.lock().clone();
+        if !why.is_empty() {
+            let problem = format!("the settings were not reloaded, the previous ones stay in force: {why}");
+            status.warnings.push(problem.clone());
+            status.settings_problem = Some(problem);
+        }
+        if self.needs_restart.load(Ordering::Relaxed) {
+            status.warnings.push(NEEDS_RESTART.to_owned());
+        }
+        status.certificates.clone_from(&self.certificates.lock());
+        status.config_file = self.config_file.lock().as_ref().map(|file| file.display().to_string());
+    }
+
+    fn metrics(&self, out: &mut String) {
+        metrics::put_certificates(out, &self.certificates.lock());
+    }
+}

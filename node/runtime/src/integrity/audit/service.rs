@@ -1,0 +1,49 @@
+//! The verification subsystem: starts the threads that check and repair, and serves API requests to verify.
+
+use std::sync::Arc;
+
+use vigil_backend::{Access, Boxed, ClusterFailure, VerifyBackend, VerifyRequest, VerifyStatus};
+
+use super::Auditor;
+use crate::RunError;
+use crate::backend::{blocking, flat};
+use crate::subsystem::{Subsystem, Tasks};
+
+#[derive(Clone)]
+pub(crate) struct Verifier {
+    pub(crate) auditor: Arc<Auditor>,
+}
+
+impl Subsystem for Verifier {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        let scrub = self.auditor.load_scrub();
+        let checker = self.auditor.clone();
+        tasks.thread("vigil-audit", move || checker.check(scrub))?;
+        let repairer = self.auditor.clone();
+        tasks.thread("vigil-repair", move || repairer.repair())
+    }
+
+    fn metrics(&self, out: &mut String) {
+        self.auditor.tracker.render(out);
+    }
+}
+
+impl VerifyBackend for Verifier {
+    fn verification(&self) -> VerifyStatus {
+        self.auditor.tracker.status()
+    }
+
+    fn verify(&self, request: VerifyRequest, _: Access) -> Boxed<'static, Result<VerifyStatus, ClusterFailure>> {
+        let (audit, store) = (self.auditor.tracker.clone(), self.auditor.store.clone());
+        if request.log.is_empty() && !request.resume {
+            audit.request_file_scan();
+        }
+        let start = move || audit.verification.start(&*store, &request).map(|()| audit.status());
+        Box::pin(async move { flat(blocking(start).await) })
+    }
+
+    fn stop_verification(&self) -> Boxed<'static, Result<VerifyStatus, ClusterFailure>> {
+        let audit = self.auditor.tracker.clone();
+        Box::pin(async move { flat(blocking(move || audit.verification.stop().map(|()| audit.status())).await) })
+    }
+}

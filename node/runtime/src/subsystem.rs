@@ -1,0 +1,72 @@
+//! The interface that every subsystem has towards the node, and what the node gives it to start with.
+//!
+//! `subsystems.rs` lists them. A subsystem that answers requests also implements its own trait of `vigil_backend`.
+
+use std::sync::Arc;
+use std::thread::JoinHandle;
+
+use tokio::runtime::Handle;
+use vigil_backend::Status;
+use vigil_crdt::LogStore;
+use vigil_settings::Settings;
+
+use crate::RunError;
+use crate::membership::changes::Admin;
+use crate::membership::identity::Identity;
+use crate::membership::members::Members;
+use crate::replication::peer_status::PeerRows;
+use crate::shared::Shared;
+use crate::threads::spawn;
+
+/// A part of the node with its own state and background work.
+pub(crate) trait Subsystem: Send + Sync {
+    /// Starts its threads and tasks. The log accepts writes already, and no request is served yet.
+    fn start(&mut self, _tasks: &mut Tasks) -> Result<(), RunError> {
+        Ok(())
+    }
+
+    /// Finishes what must be written before the log closes. Work that only has to end needs nothing here: threads
+    /// watch [`Shared::is_stopping`] and are joined later, and tasks are dropped.
+    fn stop(&self) {}
+
+    /// Adds its fields and warnings to the node's status.
+    fn status(&self, _status: &mut Status) {}
+
+    /// Adds its metrics.
+    fn metrics(&self, _out: &mut String) {}
+}
+
+/// What exists before any subsystem. A constructor borrows it and keeps only the parts that it needs.
+pub(crate) struct Foundation {
+    pub(crate) settings: Settings,
+    pub(crate) identity: Arc<Identity>,
+    /// Reads the logs.
+    pub(crate) store: Arc<dyn LogStore>,
+    /// Writes to this node's log.
+    pub(crate) admin: Admin,
+    /// The current control state.
+    pub(crate) members: Arc<Members>,
+    /// What the peers hold, and which of them are connected.
+    pub(crate) rows: Arc<PeerRows>,
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) runtime: Handle,
+}
+
+/// Starts background work, and remembers the threads for the shutdown.
+pub(crate) struct Tasks {
+    pub(crate) runtime: Handle,
+    pub(crate) threads: Vec<JoinHandle<()>>,
+}
+
+impl Tasks {
+    /// Starts a thread. It must end by itself once the node is stopping, because the shutdown waits for it.
+    pub(crate) fn thread(&mut self, name: &str, work: impl FnOnce() + Send + 'static) -> Result<(), RunError> {
+        self.threads.push(spawn(name, work)?);
+        Ok(())
+    }
+
+    /// Starts a task, which is dropped at the shutdown.
+    pub(crate) fn task(&self, work: impl Future<Output = ()> + Send + 'static) {
+        self.runtime.spawn(work);
+    }
+}

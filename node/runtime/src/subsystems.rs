@@ -1,0 +1,188 @@
+//! Constructs the subsystems, each from what it needs, and lists them in the order in which they start.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::time::Instant;
+
+use crossbeam_channel::Receiver;
+use tokio::sync::{Semaphore, broadcast};
+use vigil_backend::TailBatch;
+use vigil_crdt::Recovered;
+use vigil_crdt::audit::Damage;
+use vigil_crdt_rocksdb::RocksStore;
+use vigil_model::cipher::Cipher;
+
+use crate::RunError;
+use crate::access::service::AccessService;
+use crate::alerts::rules::Rules;
+use crate::alerts::state::AlertState;
+use crate::alerts::subsystem::Alerts;
+use crate::backend::LiveNode;
+use crate::backup::service::BackupService;
+use crate::cold_storage::subsystem::ColdStorageSubsystem;
+use crate::cold_storage::{ColdStorage, ColdStorageService};
+use crate::encryption::{BodyEncryptor, Encryption};
+use crate::engine::ingest::Ingest;
+use crate::erasure::requests::Privacy;
+use crate::erasure::service::ErasureSubsystem;
+use crate::erasure::worker::ErasureContext;
+use crate::indexing::follower::Published;
+use crate::indexing::memory_buffer::MemoryBuffer;
+use crate::inputs::InputState;
+use crate::integrity::audit::{Auditor, HeaderFetcher, Verifier};
+use crate::integrity::evidence::EvidenceService;
+use crate::membership::service::Membership;
+use crate::monitoring::health::Problem;
+use crate::os::clock;
+use crate::rebuild::Refill;
+use crate::replication::copies::Copies;
+use crate::replication::service::Replication;
+use crate::retention::sealed;
+use crate::retention::service::Retention;
+use crate::search::first_pages::FirstPages;
+use crate::search::pool::Pool;
+use crate::search::queries::Queries;
+use crate::search::query_metrics::Tally;
+use crate::search::service::SearchService;
+use crate::search::unindexed::Unindexed;
+use crate::subsystem::{Foundation, Subsystem};
+use crate::web::Web;
+
+/// What only some subsystems need of the opened store and of the engine.
+pub(super) struct Parts {
+    pub(super) recovered: Recovered,
+    /// See [`crate::open::Opened::lost_end`].
+    pub(super) lost_end: String,
+    pub(super) rocks: Arc<RocksStore>,
+    pub(super) damage_reports: Receiver<Damage>,
+    pub(super) cipher: Option<Arc<dyn Cipher>>,
+    pub(super) encryptor: Option<BodyEncryptor>,
+    pub(super) buffer: Arc<MemoryBuffer>,
+    pub(super) index: Arc<Published>,
+    pub(super) live: broadcast::Sender<TailBatch>,
+    pub(super) erasing: ErasureContext,
+    pub(super) copies: Arc<Copies>,
+    pub(super) cold_storage: Arc<ColdStorage>,
+}
+
+/// The subsystems, before they start.
+pub(super) struct Assembled {
+    pub(super) node: LiveNode,
+    /// The inputs report here once they are open.
+    pub(super) input_state: Arc<InputState>,
+    /// The inputs also reload the receivers and routes.
+    pub(super) alert_state: Arc<AlertState>,
+}
+
+/// Constructs all subsystems. Call it before the core thread runs, so that they see every change that it makes.
+pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assembled, RunError> {
+    let last_sealed = parts.recovered.heads.iter().map(sealed).max();
+    let queries = queries(foundation, &parts)?;
+    let verifier = verifier(foundation, &parts);
+    let privacy = Privacy::new(foundation, &queries, &parts.erasing, parts.cipher.clone());
+    let rules = Rules::new(foundation.members.clone(), foundation.admin.clone());
+
+    let access = AccessService::new(foundation);
+    let alerts = Alerts::new(foundation, queries.clone(), rules.clone(), parts.recovered.local_seq);
+    let backups = BackupService::new(foundation, parts.cold_storage.clone());
+    let cold_storage = ColdStorageSubsystem { cold_storage: parts.cold_storage.clone(), last_sealed };
+    let encryption = Encryption::new(foundation.shared.clone(), parts.cipher.is_some(), parts.encryptor);
+    let erasure = ErasureSubsystem::new(foundation, privacy, queries.clone());
+    let evidence = EvidenceService::new(foundation);
+    let input_state = Arc::new(InputState::default());
+    let membership = Membership::new(foundation, parts.copies.clone())?;
+    let refill = Refill::new(foundation, verifier.auditor.tracker.clone(), parts.rocks.options().clone());
+    let replication = Replication::new(foundation, parts.copies);
+    let retention = Retention::new(foundation, last_sealed);
+    let search = SearchService { queries: queries.clone(), live: parts.live };
+
+    let alert_state = alerts.state();
+    let incident_service = Arc::new(alerts.incident_service());
+    let web = Web::new(foundation, queries, alert_state.clone(), evidence.clone());
+
+    // They start in this order, and stop in the opposite one.
+    let subsystems: Vec<Box<dyn Subsystem>> = vec![
+        Box::new(search.clone()),
+        Box::new(access.clone()),
+        Box::new(retention.clone()),
+        Box::new(cold_storage),
+        // Before erasure, which lets queries through: results must know what a rebuild has not got back.
+        Box::new(refill),
+        Box::new(verifier.clone()),
+        Box::new(alerts),
+        Box::new(encryption),
+        // Its start imports the erasures of a restored backup, and fails if it cannot. What follows writes records
+        // or backups, which a node that is not going to serve should not leave behind.
+        Box::new(erasure.clone()),
+        Box::new(evidence.clone()),
+        Box::new(replication.clone()),
+        Box::new(membership.clone()),
+        Box::new(backups.clone()),
+        Box::new(input_state.clone()),
+    ];
+    let node = LiveNode {
+        store: foundation.store.clone(),
+        buffer: parts.buffer,
+        shared: foundation.shared.clone(),
+        identity: foundation.identity.clone(),
+        settings: foundation.settings.clone(),
+        recovered: parts.recovered,
+        started: (clock::now(), Instant::now()),
+        subsystems,
+        ingest: Ingest::new(foundation),
+        search,
+        replication,
+        membership,
+        erasure,
+        access,
+        verifier,
+        evidence,
+        retention,
+        backups: Arc::new(backups),
+        cold_storage: Arc::new(ColdStorageService(parts.cold_storage)),
+        incident_service,
+        rules,
+        web,
+    };
+    Ok(Assembled { node, input_state, alert_state })
+}
+
+fn queries(foundation: &Foundation, parts: &Parts) -> Result<Arc<Queries>, RunError> {
+    let Foundation { settings, identity, store, shared, .. } = foundation;
+    Ok(Arc::new(Queries {
+        pool: Pool::start(settings.query.threads)?,
+        store: store.clone(),
+        buffer: parts.buffer.clone(),
+        index: parts.index.clone(),
+        unindexed: Unindexed::default(),
+        first_pages: FirstPages::default(),
+        erasure_mask: parts.erasing.erasure_mask.clone(),
+        members: foundation.members.clone(),
+        rows: foundation.rows.clone(),
+        shared: shared.clone(),
+        cold_storage: parts.cold_storage.clone(),
+        node: identity.log.node,
+        limits: settings.query.clone(),
+        memory: crate::search::queries::memory_budget(&settings.query),
+        permits: Arc::new(Semaphore::new(settings.query.concurrency)),
+        waiting: AtomicUsize::new(0),
+        tally: Tally::default(),
+    }))
+}
+
+fn verifier(foundation: &Foundation, parts: &Parts) -> Verifier {
+    let headers = HeaderFetcher { transport: foundation.rows.transport.clone(), runtime: foundation.runtime.clone() };
+    let auditor = Auditor::new(
+        &foundation.settings,
+        parts.rocks.clone(),
+        headers,
+        foundation.shared.clone(),
+        foundation.admin.core.clone(),
+        parts.damage_reports.clone(),
+    );
+    if !parts.lost_end.is_empty() {
+        let problem = Problem::warning(&parts.lost_end, "check the disk; a restart ends this warning");
+        *auditor.tracker.lost_end.lock() = Some(problem);
+    }
+    Verifier { auditor: Arc::new(auditor) }
+}
