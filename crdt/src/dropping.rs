@@ -31,8 +31,11 @@ impl State {
         let bare = |state: &State| {
             let mut state = state.clone();
             for (number, row) in &mut state.logs {
-                (row.dropped, row.records) = Default::default();
-                row.missing = if touched(number) { Default::default() } else { std::mem::take(&mut row.missing) };
+                row.dropped = Default::default();
+                row.records = Default::default();
+                if touched(number) {
+                    row.missing = Default::default();
+                }
             }
             state
         };

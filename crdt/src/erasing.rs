@@ -22,12 +22,14 @@ impl<E: Engine> KeyedStore<E> {
         if destroyed == 0 {
             return Ok(0);
         }
+        // A pack has no place for holes, and would keep a second copy of the records.
         self.split_pack(BodyRef { block, class }, 1)?;
         let row = self.state.read().logs.get(&block.log).cloned();
         let mut row = row.expect("a body that is held is of a log that is known");
         row.uncount(class, block.seq, destroyed);
         let encoded = self.encode(class, &left, &salts);
         let mark = rows::erased_key(block.log, class);
+        // One write, so that the log's record count and the body agree after a crash.
         let ops = [
             Op::put(Table::Meta, mark.clone(), rows::put_erased(&mark)),
             Op::put(Table::Frontier, rows::log_key(block.log), rows::put_log(block.log, &row)),

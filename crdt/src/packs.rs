@@ -72,7 +72,7 @@ impl<'a> StoredPack<'a> {
     pub(crate) fn parse(first: BodyRef, row: &'a [u8]) -> Result<StoredPack<'a>, BlockError> {
         let mut reader = Reader(row);
         let front = Front::parse(&mut reader)?;
-        if (front.version, front.class) != (PACK, first.class) {
+        if front.version != PACK || front.class != first.class {
             return Err(BlockError::damaged(format!("its pack at seq {} is gone", first.block.seq)));
         }
         let count = usize::from(reader.u16().ok_or_else(cut_off)?);
@@ -111,7 +111,12 @@ impl<'a> StoredPack<'a> {
 
 /// Whether one pack can hold these records and bytes, in blocks from `seqs.start` to `seqs.end` inclusive.
 fn fits(seqs: Range<u64>, records: usize, bytes: usize) -> bool {
-    seqs.end - seqs.start < PACK_BLOCKS_MAX && records <= PACK_RECORDS_MAX && bytes <= PACK_BYTES_MAX
+    seqs.end - seqs.start < PACK_BLOCKS_MAX && fits_size(records, bytes)
+}
+
+/// Whether one pack can hold these records and bytes.
+fn fits_size(records: usize, bytes: usize) -> bool {
+    records <= PACK_RECORDS_MAX && bytes <= PACK_BYTES_MAX
 }
 
 /// Encodes a pack of two or more bodies, and checks that it decodes to them: it will be their only copy.
@@ -147,7 +152,8 @@ fn rows_of(of: BodyRef, bodies: &[PlainBody], codec: &'static dyn Codec) -> Vec<
 fn encode_single(class: Class, body: &PlainBody, codec: &'static dyn Codec) -> Vec<u8> {
     let encode = |layout| stored::encode(class, &body.records, &body.seed.into(), layout, codec).0;
     let is_exact = |row: &Vec<u8>| stored::decode(class, row, codec).is_ok_and(|(_, records)| records == body.records);
-    Some(encode(Layout::Any)).filter(is_exact).unwrap_or_else(|| encode(Layout::Frames))
+    let row = encode(Layout::Any);
+    if is_exact(&row) { row } else { encode(Layout::Frames) }
 }
 
 pub(crate) fn at_seq(of: BodyRef, seq: u64) -> BodyRef {
@@ -167,24 +173,67 @@ pub(crate) fn split<E: Engine>(
 ) -> Result<Vec<Op<'static>>, EngineError> {
     let rewrite = |seq, row| Op::rewrite(Table::Body(at.class), rows::block_key(at_seq(at, seq).block), row);
     let Some(first) = nearest_pack(engine, at)? else { return Ok(Vec::new()) };
-    let side = |seq: u64| (seq >= at.block.seq, seq >= at.block.seq + apart);
-    let decode = |row: &[u8]| {
+    let cut = Cut { seq: at.block.seq, apart };
+    let bodies_to_rewrite = |row: &[u8]| {
         let pack = StoredPack::parse(first, row)?;
-        let is_on_one_side = pack.members.iter().all(|member| side(member.seq) == side(first.block.seq));
+        let is_on_one_side = pack.members.iter().all(|member| cut.side(member.seq) == cut.side(first.block.seq));
         if is_on_one_side { Ok(Vec::new()) } else { pack.bodies(codec) }
     };
-    let bodies = match read_row(engine, first, decode)? {
-        Some(Ok(bodies)) => bodies,
-        // The caller replaces or keeps this row itself.
-        _ if first == at => Vec::new(),
-        _ => return Ok(vec![rewrite(first.block.seq, vec![STUB, 0])]),
+    let Some(Ok(bodies)) = read_row(engine, first, bodies_to_rewrite)? else {
+        if first == at {
+            // The caller replaces or keeps this row itself.
+            return Ok(Vec::new());
+        }
+        // A stub that points to itself keeps the key, and reads as damaged.
+        return Ok(vec![rewrite(first.block.seq, vec![STUB, 0])]);
     };
-    // The parts around a single body double in size with their distance from it. Otherwise erasing from one member
-    // after another would encode the rest of the pack each time.
-    let part = |seq: u64| (side(seq), (seq ^ at.block.seq).checked_ilog2().filter(|_| apart > 0));
-    let runs = bodies.chunk_by(|a, b| part(a.seq) == part(b.seq));
-    let rows = runs.flat_map(|run| run.iter().zip(rows_of(at, run, codec)));
-    Ok(rows.map(|(body, row)| rewrite(body.seq, row)).collect())
+    let mut ops = Vec::new();
+    for part in bodies.chunk_by(|a, b| cut.keeps_together(a.seq, b.seq)) {
+        for (body, row) in part.iter().zip(rows_of(at, part, codec)) {
+            ops.push(rewrite(body.seq, row));
+        }
+    }
+    Ok(ops)
+}
+
+/// Where a pack is split: before and after the `apart` blocks from `seq` on.
+#[derive(Clone, Copy)]
+struct Cut {
+    seq: u64,
+    apart: u64,
+}
+
+#[derive(PartialEq, Eq)]
+enum Side {
+    Before,
+    Within,
+    After,
+}
+
+impl Cut {
+    fn side(self, seq: u64) -> Side {
+        if seq < self.seq {
+            Side::Before
+        } else if seq < self.seq + self.apart {
+            Side::Within
+        } else {
+            Side::After
+        }
+    }
+
+    /// Whether two members stay in one pack.
+    fn keeps_together(self, a: u64, b: u64) -> bool {
+        if self.side(a) != self.side(b) {
+            return false;
+        }
+        if self.apart == 0 {
+            return true;
+        }
+        // The parts around a single body double in size with their distance from it. Otherwise erasing from one member
+        // after another would encode the rest of the pack each time.
+        let highest_differing_bit = |seq: u64| (seq ^ self.seq).checked_ilog2();
+        highest_differing_bit(a) == highest_differing_bit(b)
+    }
 }
 
 /// Returns the pack, intact or not, that may hold the body `at`: the nearest one with no single body after it.

@@ -30,6 +30,7 @@ impl<E: Engine> KeyedStore<E> {
         let seqs = within_limit(&before, ranges::clip(seqs, 0..row.chain.next_seq()));
         let new = ranges::subtract(&seqs, &before.ranges());
 
+        // Only bodies that were not deleted before are counted and removed, so repeating a retirement is harmless.
         let mut dropped = before.clone();
         for seq in new.iter().flat_map(Clone::clone) {
             self.account_for(&mut row, BodyRef { block: BlockRef { log: number, seq }, class }, &mut dropped);
@@ -72,12 +73,15 @@ fn within_limit(dropped: &Dropped, mut seqs: Ranges) -> Ranges {
     let mut room = DROPPED_RANGES_MAX.saturating_sub(dropped.above.len());
     seqs.retain(|range| {
         let with_neighbours = range.start.saturating_sub(1)..range.end + 1;
-        if range.start == 0 || dropped.touches(&with_neighbours) {
+        let adds_a_range = range.start > 0 && !dropped.touches(&with_neighbours);
+        if !adds_a_range {
             return true;
         }
-        let fits = room > 0;
-        room = room.saturating_sub(1);
-        fits
+        if room == 0 {
+            return false;
+        }
+        room -= 1;
+        true
     });
     seqs
 }

@@ -56,8 +56,9 @@ impl Dropping {
     fn record_usage(&mut self, used: u64) -> bool {
         let Some(max) = self.max_disk else { return false };
         let (high, low) = (max / 10 * HIGH_TENTHS, max / 10 * LOW_TENTHS);
-        let begins = if self.wanted > 0 { low } else { high };
-        self.wanted = if used > begins { used - low } else { 0 };
+        // Once dropping has begun, it goes on down to the low watermark.
+        let threshold = if self.wanted > 0 { low } else { high };
+        self.wanted = if used > threshold { used - low } else { 0 };
         self.wanted > 0
     }
 }
@@ -65,10 +66,10 @@ impl Dropping {
 impl Node {
     pub(crate) fn space_checked(&mut self, room: Result<(), String>, used: u64, effects: &mut Effects) {
         self.space.answered(room, self.clock.elapsed());
-        let rested = self.dropping.wanted == 0;
-        let pressed = self.dropping.record_usage(used);
-        self.space.press(pressed);
-        if pressed && rested {
+        let was_idle = self.dropping.wanted == 0;
+        let must_drop = self.dropping.record_usage(used);
+        self.space.press(must_drop);
+        if must_drop && was_idle {
             // Ask peers first and wait for the next check, so that the oldest data is dropped, not whatever is already
             // confirmed.
             self.ask_who_holds();

@@ -30,7 +30,7 @@ use crate::logs::Placement;
 use crate::node::Node;
 use crate::stop::Phase;
 use postponed::Postponed;
-use receipts::Counts;
+use receipts::{Counts, UnwrittenReceipt};
 
 /// Milliseconds between checks whether everything that precedes a request has arrived.
 const EARLY_MS: u64 = 1_000;
@@ -59,8 +59,8 @@ pub(crate) struct Erasing {
     round: Option<Round>,
     /// Requests that could not be finished. Each is retried later without blocking the others.
     postponed: Postponed,
-    /// Finished requests without a durable receipt yet, and when to write or rewrite it.
-    unwritten_receipts: BTreeMap<RequestId, (Counts, Elapsed)>,
+    /// Finished requests without a durable receipt yet.
+    unwritten_receipts: BTreeMap<RequestId, UnwrittenReceipt>,
 }
 
 /// The key of a body, in the sort order used by requests.
@@ -73,14 +73,39 @@ struct Round {
     requests: Vec<RequestId>,
     /// The last processed body of the first request.
     after: Option<Body>,
-    /// Number of events in the batch that the shell is working on.
-    batch_len: Option<u64>,
+    step: Step,
     counts: BTreeMap<RequestId, Counts>,
     /// Blocks that may have contained bytes of the events.
     ranges: BTreeMap<(LogId, Class), Range<u64>>,
-    purging: bool,
     /// Requests with events in a damaged body, whose content is unknown until it is fetched again.
     damaged: BTreeSet<RequestId>,
+}
+
+/// What the shell is doing for a round.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Step {
+    /// Nothing, so the next step can start.
+    #[default]
+    Idle,
+    /// It destroys a batch with this number of events.
+    Destroying { events: u64 },
+    /// It purges the files. This is the last step.
+    Purging,
+}
+
+impl Round {
+    /// Moves on to the next request.
+    fn leave_request(&mut self) {
+        self.requests.remove(0);
+        self.after = None;
+    }
+
+    /// Includes a block in the purge at the end of the round.
+    fn include_in_purge(&mut self, log: LogId, class: Class, seq: u64) {
+        let range = self.ranges.entry((log, class)).or_insert(seq..seq + 1);
+        range.start = range.start.min(seq);
+        range.end = range.end.max(seq + 1);
+    }
 }
 
 impl Erasing {
@@ -112,12 +137,16 @@ impl Erasing {
 /// Whether this key's epochs branch: two continue the same epoch, or one continues an epoch that later grew. Then some
 /// were written by a clone of the data directory or by the original of a backup.
 fn has_other_copy(node: &NodeId, durable: &Recovered) -> bool {
-    let own = || durable.heads.iter().filter(|head| head.log.node == *node);
-    let mut named = BTreeSet::new();
-    own().filter_map(|head| head.previous_epoch).any(|before| {
-        let went_on = own().any(|head| head.log.epoch == before.epoch && head.seq > before.seq);
-        !named.insert(before.epoch) || went_on
-    })
+    let own_heads = || durable.heads.iter().filter(|head| head.log.node == *node);
+    let mut continued = BTreeSet::new();
+    for previous in own_heads().filter_map(|head| head.previous_epoch) {
+        let is_continued_twice = !continued.insert(previous.epoch);
+        let grew_later = own_heads().any(|head| head.log.epoch == previous.epoch && head.seq > previous.seq);
+        if is_continued_twice || grew_later {
+            return true;
+        }
+    }
+    false
 }
 
 impl Node {
@@ -125,12 +154,18 @@ impl Node {
     /// accounted for, and those that it is processing again. A restored node receives its own old receipts although it
     /// has the events again.
     pub fn open_erasures(&self) -> BTreeMap<RequestId, u64> {
-        let (erasures, me) = (self.control.erasures(), self.log().node);
-        let accounted = |id: &RequestId| erasures.receipts(id).get(&me).map_or(0, Receipt::accounted);
-        let events = |id: &RequestId| erasures.request(id).map_or(0, |request| request.events());
-        let all = erasures.requests().map(|(id, request)| (*id, request.events()));
-        let under_way = self.erasing.under_way().map(|id| (*id, events(id)));
-        all.filter(|(id, events)| accounted(id) < *events).chain(under_way).collect()
+        let erasures = self.control.erasures();
+        let mut open = BTreeMap::new();
+        for (id, request) in erasures.requests() {
+            let accounted = self.own_receipt(id).map_or(0, Receipt::accounted);
+            if accounted < request.events() {
+                open.insert(*id, request.events());
+            }
+        }
+        for id in self.erasing.under_way() {
+            open.insert(*id, erasures.request(id).map_or(0, |request| request.events()));
+        }
+        open
     }
 
     /// At startup, schedules every request without a complete receipt from this node.
@@ -143,64 +178,94 @@ impl Node {
         self.erasing.wanted = open.map(|(id, _)| (*id, Ticket::default())).collect();
     }
 
-    /// Whether this node's own receipt shows work left for the request.
-    fn is_open(&self, id: &RequestId, events: u64) -> bool {
-        let receipt = self.control.erasures().receipts(id).get(&self.log().node);
-        // Absent events may have arrived since, been retained by a hold, and be free now. It is unknown whether the
-        // previous process acted on a release that it learned of.
-        let freed = self.erasing.released > 0;
-        // Release 0127600 reports events that a hold retains in cold storage as absent, and retains everything for a
-        // hold that it cannot read.
-        let kept = || self.control.holds().active().next().is_some() && self.is_in_cold_storage(id);
-        self.erasing.other_copy
-            || receipt.is_none_or(|it| it.accounted() < events || it.held > 0 || (it.absent > 0 && (freed || kept())))
+    /// Returns this node's durable receipt for a request.
+    fn own_receipt(&self, id: &RequestId) -> Option<&Receipt> {
+        self.control.erasures().receipts(id).get(&self.log().node)
     }
 
-    /// Schedules new or reopened requests after the control records changed. `has_rights` means that the rights to
+    /// Whether a starting node has work left for a request that names this number of events.
+    fn is_open(&self, id: &RequestId, events: u64) -> bool {
+        if self.erasing.other_copy {
+            return true;
+        }
+        let Some(receipt) = self.own_receipt(id) else { return true };
+        if receipt.accounted() < events || receipt.held > 0 {
+            return true;
+        }
+        if receipt.absent == 0 {
+            return false;
+        }
+        // Absent events may have arrived since, been retained by a hold, and be free now. It is unknown whether the
+        // previous process acted on a release that it learned of.
+        if self.erasing.released > 0 {
+            return true;
+        }
+        // Release 0127600 reports events that a hold retains in cold storage as absent, and retains everything for a
+        // hold that it cannot read.
+        let has_hold = self.control.holds().active().next().is_some();
+        has_hold && self.is_in_cold_storage(id)
+    }
+
+    /// Schedules new or reopened requests after the control records changed. `has_same_rights` means that the rights to
     /// request erasure are unchanged.
-    pub(crate) fn learn_erasures(&mut self, has_rights: bool) {
-        let (erasures, released) = (self.control.erasures(), self.control.holds().released());
-        let (me, other_copy) = (self.log().node, self.erasing.other_copy);
+    pub(crate) fn learn_erasures(&mut self, has_same_rights: bool) {
         let named = std::mem::take(&mut self.erasing.named);
-        let left = |id: &RequestId| {
-            let receipt = erasures.receipts(id).get(&me);
-            // On a restored node, the durable receipt describes its earlier data, and the next one is not written yet.
-            let is_undecided = self.erasing.unwritten_receipts.contains_key(id) || self.erasing.is_under_way(id);
-            other_copy
-                || is_undecided
-                || self.erasing.incomplete.contains(id)
-                || receipt.is_none_or(|receipt| receipt.held + receipt.absent > 0)
-        };
-        let free = released != self.erasing.released;
-        let events = |id: &RequestId| Some((*id, erasures.request(id)?.events()));
-        let requested: Vec<(RequestId, u64)> = match has_rights && !free {
-            true => named.iter().filter_map(events).collect(),
-            false => erasures.requests().map(|(id, request)| (*id, request.events())).collect(),
-        };
-        let is_new = |(id, events): &(RequestId, u64)| self.erasing.seen.get(id) != Some(events) || (free && left(id));
-        let news: Vec<(RequestId, u64)> = requested.into_iter().filter(is_new).collect();
+        let released = self.control.holds().released();
+        let was_hold_released = released != self.erasing.released;
         self.erasing.released = released;
-        if news.is_empty() {
+
+        // Usually only the requests that the new records name can have changed. A change of rights or a release may
+        // affect any of them.
+        let erasures = self.control.erasures();
+        let candidates: Vec<RequestId> = if has_same_rights && !was_hold_released {
+            named.into_iter().collect()
+        } else {
+            erasures.requests().map(|(id, _)| *id).collect()
+        };
+        let mut to_schedule = Vec::new();
+        for id in candidates {
+            let Some(request) = erasures.request(&id) else { continue };
+            let has_changed = self.erasing.seen.get(&id) != Some(&request.events());
+            if has_changed || (was_hold_released && self.may_have_events_left(&id)) {
+                to_schedule.push((id, request.events()));
+            }
+        }
+        if to_schedule.is_empty() {
             return;
         }
-        let after = self.pipeline.released();
-        for (id, events) in news {
+
+        // Blocks that are with the writer may contain the events, so the requests wait until those are durable. Blocks
+        // that are not that far are rejected instead.
+        let last_with_writer = self.pipeline.released();
+        for (id, events) in to_schedule {
             self.erasing.seen.insert(id, events);
             self.erasing.postponed.forget(&id);
-            self.erasing.wanted.insert(id, after);
+            self.erasing.wanted.insert(id, last_with_writer);
         }
-        self.turn_stale();
+        self.mark_stale_blocks();
+    }
+
+    /// Whether this node may still have events of a request, which the release of a hold could free.
+    fn may_have_events_left(&self, id: &RequestId) -> bool {
+        // On a restored node, the durable receipt describes its earlier data, and the next one is not written yet.
+        let is_undecided = self.erasing.unwritten_receipts.contains_key(id) || self.erasing.is_under_way(id);
+        if self.erasing.other_copy || is_undecided || self.erasing.incomplete.contains(id) {
+            return true;
+        }
+        self.own_receipt(id).is_none_or(|receipt| receipt.held + receipt.absent > 0)
     }
 
     /// Marks blocks that are being or have been checked as stale if they may still contain events to erase.
-    fn turn_stale(&mut self) {
-        let (released, erasures) = (self.pipeline.released(), self.control.erasures());
-        self.erasing.stale.retain(|ticket| *ticket > released);
-        let named = |(ticket, offer): (Ticket, &crate::Offer)| {
-            let mut classes = offer.classes.iter();
-            classes.any(|class| !erasures.offsets(&offer.log, offer.seq, class).is_empty()).then_some(ticket)
-        };
-        self.erasing.stale.extend(self.pipeline.unreleased_offers().filter_map(named));
+    fn mark_stale_blocks(&mut self) {
+        let last_with_writer = self.pipeline.released();
+        self.erasing.stale.retain(|ticket| *ticket > last_with_writer);
+        let erasures = self.control.erasures();
+        for (ticket, offer) in self.pipeline.unreleased_offers() {
+            let is_named = |class| !erasures.offsets(&offer.log, offer.seq, class).is_empty();
+            if offer.classes.iter().any(is_named) {
+                self.erasing.stale.insert(ticket);
+            }
+        }
     }
 
     /// Schedules the requests that name a locally sealed block that just became durable. No one can have seen its
@@ -246,14 +311,21 @@ impl Node {
         if self.phase != Phase::Running {
             return None;
         }
-        let ready = self.erasing.wanted.values().any(|after| self.pipeline.is_durable(*after));
-        let early = (!self.erasing.early.is_empty()).then_some(self.erasing.early_at);
-        let waiting = early.into_iter().chain(self.erasing.postponed.due_at()).min();
-        let begin = if ready { Some(Elapsed::default()) } else { waiting };
-        let begin = begin.filter(|_| self.erasing.round.is_none());
-        let receipt_due =
-            self.erasing.unwritten_receipts.values().map(|(_, at)| *at).min().filter(|_| self.own_records_count());
-        begin.into_iter().chain(receipt_due).min()
+        self.round_due_at().into_iter().chain(self.receipts_due_at()).min()
+    }
+
+    /// Returns when the next round can begin.
+    fn round_due_at(&self) -> Option<Elapsed> {
+        if self.erasing.round.is_some() {
+            // It advances with the shell's answers.
+            return None;
+        }
+        if self.erasing.wanted.values().any(|after| self.pipeline.is_durable(*after)) {
+            // At once.
+            return Some(Elapsed::default());
+        }
+        let early_check_at = if self.erasing.early.is_empty() { None } else { Some(self.erasing.early_at) };
+        early_check_at.into_iter().chain(self.erasing.postponed.due_at()).min()
     }
 
     /// Makes all progress that is currently possible.
@@ -262,7 +334,7 @@ impl Node {
             return;
         }
         self.begin_round();
-        self.go_on(effects);
+        self.advance_round(effects);
         self.write_receipts(effects);
     }
 
@@ -270,24 +342,35 @@ impl Node {
         if self.erasing.round.is_some() {
             return;
         }
-        if self.erasing.early_at <= self.clock.elapsed() {
-            std::mem::take(&mut self.erasing.early).into_iter().for_each(|id| self.erasing.want(id));
-        }
-        let pipeline = &self.pipeline;
-        let ready = |(id, after): (&RequestId, &Ticket)| pipeline.is_durable(*after).then_some(*id);
-        let ready: Vec<RequestId> = self.erasing.wanted.iter().filter_map(ready).collect();
-        self.erasing.wanted.retain(|_, after| !pipeline.is_durable(*after));
-        let (early, ready): (Vec<_>, Vec<_>) = ready.into_iter().partition(|id| self.is_early(id));
-        if !early.is_empty() {
-            self.erasing.early.extend(early);
-            self.erasing.early_at = self.clock.elapsed().plus_millis(EARLY_MS);
-        }
+        let ready = self.take_ready_requests();
         let requests = self.erasing.postponed.choose(ready, self.clock.elapsed());
         if requests.is_empty() {
             return;
         }
         let counts = requests.iter().map(|id| (*id, Counts::default())).collect();
         self.erasing.round = Some(Round { requests, counts, ..Round::default() });
+    }
+
+    /// Takes the scheduled requests that wait for nothing. Those that turn out to be early are set aside.
+    fn take_ready_requests(&mut self) -> Vec<RequestId> {
+        let now = self.clock.elapsed();
+        if self.erasing.early_at <= now {
+            for id in std::mem::take(&mut self.erasing.early) {
+                self.erasing.want(id);
+            }
+        }
+        let is_durable = |_: &RequestId, after: &mut Ticket| self.pipeline.is_durable(*after);
+        let durable: Vec<RequestId> = self.erasing.wanted.extract_if(.., is_durable).map(|(id, _)| id).collect();
+        let mut ready = Vec::new();
+        for id in durable {
+            if self.is_early(&id) {
+                self.erasing.early.insert(id);
+                self.erasing.early_at = now.plus_millis(EARLY_MS);
+            } else {
+                ready.push(id);
+            }
+        }
+        ready
     }
 
     /// Whether data that the requesters had seen is missing here and may still arrive. It cannot if every other member
@@ -301,31 +384,42 @@ impl Node {
     }
 
     /// Starts the next step of the round, unless one is in progress.
-    fn go_on(&mut self, effects: &mut Effects) {
-        let Some(mut round) = self.erasing.round.take() else { return };
-        if round.batch_len.is_some() || round.purging {
-            self.erasing.round = Some(round);
-            return;
-        }
-        while let Some(request) = round.requests.first().copied() {
-            let targets = self.next_batch(&mut round, &request);
-            if !targets.is_empty() {
-                round.batch_len = Some(targets.iter().map(|target| target.offsets.len() as u64).sum());
-                effects.push(Effect::Erase { request, targets });
-                self.erasing.round = Some(round);
-                return;
-            }
-            round.requests.remove(0);
-            round.after = None;
-        }
-        let requests: Vec<RequestId> = round.counts.keys().copied().collect();
-        if requests.is_empty() || (round.ranges.is_empty() && !requests.iter().any(|id| self.names_own_events(id))) {
+    fn advance_round(&mut self, effects: &mut Effects) {
+        let Some(mut round) = self.erasing.round.take_if(|round| round.step == Step::Idle) else { return };
+        if let Some((request, targets)) = self.next_batch_of_round(&mut round) {
+            let events = targets.iter().map(|target| target.offsets.len() as u64).sum();
+            round.step = Step::Destroying { events };
+            effects.push(Effect::Erase { request, targets });
+        } else if self.needs_purge(&round) {
+            round.step = Step::Purging;
+            let ranges = round.ranges.iter().map(|((log, class), range)| (*log, *class, range.clone())).collect();
+            let requests = round.counts.keys().copied().collect();
+            effects.push(Effect::Purge { ranges, requests });
+        } else {
             return self.end_round(round);
         }
-        round.purging = true;
-        let ranges = round.ranges.iter().map(|((log, class), range)| (*log, *class, range.clone())).collect();
-        effects.push(Effect::Purge { ranges, requests });
         self.erasing.round = Some(round);
+    }
+
+    /// Returns the next batch of the first request that has one left.
+    fn next_batch_of_round(&self, round: &mut Round) -> Option<(RequestId, Vec<Target>)> {
+        loop {
+            let request = *round.requests.first()?;
+            let targets = self.next_batch(round, &request);
+            if !targets.is_empty() {
+                return Some((request, targets));
+            }
+            round.leave_request();
+        }
+    }
+
+    /// Whether files may contain events of the requests that the round has completed.
+    fn needs_purge(&self, round: &Round) -> bool {
+        if round.counts.is_empty() {
+            // All of them failed, and are purged when they are retried.
+            return false;
+        }
+        !round.ranges.is_empty() || round.counts.keys().any(|id| self.names_own_events(id))
     }
 
     /// Whether a request names events of this node's logs. A node that lost its disk may know neither their blocks nor
@@ -350,8 +444,8 @@ impl Node {
             let Some((log, seq, class, offsets)) = request.body_after(round.after) else { break };
             round.after = Some((*log, seq, class));
             if seq < self.holdings.blocks(log) {
-                let range = round.ranges.entry((*log, class)).or_insert(seq..seq + 1);
-                *range = range.start.min(seq)..range.end.max(seq + 1);
+                // Even if the body is gone: its bytes may still be in files.
+                round.include_in_purge(*log, class, seq);
             }
             if self.holdings.is_damaged(log, class, seq) {
                 round.damaged.insert(*id);
@@ -369,11 +463,14 @@ impl Node {
     /// Handles the outcome of an erase batch.
     pub(crate) fn erased(&mut self, request: &RequestId, outcome: Result<Destroyed, WriteFailure>) {
         let now = self.clock.elapsed();
-        let round = self.erasing.round.as_mut().expect("a batch is of a round");
+        let round = self.erasing.round.as_mut().expect("a batch belongs to a round");
         assert_eq!(round.requests.first(), Some(request), "one batch is under way at a time");
-        let requested = round.batch_len.take().expect("a batch that was asked for");
+        let Step::Destroying { events: requested } = std::mem::take(&mut round.step) else {
+            panic!("only a batch that was asked for has an outcome");
+        };
         let Ok(Destroyed { destroyed, held }) = outcome else {
-            (round.requests, round.after) = (round.requests.split_off(1), None);
+            // The round goes on without this request, which gets no receipt from it.
+            round.leave_request();
             round.counts.remove(request);
             return self.erasing.postponed.insert(*request, now);
         };
@@ -386,7 +483,8 @@ impl Node {
 
     /// Handles the outcome of a purge.
     pub(crate) fn purged(&mut self, outcome: Result<BTreeMap<RequestId, u64>, WriteFailure>) {
-        let mut round = self.erasing.round.take().filter(|round| round.purging).expect("a round is purged at its end");
+        let mut round = self.erasing.round.take().expect("a purge belongs to a round");
+        assert_eq!(round.step, Step::Purging, "only a purge that was asked for has an outcome");
         match outcome {
             Ok(archived) => {
                 for (id, counts) in &mut round.counts {
@@ -405,6 +503,7 @@ impl Node {
         let now = self.clock.elapsed();
         for (id, counts) in round.counts {
             if round.damaged.contains(&id) {
+                // No receipt until the body has been fetched again and is known to lack the events.
                 self.erasing.postponed.insert(id, now);
                 continue;
             }
@@ -414,9 +513,10 @@ impl Node {
             } else {
                 self.erasing.incomplete.remove(&id);
             }
-            let unwritten = self.erasing.unwritten_receipts.entry(id).or_insert((counts, now));
-            if unwritten.0 != counts {
-                *unwritten = (counts, now);
+            // An identical receipt may be on its way to the log, and keeps its time for rewriting.
+            let is_pending = self.erasing.unwritten_receipts.get(&id).is_some_and(|receipt| receipt.counts == counts);
+            if !is_pending {
+                self.erasing.unwritten_receipts.insert(id, UnwrittenReceipt { counts, write_at: now });
             }
         }
     }

@@ -56,31 +56,32 @@ impl Node {
         if control.is_empty() || cluster != Some(self.control.cluster()) {
             return false;
         }
-        let insert = |entry: Entry| {
+        let mut has_news = false;
+        for entry in control {
             if let Op::Erase { request, .. } = &entry.record.op {
                 self.erasing.named.insert(*request);
             }
             let place = ControlPlace { log, seq, offset: entry.offset };
-            self.control.insert(place, entry.record)
-        };
-        control.into_iter().map(insert).fold(false, |news, new| news | new)
+            has_news |= self.control.insert(place, entry.record);
+        }
+        has_news
     }
 
     /// Applies newly inserted control records.
     pub(crate) fn fold(&mut self, effects: &mut Effects) {
         let (control, before) = (&self.control, &self.folded);
         // Most records change neither erasures nor rights, so skip the scans over all requests and logs.
-        let may_erase = !control.erasures().is_same(before.erasures()) || !control.holds().is_same(before.holds());
-        let has_rights = control.has_rights_of(before);
         let holds_changed = !control.holds().is_same(before.holds());
+        let erasures_changed = !control.erasures().is_same(before.erasures());
+        let has_same_rights = control.has_rights_of(before);
         self.folded = control.clone();
         if holds_changed {
             self.holds_changed();
         }
-        if may_erase {
-            self.learn_erasures(has_rights);
+        if erasures_changed || holds_changed {
+            self.learn_erasures(has_same_rights);
         }
-        if !has_rights {
+        if !has_same_rights {
             self.apply_control();
             let logs: Vec<LogId> = self.holdings.logs().copied().collect();
             for log in logs {
@@ -134,7 +135,10 @@ impl Node {
     /// Returns when denials are next due to be restated. While nothing can be written, this is suspended and the
     /// backoff does not grow.
     pub(crate) fn restating_due_at(&self) -> Option<Elapsed> {
-        self.restating.due_at().filter(|_| self.space.takes_control())
+        if !self.space.takes_control() {
+            return None;
+        }
+        self.restating.due_at()
     }
 
     /// Whether this node may write records on its own initiative.
@@ -288,7 +292,9 @@ impl Node {
 
     /// Emits the fence reason, once.
     pub(crate) fn report_fenced(&mut self, effects: &mut Effects) {
-        if let Some(why) = self.fenced.clone().filter(|_| !self.fence_reported) {
+        if !self.fence_reported
+            && let Some(why) = self.fenced.clone()
+        {
             self.fence_reported = true;
             effects.push(Effect::Fence { why });
         }

@@ -86,11 +86,11 @@ impl Node {
         effects: &mut Effects,
     ) {
         let seqs = ranges::clip(seqs, 0..self.holdings.blocks(&log));
-        let stays = match why {
+        let exempt_classes = match why {
             RetireWhy::Age | RetireWhy::Size => ClassSet::one(Class::Control),
             RetireWhy::FreeDisk | RetireWhy::Archived => ClassSet::ALWAYS,
         };
-        if stays.has(class) || seqs.is_empty() || self.retiring.wanted.len() >= WAITING_MAX {
+        if exempt_classes.has(class) || seqs.is_empty() || self.retiring.wanted.len() >= WAITING_MAX {
             return;
         }
         let wanted = self.retiring.wanted.entry(Job { why, log, class }).or_default();
@@ -155,17 +155,18 @@ impl Node {
             return;
         }
         self.retiring.marked_at = Some(self.clock.elapsed());
-        let mut positions = Vec::new();
+        // Prefixes get the record that earlier releases understand too.
+        let mut prefixes = Vec::new();
         let mut later = Vec::new();
         for ((log, class), expired) in std::mem::take(&mut self.retiring.unmarked) {
             for seqs in expired {
                 match seqs.start {
-                    0 => positions.push((log, class, seqs.end)),
+                    0 => prefixes.push((log, class, seqs.end)),
                     _ => later.push(ExpiredRange { log, class, seqs }),
                 }
             }
         }
-        for positions in positions.chunks(RETIRE_POSITIONS_MAX) {
+        for positions in prefixes.chunks(RETIRE_POSITIONS_MAX) {
             effects.push(Effect::Author(Box::new(Op::Retire { positions: positions.to_vec() })));
         }
         for ranges in later.chunks(EXPIRE_RANGES_MAX) {

@@ -58,27 +58,37 @@ impl Causality {
         }
         let own = self.depths.last_below(&key).filter(|((place, _), _)| place.log == key.0.log);
         let others = record.seen.iter().filter_map(|(log, blocks)| self.last_below(log, *blocks));
-        let depth = own.into_iter().chain(others).map(|(_, depth)| *depth).max().unwrap_or(0) + 1;
+        let deepest_seen = own.into_iter().chain(others).map(|(_, depth)| *depth).max().unwrap_or(0);
+        let depth = deepest_seen + 1;
         self.depths.insert(key, depth);
         self.note_seen(&key, record);
-        let (mut moved, mut at, mut depth) = (vec![key], key, depth);
-        // Ordered by old depth, so that everything a record had seen is settled before the record itself.
+        self.move_successors(key, depth)
+    }
+
+    /// Makes every record that had seen a late record deeper than it. Returns like [`Causality::add`].
+    fn move_successors(&mut self, late: Key, late_depth: u64) -> Option<Vec<Key>> {
+        let mut moved = vec![late];
+        // The new depths, ordered by old depth, so that everything a record had seen is settled before the record itself.
         let mut waiting: BTreeMap<Order, u64> = BTreeMap::new();
+        let mut settled = late;
+        let mut settled_depth = late_depth;
         loop {
-            for later in self.next_after(&at) {
-                if later == key || waiting.len() + moved.len() > MOVED_MAX {
+            for successor in self.next_after(&settled) {
+                let is_cycle = successor == late;
+                if is_cycle || waiting.len() + moved.len() > MOVED_MAX {
                     return None;
                 }
-                let known = self.depths.get(&later).copied().unwrap_or(0);
-                if known <= depth {
-                    let raised = waiting.entry((known, later)).or_default();
-                    *raised = (*raised).max(depth + 1);
+                let old_depth = self.depths.get(&successor).copied().unwrap_or(0);
+                if old_depth <= settled_depth {
+                    let new_depth = waiting.entry((old_depth, successor)).or_default();
+                    *new_depth = (*new_depth).max(settled_depth + 1);
                 }
             }
-            let Some(((_, next), raised)) = waiting.pop_first() else { return Some(moved) };
-            self.depths.insert(next, raised);
+            let Some(((_, next), new_depth)) = waiting.pop_first() else { return Some(moved) };
+            self.depths.insert(next, new_depth);
             moved.push(next);
-            (at, depth) = (next, raised);
+            settled = next;
+            settled_depth = new_depth;
         }
     }
 
@@ -155,7 +165,7 @@ struct Search<'a> {
     is_open: Vec<bool>,
     depths: Vec<u64>,
     count: usize,
-    found_circle: bool,
+    found_cycle: bool,
 }
 
 impl<'a> Search<'a> {
@@ -169,7 +179,7 @@ impl<'a> Search<'a> {
             is_open: vec![false; n],
             depths: vec![0; n],
             count: 0,
-            found_circle: false,
+            found_cycle: false,
         }
     }
 
@@ -180,7 +190,7 @@ impl<'a> Search<'a> {
                 self.walk(start);
             }
         }
-        (self.depths, self.found_circle)
+        (self.depths, self.found_cycle)
     }
 
     fn walk(&mut self, start: usize) {
@@ -221,12 +231,13 @@ impl<'a> Search<'a> {
         if self.low[at] != self.reached[at] {
             return;
         }
-        let from = self.open.iter().rposition(|open| *open == at).expect("a record is open until its circle is known");
-        let circle = self.open.split_off(from);
-        let deepest = circle.iter().flat_map(|member| &self.seen[*member]).map(|seen| self.depths[*seen]).max();
+        let from =
+            self.open.iter().rposition(|open| *open == at).expect("a record is open until its component is known");
+        let component = self.open.split_off(from);
+        let deepest = component.iter().flat_map(|member| &self.seen[*member]).map(|seen| self.depths[*seen]).max();
         let depth = deepest.unwrap_or(0) + 1;
-        self.found_circle |= circle.len() > 1;
-        for member in circle {
+        self.found_cycle |= component.len() > 1;
+        for member in component {
             self.depths[member] = depth;
             self.is_open[member] = false;
         }
@@ -243,13 +254,13 @@ mod tests {
     }
 
     #[test]
-    fn who_has_seen_more_is_deeper() {
+    fn a_record_is_deeper_than_all_that_it_has_seen() {
         assert_eq!(depths(&[&[], &[0], &[0, 1], &[]]), [1, 2, 3, 1]);
         assert_eq!(depths(&[&[2], &[0], &[]]), [2, 3, 1]);
     }
 
     #[test]
-    fn a_circle_has_one_depth_and_those_behind_it_are_deeper() {
+    fn a_cycle_has_one_depth_and_its_successors_are_deeper() {
         assert_eq!(depths(&[&[1], &[0], &[1]]), [1, 1, 2]);
         assert_eq!(depths(&[&[], &[0, 3], &[1], &[2], &[3]]), [1, 2, 2, 2, 3]);
         assert_eq!(depths(&[&[0]]), [1]);

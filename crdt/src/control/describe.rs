@@ -29,36 +29,54 @@ pub(super) struct Latest {
     heads: BTreeMap<LogId, u64>,
 }
 
+/// The outcome of [`Latest::add`].
+pub(super) enum Applied {
+    MembersUnchanged,
+    /// A name, an address or a date of some member may have changed.
+    MembersMayDiffer,
+    /// The record could not be applied incrementally, and the state is no longer valid.
+    NeedsRecomputing,
+}
+
 impl Latest {
     /// Computes the state from all records that count.
     pub(super) fn of(control: &Control) -> Latest {
         let counted: Vec<Counted<'_>> = control.counted().map(|(key, record)| (*key, record)).collect();
         let mut latest = Latest { causality: Causality::new(&counted), ..Latest::default() };
         for (key, record) in &counted {
-            latest.show(control, key, record);
+            latest.apply(control, key, record);
         }
-        counted.chunk_by(|(a, _), (b, _)| a.0.log == b.0.log).for_each(|log| latest.find_head(&log[0].0.0.log));
+        let mut logs: Vec<LogId> = counted.iter().map(|((place, _), _)| place.log).collect();
+        logs.dedup();
+        for log in &logs {
+            latest.find_head(log);
+        }
         latest
     }
 
-    /// Adds a record that counts and is in `control`. Returns whether the member list may have changed, or `None` if
-    /// everything must be recomputed.
-    pub(super) fn add(&mut self, control: &Control, key: &Key, record: &StoredRecord) -> Option<bool> {
-        let moved = self.causality.add(*key, record)?;
-        let (_, others) = moved.split_first().expect("the record itself is among them");
-        if self.begun.is_some_and(|((_, first), _)| others.contains(&first)) {
-            return None;
+    /// Adds a record that counts and is in `control`.
+    pub(super) fn add(&mut self, control: &Control, key: &Key, record: &StoredRecord) -> Applied {
+        let Some(moved) = self.causality.add(*key, record) else { return Applied::NeedsRecomputing };
+        let (_, moved_later) = moved.split_first().expect("the record itself is among them");
+        // If the founder's first record moves later, another may be the first, and only that one is remembered here.
+        if self.begun.is_some_and(|((_, first), _)| moved_later.contains(&first)) {
+            return Applied::NeedsRecomputing;
         }
-        let mut changed = !others.is_empty();
+        // A record that moves may be an admission, and the first admission of a key names it.
+        let mut may_differ = !moved_later.is_empty();
         for key in &moved {
-            changed |= self.show(control, key, control.records.get(key).expect("what counts is there"));
+            let record = control.records.get(key).expect("a record that counts is stored");
+            may_differ |= self.apply(control, key, record);
         }
-        record.seen.iter().map(|(log, _)| log).chain([&key.0.log]).for_each(|log| self.find_head(log));
-        Some(changed)
+        for (log, _) in record.seen.iter() {
+            self.find_head(log);
+        }
+        self.find_head(&key.0.log);
+        if may_differ { Applied::MembersMayDiffer } else { Applied::MembersUnchanged }
     }
 
     /// Applies a record. Returns whether it is the latest of its kind or the founder's first.
-    fn show(&mut self, control: &Control, key: &Key, record: &StoredRecord) -> bool {
+    fn apply(&mut self, control: &Control, key: &Key, record: &StoredRecord) -> bool {
         let (order, author) = (self.causality.order(key), key.0.log.node);
         let is_first = control.founder == Some(author) && self.begun.is_none_or(|(first, _)| order < first);
         if is_first {
@@ -111,13 +129,14 @@ fn member(control: &Control, rights: &Rights, latest: &Latest, node: &NodeId, me
         member.state = MemberState::Removed { at: removal.at, by: removal.by, positions };
     }
     if let Some(Op::Rename { name, .. }) = latest.names.get(node).map(|(_, op)| &**op) {
-        (member.name, member.named) = (name.clone(), true);
+        member.name.clone_from(name);
+        member.named = true;
     }
     if let Some(Op::Addresses { addresses }) = latest.addresses.get(node).map(|(_, op)| &**op) {
         member.addresses.clone_from(addresses);
     }
     // The founder has been a member since its first record.
-    if let Some((_, at)) = latest.begun.filter(|_| is_founder) {
+    if is_founder && let Some((_, at)) = latest.begun {
         member.since = at;
     }
     member

@@ -10,7 +10,7 @@ use std::sync::{Arc, OnceLock};
 
 use vigil_model::{ClusterId, Epoch, Hash, LogId, NodeId, Records, Timestamp};
 
-use super::describe::{Latest, members, tokens};
+use super::describe::{Applied, Latest, members, tokens};
 use super::evidence::Evidence;
 use super::resolve::{Rights, claims, counts, end, resolve};
 use super::retention::may_stand;
@@ -100,7 +100,7 @@ impl Control {
     pub fn introduce(&mut self, node: &NodeId) -> bool {
         if self.founder.is_none() && Control::cluster_of(node) == self.cluster {
             self.founder = Some(*node);
-            self.forget();
+            self.forget_derived();
         }
         self.founder == Some(*node)
     }
@@ -117,69 +117,97 @@ impl Control {
     /// log belong to its old cluster. Malformed records, forks that their headers do not prove, and retention marks for
     /// another node's log are ignored.
     pub fn insert(&mut self, place: RecordPosition, record: ControlRecord) -> bool {
-        let Some(hash) = record_hash(&record).filter(|_| may_stand(&place, &record.op)) else { return false };
-        if self.records.contains_key(&(place, hash)) {
+        let Some(hash) = record_hash(&record) else { return false };
+        let key = (place, hash);
+        if !may_stand(&place, &record.op) || self.records.contains_key(&key) {
             return false;
         }
-        let proof = match &record.op {
-            Op::Fork { lower, upper } => match ForkProof::new((**lower).clone(), (**upper).clone()) {
-                Ok(proof) => Some(proof),
-                Err(_) => return false,
-            },
-            _ => None,
-        };
+        let mut fork = None;
+        if let Op::Fork { lower, upper } = &record.op {
+            let Ok(proof) = ForkProof::new((**lower).clone(), (**upper).clone()) else { return false };
+            fork = Some(proof);
+        }
+
+        // The record is accepted. Nothing above has changed the state.
         self.introduce(&place.log.node);
-        let ends = (self.rights.get().is_some() && self.touches_rights(&place, &record.op)).then(|| self.ends());
-        if let Some(proof) = proof {
-            self.keep_lowest(proof);
+        // Rights that nobody has asked for yet are computed on first use. Those that are computed must be renewed, and
+        // that needs the ends of the logs from before this record.
+        let must_renew_rights = self.rights.get().is_some() && self.touches_rights(&place, &record.op);
+        let ends_before = if must_renew_rights { self.log_ends() } else { Vec::new() };
+
+        if let Some(proof) = fork {
+            self.keep_lowest_fork(proof);
         }
-        if !claims(&record.op).is_empty() {
-            Arc::make_mut(&mut self.claimed).extend(claims(&record.op).iter().map(|claim| claim.log));
+        let record = self.to_stored(&place, record);
+        self.store(key, &record);
+
+        if must_renew_rights {
+            self.renew_rights(&ends_before);
         }
-        let (key, record) = ((place, hash), self.keep(&place, record));
-        if is_access(&record.op) {
-            self.access.insert(key, record.clone());
-            self.tokens.take();
-        }
-        self.configuration_records += u64::from(is_configuration(&record.op));
-        self.records.insert(key, record.clone());
-        if let Some(ends) = ends {
-            self.renew_rights(&ends);
-        }
-        self.learn(&key, &record);
+        self.update_derived(&key, &record);
         true
     }
 
     /// Converts a record to its in-memory form, sharing content with the previous record of its log.
-    fn keep(&self, place: &RecordPosition, record: ControlRecord) -> StoredRecord {
-        let before = self.records.last_below(&(*place, Hash::ZERO)).filter(|((before, _), _)| before.log == place.log);
+    fn to_stored(&self, place: &RecordPosition, record: ControlRecord) -> StoredRecord {
+        let previous = match self.records.last_below(&(*place, Hash::ZERO)) {
+            Some(((position, _), previous)) if position.log == place.log => Some(previous),
+            _ => None,
+        };
+        // The order within its own log follows from the position.
         let seen: Vec<(LogId, u64)> = record.seen.into_iter().filter(|(log, _)| *log != place.log).collect();
-        let op = before.map(|(_, before)| &before.op).filter(|op| ***op == record.op);
-        let op = op.map_or_else(|| Arc::new(record.op), Arc::clone);
-        let same = before.map(|(_, before)| &before.seen).filter(|before| ***before == *seen);
-        StoredRecord { at: record.at, op, seen: same.map_or_else(|| seen.into(), Arc::clone) }
+        let seen = match previous {
+            Some(previous) if *previous.seen == *seen => Arc::clone(&previous.seen),
+            _ => seen.into(),
+        };
+        let op = match previous {
+            Some(previous) if *previous.op == record.op => Arc::clone(&previous.op),
+            _ => Arc::new(record.op),
+        };
+        StoredRecord { at: record.at, op, seen }
     }
 
-    /// The logs that have records, each with its number of blocks that count.
-    fn ends(&self) -> Vec<(LogId, u64)> {
-        let (mut logs, rights) = (Vec::new(), self.rights());
+    /// Adds a record to the set and to its indexes.
+    fn store(&mut self, key: Key, record: &StoredRecord) {
+        let claims = claims(&record.op);
+        // Checked first, because `make_mut` copies a set that a clone shares.
+        if !claims.is_empty() {
+            Arc::make_mut(&mut self.claimed).extend(claims.iter().map(|claim| claim.log));
+        }
+        if is_access(&record.op) {
+            self.access.insert(key, record.clone());
+            self.tokens.take();
+        }
+        if is_configuration(&record.op) {
+            self.configuration_records += 1;
+        }
+        self.records.insert(key, record.clone());
+    }
+
+    /// Returns the logs that have records, each with its number of blocks that count.
+    fn log_ends(&self) -> Vec<(LogId, u64)> {
+        let rights = self.rights();
+        let mut ends = Vec::new();
         let mut next = self.records.iter().next();
         while let Some(((place, _), _)) = next {
-            logs.push((place.log, end(self, rights, &place.log)));
+            ends.push((place.log, end(self, rights, &place.log)));
+            // Skips the other records of this log.
             next = self.records.range(last_of(&place.log)..).next();
         }
-        logs
+        ends
     }
 
     /// Recomputes the rights. Other derived state stays valid unless the set of records that count has changed.
-    fn renew_rights(&mut self, ends: &[(LogId, u64)]) {
+    fn renew_rights(&mut self, ends_before: &[(LogId, u64)]) {
         let rights = resolve(self);
-        let is_same = |(log, before): &(LogId, u64)| {
-            let now = end(self, &rights, log);
-            let last = self.records.last_below(&last_of(log)).map(|((place, _), _)| place.seq);
-            now == *before || last < Some(now.min(*before))
+        let counts_same_records = |(log, end_before): &(LogId, u64)| {
+            let end_now = end(self, &rights, log);
+            let last_seq = self.records.last_below(&last_of(log)).map(|((place, _), _)| place.seq);
+            // An end that moves changes nothing while all records of the log lie before both positions.
+            end_now == *end_before || last_seq < Some(end_now.min(*end_before))
         };
-        if !ends.iter().all(is_same) {
+        if !ends_before.iter().all(counts_same_records) {
+            // These only ever gain records, and cannot take one back.
             self.latest.take();
             self.evidence.take();
         }
@@ -189,20 +217,26 @@ impl Control {
     }
 
     /// Applies one more record to the derived state that is already computed.
-    fn learn(&mut self, key: &Key, record: &StoredRecord) {
-        if !self.rights.get().is_some_and(|rights| counts(self, rights, &key.0)) {
+    fn update_derived(&mut self, key: &Key, record: &StoredRecord) {
+        // Without rights, nothing else is computed either.
+        let Some(rights) = self.rights.get() else { return };
+        if !counts(self, rights, &key.0) {
             return;
         }
         if let Some(evidence) = self.evidence.get_mut() {
             evidence.add(key, record);
         }
+        // Taken out because `add` reads the records of `self`.
         let Some(mut latest) = self.latest.take() else { return };
-        let changed = latest.add(self, key, record);
-        if changed.is_some() {
-            self.latest = OnceLock::from(latest);
-        }
-        if changed != Some(false) {
-            self.members.take();
+        match latest.add(self, key, record) {
+            Applied::MembersUnchanged => self.latest = OnceLock::from(latest),
+            Applied::MembersMayDiffer => {
+                self.latest = OnceLock::from(latest);
+                self.members.take();
+            }
+            Applied::NeedsRecomputing => {
+                self.members.take();
+            }
         }
     }
 
@@ -216,7 +250,7 @@ impl Control {
         denies_or_admits || self.claimed.contains(&place.log)
     }
 
-    fn forget(&mut self) {
+    fn forget_derived(&mut self) {
         self.rights.take();
         self.tokens.take();
         self.latest.take();
@@ -224,7 +258,7 @@ impl Control {
         self.evidence.take();
     }
 
-    fn keep_lowest(&mut self, proof: ForkProof) {
+    fn keep_lowest_fork(&mut self, proof: ForkProof) {
         let known = Arc::make_mut(&mut self.forks).entry(proof.log()).or_insert_with(|| proof.clone());
         if proof.rank() < known.rank() {
             *known = proof;
@@ -266,10 +300,8 @@ impl Control {
 
     /// Cheaply checks that rights and log ends equal those of `other`. May return false even if they do.
     pub fn has_rights_of(&self, other: &Control) -> bool {
-        self.rights();
-        other.rights();
-        let shared = self.rights.get().zip(other.rights.get()).is_some_and(|(ours, theirs)| Arc::ptr_eq(ours, theirs));
-        shared && Arc::ptr_eq(&self.forks, &other.forks)
+        let has_same_rights = std::ptr::eq(self.rights(), other.rights());
+        has_same_rights && Arc::ptr_eq(&self.forks, &other.forks)
     }
 
     /// Returns all current and former members, by key.

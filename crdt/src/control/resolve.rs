@@ -84,12 +84,18 @@ pub(super) fn lowest(a: &[(LogId, u64)], b: &[(LogId, u64)]) -> Vec<(LogId, u64)
 
 /// Recomputes all rights from scratch.
 pub(super) fn resolve(control: &Control) -> Rights {
+    // First stratum. Denials hold even if their author's admission does not count, so they depend on no other denial.
     let ever = admitted(control, |_| true).into_keys().collect();
     let mut rights = Rights { ever, ..Rights::default() };
     collect_denials(control, &mut rights);
-    let admissions = admitted(control, |place| place.seq < end_by_denials(control, &rights, &place.log));
-    rights.members =
-        admissions.into_iter().map(|(node, admissions)| (node, resolve_membership(control, &admissions))).collect();
+
+    // Second stratum. The denials are fixed now, and decide which admissions count.
+    let is_before_the_end = |place: &RecordPosition| place.seq < end_by_denials(control, &rights, &place.log);
+    for (node, admissions) in admitted(control, is_before_the_end) {
+        rights.members.insert(node, resolve_membership(control, &admissions));
+    }
+
+    // Last, because it needs to know the members.
     attribute_removals(control, &mut rights);
     rights
 }
@@ -120,20 +126,22 @@ fn admitted(control: &Control, counts: impl Fn(&RecordPosition) -> bool) -> BTre
 /// Joins the denials of all nodes that were ever admitted.
 fn collect_denials(control: &Control, rights: &mut Rights) {
     for ((place, _), record) in control.access.iter() {
+        if !rights.ever.contains(&place.log.node) {
+            continue;
+        }
         match &*record.op {
-            Op::Remove { node, positions, .. } if rights.ever.contains(&place.log.node) => {
-                match rights.removals.get_mut(node) {
-                    Some(known) => known.positions = lowest(&known.positions, positions),
-                    None => {
-                        rights.removals.insert(*node, removal(place, record));
-                    }
+            Op::Remove { node, positions, .. } => match rights.removals.get_mut(node) {
+                Some(known) => known.positions = lowest(&known.positions, positions),
+                None => {
+                    rights.removals.insert(*node, removal(place, record));
                 }
-            }
-            Op::Void { node, positions } if rights.ever.contains(&place.log.node) => {
-                let joined = lowest(rights.voided.get(node).unwrap_or(positions), positions);
+            },
+            Op::Void { node, positions } => {
+                let known = rights.voided.get(node).unwrap_or(positions);
+                let joined = lowest(known, positions);
                 rights.voided.insert(*node, joined);
             }
-            Op::RevokeToken { id } if rights.ever.contains(&place.log.node) => {
+            Op::RevokeToken { id } => {
                 rights.revoked.insert(*id);
             }
             _ => {}
@@ -148,10 +156,15 @@ fn removal(place: &RecordPosition, record: &StoredRecord) -> Removal {
 
 /// Returns the seq from which denials invalidate the grants in this log.
 fn end_by_denials(control: &Control, rights: &Rights, log: &LogId) -> u64 {
-    let removed = rights.removals.get(&log.node).map(|removal| position(&removal.positions, log));
-    let forked = control.forks.get(log).map(|proof| proof.seq());
-    let voided = removed.and(rights.voided.get(&log.node)).map(|positions| position(positions, log));
-    removed.into_iter().chain(voided).chain(forked).min().unwrap_or(u64::MAX)
+    let mut end = control.forks.get(log).map_or(u64::MAX, |proof| proof.seq());
+    if let Some(removal) = rights.removals.get(&log.node) {
+        end = end.min(position(&removal.positions, log));
+        // A `Void` record has no effect until its node is removed.
+        if let Some(voided) = rights.voided.get(&log.node) {
+            end = end.min(position(voided, log));
+        }
+    }
+    end
 }
 
 /// Returns in how many blocks of a log control records count: 0 if its author was never a member. All nodes eventually
@@ -172,7 +185,7 @@ fn attribute_removals(control: &Control, rights: &mut Rights) {
     for ((place, _), record) in control.access.iter() {
         let Op::Remove { node, .. } = &*record.op else { continue };
         if counts(control, rights, place) && attributed.insert(*node) {
-            let known = rights.removals.get_mut(node).expect("who counts was admitted, so its denials hold");
+            let known = rights.removals.get_mut(node).expect("the author of a record that counts was admitted");
             let positions = std::mem::take(&mut known.positions);
             *known = Removal { positions, ..removal(place, record) };
         }

@@ -51,14 +51,14 @@ impl Retired {
         let mut new: BTreeMap<(LogId, Class), Ranges> = BTreeMap::new();
         match &*record.op {
             Op::Retire { positions } => {
-                positions
-                    .iter()
-                    .for_each(|(log, class, blocks)| new.entry((*log, *class)).or_default().push(0..*blocks));
+                for (log, class, blocks) in positions {
+                    new.entry((*log, *class)).or_default().push(0..*blocks);
+                }
             }
             Op::Expire { ranges } => {
-                ranges
-                    .iter()
-                    .for_each(|range| new.entry((range.log, range.class)).or_default().push(range.seqs.clone()));
+                for range in ranges {
+                    new.entry((range.log, range.class)).or_default().push(range.seqs.clone());
+                }
             }
             _ => {}
         }

@@ -2,13 +2,20 @@
 //!
 //! The `merged` row of the table `meta` records how far that has got. It starts at 0, so the bodies that an older
 //! release stored as frames are rewritten too.
+//!
+//! One step does the following:
+//!
+//! 1. It collects *runs* from the entries of the local sequence alone, without reading a body.
+//! 2. It reads the bodies of each finished run and encodes them as packs, without the write lock.
+//! 3. Under the write lock, it checks that the rows have not changed since, and replaces them.
+//! 4. It stores its progress, and offers the engine the replaced rows for compaction.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use vigil_model::{BlockRef, BodyRef, Class, LogNumber};
 
-use super::{PlainBody, at_seq, fits, is_merged, read_row, rows_of};
+use super::{PlainBody, at_seq, fits, fits_size, is_merged, read_row, rows_of};
 use crate::body::Salts;
 use crate::engine::{Engine, EngineError, Op, Table};
 use crate::rows;
@@ -30,8 +37,8 @@ pub(crate) struct Merger {
     read: Option<u64>,
     /// The bodies for the next pack of each log and class.
     open: BTreeMap<(LogNumber, Class), Run>,
-    /// Seqs of rows that were replaced, and the size of their old values, until they are compacted.
-    replaced: BTreeMap<(LogNumber, Class), (Range<u64>, u64)>,
+    /// The rows of each log and class that were replaced and are not compacted yet.
+    replaced: BTreeMap<(LogNumber, Class), ReplacedRows>,
 }
 
 /// Bodies of one log and class that arrived in order.
@@ -44,10 +51,67 @@ struct Run {
     bytes: usize,
 }
 
+/// Rows whose old values still take space in the engine's files.
+struct ReplacedRows {
+    /// A range that contains them all.
+    seqs: Range<u64>,
+    /// The size of their old values.
+    bytes: u64,
+}
+
 /// A body that can join a pack, and its current row.
 struct Candidate {
     body: PlainBody,
     row: Vec<u8>,
+}
+
+/// What one block of a run has for a pack.
+enum Found {
+    /// The block has no body of the class, so a pack may span it.
+    NoBody,
+    /// No pack may span the block: its body is missing, dropped, damaged, partly erased or in a pack already.
+    Barrier,
+    Candidate(Candidate),
+}
+
+/// The consecutive candidates for one pack.
+#[derive(Default)]
+struct Group {
+    candidates: Vec<Candidate>,
+    records: usize,
+    bytes: usize,
+}
+
+impl Run {
+    fn key(&self) -> (LogNumber, Class) {
+        (self.first.block.log, self.first.class)
+    }
+
+    fn seqs(&self) -> Range<u64> {
+        self.first.block.seq..self.last_seq + 1
+    }
+
+    /// Whether the body at `seq` comes after the run's bodies and fits into one pack with them.
+    fn can_take(&self, seq: u64, records: usize, bytes: usize) -> bool {
+        // A backfill or a repair may bring a body from before the end of the run.
+        let is_in_order = self.last_seq < seq;
+        is_in_order && fits(self.first.block.seq..seq, self.records + records, self.bytes + bytes)
+    }
+}
+
+impl Group {
+    /// The run has limited the number of blocks already. Its size must be checked again, because bodies that arrived
+    /// out of order lie within the run without having been counted.
+    fn has_room_for(&self, candidate: &Candidate) -> bool {
+        let records = &candidate.body.records;
+        fits_size(self.records + records.len(), self.bytes + records.bytes().len())
+    }
+
+    fn push(&mut self, candidate: Candidate) {
+        self.records += candidate.body.records.len();
+        self.bytes += candidate.body.records.bytes().len();
+        self.candidates.push(candidate);
+    }
 }
 
 impl Merger {
@@ -55,18 +119,21 @@ impl Merger {
     fn add(&mut self, entry: &BlockEntry) -> Vec<Run> {
         let BlockEntry { block, local_seq, .. } = *entry;
         let mut complete = Vec::new();
-        for (class, records, bytes) in entry.bodies.iter().filter(|(class, ..)| is_merged(*class)) {
-            let (records, bytes) = (*records as usize, *bytes as usize);
-            let takes = |run: &&mut Run| {
-                run.last_seq < block.seq
-                    && fits(run.first.block.seq..block.seq, run.records + records, run.bytes + bytes)
-            };
-            if let Some(run) = self.open.get_mut(&(block.log, *class)).filter(takes) {
-                (run.last_seq, run.records, run.bytes) = (block.seq, run.records + records, run.bytes + bytes);
-            } else {
-                let run =
-                    Run { first: BodyRef { block, class: *class }, last_seq: block.seq, local_seq, records, bytes };
-                complete.extend(self.open.insert((block.log, *class), run));
+        for &(class, records, bytes) in entry.bodies.iter().filter(|(class, ..)| is_merged(*class)) {
+            let records = records as usize;
+            let bytes = bytes as usize;
+            match self.open.get_mut(&(block.log, class)) {
+                Some(run) if run.can_take(block.seq, records, bytes) => {
+                    run.last_seq = block.seq;
+                    run.records += records;
+                    run.bytes += bytes;
+                }
+                _ => {
+                    // The body begins a new run, which completes the open one.
+                    let run = Run { first: BodyRef { block, class }, last_seq: block.seq, local_seq, records, bytes };
+                    let previous = self.open.insert(run.key(), run);
+                    complete.extend(previous);
+                }
             }
         }
         self.read = Some(local_seq);
@@ -75,20 +142,38 @@ impl Merger {
 
     /// Returns the local sequence number up to which everything is merged.
     fn merged(&self) -> u64 {
-        self.open.values().map(|run| run.local_seq - 1).chain(self.read).min().unwrap_or(0)
+        // Open runs exist only in memory, so a restart must read them again from their first entry.
+        let before_open_runs = self.open.values().map(|run| run.local_seq - 1);
+        before_open_runs.chain(self.read).min().unwrap_or(0)
     }
 
     /// Removes the runs that begin up to a local sequence number although they are not full, at most a step's worth.
     fn take_open(&mut self, upto: u64) -> Vec<Run> {
+        let mut due = Vec::new();
         let mut bytes = 0;
-        let is_in_step = |run: &&Run| {
-            let is_in_step = bytes < STEP_BYTES;
+        for run in self.open.values().filter(|run| run.local_seq <= upto) {
+            if bytes >= STEP_BYTES {
+                break;
+            }
             bytes += run.bytes;
-            is_in_step
-        };
-        let due = self.open.values().filter(|run| run.local_seq <= upto).take_while(is_in_step);
-        let keys: Vec<_> = due.map(|run| (run.first.block.log, run.first.class)).collect();
-        keys.iter().filter_map(|key| self.open.remove(key)).collect()
+            due.push(run.key());
+        }
+        due.iter().filter_map(|key| self.open.remove(key)).collect()
+    }
+
+    /// Remembers for compaction that merging a run replaced rows of this size.
+    fn note_replaced(&mut self, run: &Run, bytes: u64) {
+        let seqs = run.seqs();
+        let replaced = self.replaced.entry(run.key()).or_insert(ReplacedRows { seqs: seqs.clone(), bytes: 0 });
+        replaced.seqs.start = replaced.seqs.start.min(seqs.start);
+        replaced.seqs.end = replaced.seqs.end.max(seqs.end);
+        replaced.bytes += bytes;
+    }
+
+    /// Makes the next step start from the stored position. The replaced rows still await compaction.
+    fn restart(&mut self) {
+        self.read = None;
+        self.open.clear();
     }
 }
 
@@ -99,47 +184,65 @@ impl<E: Engine> KeyedStore<E> {
         let upto = upto.min(self.last_local_seq());
         let step = self.try_merge_step(&mut merger, upto);
         if step.is_err() {
-            // The next step starts again from the stored position.
-            (merger.read, merger.open) = Default::default();
+            // The failed step has taken runs out of the merger that it did not merge.
+            merger.restart();
         }
         // Also after an error: old values may be what fills the disk.
-        let compacted = self.compact_replaced(&mut merger, step.as_ref().is_ok_and(|merged| *merged < upto));
-        step.and_then(|merged| compacted.map(|()| merged))
+        let more_follows = step.as_ref().is_ok_and(|merged| *merged < upto);
+        let compacted = self.compact_replaced(&mut merger, more_follows);
+        let merged = step?;
+        compacted?;
+        Ok(merged)
     }
 
     fn try_merge_step(&self, merger: &mut Merger, upto: u64) -> Result<u64, CommitError> {
         let read = *merger.read.get_or_insert_with(|| self.stored_merge_position().min(self.last_local_seq()));
-        let before = merger.merged();
-        let mut runs = merger.take_open(if read < upto { read.saturating_sub(OPEN_ENTRIES_MAX) } else { read });
-        if runs.is_empty() && read < upto {
-            runs = self.complete_runs(merger, read + 1..upto + 1)?;
-        }
-        for run in runs {
-            let replaced = self.merge_run(&run)?;
-            let seqs = run.first.block.seq..run.last_seq + 1;
-            let (all, bytes) =
-                merger.replaced.entry((run.first.block.log, run.first.class)).or_insert((seqs.clone(), 0));
-            (*all, *bytes) = (all.start.min(seqs.start)..all.end.max(seqs.end), *bytes + replaced);
+        let merged_before = merger.merged();
+        for run in self.next_runs(merger, read, upto)? {
+            let replaced_bytes = self.merge_run(&run)?;
+            merger.note_replaced(&run, replaced_bytes);
         }
         let merged = merger.merged();
-        if merged > before {
-            self.alone(|engine| engine.write(&[Op::put(Table::Meta, rows::MERGED, rows::put_merged(merged))], false))?;
+        if merged > merged_before {
+            // Not synced: if this row is lost, the next process only repeats some reading.
+            let progress = Op::put(Table::Meta, rows::MERGED, rows::put_merged(merged));
+            self.alone(|engine| engine.write(&[progress], false))?;
         }
         Ok(merged)
     }
 
+    /// Returns the runs to merge in this step, when the local sequence has been read up to `read`.
+    fn next_runs(&self, merger: &mut Merger, read: u64, upto: u64) -> Result<Vec<Run>, CommitError> {
+        if read >= upto {
+            // No more entries will fill the open runs in this pass.
+            return Ok(merger.take_open(read));
+        }
+        let overdue = merger.take_open(read.saturating_sub(OPEN_ENTRIES_MAX));
+        if !overdue.is_empty() {
+            return Ok(overdue);
+        }
+        self.complete_runs(merger, read + 1..upto + 1)
+    }
+
     /// If the row is unreadable, merging starts over, and passes what is merged already.
     fn stored_merge_position(&self) -> u64 {
-        self.engine.read(Table::Meta, rows::MERGED, rows::get_merged).ok().flatten().flatten().unwrap_or(0)
+        match self.engine.read(Table::Meta, rows::MERGED, rows::get_merged) {
+            Ok(Some(Some(position))) => position,
+            _ => 0,
+        }
     }
 
     /// Reads a step's worth of the local sequence, and returns the runs that are complete.
     fn complete_runs(&self, merger: &mut Merger, local_seqs: Range<u64>) -> Result<Vec<Run>, CommitError> {
         let count = (local_seqs.end - local_seqs.start).min(STEP_ENTRIES as u64) as usize;
         let entries = self.local_seqs(local_seqs.start, count).map_err(|error| CommitError::Io(error.to_string()))?;
-        let (mut runs, mut bytes) = (Vec::new(), 0);
+        let mut runs = Vec::new();
+        let mut bytes = 0;
         for entry in &entries {
-            runs.extend(merger.add(entry).into_iter().inspect(|run| bytes += run.bytes));
+            for run in merger.add(entry) {
+                bytes += run.bytes;
+                runs.push(run);
+            }
             if bytes >= STEP_BYTES {
                 break;
             }
@@ -149,81 +252,119 @@ impl<E: Engine> KeyedStore<E> {
 
     /// Merges the bodies of a run, as far as they are single and intact. Returns the bytes of the rows replaced.
     fn merge_run(&self, run: &Run) -> Result<u64, CommitError> {
-        let (mut group, mut replaced) = (Vec::new(), 0);
-        let (mut records, mut bytes) = (0, 0);
-        for seq in run.first.block.seq..=run.last_seq {
-            let Some(found) = self.candidate(at_seq(run.first, seq)).map_err(io)? else { continue };
-            if let Some(Candidate { body, .. }) = &found {
-                // Bodies that arrived out of order were not counted in the run.
-                (records, bytes) = (records + body.records.len(), bytes + body.records.bytes().len());
-            }
-            match found.filter(|_| fits(seq..seq, records, bytes)) {
-                Some(candidate) => group.push(candidate),
-                None => {
-                    replaced += self.replace(run.first, std::mem::take(&mut group))?;
-                    (records, bytes) = (0, 0);
+        let mut group = Group::default();
+        let mut replaced_bytes = 0;
+        for seq in run.seqs() {
+            match self.find_candidate(at_seq(run.first, seq)).map_err(io)? {
+                Found::NoBody => {}
+                Found::Candidate(candidate) if group.has_room_for(&candidate) => group.push(candidate),
+                // The pack ends before this body, which stays as it is.
+                Found::Candidate(_) | Found::Barrier => {
+                    replaced_bytes += self.replace(run.first, std::mem::take(&mut group))?;
                 }
             }
         }
-        Ok(replaced + self.replace(run.first, group)?)
+        replaced_bytes += self.replace(run.first, group)?;
+        Ok(replaced_bytes)
     }
 
-    /// Returns `None` if the block has no such body, and `Some(None)` if no pack may span it.
-    fn candidate(&self, at: BodyRef) -> Result<Option<Option<Candidate>>, EngineError> {
+    fn find_candidate(&self, at: BodyRef) -> Result<Found, EngineError> {
         if self.state.read().is_absent(at.block, at.class) {
-            return Ok(Some(None));
+            return Ok(Found::Barrier);
         }
-        let decode = |row: &[u8]| {
-            let stored = StoredBody::parse(row).ok().filter(|stored| stored.class == at.class)?;
-            let Salts::Seed(seed) = stored.salts else { return None };
-            let body = PlainBody { seq: at.block.seq, seed, records: stored.records(self.codec).ok()? };
-            Some(Candidate { body, row: row.to_vec() })
-        };
-        match self.engine.read(Table::Body(at.class), &rows::block_key(at.block), decode) {
-            Err(error) if error.damaged => Ok(Some(None)),
-            read => read,
+        let key = rows::block_key(at.block);
+        match self.engine.read(Table::Body(at.class), &key, |row| self.decode_candidate(at, row)) {
+            Ok(Some(found)) => Ok(found),
+            Ok(None) => Ok(Found::NoBody),
+            Err(error) if error.damaged => Ok(Found::Barrier),
+            Err(error) => Err(error),
         }
+    }
+
+    fn decode_candidate(&self, at: BodyRef, row: &[u8]) -> Found {
+        // Packs and stubs do not parse as single bodies.
+        let Ok(stored) = StoredBody::parse(row) else { return Found::Barrier };
+        if stored.class != at.class {
+            return Found::Barrier;
+        }
+        // A pack stores one seed for each member. A body loses its seed when one of its records is erased.
+        let Salts::Seed(seed) = stored.salts else { return Found::Barrier };
+        let Ok(records) = stored.records(self.codec) else { return Found::Barrier };
+        let body = PlainBody { seq: at.block.seq, seed, records };
+        Found::Candidate(Candidate { body, row: row.to_vec() })
     }
 
     /// Replaces the rows of consecutive bodies if that makes them smaller and they have not changed meanwhile. Returns
     /// the bytes replaced.
-    fn replace(&self, of: BodyRef, group: Vec<Candidate>) -> Result<u64, CommitError> {
-        let (bodies, old): (Vec<_>, Vec<_>) =
-            group.into_iter().map(|candidate| (candidate.body, candidate.row)).unzip();
-        let new = rows_of(of, &bodies, self.codec);
-        let size = |rows: &[Vec<u8>]| rows.iter().map(|row| row.len() as u64).sum::<u64>();
-        if size(&new) >= size(&old) {
+    fn replace(&self, of: BodyRef, group: Group) -> Result<u64, CommitError> {
+        let (bodies, old_rows): (Vec<_>, Vec<_>) =
+            group.candidates.into_iter().map(|candidate| (candidate.body, candidate.row)).unzip();
+        // Encoding is slow, so it happens before the write lock is taken.
+        let new_rows = rows_of(of, &bodies, self.codec);
+        let old_bytes = total_size(&old_rows);
+        if total_size(&new_rows) >= old_bytes {
+            // An empty group ends here too.
             return Ok(0);
         }
-        let places = bodies.iter().map(|body| at_seq(of, body.seq));
-        let put = |(at, row): (BodyRef, Vec<u8>)| Op::put(Table::Body(at.class), rows::block_key(at.block), row);
-        let replaced = self.alone(|engine| {
-            // A repair may have added a row between the members, where it would hide the pack from a split.
-            let mut members = bodies.iter().zip(&old).peekable();
-            for at in (bodies[0].seq..=bodies[bodies.len() - 1].seq).map(|seq| at_seq(of, seq)) {
-                let old = members.next_if(|(body, _)| body.seq == at.block.seq).map(|(_, old)| &old[..]);
-                let is_unchanged = read_row(engine, at, |row| Some(row) == old).map_err(io)?.unwrap_or(old.is_none());
-                if !is_unchanged || self.state.read().is_absent(at.block, at.class) {
-                    return Ok(0);
-                }
+        let mut ops = Vec::new();
+        for (body, row) in bodies.iter().zip(new_rows) {
+            ops.push(Op::put(Table::Body(of.class), rows::block_key(at_seq(of, body.seq).block), row));
+        }
+        let replaced_bytes = self.alone(|engine| {
+            if !self.is_unchanged(engine, of, &bodies, &old_rows)? {
+                return Ok(0);
             }
-            self.write_packs(&places.zip(new).map(put).collect::<Vec<_>>())?;
-            Ok(size(&old))
+            self.write_packs(&ops)?;
+            Ok(old_bytes)
         })?;
-        // Ingest does not wait for this sync.
-        self.engine.sync().map(|()| replaced)
+        // Outside the write lock, so that ingest does not wait for this sync.
+        self.engine.sync()?;
+        Ok(replaced_bytes)
+    }
+
+    /// Whether the blocks from the first to the last of `bodies` still have exactly `old_rows`. Otherwise the pack could
+    /// bring back what was erased or dropped since they were read. The caller must hold the write lock.
+    fn is_unchanged(
+        &self,
+        engine: &E,
+        of: BodyRef,
+        bodies: &[PlainBody],
+        old_rows: &[Vec<u8>],
+    ) -> Result<bool, CommitError> {
+        let first_seq = bodies[0].seq;
+        let last_seq = bodies[bodies.len() - 1].seq;
+        let mut members = bodies.iter().zip(old_rows).peekable();
+        // The blocks between the members are checked too: a repair may have added a row there, where it would hide the
+        // pack from a split.
+        for seq in first_seq..=last_seq {
+            let at = at_seq(of, seq);
+            let expected = members.next_if(|(body, _)| body.seq == seq).map(|(_, row)| &row[..]);
+            let is_as_expected = match read_row(engine, at, |row| Some(row) == expected).map_err(io)? {
+                Some(is_same_row) => is_same_row,
+                None => expected.is_none(),
+            };
+            if !is_as_expected || self.state.read().is_absent(at.block, at.class) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     /// Offers the engine the ranges in which rows were replaced, those of all logs at once.
     fn compact_replaced(&self, merger: &mut Merger, more_follows: bool) -> Result<(), CommitError> {
         for class in Class::ALL {
-            let (mut keys, mut replaced) = (Vec::new(), 0);
-            for ((log, _), (seqs, bytes)) in merger.replaced.iter().filter(|((_, of), _)| *of == class) {
-                let key = |seq| rows::block_key(BlockRef { log: *log, seq }).to_vec();
-                keys.extend((*bytes > 0).then(|| key(seqs.start)..key(seqs.end)));
-                replaced += bytes;
+            let mut keys = Vec::new();
+            let mut bytes = 0;
+            for (&(log, of), replaced) in &merger.replaced {
+                if of == class && replaced.bytes > 0 {
+                    let key = |seq| rows::block_key(BlockRef { log, seq }).to_vec();
+                    keys.push(key(replaced.seqs.start)..key(replaced.seqs.end));
+                    bytes += replaced.bytes;
+                }
             }
-            if replaced == 0 || self.engine.compact(Table::Body(class), &keys, replaced, more_follows)? {
+            // The engine may decline. The ranges are then offered again after the next step.
+            let is_done = bytes == 0 || self.engine.compact(Table::Body(class), &keys, bytes, more_follows)?;
+            if is_done {
                 merger.replaced.retain(|(_, of), _| *of != class);
             }
         }
@@ -233,16 +374,26 @@ impl<E: Engine> KeyedStore<E> {
     /// Splits the pack of a body, if it has one; see [`super::split`]. The caller must hold the write lock.
     pub(crate) fn split_pack(&self, at: BodyRef, apart: u64) -> Result<(), CommitError> {
         let ops = super::split(&self.engine, self.codec, at, apart).map_err(io)?;
-        if ops.is_empty() { Ok(()) } else { self.write_packs(&ops).and_then(|()| self.engine.sync()) }
+        if ops.is_empty() {
+            return Ok(());
+        }
+        self.write_packs(&ops)?;
+        self.engine.sync()
     }
 
     /// Writes rows that create or change packs.
     fn write_packs(&self, ops: &[Op<'_>]) -> Result<(), CommitError> {
+        // A reader must not follow a stub to a pack that has changed meanwhile.
         let _no_readers = self.moving.write();
         let written = self.engine.write(ops, false);
+        // Also after an error, since the write may have been applied.
         self.pack_cache.lock().clear();
         written
     }
+}
+
+fn total_size(rows: &[Vec<u8>]) -> u64 {
+    rows.iter().map(|row| row.len() as u64).sum()
 }
 
 fn io(error: EngineError) -> CommitError {

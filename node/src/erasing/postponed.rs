@@ -13,7 +13,7 @@ use crate::clock::{Elapsed, backoff_ms};
 /// Delay before the first retry, in milliseconds.
 const RETRY_MS: u64 = 10_000;
 /// Maximum retry delay: about ten minutes.
-const RETRY_MS_MOST: u64 = 640_000;
+const RETRY_MS_MAX: u64 = 640_000;
 
 /// Waiting requests, and the failure history of those being retried.
 #[derive(Debug, Default)]
@@ -48,7 +48,7 @@ impl Postponed {
     /// Postpones a request that failed on its own.
     pub(super) fn insert(&mut self, request: RequestId, now: Elapsed) {
         let past = self.past.entry(request).or_default();
-        let until = now.plus_millis(backoff_ms(RETRY_MS, past.failures, RETRY_MS_MOST));
+        let until = now.plus_millis(backoff_ms(RETRY_MS, past.failures, RETRY_MS_MAX));
         past.failures = past.failures.saturating_add(1);
         self.waiting.insert(request, until);
         self.due_at = Some(self.due_at.map_or(until, |due| due.min(until)));
@@ -71,33 +71,43 @@ impl Postponed {
 
     /// Chooses the next round from the `ready` requests and the due retries. The rest keep waiting.
     pub(super) fn choose(&mut self, ready: Vec<RequestId>, now: Elapsed) -> Vec<RequestId> {
-        let due: Vec<RequestId> = match self.due_at.is_some_and(|due| due <= now) {
-            true => self.waiting.iter().filter(|(_, until)| **until <= now).map(|(id, _)| *id).collect(),
-            false => Vec::new(),
-        };
-        let together = |id: &RequestId| self.past.get(id).and_then(|past| past.together);
-        let (mut split, mut others): (Vec<_>, Vec<_>) = due.into_iter().partition(|id| together(id).is_some());
+        let round_size_max = |id: &RequestId| self.past.get(id).and_then(|past| past.together);
+        let (mut split, mut others): (Vec<_>, Vec<_>) =
+            self.due(now).into_iter().partition(|id| round_size_max(id).is_some());
         // A failed request may have been scheduled again in the meantime.
-        others.extend(ready.iter().copied());
+        others.extend(&ready);
         others.sort_unstable();
         others.dedup();
+
         // Alternate between split and other requests, so that neither starves.
-        self.was_split = !split.is_empty() && (others.is_empty() || !self.was_split);
-        let chosen = match self.was_split {
-            true => {
-                split.truncate(split.iter().filter_map(together).min().unwrap_or(1));
-                split
-            }
-            false => others,
+        let is_turn_of_split = !split.is_empty() && (others.is_empty() || !self.was_split);
+        let chosen = if is_turn_of_split {
+            let size = split.iter().filter_map(round_size_max).min().unwrap_or(1);
+            split.truncate(size);
+            split
+        } else {
+            others
         };
+        self.was_split = is_turn_of_split;
+
         for request in &chosen {
             self.waiting.remove(request);
         }
-        for request in ready.into_iter().filter(|_| self.was_split) {
-            self.waiting.insert(request, now);
+        if is_turn_of_split {
+            // The caller has handed the ready requests over, so they wait here for the next round.
+            self.waiting.extend(ready.into_iter().map(|request| (request, now)));
         }
         self.due_at = self.waiting.values().min().copied();
         chosen
+    }
+
+    /// Returns the requests whose delay is over.
+    fn due(&self, now: Elapsed) -> Vec<RequestId> {
+        // This runs after every input, so it avoids the scan.
+        if self.due_at.is_none_or(|due_at| due_at > now) {
+            return Vec::new();
+        }
+        self.waiting.iter().filter(|(_, until)| **until <= now).map(|(id, _)| *id).collect()
     }
 }
 
@@ -114,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn each_waits_by_itself_and_ever_longer() {
+    fn each_request_has_its_own_growing_delay() {
         let mut postponed = Postponed::default();
         postponed.insert(id(1), at(0));
         assert_eq!((postponed.due_at(), postponed.choose(Vec::new(), at(9))), (Some(at(10)), Vec::new()));
@@ -130,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn one_at_fault_is_found_among_many() {
+    fn halving_failed_rounds_isolates_the_failing_request() {
         let (mut postponed, bad) = (Postponed::default(), id(5));
         let mut now = at(0);
         let (mut done, mut rounds) = (Vec::new(), 0);
@@ -149,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn new_requests_and_those_at_fault_take_turns() {
+    fn new_and_split_requests_alternate() {
         let mut postponed = Postponed::default();
         postponed.insert_round(vec![id(1)], at(0));
         assert_eq!(postponed.choose(vec![id(2)], at(10)), [id(1)]);

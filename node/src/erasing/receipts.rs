@@ -8,6 +8,7 @@ use vigil_crdt::control::{Entry, Op};
 use vigil_model::RequestId;
 use vigil_model::limits::RECEIPTS_AT_ONCE_MAX;
 
+use crate::clock::Elapsed;
 use crate::effect::{Effect, Effects};
 use crate::logs::Placement;
 use crate::node::Node;
@@ -23,6 +24,14 @@ pub(super) struct Counts {
     pub(super) held: u64,
 }
 
+/// A receipt that is not durable yet.
+#[derive(Debug)]
+pub(super) struct UnwrittenReceipt {
+    pub(super) counts: Counts,
+    /// When to write it, or to write it again.
+    pub(super) write_at: Elapsed,
+}
+
 impl Counts {
     fn accounted(self) -> u64 {
         self.destroyed.saturating_add(self.absent).saturating_add(self.held)
@@ -32,8 +41,8 @@ impl Counts {
 impl Node {
     /// Returns the counts in this node's receipt for a request.
     fn receipt(&self, request: &RequestId) -> Option<Counts> {
-        let recorded = self.control.erasures().receipts(request).get(&self.log().node);
-        recorded.map(|it| Counts { destroyed: it.destroyed, absent: it.absent, held: it.held })
+        let receipt = self.own_receipt(request)?;
+        Some(Counts { destroyed: receipt.destroyed, absent: receipt.absent, held: receipt.held })
     }
 
     /// Handles the discovery that `left` events that this node's receipt reports as destroyed are still in the log.
@@ -43,10 +52,14 @@ impl Node {
         if self.erasing.is_under_way(&request) {
             return;
         }
-        let beyond = left.saturating_sub(recorded.destroyed);
-        let destroyed = recorded.destroyed.saturating_sub(left);
-        let corrected = Counts { destroyed, absent: recorded.absent.saturating_sub(beyond), ..recorded };
-        self.erasing.unwritten_receipts.insert(request, (corrected, self.clock.elapsed()));
+        // The corrected receipt no longer accounts for these events. They come off the destroyed ones first.
+        let beyond_destroyed = left.saturating_sub(recorded.destroyed);
+        let counts = Counts {
+            destroyed: recorded.destroyed.saturating_sub(left),
+            absent: recorded.absent.saturating_sub(beyond_destroyed),
+            held: recorded.held,
+        };
+        self.erasing.unwritten_receipts.insert(request, UnwrittenReceipt { counts, write_at: self.clock.elapsed() });
         // Schedule immediately: on a full disk no receipt can be written, but events can be destroyed.
         self.erasing.want(request);
     }
@@ -60,7 +73,7 @@ impl Node {
         for entry in control {
             let Op::Erased { request, destroyed, absent, held } = &entry.record.op else { continue };
             let recorded = Counts { destroyed: *destroyed, absent: *absent, held: *held };
-            if self.erasing.unwritten_receipts.get(request).is_some_and(|(counts, _)| *counts == recorded) {
+            if self.erasing.unwritten_receipts.get(request).is_some_and(|receipt| receipt.counts == recorded) {
                 self.erasing.unwritten_receipts.remove(request);
             }
             let events = self.control.erasures().request(request).map_or(0, |known| known.events());
@@ -72,17 +85,23 @@ impl Node {
         }
     }
 
+    /// Returns when the next receipt is to be written; never while this node's records would not count.
+    pub(super) fn receipts_due_at(&self) -> Option<Elapsed> {
+        let earliest = self.erasing.unwritten_receipts.values().map(|receipt| receipt.write_at).min()?;
+        self.own_records_count().then_some(earliest)
+    }
+
     /// Writes the receipts that are due, unless an identical one is durable.
     pub(super) fn write_receipts(&mut self, effects: &mut Effects) {
         let now = self.clock.elapsed();
         let mut unwritten = std::mem::take(&mut self.erasing.unwritten_receipts);
         let is_known = |id: &RequestId| self.control.erasures().request(id).is_some();
-        unwritten.retain(|id, (counts, _)| is_known(id) && self.receipt(id) != Some(*counts));
+        unwritten.retain(|id, receipt| is_known(id) && self.receipt(id) != Some(receipt.counts));
         if self.own_records_count() {
-            let due = unwritten.iter_mut().filter(|(_, (_, at))| *at <= now);
-            for (id, (Counts { destroyed, absent, held }, at)) in due.take(RECEIPTS_AT_ONCE_MAX) {
-                *at = now.plus_millis(AGAIN_MS);
-                let (destroyed, absent, held) = (*destroyed, *absent, *held);
+            let due = unwritten.iter_mut().filter(|(_, receipt)| receipt.write_at <= now);
+            for (id, receipt) in due.take(RECEIPTS_AT_ONCE_MAX) {
+                receipt.write_at = now.plus_millis(AGAIN_MS);
+                let Counts { destroyed, absent, held } = receipt.counts;
                 effects.push(Effect::Author(Box::new(Op::Erased { request: *id, destroyed, absent, held })));
             }
         }

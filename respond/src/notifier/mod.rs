@@ -7,12 +7,12 @@
 //! Every decision is made from the whole current state, so each attempt checks again whether the incident was notified,
 //! acknowledged, silenced or resolved. State lost in a crash is recomputed.
 
+mod delivery_state;
 mod outcome;
 mod peer_view;
 mod render;
 mod survey;
 mod topic;
-mod watch;
 mod why;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,9 +26,11 @@ use crate::action::{Action, ActionKind, NoticeRecord, NotifiedIncident, Recorded
 use crate::incidents::{Case, Incident, Incidents, TimelineEntry};
 use crate::notice::Notice;
 use crate::settings::{Receiver, Settings};
+use delivery_state::{
+    ATTEMPT, ATTEMPT_BY_MAIL, DeliveryState, Flight, FlightStage, REFUSED, STALE, TRIES_PER_TURN, Turn, TurnQuery,
+};
 use survey::Survey;
-use topic::{PendingNotification, Topic};
-use watch::{ATTEMPT, ATTEMPT_BY_MAIL, DeliveryState, Flight, REFUSED, STALE, TRIES_PER_TURN, Turn, TurnQuery};
+use topic::{PendingNotification, Thread, Topic};
 
 /// An input to the notifier.
 #[derive(Clone, Debug)]
@@ -73,7 +75,7 @@ pub struct Notifier {
     settings: Settings,
     incidents: Incidents,
     peer_view: Option<PeerView>,
-    watches: BTreeMap<TopicId, DeliveryState>,
+    deliveries: BTreeMap<TopicId, DeliveryState>,
     /// For each topic and receiver: the nodes that it refused, and when it last did. Kept per topic, since it may
     /// reject just one message.
     refused: BTreeMap<(TopicId, String), BTreeMap<NodeId, Timestamp>>,
@@ -100,7 +102,7 @@ impl Notifier {
             settings,
             incidents: Incidents::default(),
             peer_view: None,
-            watches: BTreeMap::new(),
+            deliveries: BTreeMap::new(),
             refused: BTreeMap::new(),
             steady: BTreeSet::new(),
             unsettled: BTreeSet::new(),
@@ -122,10 +124,12 @@ impl Notifier {
         // The clock was set back: the planned evaluation may be far away, and what seemed over may be open.
         if now < self.last_evaluation {
             self.unsettle_all();
-            (self.last_evaluation, self.wake_at) = (now, Some(now));
+            self.last_evaluation = now;
+            self.wake_at = Some(now);
         }
         let is_relevant = self.may_change_a_decision(&input);
         if is_relevant {
+            // Before the input is applied, while the incident still has its old cases.
             self.unsettle(&input);
         }
         match input {
@@ -170,12 +174,16 @@ impl Notifier {
     fn may_change_a_decision(&self, input: &Input) -> bool {
         match input {
             Input::Wake => false,
-            Input::Case(case) => !(self.steady.contains(&case.episode.id) && self.incidents.only_goes_on(case)),
-            Input::PeerView(new) => self.peer_view.as_ref().is_none_or(|old| {
+            Input::Case(case) => {
+                let is_steady = self.steady.contains(&case.episode.id);
+                !is_steady || !self.incidents.only_goes_on(case)
+            }
+            Input::PeerView(new) => match &self.peer_view {
+                None => true,
+                Some(old) if old.members != new.members => true,
                 // Round-trip times and lag only affect the turns for notifications that are due.
-                let is_due = |watch: &DeliveryState| watch.due_since.is_some() || watch.flight.is_some();
-                old.members != new.members || (old != new && self.watches.values().any(is_due))
-            }),
+                Some(old) => old != new && self.deliveries.values().any(DeliveryState::is_due),
+            },
             Input::Report(_) | Input::Action(_) | Input::Outcome(..) => true,
         }
     }
@@ -199,8 +207,8 @@ impl Notifier {
     /// Returns the incident with this id or alias, and its timeline.
     pub fn incident(&self, name: &IncidentId, now: Timestamp) -> Option<(Incident, Vec<TimelineEntry>)> {
         let incident = self.incidents.incident(name, &self.settings.terms(), now)?;
-        let story = self.incidents.timeline(&incident);
-        Some((incident, story))
+        let timeline = self.incidents.timeline(&incident);
+        Some((incident, timeline))
     }
 
     /// Returns the retained incidents, actions and silences.
@@ -219,14 +227,19 @@ impl Notifier {
         Action { at: self.incidents.stamp(now), by: by.to_owned(), note: note.to_owned(), kind }
     }
 
+    /// Appends a record that the notifier writes on its own, in no user's name.
+    fn append(&self, kind: ActionKind, note: &str, now: Timestamp, effects: &mut Vec<Effect>) {
+        effects.push(Effect::Append(self.act("", note, kind, now)));
+    }
+
     fn apply_action(&mut self, recorded: Recorded, now: Timestamp) {
         let by_me = recorded.author() == self.me;
         let is_new = now <= recorded.action.at.plus_millis(STALE);
         match &recorded.action.kind {
             ActionKind::Sent(notice_record) => {
                 self.refused.remove(&(notice_record.topic, notice_record.via.clone()));
-                if let Some(watch) = self.watches.get_mut(&notice_record.topic) {
-                    watch.mark_sent(notice_record, by_me);
+                if let Some(delivery) = self.deliveries.get_mut(&notice_record.topic) {
+                    delivery.mark_sent(notice_record, by_me);
                 }
             }
             ActionKind::Failed(failure) => {
@@ -249,7 +262,7 @@ impl Notifier {
                 ActionKind::Attempt(notice_record) => self.time_limit(&notice_record.via),
                 _ => ATTEMPT,
             };
-            self.watches.entry(topic).or_default().record_claim(recorded, time_limit, now);
+            self.deliveries.entry(topic).or_default().record_claim(recorded, time_limit, now);
         }
     }
 
@@ -271,25 +284,40 @@ impl Notifier {
         self.forget_refusals(now);
         let surveyed = self.incidents.named(self.unsettled.iter(), &self.settings.terms(), now);
         let survey = Survey::new(surveyed, &self.incidents, &self.settings, now);
-        self.watches.retain(|topic, watch| {
-            survey.topics.contains_key(topic) || watch.flight.is_some() || watch.is_claimed(now)
+        // A claim may arrive before the evidence of its incident, so it is kept even without a topic.
+        self.deliveries.retain(|topic, delivery| {
+            survey.topics.contains_key(topic) || delivery.flight.is_some() || delivery.is_claimed(now)
         });
-        let mut next = self.incidents.silences().next_change(now);
-        if self.incidents.cases().len() > 0 {
-            next = earliest(next, Some(now.plus_millis(EVALUATION_INTERVAL_MAX)));
-        }
+
+        let mut wake_at = self.next_change_by_time(now);
         for topic in survey.topics.values() {
-            let mut watch = self.watches.remove(&topic.id).unwrap_or_default();
-            next = earliest(next, self.decide(topic, &survey, &mut watch, now, effects));
-            self.watches.insert(topic.id, watch);
+            // Taken out while `decide` borrows `self`.
+            let mut delivery = self.deliveries.remove(&topic.id).unwrap_or_default();
+            let check_again_at = self.decide(topic, &survey, &mut delivery, now, effects);
+            self.deliveries.insert(topic.id, delivery);
+            wake_at = earliest(wake_at, check_again_at);
         }
+        self.wake_at = wake_at;
+        self.prepare_next_survey(&survey, now);
+    }
+
+    /// Returns when the passing of time alone may next change the state of an incident.
+    fn next_change_by_time(&self, now: Timestamp) -> Option<Timestamp> {
+        let by_silences = self.incidents.silences().next_change(now);
+        if self.incidents.cases().len() == 0 {
+            return by_silences;
+        }
+        earliest(by_silences, Some(now.plus_millis(EVALUATION_INTERVAL_MAX)))
+    }
+
+    /// Remembers which incidents the next evaluation must look at, and which evidence need not trigger one.
+    fn prepare_next_survey(&mut self, survey: &Survey, now: Timestamp) {
         self.steady = survey.steady();
         self.unsettled = survey.unsettled(&self.incidents, &self.settings, now);
         // A notification in flight is watched until its record is in the log, even if its incidents have ended.
-        let flights = self.watches.values().filter_map(|watch| watch.flight.as_ref());
-        self.unsettled
-            .extend(flights.flat_map(|flight| &flight.notice_record.notified).map(|notified| notified.incident));
-        self.wake_at = next;
+        for flight in self.deliveries.values().filter_map(|delivery| delivery.flight.as_ref()) {
+            self.unsettled.extend(flight.notice_record.notified.iter().map(|notified| notified.incident));
+        }
     }
 
     fn forget_refusals(&mut self, now: Timestamp) {
@@ -304,61 +332,73 @@ impl Notifier {
         &self,
         topic: &Topic,
         survey: &Survey,
-        watch: &mut DeliveryState,
+        delivery: &mut DeliveryState,
         now: Timestamp,
         effects: &mut Vec<Effect>,
     ) -> Option<Timestamp> {
+        // Until the first peer view, the logs on disk are not read, and they may say that it was sent.
         self.peer_view.as_ref()?;
-        if watch.flight.is_some() {
-            return self.wait_for_flight(watch, now, effects);
+        if delivery.flight.is_some() {
+            return self.wait_for_flight(delivery, now, effects);
         }
-        let pending_since = *watch.pending_since.get_or_insert(now);
+
+        // Does the receiver need a notification?
+        let pending_since = *delivery.pending_since.get_or_insert(now);
         let Some(notification) = topic.notification(survey, &self.settings, pending_since) else {
-            (watch.pending_since, watch.due_since) = (None, None);
+            delivery.pending_since = None;
+            delivery.due_since = None;
             return None;
         };
+
+        // Is it due?
         let not_before = notification.not_before.plus_millis(self.cut_off_wait(&notification));
         if now < not_before {
-            watch.due_since = None;
+            delivery.due_since = None;
             return Some(not_before);
         }
-        watch.due_since.get_or_insert(now);
+        delivery.due_since.get_or_insert(now);
+
+        // Is it this node's turn? A node that cannot notify the receiver has none.
         let via = self.via(topic);
-        let turn = self.turn(&topic.id, watch, via, now)?;
+        let turn = self.turn(&topic.id, delivery, via, now)?;
         if now < turn.at {
             return Some(turn.at);
         }
-        self.send(topic, &notification, watch, turn.rank, now, effects);
+        self.send(topic, &notification, delivery, turn.rank, now, effects);
         Some(now.plus_millis(ATTEMPT))
     }
 
-    fn turn(&self, topic: &TopicId, watch: &DeliveryState, via: &str, now: Timestamp) -> Option<Turn> {
+    fn turn(&self, topic: &TopicId, delivery: &DeliveryState, via: &str, now: Timestamp) -> Option<Turn> {
         let none_refused = BTreeMap::new();
         let refused = self.refused.get(&(*topic, via.to_owned())).unwrap_or(&none_refused);
         let peer_view = self.peer_view.as_ref()?;
-        watch.turn(&TurnQuery {
+        delivery.turn(&TurnQuery {
             me: &self.me,
             peer_view,
             topic,
             via,
             refused,
-            due: watch.due_since.unwrap_or(now),
+            due: delivery.due_since.unwrap_or(now),
             now,
         })
     }
 
     /// Returns the configured extra delay if this node reaches less than half of the members.
     fn cut_off_wait(&self, notification: &PendingNotification<'_>) -> i64 {
-        let severity = notification.incidents.first().map(|worst| worst.case.episode.severity);
-        let wait = severity.and_then(|severity| self.settings.cut_off_wait.get(&severity)).copied().unwrap_or_default();
-        let cut_off = || self.peer_view.as_ref().is_some_and(|peer_view| peer_view.is_cut_off(&self.me));
-        if wait > 0 && cut_off() { wait } else { 0 }
+        let Some(worst) = notification.incidents.first() else { return 0 };
+        let wait = self.settings.cut_off_wait.get(&worst.case.episode.severity).copied().unwrap_or_default();
+        if wait <= 0 {
+            return 0;
+        }
+        let is_cut_off = self.peer_view.as_ref().is_some_and(|peer_view| peer_view.is_cut_off(&self.me));
+        if is_cut_off { wait } else { 0 }
     }
 
     /// Returns the channel to notify: the topic's receiver, or the first fallback that does not refuse.
     fn via<'r>(&'r self, topic: &'r Topic) -> &'r str {
         let refuses = |via: &str| self.refused.contains_key(&(topic.id, via.to_owned()));
         let mut via = topic.receiver.as_str();
+        // Bounded, since fallbacks may form a cycle.
         for _ in 0..self.settings.receivers.len() {
             if !refuses(via) {
                 return via;
@@ -369,6 +409,7 @@ impl Notifier {
             let Some(next) = willing.or(channels.first()) else { break };
             via = next;
         }
+        // All of them refuse. The receiver itself is tried again when its refusal has expired.
         &topic.receiver
     }
 
@@ -376,45 +417,61 @@ impl Notifier {
         &self,
         topic: &Topic,
         notification: &PendingNotification<'_>,
-        watch: &mut DeliveryState,
+        delivery: &mut DeliveryState,
         rank: usize,
         now: Timestamp,
         effects: &mut Vec<Effect>,
     ) {
-        let (id, via) = (notification.notice(&topic.id), self.via(topic));
-        let (thread, repeat) = notification.thread.unwrap_or((id, 0));
-        // Keeps `as_of` monotonic even if evidence was erased since the last notification.
-        let as_of = |incident: &Incident| {
-            let last = self.incidents.last_notified(&incident.names, &topic.receiver, now);
-            last.map_or(incident.changed, |last| last.as_of.max(incident.changed))
-        };
-        let notified = notification
-            .incidents
-            .iter()
-            .filter(|incident| !notification.known.contains(&incident.id))
-            .map(|incident| NotifiedIncident { incident: incident.id, as_of: as_of(incident) });
-        let mut notice_record = NoticeRecord {
+        let id = notification.notice(&topic.id);
+        let via = self.via(topic);
+        let thread = notification.thread.unwrap_or(Thread { first: id, sent: 0 });
+        let notice_record = NoticeRecord {
             notice: id,
-            thread,
+            thread: thread.first,
             topic: topic.id,
             receiver: topic.receiver.clone(),
             via: via.to_owned(),
             status: notification.status,
-            repeat,
+            repeat: thread.sent,
             rank: rank as u32,
-            tries: watch.tries(&self.me, via),
-            notified: notified.collect(),
+            tries: delivery.tries(&self.me, via),
+            notified: self.notified_incidents(topic, notification, now),
         };
-        notice_record.notified.sort_unstable();
-        let untried = |incident: &&Incident| !self.incidents.was_tried(&incident.names, &topic.receiver);
-        if notice_record.tries.is_multiple_of(TRIES_PER_TURN) || notification.incidents.iter().any(untried) {
-            effects.push(Effect::Append(self.act("", "", ActionKind::Attempt(notice_record.clone()), now)));
+
+        // Retries within a turn are not recorded, unless an incident has joined: one without a recorded attempt would
+        // soon be suppressed as late.
+        let begins_turn = notice_record.tries.is_multiple_of(TRIES_PER_TURN);
+        let is_untried = |incident: &&Incident| !self.incidents.was_tried(&incident.names, &topic.receiver);
+        if begins_turn || notification.incidents.iter().any(is_untried) {
+            self.append(ActionKind::Attempt(notice_record.clone()), "", now, effects);
         }
+
         let notice = Box::new(render::notice(&notice_record, &notification.incidents, self.settings.url.as_deref()));
         let names = notification.incidents.iter().flat_map(|incident| incident.names.iter());
-        let first = self.incidents.name_at(names, &thread, via).map(str::to_owned);
+        let first = self.incidents.name_at(names, &thread.first, via).map(str::to_owned);
         effects.push(Effect::Send { receiver: via.to_owned(), first, id, notice });
-        watch.flight = Some(Flight { notice_record, since: now, arrived: false });
+        delivery.flight = Some(Flight { notice_record, since: now, stage: FlightStage::Sending });
+    }
+
+    /// Returns the incidents that the record of a notification lists, sorted.
+    fn notified_incidents(
+        &self,
+        topic: &Topic,
+        notification: &PendingNotification<'_>,
+        now: Timestamp,
+    ) -> Vec<NotifiedIncident> {
+        let mut notified = Vec::new();
+        for incident in &notification.incidents {
+            if notification.known.contains(&incident.id) {
+                continue;
+            }
+            // Keeps `as_of` monotonic even if evidence was erased since the last notification.
+            let last = self.incidents.last_notified(&incident.names, &topic.receiver, now);
+            let as_of = last.map_or(incident.changed, |last| last.as_of.max(incident.changed));
+            notified.push(NotifiedIncident { incident: incident.id, as_of });
+        }
+        notified.sort_unstable();
+        notified
     }
 }
 

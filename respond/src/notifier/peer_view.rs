@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{Hash, NodeId, TopicId};
 
-use super::watch::TurnQuery;
+use super::delivery_state::TurnQuery;
 
 /// The members, as this node sees them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,18 +43,18 @@ impl PeerView {
 
     /// Returns the reachable members that can notify `via`, in turn order. `turns` gives each member's failed turns;
     /// members with more go last.
-    pub(super) fn order(&self, ask: &TurnQuery<'_>, turns: impl Fn(&NodeId) -> u32) -> Vec<NodeId> {
-        let able = self.able(ask.via).filter(|(id, member)| member.reachable || *id == ask.me);
-        let mut order: Vec<_> = able.map(|(id, _)| (turns(id), weight(ask.topic, id), *id)).collect();
+    pub(super) fn order(&self, query: &TurnQuery<'_>, turns: impl Fn(&NodeId) -> u32) -> Vec<NodeId> {
+        let able = self.able(query.via).filter(|(id, member)| member.reachable || *id == query.me);
+        let mut order: Vec<_> = able.map(|(id, _)| (turns(id), weight(query.topic, id), *id)).collect();
         order.sort_unstable();
         order.into_iter().map(|(_, _, id)| id).collect()
     }
 
     /// Counts the unreachable members that would precede `me`. They may still be running.
-    pub(super) fn unheard_before(&self, ask: &TurnQuery<'_>) -> usize {
-        let mine = weight(ask.topic, ask.me);
-        let unheard = self.able(ask.via).filter(|(id, member)| !member.reachable && *id != ask.me);
-        unheard.filter(|(id, _)| weight(ask.topic, id) < mine).count()
+    pub(super) fn unheard_before(&self, query: &TurnQuery<'_>) -> usize {
+        let mine = weight(query.topic, query.me);
+        let unheard = self.able(query.via).filter(|(id, member)| !member.reachable && *id != query.me);
+        unheard.filter(|(id, _)| weight(query.topic, id) < mine).count()
     }
 
     fn able(&self, via: &str) -> impl Iterator<Item = (&NodeId, &Member)> {

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{IncidentId, Timestamp, TopicId};
 
+use super::delivery_state::STALE;
 use super::topic::{Entry, Topic};
-use super::watch::STALE;
 use crate::incidents::{Incident, Incidents, LastNotified, State};
 use crate::notice::Status;
 use crate::settings::{Inhibition, Settings};
@@ -52,19 +52,18 @@ impl Survey {
         let inhibited = inhibited(&settings.inhibitions, &surveyed);
         let mut survey = Survey { topics: BTreeMap::new(), incidents: surveyed };
         for (place, inhibited) in inhibited.into_iter().enumerate() {
-            survey.sort_in(place, incidents, settings, inhibited, now);
+            survey.add_to_topics(place, incidents, settings, inhibited, now);
         }
         let tried = |incident: &Incident, receiver: &str| incidents.was_tried(&incident.names, receiver);
         for topic in survey.topics.values_mut() {
-            topic.drop_what_is_late(&survey.incidents, settings, tried, now);
+            topic.suppress_late(&survey.incidents, settings, tried, now);
         }
         survey
     }
 
     /// Returns the ongoing cases for which more evidence would change no decision.
     pub(super) fn steady(&self) -> BTreeSet<IncidentId> {
-        let goes_on = |incident: &Incident| !incident.state.is_over() && incident.state != State::Historical;
-        let mut is_steady: Vec<bool> = self.incidents.iter().map(goes_on).collect();
+        let mut is_steady: Vec<bool> = self.incidents.iter().map(is_ongoing).collect();
         for entry in self.topics.values().flat_map(|topic| &topic.entries) {
             is_steady[entry.incident] &= matches!(
                 entry.kind,
@@ -100,7 +99,7 @@ impl Survey {
         unsettled.map(|(incident, _)| incident.case.episode.id).collect()
     }
 
-    fn sort_in(
+    fn add_to_topics(
         &mut self,
         place: usize,
         incidents: &Incidents,
@@ -118,26 +117,30 @@ impl Survey {
             let suppression = inhibited.map(Suppression::Inhibited).or(destination.muted_by.map(Suppression::Muted));
             let route = &settings.routes[destination.route];
             let channels = destination.receiver.and_then(|name| settings.names.get(&name));
-            for receiver in channels.into_iter().flatten().filter(|receiver| led_to.insert(*receiver)) {
+            for receiver in channels.into_iter().flatten() {
+                if !led_to.insert(receiver) {
+                    continue;
+                }
+                let last = incidents.last_notified(&incident.names, receiver, now);
+                let kind = notification_kind(incident, last, suppression.clone(), now);
                 let id = settings.topic(route, receiver, labels, &incident.id);
                 let topic =
                     self.topics.entry(id).or_insert_with(|| Topic::new(id, destination.route, receiver.clone()));
-                let last = incidents.last_notified(&incident.names, receiver, now);
-                topic.add(
-                    Entry { incident: place, last, kind: notification_kind(incident, last, suppression.clone(), now) },
-                    now,
-                );
+                topic.add(Entry { incident: place, last, kind }, now);
             }
         }
     }
+}
+
+fn is_ongoing(incident: &Incident) -> bool {
+    !incident.state.is_over() && incident.state != State::Historical
 }
 
 /// Returns, for each incident, the index of the incident that inhibits it.
 pub(super) fn inhibited(inhibitions: &[Inhibition], incidents: &[Incident]) -> Vec<Option<usize>> {
     let mut inhibited = vec![None; incidents.len()];
     for inhibition in inhibitions {
-        let goes_on = |incident: &Incident| !incident.state.is_over() && incident.state != State::Historical;
-        let open = incidents.iter().enumerate().filter(|(_, incident)| goes_on(incident));
+        let open = incidents.iter().enumerate().filter(|(_, incident)| is_ongoing(incident));
         let sources = inhibition.sources(open.map(|(place, incident)| (place, &incident.case.labels)));
         for (place, incident) in incidents.iter().enumerate() {
             inhibited[place] = inhibited[place].or_else(|| inhibition.inhibits(&incident.case.labels, &sources));
@@ -152,22 +155,29 @@ fn notification_kind(
     suppression: Option<Suppression>,
     now: Timestamp,
 ) -> NotificationKind {
-    let goes_on = last.is_some_and(|last| last.status == Status::Firing);
-    // After a while, assume that the missing evidence was erased rather than still in transit.
-    if last.is_some_and(|last| incident.changed < last.as_of && now < last.at.plus_millis(STALE)) {
+    // The sender of the last notification knew more than this node does. After a while, assume that the missing evidence
+    // was erased rather than still in transit.
+    let lacks_evidence = last.is_some_and(|last| incident.changed < last.as_of && now < last.at.plus_millis(STALE));
+    if lacks_evidence {
         return NotificationKind::Nothing(Suppression::Outdated);
     }
-    if incident.state.is_over() && goes_on {
+    let is_known_as_firing = last.is_some_and(|last| last.status == Status::Firing);
+    // Before the suppressions: a receiver that was told of an incident learns of its end even on a muted route.
+    if incident.state.is_over() && is_known_as_firing {
         return NotificationKind::Resolved;
     }
     if incident.state != State::Open {
         return NotificationKind::Nothing(Suppression::State);
     }
-    match (suppression, last) {
-        (Some(suppression), _) => NotificationKind::Nothing(suppression),
-        (None, _) if goes_on => NotificationKind::Repeat,
-        // It was reported as resolved by a node that knew everything this one knows.
-        (None, Some(last)) if incident.changed <= last.as_of => NotificationKind::Nothing(Suppression::Outdated),
-        (None, _) => NotificationKind::First,
+    if let Some(suppression) = suppression {
+        return NotificationKind::Nothing(suppression);
     }
+    if is_known_as_firing {
+        return NotificationKind::Repeat;
+    }
+    // It was reported as resolved by a node that knew everything this one knows.
+    if last.is_some_and(|last| incident.changed <= last.as_of) {
+        return NotificationKind::Nothing(Suppression::Outdated);
+    }
+    NotificationKind::First
 }

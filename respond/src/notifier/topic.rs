@@ -41,14 +41,49 @@ pub(super) struct PendingNotification<'s> {
     pub(super) known: BTreeSet<IncidentId>,
     /// The earliest time to send it.
     pub(super) not_before: Timestamp,
-    /// Its thread and the number of earlier notifications in it; `None` starts a thread.
-    pub(super) thread: Option<(NoticeId, u32)>,
+    /// `None` starts a thread.
+    pub(super) thread: Option<Thread>,
     /// The last thread about the same incidents. An incident that fires again must not reuse its id.
     previous: Option<NoticeId>,
 }
 
+/// Notifications that the receiver shows as one conversation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Thread {
+    /// The notification that started it.
+    pub(super) first: NoticeId,
+    /// The number of notifications in it so far.
+    pub(super) sent: u32,
+}
+
+/// Why a topic needs a notification.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Occasion {
+    NewIncident,
+    Reminder,
+    AllResolved,
+}
+
+impl Occasion {
+    fn status(self) -> Status {
+        match self {
+            Occasion::NewIncident | Occasion::Reminder => Status::Firing,
+            Occasion::AllResolved => Status::Resolved,
+        }
+    }
+
+    /// Returns the kinds of the entries that the notification includes.
+    fn included_kinds(self) -> &'static [NotificationKind] {
+        match self {
+            Occasion::NewIncident => &[NotificationKind::First, NotificationKind::Repeat],
+            Occasion::Reminder => &[NotificationKind::Repeat],
+            Occasion::AllResolved => &[NotificationKind::Resolved],
+        }
+    }
+}
+
 /// Milliseconds of allowance for evidence that was in transit when a notification was decided.
-const ON_ITS_WAY: i64 = 60_000;
+const IN_TRANSIT: i64 = 60_000;
 
 impl Topic {
     pub(super) fn new(id: TopicId, route: usize, receiver: String) -> Topic {
@@ -63,7 +98,7 @@ impl Topic {
 
     /// Suppresses first notifications that are no longer recent. Time spent waiting for the topic's interval does not
     /// count, and the limit is longer if a timely attempt got no response.
-    pub(super) fn drop_what_is_late(
+    pub(super) fn suppress_late(
         &mut self,
         incidents: &[Incident],
         settings: &Settings,
@@ -74,7 +109,7 @@ impl Topic {
         let (within, last_at) = (settings.page_within, self.last_at);
         let had_to_wait = |fresh: Timestamp| {
             last_at.is_some_and(|last| {
-                last.plus_millis(-ON_ITS_WAY) <= fresh && now <= last.plus_millis(route.interval.saturating_add(within))
+                last.plus_millis(-IN_TRANSIT) <= fresh && now <= last.plus_millis(route.interval.saturating_add(within))
             })
         };
         for entry in self.entries.iter_mut().filter(|entry| entry.kind == NotificationKind::First) {
@@ -83,10 +118,10 @@ impl Topic {
             if timely || had_to_wait(incident.fresh) {
                 continue;
             }
-            let was_tried = tried(incident, &self.receiver);
-            if !was_tried || now > incident.fresh.plus_millis(settings.give_up_after) {
-                entry.kind =
-                    NotificationKind::Nothing(if was_tried { Suppression::GivenUp } else { Suppression::Late });
+            if !tried(incident, &self.receiver) {
+                entry.kind = NotificationKind::Nothing(Suppression::Late);
+            } else if now > incident.fresh.plus_millis(settings.give_up_after) {
+                entry.kind = NotificationKind::Nothing(Suppression::GivenUp);
             }
         }
     }
@@ -98,36 +133,67 @@ impl Topic {
         settings: &Settings,
         pending_since: Timestamp,
     ) -> Option<PendingNotification<'s>> {
-        let has = |kind: NotificationKind| self.entries.iter().any(|entry| entry.kind == kind);
-        let goes_on = self.entries.iter().any(|entry| entry.is_known_to_go_on(survey));
         let route = &settings.routes[self.route];
-        let since_last = |span: i64| self.last_at.map_or(Timestamp::MIN, |last| last.plus_millis(span));
         let wants_resolved = settings.receivers.get(&self.receiver).is_some_and(|receiver| receiver.resolved);
-        let (status, kinds, not_before) = if has(NotificationKind::First) {
-            // A never-notified incident opens a thread at once; a flapping one waits for the topic's interval.
-            let never_notified = |entry: &Entry| entry.kind == NotificationKind::First && entry.last.is_none();
-            let begins = !goes_on && self.entries.iter().any(never_notified);
-            let earliest =
-                if begins || self.was_last_notification_full() { Timestamp::MIN } else { since_last(route.interval) };
-            (
-                Status::Firing,
-                [NotificationKind::First, NotificationKind::Repeat],
-                earliest.max(pending_since.plus_millis(route.wait)),
-            )
-        } else if has(NotificationKind::Repeat) {
-            (Status::Firing, [NotificationKind::Repeat, NotificationKind::Repeat], since_last(route.repeat))
-        } else if has(NotificationKind::Resolved) && !goes_on && wants_resolved {
-            (Status::Resolved, [NotificationKind::Resolved, NotificationKind::Resolved], since_last(route.interval))
-        } else {
-            return None;
+        let occasion = self.occasion(survey, wants_resolved)?;
+        let not_before = match occasion {
+            Occasion::NewIncident => {
+                let after_grouping = pending_since.plus_millis(route.wait);
+                if self.may_skip_interval(survey) {
+                    after_grouping
+                } else {
+                    after_grouping.max(self.after_last(route.interval))
+                }
+            }
+            Occasion::Reminder => self.after_last(route.repeat),
+            Occasion::AllResolved => self.after_last(route.interval),
         };
-        let incidents = self.worst_first(survey, &kinds);
+        let kinds = occasion.included_kinds();
+        let incidents = self.worst_first(survey, kinds);
         let thread = self.thread(survey, wants_resolved);
         let included = self.entries.iter().filter(|entry| kinds.contains(&entry.kind));
         let previous = included.filter_map(|entry| entry.last).max().map(|last| last.thread);
-        let known = thread.filter(|_| has(NotificationKind::First));
-        let known = known.map(|(thread, _)| self.recently_notified(survey, thread, route.repeat)).unwrap_or_default();
-        Some(PendingNotification { status, incidents, known, not_before, thread, previous })
+        let known = match thread {
+            Some(thread) if occasion == Occasion::NewIncident => {
+                self.recently_notified(survey, thread.first, route.repeat)
+            }
+            _ => BTreeSet::new(),
+        };
+        Some(PendingNotification { status: occasion.status(), incidents, known, not_before, thread, previous })
+    }
+
+    /// Returns the most urgent reason for a notification.
+    fn occasion(&self, survey: &Survey, wants_resolved: bool) -> Option<Occasion> {
+        let has = |kind: NotificationKind| self.entries.iter().any(|entry| entry.kind == kind);
+        if has(NotificationKind::First) {
+            return Some(Occasion::NewIncident);
+        }
+        if has(NotificationKind::Repeat) {
+            return Some(Occasion::Reminder);
+        }
+        // A resolution closes the whole thread, so it waits for acknowledged and silenced incidents too.
+        if wants_resolved && has(NotificationKind::Resolved) && !self.is_known_to_go_on(survey) {
+            return Some(Occasion::AllResolved);
+        }
+        None
+    }
+
+    /// Whether the receiver knows of an incident of this topic that is ongoing.
+    fn is_known_to_go_on(&self, survey: &Survey) -> bool {
+        self.entries.iter().any(|entry| entry.is_known_to_go_on(survey))
+    }
+
+    /// Whether new incidents are notified without waiting for the topic's interval.
+    fn may_skip_interval(&self, survey: &Survey) -> bool {
+        // A never-notified incident opens a thread at once; a flapping one waits.
+        let is_never_notified = |entry: &Entry| entry.kind == NotificationKind::First && entry.last.is_none();
+        let opens_thread = !self.is_known_to_go_on(survey) && self.entries.iter().any(is_never_notified);
+        opens_thread || self.was_last_notification_full()
+    }
+
+    /// Returns the time `millis` after the last notification, or the earliest time if there was none.
+    fn after_last(&self, millis: i64) -> Timestamp {
+        self.last_at.map_or(Timestamp::MIN, |last| last.plus_millis(millis))
     }
 
     /// Whether the last notification had no room for more. The rest of a burst then follows without the interval, or it
@@ -148,11 +214,11 @@ impl Topic {
 
     /// Returns the thread that is open at the receiver: the earliest not yet reported as resolved or, if the receiver
     /// gets no resolutions, the earliest still ongoing.
-    fn thread(&self, survey: &Survey, wants_resolved: bool) -> Option<(NoticeId, u32)> {
+    fn thread(&self, survey: &Survey, wants_resolved: bool) -> Option<Thread> {
         let awaits_end = |entry: &&Entry| wants_resolved && entry.kind == NotificationKind::Resolved;
         let open = self.entries.iter().filter(|entry| awaits_end(entry) || entry.is_known_to_go_on(survey));
         let first = open.filter_map(|entry| entry.last).min_by_key(|last| (last.at, last.thread))?;
-        Some((first.thread, first.repeat.saturating_add(1)))
+        Some(Thread { first: first.thread, sent: first.repeat.saturating_add(1) })
     }
 
     fn worst_first<'s>(&self, survey: &'s Survey, kinds: &[NotificationKind]) -> Vec<&'s Incident> {
@@ -184,13 +250,13 @@ impl PendingNotification<'_> {
         let mut bytes = topic.0.to_vec();
         let first = || self.incidents.iter().min_by_key(|incident| (incident.case.episode.from, incident.id));
         match self.thread {
-            Some((thread, _)) => bytes.extend_from_slice(&thread.0),
+            Some(thread) => bytes.extend_from_slice(&thread.first.0),
             None => {
                 bytes.extend_from_slice(&first().expect("a notification has incidents").id.0);
                 bytes.extend(self.previous.iter().flat_map(|previous| previous.0));
             }
         }
-        bytes.extend_from_slice(&self.thread.map_or(0, |(_, repeat)| repeat).to_le_bytes());
+        bytes.extend_from_slice(&self.thread.map_or(0, |thread| thread.sent).to_le_bytes());
         bytes.extend_from_slice(self.status.name().as_bytes());
         let hash = Hash::of("vigil notice v1", &bytes);
         NoticeId(std::array::from_fn(|at| hash.0[at]))

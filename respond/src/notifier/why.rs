@@ -143,11 +143,11 @@ impl Notifier {
 
     fn due(&self, topic: &Topic, survey: &Survey, now: Timestamp) -> String {
         let (receiver, usual) = (&topic.receiver, DeliveryState::default());
-        let watch = self.watches.get(&topic.id).unwrap_or(&usual);
-        if let Some(flight) = &watch.flight {
+        let delivery = self.deliveries.get(&topic.id).unwrap_or(&usual);
+        if let Some(flight) = &delivery.flight {
             return format!("This node has been trying to notify {receiver} since {}.", flight.since);
         }
-        let notification = topic.notification(survey, &self.settings, watch.pending_since.unwrap_or(now));
+        let notification = topic.notification(survey, &self.settings, delivery.pending_since.unwrap_or(now));
         let Some(notification) = notification else {
             return format!("{receiver} is notified when all incidents of its group are resolved.");
         };
@@ -155,7 +155,7 @@ impl Notifier {
             return format!("{receiver} will next be notified at {}.", notification.not_before);
         }
         let via = self.via(topic);
-        let Some(turn) = self.turn(&topic.id, watch, via, now) else {
+        let Some(turn) = self.turn(&topic.id, delivery, via, now) else {
             return format!("This node cannot notify {via}; other members do.");
         };
         match turn.claimed_by.filter(|by| *by != self.me) {

@@ -42,8 +42,16 @@ struct DeliveryClaim {
 pub(super) struct Flight {
     pub(super) notice_record: NoticeRecord,
     pub(super) since: Timestamp,
-    /// Whether the receiver has accepted it, and only its record is not in the log yet.
-    pub(super) arrived: bool,
+    pub(super) stage: FlightStage,
+}
+
+/// What a notification in flight waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum FlightStage {
+    /// The receiver's answer.
+    Sending,
+    /// Its record in the log. The receiver has accepted it.
+    Recording,
 }
 
 /// The inputs for computing a node's turn.
@@ -112,8 +120,9 @@ impl DeliveryState {
 
     /// Resets the state after a successful notification. One in flight from this node ends only with its own record.
     pub(super) fn mark_sent(&mut self, notice_record: &NoticeRecord, by_me: bool) {
-        let ends = |flight: &Flight| by_me && flight.notice_record.notice == notice_record.notice;
-        *self = DeliveryState { flight: self.flight.take().filter(|flight| !ends(flight)), ..DeliveryState::default() };
+        let is_own_record = |flight: &Flight| by_me && flight.notice_record.notice == notice_record.notice;
+        let still_in_flight = self.flight.take().filter(|flight| !is_own_record(flight));
+        *self = DeliveryState { flight: still_in_flight, ..DeliveryState::default() };
     }
 
     /// Returns the number of this node's failed attempts.
@@ -124,6 +133,11 @@ impl DeliveryState {
     /// Records a failure of this node immediately, without waiting for its record.
     pub(super) fn failed(&mut self, me: NodeId, via: &str, tries: u32, until: Timestamp) {
         self.claims.insert(me, DeliveryClaim { via: via.to_owned(), tries, until, made_at: Timestamp::MAX });
+    }
+
+    /// Whether a notification waits for its turn or is in flight.
+    pub(super) fn is_due(&self) -> bool {
+        self.due_since.is_some() || self.flight.is_some()
     }
 
     /// Whether any member is attempting delivery.
@@ -137,28 +151,39 @@ impl DeliveryState {
     }
 
     /// Returns when the node may send, or `None` if it cannot notify this receiver.
-    pub(super) fn turn(&self, ask: &TurnQuery<'_>) -> Option<Turn> {
-        let claim = |id: &NodeId| self.claims.get(id).filter(|claim| claim.via == ask.via);
-        let turns = |id: &NodeId| {
-            claim(id).map_or(0, |claim| claim.tries / TRIES_PER_TURN) + u32::from(ask.refused.contains_key(id))
+    pub(super) fn turn(&self, query: &TurnQuery<'_>) -> Option<Turn> {
+        let claim_of = |id: &NodeId| self.claims.get(id).filter(|claim| claim.via == query.via);
+        let failed_turns = |id: &NodeId| {
+            let by_tries = claim_of(id).map_or(0, |claim| claim.tries / TRIES_PER_TURN);
+            by_tries + u32::from(query.refused.contains_key(id))
         };
-        let order = ask.peer_view.order(ask, turns);
-        let rank = order.iter().position(|id| id == ask.me)?;
+        let order = query.peer_view.order(query, failed_turns);
+        let rank = order.iter().position(|id| id == query.me)?;
+        let wait_for_predecessors = query.peer_view.spacing() * rank as i64;
         // If two members are attempting, as after a partition, the first in the order continues.
-        let claimed_by = order.iter().find(|id| claim(id).is_some_and(|claim| claim.until > ask.now)).copied();
-        let mut at = ask.due;
-        if claimed_by != Some(*ask.me) {
+        let is_attempting = |id: &&NodeId| claim_of(id).is_some_and(|claim| claim.until > query.now);
+        let claimed_by = order.iter().find(is_attempting).copied();
+
+        // Each of the following rules can only delay the turn.
+        let mut at = query.due;
+        if claimed_by != Some(*query.me) {
             // Turns are counted from when the last claim was given up or expired.
-            let given_up = self.claims.values().map(|claim| claim.until).max();
-            at = at.max(given_up.unwrap_or(at)).plus_millis(ask.peer_view.spacing() * rank as i64);
-            at = at.plus_millis((UNHEARD * ask.peer_view.unheard_before(ask) as i64).min(UNHEARD_MAX));
+            if let Some(last_claim_end) = self.claims.values().map(|claim| claim.until).max() {
+                at = at.max(last_claim_end);
+            }
+            let wait_for_unheard = (UNHEARD * query.peer_view.unheard_before(query) as i64).min(UNHEARD_MAX);
+            at = at.plus_millis(wait_for_predecessors).plus_millis(wait_for_unheard);
         }
-        if !ask.peer_view.in_step && order.len() > 1 {
-            // All members may be behind, so they take turns here too.
-            at = at.max(ask.due.plus_millis(CATCH_UP + ask.peer_view.spacing() * rank as i64));
+        if !query.peer_view.in_step && order.len() > 1 {
+            // All members may be out of sync, so they take turns here too.
+            at = at.max(query.due.plus_millis(CATCH_UP + wait_for_predecessors));
         }
-        let refused = ask.refused.get(ask.me).map(|at| at.plus_millis(REFUSED));
-        let at = at.max(self.next_try.max(refused).unwrap_or(at));
+        if let Some(next_try) = self.next_try {
+            at = at.max(next_try);
+        }
+        if let Some(refused_at) = query.refused.get(query.me) {
+            at = at.max(refused_at.plus_millis(REFUSED));
+        }
         Some(Turn { rank, of: order.len(), at, claimed_by })
     }
 }
