@@ -12,8 +12,10 @@ pub(crate) fn encode(bytes: &[u8]) -> String {
 
 /// Accepts only what [`encode`] writes.
 pub(crate) fn decode(text: &str) -> Option<Vec<u8>> {
-    let is_lower = !text.bytes().any(|byte| byte.is_ascii_uppercase());
-    BASE32_NOPAD.decode(text.to_ascii_uppercase().as_bytes()).ok().filter(|_| is_lower)
+    if text.bytes().any(|byte| byte.is_ascii_uppercase()) {
+        return None;
+    }
+    BASE32_NOPAD.decode(text.to_ascii_uppercase().as_bytes()).ok()
 }
 
 macro_rules! random_id {

@@ -86,7 +86,7 @@ impl Topic<'_> {
 
     /// Returns the current version.
     pub fn current(&self) -> Option<Pointer> {
-        self.versions().max().filter(|_| !self.is_erased)
+        if self.is_erased { None } else { self.versions().max() }
     }
 
     /// Returns the location of the current version.

@@ -226,7 +226,7 @@ impl<E: Engine> Remains<E> {
         unreadable.retain(|seq| *seq < end);
         let of_header = first.as_ref().map(|first| first.signed.header.log);
         let Some(log) = row.as_ref().map(|row| row.chain.log()).or(of_header) else { return Ok(None) };
-        let old = row.filter(|_| known_end == end);
+        let old = if known_end == end { row } else { None };
         // Without its header, only the stored bodies tell what a block lists.
         let can_bridge = |seq: &u64| old.is_some() && self.has_all_bodies(BlockRef { log: number, seq: *seq });
         let blocks = if unreadable.iter().all(can_bridge) { end } else { unreadable[0] };
@@ -292,7 +292,7 @@ impl<E: Engine> Remains<E> {
                 if was_missing || digest.is_some() {
                     lacking = lacking.with(class);
                 }
-                if let Some(digest) = digest.filter(|_| !was_missing) {
+                if !was_missing && let Some(digest) = digest {
                     salvaged.lost_bodies.push(LostBody { log: id, seq, class, records: digest.count });
                 }
                 continue;

@@ -276,7 +276,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(64))]
 
         #[test]
-        fn it_is_an_ordered_map(
+        fn the_map_behaves_like_a_btree_map(
             keys in prop::collection::vec(0..3_000u16, 0..3_000),
             later in prop::collection::vec(0..3_000u16, 0..100),
             (from, until) in (0..3_100u16, 0..3_100u16),
@@ -288,8 +288,8 @@ mod tests {
             prop_assert_eq!(before.len(), model.len());
             prop_assert_eq!(before.get(&from), model.get(&from));
             prop_assert!(before.range(from..=until.max(from)).eq(model.range(from..=until.max(from))));
-            let behind = (Bound::Excluded(from), Bound::Unbounded);
-            prop_assert!(before.range(behind).eq(model.range(behind)));
+            let after = (Bound::Excluded(from), Bound::Unbounded);
+            prop_assert!(before.range(after).eq(model.range(after)));
             prop_assert_eq!(before.last_below(&from), model.range(..from).next_back());
             let mut model = model;
             later.iter().for_each(|key| *model.entry(*key).or_insert(0) += 1);

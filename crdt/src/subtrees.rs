@@ -73,7 +73,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn it_is_the_tree_over_all_leaves(sizes in prop::collection::vec(1u64..2_000, 1..4), pick in 0u64..2_000) {
+        fn subtrees_give_the_root_of_all_leaves(sizes in prop::collection::vec(1u64..2_000, 1..4), pick in 0u64..2_000) {
             let all = leaves(2_000);
             let mut subtrees = Subtrees::default();
             for size in sizes {
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_known_is_not_read_again() {
+    fn cached_subtrees_are_not_read_again() {
         let all = leaves(10_000);
         let mut subtrees = Subtrees::default();
         let mut reads = 0;

@@ -53,18 +53,20 @@ impl Gossip {
         let (ack, relay) = (self.config.ack_ms, self.config.relay_ms);
         let Some(peer) = self.peers.get_mut(&node) else { return };
         let knows = peer.holding(number).is_some_and(|holding| holding.known && holding.blocks >= blocks);
-        let Some(line) = &mut peer.line else { return };
-        line.dirty.insert(number);
+        let Some(link_state) = &mut peer.link_state else { return };
+        link_state.dirty.insert(number);
         if log.node == node {
-            line.soon(now + ack);
+            link_state.soon(now + ack);
         } else if !knows && from != Some(node) {
-            line.soon(now + relay);
+            link_state.soon(now + relay);
         }
     }
 
     fn plan_log(&mut self, node: NodeId, log: &LogId, now: u64, effects: &mut Vec<GossipEffect>) {
-        let wanted =
-            |peer: &Peer| peer.up().is_some_and(|line| line.behind.contains(log) || line.backfillable.contains(log));
+        let wanted = |peer: &Peer| {
+            peer.up()
+                .is_some_and(|link_state| link_state.lacking.contains(log) || link_state.backfillable.contains(log))
+        };
         if wanted(&self.peers[&node]) {
             self.plan(node, now, effects);
         }
@@ -142,19 +144,20 @@ impl Peer {
     fn offer(&mut self, log: &LogId, number: Number, seq: u64, newest_bytes: usize) -> Option<(Link, ClassSet, u32)> {
         let classes = self.follows(&log.node).common(ClassSet::ALL);
         let holding = self.holding(number).cloned().unwrap_or_default();
-        let line =
-            self.line.as_mut().filter(|line| line.up() && line.sending_from.is_none() && line.waits_until.is_none())?;
+        let link_state = self.link_state.as_mut().filter(|link_state| {
+            link_state.up() && link_state.sending_from.is_none() && link_state.waits_until.is_none()
+        })?;
         let reaches = holding.blocks.max(holding.given);
         let whole = HEADER_BYTES + newest_bytes;
-        let small = newest_bytes <= EAGER_BLOCK_BYTES_MAX && line.queued + whole <= LINK_EAGER_BYTES_MAX;
+        let small = newest_bytes <= EAGER_BLOCK_BYTES_MAX && link_state.queued + whole <= LINK_EAGER_BYTES_MAX;
         let eager = small && reaches >= seq;
-        let useful = reaches + HEADER_USEFUL >= seq && line.queued + HEADER_BYTES <= LINK_ANNOUNCE_BYTES_MAX;
+        let useful = reaches + HEADER_USEFUL >= seq && link_state.queued + HEADER_BYTES <= LINK_ANNOUNCE_BYTES_MAX;
         if !eager && !useful {
             return None;
         }
         let bytes = if eager { whole } else { HEADER_BYTES };
-        line.queued += bytes;
-        let link = line.link;
+        link_state.queued += bytes;
+        let link = link_state.link;
         let holding = self.holding_mut(number);
         holding.given = if eager { seq + 1 } else { holding.given };
         Some((link, if eager { classes } else { ClassSet::NONE }, bytes as u32))
@@ -164,14 +167,15 @@ impl Peer {
     pub(crate) fn has_up_to(&mut self, number: Option<Number>, log: &LogId, seq: u64) {
         let holding = match number {
             Some(number) => Some(self.holding_mut(number)),
-            None => self.line.as_mut().and_then(|line| claim(line, log)),
+            None => self.link_state.as_mut().and_then(|link_state| claim(link_state, log)),
         };
         if let Some(holding) = holding {
             if holding.blocks < seq + 1 || !holding.known {
                 holding.backoff = None;
             }
             holding.blocks = holding.blocks.max(seq + 1);
-            (holding.known, holding.named) = (true, true);
+            holding.known = true;
+            holding.named = true;
         }
     }
 }

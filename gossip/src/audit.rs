@@ -80,11 +80,11 @@ impl Lookups {
 impl Gossip {
     /// Requests a header from the store for a link. Returns false if the link is at its limit.
     fn look_up(&mut self, link: Link, log: LogId, seq: u64, purpose: Purpose, effects: &mut Vec<GossipEffect>) -> bool {
-        let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) else { return false };
-        if line.lookups >= LINK_LOOKUPS_MAX {
+        let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) else { return false };
+        if link_state.lookups >= LINK_LOOKUPS_MAX {
             return false;
         }
-        line.lookups += 1;
+        link_state.lookups += 1;
         let wanted = self.lookups.0.entry((log, seq)).or_default();
         wanted.push((link, purpose));
         if wanted.len() == 1 {
@@ -104,19 +104,19 @@ impl Gossip {
         for (link, purpose) in self.lookups.0.remove(&(log, seq)).unwrap_or_default() {
             let Some(peer) = self.peer_of(link) else { continue };
             let node = peer.node;
-            let line = peer.line.as_mut().expect("a link has its line");
-            line.lookups -= 1;
+            let link_state = peer.link_state.as_mut().expect("a linked peer has a link state");
+            link_state.lookups -= 1;
             match purpose {
                 Purpose::Probe => {
                     let hash = header.as_ref().map(|header| header.hash);
-                    Gossip::send(line, Message::Probed { log, seq, hash }, effects);
+                    Gossip::send(link_state, Message::Probed { log, seq, hash }, effects);
                 }
                 Purpose::Show => {
                     let header = header.as_ref().map_or_else(Vec::new, |header| header.bytes().to_vec());
-                    Gossip::send(line, Message::Shown { log, seq, header }, effects);
+                    Gossip::send(link_state, Message::Shown { log, seq, header }, effects);
                 }
                 Purpose::Doubt(theirs) => {
-                    let names = line.names.as_ref().expect("doubted after greeting");
+                    let names = link_state.names.as_ref().expect("doubted after greeting");
                     if header.as_ref().is_some_and(|header| names.hash(&header.hash) != theirs) {
                         self.search(node, log, seq, now, effects);
                     }
@@ -134,32 +134,35 @@ impl Gossip {
             Bound::Frozen(seq) => seq <= differs,
             _ => held.stored() <= differs,
         });
-        let Some(line) = self.peers.get_mut(&node).and_then(|peer| peer.line.as_mut()) else { return };
-        if known || line.searches.contains_key(&log) || line.searches.len() >= LINK_SEARCHES_MAX {
+        let Some(link_state) = self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()) else { return };
+        if known || link_state.searches.contains_key(&log) || link_state.searches.len() >= LINK_SEARCHES_MAX {
             return;
         }
-        let link = line.link;
-        line.searches.insert(log, Search::new(0, differs, false, now));
+        let link = link_state.link;
+        link_state.searches.insert(log, Search::new(0, differs, false, now));
         self.halve(link, log, effects);
     }
 
     /// Compares the next seq of a search, or requests the proof if the search is finished.
     fn halve(&mut self, link: Link, log: LogId, effects: &mut Vec<GossipEffect>) {
-        let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) else { return };
-        let Some(search) = line.searches.get_mut(&log) else { return };
-        (search.ours, search.theirs, search.our_header) = (None, None, None);
+        let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) else { return };
+        let Some(search) = link_state.searches.get_mut(&log) else { return };
+        search.ours = None;
+        search.theirs = None;
+        search.our_header = None;
         search.at = search.low + (search.high - search.low) / 2;
         let (at, over) = (search.at, search.over());
         let question = if over { Message::Show { log, seq: at } } else { Message::Probe { log, seq: at } };
-        let probing = Gossip::send(line, question, effects) && self.look_up(link, log, at, Purpose::Search, effects);
+        let probing =
+            Gossip::send(link_state, question, effects) && self.look_up(link, log, at, Purpose::Search, effects);
         if !probing {
             self.give_up(link, &log);
         }
     }
 
     fn give_up(&mut self, link: Link, log: &LogId) {
-        if let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) {
-            line.searches.remove(log);
+        if let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) {
+            link_state.searches.remove(log);
         }
     }
 
@@ -172,8 +175,8 @@ impl Gossip {
         effects: &mut Vec<GossipEffect>,
     ) {
         let Some(header) = header else { return self.give_up(link, &log) };
-        let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) else { return };
-        let Some(search) = line.searches.get_mut(&log).filter(|search| search.at == seq) else { return };
+        let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) else { return };
+        let Some(search) = link_state.searches.get_mut(&log).filter(|search| search.at == seq) else { return };
         search.ours = Some(header.hash);
         search.our_header = Some(header);
         match search.over() {
@@ -184,12 +187,12 @@ impl Gossip {
 
     /// Reports a fork once both headers are available, unless they are identical.
     fn prove(&mut self, link: Link, log: LogId, effects: &mut Vec<GossipEffect>) {
-        let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) else { return };
-        let Some(search) = line.searches.get_mut(&log) else { return };
+        let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) else { return };
+        let Some(search) = link_state.searches.get_mut(&log) else { return };
         if search.our_header.is_none() || search.their_header.is_none() {
             return;
         }
-        let search = line.searches.remove(&log).expect("seen above");
+        let search = link_state.searches.remove(&log).expect("seen above");
         if let (Some(ours), Some(theirs)) = (search.our_header, search.their_header)
             && ours.hash != theirs.hash
         {
@@ -205,8 +208,8 @@ impl Gossip {
         hash: Option<Hash>,
         effects: &mut Vec<GossipEffect>,
     ) {
-        let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) else { return };
-        let Some(search) = line.searches.get_mut(&log).filter(|search| search.at == seq) else { return };
+        let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) else { return };
+        let Some(search) = link_state.searches.get_mut(&log).filter(|search| search.at == seq) else { return };
         search.theirs = hash;
         if hash.is_none() {
             return self.give_up(link, &log);
@@ -215,8 +218,8 @@ impl Gossip {
     }
 
     fn compare_hashes(&mut self, link: Link, log: LogId, effects: &mut Vec<GossipEffect>) {
-        let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) else { return };
-        let Some(search) = line.searches.get_mut(&log) else { return };
+        let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) else { return };
+        let Some(search) = link_state.searches.get_mut(&log) else { return };
         let (Some(ours), Some(theirs)) = (search.ours, search.theirs) else { return };
         if search.over() {
             return;
@@ -228,7 +231,8 @@ impl Gossip {
         }
         if search.spot {
             // They differ here; search from the start for the first difference.
-            (search.spot, search.low) = (false, 0);
+            search.spot = false;
+            search.low = 0;
         } else if ours == theirs {
             search.low = search.at + 1;
         } else {
@@ -242,8 +246,8 @@ impl Gossip {
         if held && self.look_up(link, log, seq, Purpose::Probe, effects) {
             return;
         }
-        if let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) {
-            Gossip::send(line, Message::Probed { log, seq, hash: None }, effects);
+        if let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) {
+            Gossip::send(link_state, Message::Probed { log, seq, hash: None }, effects);
         }
     }
 
@@ -252,8 +256,8 @@ impl Gossip {
         if held && self.look_up(link, log, seq, Purpose::Show, effects) {
             return;
         }
-        if let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) {
-            Gossip::send(line, Message::Shown { log, seq, header: Vec::new() }, effects);
+        if let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) {
+            Gossip::send(link_state, Message::Shown { log, seq, header: Vec::new() }, effects);
         }
     }
 
@@ -266,9 +270,9 @@ impl Gossip {
         now: u64,
         effects: &mut Vec<GossipEffect>,
     ) {
-        let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) else { return };
+        let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) else { return };
         let probing = |search: &&mut Search| search.over() && search.at == seq;
-        let Some(search) = line.searches.get_mut(&log).filter(probing) else { return };
+        let Some(search) = link_state.searches.get_mut(&log).filter(probing) else { return };
         if header.is_empty() {
             return self.give_up(link, &log);
         }
@@ -283,12 +287,12 @@ impl Gossip {
 
     /// Checks some of a link's suspect positions, and spot-checks the next log in rotation.
     pub(crate) fn audit(&mut self, node: NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
-        let Some(line) = self.peers.get_mut(&node).and_then(|peer| peer.line.as_mut()) else { return };
-        let link = line.link;
-        line.searches.retain(|_, search| now < search.since + 60_000);
+        let Some(link_state) = self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()) else { return };
+        let link = link_state.link;
+        link_state.searches.retain(|_, search| now < search.since + 60_000);
         for _ in 0..4 {
-            let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) else { return };
-            let Some((log, seq, hash)) = line.doubts.pop_front() else { break };
+            let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) else { return };
+            let Some((log, seq, hash)) = link_state.doubts.pop_front() else { break };
             let held = self.logs.find(&log).is_some_and(|held| seq < held.blocks());
             if held && !self.look_up(link, log, seq, Purpose::Doubt(hash), effects) {
                 break;
@@ -302,13 +306,13 @@ impl Gossip {
     /// nodes although no digest covers them, so the last of them is compared once per link.
     fn audit_forks(&mut self, node: NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
-        let Some(line) = peer.line.as_mut().filter(|line| line.forks_at <= now) else { return };
-        line.forks_at = now + FORKS_MS;
-        let (line, peer) = (&*line, &peer.holdings);
+        let Some(link_state) = peer.link_state.as_mut().filter(|link_state| link_state.forks_at <= now) else { return };
+        link_state.forks_at = now + FORKS_MS;
+        let (link_state, peer) = (&*link_state, &peer.holdings);
         let open = |(number, held): (Number, &Held)| {
             let last = held.blocks().checked_sub(1)?;
             let there = peer.get(number as usize).is_some_and(|holding| holding.blocks > last);
-            let agreed = line.agreed.get(&number).is_some_and(|agreed| *agreed >= last);
+            let agreed = link_state.agreed.get(&number).is_some_and(|agreed| *agreed >= last);
             (there && !agreed).then_some((held.log, last))
         };
         let open: Vec<_> = self.logs.forked().filter_map(open).take(FORKS_AT_ONCE).collect();
@@ -318,8 +322,8 @@ impl Gossip {
     /// Records that both nodes hold the same chain of a log up to this seq.
     fn agreed(&mut self, link: Link, log: &LogId, seq: u64) {
         let Some(number) = self.logs.number(log).filter(|number| self.logs.get(*number).forked()) else { return };
-        if let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) {
-            let agreed = line.agreed.entry(number).or_default();
+        if let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) {
+            let agreed = link_state.agreed.entry(number).or_default();
             *agreed = seq.max(*agreed);
         }
     }
@@ -327,10 +331,13 @@ impl Gossip {
     fn audit_in_turn(&mut self, node: NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
         let (logs, interval) = (self.logs.len() as u32, self.config.audit_ms);
         let Some(peer) = self.peers.get_mut(&node) else { return };
-        let Some(line) = peer.line.as_mut().filter(|line| line.audit_at <= now && logs > 0) else { return };
-        line.audit_at = now + interval;
-        let number = line.audit_next % logs;
-        line.audit_next = number + 1;
+        let Some(link_state) = peer.link_state.as_mut().filter(|link_state| link_state.audit_at <= now && logs > 0)
+        else {
+            return;
+        };
+        link_state.audit_at = now + interval;
+        let number = link_state.audit_next % logs;
+        link_state.audit_next = number + 1;
         let (held, theirs) = (self.logs.get(number), peer.holding(number).map_or(0, |holding| holding.blocks));
         let common = held.blocks().min(theirs);
         if common > 0 {
@@ -347,12 +354,12 @@ impl Gossip {
 
     /// Starts a search that ends immediately if both chains are equal at `seq`.
     fn spot_check(&mut self, node: NodeId, log: LogId, seq: u64, now: u64, effects: &mut Vec<GossipEffect>) {
-        let Some(line) = self.peers.get_mut(&node).and_then(|peer| peer.line.as_mut()) else { return };
-        if line.searches.contains_key(&log) || line.searches.len() >= LINK_SEARCHES_MAX {
+        let Some(link_state) = self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()) else { return };
+        if link_state.searches.contains_key(&log) || link_state.searches.len() >= LINK_SEARCHES_MAX {
             return;
         }
-        let link = line.link;
-        line.searches.insert(log, Search::new(seq, seq, true, now));
+        let link = link_state.link;
+        link_state.searches.insert(log, Search::new(seq, seq, true, now));
         self.halve(link, log, effects);
     }
 

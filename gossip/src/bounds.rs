@@ -16,11 +16,18 @@ impl Gossip {
     pub fn check_limits(&self) {
         assert!(self.peers.len() <= PEERS_MAX + self.links.len(), "peers");
         assert!(self.serves <= SERVES_MAX, "answers under way");
-        let lines = || self.peers.values().filter_map(|peer| peer.line.as_ref());
-        assert_eq!(self.serves, lines().map(|line| line.serves.len()).sum::<usize>(), "answers are counted once");
-        assert_eq!(lines().count(), self.links.len(), "each link has its peer");
+        let link_states = || self.peers.values().filter_map(|peer| peer.link_state.as_ref());
+        assert_eq!(
+            self.serves,
+            link_states().map(|link_state| link_state.serves.len()).sum::<usize>(),
+            "answers are counted once"
+        );
+        assert_eq!(link_states().count(), self.links.len(), "each link has its peer");
         for (link, node) in &self.links {
-            assert!(self.peers[node].line.as_ref().is_some_and(|line| line.link == *link), "each link has its peer");
+            assert!(
+                self.peers[node].link_state.as_ref().is_some_and(|link_state| link_state.link == *link),
+                "each link has its peer"
+            );
         }
         assert!(self.lookups.waiting() <= LINK_LOOKUPS_MAX * self.links.len(), "headers looked up");
         self.peers.values().for_each(|peer| self.check_peer(peer));
@@ -30,27 +37,27 @@ impl Gossip {
         assert!(peer.holdings.len() <= self.logs.len(), "what a peer holds of logs that are here");
         peer.holdings.iter().for_each(check_holding);
         assert!(peer.former.len() <= 8 && peer.peer_score.faults.len() <= 8, "what is remembered of a peer");
-        let Some(line) = &peer.line else { return };
-        check_line(line);
-        assert!(line.dirty.len() <= self.logs.len(), "changed logs to send");
-        assert!(line.agreed.len() <= self.logs.len(), "logs compared up to their fork");
-        let wanted = self.logs.len() + line.claims.len();
-        assert!(line.behind.len() <= wanted && line.backfillable.len() <= wanted, "what is wanted");
+        let Some(link_state) = &peer.link_state else { return };
+        check_link_state(link_state);
+        assert!(link_state.dirty.len() <= self.logs.len(), "changed logs to send");
+        assert!(link_state.agreed.len() <= self.logs.len(), "logs compared up to their fork");
+        let wanted = self.logs.len() + link_state.claims.len();
+        assert!(link_state.lacking.len() <= wanted && link_state.backfillable.len() <= wanted, "what is wanted");
     }
 }
 
-fn check_line(line: &LinkState) {
-    assert!(line.queued <= LINK_QUEUE_BYTES_MAX, "bytes given to a link");
-    assert!(line.pulls.len() <= LINK_PULLS_MAX, "pulls");
-    assert!(line.credit_with_late() <= LINK_CREDIT_BYTES_MAX as u64, "byte credit");
-    assert!(line.serves.len() <= LINK_SERVES_MAX, "answers");
-    assert!(line.claims.len() <= LINK_CLAIMS_MAX, "claims");
-    line.claims.values().for_each(check_holding);
-    assert!(line.searches.len() <= LINK_SEARCHES_MAX, "searches");
-    assert!(line.catch_up.marks.len() <= MARKS_MAX, "marks");
-    assert!(line.doubts.len() <= DOUBTS_MAX, "doubts");
-    assert!(line.lookups <= LINK_LOOKUPS_MAX, "headers looked up");
-    assert!(line.requested_names.len() <= WHO_MAX && line.ask_later.len() <= WHO_MAX, "names asked for");
+fn check_link_state(link_state: &LinkState) {
+    assert!(link_state.queued <= LINK_QUEUE_BYTES_MAX, "bytes given to a link");
+    assert!(link_state.pulls.len() <= LINK_PULLS_MAX, "pulls");
+    assert!(link_state.credit_with_late() <= LINK_CREDIT_BYTES_MAX as u64, "byte credit");
+    assert!(link_state.serves.len() <= LINK_SERVES_MAX, "answers");
+    assert!(link_state.claims.len() <= LINK_CLAIMS_MAX, "claims");
+    link_state.claims.values().for_each(check_holding);
+    assert!(link_state.searches.len() <= LINK_SEARCHES_MAX, "searches");
+    assert!(link_state.catch_up.marks.len() <= MARKS_MAX, "marks");
+    assert!(link_state.doubts.len() <= DOUBTS_MAX, "doubts");
+    assert!(link_state.lookups <= LINK_LOOKUPS_MAX, "headers looked up");
+    assert!(link_state.requested_names.len() <= WHO_MAX && link_state.ask_later.len() <= WHO_MAX, "names asked for");
 }
 
 fn check_holding(holding: &Holding) {

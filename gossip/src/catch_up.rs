@@ -86,9 +86,9 @@ impl Gossip {
     pub fn caught_up(&self) -> BTreeMap<NodeId, CaughtUp> {
         let mut by_peer = BTreeMap::new();
         for peer in self.peers.values() {
-            let Some(line) = &peer.line else { continue };
+            let Some(link_state) = &peer.link_state else { continue };
             let newest_reached = |class| {
-                let mut marks = line.catch_up.marks.iter().rev();
+                let mut marks = link_state.catch_up.marks.iter().rev();
                 marks.find(|mark| self.has_reached(peer, mark, class)).map(|mark| mark.at)
             };
             by_peer.insert(peer.node, Class::ALL.map(newest_reached));
@@ -97,9 +97,9 @@ impl Gossip {
     }
 
     pub(crate) fn on_ask(&mut self, node: NodeId, effects: &mut Vec<GossipEffect>) {
-        let line = self.line(node);
-        line.catch_up.owes_answer = true;
-        if line.dirty.len() <= CHANGES_AT_ONCE {
+        let link_state = self.link_state(node);
+        link_state.catch_up.owes_answer = true;
+        if link_state.dirty.len() <= CHANGES_AT_ONCE {
             self.send_changes(node, effects);
         }
         self.answer(node, effects);
@@ -112,22 +112,26 @@ impl Gossip {
             return;
         }
         let blocks = self.logs.find(&self.config.log).map_or(0, Held::blocks);
-        let line = self.line(node);
-        if line.catch_up.owes_answer && line.has_sent_all() && Gossip::send(line, Message::Answer { blocks }, effects) {
-            line.catch_up.owes_answer = false;
+        let link_state = self.link_state(node);
+        if link_state.catch_up.owes_answer
+            && link_state.has_sent_all()
+            && Gossip::send(link_state, Message::Answer { blocks }, effects)
+        {
+            link_state.catch_up.owes_answer = false;
         }
     }
 
     pub(crate) fn on_answer(&mut self, node: NodeId, blocks: u64, now: u64, effects: &mut Vec<GossipEffect>) {
-        let line = self.line(node);
-        let link = line.link;
-        let question = line.catch_up.question.take();
-        let Some(question) = question.filter(|_| blocks < BLOCKS_MAX) else {
-            return self.refused(link, Fault::Malformed, None, now, effects);
+        let link_state = self.link_state(node);
+        let link = link_state.link;
+        let question = link_state.catch_up.question.take();
+        let question = match question {
+            Some(question) if blocks < BLOCKS_MAX => question,
+            _ => return self.refused(link, Fault::Malformed, None, now, effects),
         };
         self.note_own_blocks(node, blocks, now, effects);
         if question.overtaken {
-            self.line(node).ask(now, effects);
+            self.link_state(node).ask(now, effects);
         } else {
             self.mark(node, question.sent_at);
         }
@@ -148,7 +152,7 @@ impl Gossip {
     /// Handles the end of a peer's round. A peer that cannot be asked has reported its changes by then, and the round
     /// is assumed to have been in transit for at most one interval.
     pub(crate) fn on_round_end(&mut self, node: NodeId, now: u64) {
-        if !self.line(node).catch_up.supported {
+        if !self.link_state(node).catch_up.supported {
             self.mark(node, now.saturating_sub(self.config.frontier_ms));
         }
     }
@@ -156,8 +160,8 @@ impl Gossip {
     /// Notes what this node lacks of what the peer has reported, which is at least what it held `at` that time.
     fn mark(&mut self, node: NodeId, at: u64) {
         let peer = &self.peers[&node];
-        let Some(line) = peer.up().filter(|line| !line.awaits_entries()) else { return };
-        let mut wanted: Vec<(LogId, u64)> = line.claims.iter().map(|(log, claim)| (*log, claim.blocks)).collect();
+        let Some(link_state) = peer.up().filter(|link_state| !link_state.awaits_entries()) else { return };
+        let mut wanted: Vec<(LogId, u64)> = link_state.claims.iter().map(|(log, claim)| (*log, claim.blocks)).collect();
         for (number, held) in self.logs.iter() {
             let holding = peer.holding(number);
             let blocks = holding.map_or(0, |holding| holding.blocks);
@@ -167,12 +171,12 @@ impl Gossip {
                 continue;
             }
             // A reply to our frontier omits the logs with equal headers. Until it ends, the peer may have their bodies.
-            if lacks_bodies && line.unsure && !holding.is_some_and(|holding| holding.known) {
+            if lacks_bodies && link_state.unsure && !holding.is_some_and(|holding| holding.known) {
                 return;
             }
             wanted.push((held.log, blocks));
         }
-        let marks = &mut self.line(node).catch_up.marks;
+        let marks = &mut self.link_state(node).catch_up.marks;
         if marks.len() == MARKS_MAX {
             marks.pop_front();
         }
@@ -216,7 +220,7 @@ fn is_owed(peer: &Peer, holding: &Holding, held: &Held, class: Class, blocks: u6
     if peer.node != held.log.node {
         return !holding.has(class, &missing).is_empty();
     }
-    let reports_floors = peer.up().is_some_and(|line| line.catch_up.supported);
+    let reports_floors = peer.up().is_some_and(|link_state| link_state.catch_up.supported);
     let dropped_below = holding.gaps.as_ref().map_or(0, |gaps| {
         // Some older versions do not send their floor. A gap from the first block on is what they dropped.
         let front = gaps.of(class).first().filter(|gap| gap.start == 0 && !reports_floors);

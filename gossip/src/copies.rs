@@ -74,7 +74,7 @@ impl Gossip {
     /// Asks a peer what it holds of a locally known log.
     pub(crate) fn ask_holding(&mut self, node: NodeId, log: &LogId, effects: &mut Vec<GossipEffect>) {
         let Some(number) = self.logs.number(log) else { return };
-        let Some(names) = self.peers[&node].up().and_then(|line| line.names.as_ref()) else { return };
+        let Some(names) = self.peers[&node].up().and_then(|link_state| link_state.names.as_ref()) else { return };
         if let Name::Short(short) = names.name(number, log) {
             self.ask_names(node, vec![short], effects);
         }

@@ -14,14 +14,14 @@ use crate::types::{Bound, GossipEffect};
 impl Gossip {
     /// Whether a peer is linked and understands [`Message::Pause`].
     pub fn can_pause(&self, peer: &NodeId) -> bool {
-        self.peers.get(peer).and_then(Peer::up).is_some_and(|line| line.catch_up.supported)
+        self.peers.get(peer).and_then(Peer::up).is_some_and(|link_state| link_state.catch_up.supported)
     }
 
     pub(crate) fn pause_peer(&mut self, peer: &NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
         if self.can_pause(peer) {
-            let line = self.line(*peer);
-            Gossip::send(line, Message::Pause, effects);
-            line.ask(now, effects);
+            let link_state = self.link_state(*peer);
+            Gossip::send(link_state, Message::Pause, effects);
+            link_state.ask(now, effects);
         }
     }
 

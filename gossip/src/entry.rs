@@ -333,7 +333,7 @@ mod tests {
         }
 
         #[test]
-        fn any_bytes_are_a_frontier_or_not(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
+        fn parsing_a_frontier_never_panics(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
             if let Some(frontier) = Frontier::unpack(&bytes) {
                 prop_assert_eq!(Frontier::unpack(&frontier.pack()), Some(frontier));
             }

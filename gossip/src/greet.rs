@@ -24,7 +24,9 @@ impl Gossip {
         if self.stopped || self.links.contains_key(&link) {
             return;
         }
-        if let Some(old) = self.peers.get(&node).and_then(|peer| peer.line.as_ref()).map(|line| line.link) {
+        if let Some(old) =
+            self.peers.get(&node).and_then(|peer| peer.link_state.as_ref()).map(|link_state| link_state.link)
+        {
             effects.push(GossipEffect::HangUp { link: old, why: Goodbye::Replaced });
             self.disconnected(old, now, effects);
         }
@@ -37,15 +39,18 @@ impl Gossip {
         let nonce = nonce(self.config.instance, &self.config.me, self.links_made);
         let greeted = (self.logs.refresh(), self.logs.blocks());
         let hello = self.hello(nonce, greeted);
-        let mut line = LinkState::new(link, nonce, greeted, now);
-        line.round_at = now + self.config.frontier_ms;
-        line.audit_at = now + self.config.audit_ms;
-        Gossip::send(&mut line, Message::Hello(Box::new(hello)), effects);
+        let mut link_state = LinkState::new(link, nonce, greeted, now);
+        link_state.round_at = now + self.config.frontier_ms;
+        link_state.audit_at = now + self.config.audit_ms;
+        Gossip::send(&mut link_state, Message::Hello(Box::new(hello)), effects);
         let peer = self.peers.entry(node).or_insert_with(|| Peer::new(node));
-        peer.line = Some(line);
+        peer.link_state = Some(link_state);
         peer.last_heard = Some(now);
         for holding in &mut peer.holdings {
-            (holding.known, holding.sure, holding.named, holding.given) = (false, false, false, 0);
+            holding.known = false;
+            holding.sure = false;
+            holding.named = false;
+            holding.given = 0;
         }
         self.links.insert(link, node);
     }
@@ -55,7 +60,7 @@ impl Gossip {
         if self.peers.len() < PEERS_MAX || self.peers.contains_key(node) {
             return;
         }
-        let absent = self.peers.values().filter(|peer| peer.line.is_none());
+        let absent = self.peers.values().filter(|peer| peer.link_state.is_none());
         if let Some(oldest) = absent.min_by_key(|peer| peer.last_heard).map(|peer| peer.node) {
             self.peers.remove(&oldest);
         }
@@ -81,9 +86,9 @@ impl Gossip {
     pub(crate) fn disconnected(&mut self, link: Link, now: u64, effects: &mut Vec<GossipEffect>) {
         let Some(node) = self.links.remove(&link) else { return };
         let peer = self.peers.get_mut(&node).expect("a link has its peer");
-        let line = peer.line.take().expect("the link was known");
-        self.serves -= line.serves.len();
-        line.pulls.iter().for_each(|(id, pull)| self.works.broken(*id, &pull.request));
+        let link_state = peer.link_state.take().expect("the link was known");
+        self.serves -= link_state.serves.len();
+        link_state.pulls.iter().for_each(|(id, pull)| self.works.broken(*id, &pull.request));
         self.lookups.forget(link);
         self.plan_all(now, effects);
     }
@@ -92,9 +97,9 @@ impl Gossip {
         let me = self.config.me;
         let instance = shown(self.config.instance);
         let peer = self.peers.get_mut(&node).expect("a link has its peer");
-        let line = peer.line.as_mut().expect("the message came on it");
-        let link = line.link;
-        if line.up() || hello.check().is_err() {
+        let link_state = peer.link_state.as_mut().expect("the message came on it");
+        let link = link_state.link;
+        if link_state.up() || hello.check().is_err() {
             return self.refused(link, Fault::Malformed, None, now, effects);
         }
         if !hello.speaks() {
@@ -109,18 +114,18 @@ impl Gossip {
             effects.push(GossipEffect::HangUp { link, why: Goodbye::ClonedNode });
             return;
         }
-        line.names = Some(Names::new([(me, line.nonce), (node, hello.nonce)], &self.logs));
-        line.received_digest = hello.digest;
-        line.catch_up.supported = hello.protocol.1 >= ASK_SINCE;
-        let (digest, blocks) = line.greeted;
+        link_state.names = Some(Names::new([(me, link_state.nonce), (node, hello.nonce)], &self.logs));
+        link_state.received_digest = hello.digest;
+        link_state.catch_up.supported = hello.protocol.1 >= ASK_SINCE;
+        let (digest, blocks) = link_state.greeted;
         let theirs = (hello.blocks, node);
         let cloned_node =
             peer.instance_seen(hello.instance).then_some(peer.log).flatten().filter(|log| *log != hello.log);
         peer.interest = hello.interest;
         peer.version = hello.version;
         peer.log = Some(hello.log);
-        if let (Some(log), Some(line)) = (cloned_node, &mut peer.line) {
-            Gossip::send(line, Message::ClonedNode { log }, effects);
+        if let (Some(log), Some(link_state)) = (cloned_node, &mut peer.link_state) {
+            Gossip::send(link_state, Message::ClonedNode { log }, effects);
         }
         if digest == hello.digest {
             self.agree(node);
@@ -128,20 +133,20 @@ impl Gossip {
             self.start_full_frontier(node, now, effects);
         } else {
             let wait = now + 2 * self.config.frontier_ms;
-            let line = self.peers.get_mut(&node).and_then(|peer| peer.line.as_mut()).expect("still linked");
-            line.waits_until = Some(wait);
+            let link_state = self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()).expect("still linked");
+            link_state.waits_until = Some(wait);
         }
-        self.line(node).ask(now, effects);
+        self.link_state(node).ask(now, effects);
         self.plan(node, now, effects);
     }
 
     /// Handles equal frontiers: the peer is assumed to hold the same blocks as this node.
     pub(crate) fn agree(&mut self, node: NodeId) {
         let peer = self.peers.get_mut(&node).expect("a link has its peer");
-        let mut line = peer.line.take().expect("only linked peers agree");
+        let mut link_state = peer.link_state.take().expect("only linked peers agree");
         let mut unsure = false;
         for (number, held) in self.logs.iter() {
-            let dirty = line.dirty.contains(&number);
+            let dirty = link_state.dirty.contains(&number);
             let holding = peer.holding_mut(number);
             unsure |= dirty && !holding.known;
             if !dirty && !holding.known {
@@ -149,12 +154,12 @@ impl Gossip {
             }
             let follows = self.config.interest.follows(&self.config.me, &held.log.node);
             if !held.gaps(follows).0.is_empty() {
-                line.dirty.insert(number);
+                link_state.dirty.insert(number);
             }
         }
         // Logs that changed in the meantime are evaluated in the next round with equal digests.
-        line.unsure = unsure;
-        peer.line = Some(line);
+        link_state.unsure = unsure;
+        peer.link_state = Some(link_state);
         // The headers are the same, but the peer may have bodies that are missing here.
         let lacking = self.logs.iter().filter(|(_, held)| held.lacks(ClassSet::ALL));
         let lacking: Vec<LogId> = lacking.map(|(_, held)| held.log).collect();

@@ -213,7 +213,7 @@ proptest! {
     }
 
     #[test]
-    fn any_bytes_are_a_message_or_not(bytes in proptest::collection::vec(any::<u8>(), 0..300)) {
+    fn parsing_a_message_never_panics(bytes in proptest::collection::vec(any::<u8>(), 0..300)) {
         if let Ok(message) = Message::decode(&bytes) {
             prop_assert_eq!(Message::decode(&message.encode()), Ok(message));
         }

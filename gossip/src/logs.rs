@@ -249,8 +249,8 @@ impl Logs {
         }
         let mut bytes = Vec::with_capacity(32 * self.nodes.len());
         for node in self.nodes() {
-            let kept = self.nodes.get(&node).copied().filter(|_| !self.stale.contains(&node));
-            let digest = kept.unwrap_or_else(|| self.node_digest(node));
+            let cached = if self.stale.contains(&node) { None } else { self.nodes.get(&node).copied() };
+            let digest = cached.unwrap_or_else(|| self.node_digest(node));
             // A log without blocks does not affect the digest.
             if digest != Hash::ZERO {
                 bytes.extend_from_slice(&digest.0);

@@ -96,8 +96,10 @@ impl Gossip {
 
     /// Returns when [`Event::Wake`] is due, or `None` if there are no links.
     pub fn wake_at(&self) -> Option<u64> {
-        let due = |line: &LinkState| line.soon_at.map_or(line.round_at, |soon| soon.min(line.round_at));
-        self.peers.values().filter_map(|peer| peer.line.as_ref()).map(due).min()
+        let due = |link_state: &LinkState| {
+            link_state.soon_at.map_or(link_state.round_at, |soon| soon.min(link_state.round_at))
+        };
+        self.peers.values().filter_map(|peer| peer.link_state.as_ref()).map(due).min()
     }
 
     /// Returns a digest that is equal on two nodes exactly when they hold the same blocks of all logs or, for ended
@@ -112,14 +114,14 @@ impl Gossip {
     }
 
     /// Queues a message on a link. Returns false if the link's queue is full.
-    pub(crate) fn send(line: &mut LinkState, message: Message, effects: &mut Vec<GossipEffect>) -> bool {
+    pub(crate) fn send(link_state: &mut LinkState, message: Message, effects: &mut Vec<GossipEffect>) -> bool {
         let bytes = message.size() as usize;
-        if !line.takes(bytes) {
+        if !link_state.takes(bytes) {
             return false;
         }
-        line.queued += bytes;
-        assert!(line.queued <= LINK_QUEUE_BYTES_MAX, "what is given to a link is bounded");
-        effects.push(GossipEffect::Send { link: line.link, message });
+        link_state.queued += bytes;
+        assert!(link_state.queued <= LINK_QUEUE_BYTES_MAX, "what is given to a link is bounded");
+        effects.push(GossipEffect::Send { link: link_state.link, message });
         true
     }
 
@@ -127,7 +129,7 @@ impl Gossip {
     pub(crate) fn peer_of(&mut self, link: Link) -> Option<&mut Peer> {
         let node = self.links.get(&link)?;
         let peer = self.peers.get_mut(node).expect("a link has its peer");
-        assert!(peer.line.as_ref().is_some_and(|line| line.link == link), "a peer has one link");
+        assert!(peer.link_state.as_ref().is_some_and(|link_state| link_state.link == link), "a peer has one link");
         Some(peer)
     }
 
@@ -144,9 +146,9 @@ impl Gossip {
     fn sent(&mut self, link: Link, bytes: u32, now: u64, effects: &mut Vec<GossipEffect>) {
         let Some(peer) = self.peer_of(link) else { return };
         let node = peer.node;
-        let Some(line) = &mut peer.line else { return };
-        line.queued = line.queued.saturating_sub(bytes as usize);
-        if line.sending_from.is_some() {
+        let Some(link_state) = &mut peer.link_state else { return };
+        link_state.queued = link_state.queued.saturating_sub(bytes as usize);
+        if link_state.sending_from.is_some() {
             self.continue_full_frontier(node, now, effects);
         }
     }

@@ -124,7 +124,7 @@ pub(crate) struct LinkState {
     /// Short names to request in the next round.
     pub ask_later: BTreeSet<u32>,
     /// Logs of which the peer has blocks that are neither stored nor requested.
-    pub behind: BTreeSet<LogId>,
+    pub lacking: BTreeSet<LogId>,
     /// Logs of which bodies are missing here that the peer may hold.
     pub backfillable: BTreeSet<LogId>,
     /// The log at which the scan of these sets resumes.
@@ -172,7 +172,7 @@ impl LinkState {
             overflowed: false,
             requested_names: BTreeSet::new(),
             ask_later: BTreeSet::new(),
-            behind: BTreeSet::new(),
+            lacking: BTreeSet::new(),
             backfillable: BTreeSet::new(),
             cursor: LogId::default(),
             pulls: BTreeMap::new(),
@@ -251,7 +251,7 @@ pub(crate) struct PeerScore {
 #[derive(Clone, Debug)]
 pub(crate) struct Peer {
     pub node: NodeId,
-    pub line: Option<LinkState>,
+    pub link_state: Option<LinkState>,
     pub interest: Interest,
     pub version: String,
     pub log: Option<LogId>,
@@ -270,7 +270,7 @@ impl Peer {
     pub(crate) fn new(node: NodeId) -> Peer {
         Peer {
             node,
-            line: None,
+            link_state: None,
             interest: Interest::ALL,
             version: String::new(),
             log: None,
@@ -304,7 +304,7 @@ impl Peer {
 
     /// The link, once both have greeted.
     pub(crate) fn up(&self) -> Option<&LinkState> {
-        self.line.as_ref().filter(|line| line.up())
+        self.link_state.as_ref().filter(|link_state| link_state.up())
     }
 }
 
@@ -313,7 +313,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pulls_that_fail_together_cost_one_rest() {
+    fn pulls_that_fail_together_back_off_once() {
         let mut holding = Holding::default();
         (0..20).for_each(|now| holding.fails(now));
         assert!(holding.is_backing_off(999) && !holding.is_backing_off(1_000));

@@ -71,7 +71,7 @@ impl Gossip {
         if let Some((log, seq)) = at {
             let holding = match number {
                 Some(number) => Some(peer.holding_mut(number)),
-                None => peer.line.as_mut().and_then(|line| line.claims.get_mut(&log)),
+                None => peer.link_state.as_mut().and_then(|link_state| link_state.claims.get_mut(&log)),
             };
             if let Some(holding) = holding {
                 holding.fails(now);

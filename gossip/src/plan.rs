@@ -56,9 +56,9 @@ impl Gossip {
         let peer = self.peers.get_mut(&node).expect("only peers are asked");
         let lacks = number.is_some_and(|number| self.logs.get(number).lacks(follows.common(peer.follows(&log.node))));
         let theirs = peer.has(number, log);
-        let Some(line) = &mut peer.line else { return };
-        put(&mut line.behind, log, pullable && theirs.min(bound) > reached);
-        put(&mut line.backfillable, log, pullable && lacks && theirs > 0);
+        let Some(link_state) = &mut peer.link_state else { return };
+        put(&mut link_state.lacking, log, pullable && theirs.min(bound) > reached);
+        put(&mut link_state.backfillable, log, pullable && lacks && theirs > 0);
     }
 
     /// [`Gossip::want`] for every link.
@@ -76,36 +76,41 @@ impl Gossip {
         while let Some(pull) = self.next_pull_of(node, now) {
             let id = self.next_pull();
             self.works.begin(id, &pull, now);
-            let line = self.peers.get_mut(&node).and_then(|peer| peer.line.as_mut()).expect("it was planned for");
-            line.cursor = pull.log;
-            line.pulls.insert(id, Pulling { request: pull.clone(), since: now, late: false, overflowing: false });
-            assert!(line.pulls.len() <= LINK_PULLS_MAX, "pulls of a link are bounded");
-            effects.push(GossipEffect::Pull { link: line.link, pull: id, request: pull });
+            let link_state =
+                self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()).expect("it was planned for");
+            link_state.cursor = pull.log;
+            link_state.pulls.insert(id, Pulling { request: pull.clone(), since: now, late: false, overflowing: false });
+            assert!(link_state.pulls.len() <= LINK_PULLS_MAX, "pulls of a link are bounded");
+            effects.push(GossipEffect::Pull { link: link_state.link, pull: id, request: pull });
         }
     }
 
     fn next_pull_of(&mut self, node: NodeId, now: u64) -> Option<Pull> {
         let peer = self.peers.get(&node)?;
-        let line = peer.up()?;
-        let backing_off = peer.peer_score.backoff_until > now || line.busy_until > now;
-        if self.stopped || backing_off || line.pulls.len() >= LINK_PULLS_MAX {
+        let link_state = peer.up()?;
+        let backing_off = peer.peer_score.backoff_until > now || link_state.busy_until > now;
+        if self.stopped || backing_off || link_state.pulls.len() >= LINK_PULLS_MAX {
             return None;
         }
-        if line.behind.is_empty() && line.backfillable.is_empty() {
+        if link_state.lacking.is_empty() && link_state.backfillable.is_empty() {
             return None;
         }
-        let credit = self.credit(line);
+        let credit = self.credit(link_state);
         let blocks = self.block_credit();
         if credit < PULL_BYTES_MIN as u64 || blocks == 0 {
             self.out_of_capacity = true;
             return None;
         }
         let rotated = |logs: &BTreeSet<LogId>| -> Vec<LogId> {
-            logs.range(line.cursor..).chain(logs.range(..line.cursor)).take(LOGS_EXAMINED_MAX).copied().collect()
+            logs.range(link_state.cursor..)
+                .chain(logs.range(..link_state.cursor))
+                .take(LOGS_EXAMINED_MAX)
+                .copied()
+                .collect()
         };
-        let mut pull = rotated(&line.behind).iter().find_map(|log| self.blocks_of(peer, log, now));
+        let mut pull = rotated(&link_state.lacking).iter().find_map(|log| self.blocks_of(peer, log, now));
         if pull.is_none() {
-            pull = rotated(&line.backfillable).iter().find_map(|log| self.bodies_of(peer, log, now));
+            pull = rotated(&link_state.backfillable).iter().find_map(|log| self.bodies_of(peer, log, now));
         }
         let pull = pull?;
         let until = pull.until.min(pull.from.saturating_add(blocks));
@@ -114,11 +119,11 @@ impl Gossip {
 
     /// Returns the bytes that may still be requested on a link: the remaining capacity, capped so that one slow peer
     /// cannot take all of it.
-    fn credit(&self, line: &LinkState) -> u64 {
-        let lines = || self.peers.values().filter_map(Peer::up);
-        let used: u64 = lines().map(LinkState::credit).sum();
+    fn credit(&self, link_state: &LinkState) -> u64 {
+        let link_states = || self.peers.values().filter_map(Peer::up);
+        let used: u64 = link_states().map(LinkState::credit).sum();
         let share = if self.links.len() > 1 { (self.capacity_bytes / 2).max(PULL_BYTES_MAX as u64) } else { u64::MAX };
-        let mine = share.min(LINK_CREDIT_BYTES_MAX as u64).saturating_sub(line.credit_with_late());
+        let mine = share.min(LINK_CREDIT_BYTES_MAX as u64).saturating_sub(link_state.credit_with_late());
         self.capacity_bytes.saturating_sub(used).min(mine)
     }
 
@@ -185,8 +190,8 @@ impl Gossip {
         now: u64,
         effects: &mut Vec<GossipEffect>,
     ) {
-        let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) else { return };
-        let Some(pulling) = line.pulls.remove(&id) else { return };
+        let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) else { return };
+        let Some(pulling) = link_state.pulls.remove(&id) else { return };
         let pull = pulling.request;
         let next = next.clamp(pull.from, pull.until);
         let number = self.logs.number(&pull.log);
@@ -211,15 +216,16 @@ impl Gossip {
     }
 
     pub(crate) fn overflowing(&mut self, link: Link, pull: PullId) {
-        let line = self.peer_of(link).and_then(|peer| peer.line.as_mut());
-        if let Some(pulling) = line.and_then(|line| line.pulls.get_mut(&pull)) {
+        let link_state = self.peer_of(link).and_then(|peer| peer.link_state.as_mut());
+        if let Some(pulling) = link_state.and_then(|link_state| link_state.pulls.get_mut(&pull)) {
             pulling.overflowing = true;
         }
     }
 
     pub(crate) fn set_capacity(&mut self, bytes: u64, blocks: u64, now: u64, effects: &mut Vec<GossipEffect>) {
         let more = bytes > self.capacity_bytes || blocks > self.capacity_blocks;
-        (self.capacity_bytes, self.capacity_blocks) = (bytes, blocks);
+        self.capacity_bytes = bytes;
+        self.capacity_blocks = blocks;
         if more && std::mem::take(&mut self.out_of_capacity) {
             self.plan_all(now, effects);
         }
@@ -236,7 +242,7 @@ impl Gossip {
         }
         self.authors = authors;
         for node in self.linked() {
-            let claims = self.peers[&node].line.iter().flat_map(|line| line.claims.keys().copied());
+            let claims = self.peers[&node].link_state.iter().flat_map(|link_state| link_state.claims.keys().copied());
             let logs: Vec<LogId> = self.logs.iter().map(|(_, held)| held.log).chain(claims).collect();
             logs.iter().for_each(|log| self.want(node, log));
         }
@@ -249,7 +255,7 @@ impl Peer {
     pub(crate) fn holding_of(&self, number: Option<u32>, log: &LogId) -> Option<&Holding> {
         match number {
             Some(number) => self.holding(number),
-            None => self.line.as_ref()?.claims.get(log),
+            None => self.link_state.as_ref()?.claims.get(log),
         }
     }
 
@@ -260,17 +266,17 @@ impl Peer {
 
     /// Updates the backoff state according to how a pull ended.
     fn judge_end(&mut self, number: Option<u32>, pull: &Pull, next: u64, end: End, now: u64) {
-        let line = self.line.as_mut().expect("the pull was on it");
+        let link_state = self.link_state.as_mut().expect("the pull was on it");
         if end == End::Busy {
-            line.busy_times = (line.busy_times + 1).min(6);
-            line.busy_until = now + (250 << line.busy_times);
+            link_state.busy_times = (link_state.busy_times + 1).min(6);
+            link_state.busy_until = now + (250 << link_state.busy_times);
             return;
         }
-        line.busy_times = 0;
+        link_state.busy_times = 0;
         let holding = match number {
             Some(number) => Some(self.holding_mut(number)),
-            None if end == End::NotHeld && next == 0 => return drop(line.claims.remove(&pull.log)),
-            None => line.claims.get_mut(&pull.log),
+            None if end == End::NotHeld && next == 0 => return drop(link_state.claims.remove(&pull.log)),
+            None => link_state.claims.get_mut(&pull.log),
         };
         let Some(holding) = holding else { return };
         let short = next < pull.until && end != End::Credit;

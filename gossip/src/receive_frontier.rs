@@ -40,11 +40,11 @@ impl Gossip {
                 None => self.refused(link, Fault::Malformed, None, now, effects),
             },
             Message::Who(shorts) => {
-                self.line(node).catch_up.names_requested();
+                self.link_state(node).catch_up.names_requested();
                 self.send_names(node, &shorts, effects);
             }
             Message::Unfold(shorts) => {
-                self.line(node).catch_up.names_requested();
+                self.link_state(node).catch_up.names_requested();
                 self.unfold(node, &shorts, effects);
             }
             Message::Resend => self.resend(node, now, effects),
@@ -60,23 +60,23 @@ impl Gossip {
 
     fn on_digest(&mut self, node: NodeId, digest: Hash) {
         let ours = self.logs.refresh();
-        let line = self.line(node);
-        line.received_digest = digest;
+        let link_state = self.link_state(node);
+        link_state.received_digest = digest;
         if digest == ours {
-            line.differing = 0;
-            if line.unsure {
+            link_state.differing = 0;
+            if link_state.unsure {
                 self.agree(node);
             }
         }
     }
 
-    pub(crate) fn line(&mut self, node: NodeId) -> &mut LinkState {
-        self.peers.get_mut(&node).and_then(|peer| peer.line.as_mut()).expect("the message came on it")
+    pub(crate) fn link_state(&mut self, node: NodeId) -> &mut LinkState {
+        self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()).expect("the message came on it")
     }
 
     fn on_frontier(&mut self, node: NodeId, frontier: Frontier, now: u64, effects: &mut Vec<GossipEffect>) {
         if frontier.start && !self.start_receiving_frontier(node, now) {
-            let link = self.line(node).link;
+            let link = self.link_state(node).link;
             return self.refused(link, Fault::Replay, None, now, effects);
         }
         let mut unknown = Vec::new();
@@ -89,7 +89,7 @@ impl Gossip {
         }
         self.on_folds(node, &frontier.folds, now, effects);
         if !unknown.is_empty() {
-            self.line(node).catch_up.names_requested();
+            self.link_state(node).catch_up.names_requested();
         }
         self.ask_names(node, unknown, effects);
         if frontier.end {
@@ -102,7 +102,7 @@ impl Gossip {
         match name {
             Name::Full(log) => Some(log),
             Name::Short(short) => {
-                let names = self.peers[&node].up().and_then(|line| line.names.as_ref())?;
+                let names = self.peers[&node].up().and_then(|link_state| link_state.names.as_ref())?;
                 names.find(short).map(|number| self.logs.get(number).log)
             }
         }
@@ -111,16 +111,16 @@ impl Gossip {
     /// Requests the full ids for these short names. Names already requested in this round, and those over the limit,
     /// are deferred to the next round, because the peer does not repeat an entry on its own.
     pub(crate) fn ask_names(&mut self, node: NodeId, unknown: Vec<u32>, effects: &mut Vec<GossipEffect>) {
-        let line = self.line(node);
+        let link_state = self.link_state(node);
         let (mut later, mut now): (Vec<u32>, Vec<u32>) =
-            unknown.into_iter().partition(|short| line.requested_names.contains(short));
-        later.extend(now.split_off(now.len().min(WHO_MAX.saturating_sub(line.requested_names.len()))));
+            unknown.into_iter().partition(|short| link_state.requested_names.contains(short));
+        later.extend(now.split_off(now.len().min(WHO_MAX.saturating_sub(link_state.requested_names.len()))));
         if !now.is_empty() {
-            let sent = Gossip::send(line, Message::Who(now.clone()), effects);
-            if sent { line.requested_names.extend(now) } else { later.extend(now) }
+            let sent = Gossip::send(link_state, Message::Who(now.clone()), effects);
+            if sent { link_state.requested_names.extend(now) } else { later.extend(now) }
         }
-        later.truncate(WHO_MAX.saturating_sub(line.ask_later.len()));
-        line.ask_later.extend(later);
+        later.truncate(WHO_MAX.saturating_sub(link_state.ask_later.len()));
+        link_state.ask_later.extend(later);
     }
 
     /// Records what the peer holds of one log.
@@ -130,7 +130,7 @@ impl Gossip {
         let peer = self.peers.get_mut(&node).expect("the message came from it");
         let holding = match number {
             Some(number) => peer.holding_mut(number),
-            None => match claim(peer.line.as_mut().expect("linked"), log) {
+            None => match claim(peer.link_state.as_mut().expect("linked"), log) {
                 Some(holding) => holding,
                 None => return,
             },
@@ -143,7 +143,7 @@ impl Gossip {
             given: holding.given,
             named: true,
             gaps,
-            backoff: holding.backoff.take().filter(|_| !grew),
+            backoff: if grew { None } else { holding.backoff.take() },
         };
         if let Some(number) = number {
             self.compare(node, number, entry.state, now, effects);
@@ -156,8 +156,8 @@ impl Gossip {
     fn compare(&mut self, node: NodeId, number: Number, theirs: State, now: u64, effects: &mut Vec<GossipEffect>) {
         let held = self.logs.get(number);
         let log = held.log;
-        let line = self.peers.get_mut(&node).and_then(|peer| peer.line.as_mut()).expect("linked");
-        let names = line.names.as_ref().expect("received after the greeting");
+        let link_state = self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()).expect("linked");
+        let names = link_state.names.as_ref().expect("received after the greeting");
         let ours = held.state(|hash| names.hash(hash));
         let (State::Grows { blocks, hash }, State::Grows { blocks: here, hash: our_hash }) = (theirs, ours) else {
             return;
@@ -166,7 +166,7 @@ impl Gossip {
             return;
         }
         if blocks < here {
-            line.doubt(log, blocks - 1, hash);
+            link_state.doubt(log, blocks - 1, hash);
         } else if hash != our_hash {
             self.search(node, log, blocks - 1, now, effects);
         }
@@ -176,7 +176,7 @@ impl Gossip {
         if folds.is_empty() {
             return;
         }
-        let names = self.line(node).names.clone().expect("received after the greeting");
+        let names = self.link_state(node).names.clone().expect("received after the greeting");
         let nodes: BTreeMap<u32, NodeId> =
             self.logs.nodes().into_iter().map(|node| (names.node(&node), node)).collect();
         let mut differing = Vec::new();
@@ -192,8 +192,8 @@ impl Gossip {
         }
         differing.truncate(WHO_MAX);
         if !differing.is_empty() {
-            self.line(node).catch_up.names_requested();
-            Gossip::send(self.line(node), Message::Unfold(differing), effects);
+            self.link_state(node).catch_up.names_requested();
+            Gossip::send(self.link_state(node), Message::Unfold(differing), effects);
         }
     }
 
@@ -209,42 +209,44 @@ impl Gossip {
         holding.known = true;
         if equal {
             // A node that lacks a body of a closed log does not include that log in the summary entry.
-            (holding.blocks, holding.gaps, holding.sure) = (blocks, None, true);
+            holding.blocks = blocks;
+            holding.gaps = None;
+            holding.sure = true;
             self.want(node, &log);
-        } else if let Some(line) = &mut peer.line {
-            line.dirty.insert(number);
-            line.soon(now);
+        } else if let Some(link_state) = &mut peer.link_state {
+            link_state.dirty.insert(number);
+            link_state.soon(now);
         }
     }
 
     /// Starts receiving a full frontier. That requires a pass over all logs, so it is rejected if repeated too often.
     fn start_receiving_frontier(&mut self, node: NodeId, now: u64) -> bool {
-        let line = self.line(node);
-        if line.whole_at.is_some_and(|at| now < at + WHOLE_MS) {
+        let link_state = self.link_state(node);
+        if link_state.whole_at.is_some_and(|at| now < at + WHOLE_MS) {
             return false;
         }
-        line.whole_at = Some(now);
+        link_state.whole_at = Some(now);
         let peer = self.peers.get_mut(&node).expect("the message came from it");
         peer.holdings.iter_mut().for_each(|holding| (holding.known, holding.sure) = (false, false));
-        let line = peer.line.as_mut().expect("the message came on it");
-        line.claims.clear();
-        line.behind.clear();
-        line.backfillable.clear();
-        line.overflowed = false;
-        line.receiving_frontier = true;
-        line.unsure = true;
+        let link_state = peer.link_state.as_mut().expect("the message came on it");
+        link_state.claims.clear();
+        link_state.lacking.clear();
+        link_state.backfillable.clear();
+        link_state.overflowed = false;
+        link_state.receiving_frontier = true;
+        link_state.unsure = true;
         true
     }
 
     /// After a full frontier, the peer does not hold the logs that it did not list. After a reply to ours, the unlisted
     /// logs are as we reported them.
     fn finish_receiving_frontier(&mut self, node: NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
-        let whole = std::mem::take(&mut self.line(node).receiving_frontier);
+        let whole = std::mem::take(&mut self.link_state(node).receiving_frontier);
         if !whole {
             return self.agree(node);
         }
         let peer = self.peers.get_mut(&node).expect("the message came from it");
-        let mut line = peer.line.take().expect("the message came on it");
+        let mut link_state = peer.link_state.take().expect("the message came on it");
         let mut ahead = BTreeSet::new();
         for (number, held) in self.logs.iter().filter(|(_, held)| held.blocks() > 0) {
             let holding = peer.holding_mut(number);
@@ -254,16 +256,16 @@ impl Gossip {
             // Send the logs in which this node is ahead now, and the rest in the next round: that keeps them from
             // delaying data, and most will have grown by then.
             let gaps = !held.gaps(self.config.interest.follows(&self.config.me, &held.log.node)).0.is_empty();
-            if holding.blocks != held.blocks() || gaps || line.dirty.contains(&number) {
-                line.dirty.insert(number);
+            if holding.blocks != held.blocks() || gaps || link_state.dirty.contains(&number) {
+                link_state.dirty.insert(number);
             }
             if holding.blocks < held.blocks() {
                 ahead.insert(number);
             }
         }
-        let leads = line.waits_until.take().is_none();
-        line.replies |= !leads;
-        peer.line = Some(line);
+        let leads = link_state.waits_until.take().is_none();
+        link_state.replies |= !leads;
+        peer.link_state = Some(link_state);
         let _ = now;
         self.send_changes_now(node, ahead, effects);
     }
@@ -271,11 +273,11 @@ impl Gossip {
     /// Converts peers' claims into holdings when a claimed log is added to the table.
     pub(crate) fn claims_become(&mut self, number: Number, log: &LogId) {
         for peer in self.peers.values_mut() {
-            let Some(line) = &mut peer.line else { continue };
-            if let Some(names) = &mut line.names {
+            let Some(link_state) = &mut peer.link_state else { continue };
+            if let Some(names) = &mut link_state.names {
                 names.add(number, log);
             }
-            if let Some(claim) = line.claims.remove(log) {
+            if let Some(claim) = link_state.claims.remove(log) {
                 *peer.holding_mut(number) = claim;
             }
         }
@@ -290,10 +292,10 @@ fn short_of(name: Name) -> Option<u32> {
 }
 
 /// Returns the slot for a peer's claim about a locally unknown log, or `None` if it has too many claims.
-pub(crate) fn claim<'a>(line: &'a mut LinkState, log: &LogId) -> Option<&'a mut Holding> {
-    if line.claims.len() >= LINK_CLAIMS_MAX && !line.claims.contains_key(log) {
-        line.overflowed = true;
+pub(crate) fn claim<'a>(link_state: &'a mut LinkState, log: &LogId) -> Option<&'a mut Holding> {
+    if link_state.claims.len() >= LINK_CLAIMS_MAX && !link_state.claims.contains_key(log) {
+        link_state.overflowed = true;
         return None;
     }
-    Some(line.claims.entry(*log).or_default())
+    Some(link_state.claims.entry(*log).or_default())
 }

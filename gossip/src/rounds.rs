@@ -16,8 +16,8 @@ const DIFFERING_MAX: u32 = 64;
 impl Gossip {
     pub(crate) fn wake(&mut self, now: u64, effects: &mut Vec<GossipEffect>) {
         for node in self.linked() {
-            let line = self.peers[&node].line.as_ref().expect("a link has its peer");
-            let (soon, round) = (line.soon_at.is_some_and(|at| at <= now), line.round_at <= now);
+            let link_state = self.peers[&node].link_state.as_ref().expect("a link has its peer");
+            let (soon, round) = (link_state.soon_at.is_some_and(|at| at <= now), link_state.round_at <= now);
             if round {
                 self.round(node, now, effects);
             } else if soon {
@@ -37,19 +37,19 @@ impl Gossip {
         let (interval, silence) = (self.config.frontier_ms.max(1), self.config.silence_ms);
         let peer = self.peers.get_mut(&node).expect("only linked peers have rounds");
         let last_message = peer.last_heard.unwrap_or(now);
-        let line = peer.line.as_mut().expect("only linked peers have rounds");
-        line.round_at = now + interval;
+        let link_state = peer.link_state.as_mut().expect("only linked peers have rounds");
+        link_state.round_at = now + interval;
         // Anything scheduled earlier is sent now, or once the link is up.
-        line.soon_at = None;
+        link_state.soon_at = None;
         if now.saturating_sub(last_message) > silence {
-            effects.push(GossipEffect::HangUp { link: line.link, why: Goodbye::Silent });
+            effects.push(GossipEffect::HangUp { link: link_state.link, why: Goodbye::Silent });
             return;
         }
-        if !line.up() {
+        if !link_state.up() {
             return;
         }
-        line.requested_names.clear();
-        let (requested, waits) = (std::mem::take(&mut line.ask_later), line.waits_until);
+        link_state.requested_names.clear();
+        let (requested, waits) = (std::mem::take(&mut link_state.ask_later), link_state.waits_until);
         self.ask_names(node, requested.into_iter().collect(), effects);
         if waits.is_some_and(|until| until <= now) {
             // The peer should have sent its frontier first but did not, so send ours instead.
@@ -65,28 +65,30 @@ impl Gossip {
 
     fn send_digest(&mut self, node: NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
         let digest = self.logs.refresh();
-        let line = self.peers.get_mut(&node).and_then(|peer| peer.line.as_mut()).expect("the peer is linked");
-        let all_sent = line.has_sent_all();
-        let news = all_sent && line.sent_digest != digest;
-        if news && Gossip::send(line, Message::Digest(digest), effects) {
-            line.sent_digest = digest;
+        let link_state =
+            self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()).expect("the peer is linked");
+        let all_sent = link_state.has_sent_all();
+        let news = all_sent && link_state.sent_digest != digest;
+        if news && Gossip::send(link_state, Message::Digest(digest), effects) {
+            link_state.sent_digest = digest;
         }
-        let asked = line.ask(now, effects);
+        let asked = link_state.ask(now, effects);
         if !news && !asked {
-            Gossip::send(line, Message::Same, effects);
+            Gossip::send(link_state, Message::Same, effects);
         }
-        if all_sent && line.unsure && line.received_digest == digest {
+        if all_sent && link_state.unsure && link_state.received_digest == digest {
             self.agree(node);
         }
-        let line = self.peers.get_mut(&node).and_then(|peer| peer.line.as_mut()).expect("the peer is linked");
-        let settled = all_sent && line.settled();
-        let differs = settled && line.received_digest != digest;
-        line.differing = if differs { (line.differing + 1).min(2 * DIFFERING_MAX) } else { 0 };
-        let again = line.overflowed && line.claims.len() < LINK_CLAIMS_MAX / 2;
-        let differing = line.differing >= DIFFERING_MIN
-            && (line.differing.is_power_of_two() || line.differing.is_multiple_of(DIFFERING_MAX));
+        let link_state =
+            self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()).expect("the peer is linked");
+        let settled = all_sent && link_state.settled();
+        let differs = settled && link_state.received_digest != digest;
+        link_state.differing = if differs { (link_state.differing + 1).min(2 * DIFFERING_MAX) } else { 0 };
+        let again = link_state.overflowed && link_state.claims.len() < LINK_CLAIMS_MAX / 2;
+        let differing = link_state.differing >= DIFFERING_MIN
+            && (link_state.differing.is_power_of_two() || link_state.differing.is_multiple_of(DIFFERING_MAX));
         if again || differing {
-            Gossip::send(line, Message::Resend, effects);
+            Gossip::send(link_state, Message::Resend, effects);
         }
     }
 
@@ -97,8 +99,8 @@ impl Gossip {
             self.want_all(&log);
         }
         let peer = self.peers.get_mut(&node).expect("only linked peers have rounds");
-        let mut line = peer.line.take().expect("only linked peers have rounds");
-        for (id, pull) in line.pulls.iter_mut().filter(|(_, pull)| !pull.late && pull.since < before) {
+        let mut link_state = peer.link_state.take().expect("only linked peers have rounds");
+        for (id, pull) in link_state.pulls.iter_mut().filter(|(_, pull)| !pull.late && pull.since < before) {
             if self.works.progress_at(&pull.request.log) >= before {
                 continue;
             }
@@ -106,20 +108,20 @@ impl Gossip {
             self.works.broken(*id, &pull.request);
             let holding = match self.logs.number(&pull.request.log) {
                 Some(number) => Some(peer.holding_mut(number)),
-                None => line.claims.get_mut(&pull.request.log),
+                None => link_state.claims.get_mut(&pull.request.log),
             };
             if let Some(holding) = holding {
                 holding.fails(now);
             }
         }
-        peer.line = Some(line);
+        peer.link_state = Some(link_state);
     }
 }
 
 impl LinkState {
     /// Whether nothing is needed from the peer and nothing is in progress.
     fn settled(&self) -> bool {
-        let quiet = self.behind.is_empty() && self.pulls.is_empty();
+        let quiet = self.lacking.is_empty() && self.pulls.is_empty();
         quiet && !self.receiving_frontier && self.searches.is_empty() && self.doubts.is_empty()
     }
 }

@@ -76,30 +76,34 @@ impl Gossip {
 impl Gossip {
     /// Starts sending the full frontier.
     pub(crate) fn start_full_frontier(&mut self, node: NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
-        let line = self.peers.get_mut(&node).and_then(|peer| peer.line.as_mut()).expect("the peer is linked");
-        line.dirty.clear();
-        line.soon_at = None;
-        line.waits_until = None;
-        line.replies = false;
-        line.sending_from = Some(0);
-        line.resent_at = Some(now);
+        let link_state =
+            self.peers.get_mut(&node).and_then(|peer| peer.link_state.as_mut()).expect("the peer is linked");
+        link_state.dirty.clear();
+        link_state.soon_at = None;
+        link_state.waits_until = None;
+        link_state.replies = false;
+        link_state.sending_from = Some(0);
+        link_state.resent_at = Some(now);
         self.continue_full_frontier(node, now, effects);
     }
 
     /// Continues sending the full frontier while the link has capacity.
     pub(crate) fn continue_full_frontier(&mut self, node: NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
         let _ = now;
-        let Some(mut line) = self.peers.get_mut(&node).and_then(|peer| peer.line.take()) else { return };
-        while let Some(from) = line.sending_from.filter(|_| line.takes(GOSSIP_MESSAGE_BYTES_MAX)) {
-            let names = line.names.as_ref().expect("the peer has greeted");
+        let Some(mut link_state) = self.peers.get_mut(&node).and_then(|peer| peer.link_state.take()) else { return };
+        while link_state.takes(GOSSIP_MESSAGE_BYTES_MAX)
+            && let Some(from) = link_state.sending_from
+        {
+            let names = link_state.names.as_ref().expect("the peer has greeted");
             let folds = self.folds(names);
             let (page, next) = self.page_from(from, names, &folds);
-            let folds = folds.into_values().map(|(_, fold)| fold).filter(|_| next.is_none()).collect();
-            let message = page.frontier(from == 0, next.is_none(), folds);
-            line.sending_from = next;
-            Gossip::send(&mut line, message, effects);
+            let is_last_page = next.is_none();
+            let folds = if is_last_page { folds.into_values().map(|(_, fold)| fold).collect() } else { Vec::new() };
+            let message = page.frontier(from == 0, is_last_page, folds);
+            link_state.sending_from = next;
+            Gossip::send(&mut link_state, message, effects);
         }
-        self.peers.get_mut(&node).expect("still there").line = Some(line);
+        self.peers.get_mut(&node).expect("still there").link_state = Some(link_state);
     }
 
     /// Returns a page of logs in ascending order of short name, and the start of the next page.
@@ -127,12 +131,15 @@ impl Gossip {
     /// Sends the changed logs while the link has capacity.
     pub(crate) fn send_changes(&mut self, node: NodeId, effects: &mut Vec<GossipEffect>) {
         let peer = self.peers.get_mut(&node).expect("the peer is linked");
-        let Some(mut line) = peer.line.take() else { return };
-        line.soon_at = None;
-        while line.may_send_changes() && !line.dirty.is_empty() && line.takes(GOSSIP_MESSAGE_BYTES_MAX) {
-            let names = line.names.as_ref().expect("the peer has greeted");
+        let Some(mut link_state) = peer.link_state.take() else { return };
+        link_state.soon_at = None;
+        while link_state.may_send_changes()
+            && !link_state.dirty.is_empty()
+            && link_state.takes(GOSSIP_MESSAGE_BYTES_MAX)
+        {
+            let names = link_state.names.as_ref().expect("the peer has greeted");
             let mut page = Page::default();
-            while let Some(number) = line.dirty.pop_first() {
+            while let Some(number) = link_state.dirty.pop_first() {
                 let held = self.logs.get(number);
                 let peer = self.peers.get_mut(&node).expect("still there");
                 let name = peer.name_of(number, held, names);
@@ -141,41 +148,41 @@ impl Gossip {
                     break;
                 }
             }
-            let last = line.dirty.is_empty() && std::mem::take(&mut line.replies);
-            Gossip::send(&mut line, page.frontier(false, last, Vec::new()), effects);
+            let last = link_state.dirty.is_empty() && std::mem::take(&mut link_state.replies);
+            Gossip::send(&mut link_state, page.frontier(false, last, Vec::new()), effects);
         }
-        self.peers.get_mut(&node).expect("still there").line = Some(line);
+        self.peers.get_mut(&node).expect("still there").link_state = Some(link_state);
     }
 
     /// Sends these changed logs now, and the others in the next round.
     pub(crate) fn send_changes_now(&mut self, node: NodeId, first: BTreeSet<Number>, effects: &mut Vec<GossipEffect>) {
-        let split = |line: &mut LinkState| {
-            let rest = line.dirty.difference(&first).copied().collect::<BTreeSet<_>>();
-            line.dirty = first.clone();
-            (rest, std::mem::take(&mut line.replies))
+        let split = |link_state: &mut LinkState| {
+            let rest = link_state.dirty.difference(&first).copied().collect::<BTreeSet<_>>();
+            link_state.dirty = first.clone();
+            (rest, std::mem::take(&mut link_state.replies))
         };
-        let Some((rest, replies)) = self.line_mut(&node).map(split) else { return };
+        let Some((rest, replies)) = self.link_state_mut(&node).map(split) else { return };
         self.send_changes(node, effects);
-        if let Some(line) = self.line_mut(&node) {
-            line.dirty.extend(rest);
-            line.replies = replies;
+        if let Some(link_state) = self.link_state_mut(&node) {
+            link_state.dirty.extend(rest);
+            link_state.replies = replies;
         }
     }
 
-    fn line_mut(&mut self, node: &NodeId) -> Option<&mut LinkState> {
-        self.peers.get_mut(node)?.line.as_mut()
+    fn link_state_mut(&mut self, node: &NodeId) -> Option<&mut LinkState> {
+        self.peers.get_mut(node)?.link_state.as_mut()
     }
 
     /// Sends these logs with their full ids, as the peer requested.
     pub(crate) fn send_names(&mut self, node: NodeId, shorts: &[u32], effects: &mut Vec<GossipEffect>) {
-        let Some(names) = self.peers[&node].up().and_then(|line| line.names.as_ref()) else { return };
+        let Some(names) = self.peers[&node].up().and_then(|link_state| link_state.names.as_ref()) else { return };
         let numbers: BTreeSet<Number> = shorts.iter().filter_map(|short| names.find(*short)).collect();
         self.send_with_full_ids(node, numbers, effects);
     }
 
     /// Sends the closed epochs of these nodes individually.
     pub(crate) fn unfold(&mut self, node: NodeId, shorts: &[u32], effects: &mut Vec<GossipEffect>) {
-        let Some(names) = self.peers[&node].up().and_then(|line| line.names.as_ref()) else { return };
+        let Some(names) = self.peers[&node].up().and_then(|link_state| link_state.names.as_ref()) else { return };
         let shorts: BTreeSet<u32> = shorts.iter().copied().collect();
         let nodes = self.logs.nodes().into_iter().filter(|node| shorts.contains(&names.node(node)));
         let closed = nodes.flat_map(|node| self.logs.closed(node));
@@ -185,24 +192,26 @@ impl Gossip {
 
     /// Entries that do not fit in the link's queue are sent when the peer requests a full resend.
     fn send_with_full_ids(&mut self, node: NodeId, mut numbers: BTreeSet<Number>, effects: &mut Vec<GossipEffect>) {
-        let Some(mut line) = self.peers.get_mut(&node).and_then(|peer| peer.line.take()) else { return };
-        while let Some(names) = line.names.as_ref().filter(|_| !numbers.is_empty()) {
+        let Some(mut link_state) = self.peers.get_mut(&node).and_then(|peer| peer.link_state.take()) else { return };
+        while !numbers.is_empty()
+            && let Some(names) = &link_state.names
+        {
             let mut page = Page::default();
             while let Some(number) = if page.full() { None } else { numbers.pop_first() } {
                 let held = self.logs.get(number);
                 page.push(entry(Name::Full(held.log), held, names, self.follows(&held.log.node)));
             }
-            if !Gossip::send(&mut line, page.frontier(false, false, Vec::new()), effects) {
+            if !Gossip::send(&mut link_state, page.frontier(false, false, Vec::new()), effects) {
                 break;
             }
         }
-        self.peers.get_mut(&node).expect("still there").line = Some(line);
+        self.peers.get_mut(&node).expect("still there").link_state = Some(link_state);
     }
 
     /// Handles a peer's request to resend the full frontier.
     pub(crate) fn resend(&mut self, node: NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
-        let line = self.peers[&node].line.as_ref().expect("the message came on it");
-        let early = line.resent_at.is_some_and(|at| now < at + RESEND_MS) || line.sending_from.is_some();
+        let link_state = self.peers[&node].link_state.as_ref().expect("the message came on it");
+        let early = link_state.resent_at.is_some_and(|at| now < at + RESEND_MS) || link_state.sending_from.is_some();
         if !early {
             self.start_full_frontier(node, now, effects);
         }

@@ -18,20 +18,20 @@ impl Gossip {
     fn admit(&mut self, link: Link, serve: ServeId, pull: Pull) -> Result<Pull, End> {
         let overflowing = self.serves >= SERVES_MAX || self.stopped;
         let request = self.logs.find(&pull.log).and_then(|held| clamp(held, pull));
-        let line = self.peer_of(link).and_then(|peer| peer.line.as_mut()).ok_or(End::Broken)?;
-        if !line.up() || overflowing || line.serves.len() >= LINK_SERVES_MAX {
+        let link_state = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()).ok_or(End::Broken)?;
+        if !link_state.up() || overflowing || link_state.serves.len() >= LINK_SERVES_MAX {
             return Err(End::Busy);
         }
         let request = request.ok_or(End::NotHeld)?;
-        if line.serves.insert(serve) {
+        if link_state.serves.insert(serve) {
             self.serves += 1;
         }
         Ok(request)
     }
 
     pub(crate) fn served(&mut self, link: Link, serve: ServeId) {
-        let Some(line) = self.peer_of(link).and_then(|peer| peer.line.as_mut()) else { return };
-        if line.serves.remove(&serve) {
+        let Some(link_state) = self.peer_of(link).and_then(|peer| peer.link_state.as_mut()) else { return };
+        if link_state.serves.remove(&serve) {
             self.serves -= 1;
         }
     }

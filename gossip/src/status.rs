@@ -105,8 +105,8 @@ impl Gossip {
     pub fn is_in_step_with<'a>(&self, mut peers: impl Iterator<Item = &'a NodeId>) -> bool {
         let digest = self.digest();
         peers.all(|peer| {
-            let line = self.peers.get(peer).and_then(Peer::up);
-            line.is_some_and(|line| !line.receiving_frontier && line.received_digest == digest)
+            let link_state = self.peers.get(peer).and_then(Peer::up);
+            link_state.is_some_and(|link_state| !link_state.receiving_frontier && link_state.received_digest == digest)
         })
     }
 
@@ -121,7 +121,11 @@ impl Gossip {
         let Some(peer) = self.peers.get(peer) else { return BTreeMap::new() };
         let known = peer.holdings.iter().enumerate().filter(|(_, holding)| holding.blocks > 0);
         let known = known.map(|(number, holding)| (self.logs.get(number as Number).log, holding.blocks));
-        let claims = peer.line.iter().flat_map(|line| &line.claims).map(|(log, holding)| (*log, holding.blocks));
+        let claims = peer
+            .link_state
+            .iter()
+            .flat_map(|link_state| &link_state.claims)
+            .map(|(log, holding)| (*log, holding.blocks));
         known.chain(claims).collect()
     }
 
@@ -129,27 +133,27 @@ impl Gossip {
     /// the number of blocks reported.
     pub fn unfetched(&self) -> impl Iterator<Item = (LogId, u64)> {
         self.peers.values().flat_map(move |peer| {
-            let logs = peer.line.iter().flat_map(|line| &line.behind);
+            let logs = peer.link_state.iter().flat_map(|link_state| &link_state.lacking);
             logs.filter_map(move |log| Some((*log, peer.holding_of(self.logs.number(log), log)?.blocks)))
         })
     }
 
     /// Whether a linked peer has headers that are missing here, or may yet report some.
     pub fn wants_headers(&self) -> bool {
-        let wants = |line: &LinkState| {
-            let is_greeting = !line.up() || line.receiving_frontier || line.waits_until.is_some();
-            let is_pulling = line.pulls.values().any(|pull| pull.request.part == Part::Blocks);
-            is_greeting || is_pulling || !line.behind.is_empty()
+        let wants = |link_state: &LinkState| {
+            let is_greeting = !link_state.up() || link_state.receiving_frontier || link_state.waits_until.is_some();
+            let is_pulling = link_state.pulls.values().any(|pull| pull.request.part == Part::Blocks);
+            is_greeting || is_pulling || !link_state.lacking.is_empty()
         };
-        self.peers.values().filter_map(|peer| peer.line.as_ref()).any(wants)
+        self.peers.values().filter_map(|peer| peer.link_state.as_ref()).any(wants)
     }
 
     fn view_of(&self, peer: &Peer, now: u64) -> PeerView {
-        let line = peer.line.as_ref();
+        let link_state = peer.link_state.as_ref();
         let (behind, ahead) = (self.behind(peer), self.ahead(peer));
         PeerView {
             peer: peer.node,
-            link: line.map(|line| line.link),
+            link: link_state.map(|link_state| link_state.link),
             progress: self.progress(peer, behind, ahead, now),
             version: peer.version.clone(),
             log: peer.log,
@@ -158,10 +162,10 @@ impl Gossip {
             behind,
             ahead,
             last_heard: peer.last_heard,
-            pulls: line.map_or(0, |line| line.pulls.len()),
-            pull_bytes: line.map_or(0, LinkState::credit_with_late),
-            serves: line.map_or(0, |line| line.serves.len()),
-            queued: line.map_or(0, |line| line.queued),
+            pulls: link_state.map_or(0, |link_state| link_state.pulls.len()),
+            pull_bytes: link_state.map_or(0, LinkState::credit_with_late),
+            serves: link_state.map_or(0, |link_state| link_state.serves.len()),
+            queued: link_state.map_or(0, |link_state| link_state.queued),
             faults: peer.peer_score.faults.clone(),
         }
     }
@@ -170,12 +174,15 @@ impl Gossip {
     fn behind(&self, peer: &Peer) -> Lag {
         let mut lag = Lag::default();
         for (number, held) in self.logs.iter() {
-            let Some(holding) = peer.holding(number).filter(|_| self.pullable(&held.log)) else { continue };
+            let Some(holding) = peer.holding(number) else { continue };
+            if !self.pullable(&held.log) {
+                continue;
+            }
             lag.blocks += holding.blocks.min(held.bound.blocks()).saturating_sub(held.stored());
             let followed = self.follows(&held.log.node).common(peer.follows(&held.log.node));
             lag.bodies += bodies(held, holding, followed);
         }
-        let claims = peer.line.iter().flat_map(|line| &line.claims);
+        let claims = peer.link_state.iter().flat_map(|link_state| &link_state.claims);
         let pullable = claims.filter(|(log, _)| self.pullable(log));
         lag.blocks = pullable.fold(lag.blocks, |sum, (_, holding)| sum.saturating_add(holding.blocks));
         lag
@@ -194,32 +201,34 @@ impl Gossip {
     }
 
     fn progress(&self, peer: &Peer, behind: Lag, ahead: Lag, now: u64) -> Progress {
-        let Some(line) = &peer.line else { return Progress::NotLinked };
+        let Some(link_state) = &peer.link_state else { return Progress::NotLinked };
         let backoff_end = peer.peer_score.backoff_until;
-        let pulling = line.pulls.values().any(|pull| !pull.late);
+        let pulling = link_state.pulls.values().any(|pull| !pull.late);
         match () {
-            () if !line.up() || line.receiving_frontier || line.waits_until.is_some() => Progress::Greeting,
+            () if !link_state.up() || link_state.receiving_frontier || link_state.waits_until.is_some() => {
+                Progress::Greeting
+            }
             () if backoff_end > now => Progress::Faulted { until: backoff_end },
             () if pulling => Progress::Pulling,
-            () if !line.searches.is_empty() => Progress::Auditing,
-            () if behind != Lag::default() => self.why_not_pulling(peer, line, now),
-            () if line.claims.keys().any(|log| !self.authors.contains(&log.node)) => Progress::AuthorUnknown,
-            () if !line.takes(Message::Same.size() as usize + 64 * 1024) => Progress::LinkSlow,
+            () if !link_state.searches.is_empty() => Progress::Auditing,
+            () if behind != Lag::default() => self.why_not_pulling(peer, link_state, now),
+            () if link_state.claims.keys().any(|log| !self.authors.contains(&log.node)) => Progress::AuthorUnknown,
+            () if !link_state.takes(Message::Same.size() as usize + 64 * 1024) => Progress::LinkSlow,
             () if ahead != Lag::default() => Progress::PeerBehind,
-            () if line.received_digest == self.digest() => Progress::InStep,
+            () if link_state.received_digest == self.digest() => Progress::InStep,
             () => self.why_different(peer),
         }
     }
 
     /// Explains why nothing is being pulled although the peer has data that is needed.
-    fn why_not_pulling(&self, peer: &Peer, line: &LinkState, now: u64) -> Progress {
-        let wanted = line.behind.iter().chain(&line.backfillable);
+    fn why_not_pulling(&self, peer: &Peer, link_state: &LinkState, now: u64) -> Progress {
+        let wanted = link_state.lacking.iter().chain(&link_state.backfillable);
         let backing_off = wanted.filter_map(|log| peer.holding_of(self.logs.number(log), log));
         let until =
             backing_off.filter(|holding| holding.is_backing_off(now)).filter_map(|holding| holding.backoff.as_ref());
         let until = until.map(|backoff| backoff.until).min();
         match until {
-            _ if line.busy_until > now => Progress::PeerBusy { until: line.busy_until },
+            _ if link_state.busy_until > now => Progress::PeerBusy { until: link_state.busy_until },
             _ if self.data_paused => Progress::WaitingForCapacity,
             _ if self.out_of_capacity || self.capacity_bytes < PULL_BYTES_MIN as u64 || self.capacity_blocks == 0 => {
                 Progress::WaitingForCapacity

@@ -359,8 +359,14 @@ impl Node {
                 self.erasing.want(id);
             }
         }
-        let is_durable = |_: &RequestId, after: &mut Ticket| self.pipeline.is_durable(*after);
-        let durable: Vec<RequestId> = self.erasing.wanted.extract_if(.., is_durable).map(|(id, _)| id).collect();
+        let mut durable = Vec::new();
+        self.erasing.wanted.retain(|id, after| {
+            let is_durable = self.pipeline.is_durable(*after);
+            if is_durable {
+                durable.push(*id);
+            }
+            !is_durable
+        });
         let mut ready = Vec::new();
         for id in durable {
             if self.is_early(&id) {

@@ -196,7 +196,8 @@ impl Holdings {
     /// Returns the start of a missing body's range if backfilling it out of order would create too many ranges.
     pub(crate) fn only_from(&self, log: &LogId, class: Class, seq: u64) -> Option<u64> {
         let missing = &self.logs.get(log)?.missing;
-        missing.range(class, seq).map(|range| range.start).filter(|_| !missing.takes(class, seq))
+        let range = missing.range(class, seq)?;
+        if missing.takes(class, seq) { None } else { Some(range.start) }
     }
 
     /// Sets how far a log counts and registers the log. Returns whether anything changed.

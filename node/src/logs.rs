@@ -145,7 +145,7 @@ impl Logs {
     pub(crate) fn append(&mut self, bodies: Vec<BodyDigest>, frontier: Hash, now: Timestamp) -> (Header, Placement) {
         self.clock = self.clock.tick(now);
         let chain = &self.own_end().tip;
-        let previous_epoch = self.previous_epoch.filter(|_| chain.next_seq() == 0);
+        let previous_epoch = if chain.next_seq() == 0 { self.previous_epoch } else { None };
         let header = chain.next_header(self.identity.cluster, self.clock, frontier, bodies, previous_epoch);
         let held = header.bodies.iter().map(|body| body.class).collect();
         let bytes = header.bodies.iter().map(|body| u64::from(body.raw_len)).sum();

@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn rest_pays_the_debt() {
+    fn idle_time_restores_the_rate() {
         let mut pace = Pace::new(20, 100);
         pace.share(50);
         (0..100).for_each(|n| pace.sealed(Elapsed(n * 20_000_000)));

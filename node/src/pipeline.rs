@@ -13,7 +13,7 @@ use crate::seal::Part;
 /// Bytes charged for a peer's block in addition to its bodies, for its header and bookkeeping.
 const OFFER_BYTES: u64 = 1_024;
 
-/// The work behind a ticket.
+/// The work that a ticket stands for.
 #[derive(Debug)]
 pub(crate) enum Work {
     /// Submissions sealed on this node.

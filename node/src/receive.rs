@@ -372,7 +372,7 @@ impl Node {
 
     /// Returns when a fork is due to be reported. See [`Node::restating_due_at`].
     pub(crate) fn alarm_due_at(&self) -> Option<Elapsed> {
-        self.forks.due_at().filter(|_| self.space.takes_control())
+        if self.space.takes_control() { self.forks.due_at() } else { None }
     }
 
     /// Writes the proofs that are due, unless the fork is known to all or this node may not write.

@@ -37,7 +37,9 @@ impl Restating {
     /// Returns those of the `wanted` restatements that should be written now.
     pub(crate) fn choose(&mut self, wanted: Vec<Op>, now: Elapsed) -> Vec<Op> {
         if wanted.is_empty() {
-            (self.submitted, self.failed_attempts, self.check_at) = (Vec::new(), 0, None);
+            self.submitted = Vec::new();
+            self.failed_attempts = 0;
+            self.check_at = None;
             return wanted;
         }
         if now >= self.again_at {

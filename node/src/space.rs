@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_from_before_the_failure_does_not_open() {
+    fn a_space_check_from_before_a_failure_is_ignored() {
         let mut space = Space::new(None, 0);
         space.ask(Elapsed(1));
         space.failed(WriteFailure::Full("0 bytes free".to_owned()), Elapsed(2));

@@ -169,14 +169,14 @@ mod tests {
     }
 
     #[test]
-    fn tests_are_read_as_printed() {
+    fn matchers_are_parsed_as_printed() {
         for text in [r#"a="x\"y\\z""#, r#"a.b=~"\d+\.\d""#, "a!=\"two\\nlines\"", "a!~\"\""] {
             assert_eq!(test(&test(text).to_string()), test(text), "{text}");
         }
     }
 
     #[test]
-    fn what_is_no_test_is_refused_with_a_remedy() {
+    fn an_invalid_matcher_is_refused_with_a_hint() {
         for text in ["", "host", "=x", "a b=c", "host=\"x", "host=\"x\"y", "host=x\"", "host=~\"(\"", "host=~a)|(b"] {
             assert!(text.parse::<LabelMatcher>().is_err(), "{text}");
         }

@@ -107,7 +107,10 @@ pub struct SilenceState {
 impl SilenceState {
     /// Returns its effective interval, or `None` if it has none.
     pub fn span(&self) -> Option<(Timestamp, Timestamp)> {
-        let (_, silence) = self.made.as_ref().filter(|_| self.expired.is_none())?;
+        if self.expired.is_some() {
+            return None;
+        }
+        let (_, silence) = self.made.as_ref()?;
         let until = self.end.as_ref().map_or(silence.until, |(end, _)| silence.until.min(*end));
         (silence.from < until).then_some((silence.from, until))
     }

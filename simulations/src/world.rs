@@ -136,7 +136,9 @@ impl<'a> World<'a> {
             Event::Begin(Condition::SlowIndex) => self.plan.slow_index,
             _ => None,
         };
-        if let Some(every) = every.filter(|_| !self.calm) {
+        if let Some(every) = every
+            && !self.calm
+        {
             let wait = self.random.within(1..2 * every);
             self.after_ms(wait, event);
         }

@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn a_place_that_is_none_is_refused() {
+    fn an_invalid_location_is_refused() {
         for (to, why) in [
             ("/mnt/archive", "write file:///mnt/archive"),
             ("ftp://host/dir", "`ftp` is not known"),

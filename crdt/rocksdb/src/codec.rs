@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn frames_shrink_and_come_back() {
+    fn compressed_frames_are_smaller_and_round_trip() {
         let plain = b"a line of a log, ".repeat(200);
         let mut stored = vec![7];
         assert!(ZstdCodec.compress(&plain, &mut stored));

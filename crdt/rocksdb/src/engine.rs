@@ -344,7 +344,9 @@ impl Engine for RocksEngine {
             let mut rows = database.raw_iterator_cf(family(database, table));
             rows.seek(from);
             let mut keys = Vec::new();
-            while let Some(key) = rows.key().filter(|_| keys.len() < limit) {
+            while keys.len() < limit
+                && let Some(key) = rows.key()
+            {
                 keys.push(key.to_vec());
                 rows.next();
             }

@@ -71,7 +71,8 @@ fn ends_whole(log: &[u8]) -> bool {
     let mut last_kind = None;
     while let Some((&[_, _, _, _, low, high, kind], payload)) = rest.split_first_chunk() {
         let Some(next) = payload.get(usize::from(u16::from_le_bytes([low, high]))..) else { return false };
-        (rest, last_kind) = (next, Some(kind));
+        rest = next;
+        last_kind = Some(kind);
     }
     rest.is_empty() && matches!(last_kind, Some(WHOLE | LAST))
 }

@@ -86,7 +86,7 @@ fn what_is_written_is_read_however_it_is_cut() {
 }
 
 #[test]
-fn a_stretch_from_the_middle_proves_itself() {
+fn an_archive_from_the_middle_of_a_log_verifies() {
     let blocks = blocks(12);
     let (frames, _) = read(&archive(&blocks, 3, ClassSet::ALL), 4_096).expect("sound");
     assert!(frames.len() == 6 && frames.iter().all(|frame| frame.seq >= 3));

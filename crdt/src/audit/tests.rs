@@ -114,14 +114,15 @@ proptest! {
     }
 
     #[test]
-    fn a_walk_that_is_taken_up_again_finds_the_same(
+    fn a_resumed_walk_finds_the_same_damage(
         script in prop::collection::vec(any::<u8>(), 4..120),
         flips in prop::collection::vec(any::<prop::sample::Index>(), 0..4),
         steps in 0..12usize,
     ) {
         let (_disk, store) = filled(&script);
         let rows = rows(&store);
-        for (n, row) in flips.iter().enumerate().filter(|_| !rows.is_empty()) {
+        let flips = if rows.is_empty() { &[] } else { &flips[..] };
+        for (n, row) in flips.iter().enumerate() {
             let (table, key) = row.get(&rows);
             flip(&store, *table, key, n, 1);
         }
@@ -152,7 +153,7 @@ fn damage_headers(store: &MemoryStore, seqs: std::ops::Range<u64>) {
 }
 
 #[test]
-fn behind_unreadable_headers_the_rest_is_verified_nevertheless() {
+fn blocks_after_unreadable_headers_are_still_verified() {
     for lost in [0..1, 0..3, 70..71, 70..75, 199..200, 195..200] {
         let (store, log) = long();
         damage_headers(&store, lost.clone());
@@ -198,7 +199,7 @@ fn parts_are_read_as_written() {
 }
 
 #[test]
-fn what_a_read_meets_is_named_as_a_walk_names_it_until_it_is_healed() {
+fn damage_found_by_a_read_is_reported_like_a_walks_until_it_is_repaired() {
     let (store, log) = long();
     let at = block(LogNumber(0), 5);
     let sound = store.engine().read(Table::Body(Class::Logs), &crate::rows::block_key(at), <[u8]>::to_vec);

@@ -55,7 +55,7 @@ fn check(store: &MemoryStore, blocks: &[TestBlock], floor: u64) {
 
 proptest! {
     #[test]
-    fn the_front_goes_and_stays_gone(
+    fn dropped_bodies_stay_dropped(
         count in 1u64..200,
         drops in prop::collection::vec((0u64..220, 0u64..20_000, any::<bool>()), 1..6),
     ) {
@@ -134,7 +134,7 @@ fn what_a_crash_left_below_the_floor_goes_at_the_next_start() {
 }
 
 #[test]
-fn nothing_behind_a_hole_goes() {
+fn bodies_after_a_missing_one_are_not_dropped() {
     let disk = MemoryDisk::new();
     let store = open(&disk);
     let mut author = Author::new(1, 1);
@@ -151,7 +151,7 @@ fn nothing_behind_a_hole_goes() {
 }
 
 #[test]
-fn a_drop_that_was_made_though_it_failed_is_found() {
+fn a_drop_applied_by_a_failed_write_is_recovered() {
     let disk = MemoryDisk::new();
     let store = open(&disk);
     let blocks = filled(&store, 9);

@@ -226,7 +226,7 @@ fn what_is_dropped_or_retired_counts_without_what_was_erased() {
 
 /// A full disk rejects new blocks but still allows erasure.
 #[test]
-fn a_full_disk_does_not_keep_what_must_go() {
+fn erasure_works_on_a_full_disk() {
     let disk = MemoryDisk::new();
     let store = open(&disk);
     let blocks = filled(&store, 2);
@@ -240,7 +240,7 @@ fn a_full_disk_does_not_keep_what_must_go() {
 
 /// An erasure that returned an error but was applied is recognized and reported as done.
 #[test]
-fn an_erasure_that_was_made_though_it_failed_stands() {
+fn an_erasure_applied_by_a_failed_write_stays() {
     let disk = MemoryDisk::new();
     let store = open(&disk);
     let blocks = filled(&store, 2);

@@ -106,7 +106,7 @@ fn a_crash_ends_the_stores_that_were_open() {
 }
 
 #[test]
-fn a_full_disk_refuses_and_takes_up_again() {
+fn writes_resume_after_a_full_disk() {
     let disk = MemoryDisk::new();
     let commits = filled(&disk, 3, 0);
     let store = open(&disk);
@@ -129,7 +129,7 @@ fn a_full_disk_refuses_and_takes_up_again() {
 
 /// A failed write must not reappear, because another block was sealed in its position.
 #[test]
-fn a_write_that_was_made_though_it_failed_is_undone() {
+fn a_commit_applied_by_a_failed_write_is_undone() {
     let disk = MemoryDisk::new();
     let store = open(&disk);
     let mut author = Author::new(1, 1);

@@ -48,7 +48,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
 
     #[test]
-    fn a_crash_leaves_the_first_commits_and_what_follows_goes_on(
+    fn a_crash_keeps_a_prefix_of_the_commits_and_writing_resumes(
         script in prop::collection::vec(any::<u8>(), 2..24),
         keep in 0usize..5, ops in 0usize..25, bytes in 0usize..400, torn: bool,
     ) {

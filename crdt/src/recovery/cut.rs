@@ -20,7 +20,10 @@ impl<E: Engine> Recovery<'_, E> {
         match self.entry(local_seq).map_err(io)? {
             Some(entry) if entry.backfill => self.cut_backfill(&entry, why)?,
             Some(entry) => self.cut_block(entry.block, why)?,
-            None => (self.doubt, self.unidentified) = (true, self.unidentified + 1),
+            None => {
+                self.doubt = true;
+                self.unidentified += 1;
+            }
         }
         self.gone.push(Op::delete(Table::LocalSeq, rows::local_seq_key(local_seq)));
         Ok(())

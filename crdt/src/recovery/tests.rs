@@ -37,7 +37,8 @@ impl Request {
         };
         let mut whole = IdempotencyRow { records: 15, complete: true, ..half.clone() };
         if end.header.header.log != log {
-            (whole.log, whole.blocks) = (end.header.header.log, Vec::new());
+            whole.log = end.header.header.log;
+            whole.blocks = Vec::new();
         }
         whole.blocks.push(run(&end));
         Request { blocks: [begin, end], rows: [half, whole] }
@@ -113,7 +114,7 @@ fn records_in_an_earlier_log_stay_counted() {
 }
 
 #[test]
-fn a_receipt_of_which_nothing_is_left_goes() {
+fn a_receipt_without_surviving_records_is_removed() {
     let request = Request::of(&mut Author::new(1, 1), None);
     let disk = MemoryDisk::new();
     request.commit(&open(&disk), 0, false).expect("healthy");

@@ -148,7 +148,7 @@ fn holders_of_either_branch_agree_once_the_fork_is_known() {
 }
 
 #[test]
-fn what_is_no_fork_is_refused() {
+fn headers_that_do_not_conflict_are_no_fork_proof() {
     let [left, right] = &BRANCHES[0];
     let refused = |a: &SignedHeader, b: &SignedHeader| ForkProof::new(a.clone(), b.clone()).expect_err("no fork");
     assert_eq!(refused(&left[2], &left[2]).to_string(), "no fork: both are the same header");

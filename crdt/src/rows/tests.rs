@@ -18,7 +18,7 @@ fn check(bytes: &[u8], expected: Expect) {
 }
 
 #[test]
-fn bytes_are_as_drawn() {
+fn rows_have_the_documented_layout() {
     check(&block_key(BlockRef { log: LogNumber(1), seq: 2 }), expect!["00 00 00 01 00 00 00 00 00 00 00 02"]);
     let mut example = RecordBuilder::new();
     example.push("n", Value::Int(-1));

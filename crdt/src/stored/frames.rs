@@ -57,7 +57,8 @@ fn bounds(records: &Records) -> Vec<Range<usize>> {
         let length = hole.map_or(raw.len(), |hole| hole.length as usize);
         if n > start && (n - start == FRAME_RECORDS_MAX || bytes + length > FRAME_BYTES_MAX) {
             bounds.push(start..n);
-            (start, bytes) = (n, 0);
+            start = n;
+            bytes = 0;
         }
         bytes += length;
     }

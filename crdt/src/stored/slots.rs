@@ -82,7 +82,7 @@ pub(crate) fn erased(bytes: &[u8]) -> u32 {
         let mut reader = Reader(bytes);
         let front = Front::parse(&mut reader).ok()?;
         let is_known = has_slots(front.version) && front.count as usize <= BLOCK_RECORDS_MAX;
-        reader.take((front.count as usize).div_ceil(8)).filter(|_| is_known)
+        if is_known { reader.take((front.count as usize).div_ceil(8)) } else { None }
     };
     bits().map_or(0, |bits| bits.iter().map(|byte| byte.count_ones()).sum())
 }

@@ -168,7 +168,7 @@ fn what_does_not_shrink_is_stored_as_it_is() {
 
 /// The largest possible body of each kind is within the reader's size limit.
 #[test]
-fn no_body_is_too_long_to_travel() {
+fn every_encoded_body_fits_the_transfer_limit() {
     let whole = long_records(1_024, 237);
     assert!(whole.bytes().len() > BODY_BYTES_MAX - 4_096 && whole.bytes().len() <= BODY_BYTES_MAX);
     for (gone, layout) in [1, 512, 1_023, 1_024].into_iter().flat_map(|gone| LAYOUTS.map(|layout| (gone, layout))) {
@@ -288,12 +288,12 @@ fn assert_harmless(bytes: &[u8]) {
 
 proptest! {
     #[test]
-    fn noise_is_no_body(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
+    fn random_bytes_are_rejected_as_a_body(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
         prop_assert!(StoredBody::parse(&bytes).is_err());
     }
 
     #[test]
-    fn hostile_heads_never_harm(version in 0usize..4, changes in prop::collection::vec(any::<(Index, u8)>(), 1..6)) {
+    fn hostile_heads_never_cause_a_panic(version in 0usize..4, changes in prop::collection::vec(any::<(Index, u8)>(), 1..6)) {
         let change = |head: &mut [u8]| changes.iter().for_each(|(at, byte)| *at.get_mut(head) = *byte);
         let bytes = with_head(&every_version()[version], change);
         prop_assert!(erased(&bytes) <= BLOCK_RECORDS_MAX as u32);
@@ -301,7 +301,7 @@ proptest! {
     }
 
     #[test]
-    fn hostile_columns_never_harm(changes in prop::collection::vec(any::<(Index, Index, u8)>(), 1..4)) {
+    fn hostile_columns_never_cause_a_panic(changes in prop::collection::vec(any::<(Index, Index, u8)>(), 1..4)) {
         let body = (SEED, records(100_000..100_200));
         let head = encoded(&body, Layout::Any, &RawCodec)[..HEAD_BYTES - 2].to_vec();
         let mut blocks = vigil_columns::encode(&body.1).expect("canonical");

@@ -44,7 +44,7 @@ impl Model {
             let here = here.fold(self.held(n), ClassSet::union);
             let missing = classes(block).without(here);
             // One body now, the rest later; or all at once.
-            let one = missing.iter().next().map(ClassSet::one).filter(|_| n % 2 == 0);
+            let one = if n % 2 == 0 { missing.iter().next().map(ClassSet::one) } else { None };
             (!missing.is_empty()).then_some((n, one.unwrap_or(missing), true))
         };
         let all: Vec<_> = self.blocks.iter().enumerate().filter_map(missing).collect();

@@ -91,7 +91,7 @@ fn a_plain_body_of_too_many_records_is_refused_before_it_is_read() {
 
 proptest! {
     #[test]
-    fn noise_never_harms(bytes in prop::collection::vec(any::<u8>(), 0..600)) {
+    fn random_bytes_never_cause_a_panic(bytes in prop::collection::vec(any::<u8>(), 0..600)) {
         // Anything that decodes must re-encode to the same bytes.
         if let Ok(frame) = BlockFrame::decode(&bytes) {
             prop_assert_eq!(frame.encode(), bytes);

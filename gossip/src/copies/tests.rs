@@ -105,7 +105,7 @@ fn a_full_frontier_reports_held_bodies_and_only_that_peer_counts() {
 }
 
 #[test]
-fn who_does_not_follow_the_class_holds_nothing_of_it() {
+fn a_peer_holds_no_copy_of_a_class_that_it_does_not_follow() {
     let mut pair = Pair::new(ClassSet::ALWAYS);
     pair.holds(0, log(1), view(9));
     pair.holds(1, log(1), view(8));
@@ -147,8 +147,8 @@ fn a_closed_log_with_dropped_bodies_gets_its_own_entry() {
     assert!(has(5..9) && !has(4..9));
     pair.feed(0, Event::Confirm { log: log(1) }, 5_000);
     assert_eq!(pair.held(log(1)), 9);
-    let line = pair.0[0].peers[&node(2)].line.as_ref().expect("linked");
-    assert!(line.backfillable.is_empty() && line.pulls.is_empty(), "what was dropped is not fetched back");
+    let link_state = pair.0[0].peers[&node(2)].link_state.as_ref().expect("linked");
+    assert!(link_state.backfillable.is_empty() && link_state.pulls.is_empty(), "what was dropped is not fetched back");
 }
 
 #[test]
@@ -156,7 +156,8 @@ fn a_peer_is_behind_by_the_bodies_it_will_fetch_and_not_by_those_it_dropped() {
     let at = usize::from(Class::Logs.number());
     for (floor, missing, behind) in [(0, 0..5, 5), (1, 0..0, 0), (5, 0..0, 0), (9, 0..0, 0), (3, 3..5, 2)] {
         let mut copy = view(9);
-        (copy.retired[at], copy.missing[at]) = (floor, vec![missing]);
+        copy.retired[at] = floor;
+        copy.missing[at] = vec![missing];
         let mut pair = Pair::new(ClassSet::ALL);
         pair.holds(0, log(1), view(9));
         pair.holds(1, log(1), copy);

@@ -64,12 +64,12 @@ fn restarted(differing: usize) -> World {
 }
 
 #[test]
-fn closed_epochs_cost_one_line_for_each_node() {
+fn closed_epochs_cost_one_entry_for_each_node() {
     let mut world = restarted(0);
     world.mesh();
     world.run(2 * world.latency);
     let bytes = world.traffic.message_bytes;
-    assert!(bytes <= 3_200, "{bytes} bytes: 100 open logs, 100 lines, two greetings");
+    assert!(bytes <= 3_200, "{bytes} bytes: 100 open logs, 100 entries, two greetings");
     world.run(5_000);
     assert_eq!(world.converged(), Ok(()));
 }

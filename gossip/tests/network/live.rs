@@ -6,7 +6,7 @@ use vigil_model::{Class, ClassSet, Hash, LogId};
 use crate::world::{LOGS, World, epoch, node};
 
 #[test]
-fn what_one_has_the_other_gets_after_greeting() {
+fn peers_exchange_their_logs_after_greeting() {
     let mut world = World::new(2);
     (0..5).for_each(|_| world.write(0, LOGS, 1_000));
     (0..3).for_each(|_| world.write(1, ClassSet::ALL, 100));
@@ -20,7 +20,7 @@ fn what_one_has_the_other_gets_after_greeting() {
 }
 
 #[test]
-fn a_new_block_is_everywhere_after_one_way() {
+fn a_new_block_reaches_all_peers_in_one_hop() {
     let mut world = World::new(4);
     world.mesh();
     world.run(5_000);
@@ -47,7 +47,7 @@ fn large_blocks_are_pulled() {
 }
 
 #[test]
-fn who_is_far_behind_gets_headers_first_and_bodies_from_all() {
+fn a_lagging_node_pulls_headers_first_and_bodies_from_all_peers() {
     let mut world = World::new(4);
     let log = LogId { node: node(0), epoch: epoch(1) };
     (0..3).for_each(|at| world.seed(at, log, 2_000, ClassSet::ALL, 0));
@@ -154,7 +154,7 @@ fn announce_falsely(world: &mut World, log: LogId) {
 }
 
 #[test]
-fn a_false_announcement_keeps_no_body_back() {
+fn a_false_announcement_does_not_delay_a_body() {
     let mut world = World::new(2);
     world.mesh();
     world.run(100);

@@ -44,13 +44,17 @@ fn perform(world: &mut World, act: Act) {
         Act::Cut { .. } | Act::Connect { .. } => {}
         Act::Restart { at } => world.restart(at % count),
         Act::Capacity { at, bytes } => world.feed(at % count, Event::Capacity { bytes, blocks: bytes / 2_000 }),
-        Act::Lag { disk, latency } => (world.disk, world.latency) = (disk, latency),
+        Act::Lag { disk, latency } => {
+            world.disk = disk;
+            world.latency = latency;
+        }
         Act::Run { millis } => world.run(millis),
     }
 }
 
 fn calm(world: &mut World) {
-    (world.disk, world.latency) = (3, 10);
+    world.disk = 3;
+    world.latency = 10;
     for at in 0..world.machines.len() {
         world.feed(at, Event::Capacity { bytes: 32 << 20, blocks: 1_024 });
         for other in 0..at {

@@ -37,7 +37,7 @@ impl Author {
         };
         let sealed = Hlc(self.chain.sealed().0 + 1).max(Hlc(millis << 16));
         let bodies = classes.iter().map(digest).collect();
-        let before = self.before.filter(|_| self.blocks.is_empty());
+        let before = if self.blocks.is_empty() { self.before } else { None };
         let header = self.chain.next_header(self.cluster, sealed, Hash::ZERO, bodies, before).sign(&self.key);
         self.chain.advance(&header);
         self.blocks.push((header, control));

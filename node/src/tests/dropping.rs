@@ -118,7 +118,7 @@ impl Pair {
 }
 
 #[test]
-fn the_oldest_that_a_peer_holds_goes_step_by_step_until_there_is_room() {
+fn the_oldest_confirmed_bodies_are_dropped_until_there_is_room() {
     let mut pair = Pair::new(Some(MAX), [10, 15], ClassSet::ALL);
     pair.link();
     assert_eq!(pair.report_usage(MAX / 10 * 9), [], "not yet");
@@ -145,7 +145,7 @@ fn the_oldest_that_a_peer_holds_goes_step_by_step_until_there_is_room() {
 }
 
 #[test]
-fn other_classes_of_a_log_have_their_turn_and_what_no_peer_holds_never() {
+fn classes_are_dropped_in_turn_and_unconfirmed_bodies_never() {
     let mut pair = Pair::new(Some(MAX), [10, 15], ClassSet::ALL);
     pair.link();
     let mut steps = Vec::new();

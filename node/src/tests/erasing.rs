@@ -267,7 +267,7 @@ fn a_receipt_that_did_not_get_through_is_written_again() {
 }
 
 #[test]
-fn after_a_crash_it_is_all_done_again_until_there_is_a_receipt() {
+fn an_erasure_without_a_receipt_is_repeated_after_a_crash() {
     let mut harness = ErasureFixture::new(5);
     let ask = harness.erase(1, &[(2, 7), (4, 0)]);
     harness.write(ask.clone());
@@ -285,7 +285,7 @@ fn after_a_crash_it_is_all_done_again_until_there_is_a_receipt() {
 }
 
 #[test]
-fn what_fails_is_tried_again_after_a_while() {
+fn a_failed_erasure_is_retried_after_a_delay() {
     let mut harness = ErasureFixture::new(5);
     let ask = harness.erase(1, &[(2, 7)]);
     let step = harness.write(ask);
@@ -338,7 +338,7 @@ fn a_block_with_the_writer_is_waited_for() {
     let ask = harness.erase(1, &[(5, 0)]);
     let record = harness.begin(ask);
     let ticket = harness.offer(5).expect("the next one");
-    assert!(harness.checked(ticket, 5), "it goes to the writer behind the record");
+    assert!(harness.checked(ticket, 5), "it goes to the writer after the record");
     assert_eq!(harness.step(Input::Persisted { ticket: record }), []);
     assert_eq!(harness.step(Input::Persisted { ticket }), [ErasureEffect::Erase(1, vec![b(5, &[0])])]);
 }
@@ -424,7 +424,7 @@ fn a_later_receipt_of_a_clone_does_not_hide_what_a_hold_kept_here() {
 
 /// The event arrived after the receipt, a hold retained it, and the process ended before acting on the release.
 #[test]
-fn what_a_hold_kept_that_came_late_goes_after_a_restart() {
+fn late_events_that_a_hold_kept_are_erased_after_a_restart() {
     let absent = Op::Erased { request: RequestId([1; 16]), destroyed: 0, absent: 1, held: 0 };
     let release = Op::Release { id: HoldId([1; 16]) };
     for (last, expected) in [(Some(release), vec![ErasureEffect::Erase(1, vec![b(2, &[7])])]), (None, Vec::new())] {
@@ -482,7 +482,7 @@ fn events_that_were_named_before_they_were_written_go_too() {
 
 /// Otherwise two nodes that each lack data that the requester had seen would wait for each other.
 #[test]
-fn what_cannot_be_destroyed_yet_is_given_to_peers() {
+fn bodies_of_an_early_request_are_still_served() {
     let mut harness = ErasureFixture::new(5);
     harness.seen = vec![(harness.log(), 7)];
     let ask = harness.erase(1, &[(2, 7)]);
@@ -507,7 +507,7 @@ fn peers_that_agree_do_not_stand_for_a_member_that_is_away() {
 }
 
 #[test]
-fn what_is_to_be_destroyed_is_not_given_to_peers_before() {
+fn bodies_with_events_to_erase_are_not_served() {
     let mut harness = ErasureFixture::new(5);
     assert_eq!(harness.serves(0, 5, ClassSet::ALL), Ok(()));
     let ask = harness.erase(1, &[(2, 7)]);

@@ -84,7 +84,7 @@ fn a_request_goes_on_when_its_damaged_body_comes_again() {
 
 /// A node that was offline may receive an erasure before the hold that was placed earlier.
 #[test]
-fn nothing_is_destroyed_before_what_the_asker_had_seen_is_here() {
+fn erasure_waits_for_the_blocks_that_the_requester_had_seen() {
     let mut harness = ErasureFixture::new(5);
     harness.seen = vec![(harness.log(), 7)];
     let ask = harness.erase(1, &[(2, 7)]);
@@ -98,7 +98,7 @@ fn nothing_is_destroyed_before_what_the_asker_had_seen_is_here() {
 
 /// The same request is extended to a block that is being written.
 #[test]
-fn what_was_early_still_waits_for_blocks_that_are_being_written() {
+fn an_early_request_still_waits_for_blocks_that_are_being_written() {
     let mut harness = ErasureFixture::new(5);
     harness.seen = vec![(harness.log(), 7)];
     let ask = harness.erase(1, &[(2, 7)]);

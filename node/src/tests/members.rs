@@ -218,7 +218,7 @@ fn a_removed_node_stops_writing() {
 }
 
 #[test]
-fn logs_of_the_time_before_are_taken_over_as_listed() {
+fn logs_from_before_joining_are_adopted_as_listed() {
     check(
         "stranger d d0
          make d0 3 logs

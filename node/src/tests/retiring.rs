@@ -61,7 +61,7 @@ fn prefixes_of_any_log_are_retired_in_turn_and_reported_to_peers() {
 }
 
 #[test]
-fn control_stays_and_so_does_what_is_not_known() {
+fn control_records_and_unknown_logs_are_not_retired() {
     let (mut node, [own, other]) = two_logs();
     assert_eq!(feed(&mut node, retire(own, Class::Control, 9)), []);
     let unknown = LogId { epoch: vigil_model::Epoch([9; 16]), ..other };
@@ -133,7 +133,7 @@ fn no_wake_up_for_a_mark_while_retirement_continues() {
 }
 
 #[test]
-fn a_full_disk_takes_data_alone() {
+fn low_disk_space_retires_only_data_classes() {
     let (mut node, [own, _]) = two_logs();
     let room = |class| Input::Retire { why: RetireWhy::FreeDisk, log: own, class, seqs: prefix(7).into() };
     assert_eq!(feed(&mut node, room(Class::Audit)), []);

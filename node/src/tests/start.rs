@@ -72,7 +72,7 @@ fn a_restart_knows_admissions_removals_and_forks() {
 }
 
 #[test]
-fn the_epoch_before_is_the_one_sealed_last() {
+fn the_previous_epoch_is_the_one_sealed_last() {
     check(
         "epoch a a2 5
          make a2 4 logs clock 3000

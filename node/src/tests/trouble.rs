@@ -6,7 +6,7 @@ use super::{check, script, small};
 use crate::{Config, Sync};
 
 #[test]
-fn a_full_disk_refuses_everything_behind_and_resumes_by_itself() {
+fn a_full_disk_refuses_all_later_submissions_and_resumes_by_itself() {
     check(
         "@0 submit 1 logs 10
          @0 hashed 1
@@ -191,7 +191,7 @@ fn max_disk_is_noticed_while_data_flows() {
 }
 
 #[test]
-fn an_answer_from_before_the_failure_opens_nothing() {
+fn a_space_check_from_before_a_failure_does_not_resume_ingest() {
     check(
         "@0 submit 1 logs 10
          @0 hashed 1

@@ -78,7 +78,7 @@ mod tests {
     use crate::channel::testing::{notice, sent};
 
     #[test]
-    fn bytes() {
+    fn the_request_has_the_expected_bytes() {
         let settings = "{url: 'http://example.com/', format: alertmanager}";
         let over = Notice { status: Status::Resolved, ..notice() };
         let output = sent("webhook", settings, &notice()) + &sent("webhook", settings, &over);

@@ -49,7 +49,7 @@ mod tests {
     use crate::channel::testing::{hostile, notice, sent};
 
     #[test]
-    fn bytes() {
+    fn the_request_has_the_expected_bytes() {
         expect![[r#"
             ["/usr/local/bin/page", "--quiet"]
             VIGIL_ID="n1"
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn hostile_bytes() {
+    fn hostile_values_are_escaped() {
         expect![[r#"
             ["/usr/local/bin/page"]
             VIGIL_ID="n1"

@@ -106,8 +106,10 @@ fn address(at: Place, key: &str, text: &str, settings: &mut Settings<'_, '_>) ->
     let plain = |part: &str, signs: &[u8]| {
         !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_alphanumeric() || signs.contains(&byte))
     };
-    let parts = text.split_once('@').filter(|_| text.len() <= 254);
-    let good = parts.is_some_and(|(local, domain)| plain(local, b".!#$%&'*+-/=?^_`{|}~") && plain(domain, b".-"));
+    let good = text.len() <= 254
+        && text
+            .split_once('@')
+            .is_some_and(|(local, domain)| plain(local, b".!#$%&'*+-/=?^_`{|}~") && plain(domain, b".-"));
     if !good {
         settings.options.fault(at, format_args!("`{key}` has an address that is not like ann@example.com"));
     }
@@ -174,7 +176,7 @@ mod tests {
     const SETTINGS: &str = "{server: 'smtp.example.com:465', from: vigil@example.com, to: [ann@example.com, bob@example.com], user: u, password: s3cret}";
 
     #[test]
-    fn bytes() {
+    fn the_request_has_the_expected_bytes() {
         expect![[r#"
             Relay { host: "smtp.example.com", port: 465, hello: "example.com", security: Tls, login: Some(("u", ***)) }
             vigil@example.com -> ["ann@example.com", "bob@example.com"]
@@ -230,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn hostile_bytes() {
+    fn hostile_values_are_escaped() {
         expect![[r#"
             Relay { host: "smtp.example.com", port: 465, hello: "example.com", security: Tls, login: Some(("u", ***)) }
             vigil@example.com -> ["ann@example.com", "bob@example.com"]

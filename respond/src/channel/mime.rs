@@ -55,9 +55,9 @@ fn words(text: &str) -> Vec<String> {
     let (mut words, mut rest) = (Vec::new(), text);
     while !rest.is_empty() {
         let ends = (0..=rest.len().min(WORD_BYTES)).rev().find(|at| rest.is_char_boundary(*at));
-        let (word, behind) = rest.split_at(ends.expect("no character is longer than a word"));
+        let (word, after) = rest.split_at(ends.expect("no character is longer than a word"));
         words.push(format!("=?UTF-8?B?{}?=", BASE64.encode(word.as_bytes())));
-        rest = behind;
+        rest = after;
     }
     words
 }
@@ -121,7 +121,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_line_comes_back(line in "[ -~=.é語\t-]{0,300}") {
+        fn any_line_round_trips(line in "[ -~=.é語\t-]{0,300}") {
             let mut out = String::new();
             quoted(&line, &mut out);
             prop_assert!(out.split("\r\n").all(|part| part.len() <= LINE_MAX && !part.starts_with(['-', '.'])));
@@ -130,7 +130,7 @@ mod tests {
         }
 
         #[test]
-        fn any_title_comes_back(title in "\\PC{0,200}") {
+        fn any_title_round_trips(title in "\\PC{0,200}") {
             let header = Header::text("Subject", &title).0;
             prop_assert!(header.split("\r\n").all(|line| line.len() <= LINE_MAX));
             let value = header.strip_prefix("Subject: ").and_then(|rest| rest.strip_suffix("\r\n")).expect("a header");

@@ -112,7 +112,7 @@ mod tests {
     use crate::channel::testing::{exchange, hostile, notice, sent};
 
     #[test]
-    fn bytes() {
+    fn the_request_has_the_expected_bytes() {
         let over = Notice { status: Status::Resolved, ..notice() };
         expect![[r#"
             POST https://api.opsgenie.com/v2/alerts
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn hostile_bytes() {
+    fn hostile_values_are_escaped() {
         let settings = "{key: k1, api: 'https://api.atlassian.com/jsm/ops/integration/v2/alerts/'}";
         expect![[r#"
             POST https://api.atlassian.com/jsm/ops/integration/v2/alerts
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn answers() {
+    fn answers_map_to_outcomes() {
         let answers = [
             (202, r#"{"result":"Request will be processed","requestId":"43a2"}"#),
             (403, r#"{"message":"API Key is not valid"}"#),

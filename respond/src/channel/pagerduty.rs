@@ -99,7 +99,7 @@ mod tests {
     const SETTINGS: &str = "{key: R0UT1NG}";
 
     #[test]
-    fn bytes() {
+    fn the_request_has_the_expected_bytes() {
         let over = Notice { status: Status::Resolved, ..notice() };
         expect![[r#"
             POST https://events.pagerduty.com/v2/enqueue
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn hostile_bytes() {
+    fn hostile_values_are_escaped() {
         expect![[r#"
             POST https://events.pagerduty.com/v2/enqueue
             content-type: application/json
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn answers() {
+    fn answers_map_to_outcomes() {
         let answers = [
             (202, r#"{"status":"success","message":"Event processed","dedup_key":"abc"}"#),
             (

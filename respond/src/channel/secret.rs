@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whole_or_cut_it_is_hidden() {
+    fn a_secret_is_hidden_even_if_truncated() {
         let secret = Secret::new("T0/B0/abcdef");
         assert_eq!(secret.hide("no T0/B0/abcdef here"), "no *** here");
         assert_eq!(secret.hide("no T0/B0/ab…; look"), "no ***…; look");

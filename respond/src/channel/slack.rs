@@ -123,7 +123,7 @@ mod tests {
     const APP: &str = "{token: xoxb-1, channel: C1}";
 
     #[test]
-    fn bytes() {
+    fn the_request_has_the_expected_bytes() {
         expect![[r#"
             POST https://hooks.slack.com/services/T/B/x
             content-type: application/json
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn hostile_bytes() {
+    fn hostile_values_are_escaped() {
         expect![[r#"
             POST https://hooks.slack.com/services/T/B/x
             content-type: application/json
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn an_app_answers_below() {
+    fn an_app_replies_in_the_thread() {
         let app = receiver("slack", APP);
         let later = app.send(&notice(), NOW, Some("C1:12.3"));
         expect![[r#"
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn answers() {
+    fn answers_map_to_outcomes() {
         let app = [
             (200, r#"{"ok":true,"channel":"C1","ts":"12.3"}"#),
             (200, r#"{"ok":false,"error":"not_in_channel"}"#),

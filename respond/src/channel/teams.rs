@@ -80,7 +80,7 @@ mod tests {
     const SETTINGS: &str = "{url: 'https://prod-1.example.com/workflows/x?sig=y'}";
 
     #[test]
-    fn bytes() {
+    fn the_request_has_the_expected_bytes() {
         expect![[r#"
             POST https://prod-1.example.com/workflows/x?sig=y
             content-type: application/json
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn hostile_bytes() {
+    fn hostile_values_are_escaped() {
         expect![[r#"
             POST https://prod-1.example.com/workflows/x?sig=y
             content-type: application/json

@@ -125,7 +125,7 @@ mod tests {
     const SETTINGS: &str = "{token: '123:ab_C', chat: -1001}";
 
     #[test]
-    fn bytes() {
+    fn the_request_has_the_expected_bytes() {
         expect![[r#"
             POST https://api.telegram.org/bot123:ab_C/sendMessage
             content-type: application/json
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn hostile_bytes() {
+    fn hostile_values_are_escaped() {
         expect![[r#"
             POST https://api.telegram.org/bot123:ab_C/sendMessage
             content-type: application/json
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bot_answers_below() {
+    fn a_bot_replies_to_its_first_message() {
         let bot = receiver("telegram", SETTINGS);
         expect![[r#"
             POST https://api.telegram.org/bot123:ab_C/sendMessage
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn answers() {
+    fn answers_map_to_outcomes() {
         let answers = [
             (200, r#"{"ok":true,"result":{"message_id":55,"chat":{"id":-1001}}}"#),
             (

@@ -119,7 +119,7 @@ mod tests {
     /// The first vector was made with Python: `hmac.new(key, b'msg1.1769853840.{"a":1}', 'sha256')`. The second is the
     /// specification's example.
     #[test]
-    fn signatures_are_those_of_others() {
+    fn signatures_match_the_reference_values() {
         let key: Vec<u8> = (0..32).collect();
         let own = signature(&key, "msg1", "1769853840", br#"{"a":1}"#);
         assert_eq!(own, "v1,StoXmRvNbzH7Bkf9O1/lYd/DO6j6+GNR6c+JGQahmx8=");
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes() {
+    fn the_request_has_the_expected_bytes() {
         expect![[r#"
             POST https://example.com/hook?x=1
             content-type: application/json
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn hostile_bytes() {
+    fn hostile_values_are_escaped() {
         expect![[r#"
             POST http://example.com/
             content-type: application/json

@@ -212,7 +212,8 @@ fn continued(first: &Arc<Case>, cases: &[&Arc<Case>]) -> Arc<Case> {
     let mut case = Arc::clone(first);
     if let Some(last) = cases.iter().filter(continues).max_by_key(|case| case.episode.due) {
         let episode = &mut Arc::make_mut(&mut case).episode;
-        (episode.to, episode.due) = (last.episode.to, last.episode.due);
+        episode.to = last.episode.to;
+        episode.due = last.episode.due;
     }
     case
 }

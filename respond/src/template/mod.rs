@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn neither_time_nor_memory_without_end() {
+    fn templates_are_limited_in_time_and_memory() {
         for text in
             ["{% for a in range(9999) %}{% for b in range(9999) %}x{% endfor %}{% endfor %}", "{{ 'x' * 999999999 }}"]
         {

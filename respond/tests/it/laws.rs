@@ -166,7 +166,7 @@ fn evidence_after_the_end_opens_an_incident_again() {
 }
 
 #[test]
-fn time_alone_makes_history_and_quiet() {
+fn incidents_become_historical_or_quiet_without_input() {
     assert_eq!(state_after(&[], 900), State::Open);
     assert_eq!(state_after(&[], 911), State::Historical);
     assert_eq!(state_after(&[(20, Decision::Note)], 911), State::Open, "a user has seen it");

@@ -81,7 +81,10 @@ pub(crate) fn check_row(
     counts: &BTreeMap<u64, u16>,
     request: &Request,
 ) -> CheckResult {
-    let Some((key, body)) = request.key.filter(|_| !request.forgotten) else { return Ok(()) };
+    if request.forgotten {
+        return Ok(());
+    }
+    let Some((key, body)) = request.key else { return Ok(()) };
     let row = store
         .idempotency(&key)
         .map_err(|error| Violation { invariant: "a receipt can be read", what: error.to_string() })?;

@@ -101,7 +101,8 @@ impl Cluster<'_> {
         let (now_ms, writes) = (self.now_ns / MS, self.stats.blocks);
         let Some(rest) = &mut self.rest else { return Ok(false) };
         if rest.writes != writes {
-            (rest.since_ms, rest.writes) = (now_ms, writes);
+            rest.since_ms = now_ms;
+            rest.writes = writes;
         }
         let Rest { in_step_ms, since_ms, .. } = *rest;
         ensure(since_ms < in_step_ms + RESTLESS_MS, "a cluster at rest writes nothing", || {
@@ -114,7 +115,10 @@ impl Cluster<'_> {
     /// only on one disk, which was rolled back. An operator would notice this and have the node join again. The founder
     /// is never removed, so its view decides once everything has had time to reach it.
     fn rejoin_unadmitted(&mut self, since_ms: u64) {
-        let Some(founder) = self.sites[0].process.as_ref().filter(|_| since_ms > FALLEN_MS) else { return };
+        if since_ms <= FALLEN_MS {
+            return;
+        }
+        let Some(founder) = self.sites[0].process.as_ref() else { return };
         let control = founder.node.control();
         let removed = control.members().values().any(|member| matches!(member.state, MemberState::Removed { .. }));
         let explained = removed || self.sites.iter().any(|site| site.restored);

@@ -186,7 +186,8 @@ impl Cluster<'_> {
     fn officer(&mut self) -> Option<ProcessId> {
         let removes = self.plan.faults.contains_key(&Fault::Remove);
         let site = if removes { 0 } else { self.some_member()? };
-        self.sites[site].who().filter(|_| self.administers(site))
+        let who = self.sites[site].who()?;
+        self.administers(site).then_some(who)
     }
 }
 

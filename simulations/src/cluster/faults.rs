@@ -66,7 +66,10 @@ impl Cluster<'_> {
     }
 
     fn strike_later(&mut self, fault: Fault, base_ms: u64) {
-        let Some(every) = self.plan.faults.get(&fault).copied().filter(|_| !self.calm) else { return };
+        if self.calm {
+            return;
+        }
+        let Some(every) = self.plan.faults.get(&fault).copied() else { return };
         let wait = base_ms + self.random.within(1..2 * every);
         self.after_ms(wait, Event::Strike(fault));
     }
@@ -201,7 +204,10 @@ impl Cluster<'_> {
     }
 
     fn strike_clone(&mut self) -> CheckResult {
-        let Some(original) = self.some_member().filter(|_| self.sites.len() < SITES_MAX) else { return Ok(()) };
+        let Some(original) = self.some_member() else { return Ok(()) };
+        if self.sites.len() >= SITES_MAX {
+            return Ok(());
+        }
         self.stats.clones += 1;
         let cloned_node = self.add_site(Stage::Member);
         self.copy_site(original, cloned_node, Trust::ClonedNode);
@@ -216,8 +222,14 @@ impl Cluster<'_> {
         let (founder, interest, edge) = (first.founder, first.interest, first.edge);
         let (retention, bodies_max) = (first.retention, first.bodies_max);
         let it = &mut self.sites[copy];
-        (it.key, it.node, it.disk, it.trust) = (key, node, disk, trust);
-        (it.cluster, it.friends, it.founder, it.interest) = (cluster, friends, founder, interest);
+        it.key = key;
+        it.node = node;
+        it.disk = disk;
+        it.trust = trust;
+        it.cluster = cluster;
+        it.friends = friends;
+        it.founder = founder;
+        it.interest = interest;
         it.edge = edge;
         it.retention = retention;
         it.bodies_max = bodies_max;
@@ -274,7 +286,10 @@ impl Cluster<'_> {
         let counted = self.sites.iter().filter(|site| site.counts()).count();
         let (Some(by), Some(target)) = (self.some_member(), self.some_member()) else { return Ok(()) };
         let fit = by != target && target != 0 && counted > MEMBERS_MIN && self.administers(by);
-        let Some(who) = self.sites[by].who().filter(|_| fit) else { return Ok(()) };
+        if !fit {
+            return Ok(());
+        }
+        let Some(who) = self.sites[by].who() else { return Ok(()) };
         match self.remove(who, target)? {
             Ok(_) => {
                 self.stats.removals += 1;

@@ -170,7 +170,8 @@ impl Cluster<'_> {
         let (cluster, friend) = (self.sites[inviter].cluster, self.sites[inviter].node);
         let founder = self.sites[inviter].founder.or(Some(friend));
         let it = &mut self.sites[site];
-        (it.cluster, it.founder) = (cluster, founder);
+        it.cluster = cluster;
+        it.founder = founder;
         it.friends.insert(friend);
         it.stage = Stage::Member;
         self.stats.joins += 1;

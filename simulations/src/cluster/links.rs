@@ -19,7 +19,9 @@ impl Cluster<'_> {
             self.after_ms(wait, Event::Dial(who));
         }
         for site in 0..self.sites.len() {
-            if let Some(peer) = self.sites[site].who().filter(|_| self.wants(who.site, site)) {
+            if let Some(peer) = self.sites[site].who()
+                && self.wants(who.site, site)
+            {
                 self.call(who, peer);
             }
         }

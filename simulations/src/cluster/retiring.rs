@@ -50,7 +50,10 @@ impl Cluster<'_> {
         for input in self.retirements(who) {
             self.feed(who, input)?;
         }
-        let Some(process) = self.sites[site].process.as_ref().filter(|_| self.administers(site)) else { return Ok(()) };
+        let Some(process) = self.sites[site].process.as_ref() else { return Ok(()) };
+        if !self.administers(site) {
+            return Ok(());
+        }
         if let Some(op) = process.node.control().declaration_due(&process.log.node, &self.sites[site].storage_policy())
         {
             let _due_again_if_refused = self.author(who, op)?;
@@ -76,7 +79,10 @@ impl Cluster<'_> {
                 };
                 let marked = ranges::clip(&process.node.control().expired(&head.log, class), 0..head.seq + 1);
                 propose(RetireWhy::Age, ranges::union(&marked, &prefix(aged)));
-                if let Some(bodies_max) = site.bodies_max.filter(|_| DATA.has(class) && head.log.node != site.node) {
+                if let Some(bodies_max) = site.bodies_max
+                    && DATA.has(class)
+                    && head.log.node != site.node
+                {
                     let until = match self.has(Mutant::Unreliable) {
                         true => u64::MAX,
                         false => process.node.evictable_until(&head.log, class),

@@ -262,7 +262,10 @@ impl Cluster<'_> {
             return Ok(());
         }
         let real = !self.has(Mutant::NoSync);
-        let Some(process) = self.process(who).filter(|_| real) else { return self.synced(who) };
+        if !real {
+            return self.synced(who);
+        }
+        let Some(process) = self.process(who) else { return self.synced(who) };
         if process.store.sync().is_err() {
             self.after_us(50_000, Event::Synced(who));
             return Ok(());

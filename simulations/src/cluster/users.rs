@@ -113,7 +113,10 @@ impl Cluster<'_> {
 
     /// A new site asks a member to admit it.
     pub(crate) fn ask_admission(&mut self, site: usize, inviter: usize) -> CheckResult {
-        let Some(who) = self.sites[inviter].who().filter(|_| !self.is_being_admitted(site)) else { return Ok(()) };
+        let Some(who) = self.sites[inviter].who() else { return Ok(()) };
+        if self.is_being_admitted(site) {
+            return Ok(());
+        }
         if self.sites[site].process.as_ref().is_some_and(|process| !process.stopping) {
             return self.stop(site);
         }

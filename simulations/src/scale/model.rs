@@ -62,7 +62,7 @@ impl Held {
             Part::Blocks => u64::from(header_bytes) + bodies,
             Part::Bodies => bodies,
         };
-        let absent = self.missing.iter().find(|range| range.end > pull.from).filter(|_| bodies > 0);
+        let absent = if bodies > 0 { self.missing.iter().find(|range| range.end > pull.from) } else { None };
         let held = absent.map_or(self.blocks, |range| range.start.max(pull.from)).min(self.blocks);
         let credit = pull.from + (u64::from(pull.bytes) / each.max(1)).max(1);
         let next = pull.until.min(held).min(credit);

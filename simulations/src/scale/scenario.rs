@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn few_links_still_hold_all_together() {
+    fn few_links_still_connect_all_nodes() {
         let scenario = Scenario::read("nodes 100\nlinks 6").expect("well formed");
         let pairs = scenario.pairs(&mut Random::new(1));
         assert_eq!(pairs.len(), 300);

@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_story_goes_as_it_is_written() {
+    fn every_story_matches_its_transcript() {
         for path in crate::stories::files().expect("readable") {
             let text = std::fs::read_to_string(&path).expect("readable");
             let played = play(&text).expect("no promise is broken");

@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_command_is_refused() {
+    fn an_invalid_command_is_refused() {
         for line in
             ["", "jump a", "submit a", "submit a \"x", "submit a 1 smells", "cut a", "cut a |", "run 10", "run s"]
         {

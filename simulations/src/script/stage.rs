@@ -263,7 +263,9 @@ impl<'a> Stage<'a> {
             let circle = group.iter().map(|name| self.site(name)).collect::<Result<_, _>>()?;
             let it = &mut self.cluster.sites[site];
             it.friends.extend(friends.iter().copied());
-            (it.trust, it.circle, it.forced) = (Trust::Equivocator, Some(circle), forced);
+            it.trust = Trust::Equivocator;
+            it.circle = Some(circle);
+            it.forced = forced;
             self.sound(|cluster| cluster.start(site))?;
         }
         self.run(2_000)

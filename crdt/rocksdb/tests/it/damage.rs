@@ -277,7 +277,7 @@ fn contents(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
 }
 
 #[test]
-fn a_store_that_is_read_apart_names_its_own_damaged_files() {
+fn a_read_only_store_names_its_own_damaged_files() {
     for (ending, flush) in [("sst", true), ("log", false)] {
         let dir = directory();
         filled(dir.path(), flush);
@@ -294,7 +294,7 @@ fn a_store_that_is_read_apart_names_its_own_damaged_files() {
 }
 
 #[test]
-fn a_store_that_is_read_apart_is_whole_and_unchanged() {
+fn a_read_only_store_is_complete_and_stays_unchanged() {
     let dir = directory();
     let store = open(dir.path());
     let mut author = Author::new(1, 1);
@@ -398,7 +398,7 @@ fn a_damaged_file_of_superseded_rows_is_found_and_never_keeps_the_store_from_ope
 }
 
 #[test]
-fn a_damaged_write_ahead_log_behind_a_flush_leaves_a_store_that_opens() {
+fn a_store_opens_although_a_write_ahead_log_after_a_flush_is_damaged() {
     let dir = directory();
     let store = open(dir.path());
     // More bodies than fit in one memtable, and far less header data.

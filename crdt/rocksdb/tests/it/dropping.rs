@@ -28,7 +28,7 @@ fn sorted_files(dir: &Path) -> BTreeMap<String, u64> {
 }
 
 #[test]
-fn what_stays_is_not_written_again() {
+fn dropping_does_not_rewrite_the_remaining_bodies() {
     let dir = directory();
     let (store, mut author) = (open(dir.path()), Author::new(1, 1));
     let mut written = 0;

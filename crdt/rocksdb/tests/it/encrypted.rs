@@ -34,7 +34,9 @@ fn encrypt(store: &RocksStore) -> (u64, u64) {
     let (mut passed, mut damaged, mut from) = (0, 0, Some(Vec::new()));
     while let Some(key) = from {
         let progress = store.encrypt_some(Class::Logs, &key).expect("room enough");
-        (passed, damaged, from) = (passed + progress.passed, damaged + progress.damaged, progress.next);
+        passed += progress.passed;
+        damaged += progress.damaged;
+        from = progress.next;
     }
     (passed, damaged)
 }

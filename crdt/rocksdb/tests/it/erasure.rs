@@ -157,7 +157,7 @@ fn secret_needles(numbers: std::ops::Range<u64>) -> Vec<Vec<u8>> {
 
 /// Incompressible data is stored verbatim, so the test can search for the bytes themselves.
 #[test]
-fn the_very_bytes_are_gone_and_those_of_the_neighbours_are_not() {
+fn a_purge_removes_the_erased_bytes_and_keeps_their_neighbours() {
     let dir = directory();
     let store = open(dir.path());
     let mut author = Author::new(1, 1);

@@ -87,7 +87,7 @@ impl Drop for SmallDisk {
 
 /// Needs the permission to mount. Without it, the test with a file size limit covers the same case.
 #[test]
-fn a_full_disk_refuses_and_takes_up_when_space_is_back() {
+fn a_full_disk_refuses_writes_until_space_is_free() {
     let Some(small) = SmallDisk::mount() else { return };
     let disk = small.0.path();
     let ballast = disk.join("ballast");

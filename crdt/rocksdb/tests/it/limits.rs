@@ -39,7 +39,7 @@ fn a_newer_format_is_refused_unopened() {
 }
 
 #[test]
-fn what_is_no_store_is_refused() {
+fn a_directory_without_a_store_is_refused() {
     let dir = directory();
     fs::write(dir.path().join("CURRENT"), "MANIFEST-000001\n").expect("writable");
     assert!(refusal(dir.path()).to_string().contains("is not a Vigil store"));

@@ -36,7 +36,7 @@ fn holds(bytes: &[u8], needle: &[u8]) -> bool {
 
 proptest! {
     #[test]
-    fn nothing_is_left_of_what_was_erased_and_all_of_the_rest(
+    fn erasure_removes_the_named_records_and_keeps_the_others(
         count in 1u32..200, picks in prop::collection::vec((0u32..220, 0usize..3), 1..40), frames: bool,
     ) {
         let (claimed, whole) = sealed(count);

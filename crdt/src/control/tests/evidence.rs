@@ -271,7 +271,7 @@ fn far(n: u16) -> LogId {
 }
 
 #[test]
-fn what_nothing_can_mean_is_malformed() {
+fn meaningless_records_are_malformed() {
     let bad = [
         erase(1, vec![target(1, 0, &[])]),
         erase(1, vec![target(1, 0, &[3, 3])]),
@@ -382,7 +382,7 @@ fn a_witness_repeats_another_nodes_checkpoint() {
 }
 
 #[test]
-fn the_object_stands_in_which_more_is_erased_until_its_time_is_over() {
+fn the_object_with_more_erasures_wins_until_it_expires() {
     let list = |objects: &[ColdObject]| Op::ColdObjects { objects: objects.to_vec() };
     let mut control = history(&[
         (0, list(&[cold_objects(0, 0, 4, 1)])),

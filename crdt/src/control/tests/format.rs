@@ -137,7 +137,7 @@ fn what_breaks_the_format_is_malformed() {
 }
 
 #[test]
-fn a_token_without_a_sound_end_or_id_is_none() {
+fn a_token_with_an_invalid_expiry_or_id_is_rejected() {
     let Op::CreateToken { id, hash, .. } = token(1, Role::Reader) else { panic!("a token") };
     let (id, hash) = (id.to_string(), hash.to_hex());
     let token = |id: &str, classes, expires| {

@@ -111,7 +111,7 @@ proptest! {
 
     /// Incremental updates must give the same result as computing everything at the end.
     #[test]
-    fn questions_in_between_do_not_matter((records, shuffled) in two_orders()) {
+    fn reading_between_inserts_does_not_change_the_result((records, shuffled) in two_orders()) {
         let mut control = Control::new(cluster());
         let mut before = control.clone();
         for (place, record) in &shuffled {

@@ -72,9 +72,9 @@ fn sorted<'a>(records: impl Iterator<Item = &'a Record>) -> Vec<Sorted<'a>> {
     }
     let mut depths = vec![0; count];
     // If one record had seen another but not vice versa, it had seen more records.
-    let mut by_sight: Vec<usize> = (0..count).collect();
-    by_sight.sort_by_key(|one| ((0..count).filter(|other| seen[*one][*other]).count(), !seen[*one][*one]));
-    for one in by_sight {
+    let mut by_number_seen: Vec<usize> = (0..count).collect();
+    by_number_seen.sort_by_key(|one| ((0..count).filter(|other| seen[*one][*other]).count(), !seen[*one][*one]));
+    for one in by_number_seen {
         let before = (0..count).filter(|other| seen[one][*other] && !seen[*other][one]);
         depths[one] = before.map(|other| depths[other]).max().unwrap_or(0) + 1;
     }

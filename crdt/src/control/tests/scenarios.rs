@@ -32,7 +32,7 @@ fn strangers_who_admit_each_other_stay_strangers() {
 }
 
 #[test]
-fn what_the_removed_wrote_beyond_its_position_falls_with_all_that_hangs_on_it() {
+fn grants_beyond_a_removal_are_void_with_all_that_depends_on_them() {
     let ops = [(0, admit(1)), (0, admit(2)), (1, admit(3)), (1, admit(4)), (4, token(1, Role::Reader))];
     let before = history(&ops);
     assert_eq!(active(&before), [0, 1, 2, 3, 4]);
@@ -111,7 +111,7 @@ fn a_forked_log_grants_nothing_from_the_fork_on() {
 }
 
 #[test]
-fn the_lowest_fork_is_the_one() {
+fn the_lowest_fork_wins() {
     let control = history(&[(0, admit(1)), (0, fork(1, 0, 3)), (1, fork(1, 0, 2)), (0, fork(4, 0, 0))]);
     assert_eq!(control.fork(&log(1, 0)).expect("proved").seq(), 2);
     assert_eq!(control.forks().count(), 1, "node 4 is a stranger");
@@ -156,7 +156,7 @@ fn a_revoked_token_stays_revoked() {
 }
 
 #[test]
-fn of_two_tokens_with_one_secret_the_weaker_is_the_one() {
+fn the_weaker_of_two_tokens_with_one_secret_wins() {
     let control = history(&[(0, token(1, Role::Admin)), (0, token(1, Role::Reader)), (0, token(1, Role::Operator))]);
     assert_eq!(control.tokens()[&token_id(1)].role, Role::Reader);
 }
@@ -171,7 +171,7 @@ fn a_token_is_good_until_it_expires() {
 }
 
 #[test]
-fn the_later_name_is_the_one_whatever_the_clocks_say() {
+fn the_causally_later_name_wins_regardless_of_clocks() {
     let named = |n: u8, seq, at, seen: &[(LogId, u64)], name: &str| {
         (place(n, 0, seq), ControlRecord { seen: seen.to_vec(), at: Timestamp(at), op: rename(2, name) })
     };
@@ -214,7 +214,7 @@ fn heads_name_what_nothing_else_implies() {
 }
 
 #[test]
-fn what_is_not_admissible_says_why() {
+fn an_inadmissible_operation_is_refused_with_its_reason() {
     let control = history(&[(0, admit(1)), (0, token(1, Role::Reader))]);
     let why = |author: u8, op: Op| control.admissible(&key(author), &op).expect_err("refused");
     assert_eq!(why(2, admit(3)), ControlError::NotMember);
@@ -229,7 +229,7 @@ fn what_is_not_admissible_says_why() {
 }
 
 #[test]
-fn a_free_name_is_a_name_and_free() {
+fn a_suggested_name_is_valid_and_unused() {
     let control = history(&[(0, admit(1)), (0, admit(2)), (0, rename(2, "node-1-2"))]);
     let free = |wanted: &str| control.free_name(wanted, &key(3));
     assert_eq!(free("node-1"), "node-1-3");

@@ -26,7 +26,10 @@ impl Cluster<'_> {
     pub(crate) fn check_complete(&mut self, site: usize) -> CheckResult {
         let it = &self.sites[site];
         let clock_is_steady = self.clock_is_steady(site);
-        let Some(process) = it.process.as_ref().filter(|_| it.counts() && clock_is_steady) else { return Ok(()) };
+        let Some(process) = it.process.as_ref() else { return Ok(()) };
+        if !it.counts() || !clock_is_steady {
+            return Ok(());
+        }
         let now = self.wall(site);
         let freshness = process.node.freshness();
         let mut complete = 0;

@@ -98,7 +98,9 @@ impl Cluster<'_> {
                     };
                     let lacks = all.iter().find(|seq| !held.contains(seq) && !is_deleted(**seq));
                     // A restored node gets back its own events, of all classes.
-                    if let Some(seq) = lacks.filter(|_| site.follows(class) || own) {
+                    if let Some(seq) = lacks
+                        && (site.follows(class) || own)
+                    {
                         return Some(format!("{} lacks {class} of {log:?} seq {seq}", site.name));
                     }
                 }

@@ -28,7 +28,8 @@ impl<'a> Play<'a> {
         play.act("nodes 3");
         play.act("stop c");
         let site = &mut play.stage.cluster.sites[EDGE];
-        (site.edge, site.interest) = (Some(MAX), ClassSet::ALWAYS);
+        site.edge = Some(MAX);
+        site.interest = ClassSet::ALWAYS;
         play.act("start c");
         play.act("run 4s");
         play
