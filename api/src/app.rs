@@ -9,15 +9,14 @@ use axum::body::HttpBody;
 use axum::response::Response;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use vigil_backend::Backend;
-use vigil_model::limits::{
-    ANSWERS_UNREAD_BYTES_MAX, CONNECTIONS_USUAL, INGEST_REQUESTS_MAX, KEYED_BYTES_MAX, TAILS_MAX,
-};
+use vigil_ingest::limits::KEYED_BYTES_MAX;
 
 use crate::audit::searches::AuditedQueries;
 use crate::auth::login_limits::Attempts;
 use crate::auth::rate_limits::{Limiter, Rates};
 use crate::http::failure::Failure;
 use crate::http::public_url::{Network, PublicUrl};
+use crate::limits::{ANSWERS_UNREAD_BYTES_MAX, CONNECTIONS_USUAL, INGEST_REQUESTS_MAX, TAILS_MAX};
 use crate::middleware::metrics::Meter;
 use crate::router::NeedTable;
 use crate::routes::accounts::Accounts;

@@ -11,6 +11,7 @@ mod auth;
 mod compat;
 mod http;
 mod inputs;
+pub mod limits;
 mod middleware;
 mod router;
 mod routes;

@@ -3,6 +3,7 @@
 mod args;
 mod commands;
 mod interrupt;
+mod limits;
 mod output;
 mod prompt;
 

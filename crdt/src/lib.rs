@@ -8,6 +8,7 @@ mod dropped;
 mod dropping;
 mod erasing;
 mod error;
+pub mod limits;
 mod local_seq;
 mod missing;
 mod packs;

@@ -9,10 +9,10 @@
 
 use std::ops::Range;
 
-use vigil_model::limits::MISSING_RANGES_MAX;
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, ClassSet, Reader};
 
+use crate::limits::MISSING_RANGES_MAX;
 use crate::store::Cleared;
 
 /// The missing ranges of one log, by class number.

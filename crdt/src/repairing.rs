@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use vigil_model::limits::AUDIT_DAMAGES_MAX;
 use vigil_model::{BlockRef, Class, Hash, LogId, LogNumber, SignedHeader};
 
 use crate::audit::{Damage, Part};
 use crate::engine::{Engine, EngineError, Op, Table};
+use crate::limits::AUDIT_DAMAGES_MAX;
 use crate::packs;
 use crate::recovery;
 use crate::rows;

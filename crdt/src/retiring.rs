@@ -2,12 +2,12 @@
 
 use std::ops::Range;
 
-use vigil_model::limits::DROPPED_RANGES_MAX;
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{BlockRef, BodyRef, Class, LogId, LogNumber};
 
 use crate::dropped::{Deletion, Dropped};
 use crate::engine::Engine;
+use crate::limits::DROPPED_RANGES_MAX;
 use crate::rows::LogRow;
 use crate::store::{Cleared, CommitError, Retired};
 use crate::table_store::KeyedStore;

@@ -5,6 +5,7 @@
 
 mod engine;
 mod heading;
+pub mod limits;
 mod missing_fields;
 mod path;
 mod read;

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::limits::{DOCUMENT_BYTES_MAX, FAULTS_MAX, RULES_TESTS_MAX};
+use vigil_model::limits::DOCUMENT_BYTES_MAX;
 use vigil_model::tree::{Fault, Node, Place};
+use vigil_yaml::limits::FAULTS_MAX;
 
+use crate::limits::RULES_TESTS_MAX;
 use crate::sigma::{Document, joined, tests};
 use crate::{Rule, RuleKind, window};
 

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use vigil_model::Severity;
-use vigil_model::limits::RISK_EPISODES_MAX;
+
+use crate::limits::RISK_EPISODES_MAX;
 
 /// The limit of the series 1/1^1.5 + 1/2^1.5 + …, so that infinitely many critical episodes would score 100.
 const WEIGHTS: f64 = 2.612_375_348_685_488;

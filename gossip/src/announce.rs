@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::{EAGER_BLOCK_BYTES_MAX, LINK_ANNOUNCE_BYTES_MAX, LINK_EAGER_BYTES_MAX};
 use vigil_model::{ClassSet, Hash, LogId, NodeId};
 
 use crate::entry::BLOCKS_MAX;
+use crate::limits::{EAGER_BLOCK_BYTES_MAX, LINK_ANNOUNCE_BYTES_MAX, LINK_EAGER_BYTES_MAX};
 use crate::logs::{Held, Number};
 use crate::machine::Gossip;
 use crate::peer::Peer;

@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::{LINK_LOOKUPS_MAX, LINK_SEARCHES_MAX};
 use vigil_model::{Hash, LogId, NodeId, SignedHeader};
 
+use crate::limits::{LINK_LOOKUPS_MAX, LINK_SEARCHES_MAX};
 use crate::logs::{Held, Number};
 use crate::machine::Gossip;
 use crate::message::Message;

@@ -1,11 +1,10 @@
 //! Checks that every buffer of the state machine is within its limit. For tests and simulations.
 
-use vigil_model::limits::{
+use crate::catch_up::MARKS_MAX;
+use crate::limits::{
     GAPS_REPORTED_MAX, LINK_CLAIMS_MAX, LINK_CREDIT_BYTES_MAX, LINK_LOOKUPS_MAX, LINK_PULLS_MAX, LINK_QUEUE_BYTES_MAX,
     LINK_SEARCHES_MAX, LINK_SERVES_MAX, PEERS_MAX, SERVES_MAX,
 };
-
-use crate::catch_up::MARKS_MAX;
 use crate::machine::Gossip;
 use crate::peer::{DOUBTS_MAX, Holding, LinkState, Peer};
 use crate::receive_frontier::WHO_MAX;

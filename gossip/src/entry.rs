@@ -24,9 +24,10 @@
 
 use std::ops::Range;
 
-use vigil_model::limits::{GAPS_REPORTED_MAX, GOSSIP_MESSAGE_BYTES_MAX};
 use vigil_model::ranges::{Ranges, bridge};
 use vigil_model::{Class, ClassSet, Epoch, LogId, NodeId, Reader, put_varint};
+
+use crate::limits::{GAPS_REPORTED_MAX, GOSSIP_MESSAGE_BYTES_MAX};
 
 /// Bits of a short name. With 1,000 logs, about one link in 500 has a collision.
 pub(crate) const SHORT_BITS: u32 = 28;

@@ -1,8 +1,8 @@
 //! Link setup and teardown: the greeting, which side sends its frontier first, and detection of cloned nodes.
 
-use vigil_model::limits::PEERS_MAX;
 use vigil_model::{ClassSet, Hash, LogId, NodeId};
 
+use crate::limits::PEERS_MAX;
 use crate::machine::Gossip;
 use crate::message::{ASK_SINCE, Hello, Message, PROTOCOL, VERSION_BYTES_MAX};
 use crate::names::{Names, nonce};

@@ -45,6 +45,7 @@ mod entry;
 mod greet;
 #[cfg(test)]
 mod hostile;
+pub mod limits;
 mod logs;
 mod machine;
 mod message;

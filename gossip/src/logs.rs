@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use vigil_model::limits::GAPS_REPORTED_MAX;
 use vigil_model::ranges::{Ranges, bridge, clip, normalise};
 use vigil_model::{Class, ClassSet, Epoch, Hash, LogId, NodeId};
 
 use crate::entry::{BLOCKS_MAX, Gaps, State};
+use crate::limits::GAPS_REPORTED_MAX;
 use crate::types::{Bound, LogView};
 
 const NODE_DOMAIN: &str = "vigil gossip node digest v1";

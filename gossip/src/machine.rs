@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::limits::{LINK_QUEUE_BYTES_MAX, PENDING_BYTES_MAX, RECEIVED_BLOCKS_MAX};
 use vigil_model::{Hash, LogId, NodeId};
 
 use crate::audit::Lookups;
 use crate::config::Config;
+use crate::limits::{LINK_QUEUE_BYTES_MAX, PENDING_BYTES_MAX, RECEIVED_BLOCKS_MAX};
 use crate::logs::Logs;
 use crate::message::Message;
 use crate::peer::{LinkState, Peer};

@@ -41,10 +41,10 @@
 //! apply once the counting blocks are held. They have a zero hash, so both branches give the same digest.
 
 use serde::{Deserialize, Serialize};
-use vigil_model::limits::{GOSSIP_MESSAGE_BYTES_MAX, INTEREST_NODES_MAX};
 use vigil_model::{Hash, LogId};
 
 use crate::config::Interest;
+use crate::limits::{GOSSIP_MESSAGE_BYTES_MAX, INTEREST_NODES_MAX};
 
 /// Oldest and newest supported protocol version.
 pub const PROTOCOL: (u16, u16) = (1, 2);

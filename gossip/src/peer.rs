@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 
-use vigil_model::limits::LINK_QUEUE_BYTES_MAX;
 use vigil_model::ranges::{Ranges, subtract};
 use vigil_model::{Class, ClassSet, Hash, LogId, NodeId};
 
@@ -11,6 +10,7 @@ use crate::audit::Search;
 use crate::catch_up::CatchUp;
 use crate::config::Interest;
 use crate::entry::Gaps;
+use crate::limits::LINK_QUEUE_BYTES_MAX;
 use crate::logs::Number;
 use crate::names::Names;
 use crate::types::{Fault, Link, Pull, PullId, ServeId};

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use vigil_model::limits::{LINK_CREDIT_BYTES_MAX, LINK_PULLS_MAX, PULL_BLOCKS_MAX, PULL_BYTES_MAX, PULL_BYTES_MIN};
 use vigil_model::ranges::subtract;
 use vigil_model::{ClassSet, LogId, NodeId};
 
+use crate::limits::{LINK_CREDIT_BYTES_MAX, LINK_PULLS_MAX, PULL_BLOCKS_MAX, PULL_BYTES_MAX, PULL_BYTES_MIN};
 use crate::logs::Held;
 use crate::machine::Gossip;
 use crate::peer::{Holding, LinkState, Peer, Pulling};

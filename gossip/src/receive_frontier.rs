@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::limits::LINK_CLAIMS_MAX;
 use vigil_model::{Hash, LogId, NodeId};
 
 use crate::entry::{Entry, Fold, Frontier, Name, State};
+use crate::limits::LINK_CLAIMS_MAX;
 use crate::logs::Number;
 use crate::machine::Gossip;
 use crate::message::Message;

@@ -1,8 +1,8 @@
 //! Timer-driven work: the periodic round on each link, early change notifications and timeouts.
 
 use vigil_model::NodeId;
-use vigil_model::limits::LINK_CLAIMS_MAX;
 
+use crate::limits::LINK_CLAIMS_MAX;
 use crate::machine::Gossip;
 use crate::message::Message;
 use crate::peer::LinkState;

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::limits::GOSSIP_MESSAGE_BYTES_MAX;
 use vigil_model::{ClassSet, NodeId};
 
 use crate::entry::{Entry, Fold, Frontier, Name, PACK_BYTES};
+use crate::limits::GOSSIP_MESSAGE_BYTES_MAX;
 use crate::logs::{Held, Number};
 use crate::machine::Gossip;
 use crate::message::Message;

@@ -1,8 +1,8 @@
 //! Admits peers' pulls and limits them to blocks that are stored, count and are not retired.
 
 use vigil_model::ClassSet;
-use vigil_model::limits::{LINK_SERVES_MAX, PULL_BYTES_MAX, SERVES_MAX};
 
+use crate::limits::{LINK_SERVES_MAX, PULL_BYTES_MAX, SERVES_MAX};
 use crate::logs::Held;
 use crate::machine::Gossip;
 use crate::types::{End, GossipEffect, Link, Part, Pull, ServeId};

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::PULL_BYTES_MIN;
 use vigil_model::ranges::count;
 use vigil_model::{ClassSet, LogId, NodeId};
 
 use crate::config::Interest;
+use crate::limits::PULL_BYTES_MIN;
 use crate::logs::{Held, Number};
 use crate::machine::Gossip;
 use crate::message::Message;

@@ -1,7 +1,6 @@
 //! The result of a query and its statistics.
 
-use vigil_model::limits::PROBLEMS_NAMED_MAX;
-
+use crate::limits::PROBLEMS_NAMED_MAX;
 use crate::{Cursor, Row};
 
 /// The result of a query.

@@ -8,10 +8,10 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use vigil_model::limits::{CONTEXT_BLOCKS_MAX, CONTEXT_EVENTS_MAX, CONTEXT_ROWS_MAX};
 use vigil_model::{BlockRef, BodyRef, EventId, LogId, LogNumber, Record, Records, Timestamp};
 use vigil_query::{Context, Permission};
 
+use crate::limits::{CONTEXT_BLOCKS_MAX, CONTEXT_EVENTS_MAX, CONTEXT_ROWS_MAX};
 use crate::table::{BoundedRows, PipeContext};
 use crate::{BodySource, OwnedValue, Row, SourceError, Supervisor};
 

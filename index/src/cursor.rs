@@ -7,9 +7,10 @@
 //! ```
 
 use data_encoding::BASE64URL_NOPAD;
-use vigil_model::{Hash, LogNumber, NodeId, Reader, Timestamp, limits};
+use vigil_model::{Hash, LogNumber, NodeId, Reader, Timestamp};
 
 use crate::QueryError;
+use crate::limits;
 
 const VERSION: u8 = 1;
 const CHECK_DOMAIN: &str = "vigil cursor v1";

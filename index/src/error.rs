@@ -1,7 +1,6 @@
 //! Errors that make a query fail completely.
 
-use vigil_model::limits::{SUBQUERIES_MAX, SUBQUERY_DEPTH_MAX, SUBQUERY_ROWS_MAX};
-
+use crate::limits::{SUBQUERIES_MAX, SUBQUERY_DEPTH_MAX, SUBQUERY_ROWS_MAX};
 use crate::{MemoryExceeded, SourceError};
 
 /// An error that makes a query fail completely. Partial results are flagged in the result itself.

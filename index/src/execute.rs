@@ -1,6 +1,5 @@
 //! Executes a query: from postings to bodies to rows, newest first, page by page.
 
-use vigil_model::limits::ANSWER_ROWS_MAX;
 use vigil_model::{Class, LogId, NodeId, Timestamp};
 use vigil_query::{PermittedQuery, TimeRange};
 
@@ -8,6 +7,7 @@ use crate::claims::Claims;
 use crate::cursor::Position;
 use crate::evaluate::{Evaluator, Start};
 use crate::finish::wanted;
+use crate::limits::ANSWER_ROWS_MAX;
 use crate::overlap::read_once;
 use crate::plan::{Plan, plan_hash};
 use crate::{Answer, BodySource, Cursor, Posting, Postings, Prune, QueryError, Resolved, SourceError, Supervisor};

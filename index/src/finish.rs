@@ -3,10 +3,10 @@
 use std::cell::Cell;
 
 use vigil_model::Record;
-use vigil_model::limits::{COUNT_UNIQ_EXACT_MAX, QUANTILE_EXACT_MAX, ROWS_BYTES_MAX, ROWS_HELD_MAX};
 
 use crate::cursor::Position;
 use crate::evaluate::{Gathered, Partial};
+use crate::limits::{COUNT_UNIQ_EXACT_MAX, QUANTILE_EXACT_MAX, ROWS_BYTES_MAX, ROWS_HELD_MAX};
 use crate::order::{Candidate, Content};
 use crate::plan::{Head, Plan, RowsHead, Window};
 use crate::row::Names;

@@ -20,6 +20,7 @@ mod gather;
 mod groups;
 mod hints;
 mod join;
+pub mod limits;
 mod memory;
 mod order;
 mod overlap;

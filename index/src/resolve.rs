@@ -6,10 +6,10 @@
 
 use std::sync::Arc;
 
-use vigil_model::limits::{SUBQUERIES_MAX, SUBQUERY_DEPTH_MAX, SUBQUERY_ROWS_MAX};
 use vigil_query::{PermittedQuery, Pipe, Query};
 
 use crate::execute::run;
+use crate::limits::{SUBQUERIES_MAX, SUBQUERY_DEPTH_MAX, SUBQUERY_ROWS_MAX};
 use crate::{Answer, Options, OwnedValue, QueryError, QueryStats, Row, Sources};
 
 /// A query whose subqueries have all been run.

@@ -4,10 +4,11 @@ use std::cell::{Cell as Counter, RefCell};
 use std::collections::BTreeMap;
 
 use bumpalo::Bump;
-use vigil_model::limits::{STEP_BYTES_MAX, STEP_ROWS_MAX};
 use vigil_model::{List, Value};
+use vigil_query::limits::STEP_BYTES_MAX;
 use vigil_query::stream;
 
+use crate::limits::STEP_ROWS_MAX;
 use crate::value::Cell;
 use crate::{OwnedValue, Supervisor};
 

@@ -3,10 +3,10 @@
 use std::cell::Cell;
 use std::sync::Arc;
 
-use vigil_model::limits::{ROWS_BYTES_MAX, ROWS_HELD_MAX};
 use vigil_query::{Permission, Pipe, SortKey, TimeRange};
 
 use crate::gather::Gatherer;
+use crate::limits::{ROWS_BYTES_MAX, ROWS_HELD_MAX};
 use crate::order::{SortValue, sort_key_size};
 use crate::pipes::{Operator, is_step};
 use crate::row::Names;

@@ -2,8 +2,7 @@
 
 use std::collections::BinaryHeap;
 
-use vigil_model::limits::ANSWER_BYTES_MAX;
-
+use crate::limits::ANSWER_BYTES_MAX;
 use crate::order::Candidate;
 use crate::{Supervisor, sorting};
 

@@ -1,8 +1,9 @@
 //! Collects decoded records in chunks that fit one submission.
 
-use vigil_model::limits::{BODY_BYTES_MAX, REJECTS_NAMED_MAX, SUBMISSION_RECORDS_MAX};
+use vigil_model::limits::{BODY_BYTES_MAX, SUBMISSION_RECORDS_MAX};
 use vigil_model::{RecordBuilder, RecordError, Records, Timestamp};
 
+use crate::limits::REJECTS_NAMED_MAX;
 use crate::{Refusal, truncate};
 
 /// A piece of input that did not become an event.

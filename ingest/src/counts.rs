@@ -4,9 +4,9 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use vigil_model::Timestamp;
-use vigil_model::limits::SAMPLE_BYTES_MAX;
 
 use crate::front::front;
+use crate::limits::SAMPLE_BYTES_MAX;
 
 /// The counters of one source, shared by all of its readers.
 #[derive(Debug, Default)]

@@ -88,7 +88,7 @@ impl Decoder {
     /// format from the lines or object received so far. A partial line waits up to [`PART_SECONDS`]: call this again
     /// while [`Decoder::awaits_part`].
     ///
-    /// [`PART_SECONDS`]: vigil_model::limits::PART_SECONDS
+    /// [`PART_SECONDS`]: crate::limits::PART_SECONDS
     pub fn idle(&mut self, now: Timestamp, out: &mut Batch) {
         self.flush(now, out);
         if let Body::Undecided(detector) = &mut self.body

@@ -1,13 +1,13 @@
 //! The draft event that a parser fills with fields and a time.
 
 use jiff::tz::TimeZone;
-use vigil_model::limits::LINE_BYTES_MAX;
 use vigil_model::{Reader, Timestamp, Value};
 
 use crate::event::{MESSAGE, PARSE_ERROR};
 use crate::fields::Fields;
 use crate::formats::LineParser;
 use crate::front::front;
+use crate::limits::LINE_BYTES_MAX;
 use crate::{Refusal, json};
 
 /// Suffix for a field whose name is taken by a field of the event's container, as in Loki.

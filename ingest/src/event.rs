@@ -5,9 +5,10 @@ mod options;
 mod roles;
 mod text;
 
-use vigil_model::limits::SAMPLE_BYTES_MAX;
 use vigil_model::{RecordBuilder, Timestamp, Value};
 use vigil_query::decolorize;
+
+use crate::limits::SAMPLE_BYTES_MAX;
 pub(crate) use vigil_query::stream::SOURCE;
 
 use self::roles::Roles;

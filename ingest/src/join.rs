@@ -3,8 +3,7 @@
 //! Order is preserved and nothing is dropped: a line beyond a limit starts a new event. Empty lines inside an event are
 //! restored from gaps in the line numbers.
 
-use vigil_model::limits::JOINED_BYTES_MAX;
-
+use crate::limits::JOINED_BYTES_MAX;
 use crate::multiline::{Multiline, Rule};
 use crate::partial_input::empty;
 use crate::text::plain;

@@ -38,6 +38,7 @@ mod formats;
 mod front;
 mod join;
 mod json;
+pub mod limits;
 mod list;
 mod multiline;
 mod networks;

@@ -5,9 +5,10 @@
 //! becomes a separate event, with the arrival time and no level.
 
 use regex::{Regex, RegexBuilder};
-use vigil_model::limits::{MULTILINE_LINES_MAX, MULTILINE_LINES_USUAL, REGEX_BYTES_MAX};
 use vigil_model::tree::{Content, Node};
+use vigil_query::limits::REGEX_BYTES_MAX;
 
+use crate::limits::{MULTILINE_LINES_MAX, MULTILINE_LINES_USUAL};
 use crate::{DecoderConfig, Format, Layout};
 use vigil_model::tree::Options;
 

@@ -5,8 +5,7 @@
 //! on one connection. A number above [`LINE_BYTES_MAX`] is treated as text, not as a length. LF, CR and NUL between
 //! messages are skipped, because many senders append them to a counted message.
 
-use vigil_model::limits::LINE_BYTES_MAX;
-
+use crate::limits::LINE_BYTES_MAX;
 use crate::partial_input::Carry;
 use crate::split::{Line, trim};
 

@@ -1,6 +1,6 @@
 //! Buffers an unfinished line or element until its end arrives.
 
-use vigil_model::limits::LINE_BYTES_MAX;
+use crate::limits::LINE_BYTES_MAX;
 
 /// Capacity that an empty buffer retains.
 pub(crate) const KEPT_BYTES: usize = 64 * 1024;

@@ -12,7 +12,8 @@ mod read;
 use std::sync::Arc;
 
 use regex::{CaptureLocations, Regex, RegexBuilder};
-use vigil_model::limits::PATTERN_COMPILED_BYTES_MAX;
+
+use crate::limits::PATTERN_COMPILED_BYTES_MAX;
 
 pub(crate) use read::read;
 

@@ -13,10 +13,10 @@ use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use vigil_model::limits::STAGES_MAX;
 use vigil_model::tree::{Content, Fault, Node};
 use vigil_model::{RecordBuilder, Timestamp, Value};
 
+use crate::limits::STAGES_MAX;
 use crate::scrub::Scrubber;
 use crate::stage::{Event, Stage, StageContext, StageOutcome, Summary, SummaryValue};
 use crate::stages;

@@ -1,7 +1,9 @@
 //! The reasons for rejecting a piece of input.
 
 use vigil_model::RecordError;
-use vigil_model::limits::{LINE_BYTES_MAX, NESTING_MAX};
+use vigil_model::limits::NESTING_MAX;
+
+use crate::limits::LINE_BYTES_MAX;
 
 /// Why a piece of input was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -215,7 +215,7 @@ impl Spec {
             paths: Vec::new(),
             from_end: false,
             kubernetes: None,
-            connections: vigil_model::limits::SOURCE_CONNECTIONS_USUAL,
+            connections: crate::limits::SOURCE_CONNECTIONS_USUAL,
             secret: None,
         }
     }

@@ -64,9 +64,9 @@ pub(crate) fn trim(line: &[u8], number: u64) -> &[u8] {
 
 #[cfg(test)]
 mod tests {
-    use vigil_model::limits::LINE_BYTES_MAX;
 
     use super::*;
+    use crate::limits::LINE_BYTES_MAX;
 
     fn lines(chunks: &[&[u8]]) -> Vec<(u64, Option<String>)> {
         let mut lines = Lines::default();

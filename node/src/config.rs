@@ -1,6 +1,9 @@
 //! The state machine's configuration and identity, fixed at startup.
 
-use vigil_model::limits;
+use vigil_gossip::limits::{PENDING_BYTES_MAX, RECEIVED_BLOCKS_MAX};
+use vigil_model::limits::{BLOCK_RECORDS_MAX, BODY_BYTES_MAX};
+
+use crate::limits;
 use vigil_model::{ClusterId, LogId, NodeId};
 
 /// When writes are acknowledged. In both modes, the index and the tail wait for the fsync.
@@ -78,15 +81,15 @@ pub struct Limits {
 impl Default for Limits {
     fn default() -> Limits {
         Limits {
-            block_records: limits::BLOCK_RECORDS_MAX,
-            body_bytes: limits::BODY_BYTES_MAX,
-            pending_bytes: limits::PENDING_BYTES_MAX,
+            block_records: BLOCK_RECORDS_MAX,
+            body_bytes: BODY_BYTES_MAX,
+            pending_bytes: PENDING_BYTES_MAX,
             pending_blocks: limits::PENDING_BLOCKS_MAX,
             unsynced_blocks: limits::UNSYNCED_BLOCKS_MAX,
             index_lag_bytes: limits::INDEX_LAG_BYTES_MAX,
             idempotency_keys: limits::IDEMPOTENCY_KEYS_MAX,
             received_bytes: limits::RECEIVED_BYTES_MAX,
-            received_blocks: limits::RECEIVED_BLOCKS_MAX,
+            received_blocks: RECEIVED_BLOCKS_MAX,
         }
     }
 }

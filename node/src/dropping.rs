@@ -14,10 +14,10 @@
 
 use vigil_crdt::Recovered;
 use vigil_gossip::Event;
-use vigil_model::limits::DROP_BYTES_MAX;
 use vigil_model::{Class, ClassSet, LogId};
 
 use crate::effect::{Effect, Effects};
+use crate::limits::DROP_BYTES_MAX;
 use crate::node::Node;
 
 /// High watermark, in tenths of the disk budget: dropping starts here.

@@ -19,8 +19,8 @@ use std::ops::Range;
 
 use vigil_crdt::Recovered;
 use vigil_crdt::control::{Receipt, Target};
+use vigil_crdt::limits::{ERASE_BODIES_MAX, ERASE_IDS_MAX};
 use vigil_gossip::{Bound, Pull};
-use vigil_model::limits::{ERASE_BODIES_MAX, ERASE_IDS_MAX};
 use vigil_model::{Class, ClassSet, LogId, NodeId, RequestId};
 
 use crate::clock::Elapsed;

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use vigil_crdt::control::Op;
 use vigil_crdt::replica::ForkProof;
 use vigil_gossip::Link;
-use vigil_model::limits::SUSPECTS_MAX;
 use vigil_model::{LogId, SignedHeader};
 
 use crate::clock::{Elapsed, backoff_ms};
+use crate::limits::SUSPECTS_MAX;
 
 /// Milliseconds after which a proof is written again if its record did not get through (queues full, disk full).
 /// Doubles with each retry.

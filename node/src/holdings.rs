@@ -5,11 +5,12 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use vigil_crdt::{LogHead, Missing, Recovered, Retired};
+use vigil_gossip::limits::GAPS_REPORTED_MAX;
 use vigil_gossip::{Bound, LogView};
-use vigil_model::limits::{DAMAGED_BODIES_MAX, GAPS_REPORTED_MAX};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, ClusterId, Hash, LogId};
 
+use crate::limits::DAMAGED_BODIES_MAX;
 use crate::logs::Placement;
 
 /// Maximum number of dropped ranges that peers are told of. The rest of a message is for missing ranges.

@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use vigil_crdt::{IdempotencyKey, IdempotencyRow, PlacedBlock};
-use vigil_model::limits::IDEMPOTENCY_LOOKUP_MS;
 use vigil_model::{Hash, LogId, Timestamp};
 
 use crate::clock::Elapsed;
 use crate::effect::Refusal;
 use crate::input::Idempotent;
+use crate::limits::IDEMPOTENCY_LOOKUP_MS;
 
 /// A key in current or recent use.
 #[derive(Debug)]

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use vigil_gossip::limits::PULL_BYTES_MIN;
 use vigil_gossip::{Fault, Link, Part, Pull, PullId};
-use vigil_model::limits::PULL_BYTES_MIN;
 use vigil_model::{ClassSet, LogId};
 
 use crate::input::Offer;

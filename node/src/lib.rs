@@ -24,6 +24,7 @@ mod index_lag;
 mod input;
 mod intake;
 mod ledger;
+pub mod limits;
 mod logs;
 mod node;
 mod pace;

@@ -5,7 +5,6 @@ use std::collections::{BTreeSet, VecDeque};
 use vigil_crdt::Recovered;
 use vigil_crdt::control::{Control, Entry};
 use vigil_gossip::{Event, Gossip};
-use vigil_model::limits::IDEMPOTENCY_HOURS;
 use vigil_model::{LogId, NodeId, Timestamp};
 
 use crate::budget::Budget;
@@ -24,6 +23,7 @@ use crate::index_lag::IndexLag;
 use crate::input::{Input, Now, Ticket, WriteFailure};
 use crate::intake::Missed;
 use crate::ledger::Ledger;
+use crate::limits::IDEMPOTENCY_HOURS;
 use crate::logs::{Logs, is_ahead};
 use crate::pace::Pace;
 use crate::pipeline::{Pipeline, Ready, Work};

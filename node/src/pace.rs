@@ -1,8 +1,7 @@
 //! Adapts the seal interval to limit the cluster-wide rate of partly filled blocks.
 
-use vigil_model::limits::SEAL_INTERVAL_MAX_MS;
-
 use crate::clock::Elapsed;
+use crate::limits::SEAL_INTERVAL_MAX_MS;
 
 /// Number of partly filled blocks that a member may seal in a burst before its interval grows.
 const SAVED: u64 = 10;

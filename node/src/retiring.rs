@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use vigil_crdt::Retired;
 use vigil_crdt::control::{ExpiredRange, Op};
-use vigil_model::limits::{EXPIRE_RANGES_MAX, RETIRE_POSITIONS_MAX};
+use vigil_crdt::limits::{EXPIRE_RANGES_MAX, RETIRE_POSITIONS_MAX};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, ClassSet, LogId};
 

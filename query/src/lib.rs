@@ -18,6 +18,7 @@ mod filter;
 mod hints;
 mod json;
 mod letters;
+pub mod limits;
 mod number;
 mod other_languages;
 mod parse;

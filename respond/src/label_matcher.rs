@@ -5,7 +5,8 @@ use std::fmt;
 use std::str::FromStr;
 
 use regex::{Regex, RegexBuilder};
-use vigil_model::limits::LABEL_TEST_BYTES_MAX;
+
+use crate::limits::LABEL_TEST_BYTES_MAX;
 
 /// The labels of an incident. A missing label counts as the empty string.
 pub type Labels = BTreeMap<String, String>;

@@ -4,6 +4,7 @@ mod action;
 pub mod channel;
 mod incidents;
 mod label_matcher;
+pub mod limits;
 mod notice;
 mod notifier;
 mod settings;

@@ -10,10 +10,10 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::{LABEL_TESTS_MAX, SILENCE_DAYS_MAX, SILENCES_MAX};
 use vigil_model::{EventId, Hash, SilenceId, Timestamp};
 
 use crate::label_matcher::{LabelMatcher, Labels};
+use crate::limits::{LABEL_TESTS_MAX, SILENCE_DAYS_MAX, SILENCES_MAX};
 
 /// Which incidents to mute, and when.
 #[derive(Clone, Debug, PartialEq, Eq)]

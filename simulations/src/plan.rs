@@ -4,7 +4,7 @@
 
 use std::ops::Range;
 
-use vigil_model::limits::SEAL_INTERVAL_MAX_MS;
+use vigil_node::limits::SEAL_INTERVAL_MAX_MS;
 use vigil_node::{Config, Limits, Sync};
 
 use crate::random::Random;

@@ -8,10 +8,10 @@
 
 use vigil_crdt::control::{self, LogPrefix, Op};
 use vigil_crdt::merkle;
-use vigil_model::limits::PROOF_WITNESSES_MAX;
 use vigil_model::{Class, Hash, LogId, NodeId, Reader, Records, Timestamp};
 
 use crate::fault::{Fault, Part};
+use crate::limits::PROOF_WITNESSES_MAX;
 use crate::proved::{Proved, put_path, read_path};
 use crate::verdict::{Verdict, Vouched, Witness};
 

@@ -10,6 +10,7 @@
 mod bundle;
 mod compare;
 mod fault;
+pub mod limits;
 mod outside;
 mod proved;
 mod text;

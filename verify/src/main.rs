@@ -5,7 +5,7 @@ use std::io::{Read, Write};
 use std::process::ExitCode;
 
 use vigil_model::NodeId;
-use vigil_model::limits::PROOF_TEXT_BYTES_MAX;
+use vigil_verify::limits::PROOF_TEXT_BYTES_MAX;
 use vigil_verify::{Bundle, Fault, Kept, Verdict};
 
 const USAGE: &str = "usage: vigil-verify BUNDLE [--node KEY] [--checkpoint FILE]";

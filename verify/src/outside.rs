@@ -3,8 +3,9 @@
 //! Nothing in such a file is signed, so it is only as trustworthy as the place where it was stored.
 
 use serde::{Deserialize, Serialize};
-use vigil_model::limits::KEPT_LOGS_MAX;
 use vigil_model::{Epoch, Hash, LogId, NodeId};
+
+use crate::limits::KEPT_LOGS_MAX;
 
 /// The version of the file format.
 const FORMAT: u32 = 1;

@@ -8,11 +8,11 @@ use std::fmt::Write;
 
 use data_encoding::{BASE64_NOPAD, HEXLOWER};
 use lz4_flex::block::{compress_with_dict, decompress_with_dict};
-use vigil_model::limits::{PROOF_BYTES_MAX, PROOF_TEXT_BYTES_MAX};
 use vigil_model::{Hash, Record, Value};
 
 use crate::bundle::{Bundle, Vouchers};
 use crate::fault::{Fault, Part};
+use crate::limits::{PROOF_BYTES_MAX, PROOF_TEXT_BYTES_MAX};
 use crate::proved::Proved;
 
 /// The first line of the file, which contains the version.

@@ -1,11 +1,14 @@
 //! Parses YAML into a tree with source positions. Continues after errors where possible, so that one broken part does
 //! not hide the problems before it.
 
+pub mod limits;
+
 use std::collections::BTreeMap;
 
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Span, StrInput};
-use vigil_model::limits::FAULTS_MAX;
 use vigil_model::tree::{Content, Entry, Fault, Node, Place};
+
+use crate::limits::FAULTS_MAX;
 
 /// Maximum nesting depth.
 const DEPTH_MAX: usize = 32;

@@ -4,8 +4,8 @@
 
 use serde::{Deserialize, Serialize};
 use vigil_index::Row;
+use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_model::Class;
-use vigil_model::limits::ANSWER_ROWS_MAX;
 use vigil_query::Permission;
 
 use crate::secrets::{token_id, token_secrets};

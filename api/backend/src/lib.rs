@@ -18,6 +18,7 @@ mod id_prefix;
 mod ingest;
 mod join;
 mod leaked_secrets;
+pub mod limits;
 mod membership;
 mod node;
 mod query;

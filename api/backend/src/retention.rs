@@ -1,7 +1,7 @@
 //! Interface and types for retention and legal holds.
 
 use serde::{Deserialize, Serialize};
-use vigil_model::limits::{CONTROL_REASON_BYTES_MAX, HOLD_FILTER_BYTES_MAX, NAME_BYTES_MAX};
+use vigil_crdt::limits::{CONTROL_REASON_BYTES_MAX, HOLD_FILTER_BYTES_MAX, NAME_BYTES_MAX};
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use vigil_crdt::control::{Role, Scope};
-use vigil_model::limits::{NAME_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
+use vigil_crdt::limits::{NAME_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
 

@@ -2,6 +2,7 @@
 
 mod cold_storage;
 mod exit;
+pub mod limits;
 mod reply;
 pub mod row;
 mod session;

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use ureq::http::Response;
-use vigil_model::limits::CLIENT_ANSWER_BYTES_MAX;
 
 use super::NoAnswer;
 use crate::exit::{Exit, Failure};
+use crate::limits::CLIENT_ANSWER_BYTES_MAX;
 
 /// A complete response.
 pub struct Reply {

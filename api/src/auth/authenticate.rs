@@ -9,7 +9,6 @@ use data_encoding::{BASE64, BASE64_NOPAD};
 use vigil_accounts::SESSION_PREFIX;
 use vigil_backend::{Access, Backend};
 use vigil_crdt::control::Role;
-use vigil_model::limits::CLUSTER_REQUEST_BYTES_MAX;
 
 use crate::app::App;
 use crate::auth::access::{self, Connection};
@@ -18,6 +17,7 @@ use crate::auth::need::Need;
 use crate::auth::setup_code::is_setup_code;
 use crate::auth::{cookies, datadog_key, hec_secret, session};
 use crate::http::failure::Failure;
+use crate::limits::CLUSTER_REQUEST_BYTES_MAX;
 
 /// How long a streaming response may outlive the token that authorized it.
 const RECHECK: Duration = Duration::from_secs(1);

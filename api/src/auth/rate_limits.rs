@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use vigil_crdt::control::TokenId;
 use vigil_model::Hash;
-use vigil_model::limits::RATE_KEYS_MAX;
+
+use crate::limits::RATE_KEYS_MAX;
 
 /// A rate limit for one kind of request.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -8,10 +8,10 @@ use std::time::Duration;
 use axum::body::{Body, BodyDataStream, Bytes};
 use axum::http::{HeaderMap, header};
 use futures::{StreamExt, stream};
-use vigil_model::limits::DRAIN_BYTES_MAX;
 
 use crate::http::decompress::{Encoding, Inflater};
 use crate::http::failure::Failure;
+use crate::limits::DRAIN_BYTES_MAX;
 
 /// Bytes processed at a time, so that one body does not monopolize a thread.
 pub(crate) const PIECE_BYTES: usize = 64 * 1024;

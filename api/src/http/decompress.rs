@@ -10,7 +10,7 @@ use std::io::{self, BufRead, Read};
 use axum::body::Bytes;
 use axum::http::{HeaderMap, header};
 use flate2::bufread::MultiGzDecoder;
-use vigil_model::limits::ZSTD_WINDOW_LOG_MAX;
+use vigil_ingest::limits::ZSTD_WINDOW_LOG_MAX;
 use zstd::stream::read::Decoder as ZstdDecoder;
 
 use self::deflate::Deflate;

@@ -10,11 +10,12 @@ use serde::Serialize;
 use vigil_backend::{ClusterFailure, ContainsSecret, FailureKind, fail, mask_secrets};
 use vigil_crdt::control::Role;
 use vigil_index::MemoryExceeded;
-use vigil_model::limits::{IDEMPOTENCY_KEY_BYTES_MAX, INGEST_REQUESTS_MAX, KEYED_REQUEST_BYTES_MAX, TAILS_MAX};
+use vigil_ingest::limits::KEYED_REQUEST_BYTES_MAX;
 use vigil_node::Refusal;
 
 use crate::auth::need::Need;
 use crate::http::reply;
+use crate::limits::{IDEMPOTENCY_KEY_BYTES_MAX, INGEST_REQUESTS_MAX, TAILS_MAX};
 
 /// Why a request failed.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]

@@ -4,11 +4,11 @@ use axum::extract::Request;
 use axum::http::Method;
 use serde::de::DeserializeOwned;
 use vigil_backend::Credentials;
-use vigil_model::limits::CLUSTER_REQUEST_BYTES_MAX;
 
 use crate::app::App;
 use crate::http::body::BodyReader;
 use crate::http::failure::Failure;
+use crate::limits::CLUSTER_REQUEST_BYTES_MAX;
 
 /// Parses the request body as a JSON object; an empty body is an empty object. Rejects a body that contains a token
 /// secret, because its content is stored for others to read.

@@ -6,8 +6,8 @@ use axum::body::Body;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use tokio::sync::OwnedSemaphorePermit;
+use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
 use vigil_ingest::{Asked, Batch, DecoderConfig, InputKind, Writer};
-use vigil_model::limits::WHOLE_BODY_BYTES_MAX;
 use vigil_model::{Records, Timestamp};
 
 use super::options::RequestOptions;

@@ -10,9 +10,10 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
+use vigil_ingest::limits::{WHOLE_BATCH_BYTES_MAX, WHOLE_BODY_BYTES_MAX};
 use vigil_ingest::protocols::loki;
 use vigil_ingest::{Asked, InputKind};
-use vigil_model::limits::{FIELD_NAME_BYTES_MAX, WHOLE_BATCH_BYTES_MAX, WHOLE_BODY_BYTES_MAX};
+use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 
 use super::admit;
 use super::intake::{Intake, media_type};

@@ -25,9 +25,9 @@ use axum::http::HeaderMap;
 use axum::http::request::Parts;
 use tokio::sync::OwnedSemaphorePermit;
 use vigil_backend::{Access, SubmitOptions};
+use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
 use vigil_ingest::{Batch, DecoderConfig, InputKind};
 use vigil_model::Class;
-use vigil_model::limits::REQUEST_SUBMISSIONS_MAX;
 
 use crate::app::App;
 use crate::auth::access;

@@ -2,10 +2,11 @@
 
 use axum::http::request::Parts;
 use vigil_ingest::{Asked, DecoderConfig};
-use vigil_model::limits::{FIELD_NAME_BYTES_MAX, REQUEST_FIELD_NAMES_MAX};
+use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::limits::REQUEST_FIELD_NAMES_MAX;
 
 /// The requested options, and whether this is a dry run that stores nothing.
 pub(super) struct RequestOptions {

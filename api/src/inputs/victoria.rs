@@ -9,7 +9,6 @@ use axum::response::Response;
 use axum::routing::{get, post};
 use serde_json::json;
 use vigil_ingest::{Asked, Batch, Decoder, DecoderConfig, Format, InputKind};
-use vigil_model::limits::REQUEST_BYTES_MAX;
 
 use super::intake::{Intake, rejected};
 use super::{delivered, deliverer, options};
@@ -18,6 +17,7 @@ use crate::auth::need::Need;
 use crate::http::body::{self, BodyReader};
 use crate::http::failure::Failure;
 use crate::http::reply;
+use crate::limits::REQUEST_BYTES_MAX;
 use crate::router::Route;
 
 pub(super) const JSONLINE: &str = "/insert/jsonline";

@@ -9,7 +9,6 @@ use axum::response::Response;
 use futures::StreamExt;
 use vigil_backend::{ArchiveImport, ArchiveSelection, ClusterFailure, FailureKind, Imported, read_time};
 use vigil_crdt::archive::{ArchiveError, Decoder, Item};
-use vigil_model::limits::ARCHIVE_BYTES_MAX;
 use vigil_model::{Class, ClassSet, Epoch, LogId, NodeId, Timestamp};
 
 use crate::app::App;
@@ -18,6 +17,7 @@ use crate::http::body::BodyReader;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::limits::ARCHIVE_BYTES_MAX;
 use crate::routes::backup::backups_of;
 
 /// Content type of an archive.

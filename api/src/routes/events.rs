@@ -5,9 +5,9 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use vigil_index::limits::CONTEXT_ROWS_MAX;
 use vigil_index::{OwnedValue, Row};
 use vigil_model::EventId;
-use vigil_model::limits::CONTEXT_ROWS_MAX;
 
 use crate::app::App;
 use crate::auth::access;

@@ -8,12 +8,12 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use vigil_backend::Missing;
-use vigil_model::limits::WAIT_SECONDS_MAX;
 
 use crate::app::App;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::limits::WAIT_SECONDS_MAX;
 
 /// Default timeout.
 const TIME_LIMIT: Duration = Duration::from_secs(30);

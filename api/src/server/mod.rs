@@ -18,9 +18,9 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use vigil_backend::Backend;
-use vigil_model::limits::CONNECTIONS_REFUSED_MAX;
 
 use crate::auth::access::{Connection, Socket};
+use crate::limits::CONNECTIONS_REFUSED_MAX;
 use crate::router::{app, routed};
 use crate::routes::sso::ClientChain;
 use crate::server::activity::Busy;

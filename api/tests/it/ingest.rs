@@ -5,7 +5,9 @@ use std::time::Duration;
 use axum::body::{Body, Bytes};
 use futures::StreamExt;
 use serde_json::{Value, json};
-use vigil_model::limits::{INGEST_REQUESTS_MAX, REQUEST_BYTES_MAX, REQUEST_SUBMISSIONS_MAX, SUBMISSION_RECORDS_MAX};
+use vigil_api::limits::{INGEST_REQUESTS_MAX, REQUEST_BYTES_MAX};
+use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
+use vigil_model::limits::SUBMISSION_RECORDS_MAX;
 use vigil_node::Refusal;
 
 use crate::client::{Node, gzip, lines, options};

@@ -1,7 +1,8 @@
 //! Tests that a request with an idempotency key is stored once, however often it is sent.
 
 use serde_json::json;
-use vigil_model::limits::{KEYED_BYTES_MAX, KEYED_REQUEST_BYTES_MAX, SUBMISSION_RECORDS_MAX};
+use vigil_ingest::limits::{KEYED_BYTES_MAX, KEYED_REQUEST_BYTES_MAX};
+use vigil_model::limits::SUBMISSION_RECORDS_MAX;
 use vigil_node::Refusal;
 
 use crate::client::{Answer, Node, gzip, lines};

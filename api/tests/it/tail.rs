@@ -209,7 +209,7 @@ async fn what_needs_an_end_is_refused() {
 async fn only_so_many_at_once_and_a_place_comes_back() {
     let node = Node::new(Script::default());
     let mut open_tails = Vec::new();
-    for _ in 0..vigil_model::limits::TAILS_MAX {
+    for _ in 0..vigil_api::limits::TAILS_MAX {
         open_tails.push(open(&node, "/v1/tail", "*/*").await);
     }
     assert_eq!(node.get("/v1/tail").await.code(), (429, "busy".to_owned()));

@@ -9,9 +9,9 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 
 use vigil_client::{Exit, Failure};
-use vigil_model::limits::ENV_FILE_BYTES_MAX;
 
 use super::process;
+use crate::limits::ENV_FILE_BYTES_MAX;
 
 /// Holds the id of the process whose environment already has the variables of its files.
 const APPLIED: &str = "VIGIL_ENV_FILE_APPLIED";

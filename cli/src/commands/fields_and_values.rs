@@ -2,7 +2,7 @@
 
 use clap::Args;
 use vigil_client::{Exit, Failure, read_json, segment};
-use vigil_model::limits::ANSWER_ROWS_DEFAULT;
+use vigil_index::limits::ANSWER_ROWS_DEFAULT;
 
 use crate::Context;
 use crate::args::query::QuerySelection;

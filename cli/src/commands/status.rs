@@ -171,7 +171,7 @@ fn disk(status: &Status) -> String {
 
 /// Whether the index is far enough behind that queries notice.
 fn lags(status: &Status) -> bool {
-    status.index.lag_bytes > vigil_model::limits::INDEX_LAG_BYTES_MAX as u64 / 4
+    status.index.lag_bytes > vigil_node::limits::INDEX_LAG_BYTES_MAX as u64 / 4
 }
 
 fn index(status: &Status) -> String {

@@ -2,10 +2,11 @@
 //! accepted, and trailing bytes are rejected.
 
 use vigil_model::Reader;
-use vigil_model::limits::{ARCHIVE_MANIFEST_BYTES_MAX, WIRE_FRAME_BYTES_MAX};
+use vigil_model::limits::WIRE_FRAME_BYTES_MAX;
 
 use super::encoder::records;
 use super::{ArchiveError, BLOCK, END, END_BYTES, HEAD_BYTES, MAGIC, MANIFEST, Manifest, Totals, VERSION};
+use crate::limits::ARCHIVE_MANIFEST_BYTES_MAX;
 use crate::transfer::BlockFrame;
 
 /// A decoded piece of an archive.

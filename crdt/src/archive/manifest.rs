@@ -1,9 +1,9 @@
 //! The manifest that precedes the first block of an archive.
 
-use vigil_model::limits::{ARCHIVE_LOGS_MAX, ARCHIVE_SEQ_MAX};
 use vigil_model::{ClassSet, ClusterId, Epoch, Hash, LogId, NodeId, Reader, Timestamp};
 
 use super::ArchiveError;
+use crate::limits::{ARCHIVE_LOGS_MAX, ARCHIVE_SEQ_MAX};
 use crate::merkle::Peaks;
 
 /// Lists the logs and block ranges in an archive.

@@ -1,9 +1,9 @@
 //! Audits a whole store in steps: log by log, then the local sequence.
 
 use vigil_model::LogId;
-use vigil_model::limits::{AUDIT_CLAIMS_MAX, AUDIT_DAMAGES_MAX};
 
 use super::{Claim, Damage, Part, Tally, Walk, twice, wrong};
+use crate::limits::{AUDIT_CLAIMS_MAX, AUDIT_DAMAGES_MAX};
 use crate::store::{LogHead, LogStore, StoreError};
 
 /// The position of a round: the next block of a log, or the next row of the local sequence.

@@ -4,11 +4,11 @@
 //! only by [`super::resolve`].
 
 use vigil_model::NodeId;
-use vigil_model::limits::NAME_BYTES_MAX;
 
 use super::fold::Control;
 use super::retention::check_author;
 use super::{ControlError, MemberState, Op, validate};
+use crate::limits::NAME_BYTES_MAX;
 use crate::replica::ForkProof;
 
 impl Control {

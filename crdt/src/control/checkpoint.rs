@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use vigil_model::limits::CHECKPOINT_POSITIONS_MAX;
 use vigil_model::{Epoch, Hash, LogId, NodeId, RecordBuilder, Timestamp, Value, put_varint};
 
 use super::fold::{Control, Key, StoredRecord};
@@ -15,6 +14,7 @@ use super::read::{Fields, ReadError, unpack};
 use super::validate::{at_most, rises};
 use super::write::kind;
 use super::{ControlError, Op, RecordPosition};
+use crate::limits::CHECKPOINT_POSITIONS_MAX;
 use crate::shared_map::SharedMap;
 
 /// A log prefix: (log, number of blocks, Merkle root over their header hashes).

@@ -4,7 +4,6 @@
 //! blocks, the one with more erased records wins, then the one with the higher hash. Objects entirely below the
 //! retention mark of their log and class have expired and are no longer listed.
 
-use vigil_model::limits::{COLD_OBJECT_BYTES_MAX, COLD_OBJECTS_PER_RECORD_MAX};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, Epoch, Hash, LogId, NodeId, Reader, RecordBuilder, Timestamp, Value, put_varint};
 
@@ -12,6 +11,7 @@ use super::fold::{Control, StoredRecord};
 use super::read::{Fields, ReadError, unpack};
 use super::validate::{at_most, rises};
 use super::{ControlError, Op};
+use crate::limits::{COLD_OBJECT_BYTES_MAX, COLD_OBJECTS_PER_RECORD_MAX};
 use crate::shared_map::SharedMap;
 
 /// An object in cold storage: the bodies of one class from consecutive blocks of a log.

@@ -12,7 +12,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use vigil_model::limits::{CONTROL_REASON_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
 use vigil_model::{ClassSet, Hash, List, LogId, NodeId, RecordBuilder, RequestId, Timestamp, Value};
 
 use super::erasure::{check_erased, read_request};
@@ -21,6 +20,7 @@ use super::read::{Fields, ReadError, unpack};
 use super::validate::{at_most, front};
 use super::write::{kind, push_classes};
 use super::{ColdObject, ControlError, Op, Receipt, Request};
+use crate::limits::{CONTROL_REASON_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
 use crate::shared_map::SharedMap;
 
 /// Maximum number of obstacles in one record.

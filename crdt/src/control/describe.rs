@@ -6,13 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use vigil_model::limits::{CONTROL_SEEN_MAX, NAME_BYTES_MAX};
 use vigil_model::{LogId, NodeId, Timestamp};
 
 use super::causality::{Causality, Counted, Order};
 use super::fold::{Control, Key, StoredRecord};
 use super::resolve::{Membership, Rights};
 use super::{Member, MemberState, Op, Profile, RecordPosition, Role, Token, TokenId};
+use crate::limits::{CONTROL_SEEN_MAX, NAME_BYTES_MAX};
 use crate::shared_map::SharedMap;
 
 /// The state that depends on record order. Updated incrementally for each new record.

@@ -13,7 +13,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use vigil_model::limits::{DOCUMENT_BYTES_MAX, DOCUMENT_NAME_BYTES_MAX, DOCUMENTS_BYTES_MAX, DOCUMENTS_MAX};
+use vigil_model::limits::DOCUMENT_BYTES_MAX;
 use vigil_model::{Hash, List, NodeId, RecordBuilder, Timestamp, Value};
 
 use super::fold::{Control, Key, StoredRecord};
@@ -21,6 +21,7 @@ use super::read::{Fields, ReadError, unpack};
 use super::validate::{at_most, check_name};
 use super::write::kind;
 use super::{ControlError, Op};
+use crate::limits::{DOCUMENT_NAME_BYTES_MAX, DOCUMENTS_BYTES_MAX, DOCUMENTS_MAX};
 
 /// A change of one document.
 #[derive(Clone, PartialEq, Eq, Debug)]

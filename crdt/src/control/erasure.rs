@@ -15,7 +15,6 @@ use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 use std::sync::Arc;
 
-use vigil_model::limits::{CONTROL_REASON_BYTES_MAX, ERASE_BODIES_MAX, ERASE_IDS_MAX};
 use vigil_model::{
     Class, ClassSet, Epoch, EventId, LogId, NodeId, Reader, RecordBuilder, RequestId, Timestamp, Value, put_varint,
 };
@@ -25,6 +24,7 @@ use super::read::{Fields, ReadError, unpack};
 use super::validate::{at_most, front, rises};
 use super::write::kind;
 use super::{ControlError, Op};
+use crate::limits::{CONTROL_REASON_BYTES_MAX, ERASE_BODIES_MAX, ERASE_IDS_MAX};
 use crate::shared_map::SharedMap;
 
 /// Events to erase within one body.

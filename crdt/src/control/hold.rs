@@ -5,7 +5,6 @@
 //!
 //! Where it is known, a hold overrides every pending erasure and retirement; it restores nothing.
 
-use vigil_model::limits::{CONTROL_REASON_BYTES_MAX, HOLD_FILTER_BYTES_MAX};
 use vigil_model::{ClassSet, HoldId, NodeId, RecordBuilder, Timestamp, Value};
 
 use super::fold::{FIRST, Key, StoredRecord};
@@ -13,6 +12,7 @@ use super::read::{Fields, ReadError};
 use super::validate::{at_most, check_name};
 use super::write::{kind, push_classes};
 use super::{ControlError, Op};
+use crate::limits::{CONTROL_REASON_BYTES_MAX, HOLD_FILTER_BYTES_MAX};
 use crate::shared_map::SharedMap;
 
 /// A legal hold as it was placed.

@@ -12,12 +12,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::limits::REMOVAL_WITNESSES;
 use vigil_model::{Hash, LogId, NodeId};
 
 use super::fold::Control;
 use super::resolve::{Removal, lowest};
 use super::{Op, TokenId};
+use crate::limits::REMOVAL_WITNESSES;
 use crate::replica::ForkProof;
 
 const RANK_DOMAIN: &str = "vigil removal witness v1";

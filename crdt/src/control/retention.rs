@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use vigil_model::limits::{EXPIRE_RANGES_MAX, RETIRE_POSITIONS_MAX};
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, Epoch, LogId, NodeId, Reader, RecordBuilder, Value, put_varint};
 
@@ -16,6 +15,7 @@ use super::read::{Fields, ReadError, unpack};
 use super::validate::{at_most, rises};
 use super::write::kind;
 use super::{ControlError, Op, RecordPosition};
+use crate::limits::{EXPIRE_RANGES_MAX, RETIRE_POSITIONS_MAX};
 use crate::shared_map::SharedMap;
 
 /// A retention mark: (log, class, blocks). No node retains the bodies of blocks below `blocks`.

@@ -3,10 +3,7 @@
 //! Every node ignores malformed records in the same way, so these rules are part of the format and must never become
 //! stricter.
 
-use vigil_model::limits::{
-    ADDRESS_BYTES_MAX, CONTROL_ADDRESSES_MAX, CONTROL_ADOPTED_MAX, CONTROL_POSITIONS_MAX, CONTROL_REASON_BYTES_MAX,
-    CONTROL_SEEN_MAX, NAME_BYTES_MAX, TOKEN_FILTER_BYTES_MAX,
-};
+use vigil_model::limits::ADDRESS_BYTES_MAX;
 use vigil_model::{LogId, NodeId};
 
 use super::checkpoint::check_positions;
@@ -17,6 +14,10 @@ use super::hold::check_hold;
 use super::retention::{check_expire, check_retire};
 use super::storage_policy::check_storage;
 use super::{Adopted, ControlError, ControlRecord, Op, TokenId};
+use crate::limits::{
+    CONTROL_ADDRESSES_MAX, CONTROL_ADOPTED_MAX, CONTROL_POSITIONS_MAX, CONTROL_REASON_BYTES_MAX, CONTROL_SEEN_MAX,
+    NAME_BYTES_MAX, TOKEN_FILTER_BYTES_MAX,
+};
 
 /// Validates a record against the format rules.
 pub(super) fn check(record: &ControlRecord) -> Result<(), ControlError> {

@@ -18,9 +18,9 @@ mod tally;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use vigil_model::limits::{CORRELATED_MAX, CORRELATION_AHEAD_MS, CORRELATION_LOOK_BACK_MS};
 use vigil_model::{Episode, EventId, Timestamp};
 
+use crate::limits::{CORRELATED_MAX, CORRELATION_AHEAD_MS, CORRELATION_LOOK_BACK_MS};
 use crate::{Finding, Rule};
 use group::{Group, Key};
 use plan::{Kind, Plan, Plans};

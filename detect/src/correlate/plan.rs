@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::Severity;
-use vigil_model::limits::{
+
+use crate::finding::{Aspect, AspectKey, Aspects, Facts, matches_behind};
+use crate::limits::{
     CORRELATED_STRETCH_MAX, CORRELATION_RULES_MAX, CORRELATION_SPAN_MAX_MS, EPISODE_LASTS_MS, MATCH_STRETCH_MAX,
     MATCH_STRETCH_MS,
 };
-
-use crate::finding::{Aspect, AspectKey, Aspects, Facts, matches_behind};
 use crate::{Comparison, Correlate, Correlation, Finding, Rule, RuleKind};
 
 const MILLISECOND: i64 = 1_000_000;

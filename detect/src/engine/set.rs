@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, HashMap}; // lookup only: sources of an event
 use std::sync::Arc;
 
-use vigil_model::limits::{SOURCE_CLUE_BYTES_MAX, SOURCES_REMEMBERED_MAX};
 use vigil_model::{Record, Value};
 use vigil_query::Matcher;
 
@@ -13,6 +12,7 @@ use super::index::{Index, WitnessRules};
 use super::names::Names;
 use super::prefilter::{Sightings, prefilter};
 use super::witness::Witness;
+use crate::limits::{SOURCE_CLUE_BYTES_MAX, SOURCES_REMEMBERED_MAX};
 use crate::view::{Sources, clues, renamed};
 use crate::{LogSource, Rule};
 

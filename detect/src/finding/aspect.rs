@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::limits::FINDING_ASPECTS_MAX;
 use vigil_model::{GroupKey, Hash};
 use vigil_query::{Fields, Number};
 
+use crate::limits::FINDING_ASPECTS_MAX;
 use crate::{Correlate, Correlation, Rule, RuleKind};
 
 /// Identifies an [`Aspect`] by the fields it reads. Correlations that read the same fields share it, and earlier

@@ -45,10 +45,10 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::FINDING_ASPECTS_MAX;
 use vigil_model::{EventId, GroupKey, Reader, Record, RecordBuilder, Value};
 
 use super::{AspectKey, Facts, Finding, Measure};
+use crate::limits::FINDING_ASPECTS_MAX;
 
 /// The field that gives the type of a record of class findings.
 pub(super) const ACTION: &str = "event.action";

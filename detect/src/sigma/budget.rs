@@ -1,10 +1,10 @@
 //! Limits the number of tests in a rule. A short text can expand a lot, because each reference makes a copy.
 
-use vigil_model::limits::RULE_TESTS_MAX;
 use vigil_model::tree::Place;
 use vigil_query::{FieldTest, Filter};
 
 use super::tree::{Result, fail};
+use crate::limits::RULE_TESTS_MAX;
 
 /// Size in bytes of one test as text. A longer test counts as several.
 const TEST_BYTES: usize = 256;

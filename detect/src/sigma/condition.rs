@@ -1,8 +1,8 @@
 //! Parses a Sigma condition such as `selection and not 1 of filter_*`.
 
-use vigil_model::limits::QUERY_DEPTH_MAX;
 use vigil_model::tree::Place;
 use vigil_query::Filter;
+use vigil_query::limits::QUERY_DEPTH_MAX;
 
 use super::budget::TestBudget;
 use super::detection::{Selections, all_of, any_of};

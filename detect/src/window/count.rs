@@ -9,13 +9,14 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::{CLOCK_AHEAD_MAX_MS, WINDOW_COUNTERS_MAX};
+use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_model::{EventId, GroupKey, LogId, Timestamp};
 use vigil_query::Fields;
 
 use super::gather::{Gather, group_of};
 use super::tally::{Tally, TimedEvent};
 use super::{Partial, WRITE_WITHIN};
+use crate::limits::WINDOW_COUNTERS_MAX;
 use crate::rule::{Rule, RuleKind, Window, WindowTest};
 
 /// Counts the events of one of this node's logs for all window rules.

@@ -6,12 +6,13 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::limits::{EPISODE_ALIASES_MAX, EPISODE_EVIDENCE_MAX};
+use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Episode, EventId, GroupKey, IncidentId, NodeId, Timestamp};
 
 use super::evaluate::Plan;
 use super::series::{Cell, Series};
 use super::tally::{TimedEvent, tree};
+use crate::limits::EPISODE_ALIASES_MAX;
 
 /// An episode with its reporting history.
 #[derive(Clone, Debug)]

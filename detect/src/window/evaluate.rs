@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::limits::WINDOW_BYTES_MAX;
 use vigil_model::{Episode, GroupKey, NodeId, Severity, Timestamp};
 
 use super::episodes::Bounds;
 use super::gather::Gather;
 use super::series::Series;
 use super::{DAY, Partial, WRITE_WITHIN};
+use crate::limits::WINDOW_BYTES_MAX;
 use crate::rule::{Rule, RuleKind, Window, WindowTest};
 
 /// Minimum number of groups in a window before some of them may be dropped.

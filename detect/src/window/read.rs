@@ -2,7 +2,6 @@
 //!
 //! The format is described in `docs/guides/rules.md`.
 
-use vigil_model::limits::WINDOW_LOOK_BACK_MAX;
 use vigil_model::tree::{Content, Entry, Fault, Node, Place};
 use vigil_model::{Hash, Severity, Timestamp, nearest, units};
 use vigil_query::{Filter, TimeRange, parse_stored};
@@ -10,6 +9,7 @@ use vigil_query::{Filter, TimeRange, parse_stored};
 use super::baseline::RECENT_MIN;
 use super::when::{self, When};
 use super::{DAY, SECOND, lint};
+use crate::limits::WINDOW_LOOK_BACK_MAX;
 use crate::rule::{Baseline, LogSource, Rule, RuleKind, Window, WindowTest};
 
 /// All valid keys.

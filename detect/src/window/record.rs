@@ -45,7 +45,6 @@
 //! `32 × (power + 32) + digits + 1`, negated for negative numbers. Bucket 0 holds zero and smaller magnitudes. With
 //! more than 256 values, those with the lowest hashes are kept, so the data for every kept value is exact.
 
-use vigil_model::limits::{WINDOW_EVIDENCE_MAX, WINDOW_VALUES_MAX};
 use vigil_model::{
     Class, Epoch, EventId, GroupKey, LogId, NodeId, Reader, Record, RecordBuilder, Records, Timestamp, Value,
     put_varint,
@@ -56,6 +55,7 @@ use super::tally::{Gathered, Tally, TimedEvent};
 use super::values::ValueSketch;
 use super::{Partial, WindowError};
 use crate::finding::{array, bytes, text};
+use crate::limits::{WINDOW_EVIDENCE_MAX, WINDOW_VALUES_MAX};
 
 const ACTION: &str = "rule.window";
 

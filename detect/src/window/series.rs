@@ -190,7 +190,7 @@ impl Series {
         let mut sights: Vec<TimedEvent> = found.map(|(_, (_, at))| *at).collect();
         sights.sort_unstable();
         sights.dedup();
-        sights.truncate(vigil_model::limits::WINDOW_EVIDENCE_MAX);
+        sights.truncate(crate::limits::WINDOW_EVIDENCE_MAX);
         (!sights.is_empty()).then_some(sights)
     }
 

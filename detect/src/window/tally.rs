@@ -1,10 +1,10 @@
 //! The mergeable aggregate of one group's events in one window.
 
-use vigil_model::limits::WINDOW_EVIDENCE_MAX;
 use vigil_model::{EventId, Timestamp};
 
 use super::numbers::{Histogram, Numbers};
 use super::values::ValueSketch;
+use crate::limits::WINDOW_EVIDENCE_MAX;
 
 /// An event and its time, ordered by time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

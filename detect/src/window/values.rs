@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::WINDOW_VALUES_MAX;
-
 use super::tally::TimedEvent;
+use crate::limits::WINDOW_VALUES_MAX;
 
 /// A k-minimum-values sketch: keeps the [`WINDOW_VALUES_MAX`] lowest 64-bit hashes, each with its count and first
 /// event. Its content depends only on the set of events, and the data of a kept value is exact.

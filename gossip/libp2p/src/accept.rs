@@ -9,11 +9,12 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 use vigil_gossip::Goodbye;
 use vigil_model::NodeId;
-use vigil_model::limits::{JOIN_REQUEST_BYTES_MAX, STRANGER_SECONDS, WIRE_FRAME_BYTES_MAX};
+use vigil_model::limits::WIRE_FRAME_BYTES_MAX;
 
 use crate::frames::{FrameReader, FrameWriter};
 use crate::greeting::{Greeter, TransportMessage};
 use crate::lane::Halves;
+use crate::limits::{JOIN_REQUEST_BYTES_MAX, STRANGER_SECONDS};
 use crate::range::{REQUEST, REQUEST_BYTES_MAX, Serving};
 use crate::shared::Shared;
 use crate::types::TransportEvent;

@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 
 use vigil_model::NodeId;
-use vigil_model::limits::MEMBER_ADDRESSES_MAX;
+
+use crate::limits::MEMBER_ADDRESSES_MAX;
 
 /// Initial backoff after a failure.
 const WAIT_MS_MIN: u64 = 500;

@@ -7,8 +7,8 @@ use libp2p::swarm::behaviour::toggle::Toggle;
 use libp2p::{PeerId, StreamProtocol, dcutr, gossipsub, kad, mdns, relay};
 use vigil_model::ClusterId;
 use vigil_model::Hash;
-use vigil_model::limits::{ANNOUNCEMENT_BYTES_MAX, ANNOUNCEMENTS_PER_PEER_MAX};
 
+use crate::limits::{ANNOUNCEMENT_BYTES_MAX, ANNOUNCEMENTS_PER_PEER_MAX};
 use crate::members::Members;
 use crate::members_only::MembersOnly;
 use crate::types::{TransportConfig, TransportError};

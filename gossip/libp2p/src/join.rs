@@ -7,12 +7,12 @@ use libp2p::Multiaddr;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 use vigil_model::NodeId;
-use vigil_model::limits::{JOIN_REQUEST_BYTES_MAX, STRANGER_SECONDS};
 
 use crate::accept::halves;
 use crate::address::{node_of, peer_of, resolve, show};
 use crate::command::{Command, Joining};
 use crate::frames::{FrameReader, FrameWriter};
+use crate::limits::{JOIN_REQUEST_BYTES_MAX, STRANGER_SECONDS};
 use crate::shared::Shared;
 use crate::types::{DialFailure, StreamError};
 

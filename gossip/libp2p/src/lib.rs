@@ -41,6 +41,7 @@ mod greeting;
 mod join;
 mod lane;
 mod limiter;
+pub mod limits;
 mod link;
 mod lock;
 mod members;

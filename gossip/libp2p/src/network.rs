@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use libp2p::swarm::NetworkBehaviour;
 use libp2p::{Swarm, SwarmBuilder, connection_limits, identify, identity, noise, ping, relay, yamux};
-use vigil_model::limits::{CONNECTIONS_PER_MEMBER_MAX, HANDSHAKES_MAX};
 
 use crate::discovery::Finding;
+use crate::limits::{CONNECTIONS_PER_MEMBER_MAX, HANDSHAKES_MAX};
 use crate::members::Members;
 use crate::members_only::MembersOnly;
 use crate::shared::Protocols;

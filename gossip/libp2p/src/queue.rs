@@ -5,8 +5,9 @@ use std::sync::Mutex;
 
 use tokio::sync::Notify;
 use vigil_gossip::Goodbye;
-use vigil_model::limits::{TRANSPORT_QUEUE_BYTES_MAX, WIRE_FRAME_BYTES_MAX};
+use vigil_model::limits::WIRE_FRAME_BYTES_MAX;
 
+use crate::limits::TRANSPORT_QUEUE_BYTES_MAX;
 use crate::lock::lock;
 
 /// A queued frame.

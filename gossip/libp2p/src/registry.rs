@@ -10,12 +10,12 @@ use libp2p::{Multiaddr, PeerId};
 use tokio::sync::{Notify, Semaphore};
 use vigil_gossip::Link;
 use vigil_model::NodeId;
-use vigil_model::limits::SERVINGS_PER_LINK_MAX;
 
 use crate::address::show;
 use crate::command::Proposal;
 use crate::greeting::Hello;
 use crate::lane::Meter;
+use crate::limits::SERVINGS_PER_LINK_MAX;
 use crate::lock::lock;
 use crate::queue::SendQueue;
 use crate::types::LinkInfo;

@@ -8,7 +8,6 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use vigil_gossip::{Goodbye, Link};
 use vigil_model::NodeId;
-use vigil_model::limits::{ANNOUNCEMENT_BYTES_MAX, TRANSPORT_EVENTS_MAX};
 
 use crate::address::{node_of, quic_address};
 use crate::bulk::{self, Bulk};
@@ -16,6 +15,7 @@ use crate::command::Command;
 use crate::driver::{Driver, MemberMap, State, deepest};
 use crate::join;
 use crate::limiter::Limiter;
+use crate::limits::{ANNOUNCEMENT_BYTES_MAX, TRANSPORT_EVENTS_MAX};
 use crate::lock::lock;
 use crate::members::Members;
 use crate::network;

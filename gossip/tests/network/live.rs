@@ -141,7 +141,7 @@ fn a_stuck_link_holds_no_more_than_its_queue() {
     }
     let status = world.machines[0].gossip.status(world.now);
     let stuck = status.iter().find(|view| view.peer == node(1)).expect("linked");
-    assert!(stuck.queued <= vigil_model::limits::LINK_ANNOUNCE_BYTES_MAX + 64 * 1024);
+    assert!(stuck.queued <= vigil_gossip::limits::LINK_ANNOUNCE_BYTES_MAX + 64 * 1024);
     world.run(5_000);
     assert_eq!(world.converged(), Ok(()), "the others carry it round the stuck link");
 }

@@ -6,8 +6,8 @@ mod machine;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use vigil_gossip::limits::{LINK_CREDIT_BYTES_MAX, LINK_PULLS_MAX, LINK_QUEUE_BYTES_MAX, LINK_SERVES_MAX};
 use vigil_gossip::{Bound, Config, End, Event, Interest, Link, Message, Part, Pull, PullId, ServeId};
-use vigil_model::limits::{LINK_CREDIT_BYTES_MAX, LINK_PULLS_MAX, LINK_QUEUE_BYTES_MAX, LINK_SERVES_MAX};
 use vigil_model::{Class, ClassSet, Epoch, LogId, NodeId};
 
 pub(crate) use machine::{Lie, Machine};

@@ -1,9 +1,8 @@
 //! Counts distinct values: exactly while there are few, then to within about one percent.
 
-use vigil_model::limits::COUNT_UNIQ_EXACT_MAX;
-
 use crate::aggregates::budget::Budget;
 use crate::groups::lookup::{KEY_BYTES, Lookup};
+use crate::limits::COUNT_UNIQ_EXACT_MAX;
 
 /// A counter of distinct value hashes.
 ///

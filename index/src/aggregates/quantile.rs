@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::QUANTILE_EXACT_MAX;
-
 use crate::OwnedValue;
 use crate::aggregates::budget::Budget;
+use crate::limits::QUANTILE_EXACT_MAX;
 
 /// The exact numbers, or a histogram of them.
 ///

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use vigil_model::Timestamp;
-use vigil_model::limits::{VALUES_BYTES_MAX, VALUES_MAX};
 use vigil_query::read_time;
 
 use crate::OwnedValue;
 use crate::aggregates::budget::Budget;
+use crate::limits::{VALUES_BYTES_MAX, VALUES_MAX};
 use crate::value::Number;
 
 /// The texts of values and their counts.

@@ -2,11 +2,10 @@
 
 use std::cmp::Reverse;
 
-use vigil_model::limits::GROUPS_MAX;
-
 use crate::OwnedValue;
 use crate::aggregates::Budget;
 use crate::groups::lookup::{KEY_BYTES, Lookup, hash_of};
+use crate::limits::GROUPS_MAX;
 
 /// Distinct texts, numbered in order of first appearance, and their counts.
 #[derive(Clone, Debug, Default)]

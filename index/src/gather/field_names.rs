@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use vigil_model::limits::ANSWER_BYTES_MAX;
-
 use crate::aggregates::Budget;
 use crate::gather::counts::{Counts, hits};
 use crate::gather::{Source, too_many};
+use crate::limits::ANSWER_BYTES_MAX;
 use crate::row::is_reserved;
 use crate::{OwnedValue, Row};
 

@@ -13,11 +13,11 @@ pub(crate) mod test_rows;
 mod tests;
 mod top_uniq;
 
-use vigil_model::limits::{ANSWER_BYTES_MAX, GROUPS_MAX};
 use vigil_query::{Matcher, Pipe, TimeRange};
 
 use crate::aggregates::Budget;
 use crate::groups::Groups;
+use crate::limits::{ANSWER_BYTES_MAX, GROUPS_MAX};
 use crate::pipes::Operator;
 use crate::value::Cell;
 use crate::{Row, Supervisor};

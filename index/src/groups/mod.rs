@@ -6,11 +6,11 @@ pub(crate) mod lookup;
 use std::sync::Arc;
 
 use vigil_model::Timestamp;
-use vigil_model::limits::{ANSWER_BYTES_MAX, GROUPS_MAX, VALUES_BYTES_MAX, VALUES_MAX};
 use vigil_query::{GroupKey, Stats, TimeRange};
 
 use crate::aggregates::{Aggregate, Budget, Scratch, Span, Task};
 use crate::gather::Source;
+use crate::limits::{ANSWER_BYTES_MAX, GROUPS_MAX, VALUES_BYTES_MAX, VALUES_MAX};
 use crate::row;
 use crate::value::Cell;
 use crate::{OwnedValue, Row, Supervisor, sorting};

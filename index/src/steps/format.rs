@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
-use vigil_model::limits::STEP_BYTES_MAX;
 use vigil_model::{Timestamp, Value, roles};
+use vigil_query::limits::STEP_BYTES_MAX;
 use vigil_query::template::{FormatPart, FormatTemplate, Style};
 
 use super::Step;

@@ -1,7 +1,7 @@
 //! The `replace` and `replace_regexp` pipes: substitute text within a column.
 
 use vigil_model::Value;
-use vigil_model::limits::STEP_BYTES_MAX;
+use vigil_query::limits::STEP_BYTES_MAX;
 
 use super::Step;
 use crate::value::Cell;

@@ -9,6 +9,7 @@ mod directory;
 mod documents;
 mod error;
 mod input;
+pub mod limits;
 mod lookup;
 mod opening;
 mod paged;

@@ -14,7 +14,8 @@ use quick_cache::Weighter;
 use quick_cache::sync::Cache;
 use tantivy::directory::OwnedBytes;
 use vigil_model::cipher::{Cipher, EncryptionDomain, Key, NOTE_BYTES, Note, TAG_BYTES};
-use vigil_model::limits::INDEX_PAGES_BYTES;
+
+use crate::limits::INDEX_PAGES_BYTES;
 
 const PAGE: usize = 16 << 10;
 const RESTING_PAGE: usize = PAGE + TAG_BYTES;

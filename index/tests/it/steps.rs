@@ -1,8 +1,9 @@
 //! Verifies that pipes give the same results over rows and columns, in parallel, page by page, and over rows in memory.
 
 use proptest::prelude::*;
+use vigil_index::limits;
 use vigil_index::{Cursor, Options, QueryError, Row, context};
-use vigil_model::{Timestamp, limits};
+use vigil_model::Timestamp;
 use vigil_query::{Context, Field, FieldTest, Filter, Permission, Pipe, Query, Set, TimeRange};
 
 use crate::pages::{World, everything, options, permit, small_blocks, some_blocks, sums, texts};

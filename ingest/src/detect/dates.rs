@@ -1,9 +1,9 @@
 //! Delays the decision for a log until a line shows the order of day and month.
 
 use vigil_model::Timestamp;
-use vigil_model::limits::DETECT_LINES_MAX;
 
 use super::Decision;
+use crate::limits::DETECT_LINES_MAX;
 use crate::octets::Frames;
 use crate::text::plain;
 use crate::time::order::{Evidence, LOOKAHEAD_BYTES_MAX, is_overdue};

@@ -9,7 +9,6 @@
 //! text files. Terminal colours are removed, except in `text`.
 
 use jiff::tz::TimeZone;
-use vigil_model::limits::DETECT_BYTES_MAX;
 use vigil_model::{Timestamp, Value};
 
 use super::Decision;
@@ -20,6 +19,7 @@ use crate::formats::log::Learned;
 use crate::formats::mixed::Mixed;
 use crate::formats::{self, LineParser, table};
 use crate::join::Joiner;
+use crate::limits::DETECT_BYTES_MAX;
 use crate::multiline::Multiline;
 use crate::time::civil;
 use crate::{DecoderConfig, Format, Layout, Severity};

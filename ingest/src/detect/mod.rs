@@ -5,8 +5,8 @@
 //! The most specific format that parses four fifths of them wins. If none does, more lines are sampled, and then the
 //! fallback is plain lines. The result does not depend on chunk boundaries.
 //!
-//! [`DETECT_LINES_MAX`]: vigil_model::limits::DETECT_LINES_MAX
-//! [`DETECT_BYTES_MAX`]: vigil_model::limits::DETECT_BYTES_MAX
+//! [`DETECT_LINES_MAX`]: crate::limits::DETECT_LINES_MAX
+//! [`DETECT_BYTES_MAX`]: crate::limits::DETECT_BYTES_MAX
 
 mod dates;
 mod heuristics;
@@ -14,11 +14,11 @@ mod kind;
 mod sample;
 
 use vigil_model::Timestamp;
-use vigil_model::limits::LINE_BYTES_MAX;
 
 use self::dates::Lookahead;
 use self::kind::Kind;
 use self::sample::Sample;
+use crate::limits::LINE_BYTES_MAX;
 use crate::{DecoderConfig, Format, Layout, list_start};
 
 /// The result of format detection.

@@ -1,9 +1,9 @@
 //! Samples the first lines of a body for format detection.
 
 use vigil_model::Timestamp;
-use vigil_model::limits::{DETECT_BYTES_MAX, DETECT_LINES_MAX};
 
 use super::{Decision, heuristics};
+use crate::limits::{DETECT_BYTES_MAX, DETECT_LINES_MAX};
 use crate::octets::Frames;
 use crate::text::plain;
 use crate::{DecoderConfig, Format};

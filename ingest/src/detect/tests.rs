@@ -2,9 +2,9 @@
 
 use expect_test::expect;
 use proptest::prelude::*;
-use vigil_model::limits::DETECT_BYTES_MAX;
 
 use super::*;
+use crate::limits::DETECT_BYTES_MAX;
 
 const NOW: Timestamp = Timestamp(1_785_585_600_000_000_000);
 

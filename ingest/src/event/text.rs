@@ -1,11 +1,11 @@
 //! Stores an event as plain text if it does not match its format or is too long.
 
-use vigil_model::limits::{LINE_BYTES_MAX, SAMPLE_BYTES_MAX};
 use vigil_model::{Timestamp, Value};
 
 use super::{EventWriter, MESSAGE, PARSE_ERROR};
 use crate::draft::Draft;
 use crate::front::front;
+use crate::limits::{LINE_BYTES_MAX, SAMPLE_BYTES_MAX};
 use crate::partial_input::{Overlong, whole_characters};
 use crate::text::text_of;
 use crate::writer::WriteOutcome;

@@ -30,10 +30,10 @@ pub(crate) mod windows;
 
 pub(crate) use logfmt::is_certain as is_logfmt;
 use vigil_model::Timestamp;
-use vigil_model::limits::PARSED_LINE_BYTES_MAX;
 
 use crate::draft::{Draft, Mismatch};
 use crate::event::EventWriter;
+use crate::limits::PARSED_LINE_BYTES_MAX;
 use crate::partial_input::Overlong;
 use crate::{Batch, DecoderConfig, Format, Refusal, wrapped};
 

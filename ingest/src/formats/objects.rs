@@ -7,9 +7,8 @@
 //!
 //! In a document too large to buffer, the list of events is parsed element by element.
 
-use vigil_model::limits::LINE_BYTES_MAX;
-
 use super::{Framing, Sink};
+use crate::limits::LINE_BYTES_MAX;
 use crate::partial_input::{Carry, KEPT_BYTES};
 use crate::scan::Scanner;
 use crate::{Refusal, list_start};

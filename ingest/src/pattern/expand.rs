@@ -1,8 +1,9 @@
 //! Expands grok into a single regular expression.
 
-use vigil_model::limits::{FIELD_NAME_BYTES_MAX, PATTERN_BYTES_MAX, PATTERN_DEPTH_MAX, PATTERN_NAMES_MAX};
+use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 
 use super::{Kind, library};
+use crate::limits::{PATTERN_BYTES_MAX, PATTERN_DEPTH_MAX, PATTERN_NAMES_MAX};
 
 /// An expanded expression, and the fields of its generated groups, indexed by [`number`].
 #[derive(Debug, Default)]

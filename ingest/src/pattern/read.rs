@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use vigil_model::limits::PATTERNS_MAX;
 use vigil_model::tree::Place;
 
 use super::Pattern;
+use crate::limits::PATTERNS_MAX;
 use crate::{Format, time};
 use vigil_model::tree::Options;
 

@@ -6,13 +6,13 @@
 //! Without a summary, the message is the annotation `description`, or else the alert's name. `generatorURL`, `startsAt`
 //! and `endsAt` are stored as received, and `labels.severity` sets `level` if it is one.
 
-use vigil_model::limits::LINE_BYTES_MAX;
 use vigil_model::{Timestamp, Value};
 
 use super::elements::{Undecodable, each, whole};
 use super::tally::Tally;
 use crate::draft::Draft;
 use crate::event::MESSAGE;
+use crate::limits::LINE_BYTES_MAX;
 use crate::severity::Severity;
 use crate::writer::Writer;
 use crate::{Batch, Refusal};

@@ -12,9 +12,9 @@ use std::sync::Arc;
 
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer};
-use vigil_model::limits::{BULK_ITEMS_MAX, LINE_BYTES_MAX};
 use vigil_model::{Hash, Timestamp};
 
+use crate::limits::{BULK_ITEMS_MAX, LINE_BYTES_MAX};
 use crate::writer::{WriteOutcome, Writer};
 use crate::{Batch, Refusal};
 

@@ -6,13 +6,13 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::LINE_BYTES_MAX;
 use vigil_model::{List, Timestamp, Value};
 
 use super::elements::{Undecodable, each, whole};
 use super::tally::Tally;
 use crate::draft::Draft;
 use crate::event::{MESSAGE, TIME_NAMES};
+use crate::limits::LINE_BYTES_MAX;
 use crate::severity::Severity;
 use crate::writer::Writer;
 use crate::{Batch, Refusal};

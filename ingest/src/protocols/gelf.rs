@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::IpAddr;
 
 use vigil_model::Timestamp;
-use vigil_model::limits::{GELF_CHUNKS_MAX, GELF_MESSAGES_MAX, GELF_WAIT_MS, GELF_WAITING_BYTES_MAX};
+
+use crate::limits::{GELF_CHUNKS_MAX, GELF_MESSAGES_MAX, GELF_WAIT_MS, GELF_WAITING_BYTES_MAX};
 
 const MAGIC: [u8; 2] = [0x1e, 0x0f];
 const HEADER: usize = 12;

@@ -15,12 +15,12 @@ use std::borrow::Cow;
 
 use serde::Deserialize;
 use serde_json::value::RawValue;
-use vigil_model::limits::LINE_BYTES_MAX;
 use vigil_model::{Timestamp, Value};
 
 use self::objects::{Objects, Piece};
 use crate::draft::Draft;
 use crate::event::{MESSAGE, PARSE_ERROR};
+use crate::limits::LINE_BYTES_MAX;
 use crate::text::INVALID_UTF8;
 use crate::{Batch, Refusal, WriteOutcome, Writer, json, time};
 

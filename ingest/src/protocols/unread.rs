@@ -1,7 +1,6 @@
 //! Splits unparsable input into text pieces that each fit an event.
 
-use vigil_model::limits::JOINED_BYTES_MAX;
-
+use crate::limits::JOINED_BYTES_MAX;
 use crate::partial_input::whole_characters;
 
 /// Maximum bytes of one piece. Each invalid byte becomes U+FFFD, which takes three.

@@ -5,11 +5,11 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use jiff::tz::TimeZone;
-use vigil_model::limits::{SOURCE_CONNECTIONS_MAX, SOURCES_MAX};
 use vigil_model::tree::{Entry, Node};
 
 use super::{InputKind, Kubernetes, Listen, Source, Sources, Spec, Transport};
 use crate::event::SOURCE;
+use crate::limits::{SOURCE_CONNECTIONS_MAX, SOURCES_MAX};
 use crate::multiline::Multiline;
 use crate::pipeline::Pipeline;
 use crate::stage::StageContext;

@@ -2,10 +2,10 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use vigil_model::limits::SUMMARY_TEXT_BYTES_MAX;
 use vigil_model::{Hash, Value};
 
 use crate::front::front;
+use crate::limits::SUMMARY_TEXT_BYTES_MAX;
 use crate::stage::{Event, SummaryValue};
 
 /// Hash domain for keys. Keys never outlive the process, but those used for sampling must be the same on every node.

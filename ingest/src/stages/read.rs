@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use vigil_model::limits::{FIELD_NAME_BYTES_MAX, STAGE_KEYS_MAX, TABLE_BYTES_MAX};
+use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 use vigil_model::tree::{Content, Fault, Node, Place};
 
 use crate::Utf16;
 use crate::condition::Condition;
 use crate::fields::OWN_NAMES;
+use crate::limits::{STAGE_KEYS_MAX, TABLE_BYTES_MAX};
 use crate::stage::StageContext;
 use vigil_model::tree::Options;
 

@@ -1,8 +1,9 @@
 //! Tests that decoding does not depend on where a body is split.
 
 use proptest::prelude::*;
+use vigil_ingest::limits::{LINE_BYTES_MAX, REJECTS_NAMED_MAX};
 use vigil_ingest::{DecoderConfig, Format};
-use vigil_model::limits::{LINE_BYTES_MAX, REJECTS_NAMED_MAX, SUBMISSION_RECORDS_MAX};
+use vigil_model::limits::SUBMISSION_RECORDS_MAX;
 
 use crate::{decode, decoder_config};
 

@@ -1,9 +1,9 @@
 //! Tests that container log lines are reassembled from their parts, with time, stream and members.
 
 use expect_test::expect;
+use vigil_ingest::limits::{JOINED_BYTES_MAX, PART_SECONDS};
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Multiline, Rule};
 use vigil_model::Timestamp;
-use vigil_model::limits::{JOINED_BYTES_MAX, PART_SECONDS};
 
 use crate::{NOW, decode, decoder_config, show};
 

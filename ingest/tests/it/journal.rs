@@ -3,8 +3,9 @@
 use expect_test::expect;
 use proptest::prelude::*;
 use vigil_ingest::Format;
+use vigil_ingest::limits::{JOURNAL_FIELD_BYTES_MAX, LINE_BYTES_MAX};
 use vigil_model::Value;
-use vigil_model::limits::{JOURNAL_FIELD_BYTES_MAX, LINE_BYTES_MAX, RECORD_FIELDS_MAX};
+use vigil_model::limits::RECORD_FIELDS_MAX;
 
 use crate::{decode, decoder_config, show};
 

@@ -3,9 +3,10 @@
 use expect_test::expect;
 use proptest::prelude::*;
 use serde_json::json;
+use vigil_ingest::limits::LINE_BYTES_MAX;
 use vigil_ingest::{DecoderConfig, Format};
 use vigil_model::Value;
-use vigil_model::limits::{LINE_BYTES_MAX, RECORD_BYTES_MAX};
+use vigil_model::limits::RECORD_BYTES_MAX;
 
 use crate::{Outcome, decode, decoder_config, show};
 

@@ -2,7 +2,8 @@
 
 use expect_test::expect;
 use vigil_ingest::Format;
-use vigil_model::limits::{FIELD_NAME_BYTES_MAX, LINE_BYTES_MAX, NESTING_MAX, RECORD_BYTES_MAX, RECORD_FIELDS_MAX};
+use vigil_ingest::limits::LINE_BYTES_MAX;
+use vigil_model::limits::{FIELD_NAME_BYTES_MAX, NESTING_MAX, RECORD_BYTES_MAX, RECORD_FIELDS_MAX};
 
 use crate::{decode, decoder_config, show};
 

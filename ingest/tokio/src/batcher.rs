@@ -9,11 +9,12 @@ use std::time::{self, Duration};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use tokio::time::Instant;
+use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
 use vigil_ingest::{Batch, Counts};
-use vigil_model::limits::{GATHER_MILLISECONDS, REQUEST_SUBMISSIONS_MAX};
 use vigil_model::{Records, Timestamp};
 
 use crate::control::Job;
+use crate::limits::GATHER_MILLISECONDS;
 use crate::{Intake, Submitted};
 
 /// Pending and in-flight events of one connection, socket or file.

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use rustls::ServerConfig;
 use tokio::sync::watch;
+use vigil_ingest::limits::KEYED_BYTES_MAX;
 use vigil_ingest::{Counts, DecoderConfig, Source};
 use vigil_model::Timestamp;
-use vigil_model::limits::KEYED_BYTES_MAX;
 
 use crate::Intake;
 use crate::tls::SourceTls;

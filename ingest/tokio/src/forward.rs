@@ -12,10 +12,10 @@ use tokio::net::UdpSocket;
 use tokio::time::{Instant, sleep_until, timeout};
 use vigil_ingest::protocols::forward::{ForwardError, Message, Messages, Ping, helo, pong};
 use vigil_ingest::{Refusal, Writer};
-use vigil_model::limits::{HANDSHAKE_SECONDS, SOURCE_SILENT_SECONDS};
 
 use crate::batcher::Batcher;
 use crate::control::Job;
+use crate::limits::{HANDSHAKE_SECONDS, SOURCE_SILENT_SECONDS};
 use crate::unpack;
 
 /// Size of one read.

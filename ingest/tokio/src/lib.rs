@@ -15,6 +15,7 @@ mod forward;
 mod gelf;
 mod intake;
 mod kubernetes;
+pub mod limits;
 mod port;
 mod running;
 mod stdin;

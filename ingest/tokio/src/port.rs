@@ -7,9 +7,9 @@ use std::sync::Arc;
 use socket2::{Domain, Protocol, Socket, Type};
 use tokio::net::{TcpListener, UdpSocket};
 use vigil_ingest::{Listen, Transport};
-use vigil_model::limits::SOCKET_BUFFER_BYTES;
 
 use crate::SpareSockets;
+use crate::limits::SOCKET_BUFFER_BYTES;
 
 /// Length of the kernel's queue of connections waiting to be accepted.
 const BACKLOG: i32 = 1_024;

@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::time::{Instant, sleep_until};
+use vigil_ingest::limits::LINE_BYTES_MAX;
 use vigil_ingest::{Decoder, InputKind};
-use vigil_model::limits::{CONTINUATION_MILLISECONDS, LINE_BYTES_MAX, SOURCE_SILENT_SECONDS};
 
 use crate::batcher::Batcher;
 use crate::control::{Job, PEER, Unfinished};
 use crate::gelf::Messages;
+use crate::limits::{CONTINUATION_MILLISECONDS, SOURCE_SILENT_SECONDS};
 
 /// Size of one read, chosen to suit the decoder.
 const READ_BYTES: usize = 64 * 1024;

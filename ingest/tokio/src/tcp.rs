@@ -10,9 +10,9 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 use vigil_ingest::{InputKind, Transport};
-use vigil_model::limits::HANDSHAKE_SECONDS;
 
 use crate::control::{ConnectionSlot, Job};
+use crate::limits::HANDSHAKE_SECONDS;
 use crate::{forward, stream};
 
 /// Idle time before TCP keepalive probes start.

@@ -4,9 +4,9 @@ use std::borrow::Cow;
 use std::io::Read;
 
 use flate2::bufread::{MultiGzDecoder, ZlibDecoder};
+use vigil_ingest::limits::{FORWARD_MESSAGE_BYTES_MAX, LINE_BYTES_MAX, ZSTD_WINDOW_LOG_MAX};
 use vigil_ingest::protocols::forward::Packing;
 use vigil_ingest::protocols::gelf;
-use vigil_model::limits::{FORWARD_MESSAGE_BYTES_MAX, LINE_BYTES_MAX, ZSTD_WINDOW_LOG_MAX};
 
 /// Decompresses the entries of a forward protocol message.
 pub(crate) fn entries(packing: Packing, bytes: &[u8]) -> Result<Vec<u8>, String> {

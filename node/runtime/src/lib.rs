@@ -13,6 +13,7 @@ mod headers;
 mod indexing;
 mod inputs;
 mod integrity;
+pub mod limits;
 mod membership;
 mod monitoring;
 mod open;

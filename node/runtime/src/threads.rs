@@ -11,9 +11,10 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 use tokio::sync::{broadcast, mpsc};
 use vigil_crdt::LogStore;
 use vigil_gossip::Interest;
+use vigil_gossip::limits::RECEIVED_BLOCKS_MAX;
 use vigil_gossip_libp2p::{Transport, TransportEvent};
-use vigil_model::limits::{PENDING_BLOCKS_MAX, RECEIVED_BLOCKS_MAX};
 use vigil_node::Node;
+use vigil_node::limits::PENDING_BLOCKS_MAX;
 use vigil_settings::{Settings, Sync};
 
 use super::alerts::state::AlertState;

@@ -6,10 +6,10 @@
 
 use vigil_crdt::control::{Entry, Op};
 use vigil_model::RequestId;
-use vigil_model::limits::RECEIPTS_AT_ONCE_MAX;
 
 use crate::clock::Elapsed;
 use crate::effect::{Effect, Effects};
+use crate::limits::RECEIPTS_AT_ONCE_MAX;
 use crate::logs::Placement;
 use crate::node::Node;
 

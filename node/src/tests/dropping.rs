@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use vigil_crdt::control::Control;
 use vigil_gossip::{Event, Gossip, GossipEffect, Interest, Link, LogView};
-use vigil_model::limits::DROP_BYTES_MAX;
 use vigil_model::{Class, ClassSet, Epoch, LogId, Timestamp};
 
 use super::author::{Author, admit, entry, node};
 use super::peers::recover;
+use crate::limits::DROP_BYTES_MAX;
 use crate::{Config, Effect, Effects, Input, Node};
 
 const MAX: u64 = 1_000_000_000;

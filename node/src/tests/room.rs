@@ -2,8 +2,9 @@
 
 use expect_test::expect;
 use vigil_crdt::Recovered;
+use vigil_crdt::limits::MISSING_RANGES_MAX;
+use vigil_gossip::limits::PULL_BYTES_MIN;
 use vigil_gossip::{Event, Link};
-use vigil_model::limits::{MISSING_RANGES_MAX, PULL_BYTES_MIN};
 use vigil_model::{ClusterId, Epoch, LogId, NodeId, Timestamp};
 
 use super::{peers, peers_check, small};

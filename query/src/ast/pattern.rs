@@ -3,7 +3,8 @@
 use std::ops::Range;
 
 use regex_syntax::hir::{Class, Hir, HirKind};
-use vigil_model::limits::{QUERY_DEPTH_MAX, REGEX_BYTES_MAX};
+
+use crate::limits::{QUERY_DEPTH_MAX, REGEX_BYTES_MAX};
 
 /// A compiled regular expression. Matching takes linear time for any pattern.
 #[derive(Clone, Debug)]

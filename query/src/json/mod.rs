@@ -12,8 +12,8 @@ mod write;
 
 use serde_json::Value;
 use vigil_model::Timestamp;
-use vigil_model::limits::QUERY_BYTES_MAX;
 
+use crate::limits::QUERY_BYTES_MAX;
 use crate::parse::Parser;
 use crate::{Number, ParseError, Query, TimeRange};
 use crate::{columns, period};

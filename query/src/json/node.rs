@@ -2,10 +2,10 @@
 
 use serde_json::{Map, Value};
 use vigil_model::Timestamp;
-use vigil_model::limits::QUERY_DEPTH_MAX;
 
 use super::JsonError;
 use crate::error::shown;
+use crate::limits::QUERY_DEPTH_MAX;
 use vigil_model::nearest;
 
 pub(super) type Result<T> = std::result::Result<T, JsonError>;

@@ -43,7 +43,8 @@ mod time;
 mod value;
 
 use vigil_model::Timestamp;
-use vigil_model::limits::{QUERY_BYTES_MAX, QUERY_DEPTH_MAX};
+
+use crate::limits::{QUERY_BYTES_MAX, QUERY_DEPTH_MAX};
 
 pub(crate) use cursor::{ends_name, ends_value, is_keyword, is_name, is_quote};
 pub(crate) use functions::{WEEK, is_function};

@@ -4,11 +4,10 @@
 //! space, or at a `)` or `|` outside its own parentheses. Between slashes, spaces are not allowed and a trailing `i`
 //! ignores case; `/var/log` is text, because it continues after the second slash.
 
-use vigil_model::limits::QUERY_REGEXES_MAX;
-
 use super::cursor::is_quote;
 use super::{Parser, Result};
 use crate::error::shown;
+use crate::limits::QUERY_REGEXES_MAX;
 use crate::{BadPattern, ParseError, Pattern};
 
 /// The source of a regular expression in a query.

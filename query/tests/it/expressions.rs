@@ -4,7 +4,7 @@ use expect_test::expect;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
-use vigil_model::limits::QUERY_DEPTH_MAX;
+use vigil_query::limits::QUERY_DEPTH_MAX;
 use vigil_query::{Expression, MathFunction, MathOperator, Number, Pipe, parse};
 
 use crate::pipes::column;

@@ -1,7 +1,7 @@
 //! Verifies that field tests use bounded time and memory on adversarial input.
 
 use vigil_model::Record;
-use vigil_model::limits::{QUERY_BYTES_MAX, QUERY_DEPTH_MAX, QUERY_REGEXES_MAX};
+use vigil_query::limits::{QUERY_BYTES_MAX, QUERY_DEPTH_MAX, QUERY_REGEXES_MAX};
 use vigil_query::{FieldTest, Filter, Matcher, parse, required_literals};
 
 use crate::support::{NOW, Owned, encode};

@@ -4,7 +4,7 @@ use expect_test::{Expect, expect};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use vigil_model::Timestamp;
-use vigil_model::limits::QUERY_BYTES_MAX;
+use vigil_query::limits::QUERY_BYTES_MAX;
 use vigil_query::{Query, TimeRange, from_json, parse, parse_json, to_json};
 
 use crate::pipes::{self, pipe};

@@ -3,7 +3,7 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
-use vigil_model::limits::{QUERY_BYTES_MAX, QUERY_DEPTH_MAX};
+use vigil_query::limits::{QUERY_BYTES_MAX, QUERY_DEPTH_MAX};
 use vigil_query::{ParseError, Query, parse};
 
 use crate::pipes::pipe;

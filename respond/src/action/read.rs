@@ -1,9 +1,9 @@
 //! Parses an action from an untrusted record. A record that violates the format is an error.
 
-use vigil_model::limits::{LABEL_TESTS_MAX, NOTICE_INCIDENTS_MAX};
 use vigil_model::{IncidentId, NoticeId, Reader, Record, SilenceId, Timestamp, TopicId, Value};
 
 use super::{Action, ActionError, ActionKind, Decision, Failure, NoticeRecord, NotifiedIncident, kind};
+use crate::limits::{LABEL_TESTS_MAX, NOTICE_INCIDENTS_MAX};
 use crate::notice::Status;
 use crate::silence::Silence;
 

@@ -1,8 +1,7 @@
 //! Validates an action against its limits, on both write and read, so that all nodes agree on which actions count.
 
-use vigil_model::limits::{ACTION_NAME_BYTES_MAX, ACTION_NOTE_BYTES_MAX, NOTICE_INCIDENTS_MAX};
-
 use super::{Action, ActionError, ActionKind, Decision, NoticeRecord};
+use crate::limits::{ACTION_NAME_BYTES_MAX, ACTION_NOTE_BYTES_MAX, NOTICE_INCIDENTS_MAX};
 
 impl Action {
     /// Checks that the action satisfies every rule of the format.

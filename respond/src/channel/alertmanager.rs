@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use vigil_model::IncidentId;
-use vigil_model::limits::NOTICE_ITEMS_MAX;
 
 use super::Outgoing;
 use crate::Status;
+use crate::limits::NOTICE_ITEMS_MAX;
 
 /// Alertmanager's value for an unset time.
 const NEVER: &str = "0001-01-01T00:00:00Z";

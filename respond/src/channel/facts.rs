@@ -1,9 +1,9 @@
 //! The JSON form of a notification, for programs. Uses the same names as templates; see `docs/guides/notify.md`.
 
 use serde_json::{Value, json};
-use vigil_model::limits::NOTICE_ITEMS_MAX;
 
 use super::Outgoing;
+use crate::limits::NOTICE_ITEMS_MAX;
 
 /// Returns the whole notification as JSON.
 pub(super) fn facts(outgoing: &Outgoing<'_>) -> Value {

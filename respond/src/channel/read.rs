@@ -2,12 +2,12 @@
 
 use std::borrow::Cow;
 
-use vigil_model::limits::RECEIVER_CHANNELS_MAX;
 use vigil_model::tree::{Content, Entry, Fault, Node, Options, Place};
 
 use super::receiver::{Receiver, Receivers};
 use super::settings::{ReadFile, Settings};
 use super::{KINDS, Kind};
+use crate::limits::RECEIVER_CHANNELS_MAX;
 use crate::template::Templates;
 
 impl Receivers {

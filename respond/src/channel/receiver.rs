@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use vigil_model::Timestamp;
-use vigil_model::limits::{NOTICE_ITEMS_MAX, NOTICE_LABEL_CHARACTERS_MAX, NOTICE_TEXT_CHARACTERS_MAX};
 
 use super::answer::Answer;
 use super::delivery::Delivery;
 use super::secret::Secret;
 use super::text::{clip, one_line, plain};
 use super::{Channel, Outgoing};
+use crate::limits::{NOTICE_ITEMS_MAX, NOTICE_LABEL_CHARACTERS_MAX, NOTICE_TEXT_CHARACTERS_MAX};
 use crate::template::Templates;
 use crate::{Notice, Outcome};
 

@@ -33,8 +33,10 @@ mod view;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use vigil_model::limits::{ACTIONS_MAX, CLOCK_AHEAD_MAX_MS, INCIDENT_DAYS_MAX, INCIDENTS_MAX};
+use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_model::{Class, Epoch, EventId, IncidentId, LogId, NodeId, NoticeId, Timestamp};
+
+use crate::limits::{ACTIONS_MAX, INCIDENT_DAYS_MAX, INCIDENTS_MAX};
 
 pub use case::{Case, MemberProblem, OWN_LABELS};
 pub use decided::{Acknowledged, Resolved};

@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use vigil_model::limits::NOTICE_INCIDENTS_MAX;
 use vigil_model::{Hash, IncidentId, NoticeId, Timestamp, TopicId};
 
 use super::survey::{NotificationKind, Suppression, Survey};
 use crate::incidents::{Incident, LastNotified};
+use crate::limits::NOTICE_INCIDENTS_MAX;
 use crate::notice::Status;
 use crate::settings::Settings;
 

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use jiff::tz::TimeZone;
 use vigil_model::Severity;
-use vigil_model::limits::{LABEL_TESTS_MAX, ROUTES_MAX};
 use vigil_model::tree::{Content, Entry, Fault, Node, Options, Place};
 
 use super::times::{parse_days, parse_minute};
 use super::{GroupBy, HOUR, Inhibition, MINUTE, Period, Receiver, Route, Settings, Times};
 use crate::channel::split;
 use crate::label_matcher::LabelMatcher;
+use crate::limits::{LABEL_TESTS_MAX, ROUTES_MAX};
 
 /// Maximum of any duration in the settings.
 const SPAN_MAX: Duration = Duration::from_secs(30 * 86_400);

@@ -1,11 +1,11 @@
 //! The default wording of a notification: most important first, and short enough for a phone's lock screen.
 
 use vigil_model::Timestamp;
-use vigil_model::limits::{
-    NOTICE_DESCRIPTION_CHARACTERS_MAX, NOTICE_LABEL_SHOWN_CHARACTERS_MAX, NOTICE_LABELS_SHOWN_CHARACTERS_MAX,
-};
 
 use crate::channel::text::{clip, one_line};
+use crate::limits::{
+    NOTICE_DESCRIPTION_CHARACTERS_MAX, NOTICE_LABEL_SHOWN_CHARACTERS_MAX, NOTICE_LABELS_SHOWN_CHARACTERS_MAX,
+};
 use crate::{Notice, Status};
 
 /// Renders the title: `[HIGH] Brute force against ssh`.

@@ -6,11 +6,11 @@ mod defaults;
 use std::fmt;
 
 use minijinja::Environment;
-use vigil_model::limits::{NOTICE_TEXT_CHARACTERS_MAX, NOTICE_TITLE_CHARACTERS_MAX, TEMPLATE_FUEL};
 use vigil_model::tree::Options;
 
 use crate::Notice;
 use crate::channel::text::{clip, one_line, plain};
+use crate::limits::{NOTICE_TEXT_CHARACTERS_MAX, NOTICE_TITLE_CHARACTERS_MAX, TEMPLATE_FUEL};
 
 /// A rendered notification as plain text. Each channel adds its own markup and escapes the content.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,8 +1,8 @@
 //! Verifies that actions round-trip through records and that malformed records are rejected.
 
 use expect_test::expect;
-use vigil_model::limits::{ACTION_NOTE_BYTES_MAX, SILENCE_DAYS_MAX};
 use vigil_model::{IncidentId, NoticeId, Record, RecordBuilder, SilenceId, Timestamp, TopicId, Value};
+use vigil_respond::limits::{ACTION_NOTE_BYTES_MAX, SILENCE_DAYS_MAX};
 use vigil_respond::{
     Action, ActionError, ActionKind, Decision, Failure, NoticeRecord, NotifiedIncident, Silence, SilenceError, Status,
 };

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use vigil_model::limits::NOTICE_INCIDENTS_MAX;
 use vigil_model::{IncidentId, Timestamp};
+use vigil_respond::limits::NOTICE_INCIDENTS_MAX;
 use vigil_respond::{
     Action, ActionKind, Case, Decision, Effect, Input, Member, Notice, NoticeRecord, Notifier, Outcome, PeerView,
     Recorded, Silence, State, Status, TimelineEntry,

@@ -75,8 +75,9 @@ fn boundless(line: &Line) -> Option<String> {
     // tokio's constructor of this name takes a capacity; that of std takes no argument.
     let std_channel =
         ["mpsc::channel()", "mpsc::channel::<"].iter().any(|call| line.code.contains(call)) && line.code.contains("()");
-    (named || std_channel)
-        .then(|| "an unbounded channel; give it a maximum from model::limits and refuse when it is full".to_owned())
+    (named || std_channel).then(|| {
+        "an unbounded channel; give it a maximum from the crate's limits and refuse when it is full".to_owned()
+    })
 }
 
 /// Finds home directory paths. Tests may use made-up users, but never the superuser's home.

@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use vigil_backend::{AlertBackend, IncidentFilter, IncidentStatus};
-use vigil_model::limits::ANSWER_ROWS_MAX;
+use vigil_index::limits::ANSWER_ROWS_MAX;
 
 use super::date;
 use crate::app::App;

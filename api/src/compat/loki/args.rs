@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use axum::extract::Request;
 use vigil_index::Row;
-use vigil_model::limits::QUERY_BYTES_MAX;
 use vigil_model::{Class, Timestamp};
+use vigil_query::limits::QUERY_BYTES_MAX;
 use vigil_query::logql::{self, Expression, LogPlan, LogQuery, MetricError};
 use vigil_query::{Permission, PermittedQuery, Pipe, Query, TimeRange};
 

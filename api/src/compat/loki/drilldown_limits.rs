@@ -3,11 +3,11 @@
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use vigil_model::limits::LOKI_ENTRIES_MAX;
 use vigil_model::roles;
 
 use super::VERSION;
 use crate::http::reply;
+use crate::limits::LOKI_ENTRIES_MAX;
 
 #[derive(Serialize)]
 struct Drilldown {

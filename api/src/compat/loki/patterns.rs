@@ -8,7 +8,6 @@ use axum::response::Response;
 use serde::Serialize;
 use serde_json::Number;
 use vigil_index::Row;
-use vigil_model::limits::{HISTOGRAM_BUCKETS_MAX, LOKI_PATTERNS_MAX};
 use vigil_model::roles;
 use vigil_query::logql::{DETECTED_LEVEL, Lookup, level_of};
 use vigil_query::{Bucket, Collapse, GroupKey, Pipe, TIME_FIELD};
@@ -20,6 +19,7 @@ use super::refused::Refused;
 use super::{envelope, time};
 use crate::app::App;
 use crate::http::failure::Failure;
+use crate::limits::{HISTOGRAM_BUCKETS_MAX, LOKI_PATTERNS_MAX};
 
 /// Placeholders that the collapse pipe writes; Loki clients expect `ANY` for all of them.
 const SIGNS: [&str; 4] = ["<TIME>", "<IP>", "<ID>", "<N>"];

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::response::Response;
 use vigil_index::Supervisor;
-use vigil_model::limits::LOKI_ENTRIES_MAX;
 use vigil_query::TimeRange;
 use vigil_query::logql::{Expression, Matrix, Metric, Steps};
 
@@ -18,6 +17,7 @@ use super::streams::Wanted;
 use super::{metric, page, streams, time};
 use crate::app::App;
 use crate::http::failure::Failure;
+use crate::limits::LOKI_ENTRIES_MAX;
 
 /// Default number of lines.
 const LIMIT: u64 = 100;

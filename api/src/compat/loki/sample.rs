@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::limits::{LOKI_ENTRIES_MAX, LOKI_FIELDS_MAX};
 use vigil_query::logql::{ERROR, ERROR_DETAILS, EXTRACTED, LogLine, detect};
 
 use super::args::Args;
 use super::field_type::Kind;
 use super::streams::{self, Wanted};
 use crate::http::failure::Failure;
+use crate::limits::{LOKI_ENTRIES_MAX, LOKI_FIELDS_MAX};
 
 /// Default number of lines to sample and of fields to return.
 const LINES: usize = 100;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::response::Response;
-use vigil_model::limits::EXTRA_FILTERS_MAX;
 
 use super::args::{Args, Selection};
 use super::envelope::LabelSet;
@@ -13,6 +12,7 @@ use super::refused::Refused;
 use super::{envelope, groups};
 use crate::app::App;
 use crate::http::failure::Failure;
+use crate::limits::EXTRA_FILTERS_MAX;
 
 /// Returns the labels of each stream that any selector matches, or of all streams if there is no selector.
 pub(super) async fn series(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {

@@ -1,7 +1,7 @@
 //! Reads the lines of a log query page by page, up to the limit.
 
 use axum::http::HeaderMap;
-use vigil_model::limits::ROWS_HELD_MAX;
+use vigil_index::limits::ROWS_HELD_MAX;
 use vigil_query::logql::LogLine;
 use vigil_query::{Pipe, SortKey, TIME_FIELD};
 

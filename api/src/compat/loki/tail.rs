@@ -13,7 +13,6 @@ use axum::extract::{FromRequestParts, Request, State};
 use axum::response::{IntoResponse, Response};
 use futures::{Stream, StreamExt};
 use vigil_index::Lens;
-use vigil_model::limits::CLUSTER_REQUEST_BYTES_MAX;
 use vigil_query::{Pipe, Query, TimeRange};
 
 use super::args::Args;
@@ -25,6 +24,7 @@ use crate::auth::authenticate::AccessRecheck;
 use crate::auth::origin::check_page;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::limits::CLUSTER_REQUEST_BYTES_MAX;
 use crate::routes::tail::{Format, Start, Tail, pieces};
 
 /// Interval between pings.

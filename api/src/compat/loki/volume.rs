@@ -6,7 +6,6 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::response::Response;
 use vigil_index::Row;
-use vigil_model::limits::LOKI_ENTRIES_MAX;
 use vigil_query::logql::{Lookup, SERVICE_NAME};
 use vigil_query::{Function, GroupKey, TimeRange};
 
@@ -18,6 +17,7 @@ use super::refused::Refused;
 use super::time;
 use crate::app::App;
 use crate::http::failure::Failure;
+use crate::limits::LOKI_ENTRIES_MAX;
 
 /// Default number of series.
 const LIMIT: usize = 100;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::response::Response;
-use vigil_model::limits::HISTOGRAM_BUCKETS_MAX;
 use vigil_query::{Bucket, GroupKey, TIME_FIELD};
 
 use super::args::Args;
@@ -17,6 +16,7 @@ use super::time;
 use super::volume::VolumeRequest;
 use crate::app::App;
 use crate::http::failure::Failure;
+use crate::limits::HISTOGRAM_BUCKETS_MAX;
 
 /// Returns a matrix, largest series first. Each bucket is stamped with its end time.
 pub(super) async fn volume_range(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::extract::Request;
 use serde_json::Value;
 use vigil_backend::{FailureKind, QueryAnswer};
-use vigil_model::limits::EXTRA_FILTERS_MAX;
 use vigil_model::{Class, Timestamp};
 use vigil_query::{FieldTest, Filter, ParseOptions, Pipe, Query, Set, TimeRange, logsql};
 
@@ -15,6 +14,7 @@ use crate::auth::access;
 use crate::compat::gaps::Gaps;
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
+use crate::limits::EXTRA_FILTERS_MAX;
 use crate::routes::query::{self, Deadline, ParsedQuery, extra_filters, fault, narrow, only_filter, run_whole};
 use crate::routes::sync;
 

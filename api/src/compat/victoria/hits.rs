@@ -8,13 +8,13 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use vigil_model::Timestamp;
-use vigil_model::limits::HISTOGRAM_FIELDS_MAX;
 
 use super::args::Args;
 use super::refused::Refused;
 use crate::app::App;
 use crate::http::failure::Failure;
 use crate::http::reply;
+use crate::limits::HISTOGRAM_FIELDS_MAX;
 use crate::routes::discover::{Histogram, Series, pipe, read_distance, read_step};
 
 #[derive(Serialize)]

@@ -9,7 +9,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures::stream;
 use vigil_index::Row;
-use vigil_model::limits::ANSWER_ROWS_MAX;
+use vigil_index::limits::ANSWER_ROWS_MAX;
 
 use super::args::Args;
 use super::refused::Refused;

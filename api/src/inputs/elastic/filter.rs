@@ -1,6 +1,6 @@
 //! Filters a response by `filter_path=took,errors,items.*.error,-items.*._id`.
 
-use vigil_model::limits::FILTER_PATHS_MAX;
+use crate::limits::FILTER_PATHS_MAX;
 
 /// Maximum number of segments in a path. No response is nested deeper.
 const DEPTH_MAX: usize = 8;

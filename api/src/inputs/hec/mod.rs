@@ -18,9 +18,11 @@ use axum::routing::{MethodRouter, get, post};
 use serde::Deserialize;
 use tokio::sync::OwnedSemaphorePermit;
 use vigil_backend::Access;
+use vigil_ingest::limits::{HEC_BODY_BYTES_MAX, WHOLE_BATCH_BYTES_MAX};
 use vigil_ingest::protocols::hec::{Events, Fault};
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Writer};
-use vigil_model::limits::{HEC_ACKS_BYTES_MAX, HEC_BODY_BYTES_MAX, WHOLE_BATCH_BYTES_MAX};
+
+use crate::limits::HEC_ACKS_BYTES_MAX;
 
 pub(crate) use self::response::refusal;
 use self::response::{HecResponse, respond};

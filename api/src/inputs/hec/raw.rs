@@ -7,7 +7,7 @@ use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::response::Response;
 use vigil_ingest::DecoderConfig;
-use vigil_model::limits::{FIELD_NAME_BYTES_MAX, REQUEST_BYTES_MAX};
+use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 
 use super::super::stream;
 use super::{channel, place, refusal, success};
@@ -15,6 +15,7 @@ use crate::app::App;
 use crate::http::body;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::limits::REQUEST_BYTES_MAX;
 
 /// Ingests the lines of a request.
 pub(super) async fn raw(State(app): State<Arc<App>>, request: Request) -> Response {

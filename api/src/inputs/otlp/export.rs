@@ -9,11 +9,11 @@ use vigil_backend::Backend;
 use vigil_ingest::protocols::otlp::{Encoding, Export};
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Rejects, Writer};
 use vigil_model::Records;
-use vigil_model::limits::REQUEST_BYTES_MAX;
 
 use crate::app::App;
 use crate::http::failure::Failure;
 use crate::inputs;
+use crate::limits::REQUEST_BYTES_MAX;
 
 /// Capacity of the channel between the decoding thread and the node, in chunks.
 const CHUNKS_BETWEEN: usize = 2;

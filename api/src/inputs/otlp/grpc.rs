@@ -16,8 +16,8 @@ use axum::routing::post;
 use data_encoding::BASE64_NOPAD;
 use hyper::body::Frame;
 use tokio::sync::OwnedSemaphorePermit;
+use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
 use vigil_ingest::protocols::otlp::{Encoding, export_answer};
-use vigil_model::limits::WHOLE_BODY_BYTES_MAX;
 
 use super::super::{WRITE, whole_body};
 use super::{export, status};

@@ -13,8 +13,8 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
 use vigil_ingest::Format;
+use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
 use vigil_ingest::protocols::otlp::{Code, Encoding, Status, export_answer};
-use vigil_model::limits::WHOLE_BODY_BYTES_MAX;
 
 use super::{WRITE, whole_body};
 use crate::app::App;

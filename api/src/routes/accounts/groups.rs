@@ -8,8 +8,8 @@ use axum::response::Response;
 use serde_json::json;
 use vigil_accounts::{Directory, Edit, Group, GroupId, GroupSettings};
 use vigil_backend::{Credentials, FailureKind, GrantStatus, GroupRequest, GroupStatus};
+use vigil_crdt::limits::NAME_BYTES_MAX;
 use vigil_model::Timestamp;
-use vigil_model::limits::NAME_BYTES_MAX;
 
 use super::grant::grant;
 use super::users;

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use axum::extract::Request;
 use axum::routing::{delete, get};
 use vigil_backend::{Access, AlertBackend, ClusterFailure, FailureKind};
-use vigil_model::limits::ANSWER_ROWS_MAX;
+use vigil_index::limits::ANSWER_ROWS_MAX;
 
 use crate::app::App;
 use crate::auth::access;

@@ -9,7 +9,6 @@ use axum::response::Response;
 use serde::Serialize;
 use vigil_index::{OwnedValue, Row};
 use vigil_model::Timestamp;
-use vigil_model::limits::{HISTOGRAM_BUCKETS_MAX, HISTOGRAM_FIELDS_MAX};
 use vigil_query::{Function, Pipe, Stat, StatFunction, Stats, TIME_FIELD, TimeRange};
 
 use super::histogram::{self, Histogram};
@@ -19,6 +18,7 @@ use crate::app::App;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::limits::{HISTOGRAM_BUCKETS_MAX, HISTOGRAM_FIELDS_MAX};
 use crate::routes::query::{Envelope, run_whole};
 
 const PARAMETERS: &[&str] =

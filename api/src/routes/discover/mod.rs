@@ -11,8 +11,8 @@ use std::time::Instant;
 
 use axum::extract::Request;
 use vigil_backend::{Access, QueryRequest};
+use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_index::{OwnedValue, Row};
-use vigil_model::limits::ANSWER_ROWS_MAX;
 use vigil_query::{Pipe, SortKey};
 
 use crate::app::App;

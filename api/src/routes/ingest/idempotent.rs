@@ -8,7 +8,7 @@ use vigil_backend::SubmitOptions;
 use vigil_crdt::IdempotencyRow;
 use vigil_crdt::control::TokenId;
 use vigil_ingest::DecoderConfig;
-use vigil_model::limits::{IDEMPOTENCY_KEY_BYTES_MAX, KEYED_REQUEST_BYTES_MAX};
+use vigil_ingest::limits::KEYED_REQUEST_BYTES_MAX;
 use vigil_model::{Hash, Records};
 use vigil_node::{Idempotent, Refusal};
 
@@ -19,6 +19,7 @@ use crate::app::App;
 use crate::http::body::PIECE_BYTES;
 use crate::http::failure::Failure;
 use crate::inputs;
+use crate::limits::IDEMPOTENCY_KEY_BYTES_MAX;
 
 const HEADER: &str = "idempotency-key";
 const KEY_DOMAIN: &str = "vigil 2026 idempotency key";

@@ -14,8 +14,9 @@ use axum::http::{HeaderMap, header};
 use axum::response::Response;
 use tokio::sync::OwnedSemaphorePermit;
 use vigil_backend::{Access, Backend, SubmitOptions};
+use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, InputKind};
-use vigil_model::limits::{FIELD_NAME_BYTES_MAX, REQUEST_BYTES_MAX, REQUEST_SUBMISSIONS_MAX};
+use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 use vigil_model::{Class, Hash, Records};
 use vigil_query::stream::SOURCE;
 
@@ -27,6 +28,7 @@ use crate::http::body::{self, BodyReader, PIECE_BYTES};
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::inputs;
+use crate::limits::REQUEST_BYTES_MAX;
 use crate::routes::sync;
 
 /// The parameters that hints list. The deprecated `seal` and `durable` are accepted too.

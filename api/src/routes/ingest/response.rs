@@ -8,8 +8,8 @@ use serde::Serialize;
 use vigil_backend::Backend;
 use vigil_crdt::PlacedBlock;
 use vigil_ingest::Rejects;
+use vigil_ingest::limits::REJECTS_NAMED_MAX;
 use vigil_model::LogId;
-use vigil_model::limits::REJECTS_NAMED_MAX;
 
 use crate::http::failure::{ErrorBody, Failure};
 use crate::http::reply;

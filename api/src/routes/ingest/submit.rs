@@ -9,7 +9,7 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use tokio::time::Instant;
 use vigil_backend::{Backend, Boxed, SubmitOptions};
-use vigil_model::limits::REQUEST_SUBMISSIONS_MAX;
+use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
 use vigil_model::{LogId, Records};
 use vigil_node::{Receipt, Refusal};
 

@@ -9,10 +9,12 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_accounts::Person;
+use vigil_backend::limits::ERASURE_EVENTS_MAX;
 use vigil_backend::{
     Access, Credentials, ErasureOrder, ErasureRequest, ErasureStarted, Found, LateOrder, mask_secrets,
 };
-use vigil_model::limits::{BLOCK_RECORDS_MAX, CONTROL_REASON_BYTES_MAX, ERASURE_EVENTS_MAX, ERASURE_REQUEST_BYTES_MAX};
+use vigil_crdt::limits::CONTROL_REASON_BYTES_MAX;
+use vigil_model::limits::BLOCK_RECORDS_MAX;
 use vigil_model::{Class, EventId};
 use vigil_query::Permission;
 
@@ -23,6 +25,7 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::http::failure::Failure;
 use crate::http::{json_body, reply};
+use crate::limits::ERASURE_REQUEST_BYTES_MAX;
 use crate::routes::query::Deadline;
 
 /// Timeout for finding the events.

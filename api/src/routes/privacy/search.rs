@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use vigil_backend::limits::ERASURE_EVENTS_MAX;
 use vigil_backend::{Found, FoundClass, Missing, read_time};
 use vigil_index::{Answer, OwnedValue, Row};
-use vigil_model::limits::{ERASURE_EVENTS_MAX, ERASURE_SAMPLES_MAX};
 use vigil_model::{Class, EventId, Timestamp};
 use vigil_query::{Filter, Permission, PermittedQuery, Pipe, Query, TimeRange};
 
 use super::search_terms;
 use crate::app::App;
 use crate::http::failure::Failure;
+use crate::limits::ERASURE_SAMPLES_MAX;
 use crate::routes::query::{Deadline, Pager, fault, only_filter};
 
 /// A parsed and authorized search.

@@ -14,9 +14,10 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, Method, header};
 use axum::response::Response;
 use vigil_backend::{QueryFailure, QueryRequest};
+use vigil_index::limits::{ANSWER_ROWS_DEFAULT, ANSWER_ROWS_MAX};
 use vigil_index::{Cursor, QueryError};
 use vigil_model::Class;
-use vigil_model::limits::{ANSWER_ROWS_DEFAULT, ANSWER_ROWS_MAX, QUERY_BYTES_MAX};
+use vigil_query::limits::QUERY_BYTES_MAX;
 use vigil_query::{Permission, Query};
 
 use self::explanation::Explanation;

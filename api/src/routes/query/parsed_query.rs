@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use vigil_backend::read_time;
-use vigil_model::limits::EXTRA_FILTERS_MAX;
 use vigil_model::{Class, Timestamp};
 use vigil_query::{Filter, Permission, PermittedQuery, Pipe, Query, TimeRange};
 
@@ -11,6 +10,7 @@ use super::language::{self, Language};
 use crate::app::App;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::limits::EXTRA_FILTERS_MAX;
 use crate::routes::sync;
 
 /// A parsed query that has not been run yet.

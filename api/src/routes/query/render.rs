@@ -11,8 +11,8 @@ use axum::response::Response;
 use futures::stream;
 use serde::Serialize;
 use vigil_backend::{Access, QueryAnswer};
+use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_index::{OwnedValue, Row};
-use vigil_model::limits::ANSWER_ROWS_MAX;
 
 use super::envelope::Envelope;
 use super::explanation::Explanation;

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 use vigil_backend::{QueryAnswer, QueryRequest};
+use vigil_index::limits::{ANSWER_ROWS_MAX, GROUPS_MAX};
 use vigil_index::{Cursor, Row};
 use vigil_model::Timestamp;
-use vigil_model::limits::{ANSWER_ROWS_MAX, GROUPS_MAX};
 use vigil_query::PermittedQuery;
 
 use crate::app::App;

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use vigil_backend::limits::RULES_REQUEST_BYTES_MAX;
 use vigil_backend::{
     ClusterFailure, Credentials, FailureKind, RuleEdit, RuleEnable, RuleSwitch, RuleText, RulesRequest, RulesStored,
 };
-use vigil_model::limits::RULES_REQUEST_BYTES_MAX;
 
 use crate::app::App;
 use crate::audit::{AuditedAction, TEXT_CHARS_MAX};

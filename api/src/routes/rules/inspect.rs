@@ -6,7 +6,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_backend::RulesRequest;
-use vigil_model::limits::RULES_REQUEST_BYTES_MAX;
+use vigil_backend::limits::RULES_REQUEST_BYTES_MAX;
 
 use crate::app::App;
 use crate::auth::access;

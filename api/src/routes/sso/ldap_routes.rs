@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use vigil_accounts::{Method, PersonId};
 use vigil_model::Timestamp;
-use vigil_model::limits::CLUSTER_REQUEST_BYTES_MAX;
 
 use super::identity::{Identity, SsoError};
 use super::ldap::{Directory, Ldap, PROVIDER};
@@ -26,6 +25,7 @@ use crate::auth::login_limits::Attempt;
 use crate::auth::random::random;
 use crate::http::failure::Failure;
 use crate::http::{json_body, public_url};
+use crate::limits::CLUSTER_REQUEST_BYTES_MAX;
 use crate::routes::accounts::sign_in_failed;
 
 /// Topics of the personal data store, written only with `offline_sign_in`.

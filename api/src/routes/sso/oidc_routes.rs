@@ -11,7 +11,6 @@ use serde::Deserialize;
 use serde_json::json;
 use vigil_accounts::Method;
 use vigil_backend::FailureKind;
-use vigil_model::limits::CLUSTER_REQUEST_BYTES_MAX;
 
 use super::identity::SsoError;
 use super::oidc::{Flow, Oidc, Polled, rejected};
@@ -21,6 +20,7 @@ use crate::auth::cookies::{self, COOKIE_TIME, Jar};
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
 use crate::http::{json_body, public_url, reply};
+use crate::limits::CLUSTER_REQUEST_BYTES_MAX;
 
 /// The path of the redirect URI.
 pub(super) const CALLBACK: &str = "/v1/sso/oidc/callback";

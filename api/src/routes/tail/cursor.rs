@@ -5,7 +5,7 @@ use std::fmt;
 
 use vigil_backend::QueryFailure;
 use vigil_index::QueryError;
-use vigil_model::limits::CURSOR_BYTES_MAX;
+use vigil_index::limits::CURSOR_BYTES_MAX;
 
 use crate::http::failure::Failure;
 

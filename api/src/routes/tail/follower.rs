@@ -11,8 +11,8 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::Instant;
 use vigil_backend::{Backend, QueryRequest, TailBatch, TailReceiver};
+use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_model::Timestamp;
-use vigil_model::limits::{ANSWER_ROWS_MAX, TAIL_CATCH_UP_BYTES};
 use vigil_query::PermittedQuery;
 
 use super::batch_filter::BatchFilter;
@@ -23,6 +23,7 @@ use crate::Stop;
 use crate::app::App;
 use crate::auth::authenticate::AccessRecheck;
 use crate::http::failure::Failure;
+use crate::limits::TAIL_CATCH_UP_BYTES;
 use crate::routes::query::{Deadline, run};
 
 /// One tail: waits for batches and writes the matching events. It holds one batch at a time; any backlog stays in the

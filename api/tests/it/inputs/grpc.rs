@@ -13,7 +13,7 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use tokio::net::{TcpListener, TcpStream};
 use vigil_api::{HttpOptions, ListenerOptions, Server, Stop};
 use vigil_crdt::control::{Role, Scope};
-use vigil_model::limits::WHOLE_BODY_BYTES_MAX;
+use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
 use vigil_node::Refusal;
 
 use super::{request, with_a_bad_one};

@@ -4,7 +4,7 @@ use axum::body::Body;
 use serde_json::json;
 use vigil_api::HttpOptions;
 use vigil_crdt::control::{Role, Scope};
-use vigil_model::limits::LINE_BYTES_MAX;
+use vigil_ingest::limits::LINE_BYTES_MAX;
 
 use crate::client::{Node, gzip, options};
 use crate::fake::{Script, busy};

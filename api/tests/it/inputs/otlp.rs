@@ -5,7 +5,7 @@ use axum::http::Request;
 use serde_json::json;
 use vigil_api::HttpOptions;
 use vigil_crdt::control::{Role, Scope};
-use vigil_model::limits::WHOLE_BODY_BYTES_MAX;
+use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
 use vigil_node::Refusal;
 
 use super::{request, with_a_bad_one};

@@ -8,7 +8,7 @@ use clap::Args;
 use serde_json::json;
 use vigil_client::{Exit, Failure};
 use vigil_model::NodeId;
-use vigil_model::limits::PROOF_TEXT_BYTES_MAX;
+use vigil_verify::limits::PROOF_TEXT_BYTES_MAX;
 use vigil_verify::{Bundle, Fault, Verdict};
 
 use super::checkpoint_file;

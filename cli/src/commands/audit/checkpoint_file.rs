@@ -7,8 +7,8 @@ use std::path::Path;
 
 use vigil_backend::{CheckpointLog, CheckpointStatus};
 use vigil_client::{Exit, Failure};
-use vigil_model::limits::{KEPT_BYTES_MAX, KEPT_LOGS_MAX};
 use vigil_model::{Epoch, Hash, LogId, NodeId, Timestamp};
+use vigil_verify::limits::{KEPT_BYTES_MAX, KEPT_LOGS_MAX};
 use vigil_verify::{Kept, KeptLog};
 
 /// Reads an exported checkpoint.

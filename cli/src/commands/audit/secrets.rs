@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use clap::Args;
+use vigil_backend::limits::ERASURE_EVENTS_MAX;
 use vigil_backend::{ErasureRequest, ErasureStarted, LeakedSecret, LeakedSecrets};
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_model::Class;
-use vigil_model::limits::ERASURE_EVENTS_MAX;
 use vigil_model::units::count_text;
 
 use crate::Context;

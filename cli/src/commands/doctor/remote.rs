@@ -5,8 +5,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use vigil_backend::{ModeCode, Status};
 use vigil_client::Client;
 use vigil_model::Timestamp;
-use vigil_model::limits::INDEX_LAG_BYTES_MAX;
 use vigil_model::units::{size_round, span_round};
+use vigil_node::limits::INDEX_LAG_BYTES_MAX;
 
 use super::Finding;
 use crate::commands::status::parse;

@@ -1,7 +1,7 @@
 //! Converts arbitrary JSON to one object per line: splits arrays, joins multi-line objects, and records the line on
 //! which each element starts. Invalid JSON is passed through, so that the node rejects it with its line number.
 
-use vigil_model::limits::LINE_BYTES_MAX;
+use vigil_ingest::limits::LINE_BYTES_MAX;
 
 /// One element on one line.
 #[derive(Debug, PartialEq, Eq)]

@@ -240,7 +240,7 @@ mod tests {
 
     #[test]
     fn an_overlong_line_is_cut_and_a_foreign_file_is_named() {
-        let long = "x".repeat(vigil_model::limits::LINE_BYTES_MAX + 1);
+        let long = "x".repeat(vigil_ingest::limits::LINE_BYTES_MAX + 1);
         let shown = decoded(Format::Logfmt, format!("a=1 b=2\n{long}\na=3\n").as_bytes());
         let lines: Vec<&str> = shown.lines().collect();
         assert_eq!((lines.len(), lines[0], lines[2]), (3, r#"1 {"a":"1","b":"2"}"#, r#"3 {"a":"3"}"#));

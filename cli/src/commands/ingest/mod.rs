@@ -18,10 +18,10 @@ use crossbeam_channel::Receiver;
 use serde_json::json;
 use vigil_client::{Exit, Failure};
 use vigil_ingest::{DecoderConfig, Format};
-use vigil_model::limits::CLIENT_BATCH_BYTES_MAX;
 use vigil_model::units::{count_text, events_text, parse_duration, parse_size, size_round, span_round};
 
 use crate::args::template;
+use crate::limits::CLIENT_BATCH_BYTES_MAX;
 use crate::output::{OutputStyle, Paint, one_line, stdout};
 use crate::{Context, interrupt};
 use batch::Batch;
@@ -277,7 +277,7 @@ impl Totals {
 
     /// Records a rejected line that has already been counted.
     pub(crate) fn name(&mut self, reject: Reject) {
-        if self.rejects.len() < vigil_model::limits::REJECTS_NAMED_MAX {
+        if self.rejects.len() < vigil_ingest::limits::REJECTS_NAMED_MAX {
             self.rejects.push(reject);
         }
     }

@@ -13,7 +13,7 @@ use std::io::Write;
 use clap::{Args, ValueEnum};
 use vigil_client::row::Row;
 use vigil_client::{Client, Exit, Failure};
-use vigil_model::limits::ANSWER_ROWS_DEFAULT;
+use vigil_index::limits::ANSWER_ROWS_DEFAULT;
 
 use crate::args::query::QuerySelection;
 use crate::args::template;

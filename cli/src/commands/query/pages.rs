@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value, json};
 use vigil_client::{Client, Exit, Failure};
-use vigil_model::limits::ANSWER_ROWS_MAX;
+use vigil_index::limits::ANSWER_ROWS_MAX;
 
 use super::response::Answer;
 use crate::args::query::QuerySelection;

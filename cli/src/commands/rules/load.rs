@@ -4,10 +4,10 @@ use std::fs::File;
 use std::io::{self, BufReader, Read};
 use std::path::{Path, PathBuf};
 
+use vigil_backend::limits::RULES_REQUEST_BYTES_MAX;
 use vigil_backend::{RuleDetails, RuleText};
 use vigil_client::{Client, Exit, Failure, read_json, segment};
 use vigil_detect::{RULE_TEXT_BYTES_MAX, Refused, Rule, RuleReader};
-use vigil_model::limits::RULES_REQUEST_BYTES_MAX;
 
 use crate::Context;
 

@@ -2,11 +2,12 @@
 
 use proptest::prelude::*;
 use vigil_model::Records;
-use vigil_model::limits::{CONTROL_SEEN_MAX, DOCUMENT_BYTES_MAX, DOCUMENTS_MAX};
+use vigil_model::limits::DOCUMENT_BYTES_MAX;
 
 use super::laws::any_records;
 use super::*;
 use crate::control::resolve::counts;
+use crate::limits::{CONTROL_SEEN_MAX, DOCUMENTS_MAX};
 
 fn change(document: &str, bytes: &[u8]) -> Change {
     Change { document: document.to_owned(), bytes: bytes.into() }

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
-use vigil_model::limits::{ERASE_BODIES_MAX, ERASE_IDS_MAX};
 use vigil_model::{ClassSet, EventId, HoldId, Records, RequestId};
 
 use super::laws::{Record, any_log, any_records};
 use super::*;
 use crate::control::resolve::counts;
+use crate::limits::{ERASE_BODIES_MAX, ERASE_IDS_MAX};
 
 const DATA: [Class; 2] = [Class::Logs, Class::Audit];
 

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use vigil_model::limits::{CORRELATED_MAX, CORRELATED_STRETCH_MAX};
 use vigil_model::{EventId, Timestamp};
 
 use super::fixtures::*;
 use crate::correlate::CorrelateError;
+use crate::limits::{CORRELATED_MAX, CORRELATED_STRETCH_MAX};
 use crate::{Correlate, Correlator, Finding, Rule};
 
 const HOUR: i64 = 3_600 * SECOND;

@@ -1,9 +1,10 @@
 //! Verifies that each event is counted once, wherever the process crashes and whatever it had written.
 
 use proptest::prelude::*;
-use vigil_model::{Timestamp, limits::WINDOW_COUNTERS_MAX};
+use vigil_model::Timestamp;
 
 use super::given::*;
+use crate::limits::WINDOW_COUNTERS_MAX;
 use crate::window::{Counts, Partial, Windows};
 
 fn total(rules: &[crate::Rule], partials: &[Partial]) -> u64 {

@@ -3,13 +3,13 @@
 use libp2p::core::{ConnectedPoint, Endpoint};
 use libp2p::swarm::ConnectionId;
 use libp2p::{Multiaddr, PeerId};
-use vigil_model::limits::STRANGER_SECONDS;
 
 use super::Driver;
 use crate::accept::{greeter, halves, join_request, serve, turn_away};
 use crate::address::{node_of, show};
 use crate::command::Proposal;
 use crate::greeting::GREETING;
+use crate::limits::STRANGER_SECONDS;
 use crate::link;
 use crate::streams::Inbound;
 

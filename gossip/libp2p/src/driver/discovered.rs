@@ -4,12 +4,12 @@ use libp2p::multiaddr::Protocol;
 use libp2p::swarm::{ConnectionId, FromSwarm, NetworkBehaviour, NewExternalAddrCandidate};
 use libp2p::{Multiaddr, PeerId, gossipsub, identify, kad, mdns, relay};
 use vigil_model::NodeId;
-use vigil_model::limits::MEMBER_ADDRESSES_MAX;
 
 use super::Driver;
 use crate::address::{is_relayed, node_of, peer_of, socket_of};
 use crate::announcement::Validation;
 use crate::discovery::FindingEvent;
+use crate::limits::MEMBER_ADDRESSES_MAX;
 use crate::types::TransportEvent;
 
 /// Maximum number of relays through which this node is reachable and tries to reach others.

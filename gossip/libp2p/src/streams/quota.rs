@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use libp2p::swarm::ConnectionId;
-use vigil_model::limits::{STRANGERS_MAX, STRANGERS_PER_ADDRESS_MAX};
+
+use crate::limits::{STRANGERS_MAX, STRANGERS_PER_ADDRESS_MAX};
 
 /// Connections from non-members, limited in total and per address.
 #[derive(Default)]

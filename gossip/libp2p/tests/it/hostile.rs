@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use vigil_gossip::Goodbye;
+use vigil_gossip::limits::LINK_QUEUE_BYTES_MAX;
+use vigil_gossip_libp2p::limits::{STRANGERS_MAX, STRANGERS_PER_ADDRESS_MAX, TRANSPORT_EVENTS_MAX};
 use vigil_gossip_libp2p::{DialFailure, TransportEvent};
-use vigil_model::limits::{LINK_QUEUE_BYTES_MAX, STRANGERS_MAX, STRANGERS_PER_ADDRESS_MAX, TRANSPORT_EVENTS_MAX};
 
 use crate::proxy::{Impairment, Proxy};
 use crate::support::{TIME_LIMIT, config, pair, pair_of, start};

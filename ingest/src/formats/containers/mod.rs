@@ -15,7 +15,6 @@ use std::borrow::Cow;
 
 use serde::de::IgnoredAny;
 use vigil_model::Timestamp;
-use vigil_model::limits::{CONTAINER_STREAMS_MAX, JOINED_BYTES_MAX, MULTILINE_LINES_MAX, PART_SECONDS};
 
 use super::cut::Cutter;
 use super::mixed::Mixed;
@@ -23,6 +22,7 @@ use super::{Framing, LineParser, Sink};
 use crate::draft::{Draft, Mismatch};
 use crate::event::{MESSAGE, PARSE_ERROR};
 use crate::join::Joiner;
+use crate::limits::{CONTAINER_STREAMS_MAX, JOINED_BYTES_MAX, MULTILINE_LINES_MAX, PART_SECONDS};
 use crate::multiline::Multiline;
 use crate::split::Line;
 use crate::text::INVALID_UTF8;

@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use regex::Regex;
-use vigil_model::limits::PATTERNS_MAX;
 use vigil_model::tree::{Content, Fault, Node, Options};
 
 use super::Parser;
 use crate::formats::LineParser;
+use crate::limits::PATTERNS_MAX;
 use crate::multiline::regex;
 use crate::{Format, Pattern, Severity, time};
 

@@ -8,11 +8,12 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use vigil_model::limits::{JOURNAL_FIELD_BYTES_MAX, JOURNAL_NAME_BYTES_MAX, LINE_BYTES_MAX, RECORD_FIELDS_MAX};
+use vigil_model::limits::RECORD_FIELDS_MAX;
 use vigil_model::{List, RecordError, Timestamp, Value};
 
 use crate::draft::Draft;
 use crate::event::PARSE_ERROR;
+use crate::limits::{JOURNAL_FIELD_BYTES_MAX, JOURNAL_NAME_BYTES_MAX, LINE_BYTES_MAX};
 use crate::partial_input::whole_characters;
 use crate::text::INVALID_UTF8;
 use crate::{Refusal, Severity};

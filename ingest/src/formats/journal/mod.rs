@@ -8,11 +8,10 @@
 
 mod entry;
 
-use vigil_model::limits::{JOURNAL_FIELD_BYTES_MAX, JOURNAL_NAME_BYTES_MAX, JOURNAL_SKIPPED_BYTES_MAX};
-
 use self::entry::{Entry, is_name};
 use super::{Framing, Sink};
 use crate::Refusal;
+use crate::limits::{JOURNAL_FIELD_BYTES_MAX, JOURNAL_NAME_BYTES_MAX, JOURNAL_SKIPPED_BYTES_MAX};
 
 /// Maximum bytes kept of a line: a name, `=`, a value, and one more to detect overflow.
 const LINE_KEPT_MAX: usize = JOURNAL_NAME_BYTES_MAX + 1 + JOURNAL_FIELD_BYTES_MAX + 1;

@@ -3,12 +3,12 @@
 //! Nothing is lost: a repeated parameter keeps all its values in a list, an element without parameters becomes an empty
 //! string, and anything malformed stays in the message.
 
-use vigil_model::limits::SYSLOG_NAME_BYTES_MAX;
 use vigil_model::syslog::unescaped;
 use vigil_model::{List, Value, quoted};
 
 use crate::Refusal;
 use crate::draft::Draft;
+use crate::limits::SYSLOG_NAME_BYTES_MAX;
 
 const PREFIX: &str = "log.syslog.structured_data.";
 

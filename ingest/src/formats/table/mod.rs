@@ -10,8 +10,9 @@ mod cells;
 mod layout;
 mod returns;
 
-use vigil_model::limits::{DETECT_BYTES_MAX, LINE_BYTES_MAX};
 use vigil_model::{EventId, Timestamp, Value};
+
+use crate::limits::{DETECT_BYTES_MAX, LINE_BYTES_MAX};
 
 pub use self::cells::typed;
 use self::cells::{Cell, cells};

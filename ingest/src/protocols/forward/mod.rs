@@ -15,10 +15,10 @@ mod record;
 use std::borrow::Cow;
 
 use vigil_model::Timestamp;
-use vigil_model::limits::FORWARD_MESSAGE_BYTES_MAX;
 
 use super::msgpack::{Head, Reader, Span, put_text};
 use super::unread;
+use crate::limits::FORWARD_MESSAGE_BYTES_MAX;
 use crate::{Batch, Writer};
 
 pub use handshake::{Ping, digest, helo, pong};

@@ -1,12 +1,12 @@
 //! Converts one entry of the forward protocol to event fields.
 
-use vigil_model::limits::MSGPACK_DEPTH_MAX;
 use vigil_model::{Timestamp, Value};
 
 use super::super::msgpack::{Head, Reader};
 use crate::Refusal;
 use crate::draft::Draft;
 use crate::event::{MESSAGE, PARSE_ERROR};
+use crate::limits::MSGPACK_DEPTH_MAX;
 
 const NANOS: i64 = 1_000_000_000;
 /// Maximum nesting of a non-string key. Each level escapes the quotes of those within it, which doubles their length.

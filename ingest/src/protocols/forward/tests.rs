@@ -1,10 +1,10 @@
 //! Tests of forward protocol messages as Fluentd and Fluent Bit write them.
 
 use proptest::prelude::*;
-use vigil_model::limits::FORWARD_MESSAGE_BYTES_MAX;
 use vigil_model::{Record, Timestamp};
 
 use super::{ForwardError, Message, Messages, Packing, Ping, digest, helo, pong};
+use crate::limits::FORWARD_MESSAGE_BYTES_MAX;
 use crate::{Batch, DecoderConfig, Format, Writer};
 
 const NOW: Timestamp = Timestamp(1_785_585_600_000_000_000);

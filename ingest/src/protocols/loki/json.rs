@@ -8,10 +8,10 @@ use jiff::tz::TimeZone;
 use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
-use vigil_model::limits::LINE_BYTES_MAX;
 use vigil_model::{Timestamp, Value};
 
 use super::{Entry, Pairs, Push, Stream, Undecodable};
+use crate::limits::LINE_BYTES_MAX;
 use crate::protocols::elements::each;
 use crate::protocols::tally::Tally;
 use crate::writer::Writer;

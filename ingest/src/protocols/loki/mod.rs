@@ -14,10 +14,11 @@ mod protobuf;
 
 use std::borrow::Cow;
 
-use vigil_model::limits::{LINE_BYTES_MAX, WHOLE_BATCH_BYTES_MAX};
 use vigil_model::{Timestamp, Value};
 use vigil_query::logql::{DETECTED_LEVEL, SERVICE_NAME};
 use vigil_query::stream::{STREAM_FIELDS, Sent, stream_fields};
+
+use crate::limits::{LINE_BYTES_MAX, WHOLE_BATCH_BYTES_MAX};
 
 pub use self::json::json;
 pub use self::protobuf::protobuf;

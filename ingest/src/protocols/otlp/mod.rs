@@ -29,10 +29,10 @@ mod value;
 mod tests;
 
 use vigil_model::Timestamp;
-use vigil_model::limits::LINE_BYTES_MAX;
 
 use self::items::{Items, Walked};
 use self::record::Origin;
+use crate::limits::LINE_BYTES_MAX;
 use crate::{Batch, Refusal, WriteOutcome, Writer};
 
 pub use self::answer::{Code, Status, export_answer};

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use vigil_model::limits::{STAGE_GROUPS_MAX, SUMMARIES_MAX};
 use vigil_model::{Hash, Timestamp};
 
 use crate::event::MESSAGE;
+use crate::limits::{STAGE_GROUPS_MAX, SUMMARIES_MAX};
 use crate::stage::{Event, Summary, SummaryValue};
 use crate::stages::key;
 

@@ -15,12 +15,12 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use vigil_model::Timestamp;
-use vigil_model::limits::DEDUPE_WINDOW_SECONDS_MAX;
 use vigil_model::tree::Node;
 
 use self::groups::{Group, Groups};
 use super::{key, read};
 use crate::event::MESSAGE;
+use crate::limits::DEDUPE_WINDOW_SECONDS_MAX;
 use crate::stage::{Event, Kind, Stage, StageContext, StageOutcome, Summary};
 use vigil_model::tree::Options;
 

@@ -3,8 +3,8 @@
 use expect_test::expect;
 use proptest::prelude::*;
 use vigil_model::Timestamp;
-use vigil_model::limits::{STAGE_GROUPS_MAX, SUMMARIES_MAX};
 
+use crate::limits::{STAGE_GROUPS_MAX, SUMMARIES_MAX};
 use crate::stage::{Summary, SummaryValue};
 use crate::stages::testing::{NOW, applied_at, faults, lines, stage, summaries};
 

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::{STAGE_GROUPS_MAX, SUMMARIES_MAX};
 use vigil_model::units::count_text;
 use vigil_model::{Hash, Timestamp};
 
 use super::bucket::{Bucket, Rate};
 use crate::event::MESSAGE;
+use crate::limits::{STAGE_GROUPS_MAX, SUMMARIES_MAX};
 use crate::stage::{Summary, SummaryValue};
 
 /// Minimum interval between summaries.

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::{RECORD_BYTES_MAX, TABLE_ROWS_MAX};
+use vigil_model::limits::RECORD_BYTES_MAX;
 use vigil_model::tree::Place;
 
+use crate::limits::TABLE_ROWS_MAX;
 use crate::networks::{Network, Networks, address, range};
 
 /// How a field value is matched against the table's keys.

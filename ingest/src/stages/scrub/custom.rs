@@ -1,7 +1,7 @@
 //! User-defined secrets: patterns and field names from the settings.
 
 use regex::bytes::{Regex, RegexBuilder};
-use vigil_model::limits::REGEX_BYTES_MAX;
+use vigil_query::limits::REGEX_BYTES_MAX;
 
 use crate::stages::scrub::finding::{Cut, Kind};
 use crate::stages::scrub::names::Names;

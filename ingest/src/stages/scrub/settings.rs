@@ -1,8 +1,8 @@
 //! Parses the options of the `scrub` stage, which `docs/guides/scrubbing.md` describes.
 
-use vigil_model::limits::{SCRUB_NAMES_MAX, SCRUB_PATTERNS_MAX};
 use vigil_model::tree::{Content, Fault, Node, Options};
 
+use crate::limits::{SCRUB_NAMES_MAX, SCRUB_PATTERNS_MAX};
 use crate::stages::scrub::custom::Custom;
 use crate::stages::scrub::finding::{Kind, REDACTED};
 use crate::stages::scrub::national_id::NationalIds;

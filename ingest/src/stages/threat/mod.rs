@@ -18,12 +18,12 @@ mod table;
 #[cfg(test)]
 mod tests;
 
-use vigil_model::limits::INDICATORS_MATCHED_MAX;
 use vigil_model::tree::Node;
 use vigil_model::{List, Value};
 
 use self::indicator::Observable;
 use self::table::{Lists, Table};
+use crate::limits::INDICATORS_MATCHED_MAX;
 use crate::stage::{Event, Kind, Stage, StageContext, StageOutcome};
 use vigil_model::tree::Options;
 

@@ -1,12 +1,12 @@
 //! Parses the settings of indicator lists and loads the lists.
 
-use vigil_model::limits::INDICATOR_LISTS_MAX;
 use vigil_model::tree::{Content, Fault, Node, Place};
 
 use super::indicator::{Indicator, Kind};
 use super::table::Table;
 use super::{KIND, documents, lines};
 use crate::front::front;
+use crate::limits::INDICATOR_LISTS_MAX;
 use crate::networks::range;
 use crate::stage::StageContext;
 use crate::stages::read;

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::{INDICATOR_LISTS_MAX, INDICATORS_MAX};
-
 use super::indicator::{Indicator, Observable};
+use crate::limits::{INDICATOR_LISTS_MAX, INDICATORS_MAX};
 use crate::networks::Networks;
 
 /// Bit n is set for list n.

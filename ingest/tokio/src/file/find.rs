@@ -6,9 +6,9 @@ use std::os::unix::fs::DirEntryExt;
 use std::path::Path;
 
 use glob::MatchOptions;
-use vigil_model::limits::FILES_KNOWN_MAX;
 
 use super::mark::{FileId, written};
+use crate::limits::FILES_KNOWN_MAX;
 
 /// A file found by a scan.
 pub(super) struct FoundFile {

@@ -5,7 +5,6 @@ use std::io;
 use std::time::{Duration, Instant};
 
 use vigil_ingest::{Format, Utf16};
-use vigil_model::limits::CONTINUATION_MILLISECONDS;
 
 use super::input::{Input, Next};
 use super::mark::{FileId, Mark, Print, bytes, written};
@@ -16,6 +15,7 @@ use super::reading::{Reading, Span};
 use crate::batcher::Batcher;
 use crate::control::Job;
 use crate::kubernetes::{Lookup, Pods};
+use crate::limits::CONTINUATION_MILLISECONDS;
 
 /// Number of bytes at the start of a file that are searched for header lines.
 const PREAMBLE_BYTES: usize = 8 * 1024;

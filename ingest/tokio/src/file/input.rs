@@ -6,9 +6,9 @@ use std::time::SystemTime;
 
 use rustix::fs::SeekFrom;
 use vigil_ingest::{Utf16, without_leading_nuls};
-use vigil_model::limits::FILE_CHUNK_BYTES;
 
 use super::mark::{HEAD_BYTES, Mark, TAIL_BYTES, bytes, tail};
+use crate::limits::FILE_CHUNK_BYTES;
 
 /// How a file is read.
 pub(super) enum Input {

@@ -6,12 +6,12 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use vigil_model::limits::FILES_KNOWN_MAX;
 
 use super::find::{self, FoundFile};
 use super::logs::Logs;
 use super::mark::{FileId, Mark, Print, SECOND};
 use super::{input, names};
+use crate::limits::FILES_KNOWN_MAX;
 
 /// Maximum number of truncated files remembered for matching copies. The latest are kept.
 const TRUNCATED_MAX: usize = 1024;

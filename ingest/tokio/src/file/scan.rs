@@ -5,13 +5,12 @@ use std::fs::File;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use vigil_model::limits::FILES_OPEN_MAX;
-
 use super::find::{self, FoundFile};
 use super::follow::{Follow, Predecessor};
 use super::mark::{FileId, Mark, SECOND};
 use super::open::{OpenContext, Start};
 use super::{SCAN, Watcher, input};
+use crate::limits::FILES_OPEN_MAX;
 
 /// How long a file that grows with another's content is treated as a possible copy in progress.
 const COPIED_WITHIN: Duration = Duration::from_secs(300);

@@ -7,10 +7,9 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
-use vigil_model::limits::{POD_LABELS_MAX, PODS_KEPT_MAX};
-
 use super::{Fields, Pod, PodApi, PodDetails};
 use crate::control::Job;
+use crate::limits::{POD_LABELS_MAX, PODS_KEPT_MAX};
 
 /// How long a new pod's file waits while the API server answers nothing.
 const SILENCE_MAX: Duration = Duration::from_secs(3);

@@ -14,10 +14,10 @@ use std::time::Duration;
 use tokio::net::UdpSocket;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
-use vigil_model::limits::{DATAGRAMS_WAITING_BYTES_MAX, DATAGRAMS_WAITING_MAX};
 
 use crate::batcher::Batcher;
 use crate::control::Job;
+use crate::limits::{DATAGRAMS_WAITING_BYTES_MAX, DATAGRAMS_WAITING_MAX};
 use drops::Drops;
 use messages::Reading;
 

@@ -5,7 +5,7 @@ use std::io::Write;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use vigil_model::limits::FILES_OPEN_MAX;
+use vigil_ingest_tokio::limits::FILES_OPEN_MAX;
 
 use crate::file::{Files, gzip};
 use crate::{Kept, TestSource, lines, until};

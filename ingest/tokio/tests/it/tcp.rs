@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
+use vigil_ingest::limits::{KEYED_BYTES_MAX, LINE_BYTES_MAX};
 use vigil_ingest::{DecoderConfig, Format, InputKind, Source, Sources, Spec, Transport};
-use vigil_model::limits::{KEYED_BYTES_MAX, LINE_BYTES_MAX};
 
 use crate::{EVENTS, TestSource, event, lines, source, spec, until};
 

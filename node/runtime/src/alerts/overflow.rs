@@ -1,7 +1,7 @@
 //! Reports the memory use of detection, and what it drops on overflow.
 
 use parking_lot::Mutex;
-use vigil_model::limits::INCIDENTS_MAX;
+use vigil_respond::limits::INCIDENTS_MAX;
 
 use crate::monitoring::metrics::put;
 

@@ -10,10 +10,10 @@ use futures::stream::{self, BoxStream};
 use tokio::sync::mpsc;
 use vigil_backend::{ArchiveSelection, ClusterFailure, FailureKind, fail};
 use vigil_crdt::archive::{Encoder, Manifest, Stretch};
+use vigil_crdt::limits::ARCHIVE_LOGS_MAX;
 use vigil_crdt::merkle::{self, Peaks};
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt::{Layout, LogHead, LogStore, StoreError};
-use vigil_model::limits::ARCHIVE_LOGS_MAX;
 use vigil_model::{BlockRef, Class, ClassSet, ClusterId, Hash, LogNumber, NodeId};
 
 use crate::headers::{held, sealed_before};

@@ -9,7 +9,6 @@ use vigil_backend::{ArchiveImport, Boxed, ClusterFailure, FailureKind, Imported,
 use vigil_crdt::LogStore;
 use vigil_crdt::transfer::BlockFrame;
 use vigil_gossip::Link;
-use vigil_model::limits::{IMPORT_BLOCKS_MAX, IMPORT_BYTES_MAX};
 use vigil_model::{BlockRef, ClassSet, NodeId, SignedHeader};
 use vigil_node::Offer;
 
@@ -17,6 +16,7 @@ use crate::backend::{blocking, flat};
 use crate::cold_storage::Repairs;
 use crate::engine::message::{CoreMessage, send_to_core};
 use crate::engine::offers::Held;
+use crate::limits::{IMPORT_BLOCKS_MAX, IMPORT_BYTES_MAX};
 use crate::replication::pulls::{offer_of, permits};
 
 /// A link id that no transport assigns.

@@ -5,8 +5,8 @@ use std::cmp::Reverse;
 use std::sync::atomic::Ordering;
 
 use vigil_crdt::control::{ColdObject, Op};
+use vigil_crdt::limits::{COLD_OBJECT_BYTES_MAX, COLD_OBJECTS_PER_RECORD_MAX};
 use vigil_model::Hash;
-use vigil_model::limits::{COLD_OBJECT_BYTES_MAX, COLD_OBJECTS_PER_RECORD_MAX};
 
 use super::ColdStorage;
 use super::object::{self, ObjectName, name};

@@ -239,7 +239,7 @@ impl ColdStorageWorker {
             return Ok(());
         }
         over.sort_unstable();
-        for positions in over.chunks(vigil_model::limits::RETIRE_POSITIONS_MAX) {
+        for positions in over.chunks(vigil_crdt::limits::RETIRE_POSITIONS_MAX) {
             self.cold_storage.change(Op::Retire { positions: positions.to_vec() })?;
         }
         self.cold_storage.shared.retention.wake_up();

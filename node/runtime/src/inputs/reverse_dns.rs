@@ -12,7 +12,8 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, Sender, bounded};
 use parking_lot::Mutex;
 use vigil_ingest::Resolver;
-use vigil_model::limits::{NAME_LOOKUPS_QUEUED_MAX, NAMES_KEPT_MAX};
+
+use crate::limits::{NAME_LOOKUPS_QUEUED_MAX, NAMES_KEPT_MAX};
 
 /// How long a name is cached.
 const KNOWN_FOR: Duration = Duration::from_secs(3_600);

@@ -10,10 +10,10 @@ use vigil_backend::{
 };
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Member, MemberState, Op};
-use vigil_model::limits::{INVITE_SECONDS_MAX, PENDING_BLOCKS_MAX};
 use vigil_model::ticket::Ticket;
 use vigil_model::{Class, LogId, NodeId};
 use vigil_node::Receipt;
+use vigil_node::limits::PENDING_BLOCKS_MAX;
 
 use super::changes::{Admin, failure};
 use super::identity::{Identity, retire_identity};
@@ -23,6 +23,7 @@ use super::join::{Invites, JoinEndpoint, Joined, Joining, RunningNode, SharedSec
 use super::members::Members;
 use crate::RunError;
 use crate::engine::message::Denied;
+use crate::limits::INVITE_SECONDS_MAX;
 use crate::os::clock;
 use crate::replication::addresses::reachable;
 use crate::replication::copies::Copies;

@@ -8,7 +8,6 @@ use tokio::sync::Semaphore;
 use vigil_crdt::LogStore;
 use vigil_gossip::Interest;
 use vigil_gossip_libp2p::Transport;
-use vigil_model::limits::OFFERED_BYTES_MAX;
 
 use super::copies::Copies;
 use super::link_status::LinkTracker;
@@ -17,6 +16,7 @@ use super::network::Network;
 use super::peer_status::PeerRows;
 use super::replicator::Replicator;
 use crate::engine::message::CoreMessage;
+use crate::limits::OFFERED_BYTES_MAX;
 use crate::membership::identity::Identity;
 use crate::membership::join::JoinEndpoint;
 use crate::membership::members::Members;

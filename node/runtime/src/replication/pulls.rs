@@ -9,13 +9,14 @@ use tokio::sync::Semaphore;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_gossip::{End, Event, Fault, Link, PullId};
 use vigil_gossip_libp2p::RangeReader;
-use vigil_model::limits::{BODY_BYTES_MAX, OFFERED_BYTES_MAX};
+use vigil_model::limits::BODY_BYTES_MAX;
 use vigil_model::{ClassSet, NodeId, SignedHeader};
 use vigil_node::{Offer, OfferId};
 
 use super::wire::RangeFrame;
 use crate::engine::message::{CoreMessage, send_to_core};
 use crate::engine::offers::Held;
+use crate::limits::OFFERED_BYTES_MAX;
 
 /// A pull in progress.
 pub(crate) struct PullReader {

@@ -11,7 +11,6 @@ use vigil_index::{
     Answer, Execution, Options, Postings, QueryError, QueryMemory, Resolved, Row, Sources, Supervisor, resolve,
 };
 use vigil_model::NodeId;
-use vigil_model::limits::QUERIES_WAITING_MAX;
 use vigil_settings::QuerySettings;
 
 use super::first_pages::FirstPages;
@@ -24,6 +23,7 @@ use crate::cold_storage::ColdStorage;
 use crate::erasure::worker::{ErasureMask, read_whole};
 use crate::indexing::follower::Published;
 use crate::indexing::memory_buffer::MemoryBuffer;
+use crate::limits::QUERIES_WAITING_MAX;
 use crate::membership::members::Members;
 use crate::os::{cpu, memory};
 use crate::replication::peer_status::PeerRows;

@@ -8,7 +8,7 @@ use tokio::sync::{Semaphore, watch};
 use vigil_backend::{BacktestOrder, ClusterFailure, FailureKind, QueryAnswer, QueryFailure, QueryRequest, fail};
 use vigil_client::row::Row;
 use vigil_index::Cursor;
-use vigil_model::limits::ANSWER_ROWS_MAX;
+use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_model::{Class, Record, Timestamp};
 use vigil_query::{Filter, TimeRange};
 

@@ -1,6 +1,6 @@
 //! Errors of metric queries.
 
-use vigil_model::limits::{LOGQL_SAMPLES_MAX, LOGQL_SERIES_MAX, LOGQL_STEPS_MAX, LOGQL_WINDOWS_MAX};
+use crate::limits::{LOGQL_SAMPLES_MAX, LOGQL_SERIES_MAX, LOGQL_STEPS_MAX, LOGQL_WINDOWS_MAX};
 
 /// Reason why a metric query cannot be evaluated.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

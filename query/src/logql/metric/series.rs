@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::limits::{LOGQL_SAMPLES_MAX, LOGQL_SERIES_MAX};
-
 use super::{MetricError, Steps};
+use crate::limits::{LOGQL_SAMPLES_MAX, LOGQL_SERIES_MAX};
 pub(super) use crate::logql::pipeline::LabelSet;
 
 /// A series as returned to clients.

@@ -1,8 +1,7 @@
 //! The evaluation times of a metric query.
 
-use vigil_model::limits::LOGQL_STEPS_MAX;
-
 use super::MetricError;
+use crate::limits::LOGQL_STEPS_MAX;
 
 /// Times from `start` to `end` inclusive, `step` apart, in nanoseconds since 1970.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

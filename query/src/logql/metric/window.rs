@@ -3,9 +3,9 @@
 //! The window of a step at `t` is the interval `(t - range, t]`.
 
 use vigil_model::Timestamp;
-use vigil_model::limits::{LOGQL_BUCKETS_MAX, LOGQL_STEPS_MAX, LOGQL_WINDOWS_MAX};
 
 use super::{MetricError, Steps};
+use crate::limits::{LOGQL_BUCKETS_MAX, LOGQL_STEPS_MAX, LOGQL_WINDOWS_MAX};
 use crate::{Bucket, GroupKey, Pipe, TIME_FIELD, TimeRange, Windows};
 
 /// The strategy for forming windows. `first` is the end of the first window, in event time.

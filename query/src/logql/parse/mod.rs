@@ -25,10 +25,9 @@ mod vector;
 
 use std::ops::Range;
 
-use vigil_model::limits::QUERY_BYTES_MAX;
-
 use super::ast::Expression;
 use crate::ParseError;
+use crate::limits::QUERY_BYTES_MAX;
 
 pub(crate) use quantity::duration_nanos;
 use reader::Reader;

@@ -2,10 +2,9 @@
 
 use std::ops::Range;
 
-use vigil_model::limits::{LOGQL_PARTS_MAX, QUERY_DEPTH_MAX};
-
 use super::{Result, error};
 use crate::error::shown;
+use crate::limits::{LOGQL_PARTS_MAX, QUERY_DEPTH_MAX};
 
 /// Number of parts that a regex counts as towards the query's limit.
 const REGEX_PARTS: usize = 8;

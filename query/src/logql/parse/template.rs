@@ -2,12 +2,12 @@
 
 use std::ops::Range;
 
-use vigil_model::limits::QUERY_DEPTH_MAX;
 use vigil_model::nearest;
 
 use super::reader::Reader;
 use super::{Result, error};
 use crate::error::shown;
+use crate::limits::QUERY_DEPTH_MAX;
 use crate::logql::ast::Template;
 use crate::logql::ast::template::{Action, Block, Node, Term};
 use crate::logql::template::Function;

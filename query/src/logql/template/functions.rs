@@ -4,11 +4,10 @@ use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::ops::RangeInclusive;
 
-use vigil_model::limits::REGEX_BYTES_MAX;
-
 use super::value::Value;
 use super::{Result, Run, number, printf, text, time};
 use crate::Pattern;
+use crate::limits::REGEX_BYTES_MAX;
 use crate::logql::ast::Conversion;
 
 /// A template function.

@@ -9,7 +9,9 @@ mod value;
 
 use std::fmt::Write;
 
-use vigil_model::limits::{RECORD_BYTES_MAX, STEP_BYTES_MAX};
+use vigil_model::limits::RECORD_BYTES_MAX;
+
+use crate::limits::STEP_BYTES_MAX;
 
 pub(crate) use functions::Function;
 use value::Value;

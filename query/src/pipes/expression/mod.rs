@@ -10,10 +10,9 @@ mod call;
 mod operator;
 mod write;
 
-use vigil_model::limits::QUERY_DEPTH_MAX;
-
 use super::functions;
 use crate::error::shown;
+use crate::limits::QUERY_DEPTH_MAX;
 use crate::parse::{Parser, Result, is_quote};
 use crate::{Expression, MathOperator, Number};
 

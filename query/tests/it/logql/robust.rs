@@ -3,8 +3,8 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
-use vigil_model::limits::{LOGQL_PARTS_MAX, QUERY_BYTES_MAX, QUERY_DEPTH_MAX};
 use vigil_query::ParseError;
+use vigil_query::limits::{LOGQL_PARTS_MAX, QUERY_BYTES_MAX, QUERY_DEPTH_MAX};
 use vigil_query::logql::{Expression, parse};
 
 use super::corpus::queries;

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use crossbeam_channel::Sender;
 use vigil_client::{Exit, Failure};
+use vigil_ingest::limits::LINE_BYTES_MAX;
 use vigil_ingest::{Decision, Format};
-use vigil_model::limits::LINE_BYTES_MAX;
 
 use super::input::{Chunk, Chunks, Input};
 use super::json_objects::{Element, Elements};

@@ -3,13 +3,12 @@
 //! Templates nest and are reused, so a record can cost more work than its size suggests. It is rejected beyond
 //! [`EVTX_TOKENS_MAX`] tokens or [`PARSED_LINE_BYTES_MAX`] bytes of text.
 
-use vigil_model::limits::{EVTX_DEPTH_MAX, EVTX_TOKENS_MAX, PARSED_LINE_BYTES_MAX};
-
 use super::cursor::{Cursor, damaged};
 use super::value::Part;
 use crate::Refusal;
 use crate::draft::Draft;
 use crate::formats::windows::Flattener;
+use crate::limits::{EVTX_DEPTH_MAX, EVTX_TOKENS_MAX, PARSED_LINE_BYTES_MAX};
 
 /// Set in a token when more of its kind follow.
 const MORE: u8 = 0x40;

@@ -2,10 +2,10 @@
 
 use vigil_crdt::control::Erasures;
 use vigil_detect::{Rule, RuleKind, RuleSet, Scratch, View};
-use vigil_model::limits::LABEL_TEST_BYTES_MAX;
 use vigil_model::{Episode, EventId, Record, Records, roles};
 use vigil_query::Fields;
 use vigil_respond::Labels;
+use vigil_respond::limits::LABEL_TEST_BYTES_MAX;
 
 use crate::alerts::forwarded;
 use crate::search::source::{FoundEvent, Source};

@@ -8,8 +8,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use vigil_crdt::{LogStore, StoreError};
-use vigil_model::limits::SILENCE_DAYS_MAX;
 use vigil_model::{BlockRef, EventId, Timestamp};
+use vigil_respond::limits::SILENCE_DAYS_MAX;
 use vigil_respond::{Recorded, SilenceState, Silences};
 
 use super::episodes::{FindingsRecord, read};

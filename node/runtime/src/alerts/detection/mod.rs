@@ -34,8 +34,8 @@ use vigil_crdt::LogStore;
 use vigil_crdt::control::Erasures;
 use vigil_detect::RuleSet;
 use vigil_detect::correlate::Revision;
-use vigil_model::limits::INCIDENTS_MAX;
 use vigil_model::{BlockRef, Class, EventId, GroupKey, IncidentId, LogId, NodeId, NoticeId, Timestamp};
+use vigil_respond::limits::INCIDENTS_MAX;
 use vigil_respond::{Action, ActionKind, Case, Decision, Effect, Input, MemberProblem, Notifier, Outcome};
 
 use self::episodes::{EpisodeBuilder, FindingsRecord};

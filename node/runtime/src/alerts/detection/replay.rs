@@ -5,9 +5,9 @@ use std::sync::atomic::Ordering;
 
 use vigil_backend::TailBatch;
 use vigil_crdt::{LogHead, LogStore, StoreError};
-use vigil_model::limits::INCIDENT_DAYS_MAX;
 use vigil_model::{BlockRef, Class, EventId, Timestamp};
 use vigil_respond::Input;
+use vigil_respond::limits::INCIDENT_DAYS_MAX;
 
 use super::Detector;
 use super::episodes::{EpisodeBuilder, FindingsRecord, read};

@@ -1,8 +1,8 @@
 //! Finds the ids of the local events that match the filter of an erasure.
 
 use vigil_backend::QueryRequest;
+use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_index::{Cursor, OwnedValue};
-use vigil_model::limits::ANSWER_ROWS_MAX;
 use vigil_model::{ClassSet, EventId};
 use vigil_query::{Permission, Pipe, Query};
 

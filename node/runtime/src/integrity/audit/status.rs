@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use vigil_backend::{DamageStatus, VerifyStatus, WalkStatus};
 use vigil_crdt::audit::{AuditPosition, Damage, Part, Report};
-use vigil_model::limits::AUDIT_DAMAGES_MAX;
+use vigil_crdt::limits::AUDIT_DAMAGES_MAX;
 use vigil_model::{LogId, Timestamp};
 
 use super::verify::Verification;

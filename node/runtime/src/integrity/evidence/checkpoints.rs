@@ -10,7 +10,6 @@ use tokio::sync::oneshot;
 use vigil_backend::ClusterFailure;
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{LogPrefix, Op, RecordPosition};
-use vigil_model::limits::CHECKPOINT_LOGS_MAX;
 use vigil_model::{Class, NodeId, RecordBuilder, Records, Timestamp, Value};
 use vigil_node::{Submission, SubmissionId};
 
@@ -20,6 +19,7 @@ use super::schedule::{grown, is_due, summary};
 use super::summary::Unwitnessed;
 use crate::backend::blocking;
 use crate::engine::message::{CoreMessage, send_to_core};
+use crate::limits::CHECKPOINT_LOGS_MAX;
 use crate::os::clock;
 
 /// How often to check for a due checkpoint and for new checkpoints of other nodes.

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 
 use vigil_crdt::control::{Checkpoint, Control, RecordPosition};
 use vigil_crdt::{LogStore, body};
-use vigil_model::limits::PROOF_WITNESSES_MAX;
 use vigil_model::{BlockRef, Class, EventId};
+use vigil_verify::limits::PROOF_WITNESSES_MAX;
 use vigil_verify::{Bundle, Proved, Vouchers};
 
 use super::EvidenceTracker;

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use vigil_crdt::subtrees::Subtrees;
 use vigil_crdt::{LogStore, merkle};
-use vigil_model::limits::PROOF_LOGS_MAX;
 use vigil_model::{BlockRef, Hash, LogId};
+
+use crate::limits::PROOF_LOGS_MAX;
 
 /// LRU cache of subtrees by log.
 #[derive(Default)]

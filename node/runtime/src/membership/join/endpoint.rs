@@ -10,7 +10,6 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use vigil_backend::{ClusterFailure, FailureKind, InviteRequest, JoinOffer, JoinOfferRequest, fail};
 use vigil_crdt::control::{Adopted, MemberState, Op, Profile};
-use vigil_model::limits::{JOIN_CLOCK_OFF_MAX_MS, JOIN_PENDING_MAX};
 use vigil_model::ticket::{self, JoinContext, JoinSide};
 use vigil_model::{Hash, NodeId, Timestamp};
 
@@ -18,6 +17,7 @@ use super::invites::{Invites, shown_id};
 use super::messages::{Answer, Hello, Refused, Request, VERSION, WrittenLog, decode, encode};
 use super::shared_secret::{Offer, SharedSecret};
 use super::words;
+use crate::limits::{JOIN_CLOCK_OFF_MAX_MS, JOIN_PENDING_MAX};
 use crate::membership::changes::Admin;
 use crate::membership::home_cluster::Home;
 use crate::membership::identity::{Identity, random};

@@ -14,13 +14,13 @@ use vigil_backend::{ClusterFailure, FailureKind, JoinStatus, fail};
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Adopted, Control};
 use vigil_gossip_libp2p::{DialFailure, Transport};
-use vigil_model::limits::JOIN_PENDING_MAX;
 use vigil_model::ticket::{self, JoinContext, JoinSide, Ticket, TicketError};
 use vigil_model::{ClusterId, Hash, NodeId};
 
 use super::messages::{Answer, Hello, Request, VERSION, WrittenLog, decode, encode};
 use super::{pass, words};
 use crate::engine::message::{CoreMessage, send_to_core};
+use crate::limits::JOIN_PENDING_MAX;
 use crate::membership::home_cluster::{Contact, Home};
 use crate::membership::identity::{Identity, random};
 use crate::membership::members::Members;

@@ -21,11 +21,11 @@ use vigil_model::{ClusterId, Hash, LogId, NodeId};
 /// Version of the join protocol.
 pub(super) const VERSION: u16 = 1;
 /// Maximum size of a message in bytes.
-pub(super) const MESSAGE_BYTES_MAX: usize = vigil_model::limits::JOIN_REQUEST_BYTES_MAX;
+pub(super) const MESSAGE_BYTES_MAX: usize = vigil_gossip_libp2p::limits::JOIN_REQUEST_BYTES_MAX;
 /// Maximum encoded size of one log entry in a message.
 const WRITTEN_LOG_BYTES_MAX: usize = 48 + 10 + 32 + 32;
 const _: () = assert!(
-    vigil_model::limits::JOIN_PENDING_MAX * WRITTEN_LOG_BYTES_MAX + 1_024 <= MESSAGE_BYTES_MAX,
+    crate::limits::JOIN_PENDING_MAX * WRITTEN_LOG_BYTES_MAX + 1_024 <= MESSAGE_BYTES_MAX,
     "all logs that may be brought along fit one message"
 );
 

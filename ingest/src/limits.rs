@@ -1,6 +1,22 @@
-//! Limits of the inputs: formats, stages, sources, sockets and files.
+//! Limits of formats, protocols, stages and sources.
 
-use super::{KEYED_BYTES_MAX, NESTING_MAX};
+use vigil_model::limits::{NESTING_MAX, RECORD_BYTES_MAX};
+
+/// Bytes of one request body with an idempotency key, which is buffered completely.
+pub const KEYED_REQUEST_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// Bytes of one input line or protocol event; longer lines are truncated. Kubernetes audit events contain a request and
+/// a response of up to 1.5 MiB each.
+pub const LINE_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Bytes of an identifier or parameter name in syslog structured data; with longer ones, the data is treated as text.
+pub const SYSLOG_NAME_BYTES_MAX: usize = 128;
+/// Total bytes of buffered bodies with an idempotency key; beyond this, requests are refused as busy.
+pub const KEYED_BYTES_MAX: usize = 128 * 1024 * 1024;
+/// Submissions of one request that wait for the disk at once; beyond this, the socket is not read.
+pub const REQUEST_SUBMISSIONS_MAX: usize = 8;
+/// Base-2 logarithm of the window that a zstd body may require: 8 MiB, as RFC 9659 specifies for HTTP.
+pub const ZSTD_WINDOW_LOG_MAX: u32 = 23;
+/// Rejected lines listed individually in a response; the rest are only counted.
+pub const REJECTS_NAMED_MAX: usize = 100;
 
 /// Bytes of lines or line fragments that are joined into one event; the excess starts the next event.
 pub const JOINED_BYTES_MAX: usize = 192 * 1024;
@@ -70,10 +86,6 @@ pub const SOURCES_MAX: usize = 256;
 pub const SOURCE_CONNECTIONS_USUAL: usize = 256;
 /// Highest configurable limit of concurrent connections per source.
 pub const SOURCE_CONNECTIONS_MAX: usize = 4_096;
-/// Cached host names of addresses.
-pub const NAMES_KEPT_MAX: usize = 64 * 1024;
-/// Addresses queued for a name lookup; beyond this, an event gets no name.
-pub const NAME_LOOKUPS_QUEUED_MAX: usize = 256;
 /// Bytes of the sample of an unparsable line that `status` shows.
 pub const SAMPLE_BYTES_MAX: usize = 256;
 /// Lines at the start of a body that are used for format detection.
@@ -89,47 +101,23 @@ pub const EVTX_DEPTH_MAX: usize = 16;
 pub const WHOLE_BODY_BYTES_MAX: usize = 100 * 1024 * 1024;
 /// Bytes of a HEC body, whose events are held in addition to the body. Its clients send a few megabytes at most.
 pub const HEC_BODY_BYTES_MAX: usize = 64 * 1024 * 1024;
-const _: () = assert!(
-    WHOLE_BODY_BYTES_MAX <= KEYED_BYTES_MAX && HEC_BODY_BYTES_MAX <= KEYED_BYTES_MAX,
-    "a body that is allowed finds room on an idle node"
-);
 /// Actions in one Elasticsearch `_bulk` body; each gets its own result.
 pub const BULK_ITEMS_MAX: usize = 100_000;
-/// Field names that a request may list for all of its events: to omit, to read the time from, or to add.
-pub const REQUEST_FIELD_NAMES_MAX: usize = 64;
-/// Patterns in `filter_path`, which selects parts of a response; with more, the whole response is returned.
-pub const FILTER_PATHS_MAX: usize = 32;
-/// Queued datagrams per socket; further ones are dropped and counted.
-pub const DATAGRAMS_WAITING_MAX: usize = 16 * 1024;
-/// Bytes of queued datagrams per socket.
-pub const DATAGRAMS_WAITING_BYTES_MAX: usize = 32 * 1024 * 1024;
-/// Kernel receive buffer size requested for a datagram socket.
-pub const SOCKET_BUFFER_BYTES: usize = 8 * 1024 * 1024;
 /// Bytes of one message of the forward protocol, as sent and again after decompression.
 pub const FORWARD_MESSAGE_BYTES_MAX: usize = WHOLE_BODY_BYTES_MAX;
 /// Nesting depth of a MessagePack value, allowing for an event in a list in a message.
 pub const MSGPACK_DEPTH_MAX: usize = NESTING_MAX + 8;
-/// Idle timeout of a source's connection, in seconds.
-pub const SOURCE_SILENT_SECONDS: u64 = 3_600;
-/// Handshake timeout of a connection, in seconds.
-pub const HANDSHAKE_SECONDS: u64 = 15;
-/// Milliseconds for which a connection's events are batched before they are submitted.
-pub const GATHER_MILLISECONDS: u64 = 100;
-/// Milliseconds of silence after which lines that wait for a continuation become an event.
-pub const CONTINUATION_MILLISECONDS: u64 = 1_000;
 /// Seconds that a partial container line waits for its next part before it becomes an event.
 pub const PART_SECONDS: u64 = 10;
-/// Files that one source reads at once; further ones wait until others have been idle for a while.
-pub const FILES_OPEN_MAX: usize = 1_024;
-/// Files per source whose position is stored, including deleted ones; those deleted longest ago are evicted.
-pub const FILES_KNOWN_MAX: usize = 8 * 1024;
-/// Kubernetes pods per source whose labels are cached: more than can have a file open.
-pub const PODS_KEPT_MAX: usize = 2 * FILES_OPEN_MAX;
-/// Labels of a pod that are added to its events.
-pub const POD_LABELS_MAX: usize = 64;
-/// Bytes of a file that are read at once.
-pub const FILE_CHUNK_BYTES: usize = 256 * 1024;
 /// Bytes of one request's events that are buffered until the last one is read: HEC, Loki push.
 pub const WHOLE_BATCH_BYTES_MAX: usize = KEYED_BYTES_MAX;
-/// Bytes of a HEC acknowledgement request.
-pub const HEC_ACKS_BYTES_MAX: usize = 1024 * 1024;
+
+const _: () =
+    assert!(RECORD_BYTES_MAX <= LINE_BYTES_MAX, "a line longer than a record can be read, and its longest values cut");
+const _: () = assert!(JOINED_BYTES_MAX + 32 * 1024 <= RECORD_BYTES_MAX, "lines put together make a record");
+const _: () = assert!(JOURNAL_FIELD_BYTES_MAX + 32 * 1024 <= RECORD_BYTES_MAX, "a field of the journal fits a record");
+const _: () = assert!(KEYED_REQUEST_BYTES_MAX <= KEYED_BYTES_MAX, "one keyed request alone is never refused as busy");
+const _: () = assert!(
+    WHOLE_BODY_BYTES_MAX <= KEYED_BYTES_MAX && HEC_BODY_BYTES_MAX <= KEYED_BYTES_MAX,
+    "a body that is allowed finds room on an idle node"
+);

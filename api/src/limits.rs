@@ -1,0 +1,68 @@
+//! Limits of HTTP connections, requests and responses.
+
+use vigil_index::limits::ANSWER_ROWS_MAX;
+
+/// Bytes of one request body, as sent and again after decompression.
+pub const REQUEST_BYTES_MAX: usize = 1024 * 1024 * 1024;
+/// Visible characters of an idempotency key.
+pub const IDEMPOTENCY_KEY_BYTES_MAX: usize = 255;
+/// Concurrent ingest requests; further ones are refused as busy.
+pub const INGEST_REQUESTS_MAX: usize = 256;
+/// Default limit of open connections; beyond it, the longest idle one is closed for a new one.
+pub const CONNECTIONS_USUAL: usize = 1_024;
+/// Highest configurable limit of open connections.
+pub const CONNECTIONS_MAX: usize = 65_536;
+/// Connections that are being refused at once; further ones are closed without a response.
+pub const CONNECTIONS_REFUSED_MAX: usize = 256;
+/// Bytes of buffered responses that clients have not read yet; beyond this, large responses are refused as busy.
+pub const ANSWERS_UNREAD_BYTES_MAX: usize = 512 * 1024 * 1024;
+/// Live tails open at once; each evaluates every event that comes in.
+pub const TAILS_MAX: usize = 64;
+/// Rate-limit keys (tokens, addresses) tracked at once; beyond this, the least active are evicted.
+pub const RATE_KEYS_MAX: usize = 4_096;
+/// Bytes of a request about members or tokens: a few names and a filter.
+pub const CLUSTER_REQUEST_BYTES_MAX: usize = 16 * 1024;
+/// Seconds that a request may wait for other nodes, for copies of events or until in sync.
+pub const WAIT_SECONDS_MAX: u64 = 600;
+/// Bytes drained from a body that is refused early, so that the client sees the response.
+pub const DRAIN_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// Streams of one HTTP/2 connection at once; further requests on it wait.
+pub const HTTP2_STREAMS_MAX: u32 = 128;
+/// Unread body bytes across all streams of one HTTP/2 connection.
+pub const HTTP2_CONNECTION_BYTES_MAX: u32 = 1024 * 1024;
+/// Unread body bytes of one HTTP/2 stream.
+pub const HTTP2_STREAM_BYTES_MAX: u32 = 256 * 1024;
+/// Bytes of the headers of one HTTP/2 request.
+pub const HTTP2_HEADERS_BYTES_MAX: u32 = 64 * 1024;
+
+/// Lines in one response to a Loki client.
+pub const LOKI_ENTRIES_MAX: usize = 5_000;
+/// Fields detected in lines for a Loki client.
+pub const LOKI_FIELDS_MAX: usize = 5_000;
+/// Patterns returned to a Loki client.
+pub const LOKI_PATTERNS_MAX: usize = 500;
+/// Filters that a request adds to its query.
+pub const EXTRA_FILTERS_MAX: usize = 64;
+/// Fields by which a histogram is split.
+pub const HISTOGRAM_FIELDS_MAX: usize = 16;
+/// Buckets of one series of a histogram that has a bucket for each step of its range.
+pub const HISTOGRAM_BUCKETS_MAX: usize = 11_000;
+/// Bytes of bodies that a resumed tail reads at once while catching up.
+pub const TAIL_CATCH_UP_BYTES: usize = 1024 * 1024;
+
+/// Bytes of an erasure request that lists event ids, about 130,000 of them.
+pub const ERASURE_REQUEST_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// Ids shown as a sample of the matching events.
+pub const ERASURE_SAMPLES_MAX: usize = 10;
+
+/// Bytes of one imported archive.
+pub const ARCHIVE_BYTES_MAX: usize = 1 << 40;
+
+/// Field names that a request may list for all of its events: to omit, to read the time from, or to add.
+pub const REQUEST_FIELD_NAMES_MAX: usize = 64;
+/// Patterns in `filter_path`, which selects parts of a response; with more, the whole response is returned.
+pub const FILTER_PATHS_MAX: usize = 32;
+/// Bytes of a HEC acknowledgement request.
+pub const HEC_ACKS_BYTES_MAX: usize = 1024 * 1024;
+
+const _: () = assert!(LOKI_ENTRIES_MAX <= ANSWER_ROWS_MAX, "the lines of an answer are one page");

@@ -1,0 +1,44 @@
+//! Limits of incidents, silences and notifications.
+
+/// Days for which an incident and its actions stay in memory after their last activity. They remain in the logs.
+pub const INCIDENT_DAYS_MAX: i64 = 30;
+/// Incidents in memory; beyond this, those with the oldest evidence are evicted.
+pub const INCIDENTS_MAX: usize = 10_000;
+/// Actions in memory; beyond this, the oldest are evicted.
+pub const ACTIONS_MAX: usize = 100_000;
+/// Days from the creation of a silence to its end.
+pub const SILENCE_DAYS_MAX: i64 = 366;
+/// Silences in memory; beyond this, the oldest are evicted and stop muting.
+pub const SILENCES_MAX: usize = 10_000;
+/// Tests in one silence, route or inhibition.
+pub const LABEL_TESTS_MAX: usize = 32;
+/// Bytes of one label test.
+pub const LABEL_TEST_BYTES_MAX: usize = 1_024;
+/// Bytes of a note, a reason or a comment on an incident or a silence.
+pub const ACTION_NOTE_BYTES_MAX: usize = 4_096;
+/// Bytes of a name in an action: a person, a receiver.
+pub const ACTION_NAME_BYTES_MAX: usize = 256;
+
+/// Incidents in one notification; the rest follow in the next.
+pub const NOTICE_INCIDENTS_MAX: usize = 1_000;
+/// Receivers, and routes, in the settings.
+pub const ROUTES_MAX: usize = 1_000;
+/// Channels of one receiver.
+pub const RECEIVER_CHANNELS_MAX: usize = 16;
+/// Characters of a notification's title.
+pub const NOTICE_TITLE_CHARACTERS_MAX: usize = 250;
+/// Characters of a notification's text; most channels allow fewer.
+pub const NOTICE_TEXT_CHARACTERS_MAX: usize = 10_000;
+/// Characters of a rule's description in the default notification text.
+pub const NOTICE_DESCRIPTION_CHARACTERS_MAX: usize = 1_200;
+/// Characters of a label in the default notification text.
+pub const NOTICE_LABEL_SHOWN_CHARACTERS_MAX: usize = 200;
+/// Characters of all labels in the default notification text.
+pub const NOTICE_LABELS_SHOWN_CHARACTERS_MAX: usize = 1_000;
+/// Characters of a label in machine-readable notifications.
+pub const NOTICE_LABEL_CHARACTERS_MAX: usize = 1_000;
+/// Labels, incidents and events that a notification lists; all are counted.
+pub const NOTICE_ITEMS_MAX: usize = 100;
+
+/// Evaluation steps of a template; each step also covers 64 bytes of output.
+pub const TEMPLATE_FUEL: u64 = 20_000;
