@@ -30,6 +30,7 @@ mod subqueries;
 
 pub mod logql;
 pub mod logsql;
+pub mod series;
 pub mod stream;
 pub mod template;
 pub mod words;

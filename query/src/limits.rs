@@ -6,14 +6,14 @@ pub const QUERY_BYTES_MAX: usize = 64 * 1024;
 pub const QUERY_DEPTH_MAX: usize = 64;
 /// Functions, operators and stages of one LogQL query.
 pub const LOGQL_PARTS_MAX: usize = 512;
-/// Steps of one LogQL range query, the same limit as in Prometheus and Grafana.
-pub const LOGQL_STEPS_MAX: usize = 11_000;
-/// Series in a LogQL result or intermediate result.
-pub const LOGQL_SERIES_MAX: usize = 20_000;
-/// Samples of all series of one part of a LogQL query.
-pub const LOGQL_SAMPLES_MAX: usize = 2_000_000;
+/// Steps of one range query, the same limit as in Prometheus and Grafana.
+pub const STEPS_MAX: usize = 11_000;
+/// Series in the result of a metric query, or in an intermediate result.
+pub const SERIES_MAX: usize = 20_000;
+/// Samples of all series of one such result.
+pub const SAMPLES_MAX: usize = 2_000_000;
 /// Time buckets from which the overlapping windows of a LogQL query are assembled.
-pub const LOGQL_BUCKETS_MAX: i64 = 4 * LOGQL_STEPS_MAX as i64;
+pub const LOGQL_BUCKETS_MAX: i64 = 4 * STEPS_MAX as i64;
 /// Windows that one event of a LogQL query may be in: range divided by step.
 pub const LOGQL_WINDOWS_MAX: u64 = 1_000;
 /// Bytes that a compiled regular expression of a query may take.

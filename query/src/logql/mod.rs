@@ -14,14 +14,14 @@ mod template;
 mod translate;
 
 pub use ast::{
-    Address, Assignment, Binary, BinaryOperator, Cardinality, Conversion, Expression, Grouping, LabelFilter,
-    LabelFormat, LabelMatcher, LabelReplace, LineFilter, LineOperator, LogQuery, LogRange, Matching, Metric, Needle,
-    NumberOperator, PathPart, PatternPart, Pick, Quantity, RangeAggregation, RangeFunction, Span, Stage, StageKind,
-    Template, TextTest, Unwrap, VectorAggregation, VectorFunction, Whole,
+    Address, Assignment, Binary, Conversion, Expression, LabelFilter, LabelFormat, LabelMatcher, LabelReplace,
+    LineFilter, LineOperator, LogQuery, LogRange, Metric, Needle, NumberOperator, PathPart, PatternPart, Pick,
+    Quantity, RangeAggregation, RangeFunction, Span, Stage, StageKind, Template, TextTest, Unwrap, VectorAggregation,
+    VectorFunction, Whole,
 };
-pub use metric::{Gather, Leaf, Matrix, MetricError, MetricPlan, Series, Steps, evaluate, evaluate_until, plan};
+pub use metric::{Gather, Leaf, MetricError, MetricPlan, evaluate, evaluate_until, plan};
 pub use parse::{duration, parse};
-pub use pipeline::{Detected, ERROR, ERROR_DETAILS, EXTRACTED, Event, LabelSet, LogLine, Pipeline, detect};
+pub use pipeline::{Detected, ERROR, ERROR_DETAILS, EXTRACTED, Event, LogLine, Pipeline, detect};
 pub(crate) use translate::LEVELS;
 pub use translate::{
     DETECTED_LEVEL, Labels, LogPlan, Lookup, SERVICE_NAME, UNKNOWN_SERVICE, label_of, level_of, level_spellings,

@@ -139,6 +139,6 @@ pub(super) fn read(text: &str) -> Result<Expression, Failure> {
 }
 
 /// Converts the error of a metric query.
-pub(super) fn metric_failure(error: MetricError) -> Failure {
-    Failure::Query(error.to_string())
+pub(super) fn metric_failure(error: impl Into<MetricError>) -> Failure {
+    Failure::Query(error.into().to_string())
 }

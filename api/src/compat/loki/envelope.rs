@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use serde_json::Number;
-pub(super) use vigil_query::logql::LabelSet;
+pub(super) use vigil_query::series::LabelSet;
 
 use crate::http::reply;
 

@@ -4,7 +4,8 @@ use axum::response::Response;
 use vigil_index::{Reservation, Row, Supervisor};
 use vigil_model::Timestamp;
 use vigil_query::TimeRange;
-use vigil_query::logql::{self, Gather, Matrix, Metric, Steps};
+use vigil_query::logql::{self, Gather, Metric};
+use vigil_query::series::{Matrix, Steps};
 
 use super::args::{Args, metric_failure};
 use super::cells::Cells;

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::response::Response;
-use vigil_query::logql::{Expression, Matrix, Steps};
+use vigil_query::logql::Expression;
+use vigil_query::series::{Matrix, Steps};
 
 use super::args::Args;
 use super::envelope::{Sample, number, result};

@@ -8,7 +8,8 @@ use axum::extract::{Request, State};
 use axum::response::Response;
 use vigil_index::Supervisor;
 use vigil_query::TimeRange;
-use vigil_query::logql::{Expression, Matrix, Metric, Steps};
+use vigil_query::logql::{Expression, Metric};
+use vigil_query::series::{Matrix, Steps};
 
 use super::args::{Args, Selection, metric_failure};
 use super::envelope::{CATEGORIZED, Series, flagged, number, result};

@@ -1,6 +1,7 @@
 //! The syntax tree of metric queries.
 
 use super::{LabelFilter, LogQuery, Span, Whole};
+use crate::series::{BinaryOperator, Grouping, Matching};
 
 /// An expression that returns numbers.
 #[derive(Clone, Debug, PartialEq)]
@@ -105,14 +106,6 @@ pub enum Conversion {
     DurationSeconds,
 }
 
-/// A `by` or `without` clause.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Grouping {
-    /// Whether to group by all labels except these.
-    pub without: bool,
-    pub labels: Vec<String>,
-}
-
 /// A function of series.
 #[derive(Clone, Debug, PartialEq)]
 pub struct VectorAggregation {
@@ -164,62 +157,6 @@ pub struct Binary {
     /// Vector matching rules, if specified.
     pub matching: Option<Matching>,
     pub right: Metric,
-}
-
-/// A binary operator, listed from lowest to highest precedence.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BinaryOperator {
-    /// `or`
-    Or,
-    /// `and`
-    And,
-    /// `unless`
-    Unless,
-    /// `==`
-    Equal,
-    /// `!=`
-    NotEqual,
-    /// `>`
-    Greater,
-    /// `>=`
-    GreaterOrEqual,
-    /// `<`
-    Less,
-    /// `<=`
-    LessOrEqual,
-    /// `+`
-    Add,
-    /// `-`
-    Subtract,
-    /// `*`
-    Multiply,
-    /// `/`
-    Divide,
-    /// `%`
-    Remainder,
-    /// `^`
-    Power,
-}
-
-/// Vector matching: how series of the two sides are paired.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Matching {
-    /// True for `on`, false for `ignoring`.
-    pub on: bool,
-    pub labels: Vec<String>,
-    /// Which side may have several series per match.
-    pub cardinality: Cardinality,
-}
-
-/// Which side may have several series for one series of the other side.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Cardinality {
-    /// One-to-one matching.
-    One,
-    /// `group_left (labels)`: many-to-one. These labels are copied from the right side.
-    Left(Vec<String>),
-    /// `group_right (labels)`
-    Right(Vec<String>),
 }
 
 /// Arguments of `label_replace`, which derives one label from another.
@@ -290,62 +227,5 @@ impl VectorFunction {
     /// Whether it takes a number of series.
     pub fn counts(self) -> bool {
         matches!(self, VectorFunction::Topk | VectorFunction::Bottomk | VectorFunction::ApproxTopk)
-    }
-}
-
-impl BinaryOperator {
-    /// All operators with their symbols. Longer symbols come before their prefixes.
-    pub const ALL: [(&'static str, BinaryOperator); 15] = [
-        ("or", BinaryOperator::Or),
-        ("and", BinaryOperator::And),
-        ("unless", BinaryOperator::Unless),
-        ("==", BinaryOperator::Equal),
-        ("!=", BinaryOperator::NotEqual),
-        (">=", BinaryOperator::GreaterOrEqual),
-        (">", BinaryOperator::Greater),
-        ("<=", BinaryOperator::LessOrEqual),
-        ("<", BinaryOperator::Less),
-        ("+", BinaryOperator::Add),
-        ("-", BinaryOperator::Subtract),
-        ("*", BinaryOperator::Multiply),
-        ("/", BinaryOperator::Divide),
-        ("%", BinaryOperator::Remainder),
-        ("^", BinaryOperator::Power),
-    ];
-
-    /// Returns the operator's symbol.
-    pub fn sign(self) -> &'static str {
-        let known = BinaryOperator::ALL.iter().find(|(_, operator)| *operator == self);
-        known.expect("every operator is in the list").0
-    }
-
-    /// Returns the precedence. Higher values bind more tightly.
-    pub fn precedence(self) -> u8 {
-        match self {
-            BinaryOperator::Or => 1,
-            BinaryOperator::And | BinaryOperator::Unless => 2,
-            operator if operator.is_comparison() => 3,
-            BinaryOperator::Add | BinaryOperator::Subtract => 4,
-            BinaryOperator::Power => 6,
-            _ => 5,
-        }
-    }
-
-    /// Whether this is a comparison operator.
-    pub fn is_comparison(self) -> bool {
-        matches!(
-            self,
-            BinaryOperator::Equal
-                | BinaryOperator::NotEqual
-                | BinaryOperator::Greater
-                | BinaryOperator::GreaterOrEqual
-                | BinaryOperator::Less
-                | BinaryOperator::LessOrEqual
-        )
-    }
-
-    /// Whether it combines sets of series.
-    pub fn is_set(self) -> bool {
-        matches!(self, BinaryOperator::Or | BinaryOperator::And | BinaryOperator::Unless)
     }
 }

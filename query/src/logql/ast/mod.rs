@@ -9,8 +9,8 @@ pub(super) mod template;
 pub use label::{LabelFilter, LabelMatcher, NumberOperator, Quantity, TextTest, Whole};
 pub use line::{Address, LineFilter, LineOperator, Needle};
 pub use metric::{
-    Binary, BinaryOperator, Cardinality, Conversion, Grouping, LabelReplace, LogRange, Matching, Metric,
-    RangeAggregation, RangeFunction, Unwrap, VectorAggregation, VectorFunction,
+    Binary, Conversion, LabelReplace, LogRange, Metric, RangeAggregation, RangeFunction, Unwrap, VectorAggregation,
+    VectorFunction,
 };
 pub use stage::{Assignment, LabelFormat, PathPart, PatternPart, Pick, Span, Stage, StageKind};
 pub use template::Template;

@@ -1,9 +1,9 @@
 //! Evaluates a metric query from the series of its leaves.
 
 use super::plan::Node;
-use super::series::{DenseSeries, LabelSet, Part, within_limits};
-use super::{Matrix, MetricError, MetricPlan, Series, Steps};
-use super::{aggregate, binary, replace};
+use super::{MetricError, MetricPlan};
+use crate::logql::ast::VectorFunction;
+use crate::series::{self, DenseSeries, Direction, Grouping, Matrix, Operand, Reduction, Series, Steps};
 
 type Stop<'a> = &'a dyn Fn() -> bool;
 
@@ -16,58 +16,74 @@ pub fn evaluate(plan: &MetricPlan, leaves: &[Vec<Series>]) -> Result<Matrix, Met
 /// Like [`evaluate`], but fails once `stop` returns true. It is polled before and after every function and operator.
 pub fn evaluate_until(plan: &MetricPlan, leaves: &[Vec<Series>], stop: Stop<'_>) -> Result<Matrix, MetricError> {
     assert_eq!(leaves.len(), plan.leaves.len(), "every leaf has its series");
-    let part = part(&plan.root, leaves, &plan.steps, stop)?;
-    Ok(part.matrix(&plan.steps))
+    let evaluation = Evaluation { leaves, steps: &plan.steps, stop };
+    Ok(evaluation.operand(&plan.root)?.into_matrix(&plan.steps))
 }
 
-fn part(node: &Node, leaves: &[Vec<Series>], steps: &Steps, stop: Stop<'_>) -> Result<Part, MetricError> {
-    if stop() {
-        return Err(MetricError::Stopped);
-    }
-    let part = computed(node, leaves, steps, stop)?;
-    if stop() { Err(MetricError::Stopped) } else { Ok(part) }
+struct Evaluation<'a> {
+    leaves: &'a [Vec<Series>],
+    steps: &'a Steps,
+    stop: Stop<'a>,
 }
 
-fn computed(node: &Node, leaves: &[Vec<Series>], steps: &Steps, stop: Stop<'_>) -> Result<Part, MetricError> {
-    match node {
-        Node::Literal(number) => Ok(Part::Scalar(vec![*number; steps.count()])),
-        Node::Constant(number) => {
-            let values = vec![Some(*number); steps.count()];
-            Ok(Part::Vector(vec![DenseSeries { labels: LabelSet::new(), values }]))
-        }
-        Node::Leaf(n) => {
-            within_limits(leaves[*n].len(), steps)?;
-            Ok(Part::Vector(leaves[*n].iter().map(|series| DenseSeries::of(series, steps)).collect()))
-        }
-        Node::Absent(n, labels) => Ok(Part::Vector(vec![absent(&leaves[*n], labels, steps)])),
-        Node::Aggregate { function, count, grouping, inner } => {
-            let lines = lines(part(inner, leaves, steps, stop)?, function.name())?;
-            Ok(Part::Vector(aggregate::run(*function, *count, grouping.as_ref(), lines, steps)))
-        }
-        Node::Replace { inner, to, replacement, from, regex } => {
-            let lines = lines(part(inner, leaves, steps, stop)?, "label_replace")?;
-            replace::run(lines, to, replacement, from, regex).map(Part::Vector)
-        }
-        Node::Binary { left, operator, bool_modifier, matching, right } => {
-            let (left, right) = (part(left, leaves, steps, stop)?, part(right, leaves, steps, stop)?);
-            binary::run(left, right, *operator, *bool_modifier, matching.as_ref(), steps)
-        }
+impl Evaluation<'_> {
+    fn operand(&self, node: &Node) -> Result<Operand, MetricError> {
+        self.check_stop()?;
+        let operand = self.compute(node)?;
+        self.check_stop()?;
+        Ok(operand)
+    }
+
+    fn check_stop(&self) -> Result<(), MetricError> {
+        if (self.stop)() { Err(MetricError::Stopped) } else { Ok(()) }
+    }
+
+    fn compute(&self, node: &Node) -> Result<Operand, MetricError> {
+        let steps = self.steps;
+        Ok(match node {
+            Node::Literal(number) => Operand::number(*number, steps),
+            Node::Constant(number) => Operand::constant_series(*number, steps),
+            Node::Leaf(leaf) => Operand::from_series(&self.leaves[*leaf], steps)?,
+            Node::Absent(leaf, labels) => {
+                Operand::Vector(vec![series::absent(&self.leaves[*leaf], labels.clone(), steps)])
+            }
+            Node::Aggregate { function, count, grouping, inner } => {
+                let vector = self.operand(inner)?.into_vector(function.name())?;
+                Operand::Vector(aggregate(vector, *function, *count, grouping.as_ref(), steps))
+            }
+            Node::Replace { inner, to, replacement, from, regex } => {
+                let vector = self.operand(inner)?.into_vector("label_replace")?;
+                Operand::Vector(series::replace_label(vector, to, replacement, from, regex.pattern().regex())?)
+            }
+            Node::Binary { left, operation, right } => {
+                operation.apply(self.operand(left)?, self.operand(right)?, steps)?
+            }
+        })
     }
 }
 
-fn lines(part: Part, function: &'static str) -> Result<Vec<DenseSeries>, MetricError> {
-    match part {
-        Part::Vector(lines) => Ok(lines),
-        Part::Scalar(_) => Err(MetricError::Number { function }),
-    }
-}
-
-fn absent(series: &[Series], labels: &[(String, String)], steps: &Steps) -> DenseSeries {
-    let mut values = vec![Some(1.0); steps.count()];
-    for (time, _) in series.iter().flat_map(|series| &series.samples).filter(|(_, value)| *value > 0.0) {
-        if let Some(n) = steps.index(*time) {
-            values[n] = None;
+/// Applies a vector function. `count` is the number of series that `topk` and similar functions keep.
+fn aggregate(
+    vector: Vec<DenseSeries>,
+    function: VectorFunction,
+    count: u64,
+    grouping: Option<&Grouping>,
+    steps: &Steps,
+) -> Vec<DenseSeries> {
+    let reduce = |reduction| series::reduce(&vector, reduction, grouping, steps);
+    match function {
+        VectorFunction::Sum => reduce(Reduction::Sum),
+        VectorFunction::Avg => reduce(Reduction::Avg),
+        VectorFunction::Min => reduce(Reduction::Min),
+        VectorFunction::Max => reduce(Reduction::Max),
+        VectorFunction::Count => reduce(Reduction::Count),
+        VectorFunction::Stddev => reduce(Reduction::Stddev),
+        VectorFunction::Stdvar => reduce(Reduction::Stdvar),
+        VectorFunction::Topk | VectorFunction::ApproxTopk => {
+            series::select(vector, count, Direction::Descending, grouping, steps)
         }
+        VectorFunction::Bottomk => series::select(vector, count, Direction::Ascending, grouping, steps),
+        VectorFunction::Sort => series::sort(vector, Direction::Ascending),
+        VectorFunction::SortDesc => series::sort(vector, Direction::Descending),
     }
-    DenseSeries { labels: labels.iter().cloned().collect(), values }
 }

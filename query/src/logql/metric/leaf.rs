@@ -3,10 +3,11 @@
 use vigil_model::roles;
 
 use super::window::{Cut, times};
-use super::{Gather, MetricError, Steps};
+use super::{Gather, MetricError};
 use crate::logql::ast::{LabelFormat, RangeAggregation, RangeFunction, StageKind};
 use crate::logql::pipeline::{Output, Pipeline, SERIES, Sample, Series, VALUE, stage_reads};
 use crate::logql::translate::{Labels, Lookup, SERVICE_NAME, label_of, split};
+use crate::series::{Fold, Steps};
 use crate::stream::{STREAM_FIELDS, not_pushed};
 use crate::{Field, FieldTest, Filter, Function, GroupKey, Pipe, Query, Stat, StatFunction, Stats};
 
@@ -47,6 +48,19 @@ pub(super) enum Merge {
     Latest,
     /// The increase of a counter. Every event is a row.
     Counter,
+}
+
+impl Merge {
+    pub(super) fn fold(self) -> Fold {
+        match self {
+            Merge::Sum | Merge::Lines => Fold::Sum,
+            Merge::Min => Fold::Min,
+            Merge::Max => Fold::Max,
+            Merge::Earliest => Fold::Earliest,
+            Merge::Only | Merge::Latest => Fold::Latest,
+            Merge::Counter => Fold::Increase,
+        }
+    }
 }
 
 /// Parameters shared by the leaves of one query.
@@ -204,7 +218,7 @@ fn stat(range: &RangeAggregation, value: Option<&str>) -> Stat {
         RangeFunction::First => Function::First,
         RangeFunction::Last | RangeFunction::RateCounter => Function::Last,
     };
-    let fields = value.filter(|_| function != Function::Count).map(str::to_owned);
+    let fields = if function == Function::Count { None } else { value.map(str::to_owned) };
     let function = StatFunction { share: range.share, ..StatFunction::of(function, fields) };
     Stat { function, only_if: None, name: VALUE.to_owned() }
 }

@@ -1,18 +1,12 @@
-//! Evaluates metric queries: leaves that run on the index, and a tree of functions over their series.
+//! Evaluates metric queries: leaves that run on the index, and a tree of [`crate::series`] operations on their results.
 //!
 //! Each leaf is a separate `stats` query by time and labels, so two leaves over the same lines read them twice.
 
-mod aggregate;
-mod binary;
 mod error;
 mod evaluate;
 mod gather;
 mod leaf;
-mod matched;
 mod plan;
-mod replace;
-mod series;
-mod steps;
 mod window;
 
 pub use error::MetricError;
@@ -20,5 +14,3 @@ pub use evaluate::{evaluate, evaluate_until};
 pub use gather::Gather;
 pub use leaf::Leaf;
 pub use plan::{MetricPlan, plan};
-pub use series::{Matrix, Series};
-pub use steps::Steps;

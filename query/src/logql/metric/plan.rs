@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::leaf::Context;
-use super::{Leaf, MetricError, Steps};
+use super::{Leaf, MetricError};
 use crate::logql::ast::{
-    Binary, BinaryOperator, Cardinality, Grouping, LabelReplace, Matching, Metric, RangeAggregation, RangeFunction,
-    StageKind, TextTest, VectorAggregation, VectorFunction, Whole,
+    Binary, LabelReplace, Metric, RangeAggregation, RangeFunction, StageKind, TextTest, VectorAggregation,
+    VectorFunction, Whole,
 };
 use crate::logql::pipeline::Series;
 use crate::logql::translate::Labels;
+use crate::series::{Cardinality, Grouping, LabelSet, Operation, Steps};
 
 /// A metric query, ready to run.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,7 +28,7 @@ pub(super) enum Node {
     /// The series of a leaf.
     Leaf(usize),
     /// The value 1, with these labels, at each step where the leaf has no sample.
-    Absent(usize, Vec<(String, String)>),
+    Absent(usize, LabelSet),
     Literal(f64),
     Constant(f64),
     Aggregate {
@@ -38,9 +39,7 @@ pub(super) enum Node {
     },
     Binary {
         left: Box<Node>,
-        operator: BinaryOperator,
-        bool_modifier: bool,
-        matching: Option<Matching>,
+        operation: Operation,
         right: Box<Node>,
     },
     Replace {
@@ -112,8 +111,12 @@ impl Planner<'_> {
         }
         let left = Box::new(self.node(&binary.left, &named)?);
         let right = Box::new(self.node(&binary.right, &named)?);
-        let (operator, bool_modifier) = (binary.operator, binary.bool_modifier);
-        Ok(Node::Binary { left, operator, bool_modifier, matching: binary.matching.clone(), right })
+        let operation = Operation {
+            operator: binary.operator,
+            bool_modifier: binary.bool_modifier,
+            matching: binary.matching.clone(),
+        };
+        Ok(Node::Binary { left, operation, right })
     }
 
     fn replace(&mut self, replace: &LabelReplace, named: &BTreeSet<String>) -> Result<Node, MetricError> {
@@ -164,7 +167,7 @@ fn joins(outer: VectorFunction, range: &RangeAggregation) -> bool {
 }
 
 /// Returns the labels of the `absent_over_time` series: those that the selector fixes with `=`.
-fn fixed_labels(range: &RangeAggregation) -> Vec<(String, String)> {
+fn fixed_labels(range: &RangeAggregation) -> LabelSet {
     let fixed_value = |test: &TextTest| match test {
         TextTest::Equal(text) if !text.is_empty() => Some(text.clone()),
         _ => None,

@@ -4,8 +4,9 @@
 
 use vigil_model::Timestamp;
 
-use super::{MetricError, Steps};
-use crate::limits::{LOGQL_BUCKETS_MAX, LOGQL_STEPS_MAX, LOGQL_WINDOWS_MAX};
+use super::MetricError;
+use crate::limits::{LOGQL_BUCKETS_MAX, LOGQL_WINDOWS_MAX, STEPS_MAX};
+use crate::series::Steps;
 use crate::{Bucket, GroupKey, Pipe, TIME_FIELD, TimeRange, Windows};
 
 /// The strategy for forming windows. `first` is the end of the first window, in event time.
@@ -32,7 +33,7 @@ impl Cut {
         let width = divisor(range, steps.step);
         let buckets = (steps.last() - steps.start).saturating_add(range) / width;
         let windows = (range as u64).div_ceil(steps.step as u64);
-        if adds_up && buckets <= LOGQL_BUCKETS_MAX && windows <= LOGQL_STEPS_MAX as u64 {
+        if adds_up && buckets <= LOGQL_BUCKETS_MAX && windows <= STEPS_MAX as u64 {
             return Ok(Cut::Buckets { first, range, width });
         }
         if windows > LOGQL_WINDOWS_MAX { Err(MetricError::Windows { windows }) } else { Ok(Cut::Windows { first }) }

@@ -2,7 +2,8 @@
 
 use super::Result;
 use super::reader::Reader;
-use crate::logql::ast::{Binary, BinaryOperator, Expression, Metric, RangeFunction, VectorFunction};
+use crate::logql::ast::{Binary, Expression, Metric, RangeFunction, VectorFunction};
+use crate::series::BinaryOperator;
 use vigil_model::nearest;
 
 impl Reader<'_> {
@@ -124,7 +125,7 @@ fn combined(
     left: Metric,
     operator: BinaryOperator,
     bool_modifier: bool,
-    matching: Option<crate::logql::ast::Matching>,
+    matching: Option<crate::series::Matching>,
     right: Metric,
 ) -> Metric {
     Metric::Binary(Box::new(Binary { left, operator, bool_modifier, matching, right }))

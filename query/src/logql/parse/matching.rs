@@ -2,7 +2,7 @@
 
 use super::Result;
 use super::reader::Reader;
-use crate::logql::ast::{Cardinality, Grouping, Matching};
+use crate::series::{Cardinality, Grouping, Matching};
 
 impl Reader<'_> {
     /// Parses an optional `by (a, b)` or `without (a)`.

@@ -15,8 +15,8 @@ use std::fmt;
 
 pub(crate) use entry::{Category, Entry};
 pub use entry::{ERROR, ERROR_DETAILS, EXTRACTED};
+pub use output::LogLine;
 pub(super) use output::{FAILED, SERIES, VALUE, decode};
-pub use output::{LabelSet, LogLine};
 pub(super) use output::{Sample, Series};
 pub use parsers::{Detected, detect};
 use vigil_model::Value;

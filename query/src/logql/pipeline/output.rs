@@ -1,6 +1,5 @@
 //! Writes the output columns of a pipeline, and reads them back from result rows.
 
-use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 
 use vigil_model::Value;
@@ -9,6 +8,7 @@ use super::entry::{Category, ERROR, ERROR_DETAILS, Label};
 use super::stages::Run;
 use crate::Fields;
 use crate::logql::ast::Unwrap;
+use crate::series::LabelSet;
 
 /// The column of a sample's value.
 pub(in crate::logql) const VALUE: &str = "__value";
@@ -19,9 +19,6 @@ pub(in crate::logql) const FAILED: &str = "!";
 const LINE: &str = "__line";
 const CATEGORIES: [(&str, Category); 3] =
     [("__stream", Category::Stream), ("__metadata", Category::Metadata), ("__parsed", Category::Parsed)];
-
-/// Labels by name.
-pub type LabelSet = BTreeMap<String, String>;
 
 /// A log line in a result. Its label sets have no names in common.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -4,9 +4,9 @@ use std::fmt;
 
 use super::{Duration, List, Quoted};
 use crate::logql::ast::{
-    Binary, BinaryOperator, Cardinality, Conversion, Grouping, LabelReplace, LogRange, Matching, Metric,
-    RangeAggregation, Unwrap, VectorAggregation,
+    Binary, Conversion, LabelReplace, LogRange, Metric, RangeAggregation, Unwrap, VectorAggregation,
 };
+use crate::series::{BinaryOperator, Cardinality, Grouping, Matching};
 
 impl fmt::Display for Metric {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 use expect_test::{Expect, expect};
 use vigil_model::{Timestamp, Value};
 use vigil_query::Fields;
-use vigil_query::logql::{
-    Expression, Labels, Leaf, Matrix, MetricError, MetricPlan, Series, Steps, evaluate, parse, plan,
-};
+use vigil_query::logql::{Expression, Labels, Leaf, MetricError, MetricPlan, evaluate, parse, plan};
+use vigil_query::series::{Matrix, Series, SeriesError, Steps};
 
 /// A result row.
 #[derive(Clone, Debug, Default)]
@@ -309,9 +308,9 @@ fn series_meet_numbers_and_each_other() {
 #[test]
 fn steps_are_limited() {
     assert!(Steps::range(0, 10_999, 1).is_ok());
-    assert!(matches!(Steps::range(0, 11_000, 1), Err(MetricError::Steps { steps: 11_001 })));
-    assert!(matches!(Steps::range(1, 0, 1), Err(MetricError::Times)));
-    assert!(matches!(Steps::range(0, 1, 0), Err(MetricError::Times)));
+    assert!(matches!(Steps::range(0, 11_000, 1), Err(SeriesError::TooManySteps { steps: 11_001 })));
+    assert!(matches!(Steps::range(1, 0, 1), Err(SeriesError::InvalidTimes)));
+    assert!(matches!(Steps::range(0, 1, 0), Err(SeriesError::InvalidTimes)));
     assert!(Steps::range(i64::MIN, i64::MAX, i64::MAX).is_ok());
     for time in [i64::MIN, i64::MAX] {
         let plan = planned("rate({a=\"b\"}[1y] offset -290y)", Steps::instant(time));
@@ -325,13 +324,13 @@ fn series_and_windows_are_limited() {
     let plan = planned("count(ONE)".replace("ONE", "rate({a=\"b\"}[1ns])").as_str(), many);
     let series = |n: usize| Series { labels: [("host".to_owned(), n.to_string())].into(), samples: vec![(0, 1.0)] };
     let leaf: Vec<Series> = (0..400).map(series).collect();
-    assert_eq!(evaluate(&plan, &[leaf]), Err(MetricError::Samples));
+    assert_eq!(evaluate(&plan, &[leaf]), Err(SeriesError::TooManySamples.into()));
     let one = planned("count(rate({a=\"b\"}[1ns]))", Steps::instant(0));
     let leaf: Vec<Series> = (0..20_001).map(series).collect();
-    assert_eq!(evaluate(&one, &[leaf]), Err(MetricError::Series));
+    assert_eq!(evaluate(&one, &[leaf]), Err(SeriesError::TooManySeries.into()));
     let mut gather = one.leaves[0].gather();
     let row = |n: usize| Row { texts: [("host".to_owned(), n.to_string())].into(), number: 1.0, ..Row::default() };
     assert!((0..20_000).all(|n| gather.add(&row(n)).is_ok()));
     assert_eq!(gather.add(&row(0)), Ok(()), "a known series may always grow");
-    assert_eq!(gather.add(&row(20_000)), Err(MetricError::Series));
+    assert_eq!(gather.add(&row(20_000)), Err(SeriesError::TooManySeries.into()));
 }

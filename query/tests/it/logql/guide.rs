@@ -1,7 +1,8 @@
 //! Verifies that all queries in the LogQL guide are valid.
 
 use vigil_query::TimeRange;
-use vigil_query::logql::{Expression, Labels, Steps, parse, plan, translate};
+use vigil_query::logql::{Expression, Labels, parse, plan, translate};
+use vigil_query::series::Steps;
 
 const GUIDE: &str = include_str!("../../../../docs/guides/logql.md");
 

@@ -2,7 +2,8 @@
 
 use expect_test::expect_file;
 use vigil_query::TimeRange;
-use vigil_query::logql::{Expression, Labels, Steps, parse, plan, translate};
+use vigil_query::logql::{Expression, Labels, parse, plan, translate};
+use vigil_query::series::Steps;
 
 use super::corpus::queries;
 use super::show;

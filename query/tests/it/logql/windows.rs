@@ -6,7 +6,8 @@ use expect_test::expect;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use vigil_model::Timestamp;
-use vigil_query::logql::{Expression, Labels, Leaf, Steps, evaluate, parse, plan};
+use vigil_query::logql::{Expression, Labels, Leaf, evaluate, parse, plan};
+use vigil_query::series::Steps;
 use vigil_query::{Bucket, Pipe};
 
 use super::evaluate::{Row, planned};

@@ -1,7 +1,7 @@
 //! The evaluation times of a metric query.
 
-use super::MetricError;
-use crate::limits::LOGQL_STEPS_MAX;
+use super::SeriesError;
+use crate::limits::STEPS_MAX;
 
 /// Times from `start` to `end` inclusive, `step` apart, in nanoseconds since 1970.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,15 +18,15 @@ pub struct Steps {
 const FAR: i64 = i64::MAX / 2;
 
 impl Steps {
-    /// Creates the steps of a range query, at most [`LOGQL_STEPS_MAX`]. Extreme times are clamped.
-    pub fn range(start: i64, end: i64, step: i64) -> Result<Steps, MetricError> {
+    /// Creates the steps of a range query, at most [`STEPS_MAX`]. Extreme times are clamped.
+    pub fn range(start: i64, end: i64, step: i64) -> Result<Steps, SeriesError> {
         let (start, end) = (start.clamp(-FAR, FAR), end.clamp(-FAR, FAR));
         if end < start || step <= 0 {
-            return Err(MetricError::Times);
+            return Err(SeriesError::InvalidTimes);
         }
         let steps = Steps { start, end, step };
         let count = (end - start) as u64 / step as u64 + 1;
-        if count > LOGQL_STEPS_MAX as u64 { Err(MetricError::Steps { steps: count }) } else { Ok(steps) }
+        if count > STEPS_MAX as u64 { Err(SeriesError::TooManySteps { steps: count }) } else { Ok(steps) }
     }
 
     /// Aligns the steps outwards to multiples of the interval, as Loki does, so that a chart keeps its bars on refresh
