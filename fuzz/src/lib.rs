@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use vigil_ingest::{Batch, Counts, Decoder, Format, Pipeline, DecoderConfig};
-use vigil_model::{Record, Timestamp};
+use vigil_model::{Class, Record, Timestamp};
 
 /// The arrival time of all input.
 pub const NOW: Timestamp = Timestamp(1_785_585_600_000_000_000);
@@ -49,7 +49,7 @@ fn read(format: Format, pieces: &[&[u8]]) -> Outcome {
         ..DecoderConfig::default()
     };
     let mut decoder = Decoder::new(decoder_config);
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     pieces.iter().for_each(|piece| decoder.feed(piece, NOW, &mut batch));
     decoder.finish(NOW, &mut batch);
     let chunks = batch.take_rest();

@@ -1,7 +1,7 @@
 //! Reports to the sender what had to be assumed to parse an input.
 
 use jiff::tz::{self, TimeZone};
-use vigil_model::{Records, Timestamp};
+use vigil_model::{Class, Records, Timestamp};
 
 use crate::{Batch, Decoder, DecoderConfig, Pipeline};
 
@@ -33,7 +33,7 @@ pub fn assumptions(head: &[u8], decoder_config: &DecoderConfig, now: Timestamp) 
 fn read(head: &[u8], decoder_config: &DecoderConfig, zone: TimeZone, now: Timestamp) -> (Vec<Timestamp>, Guesses) {
     let mut decoder =
         Decoder::new(DecoderConfig { zone, pipeline: Pipeline::none(), counts: None, ..decoder_config.clone() });
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     decoder.feed(head, now, &mut batch);
     decoder.end(now, &mut batch);
     let times = batch.take_rest().iter().flat_map(Records::iter).flatten().map(|record| record.time()).collect();

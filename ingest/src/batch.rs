@@ -1,7 +1,7 @@
 //! Collects decoded records in chunks that fit one submission.
 
 use vigil_model::limits::{BODY_BYTES_MAX, SUBMISSION_RECORDS_MAX};
-use vigil_model::{RecordBuilder, RecordError, Records, Timestamp};
+use vigil_model::{Class, RecordBuilder, RecordError, Records, Timestamp};
 
 use crate::limits::REJECTS_NAMED_MAX;
 use crate::{Refusal, truncate};
@@ -40,12 +40,13 @@ impl Rejects {
     }
 }
 
-/// Records and rejects, accumulated over any number of chunks.
+/// Records of one class and rejects, accumulated over any number of chunks.
 ///
 /// All records of a `feed` stay here until taken. Dotted names can expand an event up to the record limit, so feed
 /// about 64 KiB at a time and take the full chunks after each.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Batch {
+    class: Class,
     full: Vec<Records>,
     bytes: Vec<u8>,
     ends: Vec<u32>,
@@ -56,9 +57,23 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// Creates an empty batch.
-    pub fn new() -> Batch {
-        Batch::default()
+    /// Creates an empty batch. Every intake submits its records as this class.
+    pub fn new(class: Class) -> Batch {
+        Batch {
+            class,
+            full: Vec::new(),
+            bytes: Vec::new(),
+            ends: Vec::new(),
+            rejects: Rejects::default(),
+            accepted: 0,
+            time_assumed: 0,
+            dropped: 0,
+        }
+    }
+
+    /// Returns the class of the records.
+    pub fn class(&self) -> Class {
+        self.class
     }
 
     /// Takes the finished chunks in order, each of at most [`SUBMISSION_RECORDS_MAX`] records and [`BODY_BYTES_MAX`]

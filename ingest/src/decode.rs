@@ -1,6 +1,6 @@
 //! Decodes the chunks of a body into records.
 
-use vigil_model::Timestamp;
+use vigil_model::{Class, Timestamp};
 
 use crate::assumptions::Guesses;
 use crate::detect::{Decision, Detector};
@@ -51,7 +51,7 @@ impl Decoder {
         }
         let mut decoder =
             Decoder::new(DecoderConfig { counts: None, pipeline: Pipeline::none(), ..decoder_config.clone() });
-        let mut discarded = Batch::new();
+        let mut discarded = Batch::new(Class::Logs);
         decoder.feed(whole_rows(head), now, &mut discarded);
         decoder.settle(now, &mut discarded);
         decoder.idle(now, &mut discarded);

@@ -8,7 +8,7 @@ use axum::http::{HeaderMap, header};
 use tokio::sync::OwnedSemaphorePermit;
 use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
 use vigil_ingest::{Asked, Batch, DecoderConfig, InputKind, Writer};
-use vigil_model::{Records, Timestamp};
+use vigil_model::{Class, Records, Timestamp};
 
 use super::options::RequestOptions;
 use super::{Delivered, decoder_config, deliver, run_decoding, whole_body};
@@ -77,7 +77,7 @@ impl Intake {
     ) -> Result<(Batch, T), Failure> {
         let (decoder_config, now) = (self.decoder_config.clone(), self.app.backend.now());
         run_decoding(body.len(), move || {
-            let mut batch = Batch::new();
+            let mut batch = Batch::new(Class::Logs);
             let answer = decode(&body, &mut Writer::new(decoder_config), now, &mut batch);
             (batch, answer)
         })

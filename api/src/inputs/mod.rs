@@ -142,7 +142,7 @@ pub(crate) struct Delivered {
 /// Submits the whole batch and waits until it is committed.
 pub(crate) async fn deliver(app: &App, batch: &mut Batch) -> Delivered {
     let mut submitter = deliverer(app);
-    submitter.offer_all(batch.take_rest(), &options()).await;
+    submitter.offer_all(batch.take_rest(), &options(batch.class())).await;
     app.meter.rejected(batch.rejects().count());
     delivered(submitter).await
 }
@@ -152,9 +152,9 @@ pub(crate) fn deliverer(app: &App) -> Submitter {
     Submitter::new(Arc::clone(&app.backend), app.options.busy_timeout, REQUEST_SUBMISSIONS_MAX, 0)
 }
 
-/// Returns the submit options used by all inputs.
-pub(crate) fn options() -> SubmitOptions {
-    SubmitOptions { class: Class::Logs, seal_now: false, idempotent: None }
+/// Returns the submit options that all inputs use for a batch of this class.
+pub(crate) fn options(class: Class) -> SubmitOptions {
+    SubmitOptions { class, seal_now: false, idempotent: None }
 }
 
 /// Waits until everything offered has been committed or refused.

@@ -4,6 +4,7 @@
 use axum::body::Body;
 use axum::http::HeaderMap;
 use vigil_ingest::{Batch, Decoder, DecoderConfig};
+use vigil_model::Class;
 
 use super::intake::rejected;
 use super::{delivered, deliverer, options};
@@ -26,7 +27,7 @@ impl Stream {
     /// follows. Rejected events count as a failure.
     pub(super) async fn take(self, app: &App, headers: &HeaderMap, body: Body) -> Result<u64, Failure> {
         let mut reader = BodyReader::open(headers, body, self.limit, app.options.time_limit).await?.sniffing();
-        let (mut decoder, mut batch) = (Decoder::new(self.decoder_config), Batch::new());
+        let (mut decoder, mut batch) = (Decoder::new(self.decoder_config), Batch::new(Class::Logs));
         let mut submitter = if self.always_retry { deliverer(app).always_retrying() } else { deliverer(app) };
         let ended = loop {
             match reader.next().await {
@@ -34,7 +35,7 @@ impl Stream {
                 Ok(None) => break Ok(()),
                 Err(failure) => break Err(failure),
             }
-            submitter.offer_all(batch.take_full(), &options()).await;
+            submitter.offer_all(batch.take_full(), &options(batch.class())).await;
             if submitter.failure.is_some() {
                 break Ok(());
             }
@@ -43,7 +44,7 @@ impl Stream {
         if ended.is_ok() && submitter.failure.is_none() {
             decoder.finish(app.backend.now(), &mut batch);
         }
-        submitter.offer_all(batch.take_rest(), &options()).await;
+        submitter.offer_all(batch.take_rest(), &options(batch.class())).await;
         app.meter.rejected(batch.rejects().count());
         let failure = ended.err().or(delivered(submitter).await.failure).or_else(|| rejected(&batch));
         match failure {

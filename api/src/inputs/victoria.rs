@@ -9,6 +9,7 @@ use axum::response::Response;
 use axum::routing::{get, post};
 use serde_json::json;
 use vigil_ingest::{Asked, Batch, Decoder, DecoderConfig, Format, InputKind};
+use vigil_model::Class;
 
 use super::intake::{Intake, rejected};
 use super::{delivered, deliverer, options};
@@ -59,7 +60,7 @@ async fn stream(intake: &Intake, headers: &HeaderMap, body: Body) -> Result<(Bat
     let reader = BodyReader::open(headers, body, REQUEST_BYTES_MAX, app.options.time_limit).await?;
     let mut reader = reader.sniffing();
     let mut decoder = Decoder::new(decoder_config(intake));
-    let (mut batch, mut submitter) = (Batch::new(), deliverer(app));
+    let (mut batch, mut submitter) = (Batch::new(Class::Logs), deliverer(app));
     let end = loop {
         match reader.next().await {
             Ok(Some(piece)) => decoder.feed(piece, app.backend.now(), &mut batch),
@@ -70,7 +71,7 @@ async fn stream(intake: &Intake, headers: &HeaderMap, body: Body) -> Result<(Bat
         let full = batch.take_full();
         match intake.debug {
             true => intake.show(&full),
-            false => submitter.offer_all(full, &options()).await,
+            false => submitter.offer_all(full, &options(batch.class())).await,
         }
         if submitter.failure.is_some() {
             break Ok(());
@@ -83,7 +84,7 @@ async fn stream(intake: &Intake, headers: &HeaderMap, body: Body) -> Result<(Bat
     }
     match intake.debug {
         true => intake.trial(&mut batch),
-        false => submitter.offer_all(batch.take_rest(), &options()).await,
+        false => submitter.offer_all(batch.take_rest(), &options(batch.class())).await,
     }
     let refused = delivered(submitter).await.failure;
     Ok((batch, end.and(refused.map_or(Ok(()), Err))))

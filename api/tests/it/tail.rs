@@ -16,7 +16,7 @@ use crate::client::{Node, options};
 use crate::fake::{NOW, Script};
 
 pub(crate) fn records(body: &str) -> Records {
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     let mut decoder = Decoder::new(DecoderConfig::default());
     decoder.feed(body.as_bytes(), NOW, &mut batch);
     decoder.finish(NOW, &mut batch);

@@ -6,8 +6,8 @@
 
 pub mod bench;
 mod directory;
-mod documents;
 mod error;
+mod indexers;
 mod input;
 pub mod limits;
 mod lookup;

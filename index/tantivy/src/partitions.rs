@@ -17,7 +17,7 @@ use vigil_model::{BlockRef, BodyRef, ClassSet, Timestamp};
 pub use self::retiring::Retired;
 use self::retiring::SeqSpans;
 use crate::IndexError;
-use crate::documents::{DocumentBuilder, Source};
+use crate::indexers::{Indexers, Source};
 use crate::input::{Body, PartitionOptions};
 use crate::opening::{Opened, Opening};
 use crate::paged::Pager;
@@ -35,7 +35,7 @@ const WAITING_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The index of one node, written by one thread.
 pub struct Partitions {
     root: PathBuf,
-    builder: DocumentBuilder,
+    indexers: Indexers,
     writers: Writers,
     partitions: BTreeMap<PartitionId, Partition>,
     /// Documents for partitions that have no writer yet.
@@ -107,7 +107,7 @@ impl Partitions {
             Arc::new(RwLock::new(Arc::new(PartitionSnapshot::new(&readers, Reach::default(), |_| ClassSet::ALL))));
         let index = Partitions {
             root: root.to_owned(),
-            builder: DocumentBuilder::default(),
+            indexers: Indexers::new(),
             writers: Writers::new(root, options.writer_bytes, pager),
             partitions,
             waiting: BTreeMap::new(),
@@ -173,7 +173,9 @@ impl Partitions {
             bodies.iter().try_for_each(|body| {
                 let source = Source { at: BodyRef { block, class: body.class }, local_seq, sealed };
                 let documents = match body.records {
-                    Some(records) => index.builder.documents(source, records, &wanting(&index.partitions, local_seq)),
+                    Some(records) => {
+                        index.indexers.of(body.class).documents(source, records, &wanting(&index.partitions, local_seq))
+                    }
                     None => index.opaque(source),
                 };
                 index.put(documents)
@@ -243,11 +245,11 @@ impl Partitions {
 
     /// Bounds the memory of queued documents. Called between blocks.
     fn make_room(&mut self) -> Result<(), IndexError> {
-        if self.builder.gauge().bytes() < WAITING_BYTES_MAX {
+        if self.indexers.gauge().bytes() < WAITING_BYTES_MAX {
             return Ok(());
         }
         if self.waiting.is_empty() {
-            self.builder.gauge().wait_below(WAITING_BYTES_MAX);
+            self.indexers.gauge().wait_below(WAITING_BYTES_MAX);
             return Ok(());
         }
         while self.commit_one()? {}
@@ -261,7 +263,7 @@ impl Partitions {
         let lacking = || self.partitions.iter().filter(|(_, partition)| partition.lacking).map(|(id, _)| *id).collect();
         let mut partitions: Vec<PartitionId> = if wants(PartitionId::Odd) { vec![PartitionId::Odd] } else { lacking() };
         partitions.retain(|partition| wants(*partition));
-        partitions.into_iter().map(|partition| (partition, self.builder.opaque(source))).collect()
+        partitions.into_iter().map(|partition| (partition, self.indexers.opaque(source))).collect()
     }
 
     fn put(&mut self, documents: Vec<(PartitionId, BodyDocument)>) -> Result<(), IndexError> {

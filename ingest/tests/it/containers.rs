@@ -3,7 +3,7 @@
 use expect_test::expect;
 use vigil_ingest::limits::{JOINED_BYTES_MAX, PART_SECONDS};
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Multiline, Rule};
-use vigil_model::Timestamp;
+use vigil_model::{Class, Timestamp};
 
 use crate::{NOW, decode, decoder_config, show};
 
@@ -79,7 +79,7 @@ fn lines_of_one_trace_come_together_within_their_stream() {
 #[test]
 fn what_waits_goes_on_when_nothing_comes() {
     let mut decoder = Decoder::new(decoder_config(Format::Cri));
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     decoder.feed(b"2026-08-01T12:00:00Z stdout P prompt> \n", NOW, &mut batch);
     assert_eq!(batch.accepted(), 0);
     decoder.idle(NOW, &mut batch);

@@ -2,11 +2,12 @@
 
 use expect_test::expect;
 use vigil_ingest::{Batch, Datagrams, Format};
+use vigil_model::Class;
 
 use crate::{NOW, decoder_config};
 
 fn show(format: Format, datagrams: &[&str]) -> String {
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     let mut reading = Datagrams::new(decoder_config(format));
     reading.stamp("from", "here");
     datagrams.iter().for_each(|datagram| reading.take(datagram.as_bytes(), NOW, &mut batch));

@@ -22,7 +22,7 @@ mod windows_xml;
 
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Pipeline};
 use vigil_model::limits::{BODY_BYTES_MAX, SUBMISSION_RECORDS_MAX};
-use vigil_model::{Record, Records, Timestamp};
+use vigil_model::{Class, Record, Records, Timestamp};
 
 /// Arrival time in all tests.
 const NOW: Timestamp = Timestamp(1_000_000_000);
@@ -48,7 +48,7 @@ fn decode(decoder_config: &DecoderConfig, chunks: &[&[u8]]) -> Outcome {
 
 fn decode_at(decoder_config: &DecoderConfig, chunks: &[&[u8]], now: Timestamp) -> Outcome {
     let mut decoder = Decoder::new(decoder_config.clone());
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     let mut taken = Vec::new();
     for chunk in chunks {
         decoder.feed(chunk, now, &mut batch);

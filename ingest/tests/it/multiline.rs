@@ -2,6 +2,7 @@
 
 use expect_test::expect;
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Multiline, Rule, StageContext, read_sources};
+use vigil_model::Class;
 use vigil_model::tree::{Content, Entry, Node, Place};
 
 use crate::{NOW, decoder_config, show};
@@ -38,7 +39,7 @@ fn counted_messages_come_together_too() {
 #[test]
 fn the_last_event_does_not_wait_for_ever() {
     let mut decoder = Decoder::new(indent(Format::Lines));
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     decoder.feed(b"failed\n at b\n at c", NOW, &mut batch);
     assert_eq!(batch.accepted(), 0);
     decoder.idle(NOW, &mut batch);

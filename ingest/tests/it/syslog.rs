@@ -4,7 +4,7 @@ use expect_test::{Expect, expect};
 use jiff::tz::TimeZone;
 use proptest::prelude::*;
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format};
-use vigil_model::{Record, Timestamp, Value};
+use vigil_model::{Class, Record, Timestamp, Value};
 
 use crate::{decode, decoder_config};
 
@@ -13,7 +13,7 @@ const NEW_YEAR: Timestamp = Timestamp(1_767_312_000_000_000_000);
 
 fn show(decoder_config: &DecoderConfig, body: &str) -> String {
     let mut decoder = Decoder::new(decoder_config.clone());
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     decoder.feed(body.as_bytes(), NEW_YEAR, &mut batch);
     decoder.finish(NEW_YEAR, &mut batch);
     let mut out = String::new();

@@ -11,7 +11,7 @@ use futures::stream::FuturesUnordered;
 use tokio::time::Instant;
 use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
 use vigil_ingest::{Batch, Counts};
-use vigil_model::{Records, Timestamp};
+use vigil_model::{Class, Records, Timestamp};
 
 use crate::control::Job;
 use crate::limits::GATHER_MILLISECONDS;
@@ -37,7 +37,7 @@ impl Batcher {
         Batcher {
             intake: Arc::clone(&job.intake),
             counts: Arc::clone(job.counts()),
-            batch: Batch::new(),
+            batch: Batch::new(Class::Logs),
             under_way: FuturesUnordered::new(),
             since: None,
             failure: None,
@@ -72,8 +72,11 @@ impl Batcher {
     }
 
     fn submit(&mut self, records: Records) {
-        let (submitted, counts, intake) =
-            (self.intake.submit(records.clone()), Arc::clone(&self.counts), Arc::clone(&self.intake));
+        let (submitted, counts, intake) = (
+            self.intake.submit(self.batch.class(), records.clone()),
+            Arc::clone(&self.counts),
+            Arc::clone(&self.intake),
+        );
         self.under_way.push(Box::pin(async move {
             let kept = submitted.await;
             if let Err(why) = &kept {

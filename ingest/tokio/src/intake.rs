@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::time::Instant;
 
 use vigil_ingest::Kubernetes;
-use vigil_model::{Records, Timestamp};
+use vigil_model::{Class, Records, Timestamp};
 
 use crate::PodApi;
 
@@ -14,8 +14,9 @@ pub type Submitted = Pin<Box<dyn Future<Output = Result<(), String>> + Send>>;
 
 /// Destination of decoded events.
 pub trait Intake: Send + Sync + 'static {
-    /// Submits records. A busy node delays the result for as long as necessary, and the socket is not read meanwhile.
-    fn submit(&self, records: Records) -> Submitted;
+    /// Submits records of one class. A busy node delays the result for as long as necessary, and the socket is not
+    /// read meanwhile.
+    fn submit(&self, class: Class, records: Records) -> Submitted;
 
     /// Returns the current time.
     fn now(&self) -> Timestamp;

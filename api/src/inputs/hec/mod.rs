@@ -21,6 +21,7 @@ use vigil_backend::Access;
 use vigil_ingest::limits::{HEC_BODY_BYTES_MAX, WHOLE_BATCH_BYTES_MAX};
 use vigil_ingest::protocols::hec::{Events, Fault};
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Writer};
+use vigil_model::Class;
 
 use crate::limits::HEC_ACKS_BYTES_MAX;
 
@@ -127,7 +128,7 @@ fn read(
     bytes: &[u8],
     finds_time: bool,
 ) -> Result<Result<Held, Fault>, Failure> {
-    let (mut writer, mut batch) = (Writer::new(decoder_config), Batch::new());
+    let (mut writer, mut batch) = (Writer::new(decoder_config), Batch::new(Class::Logs));
     writer.count_bytes(bytes.len());
     let (mut events, mut room, mut held) = (Events::new(bytes).finding_time(finds_time), Vec::new(), bytes.len());
     loop {

@@ -8,7 +8,7 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use vigil_backend::Backend;
 use vigil_ingest::protocols::otlp::{Encoding, Export};
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Rejects, Writer};
-use vigil_model::Records;
+use vigil_model::{Class, Records};
 
 use crate::app::App;
 use crate::http::failure::Failure;
@@ -42,11 +42,13 @@ pub(super) async fn export(
     let IngestSlot { decoder_config, _permit } = place;
     let (sender, mut chunks) = mpsc::channel(CHUNKS_BETWEEN);
     let backend = Arc::clone(&app.backend);
+    let batch = Batch::new(Class::Logs);
+    let options = inputs::options(batch.class());
     let reading =
-        tokio::task::spawn_blocking(move || Reading { decoder_config, backend, sender }.read(encoding, &body));
+        tokio::task::spawn_blocking(move || Reading { decoder_config, backend, sender }.read(encoding, &body, batch));
     let mut submitter = inputs::deliverer(app);
     while let Some(records) = chunks.recv().await {
-        submitter.offer(records, inputs::options()).await;
+        submitter.offer(records, options.clone()).await;
         if submitter.failure.is_some() {
             break;
         }
@@ -81,12 +83,12 @@ struct Read {
 }
 
 impl Reading {
-    fn read(self, encoding: Encoding, body: &[u8]) -> Result<Read, Failure> {
+    fn read(self, encoding: Encoding, body: &[u8], mut batch: Batch) -> Result<Read, Failure> {
         // One invalid byte must not cause the other records to be lost.
         let text = if encoding == Encoding::Json { String::from_utf8_lossy(body) } else { Cow::default() };
         let body = if encoding == Encoding::Json { text.as_bytes() } else { body };
         let mut export = Export::open(encoding, body).map_err(|error| Failure::Body(error.to_string()))?;
-        let (mut writer, mut batch) = (Writer::new(self.decoder_config), Batch::new());
+        let mut writer = Writer::new(self.decoder_config);
         writer.count_bytes(body.len());
         let (mut done, mut bytes) = (0, 0);
         'records: while bytes <= REQUEST_BYTES_MAX && export.next(&mut writer, self.backend.now(), &mut batch).is_some()

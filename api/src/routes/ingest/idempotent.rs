@@ -55,7 +55,7 @@ pub(crate) async fn ingest(
         return Err(Failure::Refused(Refusal::KeyReused));
     }
     let mut parts = Parts::new(app, &order, key, request, row.clone());
-    let intake = decode(app, order.decoder_config, &bytes, &mut parts).await;
+    let intake = decode(app, order, &bytes, &mut parts).await;
     let submitter = parts.finish().await;
     Ok(joined(outcome(app, submitter, &intake.batch, End::Whole), row))
 }
@@ -68,8 +68,8 @@ fn request_hash(decoder_config: &DecoderConfig, bytes: &[u8]) -> Hash {
 }
 
 /// Decodes the whole body and submits its chunks.
-async fn decode(app: &App, decoder_config: DecoderConfig, bytes: &[u8], parts: &mut Parts) -> Intake {
-    let mut intake = Intake::new(decoder_config, Arc::clone(&app.backend));
+async fn decode(app: &App, order: IngestOptions, bytes: &[u8], parts: &mut Parts) -> Intake {
+    let mut intake = Intake::new(order.decoder_config, order.class, Arc::clone(&app.backend));
     for piece in bytes.chunks(PIECE_BYTES) {
         intake.feed(piece).await;
         for records in intake.batch.take_full() {

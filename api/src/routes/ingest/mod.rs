@@ -94,7 +94,7 @@ async fn stream(app: &App, headers: &HeaderMap, body: Body, order: IngestOptions
     let reader = BodyReader::open(headers, body, REQUEST_BYTES_MAX, app.options.time_limit).await?;
     let mut reader = reader.sniffing();
     let options = order.submit_options();
-    let mut intake = Intake::new(order.decoder_config, Arc::clone(&app.backend));
+    let mut intake = Intake::new(order.decoder_config, order.class, Arc::clone(&app.backend));
     let mut submitter = submitter(app, REQUEST_SUBMISSIONS_MAX, 0);
     let end = loop {
         match reader.next().await {
@@ -168,8 +168,8 @@ struct Intake {
 }
 
 impl Intake {
-    fn new(decoder_config: DecoderConfig, backend: Arc<dyn Backend>) -> Intake {
-        Intake { decoder: Some(Decoder::new(decoder_config)), batch: Batch::new(), backend }
+    fn new(decoder_config: DecoderConfig, class: Class, backend: Arc<dyn Backend>) -> Intake {
+        Intake { decoder: Some(Decoder::new(decoder_config)), batch: Batch::new(class), backend }
     }
 
     /// Decodes one piece, then yields to other tasks.

@@ -148,7 +148,7 @@ fn blocks_of(bytes: &[u8]) -> Vec<Records> {
     let decoder_config =
         vigil_ingest::DecoderConfig { format: vigil_ingest::Format::Ndjson, ..vigil_ingest::DecoderConfig::default() };
     let mut decoder = vigil_ingest::Decoder::new(decoder_config);
-    let mut batch = vigil_ingest::Batch::default();
+    let mut batch = vigil_ingest::Batch::new(vigil_model::Class::Logs);
     let now = Timestamp::from_millis(1_780_272_000_000);
     let mut blocks = Vec::new();
     for piece in bytes.chunks(64 * 1024) {

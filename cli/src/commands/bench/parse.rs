@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use serde_json::{Value as Json, json};
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Files, Format, Pipeline, StageContext};
-use vigil_model::Timestamp;
 use vigil_model::tree::{Content, Entry, Node, Place};
+use vigil_model::{Class, Timestamp};
 use vigil_runtime::cpu_of_this_thread;
 
 use super::samples::{self, Lines};
@@ -75,7 +75,7 @@ fn decode(format: Format, body: &[u8], pipeline: Arc<Pipeline>) -> (u64, u64, Du
     let decoder_config =
         DecoderConfig { format, pipeline, counts: Some(Arc::clone(&counts)), ..DecoderConfig::default() };
     let mut decoder = Decoder::new(decoder_config);
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     let before = cpu_of_this_thread();
     for piece in body.chunks(PIECE_BYTES) {
         decoder.feed(piece, NOW, &mut batch);
@@ -99,7 +99,7 @@ fn scrubbing(text: &[u8]) -> Json {
 /// Measures percentiles of the CPU time per event, in microseconds.
 fn singles(body: &[u8], pipeline: Arc<Pipeline>) -> Json {
     let mut decoder = Decoder::new(DecoderConfig { format: Format::Ndjson, pipeline, ..DecoderConfig::default() });
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     let mut took = Vec::with_capacity(SINGLE_EVENTS);
     for line in body.split_inclusive(|byte| *byte == b'\n').take(SINGLE_EVENTS) {
         let before = cpu_of_this_thread();

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use vigil_index::OwnedValue;
 use vigil_ingest::{Batch, Decision, Decoder, DecoderConfig, Event, Format, Pipeline, Shown};
-use vigil_model::{Record, Records};
+use vigil_model::{Class, Record, Records};
 
 use super::ReadOptions;
 
@@ -95,7 +95,15 @@ impl Decoding {
                 timed.lock().iter_mut().for_each(|timing| timing.observe(event));
             }
         }));
-        Decoding { decoder, batch: Batch::new(), lines, timing, rejected: 0, head: Vec::new(), decoder_config }
+        Decoding {
+            decoder,
+            batch: Batch::new(Class::Logs),
+            lines,
+            timing,
+            rejected: 0,
+            head: Vec::new(),
+            decoder_config,
+        }
     }
 
     /// Returns the result of format detection.

@@ -9,6 +9,7 @@ use clap::Args;
 use serde_json::json;
 use vigil_client::{Exit, Failure};
 use vigil_ingest::{Batch, Decision, Decoder, DecoderConfig, Format, InputKind, NoNames, UserFormat};
+use vigil_model::Class;
 use vigil_model::units::{count_text, events_text};
 use vigil_settings::{Layers, inputs, load};
 
@@ -72,7 +73,7 @@ pub(crate) fn run(context: &Context, args: &ParseArgs) -> Result<Exit, Failure> 
         let format = if decoder_config.format == Format::Detect { format } else { decoder_config.format };
         let mut decoder = Decoder::new(DecoderConfig { format, ..decoder_config.clone() });
         decoder.explain(Tracer::new(Arc::clone(&traces)).into_explain());
-        let mut batch = Batch::new();
+        let mut batch = Batch::new(Class::Logs);
         loop {
             let now = vigil_runtime::now();
             match chunks.next(None).map_err(|error| Failure::new(Exit::Usage, format!("{name}: {error}")))? {

@@ -12,7 +12,7 @@ use vigil_detect::window::Trial;
 use vigil_detect::{RuleKind, RuleSet};
 use vigil_ingest::{Batch, Decoder};
 use vigil_model::units::count_text;
-use vigil_model::{Record, Records, Timestamp, Value};
+use vigil_model::{Class, Record, Records, Timestamp, Value};
 use vigil_runtime::backtest;
 use vigil_runtime::forwarded::RuleEvaluator;
 
@@ -56,7 +56,7 @@ pub(super) fn run(context: &Context, args: &TestArgs) -> Result<Exit, Failure> {
     for input in open_all(&args.events, args.format.is_none())? {
         let mut chunks = input.into_chunks();
         let mut decoder = Decoder::new(decoder_config.clone());
-        let mut batch = Batch::new();
+        let mut batch = Batch::new(Class::Logs);
         loop {
             match chunks.next(None).map_err(|error| Failure::new(Exit::Usage, format!("cannot read: {error}")))? {
                 Chunk::Bytes(bytes) => decoder.feed(&bytes, vigil_runtime::now(), &mut batch),

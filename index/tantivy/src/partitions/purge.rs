@@ -9,7 +9,7 @@ use tantivy::Index;
 use vigil_model::BodyRef;
 
 use super::Partitions;
-use crate::documents::Source;
+use crate::indexers::Source;
 use crate::partition::{PartitionId, PartitionName};
 use crate::replace::Replacement;
 use crate::{IndexError, PurgeSource};
@@ -57,10 +57,10 @@ impl Partitions {
         for (local_seq, block, class) in stale {
             let Some((sealed, records)) = log.body(block, class)? else { continue };
             let source = Source { at: BodyRef { block, class }, local_seq, sealed };
-            for (_, document) in self.builder.documents(source, &records, &|partition| partition == id) {
+            for (_, document) in self.indexers.of(class).documents(source, &records, &|partition| partition == id) {
                 replacement.add(document).map_err(IndexError::partition(id))?;
             }
-            self.builder.gauge().wait_below(super::WAITING_BYTES_MAX);
+            self.indexers.gauge().wait_below(super::WAITING_BYTES_MAX);
         }
         replacement.finish().map_err(IndexError::partition(id))?;
         self.clean_up(id, index)

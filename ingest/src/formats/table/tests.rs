@@ -1,7 +1,7 @@
 //! Tests of tables as various programs export them.
 
 use expect_test::expect;
-use vigil_model::Records;
+use vigil_model::{Class, Records};
 
 use crate::{Batch, Decoder, DecoderConfig, Format, Pipeline};
 
@@ -13,7 +13,7 @@ fn read_bytes(text: &[u8]) -> String {
     let now = "2026-11-21T12:00:00Z".parse().expect("a time");
     let mut decoder =
         Decoder::new(DecoderConfig { format: Format::Csv, pipeline: Pipeline::none(), ..DecoderConfig::default() });
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     text.chunks(7).for_each(|piece| decoder.feed(piece, now, &mut batch));
     decoder.finish(now, &mut batch);
     let mut shown = String::new();

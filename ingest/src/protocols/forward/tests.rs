@@ -1,7 +1,7 @@
 //! Tests of forward protocol messages as Fluentd and Fluent Bit write them.
 
 use proptest::prelude::*;
-use vigil_model::{Record, Timestamp};
+use vigil_model::{Class, Record, Timestamp};
 
 use super::{ForwardError, Message, Messages, Packing, Ping, digest, helo, pong};
 use crate::limits::FORWARD_MESSAGE_BYTES_MAX;
@@ -42,7 +42,7 @@ fn shown(records: &[Record<'_>]) -> String {
 /// Returns the events, rejects and acknowledgement of one message.
 fn read(bytes: &[u8]) -> Result<(String, Option<Vec<u8>>), ForwardError> {
     let mut writer = Writer::new(DecoderConfig { format: Format::Lines, ..DecoderConfig::default() });
-    let mut out = Batch::new();
+    let mut out = Batch::new(Class::Logs);
     let Some(mut message) = Message::read(bytes, &unpack)? else { return Ok(("heartbeat".to_owned(), None)) };
     while message.events(&mut writer, NOW, &mut out) {}
     let chunks = out.take_rest();

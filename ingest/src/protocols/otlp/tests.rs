@@ -6,7 +6,7 @@ mod json_encoder;
 use expect_test::expect;
 use prost::Message;
 use serde_json::json;
-use vigil_model::Record;
+use vigil_model::{Class, Record};
 
 use super::messages::{Any, AnyValue, LogRecord, Resource, Scope};
 use super::*;
@@ -48,7 +48,7 @@ fn decode(encoding: Encoding, body: &[u8]) -> Result<String, Malformed> {
 
 fn decode_by(decoder_config: DecoderConfig, encoding: Encoding, body: &[u8]) -> Result<String, Malformed> {
     let mut export = Export::open(encoding, body)?;
-    let (mut writer, mut batch) = (Writer::new(decoder_config), Batch::new());
+    let (mut writer, mut batch) = (Writer::new(decoder_config), Batch::new(Class::Logs));
     let mut outcomes = 0;
     while export.next(&mut writer, NOW, &mut batch).is_some() {
         outcomes += 1;

@@ -8,6 +8,7 @@ mod request_options;
 
 use vigil_ingest::protocols::tally::Tally;
 use vigil_ingest::{Batch, DecoderConfig, Writer};
+use vigil_model::Class;
 
 use crate::{Outcome, check};
 
@@ -16,7 +17,7 @@ pub(crate) fn decoded<T>(
     decoder_config: DecoderConfig,
     decode: impl FnOnce(&mut Writer, &mut Batch) -> T,
 ) -> (Outcome, T) {
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     let answer = decode(&mut Writer::new(decoder_config), &mut batch);
     let outcome = Outcome {
         chunks: batch.take_rest(),

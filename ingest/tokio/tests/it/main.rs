@@ -121,7 +121,8 @@ impl Kept {
 }
 
 impl Intake for Kept {
-    fn submit(&self, records: Records) -> Submitted {
+    fn submit(&self, class: vigil_model::Class, records: Records) -> Submitted {
+        assert_eq!(class, vigil_model::Class::Logs, "sockets and files carry logs");
         let (kept, waiting, mut held) = (Arc::clone(&self.records), Arc::clone(&self.waiting), self.held.subscribe());
         let refuses = Arc::clone(&self.refuses);
         Box::pin(async move {

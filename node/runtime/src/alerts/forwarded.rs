@@ -9,7 +9,7 @@ use std::sync::{Arc, LazyLock};
 use vigil_detect::{LogSource, Match, Rule, RuleKind, RuleNumber, RuleSet, Scratch};
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Event, Format, Pipeline, StageContext};
 use vigil_model::tree::{Content, Entry, Node};
-use vigil_model::{Record, RecordBuilder, Records, Value};
+use vigil_model::{Class, Record, RecordBuilder, Records, Value};
 use vigil_query::{FieldTest, Filter, Matcher, Pattern};
 
 const MESSAGE: &str = "message";
@@ -63,11 +63,10 @@ pub fn whole_source(rule: &Rule) -> Option<Rule> {
 /// Parses the events in the message, each with the time and the other fields of `stored`. Returns `None` unless it is
 /// an unparsed line.
 pub fn parse(stored: &Record<'_>) -> Option<Records> {
-    Parser::default().parse(stored)
+    Parser::new().parse(stored)
 }
 
 /// Buffers that are reused across lines.
-#[derive(Default)]
 struct Parser {
     batch: Batch,
     fields: RecordBuilder,
@@ -76,6 +75,10 @@ struct Parser {
 }
 
 impl Parser {
+    fn new() -> Parser {
+        Parser { batch: Batch::new(Class::Logs), fields: RecordBuilder::new(), windows_only: false }
+    }
+
     fn parse(&mut self, stored: &Record<'_>) -> Option<Records> {
         // `Channel` is among the first names of a record, so a Windows event is not searched for its message.
         if stored.get(PARSED[0]).is_some() || !UNPARSED.matches(stored) {
@@ -141,7 +144,7 @@ impl RuleEvaluator {
         let naming = set.rules().iter().filter(|rule| names_source(rule));
         let named: BTreeMap<&LogSource, &Rule> = naming.filter_map(|rule| Some((source_of(rule)?, rule))).collect();
         let windows_only = named.keys().all(|source| source.product.as_deref() == Some("windows"));
-        let parser = (!named.is_empty()).then(|| Parser { windows_only, ..Parser::default() });
+        let parser = (!named.is_empty()).then(|| Parser { windows_only, ..Parser::new() });
         let sources =
             (RuleSet::new(named.into_values().filter_map(whole_source).collect::<Vec<_>>()), Scratch::default());
         RuleEvaluator { set, scratch: Scratch::default(), sources, parser, found: Vec::new() }

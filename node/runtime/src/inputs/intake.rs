@@ -19,9 +19,9 @@ const PAUSE_MAX: Duration = Duration::from_secs(2);
 pub(super) struct NodeIntake(pub(super) Arc<dyn Backend>);
 
 impl Intake for NodeIntake {
-    fn submit(&self, records: Records) -> Submitted {
+    fn submit(&self, class: Class, records: Records) -> Submitted {
         let backend = Arc::clone(&self.0);
-        Box::pin(async move { submit(&*backend, records).await })
+        Box::pin(async move { submit(&*backend, class, records).await })
     }
 
     fn affordable_connections(&self, allowed: usize) -> usize {
@@ -38,8 +38,8 @@ impl Intake for NodeIntake {
 }
 
 /// Retries until the records are accepted. Fails only if they never will be.
-pub(super) async fn submit(backend: &dyn Backend, mut records: Records) -> Result<(), String> {
-    let options = SubmitOptions { class: Class::Logs, seal_now: false, idempotent: None };
+pub(super) async fn submit(backend: &dyn Backend, class: Class, mut records: Records) -> Result<(), String> {
+    let options = SubmitOptions { class, seal_now: false, idempotent: None };
     let mut pause = Duration::from_millis(20);
     loop {
         match backend.ingest().submit(records, options.clone()).await {

@@ -20,6 +20,7 @@ use vigil_api::{Server, Tls};
 use vigil_backend::Backend;
 use vigil_ingest::{Batch, Resolver, Sources};
 use vigil_ingest_tokio::{Running, SpareSockets};
+use vigil_model::Class;
 use vigil_settings::Settings;
 use vigil_settings::{Layers, Loaded, Problem, Severity, alerts, inputs, load};
 
@@ -235,10 +236,10 @@ impl Inputs {
 
 /// Writes the stages' summaries as events, with a timeout in case the node accepts none.
 async fn summarise(sources: &Sources, backend: &dyn Backend, last: bool) {
-    let mut batch = Batch::new();
+    let mut batch = Batch::new(Class::Logs);
     sources.summaries(clock::now(), last, &mut batch);
     for records in batch.take_rest() {
-        let submitted = tokio::time::timeout(TIME_LIMIT, intake::submit(backend, records)).await;
+        let submitted = tokio::time::timeout(TIME_LIMIT, intake::submit(backend, batch.class(), records)).await;
         if submitted.is_err() || submitted.is_ok_and(|submitted| submitted.is_err()) {
             tracing::warn!("cannot store the summary of dropped events: the node is not accepting events");
         }

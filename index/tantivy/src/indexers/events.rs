@@ -1,0 +1,54 @@
+//! Indexes records as events: by the words and values of all their fields, in the partition of their day.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use vigil_index::{Posting, TermCollector};
+use vigil_model::{Record, Records, Timestamp};
+use vigil_query::TimeRange;
+
+use super::{Indexer, Source};
+use crate::partition::{PartitionId, Place};
+use crate::schema::{BodyDocument, Gauge};
+
+/// Makes one document for each partition that has some of a body's events.
+pub(super) struct EventIndexer {
+    collector: TermCollector,
+    gauge: Arc<Gauge>,
+}
+
+impl EventIndexer {
+    pub(super) fn new(gauge: Arc<Gauge>) -> EventIndexer {
+        EventIndexer { collector: TermCollector::default(), gauge }
+    }
+
+    fn document(&mut self, Source { at, local_seq, .. }: Source, records: &[Record<'_>]) -> BodyDocument {
+        let mut first = Timestamp::MAX;
+        let mut last = Timestamp::MIN;
+        for record in records {
+            first = first.min(record.time());
+            last = last.max(record.time());
+            self.collector.add(record);
+        }
+        let posting = Posting { at, clip: TimeRange::ALL, first, last, rows: records.len() as u32, local_seq };
+        BodyDocument::new(&posting, self.collector.take(), &self.gauge)
+    }
+}
+
+impl Indexer for EventIndexer {
+    fn documents(
+        &mut self,
+        source: Source,
+        records: &Records,
+        wants: &dyn Fn(PartitionId) -> bool,
+    ) -> Vec<(PartitionId, BodyDocument)> {
+        let records: Vec<Record<'_>> = records.iter().flatten().collect();
+        // Nearly always there is only one place.
+        let mut places: BTreeMap<Place, Vec<Record<'_>>> = BTreeMap::new();
+        for of_day in records.chunk_by(|a, b| a.time().day() == b.time().day()) {
+            places.entry(Place::of(of_day[0].time(), source.sealed)).or_default().extend(of_day);
+        }
+        let wanted = places.into_iter().filter(|(place, _)| wants(place.partition));
+        wanted.map(|(place, records)| (place.partition, self.document(source, &records))).collect()
+    }
+}
