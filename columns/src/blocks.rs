@@ -6,7 +6,7 @@
 
 use std::cell::{Cell, OnceCell};
 
-use vigil_model::Reader;
+use vigil_model::{Cause, Reader};
 
 use crate::{ColumnError, Result, cached, put_count, read_count};
 
@@ -108,8 +108,8 @@ impl<'a> Parser<'a> {
 pub trait BlockSource {
     /// Returns the number of blocks.
     fn count(&self) -> usize;
-    /// Returns block `n`, which is below the count, or describes its damage.
-    fn load(&self, n: usize) -> std::result::Result<Vec<u8>, String>;
+    /// Returns block `n`, which is below the count, or fails if it is damaged.
+    fn load(&self, n: usize) -> std::result::Result<Vec<u8>, Cause>;
 }
 
 impl BlockSource for Vec<Vec<u8>> {
@@ -117,7 +117,7 @@ impl BlockSource for Vec<Vec<u8>> {
         self.len()
     }
 
-    fn load(&self, n: usize) -> std::result::Result<Vec<u8>, String> {
+    fn load(&self, n: usize) -> std::result::Result<Vec<u8>, Cause> {
         Ok(self[n].clone())
     }
 }

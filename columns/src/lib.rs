@@ -43,8 +43,8 @@ pub use templates::{Templates, TextBuilder, Variables, is_word_byte};
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ColumnError {
     /// A block cannot be loaded.
-    #[error("{0}")]
-    Block(String),
+    #[error(transparent)]
+    Block(vigil_model::Cause),
     /// The blocks are not an encoding of records.
     #[error("malformed columns: {0}")]
     Malformed(&'static str),

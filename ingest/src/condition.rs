@@ -12,23 +12,38 @@ pub(crate) struct Condition {
     matcher: Matcher,
 }
 
+/// Why a text is not a condition.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ConditionError {
+    /// The lines after the first mark the position in `text`.
+    #[error("not a filter\n{}", source.render(text))]
+    Syntax { text: String, source: ParseError },
+    #[error("pipes are not allowed here; remove `|` and everything after it")]
+    Pipes,
+    #[error("subqueries are not allowed here; remove the subquery")]
+    Subquery,
+    #[error("relative times are not allowed here; write a fixed date, or remove the time filter")]
+    RelativeTime,
+    #[error("`{0}` is not available before an event is stored; remove it")]
+    StoredField(String),
+}
+
 impl Condition {
-    /// Parses a filter. An error is one line, followed by a marker of the position where that helps.
-    pub(crate) fn read(text: &str) -> Result<Condition, String> {
-        let drawn = |error: ParseError| format!("not a filter\n{}", error.render(text));
-        let query = parse_stored(text, Timestamp(0)).map_err(drawn)?;
+    /// Parses a filter.
+    pub(crate) fn read(text: &str) -> Result<Condition, ConditionError> {
+        let syntax = |source| ConditionError::Syntax { text: text.to_owned(), source };
+        let query = parse_stored(text, Timestamp(0)).map_err(syntax)?;
         if !query.pipes.is_empty() {
-            return Err("pipes are not allowed here; remove `|` and everything after it".to_owned());
+            return Err(ConditionError::Pipes);
         }
         if query.has_subqueries() {
-            return Err("subqueries are not allowed here; remove the subquery".to_owned());
+            return Err(ConditionError::Subquery);
         }
         if is_relative(text, &query) {
-            let hint = "write a fixed date, or remove the time filter";
-            return Err(format!("relative times are not allowed here; {hint}"));
+            return Err(ConditionError::RelativeTime);
         }
         if let Some(name) = own_name(&query.filter) {
-            return Err(format!("`{name}` is not available before an event is stored; remove it"));
+            return Err(ConditionError::StoredField(name.to_owned()));
         }
         Ok(Condition { matcher: Matcher::for_query(&query) })
     }

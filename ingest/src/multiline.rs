@@ -9,6 +9,7 @@ use vigil_model::tree::{Content, Node};
 use vigil_query::limits::REGEX_BYTES_MAX;
 
 use crate::limits::{MULTILINE_LINES_MAX, MULTILINE_LINES_USUAL};
+use crate::regex_error::RegexError;
 use crate::{DecoderConfig, Format, Layout};
 use vigil_model::tree::Options;
 
@@ -104,10 +105,6 @@ impl Multiline {
 }
 
 /// Compiles a regular expression from the settings.
-pub(crate) fn regex(text: &str) -> Result<Regex, String> {
-    let built = RegexBuilder::new(text).size_limit(REGEX_BYTES_MAX).build();
-    // The library's error spans several lines to mark the position; the last has the message.
-    built.map_err(|error| {
-        error.to_string().lines().last().unwrap_or_default().trim().trim_start_matches("error: ").to_owned()
-    })
+pub(crate) fn regex(text: &str) -> Result<Regex, RegexError> {
+    Ok(RegexBuilder::new(text).size_limit(REGEX_BYTES_MAX).build()?)
 }

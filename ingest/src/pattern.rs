@@ -5,6 +5,7 @@
 //! Everything else is in the syntax of the `regex` crate, whose named groups are fields too. Matching takes linear
 //! time, so there is no look-around and there are no backreferences.
 
+mod error;
 mod expand;
 mod library;
 mod read;
@@ -14,7 +15,10 @@ use std::sync::Arc;
 use regex::{CaptureLocations, Regex, RegexBuilder};
 
 use crate::limits::PATTERN_COMPILED_BYTES_MAX;
+use crate::regex_error::RegexError;
 
+pub use error::InvalidPattern;
+use error::PatternError;
 pub(crate) use read::read;
 
 /// A custom format: patterns that are tried in order.
@@ -53,14 +57,15 @@ pub(crate) enum Kind {
 }
 
 impl Pattern {
-    /// Compiles patterns, with named definitions to use in them and an optional time format. An error gives the index
-    /// of the invalid pattern and the reason.
+    /// Compiles patterns, with named definitions to use in them and an optional time format.
     pub fn new(
         patterns: &[&str],
         definitions: &[(&str, &str)],
         time_form: Option<&str>,
-    ) -> Result<Pattern, (usize, String)> {
-        let alternative = |(n, text): (usize, &&str)| Alternative::new(text, definitions).map_err(|why| (n, why));
+    ) -> Result<Pattern, InvalidPattern> {
+        let alternative = |(index, text): (usize, &&str)| {
+            Alternative::new(text, definitions).map_err(|source| InvalidPattern { index, source })
+        };
         let alternatives = patterns.iter().enumerate().map(alternative).collect::<Result<_, _>>()?;
         Ok(Pattern { text: patterns.join("\n"), alternatives, time_form: time_form.map(Arc::from) })
     }
@@ -94,13 +99,13 @@ impl Pattern {
 }
 
 impl Alternative {
-    fn new(text: &str, definitions: &[(&str, &str)]) -> Result<Alternative, String> {
+    fn new(text: &str, definitions: &[(&str, &str)]) -> Result<Alternative, PatternError> {
         let expanded = expand::expand(text, definitions)?;
         let regex = RegexBuilder::new(&expanded.regex)
             .size_limit(PATTERN_COMPILED_BYTES_MAX)
             .dfa_size_limit(PATTERN_COMPILED_BYTES_MAX)
             .build()
-            .map_err(|error| explain(&error))?;
+            .map_err(RegexError::from)?;
         let named = regex.capture_names().enumerate().filter_map(|(place, name)| Some((place, name?)));
         let groups = named.map(|(place, name)| match expand::number(name).and_then(|n| expanded.names.get(n)) {
             Some((name, kind)) => Group { place, name: name.clone(), kind: *kind },
@@ -109,10 +114,4 @@ impl Alternative {
         let groups = groups.collect();
         Ok(Alternative { regex, groups })
     }
-}
-
-fn explain(error: &regex::Error) -> String {
-    let text = error.to_string();
-    // The last line has the message; the earlier ones show the fully expanded expression.
-    text.lines().last().unwrap_or_default().trim_start_matches("error: ").to_owned()
 }

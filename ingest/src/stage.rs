@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use vigil_model::Cause;
 use vigil_model::limits::{FIELD_NAME_BYTES_MAX, RECORD_BYTES_MAX, RECORD_FIELDS_MAX};
 use vigil_model::tree::{Fault, Node};
 use vigil_model::{RecordBuilder, Timestamp, Value};
@@ -93,7 +94,7 @@ pub trait Stage: Send + Sync {
 /// Access to files named in the settings. The shell implements it; the pure crates never touch a disk.
 pub trait Files {
     /// Reads a whole file, or returns the reason why it cannot.
-    fn read(&self, path: &str) -> Result<Arc<Vec<u8>>, String>;
+    fn read(&self, path: &str) -> Result<Arc<Vec<u8>>, Cause>;
 }
 
 /// Non-blocking reverse DNS lookup. The shell queries the network in the background.
@@ -130,8 +131,8 @@ pub(crate) struct Kind {
 pub struct NoFiles;
 
 impl Files for NoFiles {
-    fn read(&self, path: &str) -> Result<Arc<Vec<u8>>, String> {
-        Err(format!("`{path}` cannot be read here"))
+    fn read(&self, path: &str) -> Result<Arc<Vec<u8>>, Cause> {
+        Err(Cause::new(format!("`{path}` cannot be read here")))
     }
 }
 

@@ -5,6 +5,7 @@
 
 mod block;
 mod body;
+mod cause;
 mod class_set;
 mod codec;
 mod episode;
@@ -30,6 +31,7 @@ pub mod units;
 
 pub use block::{BlockRef, BodyRef, LogNumber};
 pub use body::{BodyDigest, SaltSeed};
+pub use cause::Cause;
 pub use class_set::ClassSet;
 pub use codec::{Reader, put_varint, unzigzag, zigzag};
 pub use episode::{Episode, GroupKey, Severity, SeverityError};

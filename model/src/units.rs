@@ -28,23 +28,42 @@ const SPANS_MS: [(&str, u64); 8] = [
     ("y", 365 * 86_400_000),
 ];
 
+/// Why a text is not a size or a duration. Each variant holds the text.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum UnitError {
+    /// It is not a number with a unit of size.
+    #[error("`{0}` is not a size such as 64MiB or 10GiB")]
+    NotASize(String),
+    /// Its bytes do not fit 64 bits.
+    #[error("`{0}` is too large")]
+    SizeTooLarge(String),
+    /// It is not a number with a unit of time.
+    #[error("`{0}` is not a duration such as 500ms, 1s or 5m")]
+    NotADuration(String),
+    /// Its milliseconds do not fit 64 bits.
+    #[error("`{0}` is too long")]
+    DurationTooLong(String),
+}
+
 /// Parses a size in bytes, such as `10GiB`, `1.5 GB`, `64M` or `4096`.
-pub fn parse_size(text: &str) -> Result<u64, String> {
-    let (number, unit) = split_unit(text).ok_or_else(|| not_a_size(text))?;
+pub fn parse_size(text: &str) -> Result<u64, UnitError> {
+    let not_a_size = || UnitError::NotASize(text.to_owned());
+    let (number, unit) = split_unit(text).ok_or_else(not_a_size)?;
     let factor = match unit.as_str() {
         "" | "b" => 1,
-        unit => SIZES.iter().find(|(name, _)| *name == unit).ok_or_else(|| not_a_size(text))?.1,
+        unit => SIZES.iter().find(|(name, _)| *name == unit).ok_or_else(not_a_size)?.1,
     };
-    scaled(number, factor).ok_or_else(|| format!("`{text}` is too large"))
+    scaled(number, factor).ok_or_else(|| UnitError::SizeTooLarge(text.to_owned()))
 }
 
 /// Parses a duration such as `1s`, `500ms` or `1.5h`.
-pub fn parse_duration(text: &str) -> Result<Duration, String> {
-    let (number, unit) = split_unit(text).ok_or_else(|| not_a_duration(text))?;
+pub fn parse_duration(text: &str) -> Result<Duration, UnitError> {
+    let not_a_duration = || UnitError::NotADuration(text.to_owned());
+    let (number, unit) = split_unit(text).ok_or_else(not_a_duration)?;
     let known = SPANS_MS.iter().find(|(name, _)| *name == unit);
     let zero = unit.is_empty() && number == 0.0;
-    let factor = if zero { 1 } else { known.ok_or_else(|| not_a_duration(text))?.1 };
-    scaled(number, factor).map(Duration::from_millis).ok_or_else(|| format!("`{text}` is too long"))
+    let factor = if zero { 1 } else { known.ok_or_else(not_a_duration)?.1 };
+    scaled(number, factor).map(Duration::from_millis).ok_or_else(|| UnitError::DurationTooLong(text.to_owned()))
 }
 
 /// Formats a size in its shortest exact form: `64MiB`, `1500B`.
@@ -103,14 +122,6 @@ pub fn count_text(n: u64) -> String {
 /// Formats a count of events: `1 event`, `1 204 events`.
 pub fn events_text(n: u64) -> String {
     format!("{} event{}", count_text(n), if n == 1 { "" } else { "s" })
-}
-
-fn not_a_size(text: &str) -> String {
-    format!("`{text}` is not a size such as 64MiB or 10GiB")
-}
-
-fn not_a_duration(text: &str) -> String {
-    format!("`{text}` is not a duration such as 500ms, 1s or 5m")
 }
 
 fn split_unit(text: &str) -> Option<(f64, String)> {

@@ -10,6 +10,7 @@
 //! count of records; for blocks of columns it is 0.
 
 use vigil_columns::{BlockSource, Columns};
+use vigil_model::Cause;
 use vigil_model::Reader;
 
 use super::cut_off;
@@ -197,7 +198,7 @@ impl BlockSource for ColumnBlocks {
         self.parts.rows.len()
     }
 
-    fn load(&self, n: usize) -> Result<Vec<u8>, String> {
-        self.parts.plain(n, self.codec)
+    fn load(&self, n: usize) -> Result<Vec<u8>, Cause> {
+        self.parts.plain(n, self.codec).map_err(Cause::new)
     }
 }

@@ -4,13 +4,14 @@ use data_encoding::BASE64;
 use vigil_query::{Glob, GlobPart};
 
 use super::modifiers::Change;
+use super::value_error::ValueError;
 
-type Result<T> = std::result::Result<T, String>;
+type Result<T> = std::result::Result<T, ValueError>;
 
 /// The characters that Windows accepts as an option prefix.
 const DASHES: [&str; 5] = ["-", "/", "–", "—", "―"];
 /// Maximum number of strings that one value may expand to.
-const TEXTS_MAX: usize = 1_000;
+pub(super) const TEXTS_MAX: usize = 1_000;
 
 /// An intermediate value during expansion.
 enum Intermediate {
@@ -23,9 +24,7 @@ enum Intermediate {
 pub(super) fn refuse_placeholders(text: &str) -> Result<()> {
     let is_name = |name: &str| !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "_-.".contains(c));
     match text.split_once('%').and_then(|(_, rest)| rest.split_once('%')) {
-        Some((name, _)) if is_name(name) => {
-            Err(format!("Vigil has no values for placeholders such as `%{name}%`: write the values out"))
-        }
+        Some((name, _)) if is_name(name) => Err(ValueError::Placeholder(name.to_owned())),
         _ => Ok(()),
     }
 }
@@ -45,15 +44,13 @@ pub(super) fn changed(text: &str, changes: &[Change]) -> Result<Vec<Glob>> {
     }
     let text = |held| match held {
         Intermediate::Text(glob) => Ok(glob),
-        Intermediate::Bytes(_) => {
-            Err("UTF-16 modifiers cannot be used alone: add `base64` or `base64offset`".to_owned())
-        }
+        Intermediate::Bytes(_) => Err(ValueError::Utf16Alone),
     };
     held.into_iter().map(text).collect()
 }
 
 fn bounded(texts: usize) -> Result<()> {
-    if texts <= TEXTS_MAX { Ok(()) } else { Err(format!("this value expands to more than {TEXTS_MAX} texts")) }
+    if texts <= TEXTS_MAX { Ok(()) } else { Err(ValueError::TooManyTexts) }
 }
 
 impl Intermediate {
@@ -62,7 +59,7 @@ impl Intermediate {
             Change::Expand => vec![self],
             Change::Windash => match self {
                 Intermediate::Text(glob) => with_dashes(&glob)?.into_iter().map(Intermediate::Text).collect(),
-                Intermediate::Bytes(_) => return Err("`windash` must come before encoding modifiers".to_owned()),
+                Intermediate::Bytes(_) => return Err(ValueError::WindashAfterEncoding),
             },
             Change::Utf16Le => vec![Intermediate::Bytes(self.utf16(u16::to_le_bytes, false)?)],
             Change::Utf16Be => vec![Intermediate::Bytes(self.utf16(u16::to_be_bytes, false)?)],
@@ -71,9 +68,7 @@ impl Intermediate {
             Change::Base64Offset => {
                 let texts = shifted(&self.bytes()?);
                 if texts.iter().any(String::is_empty) {
-                    return Err(
-                        "too short for `base64offset`: no part of its encoding is the same at every offset".to_owned()
-                    );
+                    return Err(ValueError::TooShortForOffset);
                 }
                 texts.map(|text| Intermediate::Text(Glob::plain(&text))).into()
             }
@@ -85,13 +80,13 @@ impl Intermediate {
             Intermediate::Bytes(bytes) => Ok(bytes),
             Intermediate::Text(glob) => match glob.as_plain() {
                 Some(text) => Ok(text.as_bytes().to_vec()),
-                None => Err("wildcards cannot be encoded: escape them with a backslash, or remove them".to_owned()),
+                None => Err(ValueError::EncodedWildcard),
             },
         }
     }
 
     fn utf16(self, unit: fn(u16) -> [u8; 2], marked: bool) -> Result<Vec<u8>> {
-        let text = String::from_utf8(self.bytes()?).map_err(|_| "this is in UTF-16 already".to_owned())?;
+        let text = String::from_utf8(self.bytes()?).map_err(|_| ValueError::Utf16Twice)?;
         let mark = marked.then_some(0xfeff);
         Ok(mark.into_iter().chain(text.encode_utf16()).flat_map(unit).collect())
     }

@@ -32,6 +32,15 @@ pub(crate) fn joined(documents: Vec<(String, Document)>, room: usize, refuse: Re
     joining.finish()
 }
 
+/// Why a filter does not apply to a rule. The message follows the rule's name.
+#[derive(Debug, thiserror::Error)]
+enum NotFilterable {
+    #[error("is a correlation, which has no events of its own")]
+    Correlation,
+    #[error("has a different `logsource`")]
+    OtherSource,
+}
+
 /// A document that becomes a rule.
 struct Part {
     text: String,
@@ -101,7 +110,7 @@ impl Joining {
         for (called, at) in rules {
             let applied = self.find(called, *at).and_then(|id| {
                 let part = &mut self.parts[self.ids[&id]];
-                part.narrow(filter).map_err(|message| Fault { at: *at, message: format!("`{called}` {message}") })
+                part.narrow(filter).map_err(|why| Fault { at: *at, message: format!("`{called}` {why}") })
             });
             if let Err(Fault { at, message }) = applied {
                 refuse(text, Fault { at, message: format!("filter `{}` is not applied: {message}", head.title) });
@@ -172,12 +181,10 @@ impl Part {
         matches!(&self.kind, Kind::Detection(detected) if filter.source.takes(&detected.source))
     }
 
-    fn narrow(&mut self, filter: &Filtering) -> Result<(), String> {
+    fn narrow(&mut self, filter: &Filtering) -> Result<(), NotFilterable> {
         match &mut self.kind {
-            Kind::Correlation(_) => Err("is a correlation, which has no events of its own".to_owned()),
-            Kind::Detection(detected) if !filter.source.takes(&detected.source) => {
-                Err("has a different `logsource`".to_owned())
-            }
+            Kind::Correlation(_) => Err(NotFilterable::Correlation),
+            Kind::Detection(detected) if !filter.source.takes(&detected.source) => Err(NotFilterable::OtherSource),
             Kind::Detection(detected) => {
                 let own = std::mem::replace(&mut detected.filter, vigil_query::Filter::All);
                 detected.filter = own.and(filter.filter.clone());

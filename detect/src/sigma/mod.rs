@@ -17,6 +17,7 @@ mod tests;
 mod times;
 mod tree;
 mod value;
+mod value_error;
 
 use vigil_model::tree::{Fault, Node};
 

@@ -7,14 +7,16 @@ use vigil_query::{Bound, FieldTest, Filter, Pattern};
 
 use super::detection::any_of;
 use super::modifiers::{Part, Test};
+use super::value_error::ValueError;
 use crate::{Comparison, Condition};
 
 /// The last year for which week numbers are supported.
 const LAST_YEAR: i64 = 2200;
 
 /// Builds a filter that compares this part of the field's date with a number.
-pub(super) fn part_is(name: &str, part: Part, test: &Test, text: &str) -> Result<Filter, String> {
-    let number: u32 = text.parse().map_err(|_| format!("`{text}` is not an integer"))?;
+pub(super) fn part_is(name: &str, part: Part, test: &Test, text: &str) -> Result<Filter, ValueError> {
+    let out_of_range = || ValueError::DatePartOutOfRange(text.to_owned());
+    let number: u32 = text.parse().map_err(|source| ValueError::NotAnInteger { text: text.to_owned(), source })?;
     let comparison = if let Test::Compare(comparison) = test { *comparison } else { Comparison::Equal };
     let condition = Condition(vec![(comparison, f64::from(number))]);
     // The pattern that precedes the part, and the part's range.
@@ -24,19 +26,15 @@ pub(super) fn part_is(name: &str, part: Part, test: &Test, text: &str) -> Result
         Part::Day => (r"\d{4}-\d\d-", 1..=31),
         Part::Hour => (r"\d{4}-\d\d-\d\d[Tt ]", 0..=23),
         Part::Minute => (r"\d{4}-\d\d-\d\d[Tt ]\d\d:", 0..=59),
-        Part::Week => return in_weeks(name, &condition).ok_or_else(|| never(text)),
+        Part::Week => return in_weeks(name, &condition).ok_or_else(out_of_range),
     };
     let numbers: Vec<String> =
         numbers.filter(|number| condition.holds(f64::from(*number))).map(|number| format!("{number:02}")).collect();
     if numbers.is_empty() {
-        return Err(never(text));
+        return Err(out_of_range());
     }
     let pattern = Pattern::new(&format!(r"^{before}(?:{})(?:\D|$)", numbers.join("|")))?;
     Ok(Filter::field(name, FieldTest::Regex(pattern)))
-}
-
-fn never(text: &str) -> String {
-    format!("this date part is out of range: `{text}`")
 }
 
 /// Builds a filter for times whose ISO 8601 week number meets the condition.

@@ -11,6 +11,7 @@ use super::encode::{changed, refuse_placeholders};
 use super::modifiers::{Change, Modifiers, Test};
 use super::times::part_is;
 use super::tree::{Result, fail, flag, text};
+use super::value_error::ValueError;
 
 /// Builds the filter that tests the named field, or any field if `name` is empty, against the values.
 pub(super) fn test_of(name: &str, modifiers: &Modifiers, node: &Node) -> Result<Filter> {
@@ -39,7 +40,7 @@ fn one_value(field: &Field, modifiers: &Modifiers, node: &Node) -> Result<Filter
         _ => {
             let written = text(node, "a value")?;
             if modifiers.changes.contains(&Change::Expand) {
-                refuse_placeholders(written).or_else(|message| fail(node.at, message))?;
+                refuse_placeholders(written).or_else(|error| fail(node.at, error.to_string()))?;
             }
             one_text(field, modifiers, written, node)
         }
@@ -68,7 +69,7 @@ fn one_text(field: &Field, modifiers: &Modifiers, text: &str, node: &Node) -> Re
         Field::Any => fail(node.at, "this modifier needs a field: name one before the `|`"),
     };
     if let Some(part) = modifiers.part {
-        return part_is(named()?, part, &modifiers.test, text).or_else(|message| fail(node.at, message));
+        return part_is(named()?, part, &modifiers.test, text).or_else(|error| fail(node.at, error.to_string()));
     }
     match &modifiers.test {
         Test::Exists => {
@@ -80,7 +81,7 @@ fn one_text(field: &Field, modifiers: &Modifiers, text: &str, node: &Node) -> Re
             Ok(Filter::Fields { left, relation: Relation::Equal, right })
         }
         Test::Cidr => {
-            block(text).map(|range| about(FieldTest::IpRange(range))).or_else(|message| fail(node.at, message))
+            block(text).map(|range| about(FieldTest::IpRange(range))).or_else(|error| fail(node.at, error.to_string()))
         }
         Test::Compare(comparison) => {
             named()?;
@@ -89,9 +90,9 @@ fn one_text(field: &Field, modifiers: &Modifiers, text: &str, node: &Node) -> Re
         }
         Test::Regex(flags) => pattern(flags, text)
             .map(|pattern| about(FieldTest::Regex(pattern)))
-            .or_else(|message| fail(node.at, message)),
+            .or_else(|error| fail(node.at, error.to_string())),
         Test::Is | Test::Contains | Test::StartsWith | Test::EndsWith => {
-            let globs = changed(text, &modifiers.changes).or_else(|message| fail(node.at, message))?;
+            let globs = changed(text, &modifiers.changes).or_else(|error| fail(node.at, error.to_string()))?;
             let case = if modifiers.cased { Case::Exact } else { Case::Folded };
             let like = |glob| about(FieldTest::Like(opened(glob, field, &modifiers.test), case));
             Ok(any_of(globs.into_iter().map(like).collect()))
@@ -109,12 +110,12 @@ fn opened(glob: Glob, field: &Field, test: &Test) -> Glob {
     }
 }
 
-fn pattern(flags: &str, text: &str) -> std::result::Result<Pattern, String> {
+fn pattern(flags: &str, text: &str) -> std::result::Result<Pattern, ValueError> {
     let flags = if flags.is_empty() { String::new() } else { format!("(?{flags})") };
     let compiled = |text: &str| Pattern::new(&format!("{flags}{text}"));
     // A counted Unicode `\w` can exceed the size limit. Rules are written for PCRE, where it is ASCII anyway.
     let compiled = compiled(text).or_else(|reason| compiled(&with_ascii_words(text)).map_err(|_| reason));
-    compiled.map_err(|reason| format!("unsupported regular expression: {reason}"))
+    compiled.map_err(ValueError::Regex)
 }
 
 fn with_ascii_words(text: &str) -> String {
@@ -140,8 +141,8 @@ fn compared(comparison: crate::Comparison, bound: Bound) -> FieldTest {
 }
 
 /// Parses `10.0.0.0/8`, `fe80::/10`, or a single address.
-fn block(text: &str) -> std::result::Result<IpRange, String> {
-    let bad = || format!("`{text}` is not a CIDR block: write 10.0.0.0/8 or fe80::/10");
+fn block(text: &str) -> std::result::Result<IpRange, ValueError> {
+    let bad = || ValueError::NotACidrBlock(text.to_owned());
     let (address, bits) = text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
     let (address, longest): (Ipv6Addr, u32) = match address.parse().map_err(|_| bad())? {
         IpAddr::V4(address) => (address.to_ipv6_mapped(), 32),

@@ -11,6 +11,7 @@ mod count;
 mod episodes;
 mod evaluate;
 mod gather;
+mod key_error;
 mod lint;
 mod numbers;
 mod partial;

@@ -7,6 +7,7 @@ use vigil_model::{Hash, Severity, Timestamp, nearest, units};
 use vigil_query::{Filter, TimeRange, parse_stored};
 
 use super::baseline::RECENT_MIN;
+use super::key_error::KeyError;
 use super::when::{self, When};
 use super::{DAY, SECOND, lint};
 use crate::limits::WINDOW_LOOK_BACK_MAX;
@@ -102,7 +103,7 @@ impl<'n> Reader<'n> {
         let title = self.wanted("title", "a one-line summary");
         let id = self.wanted("id", "a permanent name, such as `payments-refused`");
         let id = id.filter(|id| self.holds("id", is_id(id), "an id has at most 128 letters, digits, `-`, `_`, `.`"));
-        let severity = self.read("level", |text| text.parse::<Severity>().map_err(|error| error.to_string()));
+        let severity = self.read("level", str::parse::<Severity>);
         let window = self.window();
         Some(Rule {
             id: id?,
@@ -127,14 +128,13 @@ impl<'n> Reader<'n> {
         let span = self.read("window", |text| {
             let span = duration(text)?;
             let fits = (WINDOW_MIN..=WINDOW_MAX).contains(&span);
-            fits.then_some(span).ok_or_else(|| format!("`{text}` must be between 10s and 7d"))
+            fits.then_some(span).ok_or_else(|| KeyError::WindowOutOfRange(text.to_owned()))
         });
         let when = self.read("when", |text| when::read(text, span.unwrap_or(SECOND), &filter_of_share));
         let grace = self.read("grace", |text| {
             let grace = duration(text)?;
             let fits = (GRACE_MIN..=DAY).contains(&grace);
-            fits.then_some(grace)
-                .ok_or_else(|| format!("`{text}` is not between 15s and 1d; nodes need time to report their counts"))
+            fits.then_some(grace).ok_or_else(|| KeyError::GraceOutOfRange(text.to_owned()))
         });
         let (span, when) = (span?, when?);
         let remember = self.remember(span, &when);
@@ -256,15 +256,15 @@ impl<'n> Reader<'n> {
     }
 
     /// Parses the string value of `key`. Returns `None` if the key is missing.
-    fn read<T>(&mut self, key: &str, read: impl FnOnce(&str) -> Result<T, String>) -> Option<T> {
+    fn read<T, E: ToString>(&mut self, key: &str, read: impl FnOnce(&str) -> Result<T, E>) -> Option<T> {
         let text = self.entry(key).and_then(|entry| match &entry.value.content {
             Content::Scalar(text) => Some(text.clone()),
             _ => None,
         })?;
         match read(&text) {
             Ok(value) => Some(value),
-            Err(message) => {
-                self.faults.push(fault(self.place(key), message));
+            Err(error) => {
+                self.faults.push(fault(self.place(key), error.to_string()));
                 None
             }
         }
@@ -306,53 +306,49 @@ fn is_id(id: &str) -> bool {
     !id.is_empty() && id.len() <= ID_BYTES_MAX && id.bytes().all(is_sign)
 }
 
-fn duration(text: &str) -> Result<i64, String> {
+fn duration(text: &str) -> Result<i64, KeyError> {
     let span = units::parse_duration(text)?;
-    i64::try_from(span.as_nanos()).map_err(|_| format!("`{text}` is too long; choose a shorter time"))
+    i64::try_from(span.as_nanos()).map_err(|_| KeyError::DurationTooLong(text.to_owned()))
 }
 
-fn look_back(reach: i64, span: i64, text: &str) -> Result<i64, String> {
+fn look_back(reach: i64, span: i64, text: &str) -> Result<i64, KeyError> {
     let windows = reach / span;
     if (1..=WINDOW_LOOK_BACK_MAX).contains(&windows) {
         return Ok(reach);
     }
-    Err(format!(
-        "`{text}` is {windows} windows; the look-back must be 1 to {WINDOW_LOOK_BACK_MAX}: choose another window"
-    ))
+    Err(KeyError::LookBackOutOfRange { text: text.to_owned(), windows })
 }
 
-fn baseline(text: &str, span: i64) -> Result<Baseline, String> {
+fn baseline(text: &str, span: i64) -> Result<Baseline, KeyError> {
     let baseline = match (text, text.strip_prefix("weighted ")) {
         ("daily", _) => Baseline::Daily,
         ("weekly", _) => Baseline::Weekly,
         (_, Some(reach)) => Baseline::Weighted(duration(reach)?),
-        _ => Baseline::Recent(duration(text).map_err(|message| {
-            format!("{message}, nor `daily`, `weekly` or `weighted 6h`: these are the baselines that there are")
-        })?),
+        _ => Baseline::Recent(duration(text).map_err(|error| KeyError::UnknownBaseline(Box::new(error)))?),
     };
     look_back(baseline.reach(), span, text)?;
     let windows = baseline.reach() / span;
     if matches!(baseline, Baseline::Recent(_) | Baseline::Weighted(_)) && windows < RECENT_MIN as i64 {
-        return Err(format!("`{text}` compares with {windows} windows; at least {RECENT_MIN} are needed"));
+        return Err(KeyError::BaselineTooShort { text: text.to_owned(), windows });
     }
     Ok(baseline)
 }
 
-fn filter_of_share(text: &str) -> Result<Filter, String> {
-    filter(text).map_err(|message| format!("the filter of the share: {message}"))
+fn filter_of_share(text: &str) -> Result<Filter, KeyError> {
+    filter(text).map_err(|error| KeyError::ShareFilter(Box::new(error)))
 }
 
 /// Parses a filter of single events. It must not depend on the current time or on other events.
-fn filter(text: &str) -> Result<Filter, String> {
-    let query = parse_stored(text, Timestamp(0)).map_err(|error| error.to_string())?;
+fn filter(text: &str) -> Result<Filter, KeyError> {
+    let query = parse_stored(text, Timestamp(0))?;
     if !query.pipes.is_empty() {
-        return Err("a rule's filter cannot contain pipes; remove what follows `|` and use `when`".to_owned());
+        return Err(KeyError::FilterWithPipes);
     }
     if query.time != TimeRange::ALL {
-        return Err("a rule is evaluated for every window; remove the `_time` filter".to_owned());
+        return Err(KeyError::FilterWithTime);
     }
     if query.filter.has_subqueries() {
-        return Err("a rule cannot contain subqueries; write the values out".to_owned());
+        return Err(KeyError::FilterWithSubquery);
     }
     Ok(query.filter)
 }

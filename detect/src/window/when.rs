@@ -11,6 +11,7 @@
 use vigil_query::{Filter, Number};
 
 use super::SECOND;
+use super::key_error::KeyError;
 use crate::rule::{Comparison, Condition, Figure, Values};
 
 /// A parsed `when`, before `baseline` and `remember` are applied.
@@ -21,9 +22,6 @@ pub(super) enum When {
     New(Values),
     Rarest(Values, Condition),
 }
-
-const FIGURES: &str = "count, rate, sum of FIELD, avg of FIELD, min of FIELD, max of FIELD, median of FIELD, p99 of FIELD, \
-                       different FIELD, share of 'FILTER', deviation of one of these, new FIELD, rarest FIELD";
 
 /// Comparison operators, longest first.
 const COMPARISONS: [(&str, Comparison); 7] = [
@@ -47,22 +45,22 @@ enum Unit {
 }
 
 /// Parses `text` for windows of `span` nanoseconds. `filter` parses the filter of a share.
-pub(super) fn read(text: &str, span: i64, filter: &dyn Fn(&str) -> Result<Filter, String>) -> Result<When, String> {
+pub(super) fn read(text: &str, span: i64, filter: &dyn Fn(&str) -> Result<Filter, KeyError>) -> Result<When, KeyError> {
     let text = text.trim();
     let (subject, tests) = text.split_at(test_start(text));
     let subject = subject.trim();
-    if let Some(operand) = behind(subject, "new") {
-        let none = || format!("`new` is not compared; write `when: new {operand}`");
-        return if tests.is_empty() { Ok(When::New(values(operand)?)) } else { Err(none()) };
+    if let Some(operand) = after_words(subject, "new") {
+        let compared = || KeyError::NewWithThreshold { operand: operand.to_owned() };
+        return if tests.is_empty() { Ok(When::New(values(operand)?)) } else { Err(compared()) };
     }
     if tests.is_empty() {
         figure(subject.strip_prefix("deviation of ").unwrap_or(subject), span, filter)?;
-        return Err(format!("`{text}` has no threshold; write for example `{subject} > 10`"));
+        return Err(KeyError::NoThreshold { text: text.to_owned(), subject: subject.to_owned() });
     }
-    if let Some(operand) = behind(subject, "rarest") {
+    if let Some(operand) = after_words(subject, "rarest") {
         return Ok(When::Rarest(values(operand)?, condition(tests, Unit::Plain)?));
     }
-    if let Some(operand) = behind(subject, "deviation of") {
+    if let Some(operand) = after_words(subject, "deviation of") {
         return Ok(When::Deviation(figure(operand, span, filter)?.0, condition(tests, Unit::Plain)?));
     }
     let (figure, unit) = figure(subject, span, filter)?;
@@ -84,18 +82,22 @@ fn test_start(text: &str) -> usize {
 }
 
 /// Returns the rest of the text if it starts with `words`.
-fn behind<'t>(text: &'t str, words: &str) -> Option<&'t str> {
+fn after_words<'t>(text: &'t str, words: &str) -> Option<&'t str> {
     let rest = text.strip_prefix(words)?;
     rest.starts_with(char::is_whitespace).then(|| rest.trim())
 }
 
-fn figure(text: &str, span: i64, filter: &dyn Fn(&str) -> Result<Filter, String>) -> Result<(Figure, Unit), String> {
+fn figure(
+    text: &str,
+    span: i64,
+    filter: &dyn Fn(&str) -> Result<Filter, KeyError>,
+) -> Result<(Figure, Unit), KeyError> {
     match text {
         "count" => return Ok((Figure::Count, Unit::Plain)),
         "rate" => return Ok((Figure::Count, Unit::Rate(span))),
         _ => {}
     }
-    if let Some(operand) = behind(text, "different") {
+    if let Some(operand) = after_words(text, "different") {
         return Ok((Figure::Different(values(operand)?), Unit::Plain));
     }
     let unknown = || unknown(text);
@@ -116,13 +118,15 @@ fn figure(text: &str, span: i64, filter: &dyn Fn(&str) -> Result<Filter, String>
 }
 
 /// Builds the error for an unknown aggregate, with a hint if it uses VQL function syntax.
-fn unknown(text: &str) -> String {
+fn unknown(text: &str) -> KeyError {
     let call = text.strip_suffix(')').and_then(|text| text.split_once('('));
     match call.map(|(name, field)| (name.trim(), field.trim())) {
-        Some((name, "")) => format!("`{text}` takes no parentheses here; write `{name}`"),
-        Some(("count_uniq", field)) => format!("`{text}` is not valid syntax here; write `different {field}`"),
-        Some((name, field)) => format!("`{text}` is not valid syntax here; write `{name} of {field}`"),
-        None => format!("`{text}` is not a known aggregate; there are {FIGURES}"),
+        Some((name, "")) => KeyError::EmptyCall { text: text.to_owned(), name: name.to_owned() },
+        Some(("count_uniq", field)) => {
+            KeyError::CallSyntax { text: text.to_owned(), instead: format!("different {field}") }
+        }
+        Some((name, field)) => KeyError::CallSyntax { text: text.to_owned(), instead: format!("{name} of {field}") },
+        None => KeyError::UnknownAggregate(text.to_owned()),
     }
 }
 
@@ -132,17 +136,17 @@ fn percentile(name: &str) -> Option<f64> {
     (0.0..=100.0).contains(&percent).then_some(percent / 100.0)
 }
 
-fn values(text: &str) -> Result<Values, String> {
-    let template = behind(text, "template of");
+fn values(text: &str) -> Result<Values, KeyError> {
+    let template = after_words(text, "template of");
     let fields = template.unwrap_or(text).split(',').map(field).collect::<Result<_, _>>()?;
     Ok(Values { fields, templates: template.is_some() })
 }
 
-fn field(text: &str) -> Result<String, String> {
+fn field(text: &str) -> Result<String, KeyError> {
     let name = unquoted(text);
     let is_quoted = name.len() < text.trim().len();
     if name.is_empty() || (!is_quoted && name.contains([' ', '(', ')'])) {
-        return Err(format!("`{name}` is not the name of a field; quote a name with special characters"));
+        return Err(KeyError::NotAField(name.to_owned()));
     }
     Ok(name.to_owned())
 }
@@ -153,21 +157,20 @@ fn unquoted(text: &str) -> &str {
     inner.unwrap_or(text)
 }
 
-fn condition(text: &str, unit: Unit) -> Result<Condition, String> {
+fn condition(text: &str, unit: Unit) -> Result<Condition, KeyError> {
     text.split(" and ").map(|test| comparison(test.trim(), unit)).collect::<Result<_, _>>().map(Condition)
 }
 
-fn comparison(text: &str, unit: Unit) -> Result<(Comparison, f64), String> {
+fn comparison(text: &str, unit: Unit) -> Result<(Comparison, f64), KeyError> {
     let found = COMPARISONS.iter().find_map(|(sign, comparison)| Some((*comparison, text.strip_prefix(sign)?.trim())));
-    let (comparison, operand) =
-        found.ok_or_else(|| format!("`{text}` is not a comparison; write for example `> 10`"))?;
+    let (comparison, operand) = found.ok_or_else(|| KeyError::NotAComparison(text.to_owned()))?;
     let number = number(operand, unit).ok_or_else(|| {
         let example = match unit {
             Unit::Plain => "10, 1.5, 10KB or 500ms",
             Unit::Share => "5% or 0.05",
             Unit::Rate(_) => "10/s, 100/m or 5000/h",
         };
-        format!("`{operand}` is not a number here; write for example {example}")
+        KeyError::NotANumber { text: operand.to_owned(), example }
     })?;
     Ok((comparison, number))
 }

@@ -27,8 +27,8 @@ pub(crate) fn read(
     let texts: Vec<&str> = written.iter().take(PATTERNS_MAX).map(|(_, text)| *text).collect();
     match Pattern::new(&texts, &definitions, time_form.map(|(_, form)| form)) {
         Ok(pattern) => Some(Arc::new(pattern)),
-        Err((n, why)) => {
-            options.fault(written[n].0, format_args!("`pattern`: {why}"));
+        Err(why) => {
+            options.fault(written[why.index].0, format_args!("`pattern`: {why}"));
             None
         }
     }

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer};
+use vigil_model::Cause;
 use vigil_model::{Hash, Timestamp};
 
 use crate::limits::{BULK_ITEMS_MAX, LINE_BYTES_MAX};
@@ -84,7 +85,8 @@ pub enum Malformed {
     Action {
         /// The line number, from 1.
         line: u64,
-        why: String,
+        #[source]
+        why: Cause,
     },
     /// More actions than [`BULK_ITEMS_MAX`].
     #[error("a body with more than {BULK_ITEMS_MAX} actions; send them in several")]
@@ -122,10 +124,10 @@ pub fn document(
 ) -> Item {
     writer.count_bytes(document.len());
     let (index, id) = (Some(Arc::from(index)), id.map(str::to_owned));
-    Action { line: 1, verb: Verb::Create, index, id, document: Some(document) }.done(writer, now, out)
+    BulkAction { line: 1, verb: Verb::Create, index, id, document: Some(document) }.done(writer, now, out)
 }
 
-struct Action<'a> {
+struct BulkAction<'a> {
     line: u64,
     verb: Verb,
     index: Option<Arc<str>>,
@@ -133,7 +135,7 @@ struct Action<'a> {
     document: Option<&'a [u8]>,
 }
 
-impl Action<'_> {
+impl BulkAction<'_> {
     fn done(self, writer: &mut Writer, now: Timestamp, out: &mut Batch) -> Item {
         let outcome = match (self.verb, self.document) {
             (Verb::Update | Verb::Delete, _) => Outcome::Unsupported,
@@ -188,7 +190,7 @@ fn lines(body: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
     lines.filter(|(line, _)| !line.is_empty()).map(|(line, number)| (number, line))
 }
 
-fn actions<'a>(body: &'a [u8], index: Option<&str>) -> Result<Vec<Action<'a>>, Malformed> {
+fn actions<'a>(body: &'a [u8], index: Option<&str>) -> Result<Vec<BulkAction<'a>>, Malformed> {
     let of_path: Option<Arc<str>> = index.map(Arc::from);
     let mut last: Option<Arc<str>> = None;
     let mut actions = Vec::new();
@@ -204,7 +206,7 @@ fn actions<'a>(body: &'a [u8], index: Option<&str>) -> Result<Vec<Action<'a>>, M
         });
         let document = if verb == Verb::Delete { None } else { lines.next().map(|(_, document)| document) };
         let index = index.or_else(|| of_path.clone());
-        actions.push(Action { line, verb, index, id: metadata.id.map(|id| id.0), document });
+        actions.push(BulkAction { line, verb, index, id: metadata.id.map(|id| id.0), document });
     }
     if actions.is_empty() { Err(Malformed::Empty) } else { Ok(actions) }
 }
@@ -218,20 +220,28 @@ struct Metadata<'a> {
     id: Option<Id>,
 }
 
-fn action(line: &[u8]) -> Result<(Verb, Metadata<'_>), String> {
+/// Why an action line is invalid, if it is JSON.
+#[derive(Debug, thiserror::Error)]
+enum ActionError {
+    #[error("expected create, index, update or delete, found [{0}]")]
+    UnknownVerb(String),
+    #[error("expected one action")]
+    NotOneAction,
+}
+
+fn action(line: &[u8]) -> Result<(Verb, Metadata<'_>), Cause> {
     if line.len() > LINE_BYTES_MAX {
-        return Err(Refusal::TooLong.to_string());
+        return Err(Cause::new(Refusal::TooLong));
     }
-    let object: BTreeMap<Cow<'_, str>, Option<Metadata<'_>>> =
-        serde_json::from_slice(line).map_err(|error| error.to_string())?;
+    let object: BTreeMap<Cow<'_, str>, Option<Metadata<'_>>> = serde_json::from_slice(line).map_err(Cause::new)?;
     let mut members = object.into_iter();
     match (members.next(), members.next()) {
         (Some((name, metadata)), None) => {
             let verb = Verb::of_name(&name);
-            let verb = verb.ok_or_else(|| format!("expected create, index, update or delete, found [{name}]"))?;
+            let verb = verb.ok_or_else(|| Cause::new(ActionError::UnknownVerb(name.into_owned())))?;
             Ok((verb, metadata.unwrap_or_default()))
         }
-        _ => Err("expected one action".to_owned()),
+        _ => Err(Cause::new(ActionError::NotOneAction)),
     }
 }
 

@@ -15,6 +15,7 @@ use std::borrow::Cow;
 
 use serde::Deserialize;
 use serde_json::value::RawValue;
+use vigil_model::Cause;
 use vigil_model::{Timestamp, Value};
 
 use self::objects::{Objects, Piece};
@@ -32,7 +33,7 @@ pub enum Fault {
     NoData,
     /// The event at this index, from 0, is malformed.
     #[error("Invalid data format")]
-    Invalid(u64, String),
+    Invalid(u64, #[source] Cause),
     /// It has no `event`.
     #[error("Event field is required")]
     Missing(u64),
@@ -167,10 +168,10 @@ impl<'b> Events<'b> {
     fn envelope<'t>(&mut self, text: &'t str) -> Result<Envelope<'t>, Fault> {
         if text.len() > LINE_BYTES_MAX {
             self.any_read = true;
-            return Err(Fault::Invalid(self.count, Refusal::TooLong.to_string()));
+            return Err(Fault::Invalid(self.count, Cause::new(Refusal::TooLong)));
         }
         let envelope: Envelope<'t> =
-            serde_json::from_str(text).map_err(|error| Fault::Invalid(self.count, error.to_string()))?;
+            serde_json::from_str(text).map_err(|error| Fault::Invalid(self.count, Cause::new(error)))?;
         let Some(event) = envelope.event else { return Err(Fault::Missing(self.count)) };
         if event.get() == "\"\"" {
             return Err(Fault::Blank(self.count));

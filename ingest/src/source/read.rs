@@ -11,6 +11,7 @@ use super::{InputKind, Kubernetes, Listen, Source, Sources, Spec, Transport};
 use crate::event::SOURCE;
 use crate::limits::{SOURCE_CONNECTIONS_MAX, SOURCES_MAX};
 use crate::multiline::Multiline;
+use crate::option_error::OptionError;
 use crate::pipeline::Pipeline;
 use crate::stage::StageContext;
 use crate::{Counts, DecoderConfig, Format, UserFormat, pattern};
@@ -198,16 +199,16 @@ fn listens(input_kind: InputKind, options: &mut Options<'_, '_>) -> Vec<Listen> 
 }
 
 /// Parses an address such as `udp://0.0.0.0:514`.
-fn listen(text: &str) -> Result<Listen, String> {
-    let unlike = || format!("`{text}` is not an address such as udp://0.0.0.0:514, tcp://… or tls://…");
-    let (scheme, address) = text.split_once("://").ok_or_else(unlike)?;
+fn listen(text: &str) -> Result<Listen, OptionError> {
+    let malformed = || OptionError::malformed(text, "an address such as udp://0.0.0.0:514, tcp://… or tls://…");
+    let (scheme, address) = text.split_once("://").ok_or_else(malformed)?;
     let transport = match scheme {
         "udp" => Transport::Udp,
         "tcp" => Transport::Tcp,
         "tls" => Transport::Tls,
-        _ => return Err(unlike()),
+        _ => return Err(malformed()),
     };
-    let address: SocketAddr = address.parse().map_err(|_| unlike())?;
+    let address: SocketAddr = address.parse().map_err(|_| malformed())?;
     Ok(Listen { transport, address })
 }
 

@@ -82,11 +82,13 @@ pub(super) fn keys(key: &'static str, options: &mut Options<'_, '_>) -> Vec<Stri
 
 /// Reads a file named in the settings. Records a fault on failure.
 pub(super) fn file(at: Place, path: &str, what: &str, making: &mut StageContext<'_>) -> Option<Arc<Vec<u8>>> {
-    let read = making.files.read(path).and_then(|bytes| match bytes.len() {
-        0..=TABLE_BYTES_MAX => Ok(bytes),
-        len => Err(format!("{len} bytes are more than {TABLE_BYTES_MAX}")),
-    });
-    read.map_err(|why| making.faults.push(Fault { at, message: format!("{what}: `{path}`: {why}") })).ok()
+    let why = match making.files.read(path) {
+        Ok(bytes) if bytes.len() <= TABLE_BYTES_MAX => return Some(bytes),
+        Ok(bytes) => format!("{} bytes are more than {TABLE_BYTES_MAX}", bytes.len()),
+        Err(error) => error.to_string(),
+    };
+    making.faults.push(Fault { at, message: format!("{what}: `{path}`: {why}") });
+    None
 }
 
 /// Like [`file`], but converts UTF-16 text to UTF-8.

@@ -9,6 +9,7 @@ use vigil_model::tree::Node;
 
 use super::{key, read};
 use crate::condition::Condition;
+use crate::option_error::OptionError;
 use crate::stage::{Event, Kind, Stage, StageContext, StageOutcome};
 use vigil_model::tree::Options;
 
@@ -34,10 +35,10 @@ fn make(node: &Node, making: &mut StageContext<'_>) -> Option<Box<dyn Stage>> {
 }
 
 /// Parses `10%` or `0.1`.
-fn share(text: &str) -> Result<f64, String> {
+fn share(text: &str) -> Result<f64, OptionError> {
     let (number, of) = text.strip_suffix('%').map_or((text, 1.0), |number| (number.trim_end(), 100.0));
     let share = number.parse::<f64>().ok().map(|number| number / of).filter(|share| *share > 0.0 && *share <= 1.0);
-    share.ok_or_else(|| format!("`{text}` is not a fraction such as 10% or 0.1"))
+    share.ok_or_else(|| OptionError::malformed(text, "a fraction such as 10% or 0.1"))
 }
 
 /// Returns the hash threshold below which events are kept.

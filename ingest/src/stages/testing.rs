@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use vigil_model::Cause;
 use vigil_model::tree::{Content, Entry, Node, Place};
 use vigil_model::{RecordBuilder, Timestamp, Value};
 
@@ -102,8 +103,8 @@ impl<'t> Flow<'t> {
 pub(crate) struct MemoryFiles(pub(crate) BTreeMap<&'static str, Vec<u8>>);
 
 impl Files for MemoryFiles {
-    fn read(&self, path: &str) -> Result<Arc<Vec<u8>>, String> {
-        self.0.get(path).map(|bytes| Arc::new(bytes.clone())).ok_or_else(|| "no such file".to_owned())
+    fn read(&self, path: &str) -> Result<Arc<Vec<u8>>, Cause> {
+        self.0.get(path).map(|bytes| Arc::new(bytes.clone())).ok_or_else(|| Cause::new("no such file"))
     }
 }
 

@@ -25,9 +25,17 @@ const PLAUSIBLE_SECONDS_MIN: u64 = 100_000_000;
 const TIME_TEXT_BYTES_MAX: usize = 128;
 const NANOS: i64 = 1_000_000_000;
 
+/// No time zone has this name.
+#[derive(Debug, thiserror::Error)]
+#[error("`{name}` is not a time zone such as Europe/Berlin")]
+pub struct UnknownZone {
+    name: String,
+    source: jiff::Error,
+}
+
 /// Looks up a time zone by name, as given in settings and commands.
-pub fn read_zone(name: &str) -> Result<TimeZone, String> {
-    TimeZone::get(name).map_err(|_| format!("`{name}` is not a time zone such as Europe/Berlin"))
+pub fn read_zone(name: &str) -> Result<TimeZone, UnknownZone> {
+    TimeZone::get(name).map_err(|source| UnknownZone { name: name.to_owned(), source })
 }
 
 /// Parses `value` as a timestamp. Returns `None` if it is not one that Vigil can represent.

@@ -29,10 +29,10 @@ pub(crate) fn read(form: &str, text: &str, now: Timestamp, zone: &TimeZone) -> O
 }
 
 /// Validates a strftime format.
-pub fn check(form: &str) -> Result<(), String> {
+pub fn check(form: &str) -> Result<(), jiff::Error> {
     let sample = jiff::Timestamp::UNIX_EPOCH.to_zoned(TimeZone::UTC);
-    let written = jiff::fmt::strtime::format(form, &sample).map_err(|error| error.to_string())?;
-    BrokenDownTime::parse(form, &written).map_err(|error| error.to_string())?;
+    let written = jiff::fmt::strtime::format(form, &sample)?;
+    BrokenDownTime::parse(form, &written)?;
     Ok(())
 }
 
@@ -52,7 +52,7 @@ mod tests {
             ("%Y-%m-%d", "2026-11-21", "2026-11-21T00:00:00Z"),
         ] {
             assert_eq!(read(form, text).as_deref(), Some(expected), "{form}");
-            assert_eq!(check(form), Ok(()), "{form}");
+            assert!(check(form).is_ok(), "{form}");
         }
         assert_eq!(read("%Y-%m-%d", "21.11.2026"), None);
         assert!(check("%Y-%!").is_err());

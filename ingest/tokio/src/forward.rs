@@ -110,7 +110,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Link<S> {
     }
 
     async fn message(&mut self, bytes: &[u8], writer: &mut Writer) -> Result<(), String> {
-        let mut message = match Message::read(bytes, &unpack::entries) {
+        let mut message = match Message::read(bytes, &|packing, packed| {
+            unpack::entries(packing, packed).map_err(vigil_model::Cause::new)
+        }) {
             Ok(Some(message)) => message,
             Ok(None) => return Ok(()),
             Err(broken) => {

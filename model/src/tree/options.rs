@@ -80,7 +80,11 @@ impl<'t, 'f> Options<'t, 'f> {
     }
 
     /// Takes a string and parses it with `read`, whose error becomes the message.
-    pub fn read<T>(&mut self, key: &'static str, read: impl FnOnce(&str) -> Result<T, String>) -> Option<T> {
+    pub fn read<T, E: std::fmt::Display>(
+        &mut self,
+        key: &'static str,
+        read: impl FnOnce(&str) -> Result<T, E>,
+    ) -> Option<T> {
         let (at, text) = self.text(key)?;
         match read(text) {
             Ok(value) => Some(value),
@@ -119,7 +123,7 @@ impl<'t, 'f> Options<'t, 'f> {
     /// Takes a duration such as `5s`.
     pub fn duration(&mut self, key: &'static str, most: Duration) -> Option<Duration> {
         self.read(key, |text| {
-            let span = parse_duration(text)?;
+            let span = parse_duration(text).map_err(|error| error.to_string())?;
             (span <= most).then_some(span).ok_or_else(|| format!("`{text}` is longer than {} s", most.as_secs()))
         })
     }

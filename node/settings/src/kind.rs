@@ -121,7 +121,7 @@ impl Kind {
             Kind::SizeOrNone(..) if is_none(text) => Ok(Value::None),
             Kind::SizeOrAuto(..) if text == "auto" => Ok(Value::Text(text.into())),
             Kind::Size(least, most) | Kind::SizeOrNone(least, most) | Kind::SizeOrAuto(least, most) => {
-                bounded(parse_size(text)?, least, most, size_text).map(Value::Size)
+                bounded(parse_size(text).map_err(|error| error.to_string())?, least, most, size_text).map(Value::Size)
             }
             Kind::Duration(least, most) => read_duration(text, least, most),
             Kind::Count(least, most) => {
@@ -174,7 +174,7 @@ fn read_path(text: &str) -> Result<Value, String> {
 }
 
 fn read_duration(text: &str, least: u64, most: u64) -> Result<Value, String> {
-    let ms = u64::try_from(parse_duration(text)?.as_millis()).unwrap_or(u64::MAX);
+    let ms = u64::try_from(parse_duration(text).map_err(|error| error.to_string())?.as_millis()).unwrap_or(u64::MAX);
     let name = |ms| duration_text(Duration::from_millis(ms));
     bounded(ms, least, most, name).map(|ms| Value::Duration(Duration::from_millis(ms)))
 }

@@ -152,7 +152,7 @@ impl Reader {
         }
     }
 
-    fn read<T>(&mut self, entry: &Entry, read: Result<T, String>) -> Option<T> {
+    fn read<T>(&mut self, entry: &Entry, read: Result<T, impl std::fmt::Display>) -> Option<T> {
         match read {
             Ok(value) => Some(value),
             Err(why) => {
@@ -174,13 +174,15 @@ fn keys() -> Vec<String> {
 }
 
 fn age(text: &str) -> Result<Duration, String> {
-    let age = parse_duration(text)?;
+    let age = parse_duration(text).map_err(|error| error.to_string())?;
     let bounds = AGE_MIN..=AGE_MAX;
     bounds.contains(&age).then_some(age).ok_or_else(|| format!("`{text}` is not between one second and 200 years"))
 }
 
 fn free(text: &str) -> Result<FreeDisk, String> {
-    let Some(percent) = text.strip_suffix('%') else { return parse_size(text).map(FreeDisk::Bytes) };
+    let Some(percent) = text.strip_suffix('%') else {
+        return parse_size(text).map(FreeDisk::Bytes).map_err(|error| error.to_string());
+    };
     let percent = percent.trim().parse().ok().filter(|percent| (1..=PERCENT_MAX).contains(percent));
     percent.map(FreeDisk::Percent).ok_or_else(|| format!("`{text}` is not a percentage from 1% to {PERCENT_MAX}%"))
 }

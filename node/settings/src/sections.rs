@@ -9,6 +9,7 @@ use std::sync::Arc;
 use vigil_api::Sso;
 use vigil_client::SettingsDirectory;
 use vigil_ingest::{Files, Resolver, Sources, StageContext};
+use vigil_model::Cause;
 use vigil_model::tree::{Content, Node};
 use vigil_respond::channel::Receivers;
 
@@ -72,13 +73,13 @@ struct RelativeFiles {
 }
 
 impl Files for RelativeFiles {
-    fn read(&self, path: &str) -> Result<Arc<Vec<u8>>, String> {
+    fn read(&self, path: &str) -> Result<Arc<Vec<u8>>, Cause> {
         let path = self.dir.join(path);
         self.requested.borrow_mut().push(path.clone());
-        let why = |error: std::io::Error| format!("{} cannot be read: {error}", path.display());
+        let why = |error: std::io::Error| Cause::new(format!("{} cannot be read: {error}", path.display()));
         let bytes = std::fs::metadata(&path).map_err(why)?.len();
         if bytes > FILE_BYTES_MAX {
-            return Err(format!("{} has {bytes} bytes, more than {FILE_BYTES_MAX}", path.display()));
+            return Err(Cause::new(format!("{} has {bytes} bytes, more than {FILE_BYTES_MAX}", path.display())));
         }
         std::fs::read(&path).map(Arc::new).map_err(why)
     }
@@ -133,7 +134,7 @@ pub fn alerts(sections: &Sections) -> Alerts {
     let dir = Path::new(file).parent().unwrap_or(Path::new("")).to_owned();
     let (files, mut faults) = (RelativeFiles { dir, requested: Default::default() }, Vec::new());
     let text = |path: &str| {
-        let bytes = files.read(path)?;
+        let bytes = files.read(path).map_err(|error| error.to_string())?;
         String::from_utf8(bytes.to_vec()).map_err(|_| format!("{path} is not valid UTF-8 text"))
     };
     let settings = vigil_respond::Settings::read(node, &mut faults);

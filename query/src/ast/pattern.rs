@@ -26,13 +26,8 @@ pub struct BadPattern {
 }
 
 impl Pattern {
-    /// Compiles a pattern, or returns a one-line error. [`REGEX_BYTES_MAX`] limits the compiled size.
-    pub fn new(text: &str) -> Result<Pattern, String> {
-        Pattern::compile(text).map_err(|bad| bad.message)
-    }
-
-    /// Like [`Pattern::new`], but the error includes its position.
-    pub fn compile(text: &str) -> Result<Pattern, BadPattern> {
+    /// Compiles a pattern. [`REGEX_BYTES_MAX`] limits the compiled size.
+    pub fn new(text: &str) -> Result<Pattern, BadPattern> {
         parsed(text)?;
         let nest = QUERY_DEPTH_MAX as u32;
         let mut builder = regex::RegexBuilder::new(text);
@@ -49,11 +44,11 @@ impl Pattern {
 
     /// Compiles a pattern that is anchored at both ends.
     pub fn whole(text: &str) -> Result<Pattern, BadPattern> {
-        Pattern::compile(text)?;
+        Pattern::new(text)?;
         // The pattern is valid on its own, so it cannot close the enclosing group. Only a `(?x)` comment can swallow
         // the closing parenthesis, and a line feed ends it.
-        Pattern::compile(&format!("^(?:{text})$"))
-            .or_else(|_| Pattern::compile(&format!("^(?:{text}\n)$")))
+        Pattern::new(&format!("^(?:{text})$"))
+            .or_else(|_| Pattern::new(&format!("^(?:{text}\n)$")))
             .map_err(|bad| BadPattern { span: 0..text.len(), ..bad })
     }
 
@@ -121,7 +116,7 @@ mod tests {
     #[test]
     fn errors_name_their_place_in_one_line() {
         let bad = |text: &str| {
-            let error = Pattern::compile(text).expect_err("bad");
+            let error = Pattern::new(text).expect_err("bad");
             assert!(!error.message.contains('\n'), "{error}");
             (error.message, error.span)
         };

@@ -107,11 +107,10 @@ pub(super) fn read(kind: &str, node: &Node<'_>) -> Result<FieldTest> {
 
 /// Parses a regular expression.
 pub(super) fn pattern(node: &Node<'_>) -> Result<Pattern> {
-    let reason = |error: String| error.lines().last().unwrap_or_default().trim_start_matches("error: ").to_owned();
     match Pattern::new(&node.text()?) {
         Ok(pattern) => Ok(pattern),
         Err(error) => {
-            let message = format!("invalid regular expression: {}", reason(error));
+            let message = format!("invalid regular expression: {error}");
             node.fail(message, "escape special characters with a backslash, doubled in JSON")
         }
     }

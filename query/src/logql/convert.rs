@@ -6,10 +6,19 @@ use crate::error::shown;
 
 const NANOS_PER_SECOND: f64 = 1e9;
 
+/// The text of a label is not what its conversion expects.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("`{text}` is not a {expected}")]
+pub struct ConversionError {
+    /// The text, shortened for display.
+    text: String,
+    expected: &'static str,
+}
+
 impl Conversion {
-    /// Parses a text as a number, with sizes in bytes and durations in seconds. Returns a message on failure.
-    pub fn read(self, text: &str) -> Result<f64, String> {
-        let (number, what) = match self {
+    /// Parses a text as a number, with sizes in bytes and durations in seconds.
+    pub fn read(self, text: &str) -> Result<f64, ConversionError> {
+        let (number, expected) = match self {
             Conversion::None => (text.parse().ok(), "number"),
             Conversion::Bytes => (size(text), "size"),
             Conversion::Duration | Conversion::DurationSeconds => {
@@ -17,7 +26,7 @@ impl Conversion {
                 (nanos.map(|nanos| nanos / NANOS_PER_SECOND), "duration")
             }
         };
-        number.ok_or_else(|| format!("`{}` is not a {what}", shown(text)))
+        number.ok_or_else(|| ConversionError { text: shown(text), expected })
     }
 
     /// Returns the divisor that converts a number parsed by VQL to this unit.

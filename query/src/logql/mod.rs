@@ -19,6 +19,7 @@ pub use ast::{
     Quantity, RangeAggregation, RangeFunction, Span, Stage, StageKind, Template, TextTest, Unwrap, VectorAggregation,
     VectorFunction, Whole,
 };
+pub use convert::ConversionError;
 pub use metric::{Gather, Leaf, MetricError, MetricPlan, evaluate, evaluate_until, plan};
 pub use parse::{duration, parse};
 pub use pipeline::{Detected, ERROR, ERROR_DETAILS, EXTRACTED, Event, LogLine, Pipeline, detect};

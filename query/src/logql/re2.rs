@@ -3,10 +3,10 @@
 //! Go's RE2 syntax treats several characters as literals that the `regex` crate rejects, such as the brace in
 //! `{"level"`.
 
-use crate::Pattern;
+use crate::{BadPattern, Pattern};
 
 /// Compiles a pattern. Errors refer to the text as written.
-pub(super) fn compile(text: &str) -> Result<Pattern, String> {
+pub(super) fn compile(text: &str) -> Result<Pattern, BadPattern> {
     Pattern::new(text).or_else(|why| Pattern::new(&escape_literals(text)).map_err(|_| why))
 }
 

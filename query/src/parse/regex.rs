@@ -33,7 +33,7 @@ impl Parser<'_> {
     /// Parses the regex after a `~`: quoted, or up to the next space.
     pub(super) fn read_pattern(&mut self) -> Result<Pattern> {
         let written = self.written_pattern()?;
-        self.compiled(&written, Pattern::compile)
+        self.compiled(&written, Pattern::new)
     }
 
     pub(super) fn written_pattern(&mut self) -> Result<RegexSource> {
@@ -53,7 +53,7 @@ impl Parser<'_> {
     pub(crate) fn quoted_regex(&mut self) -> Result<Option<Pattern>> {
         let Some(quote) = self.peek().filter(|c| is_quote(*c)) else { return Ok(None) };
         let written = self.quoted_pattern(quote)?;
-        self.compiled(&written, Pattern::compile).map(Some)
+        self.compiled(&written, Pattern::new).map(Some)
     }
 
     /// Compiles a regex with `make`, reporting errors at their position in the query.
@@ -135,7 +135,7 @@ impl Parser<'_> {
         self.at = last + 1 + usize::from(any_case);
         let flag = if any_case { "(?i)" } else { "" };
         let places = std::iter::repeat_n(first, flag.len()).chain(first..=last).collect();
-        self.compiled(&RegexSource { text: format!("{flag}{text}"), places }, Pattern::compile).map(Some)
+        self.compiled(&RegexSource { text: format!("{flag}{text}"), places }, Pattern::new).map(Some)
     }
 }
 

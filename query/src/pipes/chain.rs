@@ -110,7 +110,7 @@ impl Parser<'_> {
         let test = match (text.is_empty(), is_regex) {
             (true, true) => return "write | where ~\"time.?out\"".to_owned(),
             (true, false) => return "write | where *timeout*".to_owned(),
-            (false, true) => Pattern::compile(&text).ok().map(FieldTest::Regex),
+            (false, true) => Pattern::new(&text).ok().map(FieldTest::Regex),
             (false, false) => Some(FieldTest::Substring(text, Case::Folded)),
         };
         test.map_or_else(|| PIPES_HINT.to_owned(), |test| format!("write | where {}", Filter::any(test)))

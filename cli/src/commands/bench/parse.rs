@@ -133,7 +133,7 @@ fn whole() -> Arc<Pipeline> {
 struct Tables;
 
 impl Files for Tables {
-    fn read(&self, _: &str) -> Result<Arc<Vec<u8>>, String> {
+    fn read(&self, _: &str) -> Result<Arc<Vec<u8>>, vigil_model::Cause> {
         Ok(Arc::new(samples::table()))
     }
 }

@@ -50,7 +50,7 @@ pub(crate) struct DemoArgs {
 }
 
 fn parse_history(text: &str) -> Result<Duration, String> {
-    let history = parse_duration(text)?;
+    let history = parse_duration(text).map_err(|error| error.to_string())?;
     if history > HISTORY_MAX { Err(format!("at most {}", duration_text(HISTORY_MAX))) } else { Ok(history) }
 }
 

@@ -152,12 +152,12 @@ fn format(name: &str) -> Result<Format, String> {
 
 /// Validates a time format.
 fn time_format(text: &str) -> Result<String, String> {
-    vigil_ingest::check_time_format(text).map(|()| text.to_owned())
+    vigil_ingest::check_time_format(text).map(|()| text.to_owned()).map_err(|error| error.to_string())
 }
 
 fn batch_bytes(text: &str) -> Result<usize, String> {
     let most = CLIENT_BATCH_BYTES_MAX as u64;
-    let bytes = parse_size(text)?;
+    let bytes = parse_size(text).map_err(|error| error.to_string())?;
     let fits = (1..=most).contains(&bytes);
     fits.then_some(bytes as usize)
         .ok_or_else(|| format!("the batch size must be between 1 byte and {}", size_round(most)))

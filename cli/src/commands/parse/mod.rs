@@ -160,7 +160,7 @@ pub(super) fn local_decoder_config(source: Option<&str>, zone: Option<&str>) -> 
 /// Applies the time zone given on the command line, if any.
 fn in_zone(decoder_config: DecoderConfig, zone: Option<&str>) -> Result<DecoderConfig, Failure> {
     let Some(name) = zone else { return Ok(decoder_config) };
-    let zone = vigil_ingest::read_zone(name).map_err(|why| Failure::new(Exit::Usage, why))?;
+    let zone = vigil_ingest::read_zone(name).map_err(|why| Failure::new(Exit::Usage, why.to_string()))?;
     Ok(DecoderConfig { zone, ..decoder_config })
 }
 

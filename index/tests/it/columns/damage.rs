@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use vigil_columns::{BlockSource, BodyColumns, BodyData, Columns, Member};
 use vigil_index::{Answer, BodySource, MemoryLog, SourceError, scan};
+use vigil_model::Cause;
 use vigil_model::limits::PACK_BYTES_MAX;
 use vigil_model::{BodyRef, LogId, LogNumber, Records};
 use vigil_query::Query;
@@ -28,8 +29,8 @@ impl BlockSource for Blocks {
         self.all.len()
     }
 
-    fn load(&self, n: usize) -> Result<Vec<u8>, String> {
-        if n == self.broken { Err("a checksum differs".to_owned()) } else { Ok(self.all[n].clone()) }
+    fn load(&self, n: usize) -> Result<Vec<u8>, Cause> {
+        if n == self.broken { Err(Cause::new("a checksum differs")) } else { Ok(self.all[n].clone()) }
     }
 }
 

@@ -102,7 +102,7 @@ fn read(node: &Node, others: &[UserFormat], faults: &mut Vec<Fault>) -> Option<U
     }
     let texts: Vec<&str> = patterns.iter().take(PATTERNS_MAX).map(|(_, text)| *text).collect();
     let pattern = Pattern::new(&texts, &definitions, form.map(|(_, form)| form));
-    let pattern = pattern.map_err(|(n, why)| options.fault(patterns[n].0, format_args!("`pattern`: {why}"))).ok();
+    let pattern = pattern.map_err(|why| options.fault(patterns[why.index].0, format_args!("`pattern`: {why}"))).ok();
     options.finish();
     if patterns.is_empty() {
         return None;

@@ -14,6 +14,7 @@ mod record;
 
 use std::borrow::Cow;
 
+use vigil_model::Cause;
 use vigil_model::Timestamp;
 
 use super::msgpack::{Head, Reader, Span, put_text};
@@ -40,7 +41,7 @@ pub enum ForwardError {
     Form(&'static str),
     /// Decompression failed. The next message may be valid.
     #[error("cannot decompress the entries: {0}")]
-    Packed(String),
+    Packed(#[source] Cause),
 }
 
 /// The compression of the entries.
@@ -53,7 +54,7 @@ pub enum Packing {
 }
 
 /// Decompresses to at most [`FORWARD_MESSAGE_BYTES_MAX`] bytes, or returns the reason why it cannot.
-pub type Unpack<'u> = &'u dyn Fn(Packing, &[u8]) -> Result<Vec<u8>, String>;
+pub type Unpack<'u> = &'u dyn Fn(Packing, &[u8]) -> Result<Vec<u8>, Cause>;
 
 /// Finds message boundaries as bytes arrive.
 #[derive(Debug, Default)]

@@ -1,7 +1,7 @@
 //! Tests of forward protocol messages as Fluentd and Fluent Bit write them.
 
 use proptest::prelude::*;
-use vigil_model::{Class, Record, Timestamp};
+use vigil_model::{Cause, Class, Record, Timestamp};
 
 use super::{ForwardError, Message, Messages, Packing, Ping, digest, helo, pong};
 use crate::limits::FORWARD_MESSAGE_BYTES_MAX;
@@ -24,10 +24,10 @@ fn event_time(seconds: u32, nanos: u32) -> Vec<u8> {
     [&[0xd7, 0][..], &seconds.to_be_bytes(), &nanos.to_be_bytes()].concat()
 }
 
-fn unpack(packing: Packing, _: &[u8]) -> Result<Vec<u8>, String> {
+fn unpack(packing: Packing, _: &[u8]) -> Result<Vec<u8>, Cause> {
     match packing {
         Packing::Gzip => Ok([&[0x92][..], &event_time(1, 2), &record("packed")].concat()),
-        Packing::Zstd => Err("no zstd here".to_owned()),
+        Packing::Zstd => Err(Cause::new("no zstd here")),
     }
 }
 
@@ -123,7 +123,7 @@ fn what_is_wrong_is_kept_as_text() {
     let (events, _) = read(&cut).expect("a message");
     assert!(events.lines().count() > 1 && events.matches('x').count() >= 300_000, "{}", events.lines().count());
     let zstd = [&[0x92][..], &text("app"), &[0xc4, 4, 0x28, 0xb5, 0x2f, 0xfd]].concat();
-    assert_eq!(read(&zstd), Err(ForwardError::Packed("no zstd here".to_owned())));
+    assert_eq!(read(&zstd), Err(ForwardError::Packed(Cause::new("no zstd here"))));
     let metrics = [&[0x93][..], &text("m"), &[0x90, 0x81], &text("fluent_signal"), &[1]].concat();
     assert!(matches!(read(&metrics), Err(ForwardError::Form(why)) if why.contains("metrics")));
 }

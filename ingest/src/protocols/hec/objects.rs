@@ -2,6 +2,7 @@
 //! event.
 
 use serde::de::IgnoredAny;
+use vigil_model::Cause;
 
 use crate::protocols::unread;
 
@@ -12,7 +13,16 @@ pub(super) struct Objects<'b> {
     in_array: bool,
     /// Malformed input not yet returned, and the reason.
     broken: &'b [u8],
-    why: String,
+    why: Option<Cause>,
+}
+
+/// What is wrong between the objects of a body.
+#[derive(Debug, thiserror::Error)]
+enum FramingError {
+    #[error("the array is not closed")]
+    UnclosedArray,
+    #[error("an object is expected")]
+    NotAnObject,
 }
 
 /// The next piece of a body.
@@ -21,22 +31,22 @@ pub(super) enum Piece<'b> {
     Object(&'b [u8]),
     /// Malformed input, or a part of it that fits an event, with the error. Empty if only the closing bracket is
     /// missing.
-    Broken(&'b [u8], String),
+    Broken(&'b [u8], Cause),
 }
 
 impl<'b> Objects<'b> {
     pub(super) fn new(body: &'b [u8]) -> Objects<'b> {
         let rest = body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(body).trim_ascii_start();
         let (in_array, rest) = rest.strip_prefix(b"[").map_or((false, rest), |rest| (true, rest));
-        Objects { rest, in_array, broken: &[], why: String::new() }
+        Objects { rest, in_array, broken: &[], why: None }
     }
 
     /// Returns the next object. After an error, `broken` holds the skipped bytes.
-    fn object(&mut self) -> Option<Result<&'b [u8], String>> {
+    fn object(&mut self) -> Option<Result<&'b [u8], Cause>> {
         let start = self.rest.iter().position(|byte| !is_between(*byte)).unwrap_or(self.rest.len());
         self.rest = &self.rest[start..];
         match self.rest.first() {
-            None if std::mem::take(&mut self.in_array) => Some(Err("the array is not closed".to_owned())),
+            None if std::mem::take(&mut self.in_array) => Some(Err(Cause::new(FramingError::UnclosedArray))),
             None => None,
             Some(b']') if std::mem::take(&mut self.in_array) => {
                 self.rest = &self.rest[1..];
@@ -45,12 +55,12 @@ impl<'b> Objects<'b> {
             Some(b'{') => Some(self.parse()),
             Some(_) => {
                 self.skip(0);
-                Some(Err("an object is expected".to_owned()))
+                Some(Err(Cause::new(FramingError::NotAnObject)))
             }
         }
     }
 
-    fn parse(&mut self) -> Result<&'b [u8], String> {
+    fn parse(&mut self) -> Result<&'b [u8], Cause> {
         let mut values = serde_json::Deserializer::from_slice(self.rest).into_iter::<IgnoredAny>();
         match values.next().expect("it has begun") {
             Ok(_) => {
@@ -60,7 +70,7 @@ impl<'b> Objects<'b> {
             }
             Err(error) => {
                 self.skip(place(&error, self.rest).max(1));
-                Err(error.to_string())
+                Err(Cause::new(error))
             }
         }
     }
@@ -79,12 +89,12 @@ impl<'b> Iterator for Objects<'b> {
         if self.broken.is_empty() {
             match self.object()? {
                 Ok(object) => return Some(Piece::Object(object)),
-                Err(why) => self.why = why,
+                Err(why) => self.why = Some(why),
             }
         }
         let (first, rest) = self.broken.split_at(unread::first(self.broken).len());
         self.broken = rest;
-        Some(Piece::Broken(first, self.why.clone()))
+        Some(Piece::Broken(first, self.why.clone()?))
     }
 }
 

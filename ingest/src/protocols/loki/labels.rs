@@ -6,11 +6,17 @@ use vigil_query::template::unquote_start;
 
 use super::Pairs;
 
-/// Returns the names and values in order, or what was expected where. Names may be quoted, as Prometheus 3 does for
-/// non-identifiers.
-pub(super) fn read(text: &str) -> Result<Pairs<'_>, String> {
-    let at = |rest: &str| text.len() - rest.len();
-    let expected = |what: &str, rest: &str| format!("expected {what} at byte {}", at(rest));
+/// The text of a stream's labels is malformed.
+#[derive(Debug, thiserror::Error)]
+#[error("expected {expected} at byte {at}")]
+pub(super) struct LabelsError {
+    expected: &'static str,
+    at: usize,
+}
+
+/// Returns the names and values in order. Names may be quoted, as Prometheus 3 does for non-identifiers.
+pub(super) fn read(text: &str) -> Result<Pairs<'_>, LabelsError> {
+    let expected = |expected, rest: &str| LabelsError { expected, at: text.len() - rest.len() };
     let inside = text.trim().strip_prefix('{').ok_or_else(|| expected("`{`", text))?;
     let mut rest = inside.trim_start();
     let mut labels = Vec::new();
@@ -50,7 +56,7 @@ mod tests {
     fn pairs(text: &str) -> Result<Vec<(String, String)>, String> {
         let owned =
             |labels: Pairs<'_>| labels.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
-        read(text).map(owned)
+        read(text).map(owned).map_err(|error| error.to_string())
     }
 
     #[test]

@@ -74,7 +74,7 @@ type Pairs<'a> = Vec<(Cow<'a, str>, Cow<'a, str>)>;
 struct Stream<'a> {
     labels: Pairs<'a>,
     /// Labels that could not be parsed, and why.
-    broken: Option<(&'a str, String)>,
+    broken: Option<(&'a str, labels::LabelsError)>,
     /// The precomputed value of [`STREAM_FIELDS`] for the common case: an unparsed line without a `source` field.
     fields: String,
 }

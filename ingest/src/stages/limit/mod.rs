@@ -16,6 +16,7 @@ use vigil_model::tree::Node;
 use self::bucket::Rate;
 use self::buckets::Buckets;
 use super::{key, read};
+use crate::option_error::OptionError;
 use crate::stage::{Event, Kind, Stage, StageContext, StageOutcome, Summary};
 use vigil_model::tree::Options;
 
@@ -30,30 +31,33 @@ fn make(node: &Node, making: &mut StageContext<'_>) -> Option<Box<dyn Stage>> {
     let mut rate = None;
     if let Some((at, text)) = options.required("rate") {
         match parse_rate(text) {
-            Ok(read) => rate = Some(read),
+            Ok(read) => rate = Some((text, read)),
             Err(why) => options.fault(at, format_args!("`rate`: {why}")),
         }
     }
     let burst = options.number("burst", 1, COUNT_MAX);
     let by = read::keys("by", &mut options);
     options.finish();
-    let (count, per, written) = rate.filter(|_| making.faults.len() == faults)?;
+    if making.faults.len() > faults {
+        return None;
+    }
+    let (written, (count, per)) = rate?;
     let rate = Rate::new(count, per, burst.unwrap_or(count));
-    Some(Box::new(Limit { by, written, buckets: Mutex::new(Buckets::new(rate)) }))
+    Some(Box::new(Limit { by, written: written.to_owned(), buckets: Mutex::new(Buckets::new(rate)) }))
 }
 
-/// Parses a rate such as `1000/s` into the count, the period in nanoseconds and the original text.
-fn parse_rate(text: &str) -> Result<(u64, u64, String), String> {
-    let unlike = || format!("`{text}` is not a rate such as 1000/s, 60/m or 500/h");
-    let (count, unit) = text.split_once('/').ok_or_else(unlike)?;
+/// Parses a rate such as `1000/s` into the count and the period in nanoseconds.
+fn parse_rate(text: &str) -> Result<(u64, u64), OptionError> {
+    let malformed = || OptionError::malformed(text, "a rate such as 1000/s, 60/m or 500/h");
+    let (count, unit) = text.split_once('/').ok_or_else(malformed)?;
     let seconds = match unit.trim() {
         "s" => 1,
         "m" | "min" => 60,
         "h" => 3_600,
-        _ => return Err(unlike()),
+        _ => return Err(malformed()),
     };
     let count = count.trim().replace('_', "").parse().ok().filter(|count| (1..=COUNT_MAX).contains(count));
-    Ok((count.ok_or_else(unlike)?, seconds * 1_000_000_000, text.to_owned()))
+    Ok((count.ok_or_else(malformed)?, seconds * 1_000_000_000))
 }
 
 struct Limit {

@@ -12,6 +12,7 @@ use vigil_model::tree::{Content, Node, Place};
 
 use self::table::{Match, Table};
 use super::read;
+use crate::option_error::OptionError;
 use crate::stage::{Event, Kind, Stage, StageContext, StageOutcome};
 use vigil_model::tree::Options;
 
@@ -39,11 +40,11 @@ fn make(node: &Node, making: &mut StageContext<'_>) -> Option<Box<dyn Stage>> {
     Some(Box::new(Lookup { key: key.to_owned(), add, table }))
 }
 
-fn delimiter(text: &str) -> Result<u8, String> {
+fn delimiter(text: &str) -> Result<u8, OptionError> {
     match text.as_bytes() {
         [byte] if byte.is_ascii() && !byte.is_ascii_alphanumeric() => Ok(*byte),
         _ if text == "tab" => Ok(b'\t'),
-        _ => Err(format!("`{text}` is not a delimiter such as `;` or tab")),
+        _ => Err(OptionError::malformed(text, "a delimiter such as `;` or tab")),
     }
 }
 

@@ -7,6 +7,7 @@ use vigil_model::tree::Place;
 
 use crate::limits::TABLE_ROWS_MAX;
 use crate::networks::{Network, Networks, address, range};
+use crate::option_error::OptionError;
 
 /// How a field value is matched against the table's keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,12 +21,12 @@ pub(super) enum Match {
 }
 
 impl Match {
-    pub(super) fn read(text: &str) -> Result<Match, String> {
+    pub(super) fn read(text: &str) -> Result<Match, OptionError> {
         match text {
             "exact" => Ok(Match::Exact),
             "ignore-case" => Ok(Match::Folded),
             "cidr" => Ok(Match::Cidr),
-            _ => Err(format!("`{text}` is none of exact, ignore-case, cidr")),
+            _ => Err(OptionError::unknown_choice(text, &["exact", "ignore-case", "cidr"])),
         }
     }
 }
@@ -47,8 +48,21 @@ enum Keys {
     Networks(Networks<Row>),
 }
 
+/// Why a row cannot be added to a table.
+#[derive(Debug, thiserror::Error)]
+enum RowError {
+    #[error("a table has at most {TABLE_ROWS_MAX} rows")]
+    TooManyRows,
+    #[error("`{0}` is not a network such as 10.0.0.0/8 or 10.0.0.0-10.0.0.9")]
+    NotANetwork(String),
+    #[error("a cell of {0} bytes is too large for an event")]
+    CellTooLarge(usize),
+    #[error("the table is too large")]
+    TableTooLarge,
+}
+
 /// An error message, with its position if it concerns the settings rather than the file.
-type Wrong = (Option<Place>, String);
+type TableFault = (Option<Place>, String);
 
 impl Table {
     /// Parses a table whose column names are in the first line or in a comment above the rows.
@@ -58,7 +72,7 @@ impl Table {
         matched: Match,
         key: (Place, &str),
         columns: &[(Place, &str)],
-    ) -> Result<Table, Wrong> {
+    ) -> Result<Table, TableFault> {
         let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
         let (skipped, bytes) = from_header(bytes, key.1);
         let first =
@@ -70,7 +84,8 @@ impl Table {
         let mut reader = builder.from_reader(bytes);
         let header = reader.headers().map_err(broken)?.clone();
         let key = column(&header, key)?;
-        let wanted = columns.iter().map(|wanted| column(&header, *wanted)).collect::<Result<Vec<usize>, Wrong>>()?;
+        let wanted =
+            columns.iter().map(|wanted| column(&header, *wanted)).collect::<Result<Vec<usize>, TableFault>>()?;
         let mut table = Table::empty(matched, wanted.len());
         let mut record = csv::StringRecord::new();
         while reader.read_record(&mut record).map_err(broken)? {
@@ -89,12 +104,12 @@ impl Table {
         Table { keys, width, cells: String::new(), ends: Vec::new() }
     }
 
-    fn add<'c>(&mut self, key: &str, cells: impl Iterator<Item = Option<&'c str>>) -> Result<(), String> {
+    fn add<'c>(&mut self, key: &str, cells: impl Iterator<Item = Option<&'c str>>) -> Result<(), RowError> {
         if key.is_empty() {
             return Ok(());
         }
         if self.rows() >= TABLE_ROWS_MAX {
-            return Err(format!("a table has at most {TABLE_ROWS_MAX} rows"));
+            return Err(RowError::TooManyRows);
         }
         let row = self.rows() as Row;
         match &mut self.keys {
@@ -104,17 +119,17 @@ impl Table {
             }
             Keys::Networks(networks) => {
                 let read = Network::read(key).map(|network| vec![network]).or_else(|| range(key));
-                let unlike = || format!("`{key}` is not a network such as 10.0.0.0/8 or 10.0.0.0-10.0.0.9");
-                read.ok_or_else(unlike)?.into_iter().for_each(|network| *networks.entry(network, row) = row);
+                let not_a_network = || RowError::NotANetwork(key.to_owned());
+                read.ok_or_else(not_a_network)?.into_iter().for_each(|network| *networks.entry(network, row) = row);
             }
         }
         for cell in cells {
             let cell = cell.unwrap_or_default();
             if cell.len() > RECORD_BYTES_MAX {
-                return Err(format!("a cell of {} bytes is too large for an event", cell.len()));
+                return Err(RowError::CellTooLarge(cell.len()));
             }
             self.cells.push_str(cell);
-            let end = u32::try_from(self.cells.len()).map_err(|_| "the table is too large".to_owned())?;
+            let end = u32::try_from(self.cells.len()).map_err(|_| RowError::TableTooLarge)?;
             self.ends.push(end);
         }
         Ok(())
@@ -164,12 +179,12 @@ fn from_header<'b>(bytes: &'b [u8], key: &str) -> (u64, &'b [u8]) {
     found
 }
 
-fn broken(error: csv::Error) -> Wrong {
+fn broken(error: csv::Error) -> TableFault {
     (None, format!("not readable as CSV: {error}"))
 }
 
 /// Returns the index of the named column.
-fn column(header: &csv::StringRecord, (at, name): (Place, &str)) -> Result<usize, Wrong> {
+fn column(header: &csv::StringRecord, (at, name): (Place, &str)) -> Result<usize, TableFault> {
     let known = || header.iter().filter(|known| !known.is_empty());
     header.iter().position(|known| known == name).ok_or_else(|| {
         let near = vigil_model::nearest(name, known());

@@ -17,16 +17,27 @@ pub(crate) struct Custom {
     with: String,
 }
 
+/// Why a pattern cannot be used for scrubbing.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum CustomError {
+    #[error("`{regex}` is not a valid regular expression: {source}")]
+    InvalidRegex { regex: String, source: regex::Error },
+    #[error("it matches the empty string; make it match at least one character")]
+    MatchesEmpty,
+    #[error("it finds `{0}` too, which it puts in; write another `with`")]
+    MatchesReplacement(String),
+}
+
 impl Custom {
     /// Compiles a pattern that replaces matches of `regex` with `with`. Fails if `regex` is invalid or matches the
     /// empty string or `with`.
-    pub(crate) fn new(name: &str, regex: &str, with: &str) -> Result<Custom, String> {
+    pub(crate) fn new(name: &str, regex: &str, with: &str) -> Result<Custom, CustomError> {
         let regex = compile(regex)?;
         if regex.is_match(b"") {
-            return Err("it matches the empty string; make it match at least one character".to_owned());
+            return Err(CustomError::MatchesEmpty);
         }
         if regex.is_match(with.as_bytes()) {
-            return Err(format!("it finds `{with}` too, which it puts in; write another `with`"));
+            return Err(CustomError::MatchesReplacement(with.to_owned()));
         }
         Ok(Custom { name: name.to_owned(), regex, with: with.to_owned() })
     }
@@ -43,9 +54,9 @@ impl Custom {
     }
 }
 
-fn compile(regex: &str) -> Result<Regex, String> {
+fn compile(regex: &str) -> Result<Regex, CustomError> {
     let built = RegexBuilder::new(regex).size_limit(REGEX_BYTES_MAX).dfa_size_limit(REGEX_BYTES_MAX).build();
-    built.map_err(|error| format!("`{regex}` is not a valid regular expression: {error}"))
+    built.map_err(|source| CustomError::InvalidRegex { regex: regex.to_owned(), source })
 }
 
 /// Builds a regex that finds the configured secret names in text. Returns `None` if there are none.

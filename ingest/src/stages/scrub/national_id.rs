@@ -38,16 +38,24 @@ pub(crate) struct NationalIds {
     digits_need_label: bool,
 }
 
+/// No national id is known for this country code.
+#[derive(Debug, thiserror::Error)]
+#[error("`{0}` is none of {known}; the switch for the USA is `ssn`", known = known_codes())]
+pub(crate) struct UnknownCountry(String);
+
+fn known_codes() -> String {
+    COUNTRIES.iter().map(|(code, ..)| *code).collect::<Vec<_>>().join(", ")
+}
+
 impl NationalIds {
     pub(crate) fn all() -> NationalIds {
         NationalIds { countries: COUNTRIES.iter().map(compiled).collect(), digits_need_label: true }
     }
 
     /// Adds a country by its ISO code.
-    pub(crate) fn add(&mut self, code: &str) -> Result<(), String> {
+    pub(crate) fn add(&mut self, code: &str) -> Result<(), UnknownCountry> {
         let Some(country) = COUNTRIES.iter().find(|(known, ..)| known.eq_ignore_ascii_case(code)) else {
-            let known: Vec<&str> = COUNTRIES.iter().map(|(code, ..)| *code).collect();
-            return Err(format!("`{code}` is none of {}; the switch for the USA is `ssn`", known.join(", ")));
+            return Err(UnknownCountry(code.to_owned()));
         };
         self.countries.push(compiled(country));
         Ok(())

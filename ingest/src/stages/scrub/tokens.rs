@@ -5,6 +5,7 @@ mod table;
 use super::bytes::{ByteSet, ahead, byte_at, byte_before, run_end, run_start};
 use super::finding::{Cut, Kind};
 use super::heuristics::{is_opaque, is_random};
+use crate::option_error::OptionError;
 
 /// Maximum number of bytes examined per token. Bounds the work for a prefix that starts no token.
 pub(crate) const JUDGED_MAX: usize = 128;
@@ -126,14 +127,14 @@ impl Shape {
 
 impl Alphabet {
     /// Parses an alphabet name from the settings.
-    pub(crate) fn parse(name: &str) -> Result<Alphabet, String> {
+    pub(crate) fn parse(name: &str) -> Result<Alphabet, OptionError> {
         match name {
             "alphanumeric" => Ok(Alphabet::Alphanumeric),
             "hex" => Ok(Alphabet::Hex),
             "base64url" => Ok(Alphabet::Base64Url),
             "base64" => Ok(Alphabet::Base64),
             "dotted" => Ok(Alphabet::Dotted),
-            _ => Err(format!("`{name}` is none of alphanumeric, hex, base64url, base64, dotted")),
+            _ => Err(OptionError::unknown_choice(name, &["alphanumeric", "hex", "base64url", "base64", "dotted"])),
         }
     }
 

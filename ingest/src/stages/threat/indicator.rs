@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::net::IpAddr;
 
 use crate::networks::{Network, address};
+use crate::option_error::OptionError;
 
 /// Maximum length of an indicator.
 const INDICATOR_BYTES_MAX: usize = 4_096;
@@ -22,14 +23,14 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    pub(super) fn read(text: &str) -> Result<Option<Kind>, String> {
+    pub(super) fn read(text: &str) -> Result<Option<Kind>, OptionError> {
         Ok(Some(match text {
             "auto" => return Ok(None),
             "ip" => Kind::Ip,
             "domain" => Kind::Domain,
             "hash" => Kind::Hash,
             "url" => Kind::Url,
-            _ => return Err(format!("`{text}` is none of auto, ip, domain, hash, url")),
+            _ => return Err(OptionError::unknown_choice(text, &["auto", "ip", "domain", "hash", "url"])),
         }))
     }
 }

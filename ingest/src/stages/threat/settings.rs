@@ -64,13 +64,26 @@ fn fill(table: &mut Table, number: usize, spec: &Spec<'_>, making: &mut StageCon
     match add_all(table, number, spec, &bytes) {
         Ok(None) => {}
         Ok(Some(unread)) => making.warnings.push(fault(unread)),
-        Err(why) => making.faults.push(fault(why)),
+        Err(why) => making.faults.push(fault(why.to_string())),
     }
 }
 
+/// Why a file is not a usable list of indicators.
+#[derive(Debug, thiserror::Error)]
+enum ListError {
+    #[error("not UTF-8: {0}")]
+    NotUtf8(#[from] std::str::Utf8Error),
+    #[error("not readable as JSON: {0}")]
+    NotJson(#[from] serde_json::Error),
+    #[error("with it there are more than {0} indicators")]
+    TooManyIndicators(usize),
+    #[error("there is no indicator in it")]
+    Empty,
+}
+
 /// Adds a file's indicators to the table. Returns a warning if some entries are not indicators.
-fn add_all(table: &mut Table, number: usize, spec: &Spec<'_>, bytes: &[u8]) -> Result<Option<String>, String> {
-    let text = std::str::from_utf8(bytes).map_err(|error| format!("not UTF-8: {error}"))?;
+fn add_all(table: &mut Table, number: usize, spec: &Spec<'_>, bytes: &[u8]) -> Result<Option<String>, ListError> {
+    let text = std::str::from_utf8(bytes)?;
     let (mut found, mut unread, mut first) = (0_usize, 0_usize, String::new());
     let mut add = |line: usize, text: &str| {
         let read = indicators(text, spec.kind);
@@ -83,18 +96,17 @@ fn add_all(table: &mut Table, number: usize, spec: &Spec<'_>, bytes: &[u8]) -> R
         }
         found += read.len();
         let room = read.into_iter().all(|indicator| table.add(indicator, number));
-        room.then_some(()).ok_or_else(|| format!("with it there are more than {} indicators", table.len()))
+        if room { Ok(()) } else { Err(ListError::TooManyIndicators(table.len())) }
     };
     if text.trim_start_matches('\u{feff}').trim_start().starts_with(['{', '[']) {
-        let document = serde_json::from_str(text.trim_start_matches('\u{feff}'));
-        let document = document.map_err(|error| format!("not readable as JSON: {error}"))?;
+        let document = serde_json::from_str(text.trim_start_matches('\u{feff}'))?;
         documents::indicators(&document).iter().try_for_each(|text| add(0, text))?;
     } else {
         let is_one = |text: &str| !indicators(text, spec.kind).is_empty();
         lines::indicators(text, is_one).try_for_each(|(line, text)| add(line, &text))?;
     }
     if found == 0 {
-        return Err("there is no indicator in it".to_owned());
+        return Err(ListError::Empty);
     }
     let entries =
         if unread == 1 { "1 entry is no indicator".to_owned() } else { format!("{unread} entries are no indicators") };

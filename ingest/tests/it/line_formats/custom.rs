@@ -15,7 +15,8 @@ fn decoder_config(patterns: &[&str], time_field: Option<&str>, time_form: Option
 
 fn refused(pattern: &str) -> String {
     let definitions = [("LOOP", "%{LOOP}"), ("WIDE", "%{W1}%{W1}%{W1}"), ("W1", "%{DATESTAMP}{99}%{DATESTAMP}")];
-    Pattern::new(&["ok", pattern], &definitions, None).map_or_else(|(n, why)| format!("{n}: {why}"), |_| "fine".into())
+    Pattern::new(&["ok", pattern], &definitions, None)
+        .map_or_else(|why| format!("{}: {why}", why.index), |_| "fine".into())
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Label matchers and label filters.
 
 use super::Conversion;
+use crate::BadPattern;
 use crate::{IpRange, Pattern};
 
 /// One test of the selector.
@@ -32,8 +33,8 @@ const OPEN: &str = "^(?s:";
 const CLOSE: &str = ")$";
 
 impl Whole {
-    /// Compiles the pattern, or returns a description of the error.
-    pub fn new(text: &str) -> Result<Whole, String> {
+    /// Compiles the pattern.
+    pub fn new(text: &str) -> Result<Whole, BadPattern> {
         // Compile it alone first, so that the wrapper cannot make `a)|(b` valid.
         let alone = crate::logql::re2::compile(text)?;
         Pattern::new(&format!("{OPEN}{}{CLOSE}", alone.text())).map(Whole)

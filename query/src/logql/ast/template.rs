@@ -15,11 +15,11 @@ pub struct Template {
 pub(crate) enum Node {
     Text(String),
     /// `{{ … }}`; prints its value unless it sets a variable.
-    Action(Action),
+    Action(TemplateAction),
     /// `{{ if … }} … {{ else }} … {{ end }}` and similar blocks.
     Block {
         kind: Block,
-        head: Action,
+        head: TemplateAction,
         body: Vec<Node>,
         otherwise: Vec<Node>,
     },
@@ -36,7 +36,7 @@ pub(crate) enum Block {
 
 /// `$a, $b := command | command`
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Action {
+pub(crate) struct TemplateAction {
     pub(crate) variables: Vec<String>,
     /// `:=` rather than `=`.
     pub(crate) declares: bool,
@@ -59,7 +59,7 @@ pub(crate) enum Term {
     Variable(String),
     Function(Function),
     /// `( … )`
-    Group(Action),
+    Group(TemplateAction),
     /// `.name` after a term; `.label` is a field of [`Term::Dot`].
     Field(Box<Term>, String),
 }

@@ -67,7 +67,8 @@ impl Reader<'_> {
 
     pub(super) fn pattern(&mut self) -> Result<StageKind> {
         let (text, span) = self.quoted("a pattern")?;
-        let parts = pattern_parts(&text).map_err(|reason| error(span, reason, "write \"<ip> - <_> [<time>]\""))?;
+        let parts =
+            pattern_parts(&text).map_err(|reason| error(span, reason.to_string(), "write \"<ip> - <_> [<time>]\""))?;
         Ok(StageKind::Pattern(text, parts))
     }
 }
@@ -100,17 +101,28 @@ fn json_path(text: &str) -> std::result::Result<Vec<PathPart>, &'static str> {
     if path.is_empty() { Err("a key is missing here") } else { Ok(path) }
 }
 
+/// Why the text of a `pattern` stage is invalid.
+#[derive(Debug, thiserror::Error)]
+enum PatternError {
+    #[error("two captures must be separated by literal text")]
+    AdjacentCaptures,
+    #[error("two captures are named `{0}`")]
+    DuplicateName(String),
+    #[error("the pattern has no named capture")]
+    NoNamedCapture,
+}
+
 /// Splits a pattern such as `<ip> - <_>` into parts.
-fn pattern_parts(text: &str) -> std::result::Result<Vec<PatternPart>, String> {
+fn pattern_parts(text: &str) -> std::result::Result<Vec<PatternPart>, PatternError> {
     let (mut parts, mut names, mut rest) = (Vec::new(), std::collections::BTreeSet::new(), text);
     while !rest.is_empty() {
         if let Some((name, after)) = capture(rest) {
             if matches!(parts.last(), Some(PatternPart::Capture(_))) {
-                return Err("two captures must be separated by literal text".to_owned());
+                return Err(PatternError::AdjacentCaptures);
             }
             let name = Some(name).filter(|name| !matches!(*name, "_" | ""));
             if let Some(name) = name.filter(|name| !names.insert(*name)) {
-                return Err(format!("two captures are named `{name}`"));
+                return Err(PatternError::DuplicateName(name.to_owned()));
             }
             parts.push(PatternPart::Capture(name.map(str::to_owned)));
             rest = after;
@@ -121,7 +133,7 @@ fn pattern_parts(text: &str) -> std::result::Result<Vec<PatternPart>, String> {
             rest = after;
         }
     }
-    if names.is_empty() { Err("the pattern has no named capture".to_owned()) } else { Ok(parts) }
+    if names.is_empty() { Err(PatternError::NoNamedCapture) } else { Ok(parts) }
 }
 
 /// Returns the `<name>` at the start of a text, and the remaining text.

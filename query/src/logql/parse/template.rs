@@ -9,7 +9,7 @@ use super::{Result, error};
 use crate::error::shown;
 use crate::limits::QUERY_DEPTH_MAX;
 use crate::logql::ast::Template;
-use crate::logql::ast::template::{Action, Block, Node, Term};
+use crate::logql::ast::template::{Block, Node, TemplateAction, Term};
 use crate::logql::template::Function;
 use crate::template::unquote_start;
 
@@ -149,7 +149,7 @@ impl<'t> Parser<'_, '_, 't> {
         Ok(())
     }
 
-    fn action(&mut self) -> Result<Action> {
+    fn action(&mut self) -> Result<TemplateAction> {
         let (variables, declares) = self.assigned();
         let mut commands = vec![self.command()?];
         while self.eat("|") {
@@ -163,7 +163,7 @@ impl<'t> Parser<'_, '_, 't> {
             self.variables.extend(variables.iter().cloned());
         }
         variables.iter().try_for_each(|name| self.check_declared(name))?;
-        Ok(Action { variables, declares, commands })
+        Ok(TemplateAction { variables, declares, commands })
     }
 
     /// Parses an optional `$a :=`, `$a, $b :=` or `$a =`.

@@ -99,8 +99,7 @@ impl Reader<'_> {
 }
 
 /// Builds the error from the last line of the regex compiler's report, which names the problem.
-pub(super) fn bad_regex(span: std::ops::Range<usize>, reason: &str) -> crate::ParseError {
-    let line = reason.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or("too large");
-    let message = format!("bad regular expression: {}", shown(line.trim_start_matches("error: ").trim()));
+pub(super) fn bad_regex(span: std::ops::Range<usize>, reason: &crate::BadPattern) -> crate::ParseError {
+    let message = format!("bad regular expression: {}", shown(&reason.message));
     error(span, message, "put it between backticks, so that backslashes need no escape")
 }

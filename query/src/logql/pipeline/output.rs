@@ -128,7 +128,7 @@ impl<'a> Run<'a, '_> {
             Ok(value) => value,
             Err(_) if !self.entry.has_raw_line => return None,
             Err(why) => {
-                self.entry.fail("SampleExtractionErr", self.event.keep(&why));
+                self.entry.fail("SampleExtractionErr", self.event.keep(&why.to_string()));
                 0.0
             }
         };

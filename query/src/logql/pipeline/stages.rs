@@ -9,6 +9,7 @@ use std::borrow::Cow;
 
 use super::entry::{Category, ERROR, ERROR_DETAILS, Entry};
 use super::{Event, Pipeline};
+use crate::logql::ConversionError;
 use crate::logql::ast::{Conversion, LabelFilter, LabelFormat, LineFilter, Needle, Pick, StageKind, Template};
 use crate::logql::translate::Lookup;
 use crate::{IpRange, Number, decolorize};
@@ -75,7 +76,7 @@ impl<'a> Run<'a, '_> {
                     // Keep the line, so that the error is visible.
                     Err(why) => {
                         if self.entry.get(ERROR).is_none() {
-                            self.entry.fail("LabelFilterErr", self.event.keep(&why));
+                            self.entry.fail("LabelFilterErr", self.event.keep(&why.to_string()));
                         }
                         self.entry.has_raw_line
                     }
@@ -90,7 +91,7 @@ impl<'a> Run<'a, '_> {
 
     /// Parses a label as a number, with durations in seconds. Fields of events that were not pushed may have any unit
     /// or none, as in VQL.
-    pub(super) fn number(&self, text: &str, conversion: Conversion) -> Result<f64, String> {
+    pub(super) fn number(&self, text: &str, conversion: Conversion) -> Result<f64, ConversionError> {
         match Number::read(text).filter(|_| !self.entry.has_raw_line) {
             Some(number) => Ok(number.to_f64() / conversion.divisor()),
             None => conversion.read(text),
@@ -100,7 +101,7 @@ impl<'a> Run<'a, '_> {
     /// Renders a template. Returns `None` if it fails.
     fn render(&mut self, template: &Template) -> Option<&'a str> {
         let text = template.render(&self.entry, self.pipeline.now, &mut self.budget).map(|text| self.event.keep(&text));
-        text.inspect_err(|why| self.entry.fail("TemplateFormatErr", self.event.keep(why))).ok()
+        text.inspect_err(|why| self.entry.fail("TemplateFormatErr", self.event.keep(&why.to_string()))).ok()
     }
 
     fn label_format(&mut self, formats: &'a [LabelFormat]) {

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use std::ops::RangeInclusive;
 
 use super::value::Value;
-use super::{Result, Run, number, printf, text, time};
+use super::{Result, Run, TemplateError, number, printf, text, time};
 use crate::Pattern;
 use crate::limits::REGEX_BYTES_MAX;
 use crate::logql::ast::Conversion;
@@ -87,8 +87,8 @@ static FUNCTIONS: &[Row] = &[
     // Numbers.
     (&["int"], 1..=1, |a, _| Ok(Value::Int(a[0].int()))),
     (&["float64"], 1..=1, |a, _| Ok(Value::Float(a[0].float()))),
-    (&["bytes"], 1..=1, |a, _| Conversion::Bytes.read(&a[0].text()).map(Value::Float)),
-    (&["duration", "duration_seconds"], 1..=1, |a, _| Conversion::Duration.read(&a[0].text()).map(Value::Float)),
+    (&["bytes"], 1..=1, |a, _| Ok(Value::Float(Conversion::Bytes.read(&a[0].text())?))),
+    (&["duration", "duration_seconds"], 1..=1, |a, _| Ok(Value::Float(Conversion::Duration.read(&a[0].text())?))),
     (&["add"], 1..=MANY, |a, _| number::whole(a, |a, b| Some(a.wrapping_add(b)))),
     (&["sub"], 2..=2, |a, _| number::whole(a, |a, b| Some(a.wrapping_sub(b)))),
     (&["mul"], 1..=MANY, |a, _| number::whole(a, |a, b| Some(a.wrapping_mul(b)))),
@@ -145,9 +145,9 @@ impl Function {
     pub(super) fn call<'a>(self, arguments: &[Value<'a>], run: &mut Run<'a>) -> Result<Value<'a>> {
         let (name, (_, counts, body)) = (self.name, &FUNCTIONS[self.row]);
         if !counts.contains(&arguments.len()) {
-            return Err(format!("`{name}` does not take {} arguments", arguments.len()));
+            return Err(TemplateError::ArgumentCount { function: name, count: arguments.len() });
         }
-        body(arguments, run).map_err(|why| format!("{name}: {why}"))
+        body(arguments, run).map_err(|error| TemplateError::InFunction { function: name, source: Box::new(error) })
     }
 }
 
@@ -165,5 +165,5 @@ fn regex<'a>(value: &Value<'a>, run: &mut Run<'_>) -> Result<Cow<'a, Pattern>> {
         return Ok(Cow::Borrowed(pattern));
     }
     run.spend(REGEX_BYTES_MAX)?;
-    crate::logql::re2::compile(&value.text()).map(Cow::Owned)
+    Ok(Cow::Owned(crate::logql::re2::compile(&value.text())?))
 }

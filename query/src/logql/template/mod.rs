@@ -1,5 +1,6 @@
 //! Runs Go text templates on a line and its labels.
 
+mod error;
 mod functions;
 mod number;
 mod printf;
@@ -13,18 +14,19 @@ use vigil_model::limits::RECORD_BYTES_MAX;
 
 use crate::limits::STEP_BYTES_MAX;
 
+use error::TemplateError;
 pub(crate) use functions::Function;
 use value::Value;
 
 use super::ast::Template;
-use super::ast::template::{Action, Block, Node, Term};
+use super::ast::template::{Block, Node, TemplateAction, Term};
 use super::pipeline::Entry;
 
 /// Cost of one term or loop iteration, in bytes of the budget.
 const TERM_BYTES: usize = 64;
 
 /// A value, or the reason why the template failed on this line.
-type Result<T> = std::result::Result<T, String>;
+type Result<T> = std::result::Result<T, TemplateError>;
 
 /// Returns how many bytes all templates of a query may read and write for one line. This bounds the time and memory per
 /// line.
@@ -67,7 +69,7 @@ fn nodes_read<'t>(nodes: &'t [Node], labels: &mut Vec<&'t str>) -> bool {
     named
 }
 
-fn action_reads<'t>(action: &'t Action, labels: &mut Vec<&'t str>) -> bool {
+fn action_reads<'t>(action: &'t TemplateAction, labels: &mut Vec<&'t str>) -> bool {
     let is_root = |term: &Term| matches!(term, Term::Dot) || matches!(term, Term::Variable(name) if name.is_empty());
     let mut named = true;
     for mut term in action.commands.iter().flatten() {
@@ -107,7 +109,7 @@ struct Run<'a> {
 impl<'a> Run<'a> {
     fn spend(&mut self, bytes: usize) -> Result<()> {
         self.budget = self.budget.saturating_sub(bytes);
-        if self.budget == 0 { Err("the template does too much work on one line".to_owned()) } else { Ok(()) }
+        if self.budget == 0 { Err(TemplateError::TooMuchWork) } else { Ok(()) }
     }
 
     fn nodes(&mut self, nodes: &'a [Node], dot: &Value<'a>) -> Result<Flow> {
@@ -149,7 +151,13 @@ impl<'a> Run<'a> {
         Ok(Flow::Done)
     }
 
-    fn range(&mut self, head: &'a Action, body: &'a [Node], otherwise: &'a [Node], dot: &Value<'a>) -> Result<Flow> {
+    fn range(
+        &mut self,
+        head: &'a TemplateAction,
+        body: &'a [Node],
+        otherwise: &'a [Node],
+        dot: &Value<'a>,
+    ) -> Result<Flow> {
         let items = self.commands(&head.commands, dot)?.items()?;
         self.spend(items.len().saturating_mul(TERM_BYTES))?;
         if items.is_empty() {
@@ -169,7 +177,7 @@ impl<'a> Run<'a> {
         Ok(Flow::Done)
     }
 
-    fn action(&mut self, action: &'a Action, dot: &Value<'a>) -> Result<Value<'a>> {
+    fn action(&mut self, action: &'a TemplateAction, dot: &Value<'a>) -> Result<Value<'a>> {
         let value = self.commands(&action.commands, dot)?;
         for name in &action.variables {
             self.set(name, value.clone(), action.declares);
@@ -209,7 +217,7 @@ impl<'a> Run<'a> {
         match first {
             Term::Function(function) => self.call(*function, &arguments),
             Term::Field(of, name) => self.term(of, dot)?.method(name, &arguments),
-            _ => Err("only a function takes arguments".to_owned()),
+            _ => Err(TemplateError::NotAFunction),
         }
     }
 
@@ -246,9 +254,5 @@ impl<'a> Run<'a> {
 
 /// Fails if a text would exceed the maximum event size.
 fn fits(bytes: usize) -> Result<()> {
-    if bytes > RECORD_BYTES_MAX {
-        Err(format!("the template makes more than {RECORD_BYTES_MAX} bytes"))
-    } else {
-        Ok(())
-    }
+    if bytes > RECORD_BYTES_MAX { Err(TemplateError::OutputTooLarge) } else { Ok(()) }
 }

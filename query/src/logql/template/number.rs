@@ -1,7 +1,7 @@
 //! Arithmetic functions for templates.
 
-use super::Result;
 use super::value::Value;
+use super::{Result, TemplateError};
 
 /// Decimal places of a quotient.
 const QUOTIENT_PLACES: usize = 16;
@@ -9,13 +9,13 @@ const QUOTIENT_PLACES: usize = 16;
 /// Folds the arguments as integers. `operation` returns `None` on division by zero.
 pub(super) fn whole<'a>(values: &[Value<'_>], operation: fn(i64, i64) -> Option<i64>) -> Result<Value<'a>> {
     let result = values[1..].iter().map(Value::int).try_fold(values[0].int(), operation);
-    result.map(Value::Int).ok_or_else(|| "division by zero".to_owned())
+    result.map(Value::Int).ok_or(TemplateError::DivisionByZero)
 }
 
 /// Like [`whole`], for floats.
 pub(super) fn decimal<'a>(values: &[Value<'_>], operation: fn(f64, f64) -> Option<f64>) -> Result<Value<'a>> {
     let result = values[1..].iter().map(Value::float).try_fold(values[0].float(), operation);
-    result.map(Value::Float).ok_or_else(|| "division by zero".to_owned())
+    result.map(Value::Float).ok_or(TemplateError::DivisionByZero)
 }
 
 // Templates use decimal arithmetic: 0.1 + 0.2 is 0.3. Rounding to the decimal places of the exact result emulates that.

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::value::Value;
-use super::{Result, fits};
+use super::{Result, TemplateError, fits};
 
 /// Capitalizes the first letter of every word.
 pub(super) fn title(text: &str) -> String {
@@ -57,7 +57,7 @@ pub(super) fn slice<'a>(arguments: &[Value<'a>]) -> Result<Value<'a>> {
         Value::List(items) => items.get(range).map(|items| Value::List(items.into())),
         _ => None,
     };
-    part.ok_or_else(|| "the bounds are out of range".to_owned())
+    part.ok_or(TemplateError::BoundsOutOfRange)
 }
 
 /// Replaces the first `count` occurrences; all for a negative count.
@@ -87,7 +87,7 @@ pub(super) fn replace_regex(text: &str, regex: &regex::Regex, new: &str, expand:
 }
 
 pub(super) fn repeat(text: &str, count: i64) -> Result<String> {
-    let count = usize::try_from(count).map_err(|_| "the count is negative")?;
+    let count = usize::try_from(count).map_err(|_| TemplateError::NegativeCount)?;
     fits(count.saturating_mul(text.len().max(1)))?;
     Ok(text.repeat(count))
 }
@@ -112,7 +112,7 @@ pub(super) fn align(text: &str, width: i64, left: bool) -> Result<String> {
 
 pub(super) fn base64_decode(text: &str) -> Result<String> {
     let bytes = data_encoding::BASE64_NOPAD.decode(text.trim_end_matches('=').as_bytes());
-    bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).map_err(|error| error.to_string())
+    bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).map_err(TemplateError::Base64)
 }
 
 /// Encodes a text as a URL query value.
@@ -134,7 +134,7 @@ pub(super) fn url_decode(text: &str) -> Result<String> {
     let mut out = pieces.next().unwrap_or_default().to_vec();
     for piece in pieces {
         let byte = piece.get(..2).and_then(|digits| data_encoding::HEXLOWER_PERMISSIVE.decode(digits).ok());
-        out.extend(byte.ok_or("`%` is not followed by two hexadecimal digits")?);
+        out.extend(byte.ok_or(TemplateError::InvalidPercentEscape)?);
         out.extend_from_slice(&piece[2..]);
     }
     Ok(String::from_utf8_lossy(&out).into_owned())

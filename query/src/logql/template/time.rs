@@ -4,8 +4,8 @@ use jiff::Timestamp;
 use jiff::fmt::strtime;
 use jiff::tz::TimeZone;
 
-use super::Result;
 use super::value::Value;
+use super::{Result, TemplateError};
 
 /// Parts of a layout and their `strftime` forms; longer ones first.
 const PARTS: [(&str, &str); 32] = [
@@ -44,15 +44,15 @@ const PARTS: [(&str, &str); 32] = [
 ];
 
 pub(super) fn of_nanos<'a>(nanos: i64) -> Result<Value<'a>> {
-    Timestamp::from_nanosecond(nanos.into()).map(Value::Time).map_err(|error| error.to_string())
+    Timestamp::from_nanosecond(nanos.into()).map(Value::Time).map_err(TemplateError::Time)
 }
 
 /// Converts a time or a number of seconds since 1970 to a timestamp.
 pub(super) fn of(value: &Value<'_>) -> Result<Timestamp> {
     match value {
         Value::Time(time) => Ok(*time),
-        Value::Int(seconds) => Timestamp::from_second(*seconds).map_err(|error| error.to_string()),
-        _ => Err("invalid time; read a label with `toDate` or `unixToTime`".to_owned()),
+        Value::Int(seconds) => Timestamp::from_second(*seconds).map_err(TemplateError::Time),
+        _ => Err(TemplateError::NotATime),
     }
 }
 
@@ -64,7 +64,7 @@ pub(super) fn of_epoch<'a>(text: &str) -> Result<Value<'a>> {
         _ => None,
     };
     let nanos = unit.zip(text.parse::<i64>().ok()).and_then(|(unit, count)| count.checked_mul(unit));
-    of_nanos(nanos.ok_or("a time since 1970 has 5, 10, 13, 16 or 19 digits")?)
+    of_nanos(nanos.ok_or(TemplateError::EpochDigits)?)
 }
 
 /// Calls a time method, such as `__timestamp__.Unix` or `__timestamp__.Format "15:04"`.
@@ -75,12 +75,12 @@ pub(super) fn method<'a>(time: Timestamp, name: &str, arguments: &[Value<'_>]) -
         ("UnixMilli", []) => Ok(Value::Int(time.as_millisecond())),
         ("UnixNano", []) => Ok(Value::Int(time.as_nanosecond() as i64)),
         ("Format", [layout]) => format(time, &layout.text()).map(Value::from),
-        _ => Err(format!("a time has no method `{name}` with these arguments")),
+        _ => Err(TemplateError::UnknownTimeMethod(name.to_owned())),
     }
 }
 
 pub(super) fn format(time: Timestamp, layout: &str) -> Result<String> {
-    strtime::format(strftime(layout, true, false), time).map_err(|error| error.to_string())
+    strtime::format(strftime(layout, true, false), time).map_err(TemplateError::Time)
 }
 
 /// Parses a time in `zone`, unless the text has an offset. As in Go, invalid text yields the first day of year 1.

@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use serde_json::Value as Json;
 
-use super::{Result, printf, time};
+use super::{Result, TemplateError, printf, time};
 use crate::Pattern;
 use crate::logql::pipeline::Entry;
 
@@ -63,7 +63,7 @@ impl<'a> Value<'a> {
             Value::Int(value) => *value != 0,
             Value::Float(value) => *value != 0.0,
             Value::Regex(_) | Value::Time(_) => true,
-            Value::Text(_) | Value::List(_) | Value::Map(_) | Value::Labels(_) => self.len() != Ok(0),
+            Value::Text(_) | Value::List(_) | Value::Map(_) | Value::Labels(_) => self.len().ok() != Some(0),
         }
     }
 
@@ -73,7 +73,7 @@ impl<'a> Value<'a> {
             Value::List(items) => Ok(items.len()),
             Value::Map(members) => Ok(members.len()),
             Value::Labels(entry) => Ok(entry.labels().count()),
-            _ => Err(format!("`{self}` has no length")),
+            _ => Err(TemplateError::NoLength(self.to_string())),
         }
     }
 
@@ -129,9 +129,7 @@ impl<'a> Value<'a> {
             (Value::Text(a), Value::Text(b)) => Some(a.cmp(b)),
             (Value::Time(a), Value::Time(b)) => Some(a.cmp(b)),
             _ => {
-                return Err(
-                    "values of different types are compared; convert a label with `int` or `float64`".to_owned()
-                );
+                return Err(TemplateError::DifferentTypes);
             }
         })
     }
@@ -143,7 +141,7 @@ impl<'a> Value<'a> {
             Value::List(items) => (0..).map(Value::Int).zip(items.iter().cloned()).collect(),
             Value::Map(members) => members.iter().map(|(name, value)| (name.clone().into(), value.clone())).collect(),
             Value::Labels(entry) => entry.labels().map(|label| (label.name.into(), label.value.into())).collect(),
-            _ => return Err("`range` takes a list or a map".to_owned()),
+            _ => return Err(TemplateError::NotIterable),
         })
     }
 
@@ -152,11 +150,11 @@ impl<'a> Value<'a> {
         match self {
             Value::List(items) => {
                 let item = usize::try_from(key.int()).ok().and_then(|at| items.get(at));
-                item.cloned().ok_or_else(|| format!("index {} is out of range", key.int()))
+                item.cloned().ok_or_else(|| TemplateError::IndexOutOfRange(key.int()))
             }
             Value::Map(members) => Ok(members.get(&*key.text()).cloned().unwrap_or(Value::Nil)),
             Value::Labels(entry) => Ok(entry.get(&key.text()).unwrap_or_default().into()),
-            _ => Err(format!("only lists and maps have a member such as `{key}`")),
+            _ => Err(TemplateError::NotIndexable(key.to_string())),
         }
     }
 
@@ -166,7 +164,7 @@ impl<'a> Value<'a> {
             (Value::Time(time), _) => time::method(*time, name, arguments),
             (Value::Nil, []) => Ok(Value::Nil),
             (Value::Map(_) | Value::Labels(_), []) => self.index(&name.into()),
-            _ => Err(format!("`{name}` is not a member of this value, or takes no arguments")),
+            _ => Err(TemplateError::UnknownMember(name.to_owned())),
         }
     }
 }
