@@ -90,7 +90,7 @@ impl<'a> Table<'a> {
 
     /// Returns the number of the current shape, or `None` if its names are not sorted and unique.
     fn shape_number(&mut self) -> Option<i64> {
-        let repeated = self.shape_of_row.last().filter(|_| self.shape == self.previous_shape);
+        let repeated = if self.shape == self.previous_shape { self.shape_of_row.last() } else { None };
         if let Some(known) = repeated.or_else(|| self.shape_numbers.get(&self.shape)) {
             return Some(*known);
         }

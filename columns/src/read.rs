@@ -191,9 +191,11 @@ enum Values<'a> {
 
 impl<'a> Cursor<'a> {
     fn new(column: Column<'a>) -> Result<Cursor<'a>> {
-        let values = match column.templates().filter(|_| !column.has_dictionary()) {
-            Some(templates) => Values::Templates(Box::new(column.locate(templates.builder())?), Vec::new()),
-            None => Values::List(column.list()?),
+        let values = match column.templates() {
+            Some(templates) if !column.has_dictionary() => {
+                Values::Templates(Box::new(column.locate(templates.builder())?), Vec::new())
+            }
+            _ => Values::List(column.list()?),
         };
         Ok(Cursor { name: column.name(), rows: column.rows()?, codes: column.codes()?, next: 0, values })
     }

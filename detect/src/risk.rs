@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn tactics_are_counted_once_and_techniques_are_none() {
+    fn tactics_count_once_and_techniques_do_not_count() {
         let episodes: [(Severity, &[&str]); 2] = [
             (Severity::Low, &["attack.execution", "attack.t1059", "attack.privilege_escalation"]),
             (Severity::Low, &["attack.execution", "attack.privilege-escalation", "cve.2021-44228"]),

@@ -112,7 +112,10 @@ impl Walk<'_> {
         let mut found = Vec::new();
         let mut seq = Some(self.id.seq);
         for _ in 0..=CONTEXT_BLOCKS_MAX {
-            let Some(at) = seq.filter(|_| found.len() < most) else { break };
+            let Some(at) = seq else { break };
+            if found.len() >= most {
+                break;
+            }
             self.block(at, side, most, &mut found)?;
             seq = if side == Side::Before { at.checked_sub(1) } else { at.checked_add(1) };
         }
@@ -211,14 +214,14 @@ fn grouped(
         }
     }
     let group = |(log, first, last): (LogId, Place, Place)| {
-        let mut behind = events.split_off(&(log, first));
+        let mut later = events.split_off(&(log, first));
         let mut group = Group { newest: Timestamp::MIN, log, first, rows: Vec::new() };
-        while let Some(event) = behind.first_entry().filter(|event| *event.key() <= (log, last)) {
+        while let Some(event) = later.first_entry().filter(|event| *event.key() <= (log, last)) {
             let (time, row) = event.remove();
             group.newest = group.newest.max(time);
             group.rows.push(row);
         }
-        events = behind;
+        events = later;
         group
     };
     let mut groups: Vec<Group> = merged.into_iter().map(group).collect();

@@ -53,7 +53,7 @@ pub(crate) enum Start {
     /// At the first row.
     First,
     /// After this row, or at the first row of a time.
-    Behind(Position, LogId),
+    After(Position, LogId),
 }
 
 /// The result for some of the bodies.
@@ -281,16 +281,16 @@ impl Start {
     fn time(&self) -> Option<Timestamp> {
         match self {
             Start::First => None,
-            Start::Behind(position, _) => position.time(),
+            Start::After(position, _) => position.time(),
         }
     }
 
     #[inline]
     fn admits(&self, key: &OrderKey) -> bool {
         match *self {
-            Start::First | Start::Behind(Position::Counted, _) => true,
-            Start::Behind(Position::Upto(time), _) => key.time <= time,
-            Start::Behind(Position::After { time, seq, offset, .. }, log) => *key < OrderKey { time, log, seq, offset },
+            Start::First | Start::After(Position::Counted, _) => true,
+            Start::After(Position::Upto(time), _) => key.time <= time,
+            Start::After(Position::After { time, seq, offset, .. }, log) => *key < OrderKey { time, log, seq, offset },
         }
     }
 }

@@ -226,7 +226,7 @@ fn start_of(cursor: &Cursor, bodies: &dyn BodySource) -> Result<Start, QueryErro
         Position::After { log, .. } => bodies.log_id(log).ok_or(QueryError::CursorGone)?,
         Position::Counted | Position::Upto(_) => LogId::default(),
     };
-    Ok(Start::Behind(cursor.position, log))
+    Ok(Start::After(cursor.position, log))
 }
 
 /// Returns the relevant postings of the index and the in-memory buffer, sorted by body.

@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_sorted_by_is_made_first() {
+    fn sort_keys_are_computed_before_sorting() {
         let sort = Pipe::Sort(vec![SortKey { field: "a".into(), descending: false }]);
         let plan = plan(&[fields(&["a", "b"]), sort.clone(), fields(&["b"]), sort.clone()]);
         assert_eq!((&plan.steps[..], &plan.rest[..]), (&[fields(&["a", "b"])][..], &[sort][..]));
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_made_of_events_are_no_stream() {
+    fn aggregated_rows_cannot_be_streamed() {
         let unroll = Pipe::Unroll(vigil_query::Unroll { by: vec!["a".into()], only_if: None });
         assert!(!plan(&[unroll.clone(), Pipe::Limit(3)]).is_stream());
         assert_eq!(plan(&[Pipe::Limit(3), unroll.clone()]).rest, [unroll]);

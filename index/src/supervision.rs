@@ -161,7 +161,10 @@ impl Supervisor {
 
     /// Returns the reason, if the query was stopped for its memory.
     fn exceeded(&self) -> Option<MemoryExceeded> {
-        let query = self.0.as_ref().filter(|_| self.is_stopped())?;
+        let query = self.0.as_ref()?;
+        if !self.is_stopped() {
+            return None;
+        }
         query.memory.ledger().accounts.get(&query.number)?.exceeded
     }
 

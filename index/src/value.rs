@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn what_filters_read_as_numbers_is_sorted_and_summed_as_such() {
+    fn sorts_and_sums_read_numbers_as_filters_do() {
         assert_eq!(Number::read("-12"), Some(Number::Int(-12)));
         assert_eq!(Number::read(".5"), Some(Number::Float(0.5)));
         assert_eq!(Number::read("12ms"), Some(Number::Int(12_000_000)));

@@ -79,7 +79,7 @@ mod tests {
     use super::Condition;
 
     #[test]
-    fn what_decides_nothing_here_is_refused() {
+    fn unsupported_conditions_are_refused() {
         let texts = [
             "level:",
             "* | limit 5",

@@ -284,7 +284,7 @@ impl EventWriter {
         let own = self.times.first().is_some_and(|time| self.fields.watch.value(*time).is_some());
         let mut time = time.or_else(|| self.take_time(now));
         self.move_message();
-        if let Some(roles) = self.roles.as_mut().filter(|_| !own) {
+        if !own && let Some(roles) = self.roles.as_mut() {
             let mut draft = Draft {
                 time,
                 ..Draft::new(&mut self.fields, self.decoder_config.reference_time(now), &self.decoder_config.zone)

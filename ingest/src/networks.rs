@@ -33,7 +33,11 @@ impl Network {
 pub(crate) fn range(text: &str) -> Option<Vec<Network>> {
     let (from, to) = text.split_once('-')?;
     let (from, to) = (address(from)?, address(to)?);
-    let (mut from, to) = (bits(from), Some(bits(to)).filter(|_| from.is_ipv4() == to.is_ipv4())?);
+    if from.is_ipv4() != to.is_ipv4() {
+        return None;
+    }
+    let mut from = bits(from);
+    let to = bits(to);
     let mut networks = Vec::new();
     while from <= to {
         // Take the largest block that the start's alignment and the remaining range allow.

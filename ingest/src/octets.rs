@@ -205,7 +205,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_counted_comes_out(messages in prop::collection::vec("<[0-9]{1,3}>[a-z \n]{0,20}[a-z]", 0..6)) {
+        fn octet_counted_messages_round_trip(messages in prop::collection::vec("<[0-9]{1,3}>[a-z \n]{0,20}[a-z]", 0..6)) {
             let body: String = messages.iter().map(|message| format!("{} {message}", message.len())).collect();
             prop_assert_eq!(texts(true, body.as_bytes()), messages);
         }

@@ -67,8 +67,8 @@ impl Pipeline {
         }
         let mut steps: Vec<Step> = items.iter().filter_map(|item| read_step(item, making)).collect();
         if !steps.iter().any(|step| step.stage.scrubs()) {
-            let behind = usize::from(steps.first().is_some_and(|step| step.name == "normalise"));
-            steps.insert(behind, Step::bare("scrub", making));
+            let position = usize::from(steps.first().is_some_and(|step| step.name == "normalise"));
+            steps.insert(position, Step::bare("scrub", making));
         }
         let mut steps = scrubbing_after_normalise(scrubbing_last(steps));
         let mut later: Vec<Arc<dyn Stage>> = Vec::new();

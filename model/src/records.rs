@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_erased_keeps_its_place() {
+    fn erased_records_keep_their_offsets() {
         let whole = records(&[30_000, 3, 30_000, 30_000, 9]);
         let left = whole.erase(&[2, 9, 0, 2]);
         assert_eq!(left.holes().iter().map(|hole| hole.offset).collect::<Vec<_>>(), [0, 2]);

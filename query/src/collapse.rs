@@ -73,9 +73,12 @@ fn digits(text: &str) -> usize {
 
 fn time(text: &str) -> Option<usize> {
     let Some(day) = shaped(text, "9999-99-99") else { return clock(text) };
-    let behind = &text[day..];
-    let joined = behind.starts_with(['T', 't', ' ']);
-    let Some(clock) = behind.get(1..).filter(|_| joined).and_then(clock) else { return Some(day) };
+    let after = &text[day..];
+    let joined = after.starts_with(['T', 't', ' ']);
+    if !joined {
+        return Some(day);
+    }
+    let Some(clock) = after.get(1..).and_then(clock) else { return Some(day) };
     let end = day + 1 + clock;
     let zone = ["+99:99", "-99:99", "+9999", "-9999"].into_iter().find_map(|shape| shaped(&text[end..], shape));
     Some(end + zone.unwrap_or_else(|| usize::from(text[end..].starts_with(['Z', 'z']))))

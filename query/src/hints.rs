@@ -103,7 +103,10 @@ fn of_detached_unit(filter: &Filter) -> Option<String> {
         Filter::Or(parts) => parts.iter().find_map(of_detached_unit),
         Filter::And(parts) => {
             let here = words(parts).find_map(|(n, unit)| {
-                let before = parts[..n].last().filter(|_| unit.chars().all(char::is_alphabetic))?;
+                let before = parts[..n].last()?;
+                if !unit.chars().all(char::is_alphabetic) {
+                    return None;
+                }
                 let Filter::Field { test: FieldTest::Compare(_, Bound::Number(_)), .. } = before else { return None };
                 let one = format!("1{unit}");
                 Number::read(&one).or_else(|| Number::duration(&one))?;
@@ -349,7 +352,10 @@ fn of_times(parts: &[Filter]) -> Option<String> {
             let span = spans.into_iter().find(|span| Number::duration(span).is_some())?;
             return Some(format!("`last` is searched for as a word; write _time:{span}"));
         }
-        let before = parts[..n].last().filter(|_| word.contains(':'));
+        if !word.contains(':') {
+            return None;
+        }
+        let before = parts[..n].last();
         let day = before.map(Filter::time_range).filter(|range| range.from > crate::TimeRange::ALL.from)?;
         let moment = format!("{}T{word}", day.from.to_string().get(..10)?);
         period::read(&moment)?;

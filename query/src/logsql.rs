@@ -92,8 +92,8 @@ pub fn lower(mut query: Query) -> Query {
     }
     if let Some(at) = row_at {
         // `context` adds events in their stored form, so convert again after it.
-        let behind_context = (at..pipes.len()).rev().filter(|n| matches!(pipes[*n], Pipe::Context(_))).map(|n| n + 1);
-        for at in behind_context.chain([at]).collect::<Vec<_>>() {
+        let after_context = (at..pipes.len()).rev().filter(|n| matches!(pipes[*n], Pipe::Context(_))).map(|n| n + 1);
+        for at in after_context.chain([at]).collect::<Vec<_>>() {
             let only_names = matches!(&pipes[at..], [copy, Pipe::FieldNames, ..] if *copy == time_copy());
             pipes.insert(at, Pipe::Logsql(if only_names { LogsqlPipe::RowShape } else { LogsqlPipe::Row }));
         }

@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn other_texts_are_no_numbers() {
+    fn other_texts_are_not_numbers() {
         for text in ["", "-", "+", ".", "e5", "inf", "NaN", "1e999", "1.2.3", "5x", "5 m", "10.0.0.1", "1e", "m", "５"]
         {
             assert_eq!(Number::read(text), None, "{text}");

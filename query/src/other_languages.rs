@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_advised_can_be_read() {
+    fn suggested_queries_parse() {
         for (place, name, here) in FORMS.iter().copied() {
             let text = if matches!(place, Place::Pipe | Place::Math) { format!("* | {here}") } else { here.to_owned() };
             assert!(crate::parse(&text, Timestamp(0)).is_ok(), "{here}");

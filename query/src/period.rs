@@ -30,7 +30,7 @@ enum Step {
 /// Parses a date or time, from `2026-08` to `2026-08-01T12:30:00.25+02:00`. The default zone is UTC. A bare year is a
 /// number for all fields but `_time`; see [`read_with_year`].
 pub(crate) fn read(text: &str) -> Option<Period> {
-    read_with_year(text).filter(|_| text.len() > "2026Z".len())
+    if text.len() > "2026Z".len() { read_with_year(text) } else { None }
 }
 
 /// Parses a time by the same rules as filters: `2026-08-01`, `2026-08-01 12:30`, `2026-08-01T12:30:00+02:00`.
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn other_texts_are_no_times() {
+    fn other_texts_are_not_times() {
         for text in ["", "20", "2026-", "2026-13", "2026-02-30", "2026-08-01T", "2026-08-01T12:00:61Z", "2026-08-01x"] {
             assert_eq!(shown(text), None, "{text}");
         }

@@ -108,7 +108,7 @@ impl Permission {
     pub fn only_excludes(&self) -> bool {
         let (mut records, mut fields) = (Records::new(), RecordBuilder::new());
         let written = records.push(&mut fields, Timestamp::MIN, false).is_ok();
-        let empty = records.get(0).filter(|_| written);
+        let empty = if written { records.get(0) } else { None };
         self.filter != Filter::All && empty.is_some_and(|record| self.matcher.matches(&record))
     }
 

@@ -97,7 +97,9 @@ impl Intake {
     /// rejected.
     pub(super) async fn deliver_all(&self, batch: &mut Batch) -> Result<(), Failure> {
         let failure = self.deliver(batch).await.failure;
-        failure.or_else(|| rejected(batch).filter(|_| !self.debug)).map_or(Ok(()), Err)
+        // A dry run reports its rejects in the log only.
+        let failure = if self.debug { failure } else { failure.or_else(|| rejected(batch)) };
+        failure.map_or(Ok(()), Err)
     }
 
     /// Submits the events, unless this is a dry run.

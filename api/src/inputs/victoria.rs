@@ -45,7 +45,9 @@ async fn jsonline(State(app): State<Arc<App>>, request: Request) -> Result<Respo
     let (batch, end) = stream(&intake, &parts.headers, body).await?;
     end?;
     app.meter.rejected(batch.rejects().count());
-    if let Some(failure) = rejected(&batch).filter(|_| !intake.debug) {
+    if let Some(failure) = rejected(&batch)
+        && !intake.debug
+    {
         return Err(failure);
     }
     // Clients look for `rejected`. It is always 0 here, because any rejected event makes the response a failure.

@@ -130,7 +130,10 @@ proptest! {
 
     #[test]
     fn a_changed_record_is_refused_or_comes_back_exactly(records in records(), changes in prop::collection::vec(any::<(usize, u8)>(), 20)) {
-        for (at, byte) in changes.into_iter().filter(|_| !records.is_empty()) {
+        if records.is_empty() {
+            return Ok(());
+        }
+        for (at, byte) in changes {
             let mut bytes = records.bytes().to_vec();
             bytes[at % records.bytes().len()] = byte;
             let changed = Records::from_parts(bytes, records.ends().to_vec()).expect("the records are valid");

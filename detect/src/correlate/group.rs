@@ -220,8 +220,8 @@ impl Group {
             Kind::Aligned(_) => true,
             Kind::Sliding(sliding) => pair[1].time.0.saturating_sub(pair[0].time.0) > sliding.span,
         };
-        let behind = &self.seen[..(old + 1).min(self.seen.len())];
-        let paused = behind.windows(2).rposition(pause).map_or(0, |place| place + 1);
+        let after = &self.seen[..(old + 1).min(self.seen.len())];
+        let paused = after.windows(2).rposition(pause).map_or(0, |place| place + 1);
         let gone = if old == self.seen.len() { old } else { paused.max(end) };
         self.seen.drain(..gone);
         self.settled = self.seen.len();

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::Severity;
 
-use crate::finding::{Aspect, AspectKey, Aspects, Facts, matches_behind};
+use crate::finding::{Aspect, AspectKey, Aspects, Facts, underlying_matches};
 use crate::limits::{
     CORRELATED_STRETCH_MAX, CORRELATION_RULES_MAX, CORRELATION_SPAN_MAX_MS, EPISODE_LASTS_MS, MATCH_STRETCH_MAX,
     MATCH_STRETCH_MS,
@@ -144,7 +144,7 @@ impl Plans {
     ) -> usize {
         let plan = self.plans.len();
         for (place, through) in correlation.rules.iter().enumerate() {
-            for found in matches_behind(through, by_id) {
+            for found in underlying_matches(through, by_id) {
                 let feed = Feed { plan, place, aspect: Some(Aspect::new(correlation, found, through).key) };
                 match placed.get(through.as_str()) {
                     Some(inner) => self.onward.entry(found.to_owned()).or_default().push((*inner, feed)),
@@ -246,7 +246,7 @@ fn sound(
             }
             Some(_) => {}
         }
-        for found in matches_behind(through, by_id) {
+        for found in underlying_matches(through, by_id) {
             if !aspects.of_rule(found).contains(&Aspect::new(correlation, found, through)) {
                 return Err(CorrelateError::Aspects(found.to_owned()));
             }

@@ -55,7 +55,7 @@ fn of_test(field: Where, test: &FieldTest) -> Clue {
 
 fn of_one(field: Where, test: &FieldTest) -> Clue {
     let text = |text: &str, begins, ends| match WitnessTest::text(text, begins, ends) {
-        Some(sight) => Clue::Seen(Witness { field, sight }),
+        Some(test) => Clue::Seen(Witness { field, test }),
         None => Clue::Nothing,
     };
     let inside = |one: &String| text(one, false, false);
@@ -95,7 +95,7 @@ fn of_one(field: Where, test: &FieldTest) -> Clue {
 
 fn present(field: Where) -> Clue {
     match field {
-        Where::Field(_) => Clue::Seen(Witness { field, sight: WitnessTest::Present }),
+        Where::Field(_) => Clue::Seen(Witness { field, test: WitnessTest::Present }),
         // Every event has some field.
         Where::Anywhere => Clue::Nothing,
     }

@@ -59,7 +59,7 @@ impl Index {
         while let Some((first, _)) = rest.first() {
             let field = first.field;
             let later = rest.split_off(rest.partition_point(|(witness, _)| witness.field == field));
-            let present = rest.iter().filter(|(witness, _)| witness.sight == WitnessTest::Present);
+            let present = rest.iter().filter(|(witness, _)| witness.test == WitnessTest::Present);
             let present = present.flat_map(|(_, witnessed)| witnessed.iter().copied()).collect();
             let texts = Texts::new(&rest);
             match field {
@@ -96,7 +96,7 @@ impl Texts {
         let (mut patterns, mut witnessed, mut longest) = (Vec::new(), Vec::new(), 0);
         for short in [false, true] {
             for (witness, numbers) in witnesses {
-                let WitnessTest::Text { text, begins, ends } = &witness.sight else { continue };
+                let WitnessTest::Text { text, begins, ends } = &witness.test else { continue };
                 if is_short(text) != short {
                     continue;
                 }

@@ -54,7 +54,7 @@ impl Sightings {
 fn guessed(witness: &Witness) -> f64 {
     let elsewhere = if witness.field == Where::Anywhere { 4.0 } else { 1.0 };
     elsewhere
-        * match &witness.sight {
+        * match &witness.test {
             WitnessTest::Present => 0.5,
             // A short exact value is usually an event type code or a word such as `true`.
             WitnessTest::Text { text, begins: true, ends: true } => 0.3 / text.len() as f64,

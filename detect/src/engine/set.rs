@@ -211,7 +211,9 @@ impl CompiledRules {
         clue.clear();
         let mut clues = event.numbers().iter().filter_map(|number| Some((*number, self.clues[*number as usize]?)));
         let is_short = clues.all(|(number, by_value)| put_clue(number, event.get(number), by_value, clue));
-        if let Some(route) = known.get(clue).filter(|_| is_short) {
+        if let Some(route) = known.get(clue)
+            && is_short
+        {
             return Arc::clone(route);
         }
         let source_clues = self.sources.clues(event);

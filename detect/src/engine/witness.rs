@@ -4,7 +4,7 @@
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Witness {
     pub(super) field: Where,
-    pub(super) sight: WitnessTest,
+    pub(super) test: WitnessTest,
 }
 
 /// The field that a witness refers to.

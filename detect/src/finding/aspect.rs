@@ -132,7 +132,7 @@ impl Aspects {
         for rule in rules {
             let RuleKind::Correlation(correlation) = &rule.kind else { continue };
             for through in &correlation.rules {
-                for found in matches_behind(through, &by_id) {
+                for found in underlying_matches(through, &by_id) {
                     wanted.entry(found.to_owned()).or_default().insert(Aspect::new(correlation, found, through));
                 }
             }
@@ -149,7 +149,7 @@ impl Aspects {
 
 /// Returns the single-event rules that feed `rule`: the rule itself, or those it references through any number of
 /// correlations.
-pub(crate) fn matches_behind<'a>(rule: &'a str, by_id: &BTreeMap<&'a str, &'a Rule>) -> BTreeSet<&'a str> {
+pub(crate) fn underlying_matches<'a>(rule: &'a str, by_id: &BTreeMap<&'a str, &'a Rule>) -> BTreeSet<&'a str> {
     let (mut found, mut met, mut open) = (BTreeSet::new(), BTreeSet::new(), vec![rule]);
     while let Some(id) = open.pop() {
         match by_id.get(id).map(|rule| &rule.kind) {

@@ -15,7 +15,7 @@ use vigil_query::Fields;
 
 use crate::{Rule, RuleKind};
 
-pub(crate) use aspect::matches_behind;
+pub(crate) use aspect::underlying_matches;
 pub use aspect::{Aspect, AspectKey, Aspects, Facts, Measure};
 pub use coverage::Coverage;
 pub use cursor::Cursor;

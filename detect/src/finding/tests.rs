@@ -80,7 +80,7 @@ fn written(write: impl Fn(&mut RecordBuilder), time: Timestamp) -> Vec<u8> {
 }
 
 #[test]
-fn a_finding_says_which_and_hashes_what() {
+fn finding_names_its_event_and_hashes_its_values() {
     let finding = login();
     let bytes = written(|builder| finding.write(builder), finding.time);
     let record = Record::validate(&bytes).expect("canonical");
@@ -136,7 +136,7 @@ fn the_id_names_rule_version_and_event() {
 }
 
 #[test]
-fn a_finding_that_is_not_in_form_is_none() {
+fn malformed_finding_is_ignored() {
     let finding = login();
     let bad: [(&str, Value<'_>); 9] = [
         ("event.action", Value::Str("log.forked")),
@@ -160,7 +160,7 @@ fn a_finding_that_is_not_in_form_is_none() {
 }
 
 #[test]
-fn a_number_that_is_none_is_not_added_up() {
+fn invalid_number_is_not_summed() {
     let mut fact = vec![1; 24];
     fact.push(2);
     fact.extend_from_slice(&f64::NAN.to_bits().to_le_bytes());

@@ -55,13 +55,13 @@ impl Expression {
 
     fn read(rest: &mut &str) -> Option<Expression> {
         if let Some(quote) = rest.chars().next().filter(|first| matches!(first, '\'' | '"')) {
-            let (text, behind) = rest[1..].split_once(quote)?;
-            *rest = behind;
+            let (text, after) = rest[1..].split_once(quote)?;
+            *rest = after;
             return Some(if quote == '"' { Expression::Stored(text.into()) } else { Expression::Text(text.into()) });
         }
-        let (word, behind) = rest.split_at(rest.find([',', '(', ')']).unwrap_or(rest.len()));
-        *rest = behind;
-        let Some(inner) = behind.strip_prefix('(') else { return Some(Expression::Stored(word.to_owned())) };
+        let (word, after) = rest.split_at(rest.find([',', '(', ')']).unwrap_or(rest.len()));
+        *rest = after;
+        let Some(inner) = after.strip_prefix('(') else { return Some(Expression::Stored(word.to_owned())) };
         *rest = inner;
         let arguments = Expression::read_list(rest)?;
         *rest = rest.strip_prefix(')')?;
@@ -182,7 +182,7 @@ fn is_unnamed(name: &[u8]) -> bool {
 }
 
 /// Strips the prefix `front` from a dotted `path`, ignoring case.
-fn behind<'p>(path: &'p [u8], front: &[u8]) -> Option<&'p [u8]> {
+fn after<'p>(path: &'p [u8], front: &[u8]) -> Option<&'p [u8]> {
     let (start, rest) = path.split_at_checked(front.len())?;
     let rest = if rest.is_empty() { rest } else { rest.strip_prefix(b".")? };
     start.eq_ignore_ascii_case(front).then_some(rest)
@@ -191,12 +191,12 @@ fn behind<'p>(path: &'p [u8], front: &[u8]) -> Option<&'p [u8]> {
 fn find<'r>(path: &str, record: &Record<'r>) -> Texts<'r> {
     let mut found = Vec::new();
     for field in record.raw_fields() {
-        if behind(field.name(), path.as_bytes()).is_some() {
+        if after(field.name(), path.as_bytes()).is_some() {
             match field.value() {
                 Some(Value::List(list)) if list.encoded().is_empty() => found.push("[]".into()),
                 value => found.extend(value.into_iter().flat_map(texts_of)),
             }
-        } else if let Some(rest) = behind(path.as_bytes(), field.name()) {
+        } else if let Some(rest) = after(path.as_bytes(), field.name()) {
             // An object in a list is stored as its JSON text.
             field.value().into_iter().flat_map(texts_of).for_each(|text| find_in_text(&text, rest, &mut found));
         }
@@ -221,7 +221,7 @@ fn find_in_json(json: Json, path: &[u8], found: &mut Texts<'_>) {
         Json::String(text) => find_in_text(&text, path, found),
         Json::Object(members) => {
             for (name, value) in members {
-                if let Some(rest) = behind(path, name.as_bytes()) {
+                if let Some(rest) = after(path, name.as_bytes()) {
                     find_in_json(value, rest, found);
                 }
             }

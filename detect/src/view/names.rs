@@ -41,7 +41,8 @@ pub(crate) fn lookups(scope: Scope<'_>, name: &str) -> Vec<Lookup> {
             computed => Lookup::Computed(computed),
         })
     };
-    let any_field = lines("*").filter(|_| !matches!(scope, Scope::Table)).flat_map(|line| &line.lookups);
+    let wildcard_lines = if matches!(scope, Scope::Table) { None } else { Some(lines("*")) };
+    let any_field = wildcard_lines.into_iter().flatten().flat_map(|line| &line.lookups);
     let any_field = any_field.filter_map(|lookup| match lookup {
         // A dotted name is already a path, not a Windows field name.
         Expression::Stored(stored) => (!name.contains('.')).then(|| Lookup::Stored(stored.replace('*', name))),

@@ -42,7 +42,9 @@ impl Table {
         for line in text.lines().filter(|line| !line.is_empty() && !line.trim_start().starts_with('#')) {
             let expanded =
                 |text: &str| abbreviations.iter().fold(text.to_owned(), |text, (name, long)| text.replace(name, long));
-            if let Some((name, long)) = line.split_once(" = ").filter(|_| line.starts_with('$')) {
+            if let Some((name, long)) = line.split_once(" = ")
+                && line.starts_with('$')
+            {
                 abbreviations.push((name, expanded(long)));
                 continue;
             }
@@ -86,7 +88,10 @@ impl Table {
     fn read_field(&mut self, line: &str, sources: &[LogSource]) -> Option<()> {
         let (name, rest) = line.split_once(' ')?;
         let (sign, mut rest) = rest.split_once(' ').filter(|(sign, _)| matches!(*sign, "=" | ":="))?;
-        let lookups = Expression::read_list(&mut rest).filter(|_| rest.is_empty())?;
+        let lookups = Expression::read_list(&mut rest)?;
+        if !rest.is_empty() {
+            return None;
+        }
         let line = FieldLine { sources: sources.to_vec(), overrides: sign == ":=", lookups };
         self.fields.entry(name.to_owned()).or_default().push(line);
         Some(())

@@ -87,7 +87,9 @@ impl Counts {
         let mut counts = Counts::new(log, next, rules);
         for partial in partials {
             let rule = counts.rules.get(&partial.rule).filter(|rule| rule.counted == partial.counted);
-            if let Some(rule) = rule.filter(|_| partial.log == log) {
+            if let Some(rule) = rule
+                && partial.log == log
+            {
                 let key = Key { start: partial.start, rule: rule.number, group: partial.group };
                 let known = counts.known.entry(key).or_default();
                 *known = partial.upto.max(*known);
@@ -104,7 +106,7 @@ impl Counts {
         let Some(Counted { number, window, gather, .. }) = self.rules.get(rule) else { return };
         let latest = received.plus_millis(CLOCK_AHEAD_MAX_MS as i64);
         let time = event.event_time().filter(|time| *time <= latest).unwrap_or(received);
-        let sight = TimedEvent { time, event: id };
+        let timed_event = TimedEvent { time, event: id };
         let key = Key { start: window.start_of(time), rule: *number, group: group_of(&window.group_by, event) };
         let seq = id.seq;
         self.next = self.next.max(seq + 1);
@@ -113,15 +115,15 @@ impl Counts {
         }
         let counter = self.counters.entry(key).or_insert_with(|| Counter {
             from: seq,
-            tally: Tally::new(sight.time, gather.nothing()),
+            tally: Tally::new(timed_event.time, gather.nothing()),
             unreported: None,
             reported_at: received,
             reported_count: 0,
             reported_holds: false,
         });
         counter.unreported.get_or_insert(seq);
-        counter.tally.add(sight);
-        gather.take(event, sight, &mut counter.tally.gathered);
+        counter.tally.add(timed_event);
+        gather.take(event, timed_event, &mut counter.tally.gathered);
     }
 
     /// Marks block `seq` as fed, whether or not any rule matched in it.

@@ -116,7 +116,9 @@ impl Windows {
     /// too old or more than a day ahead.
     pub fn add(&mut self, partial: &Partial) {
         let ahead = self.now.0.saturating_add(DAY);
-        if let Some(judged) = self.rules.get_mut(&partial.rule).filter(|_| partial.start.0 <= ahead) {
+        if partial.start.0 <= ahead
+            && let Some(judged) = self.rules.get_mut(&partial.rule)
+        {
             judged.add(partial, self.now);
         }
     }

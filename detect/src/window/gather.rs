@@ -48,7 +48,7 @@ impl Gather {
     }
 
     /// Adds one event to the state.
-    pub(super) fn take<F: Fields>(&self, event: &F, sight: TimedEvent, into: &mut Gathered) {
+    pub(super) fn take<F: Fields>(&self, event: &F, timed_event: TimedEvent, into: &mut Gathered) {
         let number = |field: &str| event.value(field).as_ref().and_then(Number::of).map(Number::to_f64);
         match (self, into) {
             (Gather::Number(field), Gathered::Numbers(numbers)) => {
@@ -59,7 +59,7 @@ impl Gather {
             }
             (Gather::Passing(matcher), Gathered::Passing(passing)) => *passing += u64::from(matcher.matches(event)),
             (Gather::Values(values), Gathered::Seen(seen)) => {
-                hash_of(values, event).into_iter().for_each(|hash| seen.add(hash, 1, sight));
+                hash_of(values, event).into_iter().for_each(|hash| seen.add(hash, 1, timed_event));
             }
             (gather, into) => assert!(gather.fits(into), "a rule gathers into what it began with"),
         }

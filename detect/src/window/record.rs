@@ -111,27 +111,27 @@ fn pack(partial: &Partial) -> Vec<u8> {
     out.extend_from_slice(&times.0.0.to_le_bytes());
     out.extend_from_slice(&times.1.0.to_le_bytes());
     put_varint(&mut out, evidence.len() as u64);
-    evidence.iter().for_each(|sight| put_sight(&mut out, sight));
+    evidence.iter().for_each(|timed_event| put_timed_event(&mut out, timed_event));
     put_gathered(&mut out, gathered);
     out
 }
 
 fn tally(reader: &mut Reader<'_>, log: LogId, count: u64) -> Option<Tally> {
     let times = (Timestamp(reader.i64()?), Timestamp(reader.i64()?));
-    let evidence = list(reader, WINDOW_EVIDENCE_MAX, |reader| sight(reader, log))?;
+    let evidence = list(reader, WINDOW_EVIDENCE_MAX, |reader| timed_event(reader, log))?;
     let gathered = gathered(reader, log)?;
     let in_order = times.0 <= times.1 && !evidence.is_empty() && evidence.is_sorted_by(|a, b| a < b);
     in_order.then_some(Tally { count, times, evidence, gathered })
 }
 
-fn put_sight(out: &mut Vec<u8>, sight: &TimedEvent) {
-    out.extend_from_slice(&sight.time.0.to_le_bytes());
-    put_varint(out, sight.event.seq);
-    out.push(sight.event.class.number());
-    put_varint(out, u64::from(sight.event.offset));
+fn put_timed_event(out: &mut Vec<u8>, timed_event: &TimedEvent) {
+    out.extend_from_slice(&timed_event.time.0.to_le_bytes());
+    put_varint(out, timed_event.event.seq);
+    out.push(timed_event.event.class.number());
+    put_varint(out, u64::from(timed_event.event.offset));
 }
 
-fn sight(reader: &mut Reader<'_>, log: LogId) -> Option<TimedEvent> {
+fn timed_event(reader: &mut Reader<'_>, log: LogId) -> Option<TimedEvent> {
     let (time, seq) = (Timestamp(reader.i64()?), reader.varint()?);
     let (class, offset) = (Class::from_number(reader.u8()?)?, u32::try_from(reader.varint()?).ok()?);
     Some(TimedEvent { time, event: EventId { log, seq, class, offset } })
@@ -165,7 +165,7 @@ fn put_gathered(out: &mut Vec<u8>, gathered: &Gathered) {
             for (hash, (times, at)) in &seen.values {
                 out.extend_from_slice(&hash.to_le_bytes());
                 put_varint(out, *times);
-                put_sight(out, at);
+                put_timed_event(out, at);
             }
         }
     }
@@ -184,7 +184,7 @@ fn gathered(reader: &mut Reader<'_>, log: LogId) -> Option<Gathered> {
         }
         3 => Gathered::Passing(reader.varint()?),
         4 => {
-            let value = |reader: &mut Reader<'_>| Some((reader.u64()?, (reader.varint()?, sight(reader, log)?)));
+            let value = |reader: &mut Reader<'_>| Some((reader.u64()?, (reader.varint()?, timed_event(reader, log)?)));
             let values = list(reader, WINDOW_VALUES_MAX, value)?;
             let sound = values.is_sorted_by(|a, b| a.0 < b.0);
             Gathered::Seen(ValueSketch { values: values.into_iter().collect() }).filter(sound)?

@@ -187,11 +187,11 @@ impl Series {
             return None;
         }
         let found = seen.values.iter().filter(|(hash, (here, _))| is_strange(**hash, *here));
-        let mut sights: Vec<TimedEvent> = found.map(|(_, (_, at))| *at).collect();
-        sights.sort_unstable();
-        sights.dedup();
-        sights.truncate(crate::limits::WINDOW_EVIDENCE_MAX);
-        (!sights.is_empty()).then_some(sights)
+        let mut timed_events: Vec<TimedEvent> = found.map(|(_, (_, at))| *at).collect();
+        timed_events.sort_unstable();
+        timed_events.dedup();
+        timed_events.truncate(crate::limits::WINDOW_EVIDENCE_MAX);
+        (!timed_events.is_empty()).then_some(timed_events)
     }
 
     /// Evicts windows and returns the bytes freed.
@@ -211,7 +211,8 @@ impl Series {
 
     /// Returns the approximate size in memory, without the cells.
     pub(super) fn own_weight(&self) -> usize {
-        let held = tree(self.held.len(), 32) + self.held.values().map(|sights| size_of_val(&sights[..])).sum::<usize>();
+        let held = tree(self.held.len(), 32)
+            + self.held.values().map(|timed_events| size_of_val(&timed_events[..])).sum::<usize>();
         let reported: usize = self.reported.values().map(ReportedEpisode::weight).sum();
         // The first cell allocates a whole B-tree node.
         2 * size_of::<(GroupKey, Series)>() + tree(1, size_of::<(i64, Box<Cell>)>()) + held + reported

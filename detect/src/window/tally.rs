@@ -47,12 +47,12 @@ impl Tally {
     }
 
     /// Adds an event, without updating `gathered`.
-    pub(super) fn add(&mut self, sight: TimedEvent) {
+    pub(super) fn add(&mut self, timed_event: TimedEvent) {
         self.count += 1;
-        self.times = (self.times.0.min(sight.time), self.times.1.max(sight.time));
-        let place = self.evidence.partition_point(|other| *other < sight);
+        self.times = (self.times.0.min(timed_event.time), self.times.1.max(timed_event.time));
+        let place = self.evidence.partition_point(|other| *other < timed_event);
         if place < WINDOW_EVIDENCE_MAX {
-            self.evidence.insert(place, sight);
+            self.evidence.insert(place, timed_event);
             self.evidence.truncate(WINDOW_EVIDENCE_MAX);
         }
     }

@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn what_rounding_would_lose_is_there() {
+    fn sums_lose_nothing_to_rounding() {
         assert_eq!(sum(&[1e300, 1.0, -1e300]).total().to_f64(), 1.0);
         assert_eq!(sum(&[0.1; 10]).total().to_f64(), 1.0);
         assert_eq!(sum(&[f64::MIN_POSITIVE, 5e-324, -f64::MIN_POSITIVE]).total().to_f64(), 5e-324);

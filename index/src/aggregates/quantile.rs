@@ -216,7 +216,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(64))]
 
         #[test]
-        fn what_is_counted_is_near_and_no_split_changes_it(
+        fn estimated_quantiles_are_close_and_independent_of_splits(
             some in prop::collection::vec(number(), 1..60),
             times in prop::sample::select(vec![1usize, 70, 1_000]),
             share in 0.0..=1.0,

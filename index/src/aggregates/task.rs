@@ -53,7 +53,7 @@ impl Task {
         Task {
             function: stat.function.function,
             fields: stat.function.fields.clone(),
-            share: stat.function.share.filter(|_| stat.function.function != Function::Median).unwrap_or(0.5),
+            share: if stat.function.function == Function::Median { 0.5 } else { stat.function.share.unwrap_or(0.5) },
             limit: stat.function.limit,
             bucket: stats.by.iter().find_map(width),
             only_if: stat.only_if.as_ref().map(Matcher::new),

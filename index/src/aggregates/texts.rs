@@ -202,7 +202,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(48))]
 
         #[test]
-        fn what_is_kept_is_the_first_of_all(
+        fn the_first_values_overall_are_kept(
             texts in texts(),
             once in any::<bool>(),
             limit in prop::option::of(0u64..6),

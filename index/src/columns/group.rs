@@ -21,7 +21,10 @@ pub(super) struct TimeBuckets {
 impl TimeBuckets {
     /// Returns `None` unless the key is a bucket of the event time.
     pub(super) fn of(key: &GroupKey) -> Option<TimeBuckets> {
-        match key.bucket.as_ref().filter(|_| key.field == TIME_FIELD)? {
+        if key.field != TIME_FIELD {
+            return None;
+        }
+        match key.bucket.as_ref()? {
             Bucket::Time { width, offset } if *width > 0 => Some(TimeBuckets { width: *width, offset: *offset }),
             // A day never spans two months, so group by day and let the sink merge the days of a month.
             Bucket::Months { offset, .. } => Some(TimeBuckets { width: Timestamp::DAY, offset: *offset }),

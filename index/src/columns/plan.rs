@@ -27,7 +27,10 @@ impl ColumnPlan {
     /// Returns `None` for a query that needs rows.
     pub(crate) fn of(plan: &Plan) -> Option<ColumnPlan> {
         let plan::Head::Gather(pipe) = &plan.head else { return None };
-        let stats = as_stats(pipe).filter(|_| plan.steps.is_empty())?;
+        let stats = as_stats(pipe)?;
+        if !plan.steps.is_empty() {
+            return None;
+        }
         let is_by_value = |key: &GroupKey| TimeBuckets::of(key).is_some() || !is_reserved(&key.field);
         let tasks = stats.functions.iter().map(task).collect::<Option<Vec<_>>>()?;
         stats.by.iter().all(is_by_value).then_some(ColumnPlan { by: stats.by, tasks })

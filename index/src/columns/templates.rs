@@ -87,7 +87,9 @@ fn runs_in_variables<'a>(text: &RequiredText<'a>) -> Vec<&'a [u8]> {
         return vec![variable];
     }
     let (starts_word, ends_word) = text.word_boundaries();
-    let ends = [runs().next().filter(|_| !starts_word), runs().next_back().filter(|_| !ends_word)];
+    let open_start = if starts_word { None } else { runs().next() };
+    let open_end = if ends_word { None } else { runs().next_back() };
+    let ends = [open_start, open_end];
     let mut open: Vec<_> = ends.into_iter().flatten().filter(|run| !run.is_empty()).collect();
     open.dedup();
     open

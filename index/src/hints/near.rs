@@ -113,7 +113,10 @@ fn loosened(filter: Filter, changed: &mut Vec<String>) -> Filter {
         Filter::Or(parts) => Filter::Or(parts.into_iter().map(|part| loosened(part, changed)).collect()),
         Filter::Field { field, test } => {
             let is_stored = !matches!(&field, Field::Named(name) if is_reserved(name));
-            let Some(test) = loose_test(&test).filter(|_| is_stored) else { return Filter::Field { field, test } };
+            let Some(test) = loose_test(&test) else { return Filter::Field { field, test } };
+            if !is_stored {
+                return Filter::Field { field, test };
+            }
             let looser = Filter::Field { field, test };
             changed.push(looser.to_string());
             looser

@@ -41,7 +41,7 @@ fn of_middle(piece: &[u8], at_end: bool) -> Prune {
 /// Bodies with a number or a random-looking word that contains `piece`.
 pub(super) fn of_random(piece: &[u8]) -> Prune {
     Prune::or(Shape::ALL.into_iter().filter(|shape| can_contain(*shape, piece)).map(|shape| {
-        let letters = trigrams(piece).filter(|_| shape == Shape::Mixed);
+        let letters = (shape == Shape::Mixed).then(|| trigrams(piece)).into_iter().flatten();
         let letters = letters.map(|term| Prune::or([term, ShortTerm::MANY_TRIGRAMS].map(Prune::short)));
         Prune::and([Prune::short(ShortTerm::marker(shape))].into_iter().chain(letters))
     }))

@@ -22,7 +22,7 @@ mod tests {
     use crate::steps::testing::check;
 
     #[test]
-    fn what_holds_nothing_goes() {
+    fn empty_fields_are_dropped() {
         check(
             &[Pipe::DropEmpty],
             r#"{"a":null,"b":"","c":0,"d":["",null],"e":false}"#,

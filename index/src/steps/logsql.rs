@@ -49,7 +49,7 @@ fn as_row(view: &mut View<'_>, values: bool) {
     let text = |name: &str| get(name).map(|cell| scratch.text_of(cell));
     let stream = Stream::of(text(STREAM_FIELDS));
     // Reuse `_stream` and `_stream_id` of an already converted row, but do not trust those of a pushed event.
-    let made = |name| text(name).filter(|_| !stream.is_pushed());
+    let made = |name| if stream.is_pushed() { None } else { text(name) };
     let labels = made(STREAM).unwrap_or_else(|| {
         let labels = stream.labels().filter_map(|name| Some((name, text(name).filter(|text| !text.is_empty())?)));
         if values { scratch.text(&stream::text(labels)) } else { STREAM }

@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_object_changes_nothing() {
+    fn text_other_than_an_object_changes_nothing() {
         for text in ["[1]", "{", "7", "", "{\\\"a\\\":}", &"[".repeat(500)] {
             let row = format!(r#"{{"message":"{text}"}}"#);
             assert_eq!(crate::steps::testing::rows(&[Pipe::UnpackJson(Unpack::default())], &row), [row]);

@@ -15,10 +15,10 @@ impl Windows {
     /// Returns the indexes of the windows that contain this time: those with `time <= first + n * step < time + range`.
     fn holding(&self, time: i64) -> std::ops::Range<i128> {
         let (step, range) = (i128::from(self.0.step.max(1)), i128::from(self.0.range.max(0)));
-        let behind = i128::from(time) - i128::from(self.0.first);
+        let after = i128::from(time) - i128::from(self.0.first);
         let at_or_after = |distance: i128| -(-distance).div_euclid(step);
         let last = i128::from(self.0.count);
-        at_or_after(behind).clamp(0, last)..at_or_after(behind + range).clamp(0, last)
+        at_or_after(after).clamp(0, last)..at_or_after(after + range).clamp(0, last)
     }
 
     fn end(&self, n: i128) -> Option<Timestamp> {

@@ -45,7 +45,8 @@ impl Lookup {
         let (mut candidates, condition) = dictionary.find(prune, &with_filter)?;
         // The contents of unreadable bodies are unknown.
         candidates.unite(&dictionary.with_term(OPAQUE_TERM)?);
-        let filters = match condition.filter(|_| !with_filter.is_empty()) {
+        let condition = if with_filter.is_empty() { None } else { condition };
+        let filters = match condition {
             Some(condition) => Some(Filters { documents: with_filter, store: segment.get_store_reader(0)?, condition }),
             None => None,
         };

@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_cut_between_pages_does_not_read() {
+    fn file_truncated_between_pages_is_unreadable() {
         let pager = Pager::new(Arc::new(ToyCipher::default()));
         let resting = pager.resting("x", &[7; 2 * PAGE + 5]);
         let cut = &resting[..NOTE_BYTES + RESTING_PAGE];

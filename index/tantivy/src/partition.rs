@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_partition_before_its_first_commit_is_no_damage() {
+    fn uncommitted_partition_is_not_damaged() {
         let root = tempfile::tempdir().expect("a temporary directory");
         let dir = PartitionId::Odd.dir(root.path());
         std::fs::create_dir(&dir).expect("writable");

@@ -51,7 +51,10 @@ impl Reach {
         // index.
         let upto = reach.get(&PartitionId::Odd).map_or(whole, |odd| whole.min(*odd));
         let lack = |(day, after): (PartitionId, u64)| {
-            let times = day.times().filter(|_| after < upto)?;
+            let times = day.times()?;
+            if after >= upto {
+                return None;
+            }
             Some(Gap { day, times, after })
         };
         Reach { every, upto, lacks: reach.into_iter().filter_map(lack).collect() }

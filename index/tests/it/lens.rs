@@ -37,7 +37,7 @@ proptest! {
 }
 
 #[test]
-fn what_needs_more_than_one_event_is_refused() {
+fn pipes_over_several_events_are_refused() {
     let of = |pipes: Vec<Pipe>| Lens::new(&permit(&inner(Filter::All, pipes))).err();
     assert_eq!(of(vec![Pipe::DropEmpty]), None);
     assert_eq!(of(vec![Pipe::DropEmpty, Pipe::Limit(1), Pipe::FieldNames]), Some(LensError::NeedsEnd(1)));

@@ -130,7 +130,7 @@ fn more_rows_inside_than_fit_are_an_error() {
 }
 
 #[test]
-fn what_is_missing_inside_is_missing_outside() {
+fn gaps_in_a_subquery_are_reported_by_the_outer_query() {
     let mut world = World::of(&some_blocks());
     let at = world.postings[0].at;
     world.log.lose(at);

@@ -140,7 +140,7 @@ proptest! {
 }
 
 #[test]
-fn what_does_not_fit_is_pruned() {
+fn bodies_that_cannot_match_are_pruned() {
     let mut builder = RecordBuilder::new();
     builder.push("host", Value::Str("web-07"));
     builder.push("message", Value::Str("connection refused by 10.2.33.44 trace 4f5a6b7c99"));

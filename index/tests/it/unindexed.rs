@@ -53,7 +53,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(200))]
 
     #[test]
-    fn what_is_not_indexed_is_read(
+    fn unindexed_bodies_are_read(
         blocks in proptest::collection::vec(world::records(100), 1..6),
         query in world::query().prop_filter("sums", |query| !sums(query)),
         lost in proptest::collection::vec(0u8..7, 1..6),

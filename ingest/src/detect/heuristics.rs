@@ -105,9 +105,10 @@ pub(super) fn judge(
             .or_else(|| table(lines, now))
             .filter(allowed)
             .or_else(|| {
-                TEXT.iter()
-                    .filter(|_| lines.len() > 2)
-                    .find_map(|heuristic| heuristic.counted(lines, decoder_config, now, most))
+                if lines.len() <= 2 {
+                    return None;
+                }
+                TEXT.iter().find_map(|heuristic| heuristic.counted(lines, decoder_config, now, most))
             })
             .or_else(|| mixed(lines, now, most(lines.len())).filter(allowed))
             .or_else(|| log(Layout::of(lines, now)?, lines).filter(allowed))
@@ -188,7 +189,8 @@ fn counted_as(format: Defined, lines: &[String], decoder_config: &DecoderConfig,
     let heuristic = Heuristic { format: Format::Defined(format), may: |_| true, is: any };
     // The generic log format extracts the fields of such messages too, plus their time.
     let is_in_log = || format.definition().own_file && Layout::of(lines, now).is_some();
-    heuristic.counted(lines, decoder_config, now, least).filter(|_| !is_in_log())
+    let found = heuristic.counted(lines, decoder_config, now, least)?;
+    if is_in_log() { None } else { Some(found) }
 }
 
 /// Tries a mix of formats, each recognizable from a single line.

@@ -82,7 +82,7 @@ fn samples_of_every_format() {
 }
 
 #[test]
-fn what_is_like_a_format_stays_plain() {
+fn text_that_only_resembles_a_format_stays_plain() {
     for text in [
         "",
         "\n\n",

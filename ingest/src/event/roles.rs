@@ -170,7 +170,9 @@ impl Roles {
         {
             draft.rename(name, MESSAGE)?;
         }
-        if let Some(name) = self.level.filter(|_| !draft.has("level")) {
+        if let Some(name) = self.level
+            && !draft.has("level")
+        {
             let level = draft.fields.value(name).and_then(severity);
             level.map_or(Ok(()), |level| draft.text("level", level.name()))?;
         }
@@ -192,7 +194,8 @@ impl Roles {
         let is_ambiguous = || matches!(value, Value::Str(text) if Evidence::of(text) == Some(Evidence::Ambiguous));
         self.guessed_order |= self.order.is_none() && is_ambiguous();
         self.order = order_of(value, self.order, draft.now);
-        let joined = TIMES_OF_DAY.into_iter().filter(|_| is_date(&value)).find_map(|other| {
+        let clock_fields = if is_date(&value) { &TIMES_OF_DAY[..] } else { &[] };
+        let joined = clock_fields.iter().copied().find_map(|other| {
             let (Value::Str(date), Value::Str(clock)) = (value, draft.fields.value(other)?) else { return None };
             Some((other, read_time(Value::Str(&format!("{date} {clock}")), self.order, draft)?))
         });

@@ -47,16 +47,16 @@ impl LineParser for Access {
 
 impl<'t> Entry<'t> {
     fn of(line: &'t str, draft: &Draft<'_>) -> Result<Entry<'t>, Mismatch> {
-        let (front, time, behind) = at_time(line, draft).ok_or("no time such as [10/Oct/2000:13:55:36 -0700]")?;
+        let (front, time, after) = at_time(line, draft).ok_or("no time such as [10/Oct/2000:13:55:36 -0700]")?;
         let (host, client, identity, user) = front_words(front).ok_or("no client in front of the time")?;
-        let (request, behind) = request(behind.trim_ascii_start()).ok_or("no request in quotes behind the time")?;
-        let (status, behind) = word(behind);
+        let (request, after) = request(after.trim_ascii_start()).ok_or("no request in quotes after the time")?;
+        let (status, after) = word(after);
         if status != "-" && !(status.len() == 3 && status.bytes().all(|byte| byte.is_ascii_digit())) {
-            return Err("no status behind the request".into());
+            return Err("no status after the request".into());
         }
-        let (size, behind) = word(behind);
-        let (referrer, behind) = optional_quoted(behind);
-        let (agent, extra) = if referrer.is_some() { optional_quoted(behind) } else { (None, behind) };
+        let (size, after) = word(after);
+        let (referrer, after) = optional_quoted(after);
+        let (agent, extra) = if referrer.is_some() { optional_quoted(after) } else { (None, after) };
         let extra = extra.trim_ascii();
         Ok(Entry { host, client, identity, user, time, request, status, size, referrer, agent, extra })
     }
@@ -108,10 +108,10 @@ const FRONT_WORDS_MAX: usize = 64;
 fn at_time<'t>(line: &'t str, draft: &Draft<'_>) -> Option<(&'t str, Timestamp, &'t str)> {
     // An IPv6 address may be in brackets too.
     memchr::memchr_iter(b'[', line.as_bytes()).take(4).find_map(|open| {
-        let (inner, behind) = line[open + 1..].split_once(']')?;
+        let (inner, after) = line[open + 1..].split_once(']')?;
         // Servers other than Apache and nginx use other date formats here.
         let clock = Clock { now: draft.now, zone: draft.zone, order: DateOrder::Day };
-        Some((&line[..open], time::clf::read(inner, draft.zone).or_else(|| clock.read_whole(inner))?, behind))
+        Some((&line[..open], time::clf::read(inner, draft.zone).or_else(|| clock.read_whole(inner))?, after))
     })
 }
 
@@ -147,9 +147,9 @@ fn front_words(front: &str) -> Option<(Option<&str>, &str, &str, Cow<'_, str>)> 
 /// Parses the quoted request. It ends at the quote before a status, since some servers do not escape quotes.
 fn request(text: &str) -> Option<(&str, &str)> {
     let inner = text.strip_prefix('"')?;
-    let (request, behind) = quoted::split(text)?;
-    if before_status(behind) {
-        return Some((request, behind));
+    let (request, after) = quoted::split(text)?;
+    if before_status(after) {
+        return Some((request, after));
     }
     let ends = memchr::memchr_iter(b'"', inner.as_bytes());
     let end = ends.take(64).find(|end| before_status(&inner[end + 1..]))?;
@@ -168,7 +168,7 @@ fn word(text: &str) -> (&str, &str) {
 
 fn optional_quoted(text: &str) -> (Option<&str>, &str) {
     match quoted::split(text.trim_ascii_start()) {
-        Some((inner, behind)) => (Some(inner), behind),
+        Some((inner, after)) => (Some(inner), after),
         None => (None, text),
     }
 }

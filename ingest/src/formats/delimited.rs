@@ -12,13 +12,13 @@ pub(super) fn pairs(line: &str) -> Option<Vec<(&str, &str)>> {
     let (sign, delimiter) = marks(line)?;
     let (mut pairs, mut spaced, mut rest) = (Vec::new(), 0, line.trim_ascii_end());
     while let Some((name, text)) = key(rest, sign) {
-        let (value, behind) = quoted(text, delimiter).unwrap_or_else(|| {
-            let (value, behind) = plain(text, sign, delimiter);
+        let (value, after) = quoted(text, delimiter).unwrap_or_else(|| {
+            let (value, after) = plain(text, sign, delimiter);
             spaced += value.match_indices(' ').filter(|(at, _)| key(&value[at + 1..], b'=').is_some()).count();
-            (value, behind)
+            (value, after)
         });
         pairs.push((name, value));
-        rest = behind.trim_start_matches(' ');
+        rest = after.trim_start_matches(' ');
     }
     // Many space-separated pairs indicate logfmt whose first value is a list.
     (rest.is_empty() && pairs.len() >= PAIRS_MIN && 4 * spaced < pairs.len()).then_some(pairs)
@@ -49,8 +49,8 @@ fn key(text: &str, sign: u8) -> Option<(&str, &str)> {
 /// Splits a quoted value from the text after its delimiter.
 fn quoted(text: &str, delimiter: u8) -> Option<(&str, &str)> {
     let quote = text.chars().next().filter(|first| matches!(first, '"' | '\''))?;
-    let (value, behind) = text[1..].split_once(quote)?;
-    Some((value, if behind.is_empty() { behind } else { behind.strip_prefix(char::from(delimiter))? }))
+    let (value, after) = text[1..].split_once(quote)?;
+    Some((value, if after.is_empty() { after } else { after.strip_prefix(char::from(delimiter))? }))
 }
 
 /// Splits an unquoted value from the text that starts at the next key.

@@ -31,18 +31,18 @@ impl LineParser for ErrorLog {
 
 /// Splits the content of the leading brackets from the rest.
 fn bracket(text: &str) -> Option<(&str, &str)> {
-    text.strip_prefix('[')?.split_once(']').map(|(inner, behind)| (inner, behind.trim_ascii_start()))
+    text.strip_prefix('[')?.split_once(']').map(|(inner, after)| (inner, after.trim_ascii_start()))
 }
 
 /// Parses an Apache line. Returns `None`, leaving the draft unchanged, for any other line.
 fn apache(line: &str, draft: &mut Draft<'_>) -> Option<Result<(), Refusal>> {
-    let (written, behind) = bracket(line)?;
+    let (written, after) = bracket(line)?;
     let time = time::month_first::read(written, draft.now, draft.zone)?;
-    let (module, behind) = bracket(behind)?;
+    let (module, after) = bracket(after)?;
     let (logger, word) = module.rsplit_once(':').unwrap_or(("", module));
     let level = level(word)?;
     draft.time = Some(time);
-    Some(apache_rest(logger, word, level, behind, draft))
+    Some(apache_rest(logger, word, level, after, draft))
 }
 
 /// Parses a server's level name, including Apache's `trace1` to `trace8`.
@@ -64,7 +64,7 @@ fn apache_rest(
     if !logger.is_empty() {
         draft.text("log.logger", logger)?;
     }
-    while let Some((inner, behind)) = bracket(text) {
+    while let Some((inner, after)) = bracket(text) {
         let known = match inner.split_once(' ') {
             Some(("pid", numbers)) => put_process(numbers, draft)?,
             Some(("client" | "remote", address)) => put_client(address, !logger.is_empty(), draft)?,
@@ -73,11 +73,14 @@ fn apache_rest(
         if !known {
             break;
         }
-        text = behind;
+        text = after;
     }
     // `(13)Permission denied: [client 1.2.3.4:5] AH00132: …`
-    let inner = text.split_once(": [client ").and_then(|(_, behind)| behind.split_once(']'));
-    if let Some((address, _)) = inner.filter(|_| text.starts_with('(') && !draft.has("source.ip")) {
+    let inner = text.split_once(": [client ").and_then(|(_, after)| after.split_once(']'));
+    if let Some((address, _)) = inner
+        && text.starts_with('(')
+        && !draft.has("source.ip")
+    {
         put_client(address, !logger.is_empty(), draft)?;
     }
     let message = match text.rsplit_once(", referer: ") {
@@ -117,7 +120,10 @@ fn put_process(numbers: &str, draft: &mut Draft<'_>) -> Result<bool, Refusal> {
 fn put_client(address: &str, ported: bool, draft: &mut Draft<'_>) -> Result<bool, Refusal> {
     let bare = |text: &str| text.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>().ok();
     let with_port = || {
-        let (ip, port) = address.rsplit_once(':').filter(|_| ported)?;
+        let (ip, port) = address.rsplit_once(':')?;
+        if !ported {
+            return None;
+        }
         Some((bare(ip)?, Some(port.parse::<u16>().ok()?)))
     };
     let Some((ip, port)) = with_port().or_else(|| Some((bare(address)?, None))) else { return Ok(false) };
@@ -137,11 +143,11 @@ fn code(message: &str) -> Option<&str> {
 /// Parses `2026/11/21 10:00:00 [error] 123#0: *45 message`. Returns `None`, leaving the draft unchanged, for any other
 /// line.
 fn nginx(line: &str, draft: &mut Draft<'_>) -> Option<Result<(), Refusal>> {
-    let (written, behind) = line.split_once(" [")?;
+    let (written, after) = line.split_once(" [")?;
     let time = time::year_first::read(written, draft.zone)?;
-    let (word, behind) = behind.split_once("] ")?;
+    let (word, after) = after.split_once("] ")?;
     let level = level(word)?;
-    let (process, text) = behind.split_once(": ")?;
+    let (process, text) = after.split_once(": ")?;
     let (process, thread) = process.split_once('#')?;
     let (process, thread) = (process.parse().ok()?, thread.parse().ok()?);
     draft.time = Some(time);
@@ -154,10 +160,10 @@ fn nginx(line: &str, draft: &mut Draft<'_>) -> Option<Result<(), Refusal>> {
 
 fn nginx_rest(text: &str, draft: &mut Draft<'_>) -> Result<(), Refusal> {
     let connection = text.strip_prefix('*').and_then(|text| text.split_once(' '));
-    let text = match connection.and_then(|(number, behind)| Some((number.parse().ok()?, behind))) {
-        Some((number, behind)) => {
+    let text = match connection.and_then(|(number, after)| Some((number.parse().ok()?, after))) {
+        Some((number, after)) => {
             draft.number("nginx.connection", number)?;
-            behind
+            after
         }
         None => text,
     };
@@ -187,13 +193,13 @@ fn appended(text: &str) -> Option<(&str, Vec<(&str, &str)>)> {
     let (message, mut rest) = text.rsplit_once(", client: ").map(|(message, _)| text.split_at(message.len()))?;
     let mut pieces: Vec<(&str, &str)> = Vec::with_capacity(APPENDED.len());
     while !rest.is_empty() {
-        let (key, behind) = rest.strip_prefix(", ")?.split_once(": ")?;
+        let (key, after) = rest.strip_prefix(", ")?.split_once(": ")?;
         if !APPENDED.contains(&key) || pieces.iter().any(|(known, _)| *known == key) {
             return None;
         }
-        let (value, left) = match quoted::split(behind) {
+        let (value, left) = match quoted::split(after) {
             Some((value, left)) => (value, left),
-            None => behind.split_at(behind.find(", ").unwrap_or(behind.len())),
+            None => after.split_at(after.find(", ").unwrap_or(after.len())),
         };
         pieces.push((key, value));
         rest = left;

@@ -46,7 +46,7 @@ impl LineParser for Logfmt {
             return Err("no `key=value`".into());
         }
         let mut rest = line;
-        while let Some((piece, behind)) = next(rest) {
+        while let Some((piece, after)) = next(rest) {
             let value = match piece.value {
                 Written::Flag => Value::Bool(true),
                 Written::Plain(text) => Value::Str(text),
@@ -55,7 +55,7 @@ impl LineParser for Logfmt {
             // If the fields do not fit in a record, fall back to the plain line.
             let put = self.names.put(draft, piece.key, value);
             put.map_err(|refusal| Mismatch::Form(refusal.to_string()))?;
-            rest = behind;
+            rest = after;
         }
         Ok(())
     }
@@ -70,14 +70,14 @@ pub(crate) fn is_certain(line: &str) -> bool {
 fn is_spaced(line: &str) -> bool {
     let mut rest = line;
     let (mut pieces, mut pairs) = (0_usize, 0_usize);
-    while let Some((piece, behind)) = next(rest) {
+    while let Some((piece, after)) = next(rest) {
         let is_pair = !matches!(piece.value, Written::Flag) && is_name(piece.key);
         if pieces == 0 && !is_pair {
             return false;
         }
         pieces += 1;
         pairs += usize::from(is_pair);
-        rest = behind;
+        rest = after;
     }
     pairs >= 2 && 2 * pairs >= pieces
 }
@@ -91,10 +91,10 @@ pub(super) fn is_throughout(message: &str) -> bool {
         return false;
     }
     let (mut pairs, mut flags, mut rest) = (0_usize, 0_usize, message);
-    while let Some((piece, behind)) = next(rest) {
+    while let Some((piece, after)) = next(rest) {
         let is_flag = matches!(piece.value, Written::Flag);
         (pairs, flags) = (pairs + usize::from(!is_flag), flags + usize::from(is_flag));
-        rest = behind;
+        rest = after;
     }
     flags * 8 <= pairs
 }
@@ -112,8 +112,8 @@ pub(super) fn pairs(text: &str) -> impl Iterator<Item = (&str, &str)> {
     let mut rest = text;
     std::iter::from_fn(move || {
         loop {
-            let (piece, behind) = next(rest)?;
-            rest = behind;
+            let (piece, after) = next(rest)?;
+            rest = after;
             match piece.value {
                 Written::Quoted(value) => return Some((piece.key, value)),
                 Written::Plain(value) => {
@@ -153,11 +153,11 @@ const PAIRS_TRIED_MAX: usize = 16;
 
 fn are_pairs(text: &str) -> bool {
     let mut rest = text;
-    while let Some((piece, behind)) = next(rest) {
+    while let Some((piece, after)) = next(rest) {
         if matches!(piece.value, Written::Flag) || !is_name(piece.key) {
             return false;
         }
-        rest = behind;
+        rest = after;
     }
     true
 }
@@ -176,42 +176,42 @@ fn has_pair(line: &str) -> bool {
 fn next(text: &str) -> Option<(Piece<'_>, &str)> {
     let start = text.bytes().position(|byte| !is_space(byte))?;
     let text = &text[start..];
-    if let Some((words, behind)) = flag_in_quotes(text) {
-        return Some((Piece { key: words, value: Written::Flag }, behind));
+    if let Some((words, after)) = flag_in_quotes(text) {
+        return Some((Piece { key: words, value: Written::Flag }, after));
     }
     let ends_key = |byte: u8| byte == b'=' || is_space(byte);
     // A piece that starts with `=` has no key, so all of it is a flag.
     let end = text.bytes().skip(1).position(ends_key).map_or(text.len(), |at| at + 1);
-    let (key, behind) = text.split_at(end);
-    match behind.strip_prefix('=') {
-        Some(behind) if !key.starts_with('=') => {
-            let (value, behind) = value(behind);
-            Some((Piece { key, value }, behind))
+    let (key, after) = text.split_at(end);
+    match after.strip_prefix('=') {
+        Some(after) if !key.starts_with('=') => {
+            let (value, after) = value(after);
+            Some((Piece { key, value }, after))
         }
         Some(_) => {
-            let (key, behind) = word(text);
-            Some((Piece { key, value: Written::Flag }, behind))
+            let (key, after) = word(text);
+            Some((Piece { key, value: Written::Flag }, after))
         }
-        None => Some((Piece { key, value: Written::Flag }, behind)),
+        None => Some((Piece { key, value: Written::Flag }, after)),
     }
 }
 
 /// Splits off `"some words"` without a key.
 fn flag_in_quotes(text: &str) -> Option<(&str, &str)> {
-    let (inner, behind) = quoted::split(text)?;
-    let alone = behind.is_empty() || behind.bytes().next().is_some_and(is_space);
-    (alone && !inner.is_empty()).then_some((inner, behind))
+    let (inner, after) = quoted::split(text)?;
+    let alone = after.is_empty() || after.bytes().next().is_some_and(is_space);
+    (alone && !inner.is_empty()).then_some((inner, after))
 }
 
 fn value(text: &str) -> (Written<'_>, &str) {
     match quoted::split(text) {
-        Some((inner, behind)) if behind.bytes().next().is_none_or(is_space) => (Written::Quoted(inner), behind),
+        Some((inner, after)) if after.bytes().next().is_none_or(is_space) => (Written::Quoted(inner), after),
         // `a="1",b="2"`
-        Some((inner, behind)) if behind.starts_with([',', ';']) => (Written::Quoted(inner), &behind[1..]),
+        Some((inner, after)) if after.starts_with([',', ';']) => (Written::Quoted(inner), &after[1..]),
         None if text.starts_with('"') => (Written::Plain(text), ""),
         _ => {
-            let (plain, behind) = word(text);
-            (Written::Plain(plain), behind)
+            let (plain, after) = word(text);
+            (Written::Plain(plain), after)
         }
     }
 }

@@ -87,7 +87,7 @@ impl Objects {
         match self.place {
             Place::Tail(mut scanner) => {
                 let end = scanner.advance(bytes);
-                self.place = if end.is_some() { self.behind_element() } else { Place::Tail(scanner) };
+                self.place = if end.is_some() { self.after_element() } else { Place::Tail(scanner) };
                 end.unwrap_or(bytes.len())
             }
             Place::Broken if self.lenient => self.text(bytes, sink),
@@ -210,12 +210,12 @@ impl Objects {
         true
     }
 
-    fn behind_element(&self) -> Place {
+    fn after_element(&self) -> Place {
         if self.array { Place::Comma } else { Place::Element }
     }
 
     fn end_element(&mut self, tail: &[u8], sink: &mut Sink<'_>) {
-        (self.place, self.listless) = (self.behind_element(), false);
+        (self.place, self.listless) = (self.after_element(), false);
         match self.carry.complete(tail) {
             Ok(element) => sink.json(self.count, element.trim_ascii_end()),
             Err(overlong) => sink.overlong(self.count, &overlong),

@@ -10,13 +10,13 @@ pub(super) fn read(front: &str, draft: &mut Draft<'_>) -> Result<(), Refusal> {
     if rest.is_empty() {
         return Ok(());
     }
-    let (priority, behind) = syslog::priority(rest);
+    let (priority, after) = syslog::priority(rest);
     syslog::put_priority(priority, draft)?;
     // Skip the RFC 5424 version.
-    rest = behind.strip_prefix("1 ").unwrap_or(behind).trim_ascii_start();
-    let Some((found, behind)) = time_in_front(rest, draft) else { return Ok(()) };
+    rest = after.strip_prefix("1 ").unwrap_or(after).trim_ascii_start();
+    let Some((found, after)) = time_in_front(rest, draft) else { return Ok(()) };
     draft.time = Some(found);
-    match behind.split_ascii_whitespace().next() {
+    match after.split_ascii_whitespace().next() {
         Some(host) if host != "-" && !host.ends_with(':') => draft.text("host.name", host),
         _ => Ok(()),
     }
@@ -27,9 +27,9 @@ fn time_in_front<'t>(text: &'t str, draft: &Draft<'_>) -> Option<(vigil_model::T
     let ends = text.match_indices(' ').map(|(at, _)| at).chain([text.len()]);
     // `Nov  1 2026 10:00:00 ` has the most words.
     ends.take(5).find_map(|end| {
-        let (written, behind) = text.split_at(end);
+        let (written, after) = text.split_at(end);
         let time = time::year_first::read(written, draft.zone)
             .or_else(|| time::month_first::read(written, draft.now, draft.zone))?;
-        Some((time, behind))
+        Some((time, after))
     })
 }

@@ -183,11 +183,11 @@ impl<'t> Line<'t> {
         let mut rest = Some(self.text);
         std::iter::from_fn(move || {
             let text = rest?;
-            let (value, behind) = match self.separator {
+            let (value, after) = match self.separator {
                 '\t' => until(text, '\t'),
                 separator => maybe_quoted(text, separator),
             };
-            rest = behind;
+            rest = after;
             Some(value)
         })
     }
@@ -195,7 +195,7 @@ impl<'t> Line<'t> {
 
 fn until(text: &str, separator: char) -> (&str, Option<&str>) {
     match text.split_once(separator) {
-        Some((value, behind)) => (value, Some(behind)),
+        Some((value, after)) => (value, Some(after)),
         None => (text, None),
     }
 }
@@ -204,7 +204,7 @@ fn maybe_quoted(text: &str, separator: char) -> (&str, Option<&str>) {
     let text = text.trim_start_matches(' ');
     match quoted::split(text) {
         Some((value, "")) => (value, None),
-        Some((value, behind)) if behind.starts_with(separator) => (value, Some(&behind[1..])),
+        Some((value, after)) if after.starts_with(separator) => (value, Some(&after[1..])),
         _ => until(text, separator),
     }
 }

@@ -30,11 +30,11 @@ pub(super) fn expand(text: &str, definitions: &[(&str, &str)]) -> Result<Expande
 
 fn into(text: &str, definitions: &[(&str, &str)], depth: usize, out: &mut Expanded) -> Result<(), PatternError> {
     let mut rest = text;
-    while let Some((before, behind)) = rest.split_once("%{") {
+    while let Some((before, after)) = rest.split_once("%{") {
         append(before, out)?;
-        let (reference, behind) = behind.split_once('}').ok_or(PatternError::Unclosed)?;
+        let (reference, after) = after.split_once('}').ok_or(PatternError::Unclosed)?;
         put_reference(reference, definitions, depth, out)?;
-        rest = behind;
+        rest = after;
     }
     append(rest, out)
 }

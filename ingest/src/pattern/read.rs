@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_right_is_read() {
+    fn valid_patterns_are_read() {
         let keys = [("patterns", "a %{OWN:b}\n%{IP:c}"), ("definitions", "[0-9]"), ("time_format", "%Y")];
         let (pattern, faults) = section(Format::Custom, true, &keys);
         assert_eq!(faults, [""; 0]);

@@ -140,7 +140,7 @@ impl BulkAction<'_> {
         let outcome = match (self.verb, self.document) {
             (Verb::Update | Verb::Delete, _) => Outcome::Unsupported,
             (Verb::Create | Verb::Index, None) => {
-                let refusal = Refusal::Item("the action has no document behind it".to_owned());
+                let refusal = Refusal::Item("the action has no document after it".to_owned());
                 writer.reject(self.line, refusal.clone(), b"", now, out);
                 Outcome::Refused(refusal)
             }

@@ -90,9 +90,9 @@ fn unfold_message(draft: &mut Draft<'_>) -> Result<(), Refusal> {
 
 fn level(draft: &mut Draft<'_>) -> Result<(), Refusal> {
     let Some(Value::Str(status)) = draft.fields.value("status") else { return Ok(()) };
-    match Severity::of_word(status).filter(|_| !draft.has("level")) {
-        Some(level) => draft.text("level", level.name()),
-        None => Ok(()),
+    match Severity::of_word(status) {
+        Some(level) if !draft.has("level") => draft.text("level", level.name()),
+        _ => Ok(()),
     }
 }
 

@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn what_waits_too_long_is_dropped() {
+    fn incomplete_messages_expire() {
         let mut chunks = Chunks::default();
         let late = Timestamp(GELF_WAIT_MS * 1_000_000 + 1);
         feed(&mut chunks, &chunk(1, 0, 2, b"a"), START);

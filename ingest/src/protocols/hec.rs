@@ -350,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_text_beside_the_others() {
+    fn unreadable_events_are_kept_as_text() {
         let lists = format!("{}1{}", "[".repeat(40), "]".repeat(40));
         let bad = r#"{"event":"a"}{"host":"b"}{"event":""}{"event":x}{"event":"c","fields":5}"#;
         let body = format!(r#"{bad}{{"event":{{"a":{lists}}},"host":"h","fields":{{"b":1}}}}oops"#);

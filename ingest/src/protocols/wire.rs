@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_malformed_is_named_and_ends_it() {
+    fn malformed_input_is_reported_and_ends_reading() {
         assert_eq!(fields(b"\x12\x05hi"), Err(Malformed::Cut));
         assert_eq!(fields(b"\x08"), Err(Malformed::Cut));
         assert_eq!(fields(b"\x0b"), Err(Malformed::Kind));

@@ -58,7 +58,10 @@ fn make(node: &Node, making: &mut StageContext<'_>) -> Option<Box<dyn Stage>> {
     });
     let remove = options.flag("remove", false);
     options.finish();
-    let (format, parser) = format.filter(|_| making.faults.len() == faults)?;
+    let (format, parser) = format?;
+    if making.faults.len() != faults {
+        return None;
+    }
     let prefix = prefix.map(|(_, prefix)| prefix.to_owned()).unwrap_or_default();
     let inner = Mutex::new(Inner { parser, fields: Fields::default() });
     Some(Box::new(Parse { field, prefix, format, remove, inner }))
@@ -118,7 +121,9 @@ impl Stage for Parse {
             Ok(_) if !self.fits(&inner.fields.builder, event) => self.set_error("the event would be too large", event),
             Ok(time) => {
                 self.put(&inner.fields.builder, event);
-                if let Some(time) = time.filter(|_| event.time_assumed) {
+                if let Some(time) = time
+                    && event.time_assumed
+                {
                     (event.time, event.time_assumed) = (time, false);
                 }
             }
@@ -219,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_stays_as_it_came() {
+    fn unparsable_text_is_unchanged() {
         let name = "n".repeat(510);
         let output = all(
             &*stage("parse", "{format: json, remove: true}"),

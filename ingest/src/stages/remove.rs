@@ -25,7 +25,7 @@ fn make(node: &Node, making: &mut StageContext<'_>) -> Option<Box<dyn Stage>> {
         };
         let start = name.strip_suffix('*').unwrap_or(name);
         if start.is_empty() || start.contains('*') {
-            fault(item.at, "a name may end in `*`, behind at least one letter");
+            fault(item.at, "a name may end in `*`, after at least one letter");
             return None;
         }
         names.push(Name { start: start.as_bytes().to_vec(), open: start.len() < name.len() });
@@ -86,8 +86,8 @@ mod tests {
             1:1: remove: expected names of fields such as `[password, debug.*]`
             1:1: remove: expected names of fields such as `[password, debug.*]`
             1:1: remove: expected names of fields such as `[password, debug.*]`
-            1:2: remove: a name may end in `*`, behind at least one letter
-            1:2: remove: a name may end in `*`, behind at least one letter
+            1:2: remove: a name may end in `*`, after at least one letter
+            1:2: remove: a name may end in `*`, after at least one letter
             1:2: remove: a name must be a single value
         "#]]
         .assert_eq(&output.concat());

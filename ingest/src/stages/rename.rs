@@ -58,7 +58,7 @@ mod tests {
     use crate::stages::testing::{all, faults, stage};
 
     #[test]
-    fn what_had_the_name_makes_room() {
+    fn existing_field_gives_up_its_name() {
         let stage = stage("rename", "{msg: message, gone: away, same: same}");
         let output = all(&*stage, &[r#"{"msg":[1,2],"message":"x","message_":"y","same":1}"#, r#"{"message":"x"}"#]);
         expect![[r#"

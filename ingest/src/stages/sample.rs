@@ -90,7 +90,7 @@ mod tests {
     use crate::stages::testing::{all, applied, faults, stage};
 
     #[test]
-    fn what_is_kept_says_how_much_it_stands_for() {
+    fn sampled_events_carry_their_weight() {
         let output = [
             all(&*stage("sample", "{keep: 100%}"), &[r#"{"a":1}"#, r#"{"sample_rate":4}"#, r#"{"sample_rate":"x"}"#]),
             all(&*stage("sample", "{keep: 0.00001%, where: 'level:debug'}"), &[r#"{"level":"debug"}"#, r#"{"a":1}"#]),

@@ -183,7 +183,9 @@ const ABROAD: [(&str, i64); 30] = [
 /// Parses an abbreviated month name in English or another language, with an optional trailing dot.
 pub(crate) fn short_month(word: &str) -> Option<i64> {
     let word = word.strip_suffix('.').unwrap_or(word);
-    if let Some(month) = month(word.as_bytes()).filter(|_| word.len() == 3) {
+    if let Some(month) = month(word.as_bytes())
+        && word.len() == 3
+    {
         return Some(month);
     }
     ABROAD.iter().find(|(name, _)| name.eq_ignore_ascii_case(word)).map(|(_, month)| *month)
@@ -202,8 +204,8 @@ pub(crate) fn zone(text: &str) -> Option<Zone> {
     if let Some((_, minutes)) = CAPITALS.iter().find(|(letters, _)| *letters == text) {
         return Some(Zone::Offset(minutes * 60));
     }
-    if let Some(behind) = text.strip_prefix("GMT").or_else(|| text.strip_prefix("UTC")) {
-        return short_offset(behind).or_else(|| offset(behind.as_bytes()).flatten()).map(Zone::Offset);
+    if let Some(after) = text.strip_prefix("GMT").or_else(|| text.strip_prefix("UTC")) {
+        return short_offset(after).or_else(|| offset(after.as_bytes()).flatten()).map(Zone::Offset);
     }
     // Only `Area/Location` names: other abbreviations are ambiguous.
     text.contains('/').then(|| TimeZone::get(text).ok()).flatten().map(Zone::Rules)

@@ -299,7 +299,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_written_is_read(nanos: i64) {
+        fn formatted_times_round_trip(nanos: i64) {
             let written = Timestamp(nanos).to_string();
             prop_assert_eq!(rfc3339(written.as_bytes(), &TimeZone::UTC), Some(Timestamp(nanos)), "{}", written);
         }

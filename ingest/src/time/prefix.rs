@@ -115,7 +115,10 @@ impl Clock<'_> {
                     let civil = Civil { month: first / 100, day: first % 100, ..Civil::default() };
                     return Some((TimestampParts { civil, ..TimestampParts::default() }, &text[4..]));
                 }
-                let (second, _, rest) = number(rest, 2).filter(|_| separator != ' ')?;
+                let (second, _, rest) = number(rest, 2)?;
+                if separator == ' ' {
+                    return None;
+                }
                 let Some((third, third_digits, rest)) = rest.strip_prefix(separator).and_then(|rest| number(rest, 4))
                 else {
                     let (month, day) = if self.order == DateOrder::Day { (second, first) } else { (first, second) };
@@ -132,7 +135,8 @@ impl Clock<'_> {
                     _ if digits == 4 => dated(first, second, third),
                     DateOrder::Day => dated(year, second, first),
                     DateOrder::Month => dated(year, first, second),
-                    DateOrder::Year => dated(century(first), second, Some(third).filter(|_| third_digits <= 2)?),
+                    DateOrder::Year if third_digits > 2 => return None,
+                    DateOrder::Year => dated(century(first), second, third),
                 };
                 Some((date, rest))
             }
@@ -201,7 +205,10 @@ fn number(text: &str, most: usize) -> Option<(i64, usize, &str)> {
 /// Parses a leading month name and returns the month and the rest.
 fn month_name(text: &str) -> Option<(i64, &str)> {
     let letters = text.bytes().take(10).take_while(u8::is_ascii_alphabetic).count();
-    let month = civil::month(text.as_bytes()).filter(|_| matches!(letters, 3..=9))?;
+    let month = civil::month(text.as_bytes())?;
+    if !matches!(letters, 3..=9) {
+        return None;
+    }
     Some((month, text[letters..].strip_prefix('.').unwrap_or(&text[letters..])))
 }
 
@@ -213,15 +220,15 @@ fn with_named_month(
     separator: char,
     rest: &str,
 ) -> Option<(TimestampParts, &str)> {
-    let behind = rest.strip_prefix(separator).or_else(|| rest.strip_prefix(' '))?;
-    let second = number(behind.trim_start_matches(' '), 4);
+    let after = rest.strip_prefix(separator).or_else(|| rest.strip_prefix(' '))?;
+    let second = number(after.trim_start_matches(' '), 4);
     // `1 Aug 12:00`
-    let second = second.filter(|(_, digits, behind)| *digits == 4 || !behind.starts_with(':'));
-    let (second, length, behind) = second.unwrap_or((0, 0, rest));
+    let second = second.filter(|(_, digits, after)| *digits == 4 || !after.starts_with(':'));
+    let (second, length, after) = second.unwrap_or((0, 0, rest));
     match (digits, length) {
-        (4, 1 | 2) => Some((dated(first, month, second), behind)),
-        (1 | 2, 4) => Some((dated(second, month, first), behind)),
-        (1 | 2, 2) if separator == '-' => Some((dated(century(second), month, first), behind)),
+        (4, 1 | 2) => Some((dated(first, month, second), after)),
+        (1 | 2, 4) => Some((dated(second, month, first), after)),
+        (1 | 2, 2) if separator == '-' => Some((dated(century(second), month, first), after)),
         (1 | 2, _) if separator == ' ' || rest.starts_with(' ') => Some((
             TimestampParts { civil: Civil { month, day: first, ..Civil::default() }, ..TimestampParts::default() },
             rest,
@@ -335,17 +342,17 @@ fn zone(text: &str) -> (Option<Zone>, &str) {
         Some(b'A'..=b'Z' | b'z') => {
             let name = &word[..word.bytes().position(is_end).unwrap_or(word.len())];
             let name = name.strip_suffix(':').unwrap_or(name);
-            let behind = &word[name.len()..];
-            let is_place = name.contains('/') && (behind.is_empty() || behind.starts_with(']'));
+            let after = &word[name.len()..];
+            let is_place = name.contains('/') && (after.is_empty() || after.starts_with(']'));
             let is_short = name.len() <= 4 && name.bytes().all(|byte| byte.is_ascii_alphabetic());
             if AMBIGUOUS_ZONES.contains(&name) {
-                return (None, behind);
+                return (None, after);
             }
             let is_offset = name.starts_with("GMT") || name.starts_with("UTC");
             if !is_place && !is_short && !is_offset {
                 return none;
             }
-            civil::zone(name).map_or(none, |zone| (Some(zone), behind))
+            civil::zone(name).map_or(none, |zone| (Some(zone), after))
         }
         _ => none,
     }
@@ -355,8 +362,8 @@ fn zone(text: &str) -> (Option<Zone>, &str) {
 fn without_weekday(text: &str) -> (bool, &str) {
     const WEEKDAYS: [&str; 7] = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
     let begins = text.get(..3).is_some_and(|day| WEEKDAYS.contains(&day));
-    let behind = || text.trim_start_matches(|letter: char| letter.is_ascii_alphabetic()).trim_start_matches([',', ' ']);
-    if begins { (true, behind()) } else { (false, text) }
+    let after = || text.trim_start_matches(|letter: char| letter.is_ascii_alphabetic()).trim_start_matches([',', ' ']);
+    if begins { (true, after()) } else { (false, text) }
 }
 
 /// Parses `Aug  1 12:00:00` with an optional zone and a year before or after the time. `weekday` is whether a weekday
@@ -390,8 +397,8 @@ fn named_month_first(text: &str, weekday: bool) -> Option<(TimestampParts, &str)
     };
     let (mut found, rest) = date_and_time(date, rest)?;
     // As `ctime` writes it: `Sat Aug  1 12:00:00 2026`.
-    let behind = rest.strip_prefix(' ').and_then(|rest| number(rest, 4)).filter(|(_, digits, _)| *digits == 4);
-    match behind {
+    let after = rest.strip_prefix(' ').and_then(|rest| number(rest, 4)).filter(|(_, digits, _)| *digits == 4);
+    match after {
         Some((year, _, rest)) if weekday && !found.has_year => {
             (found.civil.year, found.has_year) = (year, true);
             let (zone, rest) = if found.zone.is_some() { (found.zone.take(), rest) } else { zone(rest) };
@@ -521,7 +528,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_timestamp() {
+    fn other_text_is_not_a_timestamp() {
         for text in [
             "",
             "12",

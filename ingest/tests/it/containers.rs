@@ -50,8 +50,8 @@ fn cri() {
         2026-08-01T12:00:01Z {"a": Int(1), "stream": Str("stderr")}
         2026-08-01T12:00:00.669794202Z {"message": Str("first, second, third"), "stream": Str("stdout")}
         2026-08-01T12:00:04Z {"message": Str(""), "stream": Str("stdout")}
-        arrived 1970-01-01T00:00:01Z {"message": Str("2026-08-01T12:00:05Z stdout X what"), "parse_error": Str("cri: neither F nor P behind the stream")}
-        arrived 1970-01-01T00:00:01Z {"message": Str("2026-08-01T12:00:05Z other F what"), "parse_error": Str("cri: no stream behind the time")}
+        arrived 1970-01-01T00:00:01Z {"message": Str("2026-08-01T12:00:05Z stdout X what"), "parse_error": Str("cri: neither F nor P after the stream")}
+        arrived 1970-01-01T00:00:01Z {"message": Str("2026-08-01T12:00:05Z other F what"), "parse_error": Str("cri: no stream after the time")}
         arrived 1970-01-01T00:00:01Z {"message": Str("soon stdout F what"), "parse_error": Str("cri: no time in front")}
         2026-08-01T12:00:06Z {"message": Str("never ended"), "stream": Str("stderr")}
     "#]].assert_eq(&show(&decoder_config(Format::Cri), body));
@@ -77,7 +77,7 @@ fn lines_of_one_trace_come_together_within_their_stream() {
 }
 
 #[test]
-fn what_waits_goes_on_when_nothing_comes() {
+fn partial_lines_are_flushed_after_silence() {
     let mut decoder = Decoder::new(decoder_config(Format::Cri));
     let mut batch = Batch::new(Class::Logs);
     decoder.feed(b"2026-08-01T12:00:00Z stdout P prompt> \n", NOW, &mut batch);

@@ -265,10 +265,10 @@ fn damage_costs_a_record_or_a_chunk() {
         })
         .collect();
     expect![[r#"
-        5 events; 2: expected a record at byte 5340 of the body; the entry is lost, reading goes on behind it
-        2 events; 1: expected a chunk at byte 4096 of the body; the entry is lost, reading goes on behind it
+        5 events; 2: expected a record at byte 5340 of the body; the entry is lost, reading goes on after it
+        2 events; 1: expected a chunk at byte 4096 of the body; the entry is lost, reading goes on after it
         5 events; 2: the record cannot be read: a token is unknown
-        4 events; 5: expected a record at byte 70144 of the body; the entry is lost, reading goes on behind it; 6: the body ends at byte 70632 before the end of a block; it may have been cut off
+        4 events; 5: expected a record at byte 70144 of the body; the entry is lost, reading goes on after it; 6: the body ends at byte 70632 before the end of a block; it may have been cut off
         0 events; 1: expected a file of the Windows event log at byte 0 of the body; nothing after it was read
         0 events"#]].assert_eq(&shown.join("\n"));
 }

@@ -239,7 +239,7 @@ fn a_list_of_events_may_be_larger_than_a_line() {
 }
 
 #[test]
-fn a_timestamp_may_stand_behind_other_columns() {
+fn a_timestamp_may_stand_after_other_columns() {
     let line = "main::INFO::2026-08-01 12:00:00,123::shop::started\n";
     let event = "T12:00:00.123Z level=Str(info)";
     check(Format::Detect, &format!("{line}{line}more of it\n{line}"), &[event; 3]);

@@ -41,15 +41,15 @@ fn torn_entries_cost_themselves() {
         arrived 1970-01-01T00:00:01Z {"message": Str("two")}
         arrived 1970-01-01T00:00:01Z {"message": Str("three")}
         arrived 1970-01-01T00:00:01Z {"message": Str("four")}
-        line 1: expected a field, `NAME=text` or `NAME` at byte 12 of the body; the entry is lost, reading goes on behind it
-        line 3: expected the length of a field at byte 50 of the body; the entry is lost, reading goes on behind it
-        line 5: expected the end of a field at byte 93 of the body; the entry is lost, reading goes on behind it
+        line 1: expected a field, `NAME=text` or `NAME` at byte 12 of the body; the entry is lost, reading goes on after it
+        line 3: expected the length of a field at byte 50 of the body; the entry is lost, reading goes on after it
+        line 5: expected the end of a field at byte 93 of the body; the entry is lost, reading goes on after it
         line 7: the body ends at byte 124 before the end of a field; it may have been cut off
     "#]].assert_eq(&show(&decoder_config(Format::Journal), body));
 }
 
 #[test]
-fn of_what_is_too_long_the_beginning_is_kept() {
+fn long_values_keep_their_beginning() {
     let long = vec![b'x'; JOURNAL_FIELD_BYTES_MAX + 1_000];
     let part = [&b"MESSAGE=core\nDUMP="[..], &long, b"\n", &binary("COREDUMP", &long), b"\n"].concat();
     let outcome = decode(&decoder_config(Format::Journal), &[&part]);
@@ -104,7 +104,7 @@ proptest! {
     }
 
     #[test]
-    fn what_was_written_comes_out(entries in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..30), 0..8)) {
+    fn entries_round_trip(entries in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..30), 0..8)) {
         let body: Vec<u8> = entries.iter().flat_map(|value| [binary("MESSAGE", value), b"\n".to_vec()].concat()).collect();
         let outcome = decode(&decoder_config(Format::Journal), &[&body]);
         let read: Vec<_> = outcome.records().iter().map(|record| format!("{:?}", record.get("message"))).collect();

@@ -63,7 +63,7 @@ fn the_beginning_of_an_overlong_line_is_kept() {
 }
 
 #[test]
-fn what_no_record_can_hold_is_text_in_lenient_mode() {
+fn events_that_fit_no_record_are_text_in_lenient_mode() {
     let deep = format!("{{\"a\":{}{}}}", "[".repeat(40), "]".repeat(40));
     let cri = format!("2026-08-01T12:00:00Z stdout F {deep}");
     let docker = json!({"log": format!("{deep}\n"), "stream": "stdout", "time": "2026-08-01T12:00:00Z"}).to_string();

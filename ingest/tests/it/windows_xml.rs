@@ -35,7 +35,7 @@ fn events_one_after_another() {
 }
 
 #[test]
-fn what_is_no_event_is_kept_whole() {
+fn invalid_event_is_kept_whole() {
     let body = "lead<Event></Event>\n<Event><System></Event><Event><System>\n<Event/>cut";
     expect![[r#"
         arrived 1970-01-01T00:00:01Z {"message": Str("lead<Event></Event>"), "parse_error": Str("windows-xml: no `<Event`")}

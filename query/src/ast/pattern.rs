@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_repeated_counts_as_often() {
+    fn repetitions_multiply_the_states() {
         let states = |text: &str| Pattern::new(text).expect("good").states();
         assert_eq!((states("abc"), states("(a|b)c{5,9}"), states("[ab]*")), (3, 10, 1));
         assert!(states(r"\w{9}") == 9 * states(r"\w") && states(r"\w") > 100);

@@ -158,11 +158,11 @@ impl Parts {
                 None if rest.as_str().is_empty() => return true,
                 Some(step) if self.take(*step, &mut rest) => {}
                 _ => {
-                    let Some((behind, from)) = &mut star else { return false };
+                    let Some((after, from)) = &mut star else { return false };
                     if from.next().is_none() {
                         return false;
                     }
-                    (at, rest) = (*behind, from.clone());
+                    (at, rest) = (*after, from.clone());
                     continue;
                 }
             }

@@ -107,7 +107,7 @@ impl Needle {
 
     /// Like `part`, but for the bytes of a whole record. Also `None` if a non-string value can match.
     pub(super) fn prefilter(&self) -> Option<&str> {
-        self.part().filter(|_| !self.beyond_text)
+        if self.beyond_text { None } else { self.part() }
     }
 
     /// Whether the phrase occurs in the text of a non-list `value`.

@@ -121,7 +121,7 @@ fn foreign_syntax_gets_a_hint_when_nothing_was_found() {
 }
 
 #[test]
-fn words_that_were_found_are_no_operators() {
+fn matched_words_are_not_taken_for_operators() {
     assert!(hints("404 Not Found", true).is_empty());
 }
 

@@ -109,7 +109,7 @@ pub(super) fn of_date_as_text(filter: &Filter) -> Option<String> {
             hint = Some(format!("`{text}` is searched for as text here; for the times within it write {form}"));
         }
     });
-    hint.filter(|_| !has_times)
+    if has_times { None } else { hint }
 }
 
 /// `sent:>2026-12-20 09:15`: the time of day is parsed as a separate word.

@@ -24,7 +24,10 @@ pub(super) fn hints(text: &str, filters: &[&Filter], found: bool) -> Vec<String>
             .flatten()
             .collect();
     let units = with_units(&tokens);
-    for filter in filters.iter().filter(|_| !units.is_empty()) {
+    if units.is_empty() {
+        return hints;
+    }
+    for filter in filters {
         each_test(filter, &mut |field, test| hints.extend(of_unit(field, test, &units, found)));
     }
     hints
@@ -112,7 +115,7 @@ fn of_arithmetic(tokens: &[&str]) -> Option<String> {
         if !(is_name(left) && !is_keyword(left) && comparison.starts_with(['<', '>'])) {
             return None;
         }
-        let bound = tokens.get(n + 4).filter(|_| comparison.ends_with(['<', '>', '='])).unwrap_or(&"");
+        let bound = if comparison.ends_with(['<', '>', '=']) { tokens.get(n + 4).unwrap_or(&"") } else { &"" };
         Some(format!(
             "a filter cannot do arithmetic; write | math {left} {sign} {right} as x | where x:{comparison}{bound}"
         ))
@@ -133,7 +136,8 @@ fn of_unit(field: &Field, test: &FieldTest, units: &BTreeMap<u64, &str>, found: 
     let is_duration = Number::duration(written).is_some();
     let scale = |unit: &str| {
         let one = format!("1{unit}");
-        Number::read(&one).filter(|_| Number::duration(&one).is_some() == is_duration).map(Number::to_f64)
+        let number = if Number::duration(&one).is_some() == is_duration { Number::read(&one) } else { None };
+        number.map(Number::to_f64)
     };
     let named = unit_in_name(name).filter(|unit| scale(unit).is_some());
     let unit = named.or_else(|| (is_duration && !found).then(|| "ms".to_owned()))?;

@@ -156,7 +156,8 @@ fn is_time(text: &str) -> bool {
 
 /// Parses a size or duration such as `10KB`.
 fn with_unit(text: &str) -> Option<Number> {
-    Number::read(text).filter(|_| text.parse::<f64>().is_err())
+    let is_plain = text.parse::<f64>().is_ok();
+    if is_plain { None } else { Number::read(text) }
 }
 
 fn range(node: &Node<'_>) -> Result<FieldTest> {

@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_go_takes_literally_is_literal() {
+    fn literals_are_read_as_in_go() {
         for (expression, found, missed) in [
             (r#".+{"accept":{.*"#, r#"x{"accept":{"#, r#"x"accept":"#),
             (r"^{a{2}\p{Greek}{,3}$", "{aaλ{,3}", "{aλ{,3}"),

@@ -16,7 +16,7 @@ impl Parser<'_> {
     pub(crate) fn skip_options(&mut self) {
         self.skip_space();
         let inside = self.rest().strip_prefix("options").and_then(|rest| rest.trim_start().strip_prefix('('));
-        let options = inside.filter(|_| self.logsql).and_then(|inside| inside.split_once(')'));
+        let options = if self.logsql { inside.and_then(|inside| inside.split_once(')')) } else { None };
         if let Some((_, after)) = options.filter(|(options, _)| options.trim().is_empty() || options.contains('=')) {
             self.at = self.text.len() - after.trim_start().len();
         }
@@ -84,7 +84,10 @@ fn name_field(filter: &mut Filter, name: &Field) {
 fn zoned_date(text: &str) -> Option<Period> {
     let (date, zone) = text.split_at_checked(text.len().checked_sub("+00:00".len())?)?;
     let local = period::read_with_year(date)?;
-    let offset = period::read(&format!("1970-01-01T00:00{zone}")).filter(|_| zone.starts_with(['+', '-']))?.start.0;
+    if !zone.starts_with(['+', '-']) {
+        return None;
+    }
+    let offset = period::read(&format!("1970-01-01T00:00{zone}"))?.start.0;
     let shifted = |time: Timestamp| Timestamp(time.0.saturating_add(offset));
     Some(Period { start: shifted(local.start), end: shifted(local.end), ..local })
 }

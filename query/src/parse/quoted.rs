@@ -57,6 +57,6 @@ impl Parser<'_> {
         let number = u32::from_str_radix(&self.rest()[..digits], 16).ok()?;
         self.at += digits;
         let complete = if braced { self.eat("}") } else { digits == 4 };
-        char::from_u32(number).filter(|_| complete)
+        if complete { char::from_u32(number) } else { None }
     }
 }

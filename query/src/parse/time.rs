@@ -147,7 +147,10 @@ pub(super) fn signed_nanos(text: &str) -> Option<i64> {
 /// Parses an unsigned duration into nanoseconds.
 fn nanos(text: &str) -> Option<i64> {
     let unsigned = text.starts_with(|c: char| c.is_ascii_digit());
-    match Number::duration(text).filter(|_| unsigned)? {
+    if !unsigned {
+        return None;
+    }
+    match Number::duration(text)? {
         Number::Int(nanos) => Some(nanos),
         Number::Float(nanos) => Some(nanos as i64),
     }

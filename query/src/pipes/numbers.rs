@@ -33,11 +33,15 @@ impl Parser<'_> {
         self.skip_space();
         let start = self.at;
         let digits = self.run(ends_name);
-        if let Some(count) = digits.parse().ok().filter(|_| !digits.starts_with('+')) {
+        if let Some(count) = digits.parse().ok()
+            && !digits.starts_with('+')
+        {
             return Ok(count);
         }
         // LogsQL has `1_000` and `10K`.
-        if let Some(Number::Int(count @ 0..)) = Number::read(&digits.replace('_', "")).filter(|_| self.logsql) {
+        if let Some(Number::Int(count @ 0..)) = Number::read(&digits.replace('_', ""))
+            && self.logsql
+        {
             return Ok(count.unsigned_abs());
         }
         let span = if digits.is_empty() { self.here() } else { self.since(start) };

@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_meant_is_refused() {
+    fn invalid_templates_are_refused() {
         for (pattern, at) in [("a=<b", 2..3), ("<a><b>", 0..3), ("<_>", 0..3), ("", 0..0), ("abc", 0..3)] {
             assert_eq!(ExtractPattern::parse(pattern).expect_err(pattern).at, at, "{pattern}");
         }

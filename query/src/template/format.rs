@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_meant_is_refused() {
+    fn invalid_templates_are_refused() {
         for (template, at) in [("a <b", 2..3), ("a<>", 1..3), ("<q:>", 0..4), ("x<hex:b>", 1..8)] {
             assert_eq!(FormatTemplate::parse(template).expect_err(template).at, at, "{template}");
         }

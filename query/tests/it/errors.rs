@@ -15,7 +15,7 @@ pub(crate) fn check(queries: &str, expected: Expect) {
 }
 
 #[test]
-fn what_was_opened_and_never_closed() {
+fn unclosed_delimiters_are_refused() {
     check(
         r##"
         level:error "connection refused
@@ -143,7 +143,7 @@ fn operators_without_filters() {
 }
 
 #[test]
-fn values_that_are_none() {
+fn invalid_values_are_refused() {
     check(
         r##"
         level:

@@ -5,7 +5,7 @@ use expect_test::expect;
 use crate::errors::check;
 
 #[test]
-fn functions_that_are_none() {
+fn invalid_functions_are_refused() {
     check(
         r##"
         foo(bar)

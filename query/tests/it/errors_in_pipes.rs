@@ -5,7 +5,7 @@ use expect_test::expect;
 use crate::errors::check;
 
 #[test]
-fn pipes_that_are_none() {
+fn invalid_pipes_are_refused() {
     check(
         r##"
         * |

@@ -5,7 +5,7 @@ use expect_test::expect;
 use crate::errors::check;
 
 #[test]
-fn texts_that_are_none() {
+fn invalid_texts_are_refused() {
     check(
         r##"
         *foo
@@ -75,7 +75,7 @@ fn texts_that_are_none() {
 }
 
 #[test]
-fn regular_expressions_that_are_none() {
+fn invalid_regex_is_refused() {
     check(
         r##"
         ~"time(out"
@@ -181,7 +181,7 @@ fn regular_expressions_that_are_none() {
 }
 
 #[test]
-fn times_that_are_none() {
+fn invalid_times_are_refused() {
     check(
         r##"
         day_range[08:00, 18:00)
@@ -275,7 +275,7 @@ fn times_that_are_none() {
 }
 
 #[test]
-fn selectors_that_are_none() {
+fn invalid_selectors_are_refused() {
     check(
         r##"
         {app="x"

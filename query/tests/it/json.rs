@@ -65,7 +65,7 @@ fn every_example_of_the_guide_is_read() {
 }
 
 #[test]
-fn what_queries_mean() {
+fn json_queries_have_the_expected_meaning() {
     check(
         r##"
         {}

@@ -15,7 +15,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(20_000))]
 
     #[test]
-    fn what_is_found_has_the_literals(pattern in pattern(), first in text(), second in text()) {
+    fn every_match_contains_the_required_literals(pattern in pattern(), first in text(), second in text()) {
         let text = format!("{first}{second}");
         if pattern.regex().is_match(&text) {
             prop_assert!(holds(&pattern, &text), "{} in {text:?}: {:?}", pattern.text(), required_literals(&pattern));

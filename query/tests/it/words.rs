@@ -39,7 +39,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(5_000))]
 
     #[test]
-    fn what_matches_has_the_words(value in text(), more in text(), cut in any::<(usize, usize)>(), way in 0..3) {
+    fn every_match_contains_the_required_words(value in text(), more in text(), cut in any::<(usize, usize)>(), way in 0..3) {
         let value = format!("{value}{more}");
         let chars: Vec<char> = value.chars().collect();
         prop_assume!(!chars.is_empty());

@@ -20,7 +20,7 @@ fn add(correlator: &mut Correlator, rules: &[Rule], events: impl IntoIterator<It
 }
 
 #[test]
-fn what_comes_beyond_the_look_back_makes_an_episode_of_its_own() {
+fn findings_beyond_the_look_back_form_their_own_episode() {
     let (rules, mut correlator) = (pairs(), Correlator::new(&pairs()));
     add(&mut correlator, &rules, [found("a", 0, 1), found("a", SECOND, 2)]);
     assert!(!correlator.settle(Timestamp(0))[0].late, "before the first look at the clock nothing is late");

@@ -140,7 +140,8 @@ proptest! {
         let rules = rules(tests().swap_remove(kind));
         let mut correlator = Correlator::new(&rules);
         let (mut there, mut erased) = (events.clone(), BTreeSet::new());
-        for (which, settles, erases) in order.iter().filter(|_| !events.is_empty()) {
+        let order = if events.is_empty() { &[] } else { &order[..] };
+        for (which, settles, erases) in order {
             let event = which.get(&events);
             if *erases == 0 {
                 correlator.remove(&ids(&[*event]));

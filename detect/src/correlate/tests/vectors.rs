@@ -28,7 +28,7 @@ fn a_count_has_no_boundaries_and_includes_both_ends_of_its_span() {
 }
 
 #[test]
-fn what_goes_on_is_one_episode_and_what_pauses_is_two() {
+fn a_pause_splits_an_episode() {
     let rules = rules(Correlate::EventCount(at_least(2.0)));
     let events = series(&[("a", 0), ("a", 8), ("a", 16), ("a", 24), ("a", 40), ("a", 41), ("a", 60)]);
     assert_eq!(evidence(&rules, &events), [vec![1, 2, 3, 4], vec![5, 6]]);

@@ -94,7 +94,7 @@ fn invalid_conditions() {
 }
 
 #[test]
-fn documents_that_are_no_rules() {
+fn documents_other_than_rules_are_refused() {
     let texts = [
         "- a",
         "title: x",

@@ -62,7 +62,7 @@ fn cased_heeds_letter_case() {
 }
 
 #[test]
-fn neq_finds_what_is_none_of_the_values() {
+fn neq_matches_all_other_values() {
     check("f|neq: a", &["b", ""], &["a", "A"]);
     check("f|neq: [a, b]", &["c"], &["a", "b"]);
     check("f|contains|neq: a", &["b"], &["cab"]);

@@ -174,7 +174,7 @@ fn sources_are_known_in_lower_case() {
 }
 
 #[test]
-fn documents_of_sigma_are_not_these() {
+fn sigma_documents_are_not_native_rules() {
     let own = |text: &str| is_own(&vigil_yaml::read(text).0.expect("a document"));
     assert!(own("title: T\nwhen: count > 1") && own("title: T"));
     assert!(!own("title: T\ndetection:\n  a: b") && !own("correlation:\n  type: event_count") && !own("- a"));

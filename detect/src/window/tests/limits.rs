@@ -167,7 +167,7 @@ fn late_partials_that_cause_an_eviction_withdraw_nothing() {
 }
 
 #[test]
-fn what_held_only_while_the_log_was_being_read_is_not_reported() {
+fn conditions_that_held_only_during_replay_are_not_reported() {
     let rules = [when("window: 10m\nremember: 30m\nwhen: count < 2")];
     let now = Timestamp(BEGIN + 20 * HOUR + 5 * MINUTE);
     let mut windows = Windows::with_memory(&rules, now, 48 << 10);

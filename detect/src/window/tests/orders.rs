@@ -113,7 +113,7 @@ proptest! {
     }
 
     #[test]
-    fn what_was_reported_last_is_what_holds(draws in draws(), shuffled in any::<prop::sample::Index>()) {
+    fn the_last_report_matches_the_final_state(draws in draws(), shuffled in any::<prop::sample::Index>()) {
         let rules = tests();
         let mut partials = reported(&rules, &events(&draws));
         let middle = shuffled.index(partials.len());

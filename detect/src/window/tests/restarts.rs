@@ -74,7 +74,7 @@ fn more_groups_than_fit_are_reported_in_parts() {
 }
 
 #[test]
-fn what_has_doubled_is_reported_at_once_and_the_rest_in_ten_seconds() {
+fn doubled_counts_are_reported_at_once_and_others_in_ten_seconds() {
     let rules = [when("window: 5m\nwhen: count > 3")];
     let log = log(1, 1);
     let mut counts = Counts::new(log, 0, &rules);
@@ -88,7 +88,7 @@ fn what_has_doubled_is_reported_at_once_and_the_rest_in_ten_seconds() {
 }
 
 #[test]
-fn what_needs_a_whole_window_is_reported_at_its_end() {
+fn conditions_on_a_whole_window_are_reported_at_its_end() {
     let rules = [when("window: 1m\nwhen: count < 3")];
     let log = log(1, 1);
     let mut counts = Counts::new(log, 0, &rules);

@@ -108,7 +108,7 @@ fn unreachable_nodes_are_named_and_may_withdraw_the_episode() {
 }
 
 #[test]
-fn what_is_unusual_stands_out_from_the_windows_before() {
+fn deviation_is_measured_against_earlier_windows() {
     let mut events: Vec<Event> = Vec::new();
     for minute in 0..60 {
         let count = if minute == 50 { 60 } else { 8 + minute % 4 };

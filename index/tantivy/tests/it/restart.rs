@@ -112,7 +112,7 @@ pub(crate) fn partition_dirs(root: &Path) -> Vec<std::path::PathBuf> {
 }
 
 #[test]
-fn what_is_missing_is_indexed_again() {
+fn missing_parts_are_indexed_again() {
     let world = world(3, 4);
     assert_eq!(after(&world, |_| {}), 4);
     assert_eq!(after(&world, |root| fs::remove_dir_all(root).expect("there")), 1);

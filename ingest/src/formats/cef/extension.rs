@@ -76,9 +76,9 @@ pub(in crate::formats) fn pairs<'t>(whole: &'t str, found: &mut Vec<Pair>) -> &'
 fn key_before(bytes: &[u8], start: usize) -> Option<usize> {
     let length = bytes.iter().rev().take_while(|byte| is_key_byte(**byte)).count();
     let (before, key) = bytes.split_at(bytes.len() - length);
-    let behind_space = before.last().map_or(start == 0, |byte| byte.is_ascii_whitespace());
+    let after_space = before.last().map_or(start == 0, |byte| byte.is_ascii_whitespace());
     let plausible = key.first().is_some_and(|first| first.is_ascii_alphabetic() || *first == b'_');
-    (behind_space && plausible && length <= KEY_BYTES_MAX).then_some(start + before.len())
+    (after_space && plausible && length <= KEY_BYTES_MAX).then_some(start + before.len())
 }
 
 fn is_key_byte(byte: u8) -> bool {

@@ -16,13 +16,13 @@ pub(super) fn read(line: &str) -> Result<Part<'_>, Mismatch> {
     let (tags, text) = rest.split_once(' ').unwrap_or((rest, ""));
     let time = time::read(Value::Str(time), false, &TimeZone::UTC).ok_or("no time in front")?;
     if !matches!(stream, "stdout" | "stderr") {
-        return Err("no stream behind the time".into());
+        return Err("no stream after the time".into());
     }
     // Tags are separated by colons; only the first is defined.
     let goes_on = match tags.split(':').next() {
         Some("P") => true,
         Some("F") => false,
-        _ => return Err("neither F nor P behind the stream".into()),
+        _ => return Err("neither F nor P after the stream".into()),
     };
     let head = Head { time: Some(time), ..Head::default() };
     Ok(Part { stream: Cow::Borrowed(stream), head, text: Cow::Borrowed(text), goes_on })

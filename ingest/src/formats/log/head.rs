@@ -2,8 +2,8 @@
 
 use super::layout::{Layout, Lead, begins_with_time_of_day, opened, time_near_start};
 use super::words::{
-    GROUP_BYTES_MAX, any_level, behind_group, behind_words, file_and_line, group, is_class, is_domain, is_level,
-    is_name, is_place, is_qualified, is_thread, level, level_below, level_with_mark, number, word,
+    GROUP_BYTES_MAX, after_group, after_words, any_level, file_and_line, group, is_class, is_domain, is_level, is_name,
+    is_place, is_qualified, is_thread, level, level_below, level_with_mark, number, word,
 };
 use crate::Severity;
 use crate::time::prefix::{Clock, time_of_day};
@@ -72,7 +72,7 @@ impl<'t> Scan<'t> {
             Lead::Any => return None,
             Lead::Time => scan.time(clock)?,
             Lead::Words(count) => {
-                scan.rest = behind_words(text, count)?;
+                scan.rest = after_words(text, count)?;
                 scan.time(clock)?;
             }
             Lead::Near => {
@@ -82,7 +82,7 @@ impl<'t> Scan<'t> {
             }
             Lead::TimeOfDay => scan.time_of_day(clock)?,
             Lead::Group => {
-                let (inner, rest) = behind_group(text)?;
+                let (inner, rest) = after_group(text)?;
                 scan.rest = rest;
                 scan.time(clock).or_else(|| scan.time_of_day(clock))?;
                 match number(inner) {
@@ -102,7 +102,9 @@ impl<'t> Scan<'t> {
                     // `INFO 12:00:00 message`. After a colon it may be a duration.
                     timed = scan.time_of_day(clock).is_some();
                 }
-                if let Some((group, rest)) = group(scan.rest).filter(|_| !timed) {
+                if let Some((group, rest)) = group(scan.rest)
+                    && !timed
+                {
                     // `INFO  [main] 2026-08-01 …`
                     scan.rest = rest.trim_start_matches(' ');
                     scan.head.thread = group;
@@ -162,18 +164,18 @@ impl<'t> Scan<'t> {
             self.find_level(layout, clock);
         }
         if self.head.level.is_empty()
-            && let (word, behind) = word(self.rest, self.open)
+            && let (word, after) = word(self.rest, self.open)
             && let Some((file, line @ Some(_))) = file_and_line(word)
         {
             // `main.go:12: message`
-            (self.head.file, self.head.line, self.rest) = (file, line, behind);
+            (self.head.file, self.head.line, self.rest) = (file, line, after);
         }
         if !self.head.level.is_empty() {
-            self.colons_behind_level();
+            self.colons_after_level();
             for _ in 0..ELEMENTS_MAX {
                 let attached = self.rest.starts_with('[');
                 self.separators();
-                if !self.behind_level(layout.named, attached) {
+                if !self.after_level(layout.named, attached) {
                     break;
                 }
             }
@@ -185,7 +187,8 @@ impl<'t> Scan<'t> {
             self.head.tag = if self.head.tag.is_empty() { label } else { self.head.tag };
         }
         let first = self.rest;
-        let (level, message) = level_below(below).filter(|_| self.head.level.is_empty()).unwrap_or(("", ""));
+        let found_below = if self.head.level.is_empty() { level_below(below) } else { None };
+        let (level, message) = found_below.unwrap_or(("", ""));
         if !level.is_empty() && is_place(first) {
             // `java.util.logging` puts the source location on the first line, and level and message on the next.
             (self.head.logger, self.head.level, self.head.message) = (first, level, message);
@@ -213,12 +216,12 @@ impl<'t> Scan<'t> {
                 [b':' | b',' | b';', b' ' | b'\t', ..] => &text[1..],
                 [b':' | b',', rest @ ..] if self.open || rest.is_empty() => &text[1..],
                 [b'-', ..] => {
-                    let behind = text.trim_start_matches('-');
-                    if !behind.is_empty() && !behind.starts_with([' ', '\t', ':']) {
+                    let after = text.trim_start_matches('-');
+                    if !after.is_empty() && !after.starts_with([' ', '\t', ':']) {
                         self.rest = text;
                         return;
                     }
-                    behind
+                    after
                 }
                 _ => {
                     self.rest = text;
@@ -231,14 +234,14 @@ impl<'t> Scan<'t> {
 
     /// Parses up to the level, skipping a second timestamp, since collectors prepend their own.
     fn find_level(&mut self, layout: &Layout, clock: &Clock<'_>) {
-        if let Some(words) = layout.level_behind {
-            return self.level_behind(words);
+        if let Some(words) = layout.level_after {
+            return self.level_after(words);
         }
         let (rest, open) = (self.rest, self.open);
         let inner = opened(rest);
         let second = if self.head.time.is_some() { clock.read(inner) } else { None };
-        if let Some((_, behind)) = second {
-            (self.rest, self.open) = (behind, inner.len() < rest.len());
+        if let Some((_, after)) = second {
+            (self.rest, self.open) = (after, inner.len() < rest.len());
             self.before_level();
             if self.head.level.is_empty() {
                 (self.rest, self.open) = (rest, open);
@@ -249,11 +252,11 @@ impl<'t> Scan<'t> {
     }
 
     /// Parses the level after `words` words, for logs in which it is always there.
-    fn level_behind(&mut self, words: u8) {
+    fn level_after(&mut self, words: u8) {
         let before = (self.head.clone(), self.rest, self.open);
         for _ in 0..words {
             self.separators();
-            let (word, behind) = word(self.rest, self.open);
+            let (word, after) = word(self.rest, self.open);
             match number(word) {
                 Some(pid) if self.head.pid.is_none() => self.head.pid = Some(pid),
                 _ if is_qualified(word) && self.head.logger.is_empty() => self.head.logger = word,
@@ -261,26 +264,26 @@ impl<'t> Scan<'t> {
                 _ if self.head.tag.is_empty() => self.head.tag = word,
                 _ => {}
             }
-            self.rest = behind;
+            self.rest = after;
         }
         self.separators();
         match any_level(self.rest, self.open) {
-            Some((level, behind)) => {
+            Some((level, after)) => {
                 self.level_grouped = self.rest.starts_with('[');
-                (self.head.level, self.rest) = (level, behind);
+                (self.head.level, self.rest) = (level, after);
             }
             None => (self.head, self.rest, self.open) = before,
         }
     }
 
     /// Parses `:shop.orders:message` and extra colons after a level.
-    fn colons_behind_level(&mut self) {
-        let Some(behind) = self.rest.strip_prefix("::").or_else(|| self.rest.strip_prefix(':')) else { return };
-        if behind.starts_with(' ') {
+    fn colons_after_level(&mut self) {
+        let Some(after) = self.rest.strip_prefix("::").or_else(|| self.rest.strip_prefix(':')) else { return };
+        if after.starts_with(' ') {
             return;
         }
-        self.rest = behind;
-        let named = behind.split_once(':').filter(|(name, rest)| is_name(name) && !rest.is_empty());
+        self.rest = after;
+        let named = after.split_once(':').filter(|(name, rest)| is_name(name) && !rest.is_empty());
         if let Some((name, rest)) =
             named.filter(|(name, _)| self.head.logger.is_empty() && file_and_line(name).is_none())
         {
@@ -293,15 +296,15 @@ impl<'t> Scan<'t> {
         let (head, rest, open) = (self.head.clone(), self.rest, self.open);
         // `2026-08-01 12:00:00,123:INFO:main:started`
         let marked = rest.trim_start_matches(':');
-        if marked.len() < rest.len() && level(marked, open).is_some_and(|(_, behind)| behind.starts_with(':')) {
+        if marked.len() < rest.len() && level(marked, open).is_some_and(|(_, after)| after.starts_with(':')) {
             self.rest = marked;
         }
         for _ in 0..ELEMENTS_MAX {
             self.separators();
-            if let Some((level, behind)) = level(self.rest, self.open) {
+            if let Some((level, after)) = level(self.rest, self.open) {
                 self.level_grouped = self.rest.starts_with('[');
-                (self.head.level, self.rest) = (level, behind);
-                self.number_behind_level();
+                (self.head.level, self.rest) = (level, after);
+                self.number_after_level();
                 return;
             }
             let read = self.element_before_level();
@@ -315,25 +318,25 @@ impl<'t> Scan<'t> {
         let pid = self.head.pid;
         (self.head, self.rest, self.open) = (head, rest, open);
         // `[9001] message`: a bracketed number next to the time is a process id.
-        if let Some((group, behind)) = group(self.rest).filter(|(group, _)| pid.is_some() && number(group) == pid) {
+        if let Some((group, after)) = group(self.rest).filter(|(group, _)| pid.is_some() && number(group) == pid) {
             debug_assert!(!group.is_empty());
-            (self.head.pid, self.rest) = (pid, behind);
+            (self.head.pid, self.rest) = (pid, after);
         }
     }
 
     /// Parses one element between time and level.
     fn element_before_level(&mut self) -> bool {
-        if let Some((inner, behind)) = self.rest.strip_prefix('{').and_then(|rest| rest.split_once('}')) {
+        if let Some((inner, after)) = self.rest.strip_prefix('{').and_then(|rest| rest.split_once('}')) {
             match file_and_line(inner) {
                 Some((file, line)) => (self.head.file, self.head.line) = (file, line),
                 None => self.head.tag = inner,
             }
-            self.rest = behind;
+            self.rest = after;
             return inner.len() <= GROUP_BYTES_MAX;
         }
-        if let Some((inner, behind)) = group(self.rest) {
+        if let Some((inner, after)) = group(self.rest) {
             if let Some((thread, level)) = inner.rsplit_once('/').filter(|(_, level)| is_level(level, true)) {
-                (self.head.thread, self.head.level, self.rest) = (thread, level, behind);
+                (self.head.thread, self.head.level, self.rest) = (thread, level, after);
                 return true;
             }
             let placed = inner.rsplit_once(':').and_then(|(name, line)| Some((name.trim_ascii(), number(line)?)));
@@ -354,22 +357,23 @@ impl<'t> Scan<'t> {
                 _ if self.head.thread.is_empty() => self.head.thread = inner.trim_ascii(),
                 _ => return false,
             }
-            self.rest = behind.strip_prefix(':').unwrap_or(behind);
+            self.rest = after.strip_prefix(':').unwrap_or(after);
             return true;
         }
-        let (word, behind) = word(self.rest, self.open);
+        let (word, after) = word(self.rest, self.open);
         let plain = word.trim_end_matches([':', ',']);
-        let next = behind.trim_start();
+        let next = after.trim_start();
         // `queries: info: …`
-        let in_front =
-            word.ends_with(':') && any_level(next, false).is_some_and(|(_, behind)| behind.starts_with(": "));
+        let in_front = word.ends_with(':') && any_level(next, false).is_some_and(|(_, after)| after.starts_with(": "));
         let marked = next.starts_with("- ") || next.starts_with(['|', '[', ':']) || self.open || in_front;
         let program = plain.strip_suffix(']').and_then(|plain| plain.split_once('['));
         if let Some((name, pid)) = program.filter(|(name, _)| is_name(name)) {
             (self.head.logger, self.head.pid) = (name, number(pid.split(':').next().unwrap_or_default()));
-        } else if let Some(pid) = number(plain.trim_start_matches('#')).filter(|_| self.head.pid.is_none()) {
+        } else if let Some(pid) = number(plain.trim_start_matches('#'))
+            && self.head.pid.is_none()
+        {
             self.head.pid = Some(pid);
-        } else if behind.starts_with('|') && self.head.tag.is_empty() && !is_qualified(plain) {
+        } else if after.starts_with('|') && self.head.tag.is_empty() && !is_qualified(plain) {
             // This could be a host, a thread or a logger.
             self.head.tag = plain;
         } else if self.head.logger.is_empty() && is_name(plain) && (marked || is_qualified(plain)) {
@@ -379,45 +383,51 @@ impl<'t> Scan<'t> {
         } else {
             return false;
         }
-        self.rest = behind;
+        self.rest = after;
         true
     }
 
     /// Parses a process id after the level: `NOTICE[2217]`.
-    fn number_behind_level(&mut self) {
-        if let Some((inner, behind)) = group(self.rest).filter(|_| self.rest.starts_with('['))
-            && let Some(pid) = number(inner).filter(|_| self.head.pid.is_none())
+    fn number_after_level(&mut self) {
+        if let Some((inner, after)) = group(self.rest)
+            && self.rest.starts_with('[')
+            && let Some(pid) = number(inner)
+            && self.head.pid.is_none()
         {
-            (self.head.pid, self.rest) = (Some(pid), behind);
-            if let Some((tag, behind)) = group(self.rest).filter(|_| self.rest.starts_with('[')) {
-                (self.head.tag, self.rest) = (tag, behind);
+            (self.head.pid, self.rest) = (Some(pid), after);
+            if let Some((tag, after)) = group(self.rest)
+                && self.rest.starts_with('[')
+            {
+                (self.head.tag, self.rest) = (tag, after);
             }
         }
     }
 
     /// Parses one element between level and message.
-    fn behind_level(&mut self, named: bool, attached: bool) -> bool {
+    fn after_level(&mut self, named: bool, attached: bool) -> bool {
         // An empty diagnostic context.
-        if let Some(behind) = self.rest.strip_prefix("[] ") {
-            self.rest = behind;
+        if let Some(after) = self.rest.strip_prefix("[] ") {
+            self.rest = after;
             return true;
         }
-        if let Some((inner, behind)) = group(self.rest) {
+        if let Some((inner, after)) = group(self.rest) {
             // Loggers pad names, and write bracketed elements without spaces between them.
             let element = attached || inner.ends_with(' ');
             let inner = inner.trim_ascii();
-            return self.named_group(inner, behind, element)
-                || self.group_behind_level(inner, behind)
-                || element && self.logger_group(inner, behind);
+            return self.named_group(inner, after, element)
+                || self.group_after_level(inner, after)
+                || element && self.logger_group(inner, after);
         }
-        let (word, behind) = word(self.rest, self.open);
-        let next = behind.trim_start_matches([' ', '\t']);
-        if let Some((file, line)) = file_and_line(word).filter(|_| self.head.file.is_empty()) {
-            (self.head.file, self.head.line, self.rest) = (file, line, behind);
+        let (word, after) = word(self.rest, self.open);
+        let next = after.trim_start_matches([' ', '\t']);
+        if let Some((file, line)) = file_and_line(word)
+            && self.head.file.is_empty()
+        {
+            (self.head.file, self.head.line, self.rest) = (file, line, after);
             return true;
         }
         if self.head.pid.is_none() && next.starts_with("--- ") && number(word).is_some() {
-            (self.head.pid, self.rest) = (number(word), behind);
+            (self.head.pid, self.rest) = (number(word), after);
             return true;
         }
         if !self.head.logger.is_empty() || !self.head.file.is_empty() {
@@ -426,14 +436,17 @@ impl<'t> Scan<'t> {
         // Flask: `WARNING in views: message`
         let module = || next.split_once(": ").filter(|(name, _)| is_name(name));
         if word == "in"
-            && let Some((name, behind)) = module()
+            && let Some((name, after)) = module()
         {
-            (self.head.logger, self.rest) = (name, behind);
+            (self.head.logger, self.rest) = (name, after);
             return true;
         }
-        if named && let Some((span, behind)) = self.rest.split_once("}: ").filter(|_| word.contains('{')) {
+        if named
+            && let Some((span, after)) = self.rest.split_once("}: ")
+            && word.contains('{')
+        {
             self.head.span = &self.rest[..=span.len()];
-            self.rest = behind;
+            self.rest = after;
             return true;
         }
         let name = word.strip_suffix(':').unwrap_or(word);
@@ -445,54 +458,56 @@ impl<'t> Scan<'t> {
             || is_qualified(name) && next.starts_with('[');
         // In the brackets of Rust's `env_logger`, `main` is a module.
         if marked && is_thread(name) && self.head.thread.is_empty() && (!self.open || self.level_grouped) {
-            (self.head.thread, self.rest) = (name, behind);
+            (self.head.thread, self.rest) = (name, after);
             return true;
         }
         let is_logger = fits && is_name(name);
         if is_logger {
             let line = name.rsplit_once(':').and_then(|(class, line)| Some((class, number(line)?)));
             (self.head.logger, self.head.line) = line.map_or((name, None), |(class, line)| (class, Some(line)));
-            self.rest = behind;
+            self.rest = after;
         }
         is_logger
     }
 
     /// Parses a bracketed source location, or a logger recognized by its name or context.
-    fn named_group(&mut self, inner: &'t str, behind: &'t str, element: bool) -> bool {
+    fn named_group(&mut self, inner: &'t str, after: &'t str, element: bool) -> bool {
         // `[queue.c:128:push]`
         let place = file_and_line(inner).or_else(|| file_and_line(inner.rsplit_once(':')?.0));
-        if let Some((file, line @ Some(_))) = place.filter(|_| self.head.file.is_empty()) {
-            (self.head.file, self.head.line, self.rest) = (file, line, behind);
+        if let Some((file, line @ Some(_))) = place
+            && self.head.file.is_empty()
+        {
+            (self.head.file, self.head.line, self.rest) = (file, line, after);
             return true;
         }
         let styled = element || self.level_grouped || !self.head.thread.is_empty();
         // `[core:shop]` is a key and its value.
         let is_module = is_qualified(inner) && (inner.contains('.') || inner.contains("::")) && !is_domain(inner);
-        (is_class(inner) || styled && is_module) && self.logger_group(inner, behind)
+        (is_class(inner) || styled && is_module) && self.logger_group(inner, after)
     }
 
-    fn logger_group(&mut self, inner: &'t str, behind: &'t str) -> bool {
+    fn logger_group(&mut self, inner: &'t str, after: &'t str) -> bool {
         let is_logger = is_name(inner) && !is_thread(inner) && self.head.logger.is_empty();
         if is_logger {
-            (self.head.logger, self.grouped, self.rest) = (inner, true, behind);
+            (self.head.logger, self.grouped, self.rest) = (inner, true, after);
         }
         is_logger
     }
 
     /// Parses a bracketed thread, class or number that is followed by more header elements.
-    fn group_behind_level(&mut self, inner: &'t str, behind: &'t str) -> bool {
-        let next = behind.trim_start_matches(' ');
-        let separated = next.starts_with("- ") || behind.starts_with(" : ");
+    fn group_after_level(&mut self, inner: &'t str, after: &'t str) -> bool {
+        let next = after.trim_start_matches(' ');
+        let separated = next.starts_with("- ") || after.starts_with(" : ");
         if !self.head.logger.is_empty() && !separated {
             // `[org.jboss.as] (main) message`. Other brackets after a logger are part of the message.
             let is_thread = self.grouped && self.rest.starts_with('(') && self.head.thread.is_empty();
             if is_thread {
-                (self.head.thread, self.rest) = (inner, behind);
+                (self.head.thread, self.rest) = (inner, after);
             }
             return is_thread;
         }
-        let (word, behind_word) = word(next, false);
-        let padded = behind_word.trim_start().starts_with(": ") || behind_word.trim_start().starts_with("- ");
+        let (word, after_word) = word(next, false);
+        let padded = after_word.trim_start().starts_with(": ") || after_word.trim_start().starts_with("- ");
         let is_package = |name: &str| is_qualified(name) && name.matches('.').count() > 1;
         let followed = separated
             || next.starts_with(['[', '('])
@@ -522,7 +537,7 @@ impl<'t> Scan<'t> {
         } else {
             return false;
         }
-        self.rest = behind;
+        self.rest = after;
         true
     }
 }

@@ -4,7 +4,7 @@ use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
 use super::head::{Head, Scan};
-use super::words::{behind_group, behind_words, level_among, level_behind, level_in, level_with_mark};
+use super::words::{after_group, after_words, level_after, level_among, level_in, level_with_mark};
 use crate::formats::defined::Defined;
 use crate::formats::mixed::is_event;
 use crate::time::order::Evidence;
@@ -19,7 +19,7 @@ pub struct Layout {
     /// Whether a word with a colon after the level is always the logger.
     pub(super) named: bool,
     /// The fixed number of words between timestamp and level, if any.
-    pub(super) level_behind: Option<u8>,
+    pub(super) level_after: Option<u8>,
     /// The format of some of the messages.
     pub(super) messages: Option<Defined>,
 }
@@ -108,10 +108,10 @@ impl Layout {
         match self.lead {
             Lead::Any => LEADS.into_iter().any(|lead| Layout { lead, ..*self }.begins_in_order(line)),
             Lead::Time => clock.read(opened(line)).is_some(),
-            Lead::Words(count) => behind_words(line, count).is_some_and(|rest| clock.read(opened(rest)).is_some()),
+            Lead::Words(count) => after_words(line, count).is_some_and(|rest| clock.read(opened(rest)).is_some()),
             Lead::Near => time_near_start(line, &clock).is_some(),
             Lead::TimeOfDay => begins_with_time_of_day(line),
-            Lead::Group => behind_group(line)
+            Lead::Group => after_group(line)
                 .is_some_and(|(_, rest)| clock.read(opened(rest)).is_some() || begins_with_time_of_day(rest)),
             Lead::Level => level_with_mark(line, &clock).is_some(),
         }
@@ -144,7 +144,7 @@ struct Counted {
     heads: usize,
     /// Other lines before the first event.
     before: usize,
-    behind: usize,
+    after: usize,
     /// Whether the first line is an event with a level.
     levelled: bool,
     /// Events whose first line is only a timestamp, with the content below it.
@@ -154,7 +154,7 @@ struct Counted {
 impl Counted {
     /// Whether most lines are events, or the first is and enough others are to rule out chance.
     fn are_most(&self) -> bool {
-        let others = self.before + self.behind;
+        let others = self.before + self.after;
         match self.lead {
             // Text may mention a time anywhere.
             Lead::Words(_) => self.heads > 1 && others == 0,
@@ -167,7 +167,7 @@ impl Counted {
 
     fn are_among_text(&self) -> bool {
         self.levelled
-            || self.heads > 2 && self.heads > self.behind
+            || self.heads > 2 && self.heads > self.after
             || self.lead == Lead::Time && self.bare == self.heads && (self.before == 0 || self.bare > 1)
     }
 }
@@ -179,13 +179,13 @@ fn learn(lead: Lead, lines: &[String], now: Timestamp, enough: fn(&Counted) -> b
     let is_levelled = |line: &&String| layout.head(line, &clock).is_some_and(|head| !head.level.is_empty());
     let (mut heads, mut traces) = (Vec::new(), Traces::default());
     let levelled = lines.first().filter(|line| layout.begins(line)).is_some_and(|line| is_levelled(&line));
-    let mut counted = Counted { lead, heads: 0, before: 0, behind: 0, levelled, bare: 0 };
+    let mut counted = Counted { lead, heads: 0, before: 0, after: 0, levelled, bare: 0 };
     for line in lines {
         if layout.begins(line) {
             traces.begin(line);
             heads.push(line);
         } else if !traces.goes_on(line) {
-            *if heads.is_empty() { &mut counted.before } else { &mut counted.behind } += 1;
+            *if heads.is_empty() { &mut counted.before } else { &mut counted.after } += 1;
         }
     }
     counted.heads = heads.len();
@@ -195,11 +195,11 @@ fn learn(lead: Lead, lines: &[String], now: Timestamp, enough: fn(&Counted) -> b
     if heads.is_empty() || !enough(&counted) {
         return None;
     }
-    let level_behind = if heads.iter().all(is_levelled) {
+    let level_after = if heads.iter().all(is_levelled) {
         None
     } else {
-        let behind = heads.iter().filter_map(|line| Some(Scan::begin(lead, line, &clock)?.into_rest()));
-        level_behind(&behind.collect::<Vec<_>>())
+        let after = heads.iter().filter_map(|line| Some(Scan::begin(lead, line, &clock)?.into_rest()));
+        level_after(&after.collect::<Vec<_>>())
     };
     let named = heads.len() > 1
         && heads.iter().all(|line| {
@@ -207,7 +207,7 @@ fn learn(lead: Lead, lines: &[String], now: Timestamp, enough: fn(&Counted) -> b
                 .head(line, &clock)
                 .is_some_and(|head| !head.level.is_empty() && (head.is_named() || !head.logger.is_empty()))
         });
-    let layout = Layout { named, level_behind, ..layout };
+    let layout = Layout { named, level_after, ..layout };
     let messages: Vec<&str> = heads.iter().filter_map(|line| Some(layout.head(line, &clock)?.message)).collect();
     Some(Learned {
         layout: Layout { messages: Defined::of_messages(&messages, now), ..layout },
@@ -220,7 +220,7 @@ fn learn(lead: Lead, lines: &[String], now: Timestamp, enough: fn(&Counted) -> b
 fn date_order(lead: Lead, lines: &[String], now: Timestamp) -> (DateOrder, bool) {
     let starts = lines.iter().filter_map(|line| match lead {
         Lead::Time => Some(opened(line)),
-        Lead::Group => Some(opened(behind_group(line)?.1)),
+        Lead::Group => Some(opened(after_group(line)?.1)),
         _ => None,
     });
     let mut dates = starts.filter(|start| ordered(start)).peekable();

@@ -97,7 +97,9 @@ impl Log {
     /// which stay. Returns the message.
     fn put_tail<'t>(&mut self, message: &'t str, draft: &mut Draft<'_>) -> Result<&'t str, Refusal> {
         let line = message.lines().next().unwrap_or_default();
-        if let Some((text, object)) = line.split_once("\t{").filter(|_| line.ends_with('}')) {
+        if let Some((text, object)) = line.split_once("\t{")
+            && line.ends_with('}')
+        {
             let object = &line[line.len() - object.len() - 1..];
             if serde_json::from_str::<serde::de::IgnoredAny>(object).is_ok() {
                 draft.object(object)?;

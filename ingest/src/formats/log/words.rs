@@ -8,7 +8,7 @@ use crate::time::prefix::Clock;
 pub(super) const GROUP_BYTES_MAX: usize = 100;
 
 /// Skips `count` words and any `|` after them.
-pub(super) fn behind_words(text: &str, count: u8) -> Option<&str> {
+pub(super) fn after_words(text: &str, count: u8) -> Option<&str> {
     let mut rest = text;
     for _ in 0..count {
         rest = rest.split_once(' ')?.1.trim_start_matches([' ', '|']);
@@ -17,9 +17,12 @@ pub(super) fn behind_words(text: &str, count: u8) -> Option<&str> {
 }
 
 /// Splits the content of leading square brackets from the rest, which must start with a space or another bracket.
-pub(super) fn behind_group(text: &str) -> Option<(&str, &str)> {
-    let (inner, behind) = group(text).filter(|_| text.starts_with('['))?;
-    behind.starts_with([' ', '[']).then(|| (inner, behind.trim_start_matches(' ')))
+pub(super) fn after_group(text: &str) -> Option<(&str, &str)> {
+    let (inner, after) = group(text)?;
+    if !text.starts_with('[') {
+        return None;
+    }
+    after.starts_with([' ', '[']).then(|| (inner, after.trim_start_matches(' ')))
 }
 
 /// Returns the level among the first `count` words.
@@ -44,37 +47,37 @@ pub(super) fn level_with_mark<'t>(line: &'t str, clock: &Clock<'_>) -> Option<(&
     let Some((level, rest)) = level(line, false) else {
         return any_level(line.strip_prefix('[')?, true).filter(|(_, rest)| timed(rest));
     };
-    let behind_group = || group(rest.trim_start()).is_some_and(|(_, rest)| timed(rest));
+    let after_group = || group(rest.trim_start()).is_some_and(|(_, rest)| timed(rest));
     // `INFO[0007] started`: seconds since the start.
     let counted = || group(rest).is_some_and(|(seconds, _)| seconds.len() > 3 && number(seconds).is_some());
     let clocked = || rest.strip_prefix(' ').is_some_and(|rest| begins_with_time_of_day(rest.trim_start()));
-    let marked = grouped || rest.starts_with(':') || timed(rest) || behind_group() || counted() || clocked();
+    let marked = grouped || rest.starts_with(':') || timed(rest) || after_group() || counted() || clocked();
     marked.then_some((level, rest))
 }
 
 /// Splits off a leading level, bracketed or not.
 pub(super) fn level(text: &str, open: bool) -> Option<(&str, &str)> {
-    if let Some((inner, behind)) = group(text) {
-        return is_level(inner, true).then(|| (inner.trim_ascii(), behind));
+    if let Some((inner, after)) = group(text) {
+        return is_level(inner, true).then(|| (inner.trim_ascii(), after));
     }
     // `W! message`, as Telegraf writes it.
     if let [b'D' | b'I' | b'W' | b'E', b'!', b' ', ..] = text.as_bytes() {
         return Some((&text[..1], &text[2..]));
     }
     let end = text.find([' ', '\t', ':', '|', ',', ';', ']', '[', '\n']).unwrap_or(text.len());
-    let (word, behind) = text.split_at(end);
-    let marked = behind.starts_with([':', '|', '\t'])
-        || behind.starts_with("  ")
-        || behind.starts_with(" |")
-        || open && behind.starts_with(']');
-    let single = word.len() == 1 && !behind.trim_start().starts_with(['|', '[']);
-    (!single && is_level(word, marked)).then_some((word, behind))
+    let (word, after) = text.split_at(end);
+    let marked = after.starts_with([':', '|', '\t'])
+        || after.starts_with("  ")
+        || after.starts_with(" |")
+        || open && after.starts_with(']');
+    let single = word.len() == 1 && !after.trim_start().starts_with(['|', '[']);
+    (!single && is_level(word, marked)).then_some((word, after))
 }
 
 /// Like [`level`], where the position alone marks it as a level.
 pub(super) fn any_level(text: &str, open: bool) -> Option<(&str, &str)> {
-    if let Some((inner, behind)) = group(text) {
-        return is_level(inner, true).then(|| (inner.trim_ascii(), behind));
+    if let Some((inner, after)) = group(text) {
+        return is_level(inner, true).then(|| (inner.trim_ascii(), after));
     }
     let (word, _) = word(text, open);
     let level = word.trim_end_matches([':', ',']);
@@ -82,18 +85,18 @@ pub(super) fn any_level(text: &str, open: bool) -> Option<(&str, &str)> {
 }
 
 /// Returns the number of words after the timestamp at which all of these texts convincingly have a level.
-pub(super) fn level_behind(texts: &[&str]) -> Option<u8> {
+pub(super) fn level_after(texts: &[&str]) -> Option<u8> {
     (0..=WORDS_BEFORE_LEVEL_MAX).find(|words| {
         let levels = texts.iter().map(|text| {
-            let rest = behind_words(text.trim_start_matches([' ', '\t', ':', '-', '|']), *words)?;
+            let rest = after_words(text.trim_start_matches([' ', '\t', ':', '-', '|']), *words)?;
             // Further into the line, a lowercase word is probably prose.
             any_level(rest, false).filter(|(level, _)| *words == 0 || is_level(level, false))
         });
         let Some(levels) = levels.collect::<Option<Vec<_>>>() else { return false };
-        let structured = |(level, behind): &(&str, &str)| {
-            let (next, behind) = word(behind.trim_start_matches([' ', ':', ',']), false);
+        let structured = |(level, after): &(&str, &str)| {
+            let (next, after) = word(after.trim_start_matches([' ', ':', ',']), false);
             next.contains('[')
-                || behind.starts_with(" [")
+                || after.starts_with(" [")
                 || next.ends_with(':') && !level.starts_with(|first: char| first.is_ascii_lowercase())
         };
         let several = levels.iter().any(|(level, _)| *level != levels[0].0);

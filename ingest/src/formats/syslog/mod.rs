@@ -201,8 +201,8 @@ fn named_priority(text: &str) -> (Option<Priority>, Option<&str>, &str) {
     if let Some((priority, rest)) = priority::named(text) {
         return (Some(priority), None, rest);
     }
-    let behind = text.split_once(' ').and_then(|(host, rest)| Some((host, priority::named(rest)?)));
-    match behind.filter(|(host, _)| !host.ends_with(':')) {
+    let after = text.split_once(' ').and_then(|(host, rest)| Some((host, priority::named(rest)?)));
+    match after.filter(|(host, _)| !host.ends_with(':')) {
         Some((host, (priority, rest))) => (Some(priority), Some(host), rest),
         None => (None, None, text),
     }

@@ -78,9 +78,9 @@ impl Clock<'_> {
         };
         let (clock, rest) = time_of_day(rest)?;
         let (zone, rest) = self.zone(rest);
-        let (year_behind, rest) = year_behind(rest).map_or((None, rest), |(year, rest)| (Some(year), rest));
+        let (year_after, rest) = year_after(rest).map_or((None, rest), |(year, rest)| (Some(year), rest));
         let civil = Civil { month, day, ..clock };
-        let time = match year_before.or(year_within).or(year_behind) {
+        let time = match year_before.or(year_within).or(year_after) {
             Some(year) => Civil { year, ..civil }.at(zone.as_ref(), self.zone),
             None => civil.near(self.now, zone.as_ref(), self.zone),
         };
@@ -102,7 +102,7 @@ impl Clock<'_> {
                 let (name, rest) = word.split_at(word.bytes().take_while(u8::is_ascii_uppercase).count());
                 let universal =
                     matches!(name, "Z" | "UTC" | "GMT") && (rest.is_empty() || rest.starts_with([' ', ':']));
-                let named = universal || rest.starts_with(": ") || year_behind(rest).is_some();
+                let named = universal || rest.starts_with(": ") || year_after(rest).is_some();
                 (named.then(|| self.by_letters(name)).flatten(), rest)
             }
             _ => (None, text),
@@ -147,7 +147,7 @@ fn year(text: &str) -> Option<(i64, &str)> {
 }
 
 /// Parses a year after the time of day, as `date` prints it.
-fn year_behind(rest: &str) -> Option<(i64, &str)> {
+fn year_after(rest: &str) -> Option<(i64, &str)> {
     let found = rest.strip_prefix(' ').and_then(year);
     found.filter(|(_, rest)| rest.is_empty() || rest.starts_with([' ', ':']))
 }
@@ -159,7 +159,7 @@ fn time_of_day(text: &str) -> Option<(Civil, &str)> {
     if (bytes[2], bytes[5]) != (b':', b':') {
         return None;
     }
-    let (nanos, behind) = decimals(&bytes[8..]).unwrap_or((0, &bytes[8..]));
+    let (nanos, after) = decimals(&bytes[8..]).unwrap_or((0, &bytes[8..]));
     let clock = Civil { hour, minute, second, nanos, ..Civil::default() };
-    Some((clock, &text[text.len() - behind.len()..]))
+    Some((clock, &text[text.len() - after.len()..]))
 }

@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn elements_up_to_what_is_none() {
+    fn elements_are_read_up_to_the_first_invalid_one() {
         let (params, rest) = read(r#"[a@1 x="1" y="q\"]\]"][b][c x="open] text"#);
         let param = |id, name, value| Param { id, name, value };
         assert_eq!(params, [param("a@1", "x", "1"), param("a@1", "y", r#"q\"]\]"#), param("b", "", "")]);
@@ -126,7 +126,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_escaped_is_read_back(value in "[a-z\"\\\\\\] é]{0,20}") {
+        fn escaped_values_round_trip(value in "[a-z\"\\\\\\] é]{0,20}") {
             let escaped: String = value
                 .chars()
                 .flat_map(|c| if "\"\\]".contains(c) { vec!['\\', c] } else { vec![c] })

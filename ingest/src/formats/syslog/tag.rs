@@ -35,7 +35,8 @@ pub(super) fn after_time(text: &str) -> (Origin<'_>, &str) {
         return (Origin { host: Some(first), ..Origin::default() }, message);
     }
     let (origin, message) = if is_message(rest) { (Origin::default(), rest) } else { program(rest) };
-    (Origin { host: Some(first.strip_suffix(':').filter(|_| !address).unwrap_or(first)), ..origin }, message)
+    let host = if address { first } else { first.strip_suffix(':').unwrap_or(first) };
+    (Origin { host: Some(host), ..origin }, message)
 }
 
 /// Splits a leading program tag from the message.

@@ -23,15 +23,15 @@ pub(super) fn cells(row: &str, separator: u8) -> Vec<Cell<'_>> {
     let mut rest = Some(row);
     while let Some(text) = rest {
         // Some writers put a space after the separator.
-        let (cell, behind) = match text.trim_start_matches(' ').strip_prefix('"') {
+        let (cell, after) = match text.trim_start_matches(' ').strip_prefix('"') {
             Some(inner) => quoted(inner, separator),
             None => {
-                let (plain, behind) = until(text, separator);
-                (Cell { text: plain.trim_matches([' ', '\r']).into(), quoted: false }, behind)
+                let (plain, after) = until(text, separator);
+                (Cell { text: plain.trim_matches([' ', '\r']).into(), quoted: false }, after)
             }
         };
         cells.push(cell);
-        rest = behind;
+        rest = after;
     }
     cells
 }
@@ -52,16 +52,16 @@ fn quoted(text: &str, separator: u8) -> (Cell<'_>, Option<&str>) {
         plain += &rest[..end];
         rest = rest.get(end + 1..).unwrap_or_default();
         match rest.strip_prefix('"') {
-            Some(behind) => {
+            Some(after) => {
                 plain += "\"";
-                rest = behind;
+                rest = after;
             }
             None => break,
         }
     }
-    let (tail, behind) = until(rest, separator);
+    let (tail, after) = until(rest, separator);
     plain += tail.trim_end();
-    (Cell { text: plain, quoted: true }, behind)
+    (Cell { text: plain, quoted: true }, after)
 }
 
 /// Parses an unquoted cell as a boolean, or as a number that formats back to the same text.

@@ -197,9 +197,9 @@ fn put(layout: &mut Layout, row: &Row, sink: &mut Sink<'_>) {
     sink.event_or_text(row.last, |draft, refusal| match refusal {
         None => {
             put_cells(layout, &cells, draft)?;
-            match row.problem.filter(|_| !draft.skipped && !draft.has(PARSE_ERROR)) {
-                Some(problem) => draft.text(PARSE_ERROR, problem),
-                None => Ok(()),
+            match row.problem {
+                Some(problem) if !draft.skipped && !draft.has(PARSE_ERROR) => draft.text(PARSE_ERROR, problem),
+                _ => Ok(()),
             }
         }
         Some(refusal) => {

@@ -108,9 +108,9 @@ impl<'a> Message<'a> {
         if options.signal != 0 {
             return Err(ForwardError::Form("it has metrics or traces; only logs are taken"));
         }
-        let entries = match packing(entries).filter(|_| !bare) {
-            Some(packing) => Cow::Owned(unpack(packing, entries).map_err(ForwardError::Packed)?),
-            None => Cow::Borrowed(entries),
+        let entries = match packing(entries) {
+            Some(packing) if !bare => Cow::Owned(unpack(packing, entries).map_err(ForwardError::Packed)?),
+            _ => Cow::Borrowed(entries),
         };
         let tag = String::from_utf8_lossy(tag).into_owned();
         Ok(Some(Message { tag, entries, at: 0, number: 0, bare, cut_off: false, chunk: options.chunk }))
@@ -142,7 +142,8 @@ impl<'a> Message<'a> {
         let rest = &self.entries[self.at..];
         let whole = match self.bare {
             true => Some(Reader(rest)),
-            false => Reader(rest).value().filter(|_| !self.cut_off),
+            false if self.cut_off => None,
+            false => Reader(rest).value(),
         };
         self.cut_off = whole.is_none();
         let entry = whole.unwrap_or_else(|| Reader(unread::first(rest)));
@@ -178,7 +179,9 @@ fn body<'a>(reader: &mut Reader<'a>, parts: usize) -> Result<(&'a [u8], bool, us
     if several {
         return Ok((inner.0, false, parts - 2));
     }
-    reader.value().filter(|_| parts > 2).ok_or(ForwardError::Form("it has a time and no record"))?;
+    if reader.value().is_none() || parts <= 2 {
+        return Err(ForwardError::Form("it has a time and no record"));
+    }
     Ok((&begin[..begin.len() - reader.0.len()], true, parts - 3))
 }
 

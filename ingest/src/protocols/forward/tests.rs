@@ -106,7 +106,7 @@ fn an_answer_repeats_the_name_of_the_chunk() {
 }
 
 #[test]
-fn what_is_wrong_is_kept_as_text() {
+fn malformed_entries_are_kept_as_text() {
     let good = [&[0x92][..], &[5], &record("good")].concat();
     let list = [&[0x92][..], &text("t"), &[0x93], &good, &[0x91, 1], &good].concat();
     let (events, _) = read(&list).expect("a message");

@@ -163,7 +163,9 @@ impl<'w> Push<'w> {
             for (name, value) in metadata.iter().chain(labels).filter(|(_, value)| !value.is_empty()) {
                 draft.outer(field_of(name), Value::Str(value))?;
             }
-            if let Some(service) = stream.service().filter(|_| !draft.has(SERVICE_NAME)) {
+            if let Some(service) = stream.service()
+                && !draft.has(SERVICE_NAME)
+            {
                 draft.text(SERVICE_NAME, service)?;
             }
             match (Sent { source: draft.has(SOURCE), parsed: draft.parser.is_some() }) {

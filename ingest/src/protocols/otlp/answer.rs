@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_rejected_is_counted() {
+    fn rejected_records_are_counted() {
         assert_eq!(export_answer(Encoding::Protobuf, 2, "no"), b"\x0a\x06\x08\x02\x12\x02no");
         let json = br#"{"partialSuccess":{"rejectedLogRecords":"2","errorMessage":"no"}}"#;
         assert_eq!(export_answer(Encoding::Json, 2, "no"), json);

@@ -235,7 +235,7 @@ fn unknown_members_are_skipped() {
 }
 
 #[test]
-fn what_is_no_request_is_refused_and_nothing_is_an_empty_one() {
+fn invalid_request_is_refused_and_empty_body_is_accepted() {
     for body in ["", "{}", " ", r#"{"resourceLogs":null}"#, r#"{"resourceLogs":[]}"#, r#"{"resourceLogs":[{}]}"#] {
         assert_eq!(decode(Encoding::Json, body.as_bytes()), Ok(String::new()), "{body}");
     }
@@ -260,7 +260,7 @@ fn what_is_no_request_is_refused_and_nothing_is_an_empty_one() {
 }
 
 #[test]
-fn what_nests_too_deep_is_rejected() {
+fn deep_nesting_is_rejected() {
     let mut value = json!({ "stringValue": "x" });
     for _ in 0..40 {
         value = json!({ "arrayValue": { "values": [value] } });

@@ -94,7 +94,7 @@ fn faults_of_settings() {
 
 proptest! {
     #[test]
-    fn what_passed_and_what_repeated_is_all(events in proptest::collection::vec((0..4, -3_i64..40, any::<bool>()), 1..80), window in 1..60) {
+    fn passed_and_repeated_events_add_up(events in proptest::collection::vec((0..4, -3_i64..40, any::<bool>()), 1..80), window in 1..60) {
         let dedupe = stage("dedupe", &format!("{{by: n, window: {window}s}}"));
         let (mut now, mut passed, mut output) = (0, 0, 0);
         for (n, step, ask) in &events {

@@ -34,7 +34,10 @@ fn make(node: &Node, making: &mut StageContext<'_>) -> Option<Box<dyn Stage>> {
         read::makes(at, name, &mut options);
     }
     options.finish();
-    let ((_, field), (at, path)) = field.zip(file).filter(|_| making.faults.len() == faults)?;
+    let ((_, field), (at, path)) = field.zip(file)?;
+    if making.faults.len() != faults {
+        return None;
+    }
     let bytes = read::file(at, path, KIND.name, making)?;
     let mut options = Options::of(node, KIND.name, &mut making.faults);
     let reader = Reader::from_source(Bytes(bytes))

@@ -32,7 +32,7 @@ fn cities() -> Vec<u8> {
 }
 
 #[test]
-fn what_the_database_knows_is_added() {
+fn fields_from_the_database_are_added() {
     let stage = made("geoip", "{field: source.ip, file: c.mmdb}", &[("c.mmdb", &cities())]).expect("fine");
     let addresses =
         ["81.2.3.4", "90.1.0.1", "91.1.2.3", "::ffff:81.2.3.4", "10.1.1.1", "99.1.1.1", "2001:db8::1", "host"];

@@ -23,7 +23,7 @@ fn dropped(summaries: &[Summary]) -> i64 {
 }
 
 #[test]
-fn what_is_above_the_rate_is_reported_every_ten_seconds() {
+fn excess_events_are_reported_every_ten_seconds() {
     let limit = stage("limit", "{rate: 2/s, burst: 3, by: host.name}");
     let mut output = String::new();
     for at in [0, 0, 0, 0, 400, 500, 1_000] {
@@ -54,7 +54,7 @@ fn what_is_above_the_rate_is_reported_every_ten_seconds() {
 }
 
 #[test]
-fn keys_for_which_there_is_no_room_share_what_is_left() {
+fn keys_beyond_the_limit_share_one_bucket() {
     let limit = stage("limit", "{rate: 1/h, by: n}");
     let pass = |n: usize, at| i64::from(applied_at(&*limit, &format!(r#"{{"n":{n}}}"#), millis(at)) != "dropped\n");
     let events = STAGE_GROUPS_MAX + SUMMARIES_MAX + 50;

@@ -28,7 +28,10 @@ fn make(node: &Node, making: &mut StageContext<'_>) -> Option<Box<dyn Stage>> {
     let delimiter = options.read("delimiter", delimiter);
     let add = additions(&mut options);
     options.finish();
-    let ((at, path), (key_at, key)) = file.zip(key).filter(|_| making.faults.len() == faults)?;
+    let ((at, path), (key_at, key)) = file.zip(key)?;
+    if making.faults.len() != faults {
+        return None;
+    }
     let bytes = read::text_file(at, path, KIND.name, making)?;
     let mut options = Options::of(node, KIND.name, &mut making.faults);
     let columns: Vec<(Place, &str)> = add.iter().map(|(_, at, column)| (*at, *column)).collect();

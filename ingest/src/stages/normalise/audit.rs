@@ -136,12 +136,12 @@ fn pairs_of(mut rest: &str) -> impl Iterator<Item = (&str, &str, bool)> {
     const SEPARATORS: [char; 3] = [' ', '\x1d', '\''];
     std::iter::from_fn(move || {
         loop {
-            let (front, behind) = rest.split_once('=')?;
+            let (front, after) = rest.split_once('=')?;
             let key = front.rsplit(SEPARATORS).next().unwrap_or(front);
-            let quoted = behind.strip_prefix('"').and_then(|inner| inner.split_once('"'));
-            let (value, left) = quoted.or_else(|| behind.split_once(SEPARATORS)).unwrap_or((behind, ""));
+            let quoted = after.strip_prefix('"').and_then(|inner| inner.split_once('"'));
+            let (value, left) = quoted.or_else(|| after.split_once(SEPARATORS)).unwrap_or((after, ""));
             rest = left;
-            if !key.is_empty() && !behind.starts_with('\'') {
+            if !key.is_empty() && !after.starts_with('\'') {
                 return Some((key, value, quoted.is_some()));
             }
         }
@@ -150,7 +150,10 @@ fn pairs_of(mut rest: &str) -> impl Iterator<Item = (&str, &str, bool)> {
 
 fn name_call(found: &mut RecordBuilder) {
     let text = |name| found.get(name).and_then(|value| value.as_str());
-    let Some(call) = text("syscall").filter(|_| text("SYSCALL").is_none()) else { return };
+    let Some(call) = text("syscall") else { return };
+    if text("SYSCALL").is_some() {
+        return;
+    }
     let name = match text("arch") {
         _ if call.starts_with(char::is_lowercase) => Some(call),
         Some("c000003e") => CALLS.iter().find(|(_, number, _)| *number == call).map(|(name, ..)| *name),
@@ -175,8 +178,8 @@ pub(super) fn from_beat(event: &mut Event<'_>) {
     let record_type = record_type.or_else(|| found.contains("syscall").then_some("syscall"));
     let mut types: Vec<String> = record_type.map(str::to_uppercase).into_iter().collect();
     let is_execution = matches!(found.get("syscall"), Some(Value::Str("execve" | "execveat")));
-    if let Some(Value::List(arguments)) =
-        sent.get("process.args").filter(|_| is_execution || record_type == Some("EXECVE"))
+    if (is_execution || record_type == Some("EXECVE"))
+        && let Some(Value::List(arguments)) = sent.get("process.args")
     {
         types.push("EXECVE".to_owned());
         // The system call's register values use the same names.

@@ -45,13 +45,13 @@ pub(super) struct FieldMarkers {
 
 impl FieldMarkers {
     pub(super) fn of(fields: &RecordBuilder) -> FieldMarkers {
-        let mut sight = FieldMarkers::default();
+        let mut markers = FieldMarkers::default();
         for (place, name) in fields.names().enumerate() {
             if let Some(mark) = mark_of(name) {
-                sight.see(place, mark, fields);
+                markers.see(place, mark, fields);
             }
         }
-        sight
+        markers
     }
 
     /// Returns whether this is a Windows event. Requires two markers, because each name alone is too common.
@@ -81,8 +81,8 @@ impl FieldMarkers {
 
     fn see(&mut self, place: usize, mark: Mark, fields: &RecordBuilder) {
         match mark {
-            Mark::Level => self.worded(place, fields, |sight| &mut sight.level),
-            Mark::Severity => self.worded(place, fields, |sight| &mut sight.severity),
+            Mark::Level => self.worded(place, fields, |markers| &mut markers.level),
+            Mark::Severity => self.worded(place, fields, |markers| &mut markers.severity),
             Mark::LevelWord => self.level_word = true,
             Mark::Priority => self.priority = Some(place),
             Mark::SeverityNumber => self.severity_number = Some(place),

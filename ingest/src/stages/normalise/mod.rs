@@ -70,15 +70,15 @@ impl Normalise {
 
     /// Unpacks an embedded record, using only the fields that will be stored.
     #[cold]
-    fn unpack_kept(&self, sight: &FieldMarkers, event: &mut Event<'_>) {
+    fn unpack_kept(&self, markers: &FieldMarkers, event: &mut Event<'_>) {
         if event.fields.names().all(|name| std::str::from_utf8(name).is_ok_and(|name| self.is_kept(name))) {
-            return unpack(sight, event);
+            return unpack(markers, event);
         }
         let mut kept = RecordBuilder::new();
         event.fields.iter().filter(|(name, _)| self.is_kept(name)).for_each(|(name, value)| kept.push(name, value));
-        let (sent, sight) = (kept.len(), FieldMarkers::of(&kept));
+        let (sent, markers) = (kept.len(), FieldMarkers::of(&kept));
         let mut copy = Event { fields: &mut kept, time: event.time, time_assumed: event.time_assumed, now: event.now };
-        unpack(&sight, &mut copy);
+        unpack(&markers, &mut copy);
         (event.time, event.time_assumed) = (copy.time, copy.time_assumed);
         for (name, value) in kept.iter().skip(sent) {
             event.add(name, value);
@@ -87,30 +87,30 @@ impl Normalise {
 }
 
 /// Adds the fields of a Windows event or an audit record.
-fn unpack(sight: &FieldMarkers, event: &mut Event<'_>) {
-    match sight.inner(event.fields) {
+fn unpack(markers: &FieldMarkers, event: &mut Event<'_>) {
+    match markers.inner(event.fields) {
         Some(Inner::WindowsXml(n)) => windows::from_xml(event, n),
-        Some(Inner::WindowsLine(n)) if !sight.is_windows() => windows::from_line(event, n),
+        Some(Inner::WindowsLine(n)) if !markers.is_windows() => windows::from_line(event, n),
         Some(Inner::Audit(n)) => audit::from_text(event, n),
-        _ if sight.windows_agent => windows::from_agent(event),
-        _ if sight.audit_beat => audit::from_beat(event),
+        _ if markers.windows_agent => windows::from_agent(event),
+        _ if markers.audit_beat => audit::from_beat(event),
         _ => {}
     }
 }
 
 impl Stage for Normalise {
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
-        let sight = FieldMarkers::of(event.fields);
-        if let Some((name, severity)) = severity(&sight, event.fields) {
+        let markers = FieldMarkers::of(event.fields);
+        if let Some((name, severity)) = severity(&markers, event.fields) {
             event.add(name, Value::Str(severity.name()));
         }
-        if sight.windows_agent || sight.audit_beat || sight.inner(event.fields).is_some() {
-            self.unpack_kept(&sight, event);
+        if markers.windows_agent || markers.audit_beat || markers.inner(event.fields).is_some() {
+            self.unpack_kept(&markers, event);
         }
-        if sight.is_windows() {
+        if markers.is_windows() {
             windows::flat(event);
         }
-        if sight.product_time && event.time_assumed {
+        if markers.product_time && event.time_assumed {
             take_time(event, product_time(event.fields));
         }
         let ahead = event.time.0.saturating_sub(event.now.0);
@@ -123,22 +123,23 @@ impl Stage for Normalise {
 
 /// Returns the field to add and the event's severity, or `None` if the event already has a textual level or gives no
 /// indication.
-fn severity(sight: &FieldMarkers, fields: &RecordBuilder) -> Option<(&'static str, Severity)> {
+fn severity(markers: &FieldMarkers, fields: &RecordBuilder) -> Option<(&'static str, Severity)> {
     let number = |place: Option<usize>| whole(fields.nth(place?)?);
-    if sight.level_word {
+    if markers.level_word {
         return None;
     }
-    if let Some(place) = sight.level {
+    if let Some(place) = markers.level {
         let counted = fields.nth(place).filter(|value| matches!(value, Value::Int(_))).and_then(whole);
         return counted.and_then(Severity::of_bunyan).map(|severity| ("log.level", severity));
     }
-    if let Some(place) = sight.severity {
-        let code = number(Some(place)).filter(|_| sight.syslog || sight.priority.is_some());
+    if let Some(place) = markers.severity {
+        let code = if markers.syslog || markers.priority.is_some() { number(Some(place)) } else { None };
         return code.and_then(Severity::of_syslog).map(|severity| ("level", severity));
     }
-    let syslog = || number(sight.priority).and_then(Severity::of_syslog);
-    let otel = || number(sight.severity_number).and_then(Severity::of_otel);
-    let windows = || number(sight.windows_level.filter(|_| sight.is_windows())).and_then(Severity::of_windows);
+    let syslog = || number(markers.priority).and_then(Severity::of_syslog);
+    let otel = || number(markers.severity_number).and_then(Severity::of_otel);
+    let windows =
+        || if markers.is_windows() { number(markers.windows_level).and_then(Severity::of_windows) } else { None };
     syslog().or_else(otel).or_else(windows).map(|severity| ("level", severity))
 }
 

@@ -188,7 +188,7 @@ const NAMES: &str = "level|severity|PRIORITY|log\\.level|severityNumber|Level|Ev
 
 proptest! {
     #[test]
-    fn what_the_sender_sent_stays_as_it_is(sent in proptest::collection::btree_map(NAMES, "[0-9]{1,2}|error|[a-z]{0,3}", 0..9), numbers: bool, ahead in -1_000_000_i64..1_000_000) {
+    fn fields_of_the_sender_are_unchanged(sent in proptest::collection::btree_map(NAMES, "[0-9]{1,2}|error|[a-z]{0,3}", 0..9), numbers: bool, ahead in -1_000_000_i64..1_000_000) {
         let mut fields = RecordBuilder::new();
         for (name, value) in &sent {
             match value.parse() {

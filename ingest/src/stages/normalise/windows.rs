@@ -107,7 +107,9 @@ const ALIASES_MAX: usize = 64;
 
 /// Normalises an event whose header and data are already separate fields.
 pub(super) fn flat(event: &mut Event<'_>) {
-    if let Some(computer) = event.text("Computer").filter(|_| !event.fields.contains("host.name")) {
+    if let Some(computer) = event.text("Computer")
+        && !event.fields.contains("host.name")
+    {
         let computer = computer.to_owned();
         event.add("host.name", Value::Str(&computer));
     }
@@ -171,7 +173,7 @@ pub(super) fn from_line(event: &mut Event<'_>, n: usize) {
 #[cold]
 pub(super) fn from_agent(event: &mut Event<'_>) {
     let Some(sent) = AgentFields::of(event.fields) else { return };
-    let time = sent.first(TIME).filter(|_| event.time_assumed);
+    let time = if event.time_assumed { sent.first(TIME) } else { None };
     let (found, time) = (sent.fields(), time.and_then(|time| time::read(time, false, &jiff::tz::TimeZone::UTC)));
     take_time(event, time);
     add_all(event, &found);

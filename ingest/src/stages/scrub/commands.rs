@@ -63,7 +63,9 @@ impl Command {
     }
 
     fn password(&mut self, word: &[u8]) -> Option<Range<usize>> {
-        if let Some(takes) = self.pending.take().filter(|_| !word.starts_with(b"-")) {
+        if let Some(takes) = self.pending.take()
+            && !word.starts_with(b"-")
+        {
             return value(takes, word, 0);
         }
         let operand =

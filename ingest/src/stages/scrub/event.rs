@@ -105,7 +105,9 @@ impl Scrubber {
             // Access scopes and retention select by source, so the content of an event must not change it.
             let exempt =
                 name == SOURCE.as_bytes() || self.names.keeps(name) || self.names.classify(name) == NameClass::KeyId;
-            if let Some(value) = fields.nth(n).filter(|_| !exempt) {
+            if let Some(value) = fields.nth(n)
+                && !exempt
+            {
                 if let Some(edit) = Edit::with_repeats(edits.remove(&n), &value, &repeats, 0) {
                     edits.insert(n, edit);
                 }

@@ -107,7 +107,10 @@ pub(crate) fn is_evident(name_class: NameClass, value: &[u8]) -> bool {
 /// such a value is a hash.
 pub(crate) fn is_environment_key(name_class: NameClass, name: &[u8], value: &[u8]) -> bool {
     const IDENTIFIERS: &[&str] = &["build", "dedup", "dedupe", "gpg", "lock", "message", "shard", "unique"];
-    let Some(stem) = name.strip_suffix(b"_KEY").filter(|_| name_class == NameClass::Key) else { return false };
+    let Some(stem) = name.strip_suffix(b"_KEY") else { return false };
+    if name_class != NameClass::Key {
+        return false;
+    }
     !stem.iter().rev().take_while(|byte| **byte != b'.').any(u8::is_ascii_lowercase)
         && !is_one_of(last_word(stem), IDENTIFIERS)
         && value.len() >= 32

@@ -14,7 +14,8 @@ pub(crate) fn find(text: &[u8], start: usize, dead: &mut usize) -> Option<Cut> {
     let header = part(text, start);
     let payload = after_dot(text, header);
     let found = header - start >= HEADER_MIN && payload.is_some_and(|(from, to)| is_payload(&text[from..to]));
-    let Some((_, end)) = payload.filter(|_| found) else {
+    let payload = if found { payload } else { None };
+    let Some((_, end)) = payload else {
         *dead = header;
         return None;
     };

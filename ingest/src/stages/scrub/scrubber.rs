@@ -48,7 +48,7 @@ impl Scrubber {
         }
         let names = Names::new(&fields, &keep);
         let triggers = triggers::automaton(&switches, &shapes);
-        let added = custom::added(&names).filter(|_| switches.wants(&Kind::Named));
+        let added = if switches.wants(&Kind::Named) { custom::added(&names) } else { None };
         let personal = switches.wants(&Kind::Phone) || !national_ids.is_empty();
         Scrubber { switches, names, shapes, triggers, added, customs: patterns, national_ids, personal }
     }

@@ -101,7 +101,10 @@ fn national_ids(strict: bool, options: &mut Options<'_, '_>) -> NationalIds {
         _ => None,
     };
     let mut ids = if all == Some(true) { NationalIds::all() } else { NationalIds::default() };
-    for (at, country) in countries.into_iter().filter(|_| all.is_none()) {
+    if all.is_some() {
+        return ids;
+    }
+    for (at, country) in countries {
         if let Err(why) = ids.add(country) {
             options.fault(at, format_args!("`national_ids`: {why}"));
         }

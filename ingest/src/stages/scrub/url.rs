@@ -34,7 +34,10 @@ fn in_url(word: &[u8], from: usize) -> Option<Range<usize>> {
     let user_end = memrchr(b'@', &word[from..end]).map(|at| from + at);
     let user = &word[from..user_end.unwrap_or(end)];
     let is_key = |user: &[u8]| like_a_key(user) || (user.len() >= 32 && is_opaque(user));
-    let Some(colon) = memchr(b':', user) else { return user_end.filter(|_| is_key(user)).map(|end| from..end) };
+    let Some(colon) = memchr(b':', user) else {
+        let end = user_end?;
+        return is_key(user).then_some(from..end);
+    };
     let start = from + colon + 1;
     // People paste passwords without encoding them, so the authority may end inside one.
     let last = &word[user_end.map_or(start, |at| at + 1)..end];

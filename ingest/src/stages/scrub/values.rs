@@ -129,9 +129,9 @@ pub(crate) fn quoted_line_end(text: &[u8], from: usize) -> usize {
     let mut at = from;
     while at < text.len() && !matches!(text[at], b'\n' | b'\r') {
         let quote = Quote::at(text, at);
-        let behind = at + quote.len();
+        let after = at + quote.len();
         let mark = quote.is_some() && quote != Quote::plain(b'\'');
-        if mark && goes_no_further(text, behind) && !is_next_part(text, behind) {
+        if mark && goes_no_further(text, after) && !is_next_part(text, after) {
             return at;
         }
         at += 1;

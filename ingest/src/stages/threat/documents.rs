@@ -62,18 +62,18 @@ fn stix(indicator: &Value, pattern: &str, found: &mut Vec<String>) {
     if revoked || foreign {
         return;
     }
-    let (mut values, mut outside, mut behind_key) = (Vec::new(), String::new(), false);
+    let (mut values, mut outside, mut after_key) = (Vec::new(), String::new(), false);
     let mut rest = pattern;
     while let Some((before, after)) = rest.split_once('\'') {
-        let Some((value, behind)) = quoted(after) else { return };
-        if is_equal(before, behind_key) {
+        let Some((value, after_value)) = quoted(after) else { return };
+        if is_equal(before, after_key) {
             values.push(value);
         }
         // In `file:hashes.'SHA-256'` the quoted text is part of the property name.
-        behind_key = before.ends_with(":hashes.");
+        after_key = before.ends_with(":hashes.");
         outside.push_str(before);
         outside.push(' ');
-        rest = behind;
+        rest = after_value;
     }
     outside.push_str(rest);
     let together = outside.split_whitespace().any(|word| ["AND", "FOLLOWEDBY", "NOT"].contains(&word));
@@ -83,10 +83,10 @@ fn stix(indicator: &Value, pattern: &str, found: &mut Vec<String>) {
 }
 
 /// Returns whether the text before a quoted string is an equality comparison with a value or hash.
-fn is_equal(before: &str, behind_key: bool) -> bool {
+fn is_equal(before: &str, after_key: bool) -> bool {
     let path = before.trim_end().strip_suffix('=').filter(|path| !path.ends_with(['!', '<', '>'])).map(str::trim);
     path.is_some_and(|path| match path {
-        "" => behind_key,
+        "" => after_key,
         path => path.ends_with(":value") || path.contains(":hashes."),
     })
 }

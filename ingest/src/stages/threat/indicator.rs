@@ -55,12 +55,13 @@ impl Indicator {
         let is = |wanted| kind.is_none_or(|kind| kind == wanted);
         // `192.0.2.7:443`
         let host = text.rsplit_once(':').filter(|(host, port)| !host.contains(':') && port.parse::<u16>().is_ok());
-        let network =
-            || Network::read(&text).or_else(|| Network::read(host?.0)).filter(|_| is(Kind::Ip)).map(Indicator::Network);
-        let hash = || hash(&text).filter(|_| is(Kind::Hash)).map(Indicator::Hash);
-        let url = || url(&text).filter(|_| is(Kind::Url)).map(Indicator::Url);
-        let domain = || domain(text.strip_prefix("*.").unwrap_or(&text)).filter(|_| is(Kind::Domain));
-        network().or_else(hash).or_else(url).or_else(|| domain().map(Indicator::Domain))
+        let as_kind = |kind| match kind {
+            Kind::Ip => Network::read(&text).or_else(|| Network::read(host?.0)).map(Indicator::Network),
+            Kind::Hash => hash(&text).map(Indicator::Hash),
+            Kind::Url => url(&text).map(Indicator::Url),
+            Kind::Domain => domain(text.strip_prefix("*.").unwrap_or(&text)).map(Indicator::Domain),
+        };
+        [Kind::Ip, Kind::Hash, Kind::Url, Kind::Domain].into_iter().filter(|kind| is(*kind)).find_map(as_kind)
     }
 }
 

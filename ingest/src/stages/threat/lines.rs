@@ -46,18 +46,18 @@ fn column<'t>(lines: impl Iterator<Item = &'t str>, is: impl Fn(&str) -> bool) -
 fn cells(line: &str) -> impl Iterator<Item = &str> {
     // The first delimiter outside quotes.
     let separator = line.find(['"', ',', ';', '\t']).and_then(|at| {
-        let behind = if line[at..].starts_with('"') { line[at + 1..].split_once('"')?.1 } else { &line[at..] };
-        behind.chars().find(|mark| matches!(mark, ',' | ';' | '\t'))
+        let after = if line[at..].starts_with('"') { line[at + 1..].split_once('"')?.1 } else { &line[at..] };
+        after.chars().find(|mark| matches!(mark, ',' | ';' | '\t'))
     });
     let separator = separator.unwrap_or(',');
     let mut rest = Some(line);
     std::iter::from_fn(move || {
         let text = rest?.trim_start_matches(' ');
-        let (cell, behind) = match text.strip_prefix('"') {
+        let (cell, after) = match text.strip_prefix('"') {
             Some(inner) => inner.split_once('"').unwrap_or((inner, "")),
             None => text.split_at(text.find(separator).unwrap_or(text.len())),
         };
-        rest = behind.split_once(separator).map(|(_, rest)| rest);
+        rest = after.split_once(separator).map(|(_, rest)| rest);
         Some(cell.trim())
     })
 }

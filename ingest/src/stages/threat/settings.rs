@@ -121,6 +121,9 @@ fn indicators(text: &str, kind: Option<Kind>) -> Vec<Indicator> {
     if let Some(indicator) = Indicator::read(text, kind) {
         return vec![indicator];
     }
-    let networks = range(text).filter(|_| kind.is_none_or(|kind| kind == Kind::Ip)).unwrap_or_default();
+    if kind.is_some_and(|kind| kind != Kind::Ip) {
+        return Vec::new();
+    }
+    let networks = range(text).unwrap_or_default();
     networks.into_iter().map(Indicator::Network).collect()
 }

@@ -24,7 +24,7 @@ fn threat(options: &str) -> Result<Box<dyn Stage>, String> {
 }
 
 #[test]
-fn what_is_on_a_list_is_reported() {
+fn listed_indicators_are_reported() {
     let options = "{lists: [feeds/mixed.txt, {name: partner, file: stix.json, type: domain}], allow: good.csv, \
                    fields: [ip, host, url, hash, Hashes]}";
     let stage = threat(options).expect("fine");

@@ -132,7 +132,7 @@ fn lines_of_apache_and_nginx() {
 }
 
 #[test]
-fn what_is_no_access_log_is_kept_as_text() {
+fn invalid_access_log_is_kept_as_text() {
     let body = "hello\n1.2.3.4 - - [soon] \"GET /\" 200 1\n1.2.3.4 - - [21/Nov/2026:10:00:00 +0000] GET\n[21/Nov/2026:10:00:00 +0000] \"GET /\" 200 1\n1.2.3.4 - - [21/Nov/2026:10:00:00 +0000] \"GET /\" fine";
     expect![[r#"
         1970-01-01T00:00:01Z (arrived)
@@ -143,13 +143,13 @@ fn what_is_no_access_log_is_kept_as_text() {
           parse_error: Str("access: no time such as [10/Oct/2000:13:55:36 -0700]")
         1970-01-01T00:00:01Z (arrived)
           message: Str("1.2.3.4 - - [21/Nov/2026:10:00:00 +0000] GET")
-          parse_error: Str("access: no request in quotes behind the time")
+          parse_error: Str("access: no request in quotes after the time")
         1970-01-01T00:00:01Z (arrived)
           message: Str("[21/Nov/2026:10:00:00 +0000] \"GET /\" 200 1")
           parse_error: Str("access: no client in front of the time")
         1970-01-01T00:00:01Z (arrived)
           message: Str("1.2.3.4 - - [21/Nov/2026:10:00:00 +0000] \"GET /\" fine")
-          parse_error: Str("access: no request in quotes behind the time")
+          parse_error: Str("access: no request in quotes after the time")
     "#]]
     .assert_eq(&list(&bare(Format::Access), body));
 }

@@ -110,7 +110,7 @@ fn fields_have_ecs_names_where_there_are_some() {
 }
 
 #[test]
-fn what_is_no_cef_is_kept_as_text() {
+fn invalid_cef_is_kept_as_text() {
     let body = "CEF:0|too|short\nno header\nCEF:x|a|b|c|d|e|f|g=1";
     expect![[r#"
         1970-01-01T00:00:01Z (arrived)

@@ -84,7 +84,7 @@ fn lines_of_both_servers() {
 }
 
 #[test]
-fn what_is_no_error_log_is_kept_as_text() {
+fn invalid_error_log_is_kept_as_text() {
     expect![[r#"
         1970-01-01T00:00:01Z (arrived)
           message: Str("[x] y")

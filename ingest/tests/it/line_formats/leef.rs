@@ -97,7 +97,7 @@ fn fields_have_ecs_names_where_there_are_some() {
 }
 
 #[test]
-fn what_is_no_leef_is_kept_as_text() {
+fn invalid_leef_is_kept_as_text() {
     expect![[r#"
         1970-01-01T00:00:01Z (arrived)
           message: Str("LEEF:1.0|too|short")

@@ -123,7 +123,7 @@ fn layouts_of_many_loggers() {
 }
 
 #[test]
-fn what_stands_in_front_of_a_message_is_no_part_of_it() {
+fn prefixes_are_not_part_of_the_message() {
     let logs = [
         "[1] 2026/08/01 12:00:00.624334 [INF] Server is ready\n",
         "[28325:00010-3735542592] 22-06-2026 09:56:12   smtp: failure\n[28325:00010-3735542592] 01-07-2026 09:56:12   smtp: failure\n",

@@ -105,7 +105,7 @@ proptest! {
     }
 
     #[test]
-    fn what_does_not_read_is_kept_whole(line in mutated()) {
+    fn unparsable_lines_are_kept_whole(line in mutated()) {
         for format in FORMATS {
             let outcome = decode(&bare(format), &[line.as_bytes()]);
             for record in outcome.records() {
@@ -122,7 +122,7 @@ proptest! {
 }
 
 #[test]
-fn bytes_that_are_no_text_cost_only_themselves() {
+fn invalid_utf8_affects_only_its_own_bytes() {
     let shown = show(&bare(Format::Logfmt), b"a=\xff b=2");
     assert!(shown.contains("\"b\": Str(\"2\")") && shown.contains("invalid utf-8"), "{shown}");
 }

@@ -59,7 +59,7 @@ fn columns_change_on_the_way() {
 }
 
 #[test]
-fn directives_are_no_events_and_no_rejects() {
+fn directives_are_neither_events_nor_rejects() {
     let outcome = decode(&bare(Format::W3c), &[b"#Version: 1.0\n#Fields: a b\n#Remark: hello\n"]);
     assert_eq!((outcome.accepted, outcome.rejects.count()), (0, 0));
 }

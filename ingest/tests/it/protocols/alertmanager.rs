@@ -25,7 +25,7 @@ fn every_alert_is_an_event_of_now() {
 }
 
 #[test]
-fn a_body_that_is_no_list_is_refused() {
+fn body_must_be_a_list() {
     for (body, sound) in [("[]", true), ("", false), ("{}", false), ("[", false)] {
         let (_, answer) =
             decoded(decoder_config(Format::Detect), |writer, out| alertmanager(body.as_bytes(), writer, NOW, out));

@@ -33,20 +33,20 @@ fn actions_and_documents() {
         delete Some("of-path") x Unsupported
         update Some("of-path") y Unsupported
         create Some("of-path") 10976b86cf79a49ec706 Refused(NotJson { what: "expected ident", line: 1, column: 2 })
-        index Some("of-path") d191ea1f3abdbac8d73c Refused(Item("the action has no document behind it"))
+        index Some("of-path") d191ea1f3abdbac8d73c Refused(Item("the action has no document after it"))
     "#]]
     .assert_eq(&output);
     expect![[r#"
         2026-01-31T12:00:00Z {"index": Str("logs-app"), "message": Str("a")}
         arrived 1970-01-01T00:00:01Z {"elastic.index": Str("of-path"), "event.id": Str("7"), "index": Str("its own"), "message": Str("b")}
         item 9: not a JSON object: expected ident at line 1 column 2
-        item 11: the action has no document behind it
+        item 11: the action has no document after it
     "#]]
     .assert_eq(&shown(&outcome));
 }
 
 #[test]
-fn a_line_that_is_no_action_refuses_all() {
+fn invalid_action_line_refuses_the_whole_body() {
     for (body, why) in [
         ("", "request body is required"),
         ("\n \r\n", "request body is required"),

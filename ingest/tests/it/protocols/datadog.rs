@@ -32,7 +32,7 @@ fn objects_and_lists_of_them() {
 }
 
 #[test]
-fn signs_of_life_are_no_events() {
+fn heartbeats_create_no_events() {
     for body in ["", " \n", "{}", "{ }", "[]", "[{}]"] {
         let (outcome, tally) =
             decoded(decoder_config(Format::Detect), |writer, out| datadog(body.as_bytes(), None, writer, NOW, out));

@@ -88,7 +88,7 @@ fn streams_of_json_new_and_old() {
 }
 
 #[test]
-fn values_of_labels_that_are_no_text_become_text() {
+fn label_values_of_other_types_become_text() {
     let body = r#"{"streams":[{"stream":{"pid":7,"up":true,"on":{"a":[]}},"values":[["1","a",{"took":1.5}]]}]}"#;
     let (outcome, _) =
         decoded(decoder_config(Format::Detect), |writer, out| json(body.as_bytes(), writer, NOW, out).expect("sound"));
@@ -151,7 +151,7 @@ fn a_push_without_streams_differs_from_one_without_lines() {
 }
 
 #[test]
-fn what_is_no_push_makes_no_event() {
+fn invalid_push_creates_no_event() {
     for body in [&b"oops"[..], b"{\"streams\":{}}", b"[", b"\xff", b"{\"streams\":[{}]"] {
         let (outcome, answer) = decoded(decoder_config(Format::Detect), |writer, out| json(body, writer, NOW, out));
         assert!(answer.is_err() && outcome.accepted == 0 && outcome.rejects.count() == 0, "{body:?}");

@@ -60,7 +60,7 @@ fn parsing_does_not_keep_a_password_as_a_field_name() {
 }
 
 #[test]
-fn what_normalise_decodes_is_scrubbed() {
+fn text_decoded_by_normalise_is_scrubbed() {
     // The last argument is `--password=tulip x`.
     let event = r#"{"message":"type=EXECVE msg=audit(1600000000.500:7): argc=2 a0=\"sh\" a1=2D2D70617373776F72643D74756C69702078"}"#;
     for (stages, expected) in [

@@ -10,7 +10,7 @@ fn shown(texts: &[&str]) -> String {
 }
 
 #[test]
-fn values_behind_names() {
+fn values_after_names() {
     let texts = [
         "login password=hunter2 user=bob",
         "login PASSWORD = 'correct horse' user=bob",

@@ -69,7 +69,7 @@ pub(crate) fn spans(store: &dyn LogStore, entry: &BlockEntry) -> Vec<BodySpan> {
     let span = |class: Class| {
         let body = header.as_ref().and_then(|header| header.header.bodies.iter().find(|body| body.class == class));
         let (first, last) = body.map_or((Timestamp::MIN, Timestamp::MAX), |body| (body.first, body.last));
-        let sealed = sealed.filter(|_| body.is_some());
+        let sealed = if body.is_some() { sealed } else { None };
         BodySpan { block: entry.block, class, local_seq: entry.local_seq, sealed, first, last }
     };
     entry.bodies.iter().map(|(class, _, _)| span(*class)).collect()
@@ -86,7 +86,8 @@ fn read(store: &dyn LogStore, entry: &BlockEntry) -> (Timestamp, Vec<(Class, Opt
     let body = |class: Class| match store.body(entry.block, class).inspect_err(report) {
         // It was dropped.
         Ok(None) => None,
-        read => Some((class, read.ok().flatten().filter(|_| sealed.is_some()).map(|(_, records)| records))),
+        Ok(Some((_, records))) if sealed.is_some() => Some((class, Some(records))),
+        Ok(Some(_)) | Err(_) => Some((class, None)),
     };
     (sealed.unwrap_or_default(), entry.bodies.iter().filter_map(|(class, _, _)| body(*class)).collect())
 }

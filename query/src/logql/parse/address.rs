@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn other_texts_are_none() {
+    fn other_texts_are_not_addresses() {
         for text in ["", "x", "10.0.0.0/33", "10.0.0.9-10.0.0.1", "10.0.0.1-::1", "::/129"] {
             assert!(read(text).is_none(), "{text}");
         }

@@ -4,7 +4,7 @@
 //! expression = unary { operator [bool] [matching] unary }, by precedence
 //! unary      = number | "(" expression ")" | log | function "(" … ")" [grouping]
 //! log        = "{" matchers "}" { stage }
-//! range      = log with "[5m]" behind the selector or at the end, then "offset 5m"
+//! range      = log with "[5m]" after the selector or at the end, then "offset 5m"
 //! ```
 
 mod address;

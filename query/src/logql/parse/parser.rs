@@ -89,7 +89,7 @@ fn json_path(text: &str) -> std::result::Result<Vec<PathPart>, &'static str> {
             ));
             rest = after;
         } else {
-            let plain = rest.strip_prefix('.').filter(|_| !path.is_empty()).unwrap_or(rest);
+            let plain = if path.is_empty() { rest } else { rest.strip_prefix('.').unwrap_or(rest) };
             let end = plain.find(['.', '[']).unwrap_or(plain.len());
             if end == 0 {
                 return Err("a key is missing in this path");

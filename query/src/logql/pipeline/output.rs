@@ -107,7 +107,8 @@ impl<'a> Run<'a, '_> {
         let Some(value) = value else { return false };
         // A grouped query that refers to a parser's error counts it instead of failing.
         let wanted = self.entry.parser_failed && self.pipeline.stops_early() && self.pipeline.names(ERROR);
-        let series = match self.entry.get(ERROR).filter(|_| self.entry.has_raw_line && !wanted) {
+        let failure = if self.entry.has_raw_line && !wanted { self.entry.get(ERROR) } else { None };
+        let series = match failure {
             Some(kind) => {
                 let why = format!("{kind}: {}", self.entry.get(ERROR_DETAILS).unwrap_or_default());
                 self.encoded([&Label { name: FAILED, value: &why, category: Category::Parsed }].into_iter())

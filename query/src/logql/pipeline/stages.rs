@@ -92,9 +92,9 @@ impl<'a> Run<'a, '_> {
     /// Parses a label as a number, with durations in seconds. Fields of events that were not pushed may have any unit
     /// or none, as in VQL.
     pub(super) fn number(&self, text: &str, conversion: Conversion) -> Result<f64, ConversionError> {
-        match Number::read(text).filter(|_| !self.entry.has_raw_line) {
-            Some(number) => Ok(number.to_f64() / conversion.divisor()),
-            None => conversion.read(text),
+        match Number::read(text) {
+            Some(number) if !self.entry.has_raw_line => Ok(number.to_f64() / conversion.divisor()),
+            _ => conversion.read(text),
         }
     }
 

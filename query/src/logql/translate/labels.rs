@@ -162,7 +162,9 @@ impl Lookup {
     /// Returns the field if the label is simply the value of one field.
     pub(in crate::logql) fn only_field(&self) -> Option<&str> {
         let mut columns = self.columns();
-        columns.next().filter(|_| columns.next().is_none() && self.name != DETECTED_LEVEL)
+        let first = columns.next()?;
+        let is_only = columns.next().is_none() && self.name != DETECTED_LEVEL;
+        is_only.then_some(first)
     }
 
     /// Returns the label's value in an event or group whose fields `text` looks up.

@@ -110,7 +110,7 @@ fn read_time_of_day(text: &str) -> Option<i64> {
     let (whole, fraction) = text.split_once('.').map_or((text, None), |(whole, rest)| (whole, Some(rest)));
     let number = |part: &str| -> Option<i64> {
         let plain = part.len() <= 2 && part.bytes().all(|byte| byte.is_ascii_digit());
-        part.parse().ok().filter(|_| plain)
+        if plain { part.parse().ok() } else { None }
     };
     let parts: Vec<i64> = whole.split(':').map(number).collect::<Option<_>>()?;
     let (hours, minutes, seconds) = match (parts.as_slice(), fraction) {
@@ -126,7 +126,7 @@ fn read_time_of_day(text: &str) -> Option<i64> {
 
 fn read_fraction(digits: &str) -> Option<i64> {
     let sound = (1..=9).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit());
-    format!("{digits:0<9}").parse().ok().filter(|_| sound)
+    if sound { format!("{digits:0<9}").parse().ok() } else { None }
 }
 
 /// Parses a weekday. 0 is Sunday.

@@ -37,8 +37,8 @@ fn length(call: &Call<'_>, (text, span): &Argument) -> Result<u64> {
     if text == "inf" {
         return Ok(u64::MAX);
     }
-    match text.parse().ok().filter(|_| !text.starts_with('+')) {
-        Some(length) => Ok(length),
-        None => call.fail(span.clone(), format!("`{}` is not a valid length", shown(text))),
+    match text.parse() {
+        Ok(length) if !text.starts_with('+') => Ok(length),
+        _ => call.fail(span.clone(), format!("`{}` is not a valid length", shown(text))),
     }
 }

@@ -221,7 +221,7 @@ fn unknown(name: &str, span: Range<usize>) -> ParseError {
 
 /// Returns the default column name: the call, spelled with the name `written`, without its limit or condition.
 pub(crate) fn column_name(written: &str, function: &StatFunction) -> String {
-    let share = function.share.filter(|_| share_named(written).is_none()).map(|share| share.to_string());
+    let share = if share_named(written).is_some() { None } else { function.share.map(|share| share.to_string()) };
     let arguments: Vec<&str> = share.iter().chain(&function.fields).map(String::as_str).collect();
     format!("{}({})", written.to_ascii_lowercase(), arguments.join(", "))
 }

@@ -55,7 +55,7 @@ fn patterns_expressions_and_packed_lines() {
 }
 
 #[test]
-fn a_label_that_is_no_number_is_an_error_and_a_missing_one_does_not_pass() {
+fn non_numeric_label_is_an_error_and_a_missing_one_does_not_pass() {
     let line = "took=1.5s size=2KiB n=7 peer=10.0.0.7:443";
     let passes = |test: &str| parsed(line, &format!("| logfmt | {test} | keep nothing"));
     for test in ["took >= 1500ms", "size = 2048B", "n > 9 OR n < 8", "peer = ip(\"10.0.0.0/8\")"] {

@@ -29,7 +29,7 @@ pub(super) fn find(text: &[u8], name: Name) -> Option<Cut> {
         }
         _ if quote.is_some() && byte_at(text, closed) == b'>' => content(text, name, closed + 1),
         b'=' if is_one_of(word_before(text, name.start - quote.len() - 1), &["name", "key"]) => {
-            form_part(text, name, closed).or_else(|| element(text, name, closed).filter(|_| quote.is_some()))
+            form_part(text, name, closed).or_else(|| if quote.is_some() { element(text, name, closed) } else { None })
         }
         _ => None,
     }
@@ -46,7 +46,8 @@ fn element(text: &[u8], name: Name, attributes: usize) -> Option<Cut> {
         });
         return value.map(|span| cut(span, "xml"));
     }
-    content(text, name, close + 1).filter(|_| text[close - 1] != b'/')
+    let is_self_closing = text[close - 1] == b'/';
+    if is_self_closing { None } else { content(text, name, close + 1) }
 }
 
 fn content(text: &[u8], name: Name, from: usize) -> Option<Cut> {

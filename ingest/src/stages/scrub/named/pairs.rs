@@ -162,7 +162,7 @@ impl Pair {
         let start = whitespace(text, header);
         if header == self.from {
             let word = literal(text, start, |value| like_a_password(value) && !value.ends_with(b":"));
-            return word.filter(|_| self.name.name_class == NameClass::Password);
+            return if self.name.name_class == NameClass::Password { word } else { None };
         }
         let indent = &text[run_start(text, start, start - header, |byte| byte == b' ')..start];
         let mut end = line_end(text, start);
@@ -183,7 +183,7 @@ impl Pair {
         let span = literal(text, from, |value| {
             self.is_secret(text, value, ValueContext::Assignment, names) && !self.is_parser_token(text, value)
         })?;
-        let start = scheme::skip(text, span.start).filter(|_| name_class == NameClass::Authorization);
+        let start = if name_class == NameClass::Authorization { scheme::skip(text, span.start) } else { None };
         let span = start.unwrap_or(span.start).min(span.end)..span.end;
         (start.is_none() || scheme::is_credential(&text[span.clone()])).then_some(span)
     }

@@ -218,7 +218,8 @@ fn next_item(text: &[u8], name: Name, closed: usize) -> Option<Cut> {
         })
         .map(|span| cut(span, "option"));
     }
-    let credentials = scheme::skip(text, from + quote.len()).filter(|_| name.name_class == NameClass::Authorization);
+    let credentials =
+        if name.name_class == NameClass::Authorization { scheme::skip(text, from + quote.len()) } else { None };
     let span = literal(text, from, |value| {
         let is_key = byte_at(text, from + value.len() + 2 * quote.len()) == b':';
         let cookie = name.name_class == NameClass::Cookie && value.contains(&b'=');

@@ -17,7 +17,10 @@ const PARAMETERISED: &[&str] = &["digest", "aws4-hmac-sha256", "hawk", "oauth", 
 /// The offset after a known scheme at `from`.
 pub(super) fn skip(text: &[u8], from: usize) -> Option<usize> {
     let end = run_end(text, from, 17, |byte| byte.is_ascii_alphanumeric() || byte == b'-');
-    let word = text.get(from..end).filter(|_| byte_at(text, end) == b' ')?;
+    let word = text.get(from..end)?;
+    if byte_at(text, end) != b' ' {
+        return None;
+    }
     (is_one_of(word, SIMPLE) || is_one_of(word, PARAMETERISED)).then(|| spaces(text, end))
 }
 

@@ -37,7 +37,8 @@ pub(super) fn find(text: &[u8], name: Name, names: &Names, cuts: &mut Vec<Cut>) 
             return end;
         }
         end = at + row.len();
-        for (cell, name_class) in cells(row, separator).zip(&columns).filter(|_| !ruler) {
+        let columns_of_row = if ruler { &[] } else { &columns[..] };
+        for (cell, name_class) in cells(row, separator).zip(columns_of_row) {
             let start = run_end(text, at, cell.len(), padding);
             at += cell.len();
             let span = start..run_start(text, at, at - start, padding);
