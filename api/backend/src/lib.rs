@@ -20,6 +20,7 @@ mod join;
 mod leaked_secrets;
 pub mod limits;
 mod membership;
+mod metrics;
 mod node;
 mod query;
 mod rebuild;
@@ -71,6 +72,7 @@ pub use join::{
 };
 pub use leaked_secrets::{LeakedSecret, LeakedSecrets, leaked_secrets};
 pub use membership::MembershipBackend;
+pub use metrics::{DurationHistogram, Labels, MetricSource, MetricValue, Metrics};
 pub use node::{Backend, Boxed};
 pub use query::{QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailReceiver};
 pub use rebuild::{RebuildRequest, RebuildStage, RebuildStatus};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
-use vigil_backend::SourceStatus;
+use vigil_backend::{MetricSource, Metrics, SourceStatus};
 
 use crate::app::App;
 use crate::auth::{access, cookies};
@@ -48,13 +48,11 @@ pub(crate) async fn readyz(State(app): State<Arc<App>>, uri: Uri) -> Result<&'st
 
 /// `GET /metrics`: Prometheus text.
 pub(crate) async fn metrics(State(app): State<Arc<App>>) -> Response {
-    let mut text = app.backend.metrics();
-    if !text.is_empty() && !text.ends_with('\n') {
-        text.push('\n');
-    }
-    text.push_str(&app.meter.text());
-    text.push_str(&app.places.text());
-    ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], text).into_response()
+    let mut metrics = Metrics::default();
+    app.meter.collect(&mut metrics);
+    app.places.collect(&mut metrics);
+    let text = format!("{}\n{}", app.backend.metrics().trim_end(), metrics.into_text());
+    ([(header::CONTENT_TYPE, Metrics::CONTENT_TYPE)], text).into_response()
 }
 
 /// `GET /openapi.json`

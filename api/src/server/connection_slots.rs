@@ -2,12 +2,12 @@
 //! one is refused.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use vigil_backend::{MetricSource, Metrics};
 
 use crate::server::activity::Busy;
 
@@ -86,31 +86,25 @@ impl ConnectionSlots {
         }
     }
 
-    /// Returns the metrics in Prometheus text format.
-    pub(crate) fn text(&self) -> String {
-        let open = self.limit.saturating_sub(self.free.available_permits());
-        let mut out = String::new();
-        let mut metric = |name: &str, kind: &str, help: &str, value: u64| {
-            writeln!(out, "# HELP {name} {help}\n# TYPE {name} {kind}\n{name} {value}")
-                .expect("a string takes everything");
-        };
-        metric("vigil_http_connections", "gauge", "Open HTTP connections.", open as u64);
-        metric("vigil_http_connections_max", "gauge", "Connections that may be open at once.", self.limit as u64);
-        let closed = self.closed_idle.load(Ordering::Relaxed);
-        metric("vigil_http_connections_closed_total", "counter", "Idle connections closed to admit new ones.", closed);
-        let refused = self.refused.load(Ordering::Relaxed);
-        metric(
-            "vigil_http_connections_refused_total",
-            "counter",
-            "Connections refused because all were in use.",
-            refused,
-        );
-        out
-    }
-
     /// Ignores poisoning: the list stays usable after a panic.
     fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Arc<Busy>>> {
         self.open.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl MetricSource for ConnectionSlots {
+    fn collect(&self, metrics: &mut Metrics) {
+        let open = self.limit.saturating_sub(self.free.available_permits());
+        metrics.gauge("vigil_http_connections", "Open HTTP connections.", open);
+        metrics.gauge("vigil_http_connections_max", "Connections that may be open at once.", self.limit);
+        let closed = self.closed_idle.load(Ordering::Relaxed);
+        metrics.counter("vigil_http_connections_closed_total", "Idle connections closed to admit new ones.", closed);
+        let refused = self.refused.load(Ordering::Relaxed);
+        metrics.counter(
+            "vigil_http_connections_refused_total",
+            "Connections refused because all were in use.",
+            refused,
+        );
     }
 }
 
@@ -147,7 +141,9 @@ mod tests {
         drop(busy);
         assert!(connect(&places, &fourth).await, "the third is idle again");
         drop(under_way);
-        let text = places.text();
+        let mut metrics = Metrics::default();
+        places.collect(&mut metrics);
+        let text = metrics.into_text();
         for line in [
             "vigil_http_connections 2",
             "vigil_http_connections_closed_total 2",
