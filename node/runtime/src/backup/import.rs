@@ -105,7 +105,7 @@ impl Importer {
             for outcome in flat(blocking(move || Ok(job())).await)? {
                 match outcome {
                     Ok(()) => self.done.repaired_objects += 1,
-                    Err(why) => self.done.failed_repairs.push(why),
+                    Err(error) => self.done.failed_repairs.push(error.to_string()),
                 }
             }
         }

@@ -102,7 +102,7 @@ fn check_replaced(service: &BackupService, old: &LogEnd, class: Class, kept: &[&
             continue;
         }
         // Other nodes may use their own cold storage.
-        if log.node == service.members.me() && !service.cold_storage.check(object)? {
+        if log.node == service.members.me() && !service.cold_storage.check(object).map_err(|error| error.to_string())? {
             return Err(format!("object {} of the archive is damaged or gone", name(object)));
         }
         left = without(left, object.from..object.until);

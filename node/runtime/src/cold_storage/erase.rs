@@ -7,6 +7,7 @@ use vigil_crdt::control::{ColdObject, Control, Request};
 use vigil_model::{Class, ClassSet, LogId, NodeId, RequestId};
 
 use super::ColdStorage;
+use super::error::ColdStorageError;
 use super::object::{self, ObjectName, Opened, name};
 use super::pack::{Bodies, ErasureFilter, Packer, erase_all};
 use super::repair::is_here;
@@ -15,12 +16,16 @@ use crate::retention::legal_holds::LegalHolds;
 impl ColdStorage {
     /// Destroys the events of these requests in the objects of this node's logs; other nodes clean their own. Returns,
     /// per request, how many events a legal hold preserves there that are not on this disk.
-    pub(crate) fn erase(&self, ids: &[RequestId]) -> Result<BTreeMap<RequestId, u64>, String> {
+    pub(crate) fn erase(&self, ids: &[RequestId]) -> Result<BTreeMap<RequestId, u64>, ColdStorageError> {
         self.erase_from(&self.members.me(), ids)
     }
 
     /// Like [`ColdStorage::erase`], for the objects of `owner`: this node or a removed member.
-    pub(super) fn erase_from(&self, owner: &NodeId, ids: &[RequestId]) -> Result<BTreeMap<RequestId, u64>, String> {
+    pub(super) fn erase_from(
+        &self,
+        owner: &NodeId,
+        ids: &[RequestId],
+    ) -> Result<BTreeMap<RequestId, u64>, ColdStorageError> {
         self.cache.lock().clear();
         let mut packer = self.busy.lock();
         let snapshot = self.members.snapshot();
@@ -40,7 +45,7 @@ impl ColdStorage {
     }
 
     /// Applies all erasure requests to an object.
-    pub(super) fn clean(&self, object: &ColdObject) -> Result<(), String> {
+    pub(super) fn clean(&self, object: &ColdObject) -> Result<(), ColdStorageError> {
         let snapshot = self.members.snapshot();
         let named = |from: u64, until: u64| {
             let mut seqs = from.max(object.from)..until.min(object.until);
@@ -59,7 +64,7 @@ impl ColdStorage {
         packer: &mut Packer,
         (log, class): (&LogId, Class),
         named: &dyn Fn(u64, u64) -> bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), ColdStorageError> {
         let is_own = log.node == self.members.me();
         if ClassSet::ALWAYS.has(class) {
             return Ok(());
@@ -69,12 +74,10 @@ impl ColdStorage {
         }
         // Objects left by a crash, or uploaded by a restored node after its backup was made, are not listed.
         let unlisted = if is_own { self.unlisted_with((log, class), named)? } else { Vec::new() };
-        if let Some(found) = unlisted.first().filter(|_| !self.knows_list.load(Ordering::Acquire)) {
-            return Err(format!(
-                "object {found} has events that are to be destroyed and others that may be nowhere else; it stays \
-                 until a \
-                 member has reported which objects are listed"
-            ));
+        if let Some(found) = unlisted.first()
+            && !self.knows_list.load(Ordering::Acquire)
+        {
+            return Err(ColdStorageError::ListUnknown { name: found.clone() });
         }
         self.list_sound(&unlisted)?;
         let control = self.members.snapshot();
@@ -84,11 +87,11 @@ impl ColdStorage {
         self.unlisted_with((log, class), named)?.iter().try_for_each(|found| self.remove_unlisted(found))
     }
 
-    fn rewrite(&self, packer: &mut Packer, control: &Control, listed: &ColdObject) -> Result<(), String> {
+    fn rewrite(&self, packer: &mut Packer, control: &Control, listed: &ColdObject) -> Result<(), ColdStorageError> {
         self.objects()?;
         let Opened { manifest, mut frames } = match self.fetch(listed) {
             Ok(opened) => opened,
-            Err(why) => return self.replace_unreadable(packer, listed, why),
+            Err(error) => return self.replace_unreadable(packer, listed, error),
         };
         let legal_holds = LegalHolds::read(control.holds(), &*self.store);
         let erasure_filter = ErasureFilter { erasures: control.erasures(), legal_holds: &legal_holds };
@@ -103,24 +106,30 @@ impl ColdStorage {
     }
 
     /// Rewrites an unreadable object from the local disk. An empty object marks it as destroyed.
-    fn replace_unreadable(&self, packer: &mut Packer, listed: &ColdObject, why: String) -> Result<(), String> {
+    fn replace_unreadable(
+        &self,
+        packer: &mut Packer,
+        listed: &ColdObject,
+        mut error: ColdStorageError,
+    ) -> Result<(), ColdStorageError> {
         let name = name(listed);
         let size = self.wait(self.objects()?.size(&name))?;
         // Another node's object that is not in this store may well be in another, which a new copy would not reach.
         let is_reached = listed.log.node == self.members.me() || size.is_some();
-        let can_write_again = is_reached && is_here(&*self.store, &ObjectName::of(listed));
-        let again = can_write_again.then(|| self.write_again(packer, listed, &Bodies::new()));
-        if again == Some(Ok(())) {
-            return Ok(());
+        if is_reached && is_here(&*self.store, &ObjectName::of(listed)) {
+            match self.write_again(packer, listed, &Bodies::new()) {
+                Ok(()) => return Ok(()),
+                Err(repair_error) => error = repair_error,
+            }
         }
         match size {
             // It may have been moved; only the operator can tell.
-            None => Err(format!("object {name} is not in the archive; if it is destroyed, put an empty one there")),
+            None => Err(ColdStorageError::MissingForErasure { name }),
             Some(0) => {
                 tracing::warn!(name, "an object is empty, so the events to erase in it are gone too");
                 Ok(())
             }
-            Some(_) => again.unwrap_or(Err(why)),
+            Some(_) => Err(error),
         }
     }
 
@@ -129,7 +138,7 @@ impl ColdStorage {
         &self,
         (log, class): (&LogId, Class),
         is_named: &dyn Fn(u64, u64) -> bool,
-    ) -> Result<Vec<String>, String> {
+    ) -> Result<Vec<String>, ColdStorageError> {
         if !self.is_on() {
             return Ok(Vec::new());
         }
@@ -142,14 +151,10 @@ impl ColdStorage {
     }
 
     /// Removes a replaced or damaged object. Intact ones that are needed have been listed by now.
-    fn remove_unlisted(&self, found: &str) -> Result<(), String> {
+    fn remove_unlisted(&self, found: &str) -> Result<(), ColdStorageError> {
         let Some(named) = ObjectName::parse(found) else { return Ok(()) };
         if !self.is_over(&self.members.snapshot(), found, &named)? && !is_here(&*self.store, &named) {
-            return Err(format!(
-                "object {found} has events that are to be destroyed and others that may be nowhere else, and is \
-                 damaged; put \
-                 a sound copy there, or remove it"
-            ));
+            return Err(ColdStorageError::DamagedOnlyCopy { name: found.to_owned() });
         }
         self.remove(found)
     }

@@ -16,6 +16,7 @@ use vigil_model::{BlockRef, BodyRef, Class, Hash, LogId, LogNumber, Records, Tim
 use vigil_query::TimeRange;
 
 use super::ColdStorage;
+use super::error::ColdStorageError;
 use super::object::Opened;
 use crate::retention::legal_holds::LegalHolds;
 
@@ -137,7 +138,10 @@ impl FetchedData {
 
     /// Returns a body without the erased events that are still in the object; `None` if it was not fetched.
     pub(crate) fn records(&self, BodyRef { block, class }: BodyRef) -> Result<Option<Arc<Records>>, SourceError> {
-        let Some(fetched) = self.bodies.get(&block).filter(|_| class == self.class) else { return Ok(None) };
+        if class != self.class {
+            return Ok(None);
+        }
+        let Some(fetched) = self.bodies.get(&block) else { return Ok(None) };
         let packed = fetched.read(block.seq);
         let failed = |error: std::io::Error| SourceError::Failed(format!("cannot read a fetched object: {error}"));
         let Some(packed) = packed.map_err(failed)? else { return Ok(None) };
@@ -183,9 +187,9 @@ impl ColdStorage {
             budget -= object.bytes;
             match self.fetch_cached(&object) {
                 Ok(fetched) => self.add(&mut data, &object, &fetched),
-                Err(why) => {
+                Err(error) => {
                     self.tracker.failures.fetch_add(1, Ordering::Relaxed);
-                    data.problems.push(why);
+                    data.problems.push(error.to_string());
                 }
             }
             if data.problems.len() >= NAMED_MAX {
@@ -238,14 +242,14 @@ impl ColdStorage {
         objects
     }
 
-    fn fetch_cached(&self, object: &ColdObject) -> Result<Arc<Fetched>, String> {
+    fn fetch_cached(&self, object: &ColdObject) -> Result<Arc<Fetched>, ColdStorageError> {
         if let Some(fetched) = self.cache.lock().take(&object.hash) {
             return Ok(fetched);
         }
         let opened = self.fetch(object)?;
-        let file = self.temporary_file().map_err(|error| format!("cannot cache a fetched object: {error}"))?;
+        let file = self.temporary_file().map_err(ColdStorageError::Cache)?;
         let kept = Fetched::keep(&opened, object.class, file);
-        let fetched = kept.map_err(|error| format!("cannot cache a fetched object: {error}"))?;
+        let fetched = kept.map_err(ColdStorageError::Cache)?;
         let fetched = Arc::new(fetched);
         self.cache.lock().put(object.hash, fetched.clone(), self.settings.cache);
         Ok(fetched)

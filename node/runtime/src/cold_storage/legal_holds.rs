@@ -7,6 +7,7 @@ use vigil_crdt::transfer::WireBody;
 use vigil_model::{BlockRef, Class, LogId};
 
 use super::ColdStorage;
+use super::error::ColdStorageError;
 use super::object::name;
 use crate::retention::legal_holds::LegalHolds;
 
@@ -16,7 +17,7 @@ impl ColdStorage {
     pub(crate) fn held<'a>(
         &self,
         bodies: impl Iterator<Item = (&'a LogId, u64, Class, &'a [u32])>,
-    ) -> Result<u64, String> {
+    ) -> Result<u64, ColdStorageError> {
         let control = self.members.snapshot();
         let legal_holds = LegalHolds::read(control.holds(), &*self.store);
         if legal_holds.is_empty() {
@@ -62,7 +63,7 @@ impl ColdStorage {
         object: &ColdObject,
         wanted: &mut BTreeMap<u64, &[u32]>,
         legal_holds: &LegalHolds,
-    ) -> Result<u64, String> {
+    ) -> Result<u64, ColdStorageError> {
         if self.wait(self.opened()?.size(&name(object)))? == Some(0) {
             return Ok(0);
         }
@@ -73,7 +74,7 @@ impl ColdStorage {
             else {
                 continue;
             };
-            let (_, records) = self.store.decode(*class, packed).map_err(|error| error.to_string())?;
+            let (_, records) = self.store.decode(*class, packed)?;
             held += (offsets.len() - legal_holds.free(*class, offsets, &records).len()) as u64;
         }
         Ok(held)

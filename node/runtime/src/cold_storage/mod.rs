@@ -8,6 +8,7 @@
 
 mod damaged_objects;
 mod erase;
+mod error;
 mod fetch;
 mod legal_holds;
 mod object;
@@ -33,10 +34,11 @@ use tokio::runtime::Handle;
 use vigil_client::ColdStorageTransport;
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{ColdObject, Op};
-use vigil_crdt_object_store::{MARK, Objects, ObjectsError};
+use vigil_crdt_object_store::{Objects, ObjectsError};
 use vigil_model::{Class, LogId};
 use vigil_settings::ColdStorageSettings;
 
+use self::error::ColdStorageError;
 use self::fetch::Cache;
 pub(super) use self::fetch::FetchedData;
 use self::object::Opened;
@@ -113,36 +115,35 @@ impl ColdStorage {
 
     /// Returns the object store if it has the marker or may be initialized: an unmounted directory would look as if
     /// every object were lost.
-    fn objects(&self) -> Result<Objects, String> {
+    fn objects(&self) -> Result<Objects, ColdStorageError> {
         let (objects, control, me) = (self.opened()?, self.members.snapshot(), self.members.me());
         let is_new = !control.cold_objects().any(|object| object.log.node == me);
         if self.wait(objects.is_marked(is_new))? {
             return Ok(objects);
         }
-        let to = &self.settings.location.to;
-        Err(format!("no archive is in {to}: is it mounted? to start over there, write a file {MARK}"))
+        Err(ColdStorageError::NotMounted { to: self.settings.location.to.clone() })
     }
 
     /// Returns the object store without checking its contents, opening it if needed.
-    fn opened(&self) -> Result<Objects, String> {
+    fn opened(&self) -> Result<Objects, ColdStorageError> {
         if !self.is_on() {
-            return Err("archive.to is not set on this node".to_owned());
+            return Err(ColdStorageError::NotConfigured);
         }
         let mut objects = self.objects.lock();
         if let Some(objects) = &*objects {
             return Ok(objects.clone());
         }
-        let carrier = Arc::new(ColdStorageTransport::new().map_err(|failure| failure.message)?);
-        let opened = Objects::open(&self.settings.location, carrier).map_err(|error| error.to_string())?;
+        let carrier = Arc::new(ColdStorageTransport::new().map_err(ColdStorageError::Transport)?);
+        let opened = Objects::open(&self.settings.location, carrier)?;
         Ok(objects.insert(opened).clone())
     }
 
     /// Blocks on an object store operation, unless the node stops.
-    fn wait<T>(&self, operation: impl Future<Output = Result<T, ObjectsError>>) -> Result<T, String> {
+    fn wait<T>(&self, operation: impl Future<Output = Result<T, ObjectsError>>) -> Result<T, ColdStorageError> {
         self.runtime.block_on(async {
             tokio::select! {
-                answer = operation => answer.map_err(|error| error.to_string()),
-                () = self.stopping() => Err("the node is stopping".to_owned()),
+                answer = operation => Ok(answer?),
+                () = self.stopping() => Err(ColdStorageError::Stopping),
             }
         })
     }
@@ -165,17 +166,17 @@ impl ColdStorage {
 
     /// Fetches an object and verifies it against local data. An object that fails is not used, and is reported in the
     /// status.
-    fn fetch(&self, listed: &ColdObject) -> Result<Opened, String> {
+    fn fetch(&self, listed: &ColdObject) -> Result<Opened, ColdStorageError> {
         let (objects, name) = (self.opened()?, name(listed));
         let opened = match self.wait(objects.size(&name))? {
-            None => Err(self.objects().err().unwrap_or_else(|| format!("object {name} is gone"))),
+            None => Err(self.objects().err().unwrap_or_else(|| ColdStorageError::Gone { name: name.clone() })),
             Some(size) => {
                 let bytes = if size <= listed.bytes { self.wait(objects.get(&name, size))? } else { None };
                 let bytes = bytes.unwrap_or_default();
                 self.tracker.fetched.fetch_add(bytes.len() as u64, Ordering::Relaxed);
-                object::open(&*self.store, listed, &bytes).map_err(|why| {
+                object::open(&*self.store, listed, &bytes).map_err(|source| {
                     self.tracker.damaged.fetch_add(1, Ordering::Relaxed);
-                    format!("object {name} is damaged or foreign, and is not used: {why}")
+                    ColdStorageError::Damaged { name: name.clone(), source }
                 })
             }
         };
@@ -188,7 +189,7 @@ impl ColdStorage {
     }
 
     /// Returns whether this node's object store has the object exactly as it was listed.
-    fn is_sound(&self, listed: &ColdObject) -> Result<bool, String> {
+    fn is_sound(&self, listed: &ColdObject) -> Result<bool, ColdStorageError> {
         let objects = self.opened()?;
         let name = name(listed);
         if self.wait(objects.size(&name))? != Some(listed.bytes) {
@@ -200,7 +201,7 @@ impl ColdStorage {
     }
 
     /// Like [`Self::is_sound`], and remembers the result for status and doctor.
-    pub(super) fn check(&self, listed: &ColdObject) -> Result<bool, String> {
+    pub(super) fn check(&self, listed: &ColdObject) -> Result<bool, ColdStorageError> {
         let name = name(listed);
         if self.is_sound(listed)? {
             self.tracker.broken.lock().remove(&name);
@@ -218,17 +219,18 @@ impl ColdStorage {
     }
 
     /// Verifies an object, uploads it, reads it back, and lists it. Nothing relies on it until it is listed.
-    fn upload(&self, listed: ColdObject, bytes: Vec<u8>) -> Result<(), String> {
+    fn upload(&self, listed: ColdObject, bytes: Vec<u8>) -> Result<(), ColdStorageError> {
         if self.admin.is_departing() {
-            return Err("nothing is uploaded while this node is being taken out of its cluster".to_owned());
+            return Err(ColdStorageError::Departing);
         }
         let (objects, name) = (self.objects()?, name(&listed));
         // Later checks compare hashes only, so nothing may be listed that a query would refuse.
-        object::open(&*self.store, &listed, &bytes).map_err(|why| format!("object {name} was not written: {why}"))?;
+        object::open(&*self.store, &listed, &bytes)
+            .map_err(|source| ColdStorageError::NotWritten { name: name.clone(), source })?;
         self.wait(objects.put(&name, bytes))?;
         let back = self.wait(objects.get(&name, listed.bytes))?.unwrap_or_default();
         if object::hash(&back) != listed.hash {
-            return Err(format!("object {name} does not read back as it was written"));
+            return Err(ColdStorageError::ReadsBackDifferently { name });
         }
         let objects = vec![listed];
         let is_own = listed.log.node == self.members.me();
@@ -240,20 +242,19 @@ impl ColdStorage {
     }
 
     /// Removes an object that is no longer needed.
-    fn remove(&self, name: &str) -> Result<(), String> {
+    fn remove(&self, name: &str) -> Result<(), ColdStorageError> {
         self.wait(self.opened()?.remove(name))?;
         self.tracker.broken.lock().remove(name);
         Ok(())
     }
 
     /// Writes a control record, which is in effect on return.
-    fn change(&self, op: Op) -> Result<(), String> {
-        let changed = self.runtime.block_on(async {
+    fn change(&self, op: Op) -> Result<(), ColdStorageError> {
+        self.runtime.block_on(async {
             tokio::select! {
-                changed = self.admin.change(op) => changed.map(drop).map_err(|failure| failure.message),
-                () = self.stopping() => Err("the node is stopping".to_owned()),
+                changed = self.admin.change(op) => changed.map(drop).map_err(ColdStorageError::NotListed),
+                () = self.stopping() => Err(ColdStorageError::Stopping),
             }
-        });
-        changed.map_err(|why| format!("cannot update the list of objects in cold storage: {why}"))
+        })
     }
 }

@@ -8,6 +8,8 @@ use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt_rocksdb::ZstdCodec;
 use vigil_model::{BlockRef, BodyDigest, Class, Epoch, Hash, LogId, NodeId, SignedHeader, Timestamp};
 
+use super::error::InvalidObject;
+
 /// Number of hash characters in a name.
 const HASH_CHARS: usize = 32;
 
@@ -83,9 +85,9 @@ impl Opened {
 }
 
 /// Parses and verifies an object. Its bytes must match the listing exactly, and its blocks must match local data.
-pub(super) fn open(store: &dyn LogStore, listed: &ColdObject, bytes: &[u8]) -> Result<Opened, String> {
+pub(super) fn open(store: &dyn LogStore, listed: &ColdObject, bytes: &[u8]) -> Result<Opened, InvalidObject> {
     if bytes.len() as u64 != listed.bytes || hash(bytes) != listed.hash {
-        return Err("its contents do not match its listing".to_owned());
+        return Err(InvalidObject::DiffersFromListing);
     }
     let opened = verified(bytes)?;
     check(store, listed, &opened)?;
@@ -93,26 +95,27 @@ pub(super) fn open(store: &dyn LogStore, listed: &ColdObject, bytes: &[u8]) -> R
 }
 
 /// Verifies an unlisted object like a listed one, and returns its listing.
-pub(super) fn describe(store: &dyn LogStore, named: &ObjectName, bytes: &[u8]) -> Result<ColdObject, String> {
+pub(super) fn describe(store: &dyn LogStore, named: &ObjectName, bytes: &[u8]) -> Result<ColdObject, InvalidObject> {
     let opened = verified(bytes)?;
     let (first, last) = (Timestamp::MAX, Timestamp::MIN);
     let (bytes, hash, ObjectName { log, class, from, until }) = (bytes.len() as u64, hash(bytes), *named);
     let mut listed = ColdObject { log, class, from, until, records: 0, erased: 0, first, last, bytes, hash };
     for (_, digest, packed) in opened.bodies(class) {
-        let (_, records) = store.decode(class, packed).map_err(|error| error.to_string())?;
+        let (_, records) = store.decode(class, packed)?;
         listed.records += records.live() as u64;
         listed.erased += records.holes().len() as u64;
-        (listed.first, listed.last) = (listed.first.min(digest.first), listed.last.max(digest.last));
+        listed.first = listed.first.min(digest.first);
+        listed.last = listed.last.max(digest.last);
     }
     check(store, &listed, &opened)?;
-    if listed.first > listed.last { Err("no events are in it".to_owned()) } else { Ok(listed) }
+    if listed.first > listed.last { Err(InvalidObject::NoEvents) } else { Ok(listed) }
 }
 
 /// Checks that an object's blocks match the local headers and that no body is missing. Blocks without a local header
 /// are authenticated by their author's signature.
-fn check(store: &dyn LogStore, listed: &ColdObject, opened: &Opened) -> Result<(), String> {
+fn check(store: &dyn LogStore, listed: &ColdObject, opened: &Opened) -> Result<(), InvalidObject> {
     let held = |seq| match store.log_number(&listed.log) {
-        Some(log) => store.header(BlockRef { log, seq }).map_err(|error| error.to_string()),
+        Some(log) => store.header(BlockRef { log, seq }),
         None => Ok(None),
     };
     let lists = |header: &SignedHeader| header.header.body(listed.class).is_some();
@@ -121,27 +124,27 @@ fn check(store: &dyn LogStore, listed: &ColdObject, opened: &Opened) -> Result<(
         // No later header is stored either.
         let Some(header) = held(seq)? else { break };
         if lists(&header) {
-            return Err("bodies are missing in it".to_owned());
+            return Err(InvalidObject::MissingBodies);
         }
     }
     for frame in &opened.frames {
-        let header = frame.header.as_ref().ok_or("a header is missing in it")?;
+        let header = frame.header.as_ref().ok_or(InvalidObject::MissingHeader)?;
         if frame.log != listed.log || held(frame.seq)?.is_some_and(|held| held.hash != header.hash) {
-            return Err(format!("block {} is not the one that is held here", frame.seq));
+            return Err(InvalidObject::ForeignBlock { seq: frame.seq });
         }
         if lists(header) && !frame.bodies.iter().any(|(class, _)| *class == listed.class) {
-            return Err("bodies are missing in it".to_owned());
+            return Err(InvalidObject::MissingBodies);
         }
     }
     let is_whole = opened.frames.last().is_some_and(|frame| frame.seq + 1 == listed.until) && listed.from <= first;
-    is_whole.then_some(()).ok_or_else(|| "it has other blocks than its name says".to_owned())
+    if is_whole { Ok(()) } else { Err(InvalidObject::OtherBlocks) }
 }
 
 /// Decodes an object and verifies every signature, link and root.
-fn verified(bytes: &[u8]) -> Result<Opened, String> {
+fn verified(bytes: &[u8]) -> Result<Opened, InvalidObject> {
     let (mut decoder, mut read) = (Decoder::default(), None);
     decoder.push(bytes);
-    while let Some(item) = decoder.next_item().map_err(|error| error.to_string())? {
+    while let Some(item) = decoder.next_item()? {
         match item {
             Item::Manifest(manifest) => {
                 let verifier = Verifier::new(&manifest, &ZstdCodec);
@@ -149,15 +152,15 @@ fn verified(bytes: &[u8]) -> Result<Opened, String> {
             }
             Item::Block(frame) => {
                 let (opened, verifier) = read.as_mut().expect("the decoder begins with a manifest");
-                verifier.check(&frame).map_err(|error| error.to_string())?;
+                verifier.check(&frame)?;
                 opened.frames.push(*frame);
             }
             Item::End(_) => {}
         }
     }
-    decoder.finish().map_err(|error| error.to_string())?;
-    let (opened, verifier) = read.ok_or("it is empty")?;
-    verifier.finish().map_err(|error| error.to_string())?;
+    decoder.finish()?;
+    let (opened, verifier) = read.ok_or(InvalidObject::Empty)?;
+    verifier.finish()?;
     Ok(opened)
 }
 

@@ -7,6 +7,7 @@ use vigil_crdt::control::{Control, CoverageStep, Op, RemovedProgress};
 use vigil_model::{NodeId, RequestId};
 
 use super::ColdStorage;
+use super::error::ColdStorageError;
 
 /// Members take turns in a fixed order, this far apart, so that two rarely rewrite the same object at once.
 const TURN: Duration = Duration::from_secs(5);
@@ -51,9 +52,9 @@ impl Orphans {
             }
             match cold_storage.clean_for(&job.owner, &job.request) {
                 Ok(()) => drop(self.jobs.remove(&job)),
-                Err(why) => {
+                Err(error) => {
                     // Members may use different stores, so this is expected on most of them.
-                    tracing::debug!(request = %job.request, why, "cannot erase from a removed member's cold storage");
+                    tracing::debug!(request = %job.request, %error, "cannot erase from a removed member's cold storage");
                     *retry = Retry { at: Instant::now() + retry.pause, pause: (retry.pause * 2).min(RETRY_MAX) };
                 }
             }
@@ -83,7 +84,7 @@ impl Orphans {
 
 impl ColdStorage {
     /// Erases the events of a request from the objects of a removed member, and records that.
-    fn clean_for(&self, owner: &NodeId, id: &RequestId) -> Result<(), String> {
+    fn clean_for(&self, owner: &NodeId, id: &RequestId) -> Result<(), ColdStorageError> {
         let control = self.members.snapshot();
         let Some(request) = control.erasures().request(id) else { return Ok(()) };
         let held = self.erase_from(owner, &[*id])?.get(id).copied().unwrap_or(0);

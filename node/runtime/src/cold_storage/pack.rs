@@ -7,7 +7,7 @@ use vigil_crdt::body;
 use vigil_crdt::control::{ColdObject, Erasures};
 use vigil_crdt::merkle::{self, Peaks};
 use vigil_crdt::transfer::{BlockFrame, WireBody};
-use vigil_crdt::{Layout, LogHead, LogStore, StoreError};
+use vigil_crdt::{BlockError, Layout, LogHead, LogStore, StoreError};
 use vigil_model::{BlockRef, Class, ClassSet, ClusterId, Hash, LogId, NodeId, SignedHeader, Timestamp};
 
 use super::object;
@@ -211,12 +211,14 @@ impl Gathered {
         };
         let (packed, erased) = match offsets.is_empty() {
             true => (packed, 0),
-            false => erase(store, class, &packed, offsets, erasure_filter.legal_holds).map_err(|why| corrupt(&why))?,
+            false => erase(store, class, &packed, offsets, erasure_filter.legal_holds)
+                .map_err(|error| corrupt(&error.to_string()))?,
         };
         self.bytes += packed.len() as u64;
         self.records += u64::from(digest.count) - erased;
         self.erased += erased;
-        (self.first, self.last) = (self.first.min(digest.first), self.last.max(digest.last));
+        self.first = self.first.min(digest.first);
+        self.last = self.last.max(digest.last);
         Ok(BlockFrame::block(header, vec![(class, WireBody::Encoded(packed))]))
     }
 }
@@ -229,8 +231,8 @@ pub(super) fn erase(
     packed: &[u8],
     offsets: &[u32],
     legal_holds: &LegalHolds,
-) -> Result<(Vec<u8>, u64), String> {
-    let (salts, records) = store.decode(class, packed).map_err(|error| error.to_string())?;
+) -> Result<(Vec<u8>, u64), BlockError> {
+    let (salts, records) = store.decode(class, packed)?;
     let free = legal_holds.free(class, offsets, &records);
     let (left, salts) = body::erase(&records, &salts, &free);
     let erased = left.holes().len() as u64;
@@ -246,7 +248,7 @@ pub(super) fn erase_all(
     log: &LogId,
     frames: &mut [BlockFrame],
     erasure_filter: &ErasureFilter<'_>,
-) -> Result<Option<u64>, String> {
+) -> Result<Option<u64>, BlockError> {
     let (mut erased, mut changed) = (0, false);
     for frame in frames {
         for (class, body) in &mut frame.bodies {
@@ -257,12 +259,14 @@ pub(super) fn erase_all(
             let on_disk = store.log_number(log).map(|log| store.erased(BlockRef { log, seq: frame.seq }, *class));
             let mut gone = on_disk.and_then(Result::ok).flatten().unwrap_or_default();
             gone.retain(|offset| offsets.binary_search(offset).is_ok());
-            let rest = (!gone.is_empty()).then(|| erase(store, *class, packed, &gone, &LegalHolds::default()));
-            let rest = rest.transpose()?.map(|(rest, _)| rest);
-            let (left, holes) =
-                erase(store, *class, rest.as_ref().unwrap_or(packed), offsets, erasure_filter.legal_holds)?;
+            let mut left = packed.clone();
+            if !gone.is_empty() {
+                (left, _) = erase(store, *class, &left, &gone, &LegalHolds::default())?;
+            }
+            let (left, holes) = erase(store, *class, &left, offsets, erasure_filter.legal_holds)?;
             changed |= left != *packed;
-            (*packed, erased) = (left, erased + holes);
+            erased += holes;
+            *packed = left;
         }
     }
     Ok(changed.then_some(erased))

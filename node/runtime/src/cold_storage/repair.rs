@@ -10,13 +10,14 @@ use vigil_model::ranges;
 use vigil_model::{Class, LogId};
 
 use super::ColdStorage;
+use super::error::{ColdStorageError, NoLocalCopy};
 use super::object::{ObjectName, name};
 use super::pack::{Bodies, ErasureFilter, Packer};
 use crate::retention::legal_holds::LegalHolds;
 
 impl ColdStorage {
     /// Repairs the objects known to be damaged or missing whose events are all on this disk.
-    pub(super) fn repair_from_disk(&self) -> Result<(), String> {
+    pub(super) fn repair_from_disk(&self) -> Result<(), ColdStorageError> {
         let mut outcome = Ok(());
         for object in self.broken_objects().iter().filter(|object| is_here(&*self.store, &ObjectName::of(object))) {
             // The operator may have restored an intact copy.
@@ -34,31 +35,21 @@ impl ColdStorage {
         packer: &mut Packer,
         listed: &ColdObject,
         imported: &Bodies,
-    ) -> Result<(), String> {
+    ) -> Result<(), ColdStorageError> {
         let (control, old) = (self.members.snapshot(), name(listed));
         if !control.cold_objects_of(&listed.log, listed.class).any(|object| object == listed) {
             // An erasure has replaced it in the meantime.
             return Ok(());
         }
-        let cannot = |why: &str| {
-            format!(
-                "object {old} is damaged or gone and cannot be written again ({why}); put a sound copy there, or \
-                 import its \
-                 events; until then no later event of its log leaves the disk"
-            )
-        };
-        let head = self.store.log_head(&listed.log).ok_or_else(|| cannot("its log is not on this disk"))?;
+        let cannot = |source| ColdStorageError::Unrepairable { name: old.clone(), source };
+        let head = self.store.log_head(&listed.log).ok_or_else(|| cannot(NoLocalCopy::NoLog))?;
         let legal_holds = LegalHolds::read(control.holds(), &*self.store);
         let erasure_filter = ErasureFilter { erasures: control.erasures(), legal_holds: &legal_holds };
         let packed = packer.again(&*self.store, (&head, listed), imported, &erasure_filter);
-        let packed = packed.map_err(|error| cannot(&error.to_string()))?;
+        let packed = packed.map_err(|error| cannot(NoLocalCopy::Store(error)))?;
         // The list would keep naming the old object, and erased events would be back in cold storage.
         if packed.listed.erased < listed.erased {
-            return Err(format!(
-                "object {old} is damaged or gone, and events were erased in it that are not erased here; put a sound \
-                 copy \
-                 there, or repeat those erasures on this node"
-            ));
+            return Err(ColdStorageError::RepairWouldUndoErasure { name: old });
         }
         self.upload(packed.listed, packed.bytes)?;
         tracing::warn!(name = old, "rewrote a damaged or missing object in cold storage");
@@ -114,7 +105,7 @@ impl Repairs {
 
     /// Returns a blocking job that writes the due objects, with an outcome for each. Their headers must be in the store
     /// when it runs.
-    pub(crate) fn job(&mut self) -> Option<impl FnOnce() -> Vec<Result<(), String>> + use<>> {
+    pub(crate) fn job(&mut self) -> Option<impl FnOnce() -> Vec<Result<(), ColdStorageError>> + use<>> {
         let (cold_storage, due) = (self.cold_storage.clone(), std::mem::take(&mut self.due));
         (!due.is_empty()).then_some(move || {
             let repair = |(object, bodies): &(ColdObject, Bodies)| {

@@ -10,6 +10,7 @@ use vigil_model::{ClassSet, EventId, NodeId};
 use vigil_query::{Permission, TimeRange};
 
 use super::ColdStorage;
+use super::error::ColdStorageError;
 use super::object::name;
 
 /// Number of unreadable objects of one owner after which its others are not tried. The store is probably unreachable.
@@ -55,16 +56,20 @@ impl ColdStorage {
         matches
     }
 
-    fn search_object(&self, object: &ColdObject, filter: Option<&Permission>) -> Result<Vec<EventId>, String> {
+    fn search_object(
+        &self,
+        object: &ColdObject,
+        filter: Option<&Permission>,
+    ) -> Result<Vec<EventId>, ColdStorageError> {
         let ColdObject { log, class, .. } = *object;
         // The operator has declared it destroyed.
         if self.wait(self.opened()?.size(&name(object)))? == Some(0) {
             return Ok(Vec::new());
         }
-        let filter = filter.ok_or("a filter with a subquery cannot be applied to it; write the values out")?;
+        let filter = filter.ok_or(ColdStorageError::Subquery)?;
         let mut ids = Vec::new();
         for (seq, _, packed) in self.fetch(object)?.bodies(class) {
-            let (_, records) = self.store.decode(class, packed).map_err(|error| error.to_string())?;
+            let (_, records) = self.store.decode(class, packed)?;
             for (offset, record) in (0..).zip(records.iter()) {
                 if record.is_some_and(|record| filter.admits(class, &record)) {
                     ids.push(EventId { log, seq, class, offset });

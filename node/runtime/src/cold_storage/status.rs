@@ -54,7 +54,10 @@ impl ColdStorage {
 
     /// Contacts the object store, and returns the error if it cannot be read.
     pub(crate) fn unreachable(&self) -> Option<String> {
-        self.is_on().then(|| self.objects().err())?
+        if !self.is_on() {
+            return None;
+        }
+        self.objects().err().map(|error| error.to_string())
     }
 
     /// `archive.to`
@@ -168,5 +171,5 @@ fn verify(cold_storage: &ColdStorage, wanted: &str) -> Result<ObjectStatus, Clus
     cold_storage
         .fetch(&object)
         .map(|_| cold_storage.row(&object))
-        .map_err(|why| fail(FailureKind::Upstream, "not_verified", &why, hint))
+        .map_err(|error| fail(FailureKind::Upstream, "not_verified", &error.to_string(), hint))
 }

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use vigil_crdt::control::Control;
 
 use super::ColdStorage;
+use super::error::ColdStorageError;
 use super::object::{ObjectName, name};
 
 impl ColdStorage {
     /// Removes obsolete objects. A possible only copy stays: an unlisted object is removed only if a listed one has all
     /// its blocks.
-    pub(super) fn sweep(&self) -> Result<(), String> {
+    pub(super) fn sweep(&self) -> Result<(), ColdStorageError> {
         let _alone = self.busy.lock();
         let (objects, control) = (self.objects()?, self.members.snapshot());
         let ours = self.members.me().to_string();
@@ -31,7 +32,7 @@ impl ColdStorage {
 
     /// Returns whether an object is obsolete: it has expired, or another listed object has its blocks and reads back
     /// intact. The list alone is not enough: on a restored node it may still name the object that this one replaced.
-    pub(super) fn is_over(&self, control: &Control, found: &str, named: &ObjectName) -> Result<bool, String> {
+    pub(super) fn is_over(&self, control: &Control, found: &str, named: &ObjectName) -> Result<bool, ColdStorageError> {
         if named.until <= control.retired(&named.log, named.class) {
             return Ok(true);
         }

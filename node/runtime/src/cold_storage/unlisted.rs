@@ -9,6 +9,7 @@ use vigil_crdt::limits::{COLD_OBJECT_BYTES_MAX, COLD_OBJECTS_PER_RECORD_MAX};
 use vigil_model::Hash;
 
 use super::ColdStorage;
+use super::error::{ColdStorageError, InvalidObject};
 use super::object::{self, ObjectName, name};
 
 /// Number of objects checked before other writers get the lock.
@@ -17,7 +18,7 @@ const AT_ONCE: usize = 64;
 impl ColdStorage {
     /// Lists the unlisted objects and appends them to `listed`. One that fails verification is left in place and
     /// reported in the status.
-    pub(super) fn list_unlisted(&self, listed: &mut Vec<ColdObject>) -> Result<(), String> {
+    pub(super) fn list_unlisted(&self, listed: &mut Vec<ColdObject>) -> Result<(), ColdStorageError> {
         let names = self.wait(self.objects()?.list(&self.members.me().to_string()))?;
         for names in names.chunks(AT_ONCE) {
             let _alone = self.busy.lock();
@@ -29,7 +30,7 @@ impl ColdStorage {
 
     /// Lists those of these objects that are intact and unlisted, and returns them. The caller holds
     /// [`ColdStorage::busy`].
-    pub(super) fn list_sound(&self, names: &[String]) -> Result<Vec<ColdObject>, String> {
+    pub(super) fn list_sound(&self, names: &[String]) -> Result<Vec<ColdObject>, ColdStorageError> {
         let mut sound = Vec::new();
         for name in names {
             sound.extend(self.unlisted(name)?);
@@ -47,7 +48,7 @@ impl ColdStorage {
     }
 
     /// Returns the listing for an object; `None` if it is already listed, obsolete, damaged or foreign.
-    fn unlisted(&self, found: &str) -> Result<Option<ColdObject>, String> {
+    fn unlisted(&self, found: &str) -> Result<Option<ColdObject>, ColdStorageError> {
         let control = self.members.snapshot();
         let Some(named) = ObjectName::parse(found) else { return Ok(None) };
         let rival = control.cold_objects_of(&named.log, named.class).find(|object| ObjectName::of(object) == named);
@@ -67,10 +68,10 @@ impl ColdStorage {
                 return Ok(rival.is_none_or(|rival| rank(rival) < rank(&object)).then_some(object));
             }
             _ if is_over => return Ok(None),
-            Ok(_) => "its contents do not match its name".to_owned(),
+            Ok(_) => InvalidObject::DiffersFromName,
             Err(why) => why,
         };
-        tracing::warn!(name = found, why, "an object in cold storage is damaged and was not listed");
+        tracing::warn!(name = found, why = why.to_string(), "an object in cold storage is damaged and was not listed");
         self.tracker.broken.lock().insert(found.to_owned());
         Ok(None)
     }

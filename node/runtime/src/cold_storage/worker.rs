@@ -12,6 +12,7 @@ use vigil_model::{BlockRef, Class, ClassSet, LogId, NodeId, Timestamp, ranges};
 use vigil_node::RetireWhy;
 
 use super::ColdStorage;
+use super::error::ColdStorageError;
 use super::orphans::Orphans;
 use super::pack::{self, ErasureFilter, Limits};
 use crate::engine::message::CoreMessage;
@@ -94,7 +95,7 @@ impl ColdStorageWorker {
                 continue;
             }
             let outcome = catch_unwind(AssertUnwindSafe(|| self.run_pass()));
-            let outcome = outcome.unwrap_or_else(|_| Err("a cold storage pass panicked".to_owned()));
+            let outcome = outcome.unwrap_or(Err(ColdStorageError::Panicked));
             let pause = if self.unlisted.is_some() { PAUSE.0 } else { self.cold_storage.settings.after / 10 };
             let pause = pause.clamp(PAUSE.0, PAUSE.1);
             match &outcome {
@@ -102,7 +103,7 @@ impl ColdStorageWorker {
                 Err(_) => backoff = (backoff * 2).min(PAUSE.1),
             }
             next = Instant::now() + if outcome.is_ok() { pause } else { backoff / 2 };
-            self.report(outcome.err().unwrap_or_default());
+            self.report(outcome.err().map(|error| error.to_string()).unwrap_or_default());
         }
     }
 
@@ -119,9 +120,10 @@ impl ColdStorageWorker {
         *shown = problem;
     }
 
-    fn run_pass(&mut self) -> Result<(), String> {
+    fn run_pass(&mut self) -> Result<(), ColdStorageError> {
         let (heads, now) = (self.cold_storage.store.log_heads(), clock::now());
         let me = self.me;
+        let _span = tracing::debug_span!("cold_storage_pass").entered();
         // Check reachability once, not for each log.
         self.cold_storage.objects()?;
         let classes: Vec<Class> = self.cold_storage.settings.classes.iter().collect();
@@ -143,7 +145,7 @@ impl ColdStorageWorker {
             let peer_time = heads.iter().filter(|head| head.log.node != me).map(sealed).max();
             match self.clock_guard.check(now, self.last_sealed, peer_time) {
                 Ok(()) => problems.extend(self.end(&classes, now.minus(keep)).err()),
-                Err(why) => problems.push(why),
+                Err(jump) => problems.push(jump.into()),
             }
         }
         if !self.swept {
@@ -160,12 +162,16 @@ impl ColdStorageWorker {
                 }
             }
         }
+        // The status has room for the first only.
+        for error in &problems {
+            tracing::debug!(%error, "a step of the pass failed");
+        }
         problems.into_iter().next().map_or(Ok(()), Err)
     }
 
     /// Runs once, before anything is uploaded or removed. Waits for members first, because they may list the objects of
     /// a restored node.
-    fn list_unlisted(&mut self) -> Result<(), String> {
+    fn list_unlisted(&mut self) -> Result<(), ColdStorageError> {
         let is_ready =
             |began: &Instant| self.cold_storage.rows.has_control_of_a_peer() || began.elapsed() > PEER_TIMEOUT;
         if self.unlisted.as_ref().is_some_and(is_ready) {
@@ -176,7 +182,7 @@ impl ColdStorageWorker {
     }
 
     /// Applies erasures to the objects that were found unlisted.
-    fn erase_adopted(&mut self) -> Result<(), String> {
+    fn erase_adopted(&mut self) -> Result<(), ColdStorageError> {
         while let Some(object) = self.adopted.last() {
             self.cold_storage.clean(object)?;
             self.adopted.pop();
@@ -185,7 +191,7 @@ impl ColdStorageWorker {
     }
 
     /// Applies erasures to objects whose blocks are not stored locally, because requests do not find those in the log.
-    fn erase_unheld(&mut self) -> Result<(), String> {
+    fn erase_unheld(&mut self) -> Result<(), ColdStorageError> {
         let control = self.cold_storage.members.snapshot();
         let erased_events = control.erasures().requests().map(|(_, request)| request.events()).sum();
         // Events under a hold are erased when it is released.
@@ -202,7 +208,7 @@ impl ColdStorageWorker {
     }
 
     /// Uploads all bodies of a class of a log that are old enough.
-    fn pack(&self, head: &LogHead, class: Class, now: Timestamp) -> Result<(), String> {
+    fn pack(&self, head: &LogHead, class: Class, now: Timestamp) -> Result<(), ColdStorageError> {
         let settings = &self.cold_storage.settings;
         let old = now.minus(settings.after);
         let waited = now.minus(settings.after + (settings.after / 4).min(WAIT_MAX));
@@ -214,14 +220,14 @@ impl ColdStorageWorker {
             let erasure_filter = ErasureFilter { erasures: control.erasures(), legal_holds: &legal_holds };
             let from = first_unarchived(&control, head, class);
             let packed = packer.next(&*self.cold_storage.store, (head, class, from), &limits, &erasure_filter);
-            let Some(packed) = packed.map_err(|error| error.to_string())? else { return Ok(()) };
+            let Some(packed) = packed? else { return Ok(()) };
             self.cold_storage.upload(packed.listed, packed.bytes)?;
         }
         Ok(())
     }
 
     /// Retires objects older than `archive.keep` for all nodes, unless a legal hold may cover them.
-    fn end(&self, classes: &[Class], before: Timestamp) -> Result<(), String> {
+    fn end(&self, classes: &[Class], before: Timestamp) -> Result<(), ColdStorageError> {
         let control = self.cold_storage.members.snapshot();
         let legal_holds = LegalHolds::read(control.holds(), &*self.cold_storage.store);
         let mut over: Vec<(LogId, Class, u64)> = Vec::new();
@@ -248,7 +254,7 @@ impl ColdStorageWorker {
 
     /// Drops uploaded bodies that are old enough. Their objects are verified right before, because they may then be the
     /// only copy.
-    fn drop_local(&self, head: &LogHead, class: Class, before: Timestamp) -> Result<(), String> {
+    fn drop_local(&self, head: &LogHead, class: Class, before: Timestamp) -> Result<(), ColdStorageError> {
         let floor = floor(head, class);
         let control = self.cold_storage.members.snapshot();
         let dropped = head.dropped_seqs(class);

@@ -39,20 +39,20 @@ impl Restored {
     pub(crate) fn move_to(&self, until: &str) {
         if let Some((path, known)) = self.0.lock().as_mut().filter(|(_, known)| known.as_str() < until) {
             until.clone_into(known);
-            report(path, write_private(path, &format!("{until}\n")).map_err(|error| error.to_string()));
+            report(path, write_private(path, &format!("{until}\n")));
         }
     }
 
     /// Clears the marker: all erasures are known.
     fn forget(&self) {
         if let Some((path, _)) = self.0.lock().take() {
-            report(&path, fs::remove_file(&path).map_err(|error| error.to_string()));
+            report(&path, fs::remove_file(&path));
         }
     }
 }
 
 /// Logs a failed write. The information is recovered after the next start.
-fn report(path: &Path, done: Result<(), String>) {
+fn report(path: &Path, done: Result<(), impl std::fmt::Display>) {
     if let Err(error) = done {
         tracing::warn!(%error, path = %path.display(), "cannot record up to when erasures are known");
     }

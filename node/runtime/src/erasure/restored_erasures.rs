@@ -67,7 +67,7 @@ async fn import(node: &ErasureSubsystem, mut file: File) -> Result<Option<Timest
     }
     decoder.finish().map_err(|error| error.to_string())?;
     whole &= counted(intake.finish().await)?;
-    Ok(made.filter(|_| whole))
+    Ok(if whole { made } else { None })
 }
 
 /// No node accepts blocks beyond the end of a removed or forked log, so they do not prevent startup.

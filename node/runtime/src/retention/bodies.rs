@@ -77,7 +77,7 @@ impl<'a> Bodies<'a> {
         Bodies { store, log, class, page: VecDeque::new(), from, done: false }
     }
 
-    fn turn(&mut self) {
+    fn read_next_page(&mut self) {
         let page = self.store.sequences(self.log, self.class, self.from, PAGE).unwrap_or_else(|_| self.by_headers());
         self.done = page.len() < PAGE;
         self.from = page.last().map_or(self.from, |last| last + 1);
@@ -120,7 +120,7 @@ impl Iterator for Bodies<'_> {
 
     fn next(&mut self) -> Option<BodyInfo> {
         if self.page.is_empty() && !self.done {
-            self.turn();
+            self.read_next_page();
         }
         let seq = self.page.pop_front()?;
         let signed = self.store.header(BlockRef { log: self.log, seq }).ok().flatten();

@@ -17,6 +17,17 @@ pub(crate) struct ClockGuard {
     distrusted_since: Option<Instant>,
 }
 
+/// The clock has jumped ahead and is not trusted yet.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+#[error(
+    "the clock says {now}, more than a day after the last check at {last_check}, and no other node confirms it; \
+     nothing is retired until one does, or for 24 hours"
+)]
+pub(crate) struct ClockJump {
+    now: Timestamp,
+    last_check: Timestamp,
+}
+
 impl ClockGuard {
     /// Loads the state that the previous process left in `file`.
     pub(crate) fn open(file: PathBuf) -> ClockGuard {
@@ -31,19 +42,17 @@ impl ClockGuard {
         now: Timestamp,
         last_sealed: Option<Timestamp>,
         peer_time: Option<Timestamp>,
-    ) -> Result<(), String> {
-        let last = self.last_check.or(last_sealed);
-        let jumped = last.is_some_and(|last| now.0.saturating_sub(last.0) > JUMP);
-        let witnessed = peer_time.is_some_and(|peer_time| now.0.saturating_sub(peer_time.0) <= JUMP);
-        if jumped && !witnessed {
+    ) -> Result<(), ClockJump> {
+        let is_long_ago = |time: Timestamp| now.0.saturating_sub(time.0) > JUMP;
+        let is_confirmed = peer_time.is_some_and(|peer_time| !is_long_ago(peer_time));
+        if let Some(last_check) = self.last_check.or(last_sealed)
+            && is_long_ago(last_check)
+            && !is_confirmed
+        {
+            // Measured on the monotonic clock, which does not jump.
             let since = *self.distrusted_since.get_or_insert_with(Instant::now);
             if since.elapsed() < STEADY {
-                let last = last.expect("it jumped from somewhere");
-                return Err(format!(
-                    "the clock says {now}, more than a day after the last check at {last}, and no other node confirms \
-                     it; \
-                     nothing is retired until one does, or for 24 hours"
-                ));
+                return Err(ClockJump { now, last_check });
             }
         }
         self.distrusted_since = None;
@@ -72,7 +81,7 @@ mod tests {
         let mut guard = open();
         assert!(guard.check(at(1_000), None, None).is_ok(), "the first check of an empty node");
         assert!(guard.check(at(1_020), None, None).is_ok());
-        let why = guard.check(at(9_000), None, None).expect_err("a year later");
+        let why = guard.check(at(9_000), None, None).expect_err("a year later").to_string();
         assert!(why.contains("more than a day"), "{why}");
         assert!(open().check(at(9_001), None, None).is_err(), "a restart does not help");
         assert!(guard.check(at(1_030), None, None).is_ok(), "set back again");

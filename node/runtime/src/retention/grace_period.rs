@@ -6,22 +6,22 @@ use vigil_model::{Hash, Timestamp};
 use vigil_settings::retention_rules::Rules;
 
 /// The most recently seen rules, persisted across restarts.
-pub(super) struct Change {
+pub(super) struct GracePeriod {
     file: PathBuf,
     seen: Option<(String, Timestamp)>,
 }
 
-impl Change {
+impl GracePeriod {
     /// Loads the state that the previous process left in `file`.
-    pub(super) fn open(file: PathBuf) -> Change {
+    pub(super) fn open(file: PathBuf) -> GracePeriod {
         let text = std::fs::read_to_string(&file).unwrap_or_default();
         let seen = text.trim().split_once(' ');
         let seen = seen.and_then(|(hash, since)| Some((hash.to_owned(), Timestamp(since.parse().ok()?))));
-        Change { file, seen }
+        GracePeriod { file, seen }
     }
 
     /// Returns why these rules are not applied yet; `None` if they are.
-    pub(super) fn pause(&mut self, rules: &Rules, now: Timestamp) -> Option<String> {
+    pub(super) fn why_paused(&mut self, rules: &Rules, now: Timestamp) -> Option<String> {
         if rules.is_empty() {
             self.forget();
             return None;
@@ -77,19 +77,19 @@ mod tests {
     }
 
     #[test]
-    fn new_rules_wait_for_an_hour_over_restarts_too() {
+    fn new_rules_wait_for_an_hour_even_across_restarts() {
         let dir = tempfile::tempdir().expect("a place for tests");
-        let open = || Change::open(dir.path().join("rules"));
+        let open = || GracePeriod::open(dir.path().join("rules"));
         let at = |minutes: i64| Timestamp(0).plus_millis(minutes * 60_000);
-        let mut change = open();
-        assert_eq!(change.pause(&Rules::default(), at(0)), None, "there is nothing to wait for");
-        assert!(change.pause(&rules(30), at(0)).is_some_and(|why| why.contains("1970-01-01T01:00:00Z")));
-        assert!(open().pause(&rules(30), at(59)).is_some());
-        assert_eq!(open().pause(&rules(30), at(60)), None);
-        assert_eq!(change.pause(&Rules::default(), at(60)), None);
-        assert!(open().pause(&rules(30), at(60)).is_some(), "it was removed and added again");
-        assert!(change.pause(&rules(1), at(61)).is_some(), "it was shortened");
-        assert_eq!(change.pause(&Rules { grace: Some(Duration::ZERO), ..rules(1) }, at(62)), None);
-        assert!(change.pause(&Rules { dry_run: true, ..rules(30) }, at(9_000)).is_some());
+        let mut grace = open();
+        assert_eq!(grace.why_paused(&Rules::default(), at(0)), None, "there is nothing to wait for");
+        assert!(grace.why_paused(&rules(30), at(0)).is_some_and(|why| why.contains("1970-01-01T01:00:00Z")));
+        assert!(open().why_paused(&rules(30), at(59)).is_some());
+        assert_eq!(open().why_paused(&rules(30), at(60)), None);
+        assert_eq!(grace.why_paused(&Rules::default(), at(60)), None);
+        assert!(open().why_paused(&rules(30), at(60)).is_some(), "it was removed and added again");
+        assert!(grace.why_paused(&rules(1), at(61)).is_some(), "it was shortened");
+        assert_eq!(grace.why_paused(&Rules { grace: Some(Duration::ZERO), ..rules(1) }, at(62)), None);
+        assert!(grace.why_paused(&Rules { dry_run: true, ..rules(30) }, at(9_000)).is_some());
     }
 }

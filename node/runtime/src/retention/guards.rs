@@ -151,17 +151,26 @@ impl Guards {
     ) -> Option<Protection> {
         let touching: Vec<&Guard> = self.touching(class, body).map(|(guard, _)| guard).collect();
         let protection = |by: Arc<str>, until| Protection { by, until, first: body.first, was_read: true };
+        // Most bodies concern no guard, and are not read.
         let first = touching.first()?;
         let records = match store.body(block, class) {
-            Ok(read) => read?.1,
-            Err(error) => return Some(protection(format!("{} ({error})", first.name).into(), self.now)),
+            Ok(Some((_, records))) => records,
+            Ok(None) => return None,
+            Err(error) => {
+                tracing::debug!(seq = block.seq, %class, %error, "keeping an unreadable body that a guard may protect");
+                return Some(protection(format!("{} ({error})", first.name).into(), self.now));
+            }
         };
-        touching.iter().find_map(|guard| {
-            let until = |record: Record<'_>| {
-                let until = guard.covers_until(record.time(), record.time(), body.sealed, self.now)?;
-                guard.matches(class, &record).then_some(until)
-            };
-            Some(protection(guard.name.clone(), records.iter().flatten().find_map(until)?))
-        })
+        // One event is enough to keep the whole body. When its protection ends, the body is checked again.
+        for guard in touching {
+            for record in records.iter().flatten() {
+                if let Some(until) = guard.covers_until(record.time(), record.time(), body.sealed, self.now)
+                    && guard.matches(class, &record)
+                {
+                    return Some(protection(guard.name.clone(), until));
+                }
+            }
+        }
+        None
     }
 }

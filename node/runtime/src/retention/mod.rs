@@ -39,8 +39,8 @@ use vigil_respond::MemberProblem;
 use vigil_settings::retention_rules::{FreeDisk, Rules};
 
 pub(crate) use self::bodies::{Bodies, floor, listed};
-pub(crate) use self::clock_guard::ClockGuard;
-use self::grace_period::Change;
+pub(crate) use self::clock_guard::{ClockGuard, ClockJump};
+use self::grace_period::GracePeriod;
 use self::guards::Guards;
 use self::legal_holds::hold_filter;
 use self::pass::{ClusterView, Limit, LogPlan, RetentionPass, data_classes};
@@ -80,8 +80,14 @@ pub(super) struct RetentionWorker {
 /// What the thread remembers between passes.
 struct Memory {
     clock_guard: ClockGuard,
-    change: Change,
+    grace_period: GracePeriod,
     stalls: Stalls,
+}
+
+/// The disk's free bytes, and how many `retention.free_disk` requires.
+struct FreeSpace {
+    free: u64,
+    required: u64,
 }
 
 impl RetentionWorker {
@@ -89,7 +95,7 @@ impl RetentionWorker {
     pub(super) fn work(self) {
         let mut memory = Memory {
             clock_guard: ClockGuard::open(self.dir.join("retention.looked")),
-            change: Change::open(self.dir.join("retention.rules")),
+            grace_period: GracePeriod::open(self.dir.join("retention.rules")),
             stalls: Stalls::default(),
         };
         let mut next_pass = Instant::now();
@@ -109,41 +115,46 @@ impl RetentionWorker {
 
     /// Runs a pass and returns the time until the next.
     fn run_guarded_pass(&self, memory: &mut Memory) -> Duration {
+        let _span = tracing::debug_span!("retention_pass").entered();
+        let begun = Instant::now();
         let rules = self.shared.retention.rules();
         let outcome = catch_unwind(AssertUnwindSafe(|| self.run_pass(&rules, memory)));
+        // A pass that panicked would probably do so again.
         let mut pause = if outcome.is_ok() { pause(&rules) } else { INTERVAL_MAX };
         let stalls = outcome.unwrap_or_else(|_| vec![Stall::Panicked]);
         if stalls.iter().any(Stall::may_end_soon) {
             pause = pause.min(STALLED_INTERVAL);
         }
-        self.shared.health.report(MemberProblem::RetentionStalled, memory.stalls.update(stalls, Instant::now()));
+        tracing::debug!(took = ?begun.elapsed(), next_in = ?pause, "finished a retention pass");
+        let problem = memory.stalls.update(stalls, Instant::now());
+        self.shared.health.report(MemberProblem::RetentionStalled, problem);
         pause
     }
 
     /// Returns what may keep the rules from being met.
     fn run_pass(&self, configured: &Rules, memory: &mut Memory) -> Vec<Stall> {
         let Some(view) = cluster_view(&self.core, &self.shared, configured) else { return Vec::new() };
-        hold_filter::erasures_due(&view.me, &view.control, &*self.store).into_iter().for_each(|op| self.write(op));
-        let now = clock::now();
-        let pause = memory.change.pause(configured, now);
-        let rules = if pause.is_some() { &configured.paused() } else { configured };
+        for op in hold_filter::erasures_due(&view.me, &view.control, &*self.store) {
+            self.write(op);
+        }
 
-        let policy = policy::of(configured, rules, self.relies_on_copies);
-        view.control.declaration_due(&view.me, &policy).into_iter().for_each(|op| self.write(op));
-        *self.shared.retention.gaps.policy.write() = policy;
+        // New rules delete nothing during their grace period. The marks of other authors apply regardless.
+        let now = clock::now();
+        let why_paused = memory.grace_period.why_paused(configured, now);
+        let rules = if why_paused.is_some() { &configured.paused() } else { configured };
+        self.declare_policy(&view, configured, rules);
 
         let heads = self.store.log_heads();
         let has_work = !rules.is_empty() || view.control.marked().next().is_some();
-        let peer_time = heads.iter().filter(|head| head.log.node != view.me).map(sealed).max();
-        if has_work && let Err(why) = memory.clock_guard.check(now, self.last_sealed, peer_time) {
-            let mut problem = self.shared.retention.problem.lock();
-            if problem.is_empty() {
-                tracing::warn!("{why}");
+        tracing::debug!(logs = heads.len(), has_work, paused = why_paused.is_some(), "began a retention pass");
+        if has_work {
+            let peer_time = heads.iter().filter(|head| head.log.node != view.me).map(sealed).max();
+            if let Err(jump) = memory.clock_guard.check(now, self.last_sealed, peer_time) {
+                self.show_clock_jump(jump);
+                return vec![Stall::Clock(jump)];
             }
-            problem.clone_from(&why);
-            return vec![Stall::Clock(why)];
         }
-        *self.shared.retention.problem.lock() = pause.unwrap_or_default();
+        *self.shared.retention.problem.lock() = why_paused.unwrap_or_default();
 
         let guards = Guards::new(rules, &view.control, &*self.store, now);
         let is_stopping = &|| self.shared.is_stopping();
@@ -157,15 +168,38 @@ impl RetentionWorker {
         })
     }
 
+    /// Tells the other members, and this node's queries, what this node keeps.
+    fn declare_policy(&self, view: &ClusterView, configured: &Rules, in_force: &Rules) {
+        let policy = policy::of(configured, in_force, self.relies_on_copies);
+        if let Some(op) = view.control.declaration_due(&view.me, &policy) {
+            tracing::debug!("declaring a new storage policy");
+            self.write(op);
+        }
+        *self.shared.retention.gaps.policy.write() = policy;
+    }
+
+    /// Shows the jump in the status, and logs it unless the status has a problem already.
+    fn show_clock_jump(&self, jump: ClockJump) {
+        let mut problem = self.shared.retention.problem.lock();
+        if problem.is_empty() {
+            tracing::warn!("{jump}");
+        }
+        *problem = jump.to_string();
+    }
+
     /// Chooses the bodies to delete and hands them to the state machine.
     fn apply(&self, retention_pass: &RetentionPass<'_>) -> Vec<Stall> {
         let mut survey = self.shared.retention.survey.lock();
         let mut stalls = Vec::new();
         let mut plans = Vec::new();
+        // Age, then size, then free disk: each takes into account what the earlier ones have chosen.
         for class in retention_pass.classes().iter() {
             let mut of_class = retention_pass.expire(class, &mut survey);
             let excess = retention_pass.limit_size(class, &mut of_class);
-            stalls.extend((excess > 0).then_some(Stall::TooLarge { class, excess }));
+            if excess > 0 {
+                tracing::debug!(%class, excess_bytes = excess, "a class exceeds its size by bodies that must stay");
+                stalls.push(Stall::TooLarge { class, excess });
+            }
             plans.extend(of_class);
         }
         stalls.extend(self.free_space(retention_pass, &mut plans));
@@ -192,11 +226,23 @@ impl RetentionWorker {
             (RetireWhy::FreeDisk, &plan.early, &tracker.cleanups),
         ];
         for (why, selection, counter) in selections {
-            if !selection.seqs.is_empty() {
-                counter.fetch_add(1, Ordering::Relaxed);
-                let seqs = selection.seqs.clone();
-                self.send(CoreMessage::Retire { why, log, class, seqs, holds: Some(holds.clone()) });
+            if selection.seqs.is_empty() {
+                continue;
             }
+            tracing::debug!(
+                %log,
+                %class,
+                ?why,
+                first_seq = selection.first_seq,
+                ranges = selection.seqs.len(),
+                events = selection.amount.records,
+                bytes = selection.amount.bytes,
+                "chose bodies for deletion"
+            );
+            counter.fetch_add(1, Ordering::Relaxed);
+            // The holds go along, so that the choice is discarded if they have changed since.
+            let seqs = selection.seqs.clone();
+            self.send(CoreMessage::Retire { why, log, class, seqs, holds: Some(holds.clone()) });
         }
         let first_seq = plan.expired.first_seq.or(plan.oversize.first_seq)?;
         Some(Stall::NotDeleted { log, class, first_seq })
@@ -212,36 +258,38 @@ impl RetentionWorker {
 
     /// Chooses the oldest data for early deletion while free disk space is below the minimum.
     fn free_space<'a>(&self, retention_pass: &RetentionPass<'a>, plans: &mut [LogPlan<'a>]) -> Option<Stall> {
-        let (free, least) = self.free(retention_pass.rules.free_disk?)?;
-        if free >= least {
+        let FreeSpace { free, required } = self.measure_disk(retention_pass.rules.free_disk?)?;
+        if free >= required {
             return None;
         }
+        let shortfall = required - free;
         let classes = data_classes(retention_pass.rules);
         let data = plans.iter_mut().filter(|plan| classes.has(plan.log.class));
-        let unfreed = retention_pass.evict(data.collect(), least - free, Limit::FreeDisk);
-        let has_freed = unfreed < least - free;
+        let unfreed = retention_pass.evict(data.collect(), shortfall, Limit::FreeDisk);
+        let has_freed = unfreed < shortfall;
         let done = match has_freed {
             true => "the oldest data was deleted early",
             false => "nothing more can be deleted: it is under a hold, an edge node relies on it, or no data is left",
         };
         let now = retention_pass.guards.now();
-        let message = format!("{now}: {free} bytes of the disk were free, retention.free_disk keeps {least}; {done}");
+        let message =
+            format!("{now}: {free} bytes of the disk were free, retention.free_disk keeps {required}; {done}");
         tracing::warn!("{message}");
         *self.shared.retention.last_cleanup.lock() = message;
         (!has_freed).then_some(Stall::DiskLow)
     }
 
-    /// Returns the free bytes of the disk and the required minimum.
-    fn free(&self, least: FreeDisk) -> Option<(u64, u64)> {
+    fn measure_disk(&self, rule: FreeDisk) -> Option<FreeSpace> {
         let stat = rustix::fs::statvfs(&self.dir).ok()?;
         let bytes = |blocks: u64| blocks.saturating_mul(stat.f_frsize);
-        Some((bytes(stat.f_bavail), least.bytes_of(bytes(stat.f_blocks))))
+        Some(FreeSpace { free: bytes(stat.f_bavail), required: rule.bytes_of(bytes(stat.f_blocks)) })
     }
 
     /// Asks peers to confirm their copies of the logs that must otherwise stay. Peers do not report what they think is
     /// known.
     fn ask_for_copies(&self, view: &ClusterView) {
         for log in view.relied_on().collect::<BTreeSet<LogId>>() {
+            tracing::debug!(%log, "asking peers to confirm their copies");
             self.send(CoreMessage::Gossip(Box::new(Event::Confirm { log })));
         }
     }

@@ -98,17 +98,23 @@ impl<'a> RetentionPass<'a> {
     pub(super) fn expire(&self, class: Class, survey: &mut Survey) -> Vec<LogPlan<'a>> {
         let age = self.rule(class).age;
         let cutoff = age.map_or(Cutoff::NEVER, |age| Cutoff::of(age, self.guards.now()));
-        let plan = |head: &'a LogHead| {
-            let own_expired = self.view.own_expired.get(&(head.log, class));
-            let own = age
-                .and(own_expired)
-                .map(|expired| OwnLog { expired, archived: self.view.control.archived(&head.log, class) });
+        let mut plans = Vec::new();
+        for head in self.heads {
+            // Only an author's age rule deletes on other nodes.
+            let own = if age.is_some() { self.own_log(&head.log, class) } else { None };
             let mut log = survey.open(self.store, self.guards, head, class, own);
-            let marked = ranges::subtract(&self.view.control.expired(&head.log, class), &head.dropped_seqs(class));
-            let expired = plan::expired(&mut log, cutoff, &marked, GuardCheck::Full, self.is_stopping);
-            LogPlan { log, expired, oversize: Selection::default(), early: Selection::default() }
-        };
-        self.heads.iter().map(plan).collect()
+            let marked = self.view.control.expired(&head.log, class);
+            let marked_and_kept = ranges::subtract(&marked, &head.dropped_seqs(class));
+            let expired = plan::expired(&mut log, cutoff, &marked_and_kept, GuardCheck::Full, self.is_stopping);
+            plans.push(LogPlan { log, expired, oversize: Selection::default(), early: Selection::default() });
+        }
+        plans
+    }
+
+    /// Returns `None` for the log of another node.
+    fn own_log(&self, log: &LogId, class: Class) -> Option<OwnLog<'a>> {
+        let expired = self.view.own_expired.get(&(*log, class))?;
+        Some(OwnLog { expired, archived: self.view.control.archived(log, class) })
     }
 
     /// Applies the size rule to the plans of a class. Returns the bytes by which the class stays too large.

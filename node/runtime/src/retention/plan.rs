@@ -7,7 +7,7 @@ use std::time::Duration;
 use vigil_model::Timestamp;
 use vigil_model::ranges::{self, Ranges};
 
-use super::survey::{Amount, Body, LogSurvey, Presence};
+use super::survey::{Amount, Body, LogSurvey, Presence, Segment};
 
 /// An expired body waits for an earlier one that expires within this time, or a tenth of the age if that is less.
 /// Senders whose clocks differ a little would otherwise cut a log into thousands of ranges.
@@ -80,43 +80,78 @@ pub(super) fn expired(
     check: GuardCheck,
     is_stopping: &dyn Fn() -> bool,
 ) -> Selection {
-    let mut selection = Selection::default();
-    let mut waits = false;
-    let has_rule = cutoff.before > Timestamp::MIN;
-    let until = if has_rule { u64::MAX } else { marked.last().map_or(0, |last| last.end) };
-    for seqs in log.segments(until).take_while(|_| !is_stopping()) {
+    let has_age_rule = cutoff.before > Timestamp::MIN;
+    let until = if has_age_rule { u64::MAX } else { marked.last().map_or(0, |last| last.end) };
+    let mut expiry = Expiry { cutoff, marked, check, is_waiting: false, selection: Selection::default() };
+    for seqs in log.segments(until) {
+        if is_stopping() {
+            break;
+        }
         let segment = log.summary(&seqs);
-        let has_marked =
-            (segment.has_evictable || segment.has_missing()) && !ranges::overlapping(marked, &seqs).is_empty();
-        if segment.oldest_unprotected >= cutoff.before && !has_marked {
-            if let Some(last) = &segment.last_body {
-                selection.keep(last.info.seq);
-                waits = cutoff.is_worth_waiting_for(last);
-            }
+        if !expiry.may_take_from(segment, &seqs) {
+            expiry.skip(segment);
             continue;
         }
         let mut bodies = log.bodies(&seqs);
         for body in &mut bodies {
-            let is_marked = ranges::containing(marked, body.info.seq).is_some();
-            let has_expired = body.info.aged_from() < cutoff.before;
-            let is_due = is_marked || (has_expired && !waits);
-            // Its author no longer has it, and giving up on it destroys nothing.
-            if is_marked && body.presence == Presence::Missing {
-                body.is_protected = false;
-            } else if is_due && check == GuardCheck::Full {
-                log.check_guards(body);
-            }
-            if is_due && !body.is_protected {
-                selection.take(body);
-            } else {
-                selection.keep(body.info.seq);
-                // An expired body that waits passes the wait on, and no more than that.
-                waits = if has_expired { waits } else { cutoff.is_worth_waiting_for(body) };
-            }
+            expiry.decide(log, body);
         }
+        // With the protections that were found, so that the next pass can skip the segment.
         log.summarize(&seqs, &bodies);
     }
-    selection
+    expiry.selection
+}
+
+/// A walk through the bodies of a log, in ascending order, that selects the expired ones.
+struct Expiry<'m> {
+    cutoff: Cutoff,
+    marked: &'m [Range<u64>],
+    check: GuardCheck,
+    /// Whether expired bodies wait for an earlier one that expires soon; see [`WAIT_MAX`].
+    is_waiting: bool,
+    selection: Selection,
+}
+
+impl Expiry<'_> {
+    /// Whether the headers of a segment must be read, judging by its summary.
+    fn may_take_from(&self, segment: &Segment, seqs: &Range<u64>) -> bool {
+        let has_expired = segment.oldest_unprotected < self.cutoff.before;
+        let has_deletable = segment.has_evictable || segment.has_missing();
+        has_expired || (has_deletable && !ranges::overlapping(self.marked, seqs).is_empty())
+    }
+
+    /// Keeps all bodies of a segment.
+    fn skip(&mut self, segment: &Segment) {
+        if let Some(last) = &segment.last_body {
+            self.selection.keep(last.info.seq);
+            self.is_waiting = self.cutoff.is_worth_waiting_for(last);
+        }
+    }
+
+    /// Takes or keeps the next body.
+    fn decide(&mut self, log: &mut LogSurvey<'_>, body: &mut Body) {
+        let is_marked = ranges::containing(self.marked, body.info.seq).is_some();
+        let has_expired = body.info.aged_from() < self.cutoff.before;
+        let is_due = is_marked || (has_expired && !self.is_waiting);
+
+        if is_marked && body.presence == Presence::Missing {
+            // Its author no longer has it, and giving up on it destroys nothing.
+            body.is_protected = false;
+        } else if is_due && self.check == GuardCheck::Full {
+            // This may read the body, so it is done only for one that would otherwise go.
+            log.check_guards(body);
+        }
+        if is_due && !body.is_protected {
+            self.selection.take(body);
+            return;
+        }
+
+        self.selection.keep(body.info.seq);
+        // An expired body that stays neither begins nor ends a wait.
+        if !has_expired {
+            self.is_waiting = self.cutoff.is_worth_waiting_for(body);
+        }
+    }
 }
 
 /// Walks through the bodies of a log that may be deleted for their size, in ascending order.
@@ -153,13 +188,15 @@ impl<'s, 'a> Eviction<'s, 'a> {
                 return None;
             }
             let is_gone = body.presence == Presence::Dropped || ranges::containing(self.expired, seq).is_some();
-            if !is_gone && !body.is_protected {
+            if is_gone {
+                // A selected range may span it.
+                self.next += 1;
+            } else if body.is_protected {
+                self.selection.keep(seq);
+                self.next += 1;
+            } else {
                 return Some(body.info.aged_from());
             }
-            if !is_gone {
-                self.selection.keep(seq);
-            }
-            self.next += 1;
         }
     }
 
@@ -188,6 +225,7 @@ impl<'s, 'a> Eviction<'s, 'a> {
         let body = &mut self.bodies[self.next];
         self.log.check_guards(body);
         if body.is_protected {
+            // The next `peek` passes it.
             return 0;
         }
         self.next += 1;

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use vigil_model::units::size_round;
 use vigil_model::{Class, LogId};
 
+use super::ClockJump;
 use crate::monitoring::health::Problem;
 
 /// How long a deletion or a confirmation of the time may take.
@@ -16,8 +17,8 @@ const CONFIRMATION_TIME: Duration = Duration::from_secs(15);
 /// Something that a pass found in the way of the rules.
 #[derive(Clone, Debug)]
 pub(super) enum Stall {
-    /// The clock is not trusted, for this reason.
-    Clock(String),
+    /// The clock is not trusted.
+    Clock(ClockJump),
     /// A class exceeds its size by bytes that must stay.
     TooLarge {
         class: Class,
@@ -72,7 +73,7 @@ impl Stall {
     fn describe(&self) -> Problem {
         let stalled = |why: &str, fix: &str| Problem::warning(format!("retention is stalled: {why}"), fix);
         match self {
-            Stall::Clock(why) => stalled(why, "check this node's clock, and connect it to a member"),
+            Stall::Clock(jump) => stalled(&jump.to_string(), "check this node's clock, and connect it to a member"),
             Stall::TooLarge { class, excess } => stalled(
                 &format!(
                     "retention.{class}.size is exceeded by {}, which a hold or a keep rule protects, or which this \

@@ -1,6 +1,6 @@
 //! Summarizes the bodies of each log in segments, so that a retention pass reads only the headers that matter.
 //!
-//! Expired bodies may lie anywhere in a log, behind a held event or one that is dated ahead. Reading all headers, and the
+//! Expired bodies may lie anywhere in a log, after a held event or one that is dated ahead. Reading all headers, and the
 //! bodies that a guard protects, in every pass would cost more the more a node stores.
 
 use std::collections::BTreeMap;
@@ -106,6 +106,15 @@ impl Segment {
     pub(super) fn has_missing(&self) -> bool {
         self.counts.missing > 0
     }
+
+    /// Forgets the protections that must be checked again, given the present `counts`. Returns whether there were any.
+    fn drop_outdated_protections(&mut self, counts: Counts, now: Timestamp) -> bool {
+        // A body that has arrived may turn out not to match the guard that protected it while it was missing.
+        let has_same_missing = self.counts.missing == counts.missing;
+        let before = self.protected.len();
+        self.protected.retain(|_, protection| protection.until > now && (protection.was_read || has_same_missing));
+        self.protected.len() < before
+    }
 }
 
 impl Amount {
@@ -139,6 +148,7 @@ impl Survey {
             *self = Survey { guards_version: guards.version().to_owned(), logs: BTreeMap::new() };
         }
         let dropped = head.dropped_seqs(class);
+        // A dropped body of an own log still needs attention until its expiry is marked for the other nodes.
         let unmarked = own.as_ref().map(|own| ranges::subtract(&dropped, own.expired)).unwrap_or_default();
         let finished = ranges::subtract(&dropped, &unmarked);
         let segments = self.logs.remove(&(head.log, class)).unwrap_or_default();
@@ -184,16 +194,13 @@ impl LogSurvey<'_> {
     pub(super) fn summary(&mut self, seqs: &Range<u64>) -> &Segment {
         let counts = self.counts(seqs);
         let now = self.guards.now();
-        let known = self.segments.0.get_mut(&seqs.start);
-        let is_current = known.is_some_and(|segment| {
-            let protected_before = segment.protected.len();
-            // A body that has arrived may turn out not to match the guard that protected it while it was missing.
-            let has_same_missing = segment.counts.missing == counts.missing;
-            segment
-                .protected
-                .retain(|_, protection| protection.until > now && (protection.was_read || has_same_missing));
-            segment.seqs == *seqs && segment.counts == counts && segment.protected.len() == protected_before
-        });
+        let is_current = match self.segments.0.get_mut(&seqs.start) {
+            Some(segment) => {
+                let lost_protection = segment.drop_outdated_protections(counts, now);
+                !lost_protection && segment.seqs == *seqs && segment.counts == counts
+            }
+            None => false,
+        };
         if !is_current {
             let bodies = self.bodies(seqs);
             self.summarize(seqs, &bodies);
@@ -269,10 +276,11 @@ impl LogSurvey<'_> {
             Presence::Dropped if self.was_checked_when_dropped(seq) => self.guards.may_hold(self.class, &body.info),
             Presence::Missing | Presence::Dropped => self.guards.may_protect(self.class, &body.info),
         };
-        let segment = self.segments.0.get_mut(&(seq - seq % SEGMENT_BLOCKS));
-        if let Some(protection) = protection {
-            body.is_protected = true;
-            segment.into_iter().for_each(|segment| drop(segment.protected.insert(seq, protection.clone())));
+        let Some(protection) = protection else { return };
+        body.is_protected = true;
+        tracing::trace!(log = %self.head.log, class = %self.class, seq, "a hold or a keep rule protects a due body");
+        if let Some(segment) = self.segments.0.get_mut(&(seq - seq % SEGMENT_BLOCKS)) {
+            segment.protected.insert(seq, protection);
         }
     }
 

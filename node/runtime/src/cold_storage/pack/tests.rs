@@ -10,6 +10,7 @@ use vigil_model::{EventId, Records, RequestId};
 
 use super::object::{ObjectName, Opened, describe, name, open};
 use super::*;
+use crate::cold_storage::error::InvalidObject;
 
 const BLOCKS: u64 = 12;
 const RECORDS: u64 = 100;
@@ -64,7 +65,8 @@ fn objects_follow_one_another_and_hold_all_that_is_old() {
         assert_eq!(listed.from, from);
         let opened = open(&store, &listed, &bytes).expect("what was packed");
         found.extend(unpacked(&store, &opened));
-        (from, objects) = (listed.until, objects + 1);
+        from = listed.until;
+        objects += 1;
         again = packer(&author);
     }
     assert!(objects > 1, "{objects}");
@@ -196,7 +198,7 @@ fn an_object_proves_itself_where_its_blocks_are_not_held() {
         assert_eq!(describe(store, &named, &bytes), Ok(listed));
         assert!(open(store, &listed, &bytes).is_ok());
         let longer = ObjectName { until: named.until + 1, ..named };
-        assert_eq!(describe(store, &longer, &bytes), Err("it has other blocks than its name says".to_owned()));
+        assert!(matches!(describe(store, &longer, &bytes), Err(InvalidObject::OtherBlocks)));
     }
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;

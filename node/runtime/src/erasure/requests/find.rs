@@ -6,6 +6,7 @@ use vigil_index::{Cursor, OwnedValue};
 use vigil_model::{ClassSet, EventId};
 use vigil_query::{Permission, Pipe, Query};
 
+use super::error::SearchError;
 use super::{Privacy, search_filter};
 use crate::access::accounts;
 use crate::os::clock;
@@ -37,7 +38,7 @@ impl Privacy {
         mut query: Query,
         classes: ClassSet,
         wanted: impl Fn(&EventId) -> bool,
-    ) -> Result<Matches, String> {
+    ) -> Result<Matches, SearchError> {
         let now = clock::now();
         query.pipes.push(Pipe::Fields(vec!["_id".to_owned()]));
         let control = self.members.snapshot();
@@ -45,7 +46,7 @@ impl Privacy {
         spared.extend(search_filter::events_in_use(&control));
         let mut matches = Matches::default();
         for class in classes.iter() {
-            let permitted = Permission::everything().allow(query.clone(), class).map_err(|error| error.to_string())?;
+            let permitted = Permission::everything().allow(query.clone(), class)?;
             let mut cursor: Option<Cursor> = None;
             loop {
                 let request = QueryRequest {
@@ -58,7 +59,7 @@ impl Privacy {
                     hints: false,
                 };
                 let answer = self.queries.clone().answer(request).await;
-                let answer = answer.map_err(|_| "the query failed".to_owned())?.answer;
+                let answer = answer.map_err(|_| SearchError::Query)?.answer;
                 let ids = answer.rows.iter().filter_map(|row| match row.get("_id") {
                     Some(OwnedValue::Id(id)) => Some(*id),
                     _ => None,

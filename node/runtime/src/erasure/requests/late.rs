@@ -17,6 +17,7 @@ use vigil_model::{Class, ClassSet, RequestId, Timestamp};
 use vigil_query::{Query, TimeRange};
 
 use super::Privacy;
+use super::error::SearchError;
 use super::find::Matches;
 use super::schedule::{Schedule, Search, event_times};
 use super::search_filter::{EncryptedFilter, SearchFilter};
@@ -154,6 +155,7 @@ impl Privacy {
             (self.queries.store.clone(), schedule.advance(durable, kept.iter().map(|(id, _)| *id)));
         let arrived = blocking(move || event_times(&*store, local_seqs)).await;
         schedule.arrived(arrived.unwrap_or(Some(TimeRange::ALL)));
+        // Filters with the same range of event times can share a search.
         let mut due: BTreeMap<(Timestamp, Timestamp), Vec<&(RequestId, LateFilter)>> = BTreeMap::new();
         for filter @ (request, late) in &kept {
             // Events that arrived during the last pause are still within the window.
@@ -169,8 +171,11 @@ impl Privacy {
             }
         }
         for (request, late) in &kept {
+            let is_finished = late.ends() < now && schedule.unsearched(request).is_none();
+            // The filter is personal data, so it goes even if the last search keeps failing.
             let is_overdue = late.ends().plus_millis(LAST_SEARCH_MS) < now;
-            if is_overdue || (late.ends() < now && schedule.unsearched(request).is_none()) {
+            if is_finished || is_overdue {
+                tracing::debug!(%request, is_finished, "the window for late events has ended");
                 LateFilter::forget(&self.notes, request);
             }
         }
@@ -183,21 +188,24 @@ impl Privacy {
         let is_empty = all.len() > 1 && self.find_late(&all, times).await.is_ok_and(finds_nothing);
         for (request, late) in filters {
             let search = if is_empty { Ok(Search::Empty) } else { self.erase_late(request, late, times).await };
-            let search = search.unwrap_or_else(|why| {
-                tracing::warn!(%request, why, "the search for late events failed; retrying");
+            let search = search.unwrap_or_else(|error| {
+                tracing::warn!(%request, why = error.to_string(), "the search for late events failed; retrying");
                 Search::Incomplete
             });
+            tracing::debug!(%request, outcome = ?search, from = %times.from, to = %times.to, "searched for late events");
             schedule.searched(request, search, Instant::now());
         }
     }
 
-    async fn erase_late(&self, first: &RequestId, late: &LateFilter, times: TimeRange) -> Result<Search, String> {
+    async fn erase_late(&self, first: &RequestId, late: &LateFilter, times: TimeRange) -> Result<Search, SearchError> {
         let found = self.find_late(&[late], times).await?;
         let events = found.ids.len();
-        let search = match events {
-            _ if !found.is_complete() => Search::Incomplete,
-            0 => Search::Empty,
-            _ => Search::Found,
+        let search = if !found.is_complete() {
+            Search::Incomplete
+        } else if events == 0 {
+            Search::Empty
+        } else {
+            Search::Found
         };
         if events == 0 {
             return Ok(search);
@@ -206,17 +214,18 @@ impl Privacy {
         let (request, reason) = match self.members.snapshot().open_search(first) {
             Some(_) => (*first, late.reason.clone()),
             None => {
-                let request = RequestId(random().map_err(|error| error.to_string())?);
+                let request = RequestId(random()?);
                 (request, format!("arrived late, of {first}: {}", late.reason))
             }
         };
         tracing::info!(%first, %request, events, "events arrived late and are erased");
-        self.write(request, found.ids, &reason).await.map(|_| search).map_err(|failure| failure.message)
+        self.write(request, found.ids, &reason).await.map_err(SearchError::NotRecorded)?;
+        Ok(search)
     }
 
     /// Returns the matching events that no request covers yet.
-    async fn find_late(&self, filters: &[&LateFilter], times: TimeRange) -> Result<Matches, String> {
-        let mut query = any_of(filters, clock::now()).ok_or("the filter cannot be read")?;
+    async fn find_late(&self, filters: &[&LateFilter], times: TimeRange) -> Result<Matches, SearchError> {
+        let mut query = any_of(filters, clock::now()).ok_or(SearchError::UnreadableFilter)?;
         query.time = query.time.intersect(&times);
         let classes = filters.iter().flat_map(|late| late.classes.iter().copied()).collect();
         let erasures = self.members.snapshot().erasures().clone();

@@ -1,5 +1,6 @@
 //! The erasure service: requests, receipts, legal holds and late events.
 
+mod error;
 mod find;
 mod late;
 mod progress;
@@ -124,6 +125,7 @@ impl Privacy {
             LateFilter::forget(&self.notes, &request);
         }
         let records = written?;
+        tracing::debug!(%request, events, records, watches_late = late.is_some(), "wrote an erasure request");
         if events > 0 {
             self.until_hidden(&request, events).await?;
         }

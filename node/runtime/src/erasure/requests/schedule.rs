@@ -23,7 +23,7 @@ const QUIET: Duration = Duration::from_secs(2 * 60 * 60);
 const READ_BLOCKS: usize = 1_024;
 
 /// The outcome of a search.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Search {
     Empty,
     Found,
@@ -40,8 +40,21 @@ pub(super) struct Schedule {
 
 struct Filter {
     unsearched: Option<TimeRange>,
-    /// Times of the first and the last hit in a series.
-    finds: Option<(Instant, Instant)>,
+    hits: Option<Hits>,
+}
+
+/// A series of searches that found events or were incomplete.
+#[derive(Clone, Copy)]
+struct Hits {
+    first: Instant,
+    last: Instant,
+}
+
+impl Hits {
+    fn next_search_at(self) -> Instant {
+        let pause = (self.last - self.first) / PAUSE_DIVISOR;
+        self.last + pause.min(PAUSE_MAX)
+    }
 }
 
 impl Schedule {
@@ -50,7 +63,7 @@ impl Schedule {
     pub(super) fn advance(&mut self, durable: u64, kept: impl Iterator<Item = RequestId>) -> Range<u64> {
         let mut known = std::mem::take(&mut self.filters);
         let after = if known.is_empty() { durable } else { self.seen };
-        let new = || Filter { unsearched: Some(TimeRange::ALL), finds: None };
+        let new = || Filter { unsearched: Some(TimeRange::ALL), hits: None };
         self.filters = kept.map(|id| (id, known.remove(&id).unwrap_or_else(new))).collect();
         self.seen = durable;
         after + 1..durable + 1
@@ -69,16 +82,23 @@ impl Schedule {
     /// Returns the event times to search now, if any.
     pub(super) fn due(&self, request: &RequestId, now: Instant) -> Option<TimeRange> {
         let filter = self.filters.get(request)?;
-        let next = filter.finds.map(|(first, last)| last + ((last - first) / PAUSE_DIVISOR).min(PAUSE_MAX));
-        filter.unsearched.filter(|_| next.is_none_or(|next| next <= now))
+        if filter.hits.is_some_and(|hits| now < hits.next_search_at()) {
+            return None;
+        }
+        filter.unsearched
     }
 
     pub(super) fn searched(&mut self, request: &RequestId, search: Search, now: Instant) {
         let Some(filter) = self.filters.get_mut(request) else { return };
-        filter.unsearched = filter.unsearched.filter(|_| search == Search::Incomplete);
+        if search != Search::Incomplete {
+            filter.unsearched = None;
+        }
         if search != Search::Empty {
-            let series = filter.finds.filter(|(_, last)| now - *last < QUIET);
-            filter.finds = Some((series.map_or(now, |(first, _)| first), now));
+            let first = match filter.hits {
+                Some(hits) if now - hits.last < QUIET => hits.first,
+                _ => now,
+            };
+            filter.hits = Some(Hits { first, last: now });
         }
     }
 }
@@ -127,7 +147,8 @@ mod tests {
                 assert_eq!(due, times(covered, second + 5));
                 assert!(second - covered <= PAUSE_MAX.as_secs());
                 schedule.searched(&REQUEST, Search::Found, now);
-                (batches, covered) = (batches + 1, second + 5);
+                batches += 1;
+                covered = second + 5;
             }
         }
         assert!((24..70).contains(&batches), "{batches} requests in a day");

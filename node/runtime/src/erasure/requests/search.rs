@@ -7,12 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Weak;
 use std::time::{Duration, Instant};
 
+use tracing::Instrument;
 use vigil_backend::{ClusterFailure, Coverage, FailureKind, LateOrder, fail};
 use vigil_crdt::control::{Control, CoverageStep, Extent, Op, Search};
 use vigil_model::{BlockRef, ClassSet, EventId, NodeId, RequestId, Timestamp};
 use vigil_query::{Permission, Query, TimeRange};
 
 use super::Privacy;
+use super::error::SearchError;
 use super::late::LateFilter;
 use super::search_filter::{self, EncryptedFilter, SearchFilter};
 use crate::backend::blocking;
@@ -47,6 +49,18 @@ struct Task {
     removed: BTreeSet<NodeId>,
 }
 
+impl Task {
+    fn is_empty(&self) -> bool {
+        self.due.is_none() && !self.holds_everything && self.removed.is_empty()
+    }
+
+    /// Whether this can achieve no more than an `earlier` task could.
+    fn repeats(&self, earlier: &Task) -> bool {
+        let has_caught_up = self.holds_everything && !earlier.holds_everything;
+        self.due == earlier.due && !has_caught_up
+    }
+}
+
 /// Runs the searches that are due until the node stops.
 pub(crate) async fn serve_searches(privacy: Weak<Privacy>) {
     let mut attempts: BTreeMap<RequestId, Attempt> = BTreeMap::new();
@@ -64,7 +78,10 @@ pub(crate) async fn serve_searches(privacy: Weak<Privacy>) {
         for (request, search) in control.open_searches() {
             let since = *known_since.entry(*request).or_insert_with(clock::now);
             let last = attempts.remove(request);
-            attempts.extend(privacy.advance(request, search, since, last).await.map(|attempt| (*request, attempt)));
+            let span = tracing::debug_span!("erasure_search", %request);
+            if let Some(attempt) = privacy.advance(request, search, since, last).instrument(span).await {
+                attempts.insert(*request, attempt);
+            }
         }
     }
 }
@@ -123,46 +140,61 @@ impl Privacy {
     ) -> Option<Attempt> {
         let control = self.members.snapshot();
         if control.is_searched(request) {
-            // The member with the last report closes the search, and its requester does so in case that one fails.
-            let origin = control.search_origin(request).map(|origin| origin.by);
-            if last.is_some() || origin.is_some_and(|by| by == self.members.me() || !control.active(&by)) {
+            let has_taken_part = last.is_some();
+            if has_taken_part || self.stands_for_requester(&control, request) {
                 self.close(request, search).await;
             }
             return None;
         }
+
         let filter = self.receive_filter(request, search);
         let query = filter.as_ref().and_then(|filter| vigil_query::parse_stored(&filter.filter, clock::now()).ok());
-        let task = self.task(
-            &control,
-            request,
-            search,
-            &query.as_ref().map_or(TimeRange::ALL, |query| query.time),
-            known_since,
-        );
-        if task.due.is_none() && !task.holds_everything && task.removed.is_empty() {
+        let time = query.as_ref().map_or(TimeRange::ALL, |query| query.time);
+        let task = self.task(&control, request, search, &time, known_since);
+        if task.is_empty() {
             return last;
         }
+
         let had_reported = last.as_ref().is_some_and(|last| last.has_reported);
-        let repeated =
-            last.filter(|last| last.task.due == task.due && last.task.holds_everything >= task.holds_everything);
-        if repeated.as_ref().is_some_and(|last| last.ended.elapsed() < last.pause) {
+        let repeated = last.filter(|last| task.repeats(&last.task));
+        let is_pausing = repeated.as_ref().is_some_and(|last| last.ended.elapsed() < last.pause);
+        if is_pausing {
             return repeated;
         }
+
+        tracing::debug!(
+            due = ?task.due,
+            holds_everything = task.holds_everything,
+            removed_members = task.removed.len(),
+            "searching for the events of an erasure"
+        );
         let obstacles = match filter.zip(query) {
             Some((filter, query)) => {
                 let searched = self.search_and_report(request, search, &filter, query, &task).await;
-                searched.unwrap_or_else(|why| vec![why])
+                searched.unwrap_or_else(|error| vec![error.to_string()])
             }
             None => vec!["the filter has not arrived here, or cannot be read".to_owned()],
         };
+        if !obstacles.is_empty() {
+            tracing::debug!(?obstacles, "the search left events unsearched");
+        }
+
         // A first failure often passes by itself, and records stay for ever.
         let is_lasting = had_reported || (task.due.is_some() && repeated.is_some());
         let has_reported = is_lasting && !obstacles.is_empty();
         if has_reported != had_reported {
+            // Reports the obstacles, or withdraws them with an empty list.
             self.report_obstacles(request, &obstacles).await;
         }
         let pause = repeated.map_or(RETRY, |last| (last.pause * 2).min(RETRY_MAX));
         Some(Attempt { task, ended: Instant::now(), pause, has_reported })
+    }
+
+    /// The member with the last report closes a search. In case that one fails, its requester does so too, or every
+    /// member if the requester was removed.
+    fn stands_for_requester(&self, control: &Control, request: &RequestId) -> bool {
+        let Some(origin) = control.search_origin(request) else { return false };
+        origin.by == self.members.me() || !control.active(&origin.by)
     }
 
     /// Returns the filter of a search, and keeps it for late events if the request wants that.
@@ -205,7 +237,7 @@ impl Privacy {
         filter: &SearchFilter,
         query: Query,
         task: &Task,
-    ) -> Result<Vec<String>, String> {
+    ) -> Result<Vec<String>, SearchError> {
         let me = self.members.me();
         // The disk comes first: a body that leaves it meanwhile is then found in cold storage.
         let problem = self.search_disk(request, search, filter, &query).await?;
@@ -217,16 +249,20 @@ impl Privacy {
         let control = self.members.snapshot();
         let has_kept_everything =
             task.holds_everything && !self.has_deleted_within(&control, search.classes, &query.time);
-        let extent = match task.due {
-            _ if has_kept_everything && is_disk_searched && cold.unreadable.is_empty() => Some(Extent::Cluster),
-            Some(due) if obstacles.is_empty() => Some(due),
-            _ => None,
+        let extent = if has_kept_everything && is_disk_searched && cold.unreadable.is_empty() {
+            // This one report ends the search for all members.
+            Some(Extent::Cluster)
+        } else if obstacles.is_empty() {
+            task.due
+        } else {
+            None
         };
         let is_readable = |member: &NodeId| is_disk_searched && !cold.unreadable.contains_key(member);
         let removed: Vec<NodeId> = task.removed.iter().copied().filter(is_readable).collect();
         if extent.is_some() || !removed.is_empty() {
+            tracing::debug!(?extent, removed_members = removed.len(), "reporting a finished search");
             let step = CoverageStep::Searched { extent, removed };
-            self.report(*request, step).await.map_err(|failure| failure.message)?;
+            self.report(*request, step).await.map_err(SearchError::NotRecorded)?;
         }
         Ok(obstacles)
     }
@@ -238,7 +274,7 @@ impl Privacy {
         search: &Search,
         filter: &SearchFilter,
         query: &Query,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Option<String>, SearchError> {
         loop {
             let control = self.members.snapshot();
             let is_wanted = |id: &EventId| self.is_wanted(&control, request, filter, id);
@@ -258,12 +294,14 @@ impl Privacy {
         filter: &SearchFilter,
         time: TimeRange,
         task: &Task,
-    ) -> Result<ColdMatches, String> {
+    ) -> Result<ColdMatches, SearchError> {
         let classes = search.classes;
         let matching = Permission::new(classes, &filter.filter, clock::now()).ok();
         let (cold_storage, me, task) = (self.queries.cold_storage.clone(), self.members.me(), task.clone());
         let is_searched = move |owner: &NodeId| *owner == me || task.holds_everything || task.removed.contains(owner);
-        let mut cold = blocking(move || cold_storage.search(matching.as_ref(), classes, &time, &is_searched)).await?;
+        let mut cold = blocking(move || cold_storage.search(matching.as_ref(), classes, &time, &is_searched))
+            .await
+            .map_err(SearchError::Interrupted)?;
         let control = self.members.snapshot();
         cold.ids.retain(|id| self.is_wanted(&control, request, filter, id));
         self.add(request, std::mem::take(&mut cold.ids), filter).await?;
@@ -285,7 +323,7 @@ impl Privacy {
     }
 
     /// Adds events to a request. Its requester may be writing the same ones.
-    async fn add(&self, request: &RequestId, mut ids: Vec<EventId>, filter: &SearchFilter) -> Result<(), String> {
+    async fn add(&self, request: &RequestId, mut ids: Vec<EventId>, filter: &SearchFilter) -> Result<(), SearchError> {
         let control = self.members.snapshot();
         if let Some(known) = control.erasures().request(request) {
             ids.retain(|id| !known.contains(id));
@@ -293,7 +331,7 @@ impl Privacy {
         if !ids.is_empty() {
             tracing::info!(%request, events = ids.len(), "found events of an erasure that its requester lacks");
         }
-        self.write_or_create(*request, ids, &filter.reason).await.map(drop).map_err(|failure| failure.message)
+        self.write_or_create(*request, ids, &filter.reason).await.map(drop).map_err(SearchError::NotRecorded)
     }
 
     async fn report_obstacles(&self, request: &RequestId, obstacles: &[String]) {

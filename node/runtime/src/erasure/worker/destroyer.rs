@@ -1,6 +1,7 @@
 //! The eraser thread: hides events that are to be erased, and destroys them in the log and in memory.
 
 use std::collections::BTreeSet;
+use std::time::Instant;
 
 use crossbeam_channel::{Receiver, Sender};
 use vigil_crdt::StoreError;
@@ -50,9 +51,18 @@ impl Destroyer {
         match message {
             EraserMessage::Known(known) => self.hide(&known),
             EraserMessage::Erase(job) => {
+                let _span = tracing::debug_span!("erasure_batch", request = %job.request).entered();
+                let begun = Instant::now();
                 let outcome = self.destroy(&job, waiting);
-                if let Err(failure) = &outcome {
-                    tracing::error!(?failure, "events were not erased; they stay hidden, and erasure will be retried");
+                match &outcome {
+                    Ok(Destroyed { destroyed, held }) => {
+                        let bodies = job.targets.len();
+                        tracing::debug!(bodies, destroyed, held, took = ?begun.elapsed(), "destroyed events in the log");
+                    }
+                    Err(failure) => tracing::error!(
+                        ?failure,
+                        "events were not erased; they stay hidden, and erasure will be retried"
+                    ),
                 }
                 // The core thread outlives this one except during shutdown; the job is then repeated after the restart.
                 let _ = self.core.send(CoreMessage::Erased { request: job.request, outcome });
@@ -71,61 +81,98 @@ impl Destroyer {
         let legal_holds = LegalHolds::read(&known.holds, &*self.erasing.store);
         for id in &known.requests {
             let Some(request) = known.erasures.request(id) else { continue };
-            let events = request.bodies().filter_map(|(log, seq, class, offsets)| {
-                let find = |legal_holds: &LegalHolds| self.erasing.find(log, seq, class, offsets, legal_holds);
-                // Holds cannot be evaluated on a damaged body, yet its intact columns are served, so all requested
-                // events are hidden.
-                if let Ok(found) = find(&legal_holds).or_else(|_| find(&LegalHolds::default())) {
-                    return found.map(|found| found.free);
-                }
-                // A body is also served when its header is damaged; its times are then unknown.
-                let block = BlockRef { log: self.erasing.store.log_number(log)?, seq };
-                Some(BodyEvents {
-                    block,
-                    class,
-                    offsets: offsets.to_vec(),
-                    first: Timestamp::MIN,
-                    last: Timestamp::MAX,
-                })
-            });
-            let events: Vec<BodyEvents> = events.collect();
+            let events: Vec<BodyEvents> = request
+                .bodies()
+                .filter_map(|(log, seq, class, offsets)| self.events_to_hide(log, seq, class, offsets, &legal_holds))
+                .collect();
             self.erasing.erasure_mask.hide(&events);
+            // Only now, because the requester's answer waits for this note.
             self.erasing.erasure_mask.note(*id, request.events());
+            tracing::debug!(request = %id, named = request.events(), bodies = events.len(), "hid events from queries");
         }
     }
 
+    /// Returns the requested events of a body that queries must not show; `None` if the body is not stored here.
+    fn events_to_hide(
+        &self,
+        log: &LogId,
+        seq: u64,
+        class: Class,
+        offsets: &[u32],
+        legal_holds: &LegalHolds,
+    ) -> Option<BodyEvents> {
+        if let Ok(found) = self.erasing.find(log, seq, class, offsets, legal_holds) {
+            return found.map(|found| found.free);
+        }
+        // Holds cannot be evaluated on a damaged body, yet its intact columns are served, so all requested events are
+        // hidden.
+        if let Ok(found) = self.erasing.find(log, seq, class, offsets, &LegalHolds::default()) {
+            return found.map(|found| found.free);
+        }
+        // A body is also served when its header is damaged; its times are then unknown.
+        let block = BlockRef { log: self.erasing.store.log_number(log)?, seq };
+        Some(BodyEvents { block, class, offsets: offsets.to_vec(), first: Timestamp::MIN, last: Timestamp::MAX })
+    }
+
+    /// Destroys the events of a job that no legal hold protects.
     fn destroy(&self, job: &EraseJob, waiting: &Receiver<EraserMessage>) -> Result<Destroyed, WriteFailure> {
-        let ErasureContext { store, buffer, erasure_mask, stale, marks, .. } = &self.erasing;
+        let mut found = self.find_targets(job)?;
+        // The counts once this job has succeeded, including what earlier jobs destroyed.
+        let outcome = Destroyed {
+            destroyed: found.iter().map(|body| body.destroyed + body.free.offsets.len() as u64).sum(),
+            held: found.iter().map(|body| body.held.len() as u64).sum(),
+        };
+        // A hold may have arrived since its events were hidden.
+        for body in &found {
+            self.erasing.erasure_mask.keep(body.free.block, body.free.class, &body.held);
+        }
+        // A job is repeated when a hold is released or more events of its request become known.
+        found.retain(|body| !body.free.offsets.is_empty());
+        if found.is_empty() {
+            return Ok(outcome);
+        }
+        let batch = self.register_batch(&found)?;
+        for body in &found {
+            self.destroy_in_body(&body.free, batch)?;
+            // Each body costs an fsync, and hiding must not wait for them all. No other job is sent during this one.
+            for message in waiting.try_iter() {
+                self.handle(message, waiting);
+            }
+        }
+        Ok(outcome)
+    }
+
+    /// Looks up the bodies of a job, without those that are not stored here.
+    fn find_targets(&self, job: &EraseJob) -> Result<Vec<Found>, WriteFailure> {
         let legal_holds = LegalHolds::read(&job.holds, &*self.erasing.store);
         let mut found = Vec::new();
         for Target { log, seq, class, offsets } in &job.targets {
             let body = self.erasing.find(log, *seq, *class, offsets, &legal_holds);
             found.extend(body.map_err(|error| WriteFailure::Io(error.to_string()))?);
         }
-        let became = Destroyed {
-            destroyed: found.iter().map(|body| body.destroyed + body.free.offsets.len() as u64).sum(),
-            held: found.iter().map(|body| body.held.len() as u64).sum(),
-        };
-        found.iter().for_each(|body| erasure_mask.keep(body.free.block, body.free.class, &body.held));
-        // A job is repeated when a hold is released or more events of its request become known.
-        found.retain(|body| !body.free.offsets.is_empty());
-        if found.is_empty() {
-            return Ok(became);
-        }
-        let partitions = partitions(&found);
-        let batch = stale.note(&partitions, found.iter().map(|body| (body.free.block, body.free.class)));
-        marks.put(batch, &partitions).map_err(|error| WriteFailure::Io(error.to_string()))?;
-        for Found { free, .. } in &found {
-            erasure_mask.hide(std::slice::from_ref(free));
-            store.erase(free.block, free.class, &free.offsets).map_err(|error| failure(&error))?;
-            // Only after the erase: events marked as destroyed are unmasked once the index has been purged.
-            erasure_mask.destroy(free, batch);
-            buffer.erase(free.block, free.class, &free.offsets);
-            self.verify(free)?;
-            // Each body costs an fsync, and hiding must not wait for them all. No other job is sent during this one.
-            waiting.try_iter().for_each(|message| self.handle(message, waiting));
-        }
-        Ok(became)
+        Ok(found)
+    }
+
+    /// Records which index partitions must be purged, and returns the number of the batch. This is durable before
+    /// anything is destroyed: after a crash, the log no longer shows that the index has more than it should.
+    fn register_batch(&self, found: &[Found]) -> Result<u64, WriteFailure> {
+        let partitions = partitions(found);
+        let bodies = found.iter().map(|body| (body.free.block, body.free.class));
+        let batch = self.erasing.stale.note(&partitions, bodies);
+        self.erasing.marks.put(batch, &partitions).map_err(|error| WriteFailure::Io(error.to_string()))?;
+        Ok(batch)
+    }
+
+    /// Destroys events of one body in the log and in the in-memory buffer.
+    fn destroy_in_body(&self, events: &BodyEvents, batch: u64) -> Result<(), WriteFailure> {
+        let ErasureContext { store, buffer, erasure_mask, .. } = &self.erasing;
+        // Events that a hold protected until now are not hidden yet.
+        erasure_mask.hide(std::slice::from_ref(events));
+        store.erase(events.block, events.class, &events.offsets).map_err(|error| failure(&error))?;
+        // Only after the erase: events marked as destroyed are unmasked once the index has been purged.
+        erasure_mask.destroy(events, batch);
+        buffer.erase(events.block, events.class, &events.offsets);
+        self.verify(events)
     }
 
     /// Reads the result back from the log, because a receipt depends on it.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
 use vigil_model::{Class, LogId, RequestId};
@@ -46,11 +46,27 @@ pub(crate) struct Purger {
 }
 
 /// The parts of a job that can fail.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Step {
     Store,
     Index,
     ColdStorage,
+}
+
+/// The reason why a job failed.
+struct PurgeFailure {
+    step: Step,
+    cause: WriteFailure,
+}
+
+impl PurgeFailure {
+    fn io(step: Step, cause: impl ToString) -> PurgeFailure {
+        PurgeFailure { step, cause: WriteFailure::Io(cause.to_string()) }
+    }
+
+    fn stopping(step: Step) -> PurgeFailure {
+        PurgeFailure::io(step, "the node is stopping")
+    }
 }
 
 /// What failed jobs leave for their retries.
@@ -97,53 +113,84 @@ impl Purger {
     pub(crate) fn work(&self, jobs: &Receiver<PurgeJob>) {
         let mut retries = Retries::default();
         for job in jobs {
-            let outcome = self.clean(&job, &mut retries);
+            let _span = tracing::debug_span!("erasure_purge", batch = job.upto).entered();
+            let begun = Instant::now();
+            tracing::debug!(requests = ?job.requests, ranges = job.ranges.len(), "purging erased events from files");
+            let outcome = self.purge(&job, &mut retries);
             match &outcome {
                 Ok(_) => {
+                    tracing::debug!(took = ?begun.elapsed(), "no file has the erased events any more");
+                    // An empty list withdraws the obstacles that were reported.
                     let had_failed = job.requests.iter().filter(|id| retries.failed.contains_key(id));
                     self.report_obstacles(had_failed, &[]);
                     retries.forget(&job.requests);
                 }
-                Err((step, failure)) if !self.is_stopping() && retries.note_failure(&job.requests, *step) => {
-                    tracing::error!(?failure, "erased events are still in files; the purge will be retried");
-                    let (WriteFailure::Io(why) | WriteFailure::Full(why)) = failure;
-                    self.report_obstacles(job.requests.iter(), std::slice::from_ref(why));
-                }
-                Err(_) => {}
+                Err(failure) => self.report_failure(&job, failure, &mut retries),
             }
             // The core thread outlives this one except during shutdown; the job is then repeated after the restart.
-            let _ = self.core.send(CoreMessage::Purged { outcome: outcome.map_err(|(_, failure)| failure) });
+            let _ = self.core.send(CoreMessage::Purged { outcome: outcome.map_err(|failure| failure.cause) });
         }
     }
 
     /// Returns how many events legal holds preserve in cold storage only. The index is purged concurrently.
-    fn clean(&self, job: &PurgeJob, retries: &mut Retries) -> Result<BTreeMap<RequestId, u64>, (Step, WriteFailure)> {
-        let stopping = |step| (step, WriteFailure::Io("the node is stopping".to_owned()));
-        let purge_store = || self.erasing.store.purge(&job.ranges).map_err(|error| (Step::Store, failure(&error)));
+    fn purge(&self, job: &PurgeJob, retries: &mut Retries) -> Result<BTreeMap<RequestId, u64>, PurgeFailure> {
         if self.is_stopping() {
-            return Err(stopping(Step::Store));
+            return Err(PurgeFailure::stopping(Step::Store));
         }
+        // Before anything can fail: the retry must still wait for this purge of the index.
         retries.index_purges.push(job.purged.clone());
+
         // Cold storage may be unreachable for months, and each retry would rewrite the same files of the store.
         let is_retry = retries.is_store_purged(job);
         if !is_retry {
-            purge_store()?;
+            self.purge_store(job)?;
             retries.note_store_purged(job);
         }
+        self.wait_for_index(job, retries)?;
+        let held = self.cold_storage.erase(&job.requests).map_err(|why| PurgeFailure::io(Step::ColdStorage, why))?;
+        if is_retry {
+            // Bodies that a legal hold kept may have been dropped meanwhile.
+            self.purge_store(job)?;
+        }
+
+        // Last, when no query can find the events anywhere.
+        self.erasing.erasure_mask.forget(job.upto);
+        Ok(held)
+    }
+
+    fn purge_store(&self, job: &PurgeJob) -> Result<(), PurgeFailure> {
+        let purged = self.erasing.store.purge(&job.ranges);
+        purged.map_err(|error| PurgeFailure { step: Step::Store, cause: failure(&error) })?;
+        tracing::debug!("purged the store");
+        Ok(())
+    }
+
+    /// Waits for all outstanding purges of the index, then removes the marks that would repeat them after a crash.
+    fn wait_for_index(&self, job: &PurgeJob, retries: &mut Retries) -> Result<(), PurgeFailure> {
         while let Some(purged) = retries.index_purges.last() {
             if !self.wait(purged) {
-                return Err(stopping(Step::Index));
+                return Err(PurgeFailure::stopping(Step::Index));
             }
             retries.index_purges.pop();
         }
-        self.erasing.marks.take_upto(job.upto).map_err(|error| (Step::Index, WriteFailure::Io(error.to_string())))?;
-        let held = self.cold_storage.erase(&job.requests).map_err(|why| (Step::ColdStorage, WriteFailure::Io(why)))?;
-        if is_retry {
-            // Bodies that a legal hold kept may have been dropped meanwhile.
-            purge_store()?;
+        self.erasing.marks.take_upto(job.upto).map_err(|error| PurgeFailure::io(Step::Index, error))?;
+        tracing::debug!("purged the index");
+        Ok(())
+    }
+
+    /// Reports a failure once for each request and step, because every report is a permanent record.
+    fn report_failure(&self, job: &PurgeJob, failure: &PurgeFailure, retries: &mut Retries) {
+        if self.is_stopping() {
+            return;
         }
-        self.erasing.erasure_mask.forget(job.upto);
-        Ok(held)
+        let is_new = retries.note_failure(&job.requests, failure.step);
+        if !is_new {
+            tracing::debug!(step = ?failure.step, failure = ?failure.cause, "the purge failed again");
+            return;
+        }
+        tracing::error!(failure = ?failure.cause, "erased events are still in files; the purge will be retried");
+        let (WriteFailure::Io(why) | WriteFailure::Full(why)) = &failure.cause;
+        self.report_obstacles(job.requests.iter(), std::slice::from_ref(why));
     }
 
     /// Tells all members why this node's receipts wait.

@@ -1,0 +1,27 @@
+//! The reasons why a search for the events of an erasure fails.
+
+use vigil_backend::ClusterFailure;
+use vigil_query::Denied;
+
+use crate::error::RunError;
+
+/// A failed search. Its message goes to the log and into permanent records, so it never quotes the filter.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SearchError {
+    #[error("the filter cannot be read")]
+    UnreadableFilter,
+    #[error(transparent)]
+    NotPermitted(#[from] Denied),
+    /// The cause is left out, because it may quote the filter.
+    #[error("the query failed")]
+    Query,
+    /// The thread that searched cold storage ended with this message.
+    #[error("{0}")]
+    Interrupted(String),
+    /// No id could be drawn for a new request.
+    #[error(transparent)]
+    NoRequestId(#[from] RunError),
+    /// A control record was not written.
+    #[error("{}", .0.message)]
+    NotRecorded(ClusterFailure),
+}
