@@ -16,7 +16,7 @@ use futures::TryStreamExt;
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt, PutPayload};
 
-pub use location::{S3, StoreLocation};
+pub use location::{InvalidLocation, S3, StoreLocation};
 pub use transport::{HttpTransport, HttpTransportError};
 
 /// Timeout of one store operation.
@@ -34,7 +34,8 @@ pub enum ObjectsError {
     Place {
         /// The location as configured.
         to: String,
-        why: String,
+        #[source]
+        why: InvalidLocation,
     },
     /// The store is unreachable or refused the request.
     #[error("cold storage cannot be reached: {0}; nothing is lost, and the operation will be retried")]

@@ -44,6 +44,25 @@ pub struct S3 {
 
 type Opened = (Arc<dyn ObjectStore>, Path);
 
+/// The reason why a configured location cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum InvalidLocation {
+    #[error("the URL has no scheme")]
+    NoScheme,
+    #[error("`{0}` is not known")]
+    UnknownScheme(String),
+    #[error("`{0}` is not an absolute path")]
+    RelativePath(String),
+    #[error("the URL has no bucket")]
+    NoBucket,
+    #[error("plain HTTP beyond this machine exposes events to eavesdroppers")]
+    PlainHttp,
+    #[error("it needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")]
+    NoCredentials,
+    #[error(transparent)]
+    Rejected(#[from] object_store::Error),
+}
+
 impl StoreLocation {
     /// Returns the directory of a `file://` location.
     pub(crate) fn directory(&self) -> Option<PathBuf> {
@@ -58,16 +77,16 @@ impl StoreLocation {
             }
             Some(("file", dir)) => directory(dir),
             Some(("s3", bucket)) => self.bucket(bucket, carrier),
-            Some((other, _)) => Err(format!("`{other}` is not known")),
-            None => Err("the URL has no scheme".to_owned()),
+            Some((other, _)) => Err(InvalidLocation::UnknownScheme(other.to_owned())),
+            None => Err(InvalidLocation::NoScheme),
         };
         opened.map_err(|why| ObjectsError::Place { to: self.to.clone(), why })
     }
 
-    fn bucket(&self, rest: &str, carrier: Arc<dyn HttpTransport>) -> Result<Opened, String> {
+    fn bucket(&self, rest: &str, carrier: Arc<dyn HttpTransport>) -> Result<Opened, InvalidLocation> {
         let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
         if bucket.is_empty() {
-            return Err("the URL has no bucket".to_owned());
+            return Err(InvalidLocation::NoBucket);
         }
         let retry = RetryConfig { max_retries: RETRIES, retry_timeout: RETRY_TIMEOUT, ..RetryConfig::default() };
         let mut builder = AmazonS3Builder::from_env()
@@ -87,29 +106,31 @@ impl StoreLocation {
         let endpoint_keys = [AmazonS3ConfigKey::S3Endpoint, AmazonS3ConfigKey::Endpoint];
         let endpoint = endpoint_keys.iter().find_map(|key| builder.get_config_value(key)).unwrap_or_default();
         if endpoint.starts_with("http://") {
-            is_near(&endpoint).then_some(()).ok_or("plain HTTP beyond this machine exposes events to eavesdroppers")?;
+            if !is_loopback(&endpoint) {
+                return Err(InvalidLocation::PlainHttp);
+            }
             builder = builder.with_allow_http(true);
         }
         // An instance role only works for Amazon's store.
         let is_amazon = endpoint.is_empty() || endpoint.contains(".amazonaws.com");
         if !is_amazon && !CREDENTIALS.iter().any(|key| builder.get_config_value(key).is_some()) {
-            return Err("it needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY".to_owned());
+            return Err(InvalidLocation::NoCredentials);
         }
-        let store = builder.build().map_err(|error| error.to_string())?;
+        let store = builder.build()?;
         Ok((Arc::new(store), Path::from(prefix)))
     }
 }
 
-fn directory(dir: &str) -> Result<Opened, String> {
+fn directory(dir: &str) -> Result<Opened, InvalidLocation> {
     if !dir.starts_with('/') {
-        return Err(format!("`{dir}` is not an absolute path"));
+        return Err(InvalidLocation::RelativePath(dir.to_owned()));
     }
-    let store = LocalFileSystem::new_with_prefix(dir).map_err(|error| error.to_string())?;
+    let store = LocalFileSystem::new_with_prefix(dir)?;
     Ok((Arc::new(store.with_fsync(true)), Path::default()))
 }
 
 /// Whether an endpoint is on this machine.
-fn is_near(endpoint: &str) -> bool {
+fn is_loopback(endpoint: &str) -> bool {
     let host = endpoint.parse::<http::Uri>().ok().and_then(|uri| uri.host().map(str::to_owned)).unwrap_or_default();
     let address = host.trim_matches(['[', ']']).parse::<std::net::IpAddr>();
     host == "localhost" || address.is_ok_and(|address| address.is_loopback())
@@ -120,12 +141,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_this_machine_is_near() {
+    fn only_this_machine_counts_as_loopback() {
         for near in ["http://127.0.0.1:9000", "http://localhost:9000", "http://[::1]:9000"] {
-            assert!(is_near(near), "{near}");
+            assert!(is_loopback(near), "{near}");
         }
         for far in ["http://10.0.0.5:9000", "http://localhost.example", "http://", "nonsense"] {
-            assert!(!is_near(far), "{far}");
+            assert!(!is_loopback(far), "{far}");
         }
     }
 }

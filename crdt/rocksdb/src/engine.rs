@@ -442,7 +442,7 @@ impl Engine for RocksEngine {
             left = purge::purge(database, &self.dir, table, keys, &older_logs)?;
             Ok(())
         })?;
-        left.map_err(CommitError::Io)
+        left.map_err(|unpurged| CommitError::Io(unpurged.to_string()))
     }
 
     fn merge_small_files(&self) -> Result<(), CommitError> {

@@ -28,21 +28,30 @@ type Names = BTreeSet<String>;
 
 type Keys = Range<Vec<u8>>;
 
+/// Files that still hold old values although RocksDB reported no error.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Unpurged {
+    #[error("{files} files were not rewritten; there may not be enough free space")]
+    NotRewritten { files: usize },
+    #[error("{} still hold old values; a backup or a long read may need them", names.join(", "))]
+    NotDeleted { names: Vec<String> },
+}
+
 /// Purges the old values of the rows of `table` within `keys` from every file in `dir`. The memtables must have been
 /// flushed, following a write that was not flushed before, so that the write-ahead logs from before the flush
-/// (`older_logs`) are obsolete. `Ok(Err)` describes what remains.
+/// (`older_logs`) are obsolete.
 pub(crate) fn purge(
     database: &DB,
     dir: &Path,
     table: Table,
     keys: Vec<Keys>,
     older_logs: &Names,
-) -> Result<Result<(), String>, Error> {
+) -> Result<Result<(), Unpurged>, Error> {
     let older = Names::from_iter(files::names(dir, ".sst"));
     for keys in coalesce(keys, &files::of(database, table)?) {
         let left = rewrite(database, table, &keys, &older)?;
         if left > 0 {
-            return Ok(Err(format!("{left} files were not rewritten; there may not be enough free space")));
+            return Ok(Err(Unpurged::NotRewritten { files: left }));
         }
     }
     for _ in 0..POLLS_MAX {
@@ -55,7 +64,7 @@ pub(crate) fn purge(
         std::thread::sleep(POLL_INTERVAL);
     }
     let left = remaining(database, dir, &older, older_logs)?;
-    Ok(Err(format!("{} still hold old values; a backup or a long read may need them", left.join(", "))))
+    Ok(Err(Unpurged::NotDeleted { names: left }))
 }
 
 /// Joins ranges that have no whole file between them, so that a file with many short logs is rewritten once.

@@ -6,8 +6,8 @@ use std::io::{ErrorKind, Read};
 
 use tokio::sync::oneshot;
 use vigil_backend::{ArchiveImport, ClusterFailure};
-use vigil_crdt::archive::{Decoder, Item};
-use vigil_model::{RequestId, Timestamp};
+use vigil_crdt::archive::{ArchiveError, Decoder, Item};
+use vigil_model::{ClusterId, RequestId, Timestamp};
 use vigil_node::Node;
 
 use super::service::ErasureSubsystem;
@@ -21,6 +21,19 @@ const PIECE_BYTES: usize = 1 << 20;
 /// How often to check whether the state machine has processed everything.
 const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(2);
 
+/// The reason why the supplied control records cannot be applied.
+#[derive(Debug, thiserror::Error)]
+enum ImportError {
+    #[error(transparent)]
+    Read(#[from] std::io::Error),
+    #[error(transparent)]
+    Archive(#[from] ArchiveError),
+    #[error("it is of cluster {0}")]
+    OtherCluster(ClusterId),
+    #[error(transparent)]
+    Refused(#[from] ClusterFailure),
+}
+
 /// Imports the archive, if there is one, and hides the events that its requests name. A failure prevents startup: the
 /// operator who supplied it does not want the node to serve without it.
 pub(super) async fn apply(node: &ErasureSubsystem) -> Result<(), RunError> {
@@ -30,11 +43,11 @@ pub(super) async fn apply(node: &ErasureSubsystem) -> Result<(), RunError> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
         Err(error) => return Err(RunError::file("read", &path, &error)),
     };
-    let refused = |why: String| RunError::Erasures(path.clone(), why);
+    let refused = |error: ImportError| RunError::Erasures(path.clone(), error.to_string());
     let taken = import(node, file).await.map_err(refused)?;
     for (request, events) in open_erasures_after_import(node).await {
         let hidden = node.privacy.until_hidden(&request, events).await;
-        hidden.map_err(|failure| refused(failure.message))?;
+        hidden.map_err(|failure| refused(failure.into()))?;
     }
     if let Some(made) = taken {
         node.shared.restored.move_to(&made.to_string());
@@ -44,41 +57,41 @@ pub(super) async fn apply(node: &ErasureSubsystem) -> Result<(), RunError> {
 }
 
 /// Returns the archive's creation time if all of it was imported.
-async fn import(node: &ErasureSubsystem, mut file: File) -> Result<Option<Timestamp>, String> {
+async fn import(node: &ErasureSubsystem, mut file: File) -> Result<Option<Timestamp>, ImportError> {
     let (mut decoder, mut piece) = (Decoder::default(), vec![0; PIECE_BYTES]);
     let mut intake = Importer::new(node.store.clone(), node.core.clone(), node.identity.log.node);
     let (mut made, mut whole) = (None, true);
     loop {
-        let read = file.read(&mut piece).map_err(|error| error.to_string())?;
+        let read = file.read(&mut piece)?;
         if read == 0 {
             break;
         }
         decoder.push(&piece[..read]);
-        while let Some(item) = decoder.next_item().map_err(|error| error.to_string())? {
+        while let Some(item) = decoder.next_item()? {
             match item {
                 Item::Manifest(manifest) if manifest.cluster == node.identity.home.cluster => {
                     made = Some(manifest.made)
                 }
-                Item::Manifest(manifest) => return Err(format!("it is of cluster {}", manifest.cluster)),
-                Item::Block(frame) => whole &= counted(intake.block(*frame).await)?,
+                Item::Manifest(manifest) => return Err(ImportError::OtherCluster(manifest.cluster)),
+                Item::Block(frame) => whole &= was_imported(intake.block(*frame).await)?,
                 Item::End(_) => {}
             }
         }
     }
-    decoder.finish().map_err(|error| error.to_string())?;
-    whole &= counted(intake.finish().await)?;
+    decoder.finish()?;
+    whole &= was_imported(intake.finish().await)?;
     Ok(if whole { made } else { None })
 }
 
 /// No node accepts blocks beyond the end of a removed or forked log, so they do not prevent startup.
-fn counted<T>(taken: Result<T, ClusterFailure>) -> Result<bool, String> {
+fn was_imported<T>(taken: Result<T, ClusterFailure>) -> Result<bool, ClusterFailure> {
     match taken {
         Ok(_) => Ok(true),
         Err(failure) if ["not_taken", "log_ended", "gap"].contains(&failure.code.as_str()) => {
             tracing::warn!(why = failure.message, "some of the supplied control records were not imported");
             Ok(false)
         }
-        Err(failure) => Err(failure.message),
+        Err(failure) => Err(failure),
     }
 }
 
