@@ -19,11 +19,11 @@ use crate::{Context, prompt};
 )]
 pub(crate) struct AccountArgs {
     #[command(subcommand)]
-    action: Action,
+    action: AccountCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum AccountCommand {
     /// Show your second factors
     Show,
     /// Change your password; your other sessions end
@@ -47,18 +47,18 @@ pub(crate) fn run(context: &Context, args: AccountArgs) -> Result<Exit, Failure>
     let factors = client.fetch("/v1/account/factors", &[])?;
     let password = || prompt::secret("Password");
     let answer = match args.action {
-        Action::Show => return show(context, &factors),
-        Action::Password => {
+        AccountCommand::Show => return show(context, &factors),
+        AccountCommand::Password => {
             let request = json!({"password": password()?, "new_password": prompt::new_password()?});
             let answer = with_second_factor(&client, "/v1/account/password", request)?;
             context.style.note("The password is changed, and your other sessions have ended.");
             return save_session(context, &client, &answer);
         }
-        Action::Totp => totp(&client, &password()?)?,
-        Action::RecoveryCodes => {
+        AccountCommand::Totp => totp(&client, &password()?)?,
+        AccountCommand::RecoveryCodes => {
             with_second_factor(&client, "/v1/account/recovery-codes", json!({"password": password()?}))?
         }
-        Action::Remove { factor } => {
+        AccountCommand::Remove { factor } => {
             let request = json!({"password": password()?, "factor": factor});
             with_second_factor(&client, "/v1/account/factors/remove", request)?
         }

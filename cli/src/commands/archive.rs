@@ -29,11 +29,11 @@ const TIME_LIMIT: Duration = Duration::from_secs(600);
 )]
 pub(crate) struct ArchiveArgs {
     #[command(subcommand)]
-    action: Action,
+    action: ArchiveCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum ArchiveCommand {
     /// Show the location, size and health of cold storage
     Status,
     /// List all objects with their node, time range and number of events
@@ -49,9 +49,9 @@ enum Action {
 /// Runs `vigil archive`.
 pub(super) fn run(context: &Context, args: &ArchiveArgs) -> Result<Exit, Failure> {
     match &args.action {
-        Action::Status => status(context),
-        Action::List => list(context),
-        Action::Verify { objects } => verify(context, objects),
+        ArchiveCommand::Status => status(context),
+        ArchiveCommand::List => list(context),
+        ArchiveCommand::Verify { objects } => verify(context, objects),
     }
 }
 

@@ -21,11 +21,11 @@ use crate::output::{OutputStyle, Paint, stdout};
 )]
 pub(crate) struct ConfigArgs {
     #[command(subcommand)]
-    action: Action,
+    action: ConfigCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum ConfigCommand {
     /// Report every problem with its file, line and column
     Check {
         /// File to check; defaults to the files that a node would read
@@ -51,9 +51,11 @@ enum Action {
 /// Runs the subcommand.
 pub(crate) fn run(context: &Context, args: ConfigArgs) -> Result<Exit, Failure> {
     match args.action {
-        Action::Check { file, deny_warnings, flag } => check(&context.style, file.or(flag.config), deny_warnings),
-        Action::Show { origin, flag } => show(&context.style, flag.config, origin),
-        Action::Init => init(),
+        ConfigCommand::Check { file, deny_warnings, flag } => {
+            check(&context.style, file.or(flag.config), deny_warnings)
+        }
+        ConfigCommand::Show { origin, flag } => show(&context.style, flag.config, origin),
+        ConfigCommand::Init => init(),
     }
 }
 

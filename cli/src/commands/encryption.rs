@@ -23,11 +23,11 @@ use crate::output::stdout;
 )]
 pub(crate) struct EncryptionArgs {
     #[command(subcommand)]
-    action: Action,
+    action: EncryptionCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum EncryptionCommand {
     /// Print a new random key
     Key,
     /// Replace the master key of a data directory; fast, because only the data keys are rewritten
@@ -71,19 +71,19 @@ impl Ring {
 /// Runs the subcommand.
 pub(crate) fn run(context: &Context, args: &EncryptionArgs) -> Result<Exit, Failure> {
     match &args.action {
-        Action::Key => {
+        EncryptionCommand::Key => {
             let key = MasterKey::fresh().map_err(|error| failure(&error))?;
             let mut out = stdout();
             writeln!(out, "{}", key.to_hex())?;
             out.flush()?;
         }
-        Action::Rotate { ring: args, new_key } => {
+        EncryptionCommand::Rotate { ring: args, new_key } => {
             let new = read(new_key)?;
             args.save(&args.open()?.0, &new)?;
             let note = format!("key {} opens {} from now on", new.fingerprint(), args.data_dir.display());
             context.style.note(&format!("{note}; give it to the node before its next start"));
         }
-        Action::Renew { ring: args } => {
+        EncryptionCommand::Renew { ring: args } => {
             let (mut ring, key) = args.open()?;
             let number = ring.renew().map_err(|error| failure(&error))?;
             args.save(&ring, &key)?;

@@ -21,11 +21,11 @@ use crate::output::{Paint, print_json};
 )]
 pub(crate) struct GroupArgs {
     #[command(subcommand)]
-    action: Action,
+    action: GroupCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum GroupCommand {
     /// Create a group, or replace everything except its members
     Set {
         /// Name of the group
@@ -65,13 +65,15 @@ pub(crate) fn run(context: &Context, args: GroupArgs) -> Result<Exit, Failure> {
     let client = context.client()?;
     let path = |group: &str| format!("/v1/groups/{}", segment(group));
     let member = |member: Member| format!("{}/members/{}", path(&member.group), segment(&member.user));
-    let is_list = matches!(args.action, Action::List);
+    let is_list = matches!(args.action, GroupCommand::List);
     let bytes = match args.action {
-        Action::Add(which) => return user::changed(context, &client.put(&member(which), &serde_json::json!({}))?),
-        Action::Remove(which) => return user::changed(context, &client.delete(&member(which), &[])?),
-        Action::List => client.fetch("/v1/groups", &[])?,
-        Action::Delete { group } => client.delete(&path(&group), &[])?,
-        Action::Set { group, role, scope, external } => {
+        GroupCommand::Add(which) => {
+            return user::changed(context, &client.put(&member(which), &serde_json::json!({}))?);
+        }
+        GroupCommand::Remove(which) => return user::changed(context, &client.delete(&member(which), &[])?),
+        GroupCommand::List => client.fetch("/v1/groups", &[])?,
+        GroupCommand::Delete { group } => client.delete(&path(&group), &[])?,
+        GroupCommand::Set { group, role, scope, external } => {
             let (classes, filter) = scope.parts();
             let groups: Vec<GroupStatus> = read_list(&client.fetch("/v1/groups", &[])?, "groups")?;
             let before = groups.into_iter().find(|it| it.name == group || it.id == group);

@@ -22,11 +22,11 @@ const INTERVAL_S: u64 = 5;
 #[command(before_help = "Examples:\n  vigil sso test\n  vigil sso test --ldap-user grace\n", help_template = template())]
 pub(crate) struct SsoArgs {
     #[command(subcommand)]
-    action: Action,
+    action: SsoCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum SsoCommand {
     /// Have the node test its identity providers and report any problems
     Test {
         /// Look this name up in the LDAP directory, and show its groups
@@ -37,7 +37,7 @@ enum Action {
 
 /// Exits with 1 unless every method works.
 pub(crate) fn run(context: &Context, args: SsoArgs) -> Result<Exit, Failure> {
-    let Action::Test { ldap_user } = args.action;
+    let SsoCommand::Test { ldap_user } = args.action;
     let answer = context.client()?.post_json("/v1/sso/test", &[], &json!({ "ldap_user": ldap_user }))?;
     let SsoReport { checks } = read_json(&answer)?;
     if context.style.json {

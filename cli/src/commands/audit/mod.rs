@@ -32,11 +32,11 @@ use crate::args::template;
 )]
 pub(crate) struct AuditArgs {
     #[command(subcommand)]
-    action: Action,
+    action: AuditCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum AuditCommand {
     /// Verify all retained data against its signatures
     Verify(verify::VerifyArgs),
     /// Write the proof of one event
@@ -54,11 +54,11 @@ enum Action {
 /// Runs `vigil audit`.
 pub(crate) fn run(context: &Context, args: AuditArgs) -> Result<Exit, Failure> {
     match args.action {
-        Action::Verify(args) => verify::run(context, &args),
-        Action::Prove(args) => prove::run(context, &args),
-        Action::Check(args) => check::run(context, &args),
-        Action::Checkpoint => checkpoint::run(context),
-        Action::Checkpoints(args) => checkpoints::run(context, &args),
-        Action::Secrets(args) => secrets::run(context, &args),
+        AuditCommand::Verify(args) => verify::run(context, &args),
+        AuditCommand::Prove(args) => prove::run(context, &args),
+        AuditCommand::Check(args) => check::run(context, &args),
+        AuditCommand::Checkpoint => checkpoint::run(context),
+        AuditCommand::Checkpoints(args) => checkpoints::run(context, &args),
+        AuditCommand::Secrets(args) => secrets::run(context, &args),
     }
 }

@@ -29,13 +29,13 @@ use crate::args::template;
 )]
 pub(crate) struct BackupArgs {
     #[command(subcommand)]
-    action: Option<Action>,
+    action: Option<BackupCommand>,
     #[command(flatten)]
     make: create::MakeArgs,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum BackupCommand {
     /// List the backups in a directory
     List {
         /// The directory that holds the backups
@@ -51,8 +51,8 @@ enum Action {
 /// Runs `vigil backup`.
 pub(crate) fn run(context: &Context, args: &BackupArgs) -> Result<Exit, Failure> {
     match &args.action {
-        Some(Action::List { dir }) => list::run(context, dir),
-        Some(Action::Verify { dir }) => verify::run(context, dir),
+        Some(BackupCommand::List { dir }) => list::run(context, dir),
+        Some(BackupCommand::Verify { dir }) => verify::run(context, dir),
         None => create::run(context, &args.make),
     }
 }

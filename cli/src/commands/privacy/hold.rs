@@ -13,11 +13,11 @@ use crate::output::{Paint, print_json};
 #[derive(Debug, Args)]
 pub(crate) struct HoldArgs {
     #[command(subcommand)]
-    action: Action,
+    action: HoldCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum HoldCommand {
     /// Keep matching events on every node until the hold is released
     Place(PlaceArgs),
     /// List all holds, including released ones
@@ -66,9 +66,9 @@ fn time(text: &str) -> Result<String, String> {
 pub(super) fn run(context: &Context, args: HoldArgs) -> Result<Exit, Failure> {
     let client = context.client()?;
     match args.action {
-        Action::Place(args) => place(context, &client, args),
-        Action::List => list(context, &client),
-        Action::Release { hold } => release(context, &client, &hold),
+        HoldCommand::Place(args) => place(context, &client, args),
+        HoldCommand::List => list(context, &client),
+        HoldCommand::Release { hold } => release(context, &client, &hold),
     }
 }
 

@@ -31,11 +31,11 @@ pub(super) use erase::erase_events;
 )]
 pub(crate) struct PrivacyArgs {
     #[command(subcommand)]
-    action: Action,
+    action: PrivacyCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum PrivacyCommand {
     /// Destroy events on every node: in the log, the index, every file
     Erase(erase::EraseArgs),
     /// Show the progress of each erasure, per member
@@ -51,10 +51,10 @@ enum Action {
 /// Runs the subcommand.
 pub(crate) fn run(context: &Context, args: PrivacyArgs) -> Result<Exit, Failure> {
     match args.action {
-        Action::Erase(args) => erase::run(context, args),
-        Action::Status(args) => status::run(context, &args),
-        Action::Report(args) => report::run(context, &args),
-        Action::Hold(args) => hold::run(context, args),
-        Action::Retention(args) => retention::run(context, &args),
+        PrivacyCommand::Erase(args) => erase::run(context, args),
+        PrivacyCommand::Status(args) => status::run(context, &args),
+        PrivacyCommand::Report(args) => report::run(context, &args),
+        PrivacyCommand::Hold(args) => hold::run(context, args),
+        PrivacyCommand::Retention(args) => retention::run(context, &args),
     }
 }

@@ -16,18 +16,18 @@ use crate::output::{Paint, print_json, stdout};
 #[derive(Debug, Args)]
 pub(crate) struct RetentionArgs {
     #[command(subcommand)]
-    action: Action,
+    action: RetentionCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum RetentionCommand {
     /// Show for each class the rule, how far back events are held, and when they expire
     Show,
 }
 
 /// Runs the subcommand.
 pub(super) fn run(context: &Context, args: &RetentionArgs) -> Result<Exit, Failure> {
-    let Action::Show = args.action;
+    let RetentionCommand::Show = args.action;
     let bytes = context.client()?.fetch("/v1/privacy/retention", &[])?;
     if context.style.json {
         print_json(&bytes)?;

@@ -37,11 +37,11 @@ use crate::args::template;
 )]
 pub(crate) struct RulesArgs {
     #[command(subcommand)]
-    action: Action,
+    action: RulesCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum RulesCommand {
     /// List all rules and their state
     List(list::ListArgs),
     /// Show a rule's text, its history and the active version
@@ -74,17 +74,17 @@ enum Action {
 /// Runs the subcommand.
 pub(crate) fn run(context: &Context, args: RulesArgs) -> Result<Exit, Failure> {
     match args.action {
-        Action::List(args) => list::list(context, &args),
-        Action::Show(args) => list::show(context, &args),
-        Action::Lint(args) => lint::run(context, &args),
-        Action::Test(args) => test::run(context, &args),
-        Action::Explain(args) => explain::run(context, &args),
-        Action::Backtest(args) => backtest::run(context, &args),
-        Action::Coverage(args) => coverage::run(context, &args),
-        Action::Import(args) => import::run(context, &args),
-        Action::Enable(args) => enable::enable(context, &args),
-        Action::Disable { rule } => enable::disable(context, &rule),
-        Action::Edit(args) => edit::run(context, &args),
-        Action::Delete(args) => enable::delete(context, &args),
+        RulesCommand::List(args) => list::list(context, &args),
+        RulesCommand::Show(args) => list::show(context, &args),
+        RulesCommand::Lint(args) => lint::run(context, &args),
+        RulesCommand::Test(args) => test::run(context, &args),
+        RulesCommand::Explain(args) => explain::run(context, &args),
+        RulesCommand::Backtest(args) => backtest::run(context, &args),
+        RulesCommand::Coverage(args) => coverage::run(context, &args),
+        RulesCommand::Import(args) => import::run(context, &args),
+        RulesCommand::Enable(args) => enable::enable(context, &args),
+        RulesCommand::Disable { rule } => enable::disable(context, &rule),
+        RulesCommand::Edit(args) => edit::run(context, &args),
+        RulesCommand::Delete(args) => enable::delete(context, &args),
     }
 }

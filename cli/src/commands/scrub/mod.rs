@@ -22,11 +22,11 @@ use crate::args::template;
 )]
 pub(crate) struct ScrubArgs {
     #[command(subcommand)]
-    action: Action,
+    action: ScrubCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum ScrubCommand {
     /// Show which rule masks what in a text; nothing is sent
     Test(test::TestArgs),
     /// Find secrets in stored events using the current rules, and offer to erase those events
@@ -36,7 +36,7 @@ enum Action {
 /// Runs the subcommand.
 pub(crate) fn run(context: &Context, args: ScrubArgs) -> Result<Exit, Failure> {
     match args.action {
-        Action::Test(args) => test::run(context, &args),
-        Action::Scan(args) => scan::run(context, args),
+        ScrubCommand::Test(args) => test::run(context, &args),
+        ScrubCommand::Scan(args) => scan::run(context, args),
     }
 }
