@@ -195,7 +195,7 @@ fn an_object_proves_itself_where_its_blocks_are_not_held() {
     let Packed { listed, mut bytes } = pack(&store, &mut packer(&author), 0, &limits).expect("there is enough");
     let named = ObjectName::parse(&name(&listed)).expect("its own name");
     for store in [&store, &empty] {
-        assert_eq!(describe(store, &named, &bytes), Ok(listed));
+        assert_eq!(describe(store, &named, &bytes).expect("a sound object"), listed);
         assert!(open(store, &listed, &bytes).is_ok());
         let longer = ObjectName { until: named.until + 1, ..named };
         assert!(matches!(describe(store, &longer, &bytes), Err(InvalidObject::OtherBlocks)));
