@@ -13,7 +13,7 @@ use vigil_model::Timestamp;
 use vigil_settings::Settings;
 
 use super::access::service::AccessService;
-use super::alerts::detection::IncidentService;
+use super::alerts::notifying::IncidentService;
 use super::alerts::rules::Rules;
 use super::backup::service::BackupService;
 use super::cold_storage::ColdStorageService;

@@ -9,6 +9,7 @@ pub mod encryption;
 mod engine;
 mod erasure;
 mod error;
+mod follower;
 mod headers;
 mod indexing;
 mod inputs;

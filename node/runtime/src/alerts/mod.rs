@@ -1,10 +1,16 @@
 //! Evaluates rules, tracks incidents and sends notifications.
 
 pub mod backtest;
-pub(crate) mod detection;
+mod context;
+mod detection;
+mod findings;
 pub(crate) mod fork_alerts;
 pub mod forwarded;
+mod labels;
+pub(crate) mod notifying;
+mod outbox;
 pub(crate) mod overflow;
+mod peer_view;
 pub(crate) mod rules;
 pub(crate) mod settings;
 pub(crate) mod state;

@@ -5,7 +5,7 @@ use vigil_respond::limits::INCIDENTS_MAX;
 
 use crate::monitoring::metrics::put;
 
-/// The latest report from the detection thread.
+/// The latest report on detection and incidents.
 #[derive(Default)]
 pub(crate) struct OverflowTracker(Mutex<Overflow>);
 

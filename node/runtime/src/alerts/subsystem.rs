@@ -1,4 +1,4 @@
-//! The alerts subsystem: follows the rules, and runs detection.
+//! The alerts subsystem: follows the rules, and runs detection and notification.
 
 use std::sync::Arc;
 use std::thread::JoinHandle;
@@ -8,7 +8,8 @@ use parking_lot::Mutex;
 use tokio::sync::broadcast;
 use vigil_backend::Status;
 
-use super::detection::{self, Call, DetectionContext, IncidentService};
+use super::context::AlertContext;
+use super::notifying::{self, Call, IncidentService};
 use super::rules::{self, Rules};
 use super::state::AlertState;
 use crate::RunError;
@@ -17,13 +18,13 @@ use crate::search::queries::Queries;
 use crate::subsystem::{Foundation, Subsystem, Tasks};
 use crate::threads::spawn;
 
-/// Capacity of the detection queue, which holds API requests and notification outcomes.
+/// Capacity of the notifying thread's queue, which holds API requests and notification outcomes.
 const CALL_QUEUE: usize = 1_024;
 /// Number of incident changes that a subscriber may lag behind before it skips some.
 const CHANGES_QUEUE: usize = 1_024;
 
 pub(crate) struct Alerts {
-    context: DetectionContext,
+    context: AlertContext,
     /// The thread takes it, so that calls fail once the thread has ended.
     calls: Option<Receiver<Call>>,
     thread: Mutex<Option<JoinHandle<()>>>,
@@ -33,7 +34,7 @@ impl Alerts {
     /// `begins_after` is the local sequence number at which this process started.
     pub(crate) fn new(foundation: &Foundation, queries: Arc<Queries>, rules: Arc<Rules>, begins_after: u64) -> Alerts {
         let (call_sender, call_receiver) = bounded(CALL_QUEUE);
-        let context = DetectionContext {
+        let context = AlertContext {
             log: foundation.identity.log,
             store: foundation.store.clone(),
             admin: foundation.admin.clone(),
@@ -58,7 +59,7 @@ impl Alerts {
 
     /// Returns the service that answers requests about incidents and silences.
     pub(crate) fn incident_service(&self) -> IncidentService {
-        let DetectionContext { admin, state, calls, changes, .. } = &self.context;
+        let AlertContext { admin, state, calls, changes, .. } = &self.context;
         IncidentService { admin: admin.clone(), state: state.clone(), calls: calls.clone(), changes: changes.clone() }
     }
 }
@@ -68,17 +69,17 @@ impl Subsystem for Alerts {
         let Some(calls) = self.calls.take() else { return Ok(()) };
         tasks.task(rules::follow(Arc::downgrade(&self.context.rules)));
         let context = self.context.clone();
-        *self.thread.get_mut() = Some(spawn("vigil-detect", move || detection::work(&context, &calls))?);
+        *self.thread.get_mut() = Some(spawn("vigil-notify", move || notifying::work(&context, &calls))?);
         Ok(())
     }
 
-    /// Waits for detection, because it has final records to write to the log.
+    /// Waits for both threads, because they have final records to write to the log.
     fn stop(&self) {
         let Some(thread) = self.thread.lock().take() else { return };
         // The thread may have ended already.
         let _ = self.context.calls.send(Call::Stop);
         if thread.join().is_err() {
-            tracing::error!("detection panicked during shutdown");
+            tracing::error!("alerting panicked during shutdown");
         }
     }
 
@@ -93,7 +94,7 @@ impl Subsystem for Alerts {
     }
 
     fn metrics(&self, out: &mut String) {
-        let DetectionContext { rules, state, members, .. } = &self.context;
+        let AlertContext { rules, state, members, .. } = &self.context;
         rules.render(out);
         state.overflow.render(out);
         let problems = state.member_problems.lock().clone();

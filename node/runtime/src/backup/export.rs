@@ -16,6 +16,7 @@ use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt::{Layout, LogHead, LogStore, StoreError};
 use vigil_model::{BlockRef, Class, ClassSet, ClusterId, Hash, LogNumber, NodeId};
 
+use crate::follower::LogFollower;
 use crate::headers::{held, sealed_before};
 use crate::os::clock;
 use crate::retention::sealed;
@@ -24,8 +25,6 @@ use crate::retention::sealed;
 const PIECE_BYTES: usize = 256 * 1024;
 /// Maximum number of chunks queued for the consumer.
 const PIECES_WAITING: usize = 4;
-/// Number of local sequence entries read per batch.
-const LOCAL_SEQS_AT_ONCE: usize = 1_024;
 
 /// Writes the control records of a store that no node has open to an archive, as of its last block. Audit events are
 /// included because control records point to those that hold user data.
@@ -124,11 +123,9 @@ impl Selection {
     fn write(&self, mut take: impl FnMut(Vec<u8>) -> bool) -> Result<(), StoreError> {
         let (mut encoder, mut piece) = Encoder::begin(&self.manifest);
         let mut left: u64 = self.stretches.values().map(|(first, until)| until - first).sum();
-        let mut next = 1;
+        let mut follower = LogFollower::default();
         while left > 0 {
-            let rows = self.store.local_seqs(next, LOCAL_SEQS_AT_ONCE)?;
-            let Some(last) = rows.last() else { break };
-            next = last.local_seq + 1;
+            let Some(rows) = follower.next_blocks(&*self.store, u64::MAX)? else { break };
             for row in rows.iter().filter(|row| !row.backfill && self.has(row.block)) {
                 let Some((frame, left_out)) = self.frame(row.block)? else { continue };
                 piece.extend(encoder.block(&frame, left_out));

@@ -1,6 +1,6 @@
 //! The one place where subsystems report the node's own problems.
 //!
-//! A reported problem appears at once in `vigil status`, `vigil doctor` and the metrics. If it lasts, the detection
+//! A reported problem appears at once in `vigil status`, `vigil doctor` and the metrics. If it lasts, the notifying
 //! thread opens an incident on every member, and resolves it when the subsystem no longer reports the problem.
 
 use std::collections::BTreeMap;

@@ -13,7 +13,7 @@ use vigil_settings::Settings;
 use super::journal::Journal;
 use super::rescue::DRAFT_DIR;
 use crate::RunError;
-use crate::alerts::detection::SILENCES_FILE;
+use crate::alerts::notifying::SILENCES_FILE;
 use crate::backup::directory::{LAST_FILE, LOG_DIR};
 use crate::encryption::unlock;
 use crate::integrity::audit::SCRUB_FILE;

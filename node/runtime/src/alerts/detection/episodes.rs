@@ -7,19 +7,16 @@ use vigil_detect::correlate::Revision;
 use vigil_detect::finding::Cursor;
 use vigil_detect::window::{Partial, Windows, read_partial};
 use vigil_detect::{Correlator, Finding, Rule};
-use vigil_model::{Class, EventId, LogId, NodeId, Record, RequestId, Timestamp};
-use vigil_respond::{Action, MemberProblem, Recorded};
+use vigil_model::{Class, EventId, Record, RequestId, Timestamp};
 
-use super::member_problems;
-use super::peer_view::PeerWatermarks;
-use crate::alerts::fork_alerts::forked;
 use crate::alerts::overflow::{Held, Overflow};
+use crate::alerts::peer_view::PeerWatermarks;
 use crate::alerts::rules::ActiveRules;
 
 /// How often window rules are evaluated.
 const EVALUATE_EVERY_MS: i64 = 1_000;
 
-/// A parsed record of class findings.
+/// A record of class findings that detection wrote.
 pub(super) enum FindingsRecord {
     /// A rule matched an event.
     Finding(Finding),
@@ -27,12 +24,6 @@ pub(super) enum FindingsRecord {
     Partial(Partial),
     /// How far a node has evaluated the rules on its log.
     Cursor(Cursor),
-    /// An action on an incident.
-    Action(Recorded),
-    /// A log is forked.
-    Fork(LogId, Timestamp),
-    /// A member has a problem.
-    MemberProblem(NodeId, MemberProblem, Timestamp),
 }
 
 /// Parses a record. Returns `None` if it is of another kind or malformed: the bytes are untrusted.
@@ -45,17 +36,8 @@ pub(super) fn read(id: EventId, record: &Record<'_>) -> Option<FindingsRecord> {
     if let Some(partial) = read_partial(record, author) {
         return partial.ok().map(FindingsRecord::Partial);
     }
-    if let Some(cursor) = Cursor::read(record) {
-        return (cursor.log.node == author).then_some(FindingsRecord::Cursor(cursor));
-    }
-    if let Some(log) = forked(record) {
-        return Some(FindingsRecord::Fork(log, record.time()));
-    }
-    if let Some((node, problem)) = member_problems::read(record) {
-        return Some(FindingsRecord::MemberProblem(node, problem, record.time()));
-    }
-    let action = Action::read(record).ok()??;
-    Some(FindingsRecord::Action(Recorded { record: id, action }))
+    let cursor = Cursor::read(record)?;
+    (cursor.log.node == author).then_some(FindingsRecord::Cursor(cursor))
 }
 
 /// Builds episodes according to the active rules.
@@ -69,8 +51,6 @@ pub(super) struct EpisodeBuilder {
     erased: BTreeMap<RequestId, u64>,
     /// The erasures as last applied.
     applied: Erasures,
-    /// Events erased since the last call of [`EpisodeBuilder::take_newly_erased`].
-    newly_erased: BTreeSet<EventId>,
     /// Revisions from reading the log back, until the next [`EpisodeBuilder::update_episodes`].
     replayed: Vec<Revision>,
 }
@@ -92,7 +72,6 @@ impl EpisodeBuilder {
             evaluated: Timestamp::MIN,
             erased: BTreeMap::new(),
             applied: Erasures::default(),
-            newly_erased: BTreeSet::new(),
             replayed: Vec::new(),
         }
     }
@@ -107,10 +86,10 @@ impl EpisodeBuilder {
         self.indexes.get(id).map(|index| &self.active.rules[*index])
     }
 
-    /// Reports memory use, including the given number of incidents, and overflow.
-    pub(super) fn overflowing(&self, incidents: usize) -> Overflow {
+    /// Reports memory use and overflow. The notifying thread adds what concerns incidents.
+    pub(super) fn overflowing(&self) -> Overflow {
         let rules = self.windows.impaired().map(str::to_owned).collect();
-        let held = Held { window_bytes: self.windows.bytes(), findings: self.correlator.held(), incidents };
+        let held = Held { window_bytes: self.windows.bytes(), findings: self.correlator.held(), incidents: 0 };
         let full = self.windows.overflowing().count();
         Overflow { held, full, rules, findings: self.correlator.lost(), displaces_incidents: false }
     }
@@ -154,11 +133,6 @@ impl EpisodeBuilder {
         changed
     }
 
-    /// Returns the events erased since the last call.
-    pub(super) fn take_newly_erased(&mut self) -> BTreeSet<EventId> {
-        std::mem::take(&mut self.newly_erased)
-    }
-
     fn apply_erasures(&mut self, control: &Control) {
         if self.applied.is_same(control.erasures()) {
             return;
@@ -177,7 +151,6 @@ impl EpisodeBuilder {
         }
         if !newly_erased.is_empty() {
             self.correlator.remove(&newly_erased);
-            self.newly_erased.extend(newly_erased);
         }
     }
 }

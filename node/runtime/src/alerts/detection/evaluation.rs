@@ -8,8 +8,8 @@ use vigil_detect::window::{Counts, write_partial};
 use vigil_detect::{Finding, RuleKind, RuleSet, View};
 use vigil_model::{Class, EventId, LogId, Records, Timestamp};
 
-use super::outbox::Outbox;
 use crate::alerts::forwarded::RuleEvaluator;
+use crate::alerts::outbox::Outbox;
 use crate::alerts::rules::ActiveRules;
 
 /// How often the detection cursor is written, to limit how much the next process must evaluate again.

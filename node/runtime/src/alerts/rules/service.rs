@@ -14,7 +14,7 @@ use vigil_model::Hash;
 use super::incoming::{Incoming, incoming};
 use super::snapshot::{Entry, RulesSnapshot};
 use super::{KIND, Rules, parts};
-use crate::alerts::detection::IncidentService;
+use crate::alerts::notifying::IncidentService;
 use crate::backend::{LiveNode, blocking};
 use crate::os::clock;
 

@@ -5,22 +5,23 @@ use std::collections::BTreeMap;
 use vigil_backend::RiskStatus;
 use vigil_detect::risk::Risk;
 use vigil_model::{Severity, Timestamp};
-use vigil_respond::{Case, Incident, Notifier, OWN_LABELS, State};
+use vigil_respond::{Case, Incident, OWN_LABELS, State};
 
-use super::episodes::EpisodeBuilder;
+use super::Responder;
 
 /// A label and its value: `host`, `web1`.
 type Entity<'i> = (&'i str, &'i str);
 
 /// Returns all entities that have incidents, highest risk first. Actions on incidents have no influence, so nodes with
 /// the same findings agree.
-pub(super) fn risks(notifier: &Notifier, rules: &EpisodeBuilder, now: Timestamp) -> Vec<RiskStatus> {
-    let incidents = notifier.incidents(now);
+pub(super) fn risks(responder: &Responder, now: Timestamp) -> Vec<RiskStatus> {
+    let incidents = responder.notifier.incidents(now);
     let mut about: BTreeMap<Entity<'_>, Vec<&Case>> = BTreeMap::new();
     for incident in incidents.iter().filter(|incident| incident.state != State::Withdrawn) {
         entities(incident).for_each(|entity| about.entry(entity).or_default().push(&incident.case));
     }
-    let mut risks: Vec<RiskStatus> = about.into_iter().map(|(entity, cases)| status(entity, &cases, rules)).collect();
+    let mut risks: Vec<RiskStatus> =
+        about.into_iter().map(|(entity, cases)| status(entity, &cases, responder)).collect();
     risks.sort_by_key(|risk| std::cmp::Reverse((risk.score, risk.tactics)));
     risks
 }
@@ -31,8 +32,8 @@ fn entities(incident: &Incident) -> impl Iterator<Item = Entity<'_>> {
     labels.map(|(name, value)| (name.as_str(), value.as_str())).filter(|(name, _)| !OWN_LABELS.contains(name))
 }
 
-fn status((label, value): Entity<'_>, cases: &[&Case], rules: &EpisodeBuilder) -> RiskStatus {
-    let tags = |case: &Case| rules.rule(&case.episode.rule).map_or(&[][..], |rule| &rule.tags);
+fn status((label, value): Entity<'_>, cases: &[&Case], responder: &Responder) -> RiskStatus {
+    let tags = |case: &Case| responder.rule(&case.episode.rule).map_or(&[][..], |rule| &rule.tags);
     let risk = Risk::of(cases.iter().map(|case| (case.episode.severity, tags(case))));
     let worst = cases.iter().map(|case| case.episode.severity).max().unwrap_or(Severity::Informational);
     let last = cases.iter().map(|case| case.episode.to).max().unwrap_or(Timestamp::MIN);

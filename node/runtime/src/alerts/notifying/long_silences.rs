@@ -4,46 +4,25 @@
 //! the ids of the records of all known silences, and how far into the log that list is complete. Without the file, the
 //! whole year is read once.
 
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use vigil_crdt::{LogStore, StoreError};
 use vigil_model::{BlockRef, EventId, Timestamp};
 use vigil_respond::limits::SILENCE_DAYS_MAX;
 use vigil_respond::{Recorded, SilenceState, Silences};
 
-use super::episodes::{FindingsRecord, read};
-use super::replay::{DAY_MS, each_finding};
-use crate::os::files::write_private;
+use super::records::{IncidentRecord, read};
+use crate::alerts::findings::{DAY_MS, each_finding};
+use crate::follower::Bookmark;
 
 pub(crate) const FILE: &str = "silences";
 /// Interval between updates. The next start reads the findings since the last one.
 const WRITE_EVERY_MS: i64 = 60 * 60 * 1_000;
 
-/// The content of the file.
-#[derive(Default)]
-struct Listed {
-    /// The local sequence number up to which `records` is complete.
-    upto: u64,
-    records: Vec<EventId>,
-}
-
-impl Listed {
-    fn parse(text: &str) -> Option<Listed> {
-        let mut lines = text.strip_suffix("end\n")?.lines();
-        let upto = lines.next()?.parse().ok()?;
-        Some(Listed { upto, records: lines.map(|line| line.parse().ok()).collect::<Option<_>>()? })
-    }
-
-    fn to_text(&self) -> String {
-        let records: String = self.records.iter().map(|id| format!("{id}\n")).collect();
-        format!("{}\n{records}end\n", self.upto)
-    }
-}
-
 /// Reads and updates the file.
 pub(super) struct LongSilences {
-    path: PathBuf,
+    /// Its state has one id per line.
+    bookmark: Bookmark,
     /// Listed records that could not be read. They stay listed for the next start.
     unreadable: Vec<EventId>,
     /// When this process last wrote the file, and with which local sequence number.
@@ -52,7 +31,7 @@ pub(super) struct LongSilences {
 
 impl LongSilences {
     pub(super) fn new(data_dir: &Path) -> LongSilences {
-        LongSilences { path: data_dir.join(FILE), unreadable: Vec::new(), written: None }
+        LongSilences { bookmark: Bookmark { path: data_dir.join(FILE) }, unreadable: Vec::new(), written: None }
     }
 
     /// Returns the actions on silences up to local sequence number `upto`, except erased and deleted ones.
@@ -62,11 +41,9 @@ impl LongSilences {
         upto: u64,
         now: Timestamp,
     ) -> Result<Vec<Recorded>, StoreError> {
-        let listed = fs::read_to_string(&self.path).ok().and_then(|text| Listed::parse(&text));
-        // A list that is ahead of the log belongs to another one.
-        let listed = listed.filter(|listed| listed.upto <= upto).unwrap_or_default();
+        let (position, listed) = self.listed(upto).unwrap_or_default();
         let mut actions = Vec::new();
-        for id in listed.records {
+        for id in listed {
             match find(store, id) {
                 Ok(found) => actions.extend(found),
                 Err(error) => {
@@ -76,8 +53,17 @@ impl LongSilences {
             }
         }
         let from = now.plus_millis(-SILENCE_DAYS_MAX * DAY_MS);
-        each_finding(store, listed.upto + 1..=upto, from, &mut |_, _, record| actions.extend(on_silence(record)))?;
+        each_finding(store, position + 1..=upto, from, &mut |_, id, record| {
+            actions.extend(read(id, record).and_then(on_silence));
+        })?;
         Ok(actions)
+    }
+
+    /// Returns the local sequence number up to which the list is complete, and the list.
+    fn listed(&self, log_end: u64) -> Option<(u64, Vec<EventId>)> {
+        let (position, lines) = self.bookmark.load(log_end)?;
+        let ids = lines.lines().map(|line| line.parse().ok()).collect::<Option<_>>()?;
+        Some((position, ids))
     }
 
     /// Updates the file if that is due. `silences` must reflect the log up to the local sequence number `upto`.
@@ -89,8 +75,8 @@ impl LongSilences {
         }
         self.written = Some((now, upto));
         let known = silences.iter().flat_map(|(_, state)| records(state));
-        let listed = Listed { upto, records: known.chain(self.unreadable.iter().copied()).collect() };
-        if let Err(error) = write_private(&self.path, &listed.to_text()) {
+        let lines: String = known.chain(self.unreadable.iter().copied()).map(|id| format!("{id}\n")).collect();
+        if let Err(error) = self.bookmark.save(upto, &lines) {
             tracing::debug!(%error, "the list of silences was not updated, so the next start reads more findings");
         }
     }
@@ -110,9 +96,9 @@ fn find(store: &dyn LogStore, id: EventId) -> Result<Option<Recorded>, StoreErro
     Ok(body.and_then(|(_, records)| on_silence(read(id, &records.get(id.offset as usize)?)?)))
 }
 
-fn on_silence(record: FindingsRecord) -> Option<Recorded> {
+fn on_silence(record: IncidentRecord) -> Option<Recorded> {
     match record {
-        FindingsRecord::Action(recorded) if recorded.action.kind.is_on_silence() => Some(recorded),
+        IncidentRecord::Action(recorded) if recorded.action.kind.is_on_silence() => Some(recorded),
         _ => None,
     }
 }

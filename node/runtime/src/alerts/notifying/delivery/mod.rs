@@ -57,7 +57,7 @@ pub(super) fn deliver(
         // A stopping node does not wait for its receivers.
         let _ = calls_back.send(Call::Outcome(id, outcome));
     };
-    if let Err(error) = std::thread::Builder::new().name("vigil-notify".to_owned()).spawn(work) {
+    if let Err(error) = std::thread::Builder::new().name("vigil-deliver".to_owned()).spawn(work) {
         let _ = calls.try_send(Call::Outcome(id, Outcome::Failed(None, error.to_string())));
     }
 }

@@ -1,6 +1,7 @@
 //! Writes the records of detection and response to this node's log, in order, retrying until they are accepted.
 
 use std::collections::VecDeque;
+use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Sender, TrySendError};
 use tokio::sync::oneshot;
@@ -12,6 +13,12 @@ use vigil_node::Refusal;
 use crate::engine::message::{CoreMessage, PendingReceipt, own_submission};
 use crate::os::clock;
 
+/// The pause of a thread that has nothing to do.
+pub(super) const IDLE: Duration = Duration::from_millis(100);
+/// The pause of a thread that is behind the log or waits for its outbox.
+pub(super) const BUSY: Duration = Duration::from_millis(5);
+/// How long a shutdown waits for the last records.
+const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 /// Backoff after a refusal that gives no retry delay.
 const PAUSE_MS: u64 = 1_000;
 
@@ -74,6 +81,15 @@ impl Outbox {
         self.flight = None;
         if clock::now() >= self.not_before {
             self.submit();
+        }
+    }
+
+    /// Writes what is left when the thread ends, but waits only briefly.
+    pub(super) fn flush(&mut self) {
+        let begun = Instant::now();
+        while !self.is_empty() && begun.elapsed() < FLUSH_TIMEOUT {
+            self.advance();
+            std::thread::sleep(BUSY);
         }
     }
 

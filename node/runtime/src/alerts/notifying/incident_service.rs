@@ -15,17 +15,17 @@ use vigil_model::{Class, Hash, IncidentId, RecordBuilder, Records, Severity, Sil
 use vigil_respond::{Action, ActionKind, Decision, LabelMatcher, Labels, Silence};
 
 use super::risks::risks;
-use super::{Call, Detector, responses, test_notification};
+use super::{Call, Responder, responses, test_notification};
 use crate::alerts::state::AlertState;
 use crate::membership::changes::{Admin, not_written};
 use crate::os::clock;
 
-/// How often to check whether the detection thread has processed a write.
+/// How often to check whether the notifying thread has processed a write.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Maximum time to wait for that.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Forwards requests to the detection thread.
+/// Forwards requests to the notifying thread.
 #[derive(Clone)]
 pub(crate) struct IncidentService {
     pub(crate) admin: Admin,
@@ -37,10 +37,10 @@ pub(crate) struct IncidentService {
 type Answer<T> = Result<T, ClusterFailure>;
 
 impl IncidentService {
-    /// Runs `operation` on the detection thread, which handles calls between two steps.
-    async fn call<T: Send + 'static>(&self, operation: impl FnOnce(&mut Detector) -> T + Send + 'static) -> Answer<T> {
+    /// Runs `operation` on the notifying thread, which handles calls between two steps.
+    async fn call<T: Send + 'static>(&self, operation: impl FnOnce(&mut Responder) -> T + Send + 'static) -> Answer<T> {
         let (reply, answer) = oneshot::channel();
-        let mut call = Call::Run(Box::new(move |detector| drop(reply.send(operation(detector)))));
+        let mut call = Call::Run(Box::new(move |responder| drop(reply.send(operation(responder)))));
         loop {
             match self.calls.try_send(call) {
                 Ok(()) => break,
@@ -54,7 +54,7 @@ impl IncidentService {
 
     /// Returns the hash of the active rule set; `None` while detection is restarting.
     pub(crate) async fn rules_in_force(&self) -> Option<Hash> {
-        self.call(|detector| detector.evaluator.active().set).await.ok()
+        self.call(|responder| responder.rules.set).await.ok()
     }
 
     /// Appends an action to this node's log; resolves when it is durable and in effect locally.
@@ -66,18 +66,20 @@ impl IncidentService {
         let receipt = self.admin.append(Class::Findings, records).await.map_err(|refusal| not_written(&refusal))?;
         let local_seq = receipt.local_seq;
         let begun = std::time::Instant::now();
-        while !self.call(move |detector| detector.seen >= local_seq).await? && begun.elapsed() < APPLY_TIMEOUT {
+        while !self.call(move |responder| responder.follower.position() >= local_seq).await?
+            && begun.elapsed() < APPLY_TIMEOUT
+        {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }
 
     async fn all(&self) -> Answer<Vec<IncidentStatus>> {
-        self.call(|detector| responses::incidents(&detector.notifier, clock::now())).await
+        self.call(|responder| responses::incidents(&responder.notifier, clock::now())).await
     }
 
     async fn all_silences(&self) -> Answer<Vec<SilenceStatus>> {
-        self.call(|detector| responses::silences(&detector.notifier, clock::now())).await
+        self.call(|responder| responses::silences(&responder.notifier, clock::now())).await
     }
 
     async fn one(&self, id: &str) -> Answer<IncidentStatus> {
@@ -149,8 +151,8 @@ impl AlertBackend for IncidentService {
         Box::pin(async move {
             let id = service.one(&id).await?.id;
             let known = IncidentId::parse(&id).expect("it was just written");
-            let operation = move |detector: &mut Detector| {
-                responses::with_timeline(&detector.notifier, &detector.context.members, &known, clock::now())
+            let operation = move |responder: &mut Responder| {
+                responses::with_timeline(&responder.notifier, &responder.context.members, &known, clock::now())
             };
             let gone = || {
                 fail(FailureKind::NotFound, "unknown_incident", &format!("there is no incident `{id}` any more"), "")
@@ -165,8 +167,9 @@ impl AlertBackend for IncidentService {
             let id = service.one(&id).await?.id;
             let known = IncidentId::parse(&id).expect("it was just written");
             let DecisionOrder { decision, by, note } = order;
-            let operation =
-                move |detector: &mut Detector| detector.notifier.act(&by, &note, kind(known, decision), clock::now());
+            let operation = move |responder: &mut Responder| {
+                responder.notifier.act(&by, &note, kind(known, decision), clock::now())
+            };
             let action = service.call(operation).await?;
             service.act(action).await?;
             service.one(&id).await
@@ -191,8 +194,8 @@ impl AlertBackend for IncidentService {
         Box::pin(async move {
             let silence = Silence { tests: tests(&order.tests)?, from: order.from, until: order.until };
             let made = silence.clone();
-            let operation = move |detector: &mut Detector| {
-                detector.notifier.act(&order.by, &order.comment, ActionKind::Silence(made), clock::now())
+            let operation = move |responder: &mut Responder| {
+                responder.notifier.act(&order.by, &order.comment, ActionKind::Silence(made), clock::now())
             };
             let action = service.call(operation).await?;
             let id: SilenceId = silence.id(action.at);
@@ -209,8 +212,8 @@ impl AlertBackend for IncidentService {
                 return Ok(silence);
             }
             let known = SilenceId::parse(&silence.id).expect("it was just written");
-            let operation = move |detector: &mut Detector| {
-                detector.notifier.act(&by, "", ActionKind::ExpireSilence(known), clock::now())
+            let operation = move |responder: &mut Responder| {
+                responder.notifier.act(&by, "", ActionKind::ExpireSilence(known), clock::now())
             };
             let action = service.call(operation).await?;
             service.act(action).await?;
@@ -220,7 +223,7 @@ impl AlertBackend for IncidentService {
 
     fn risks(&self) -> Boxed<'static, Answer<Vec<RiskStatus>>> {
         let service = self.clone();
-        let operation = |detector: &mut Detector| risks(&detector.notifier, &detector.episode_builder, clock::now());
+        let operation = |responder: &mut Responder| risks(responder, clock::now());
         Box::pin(async move { service.call(operation).await })
     }
 
@@ -232,7 +235,7 @@ impl AlertBackend for IncidentService {
     fn route(&self, labels: BTreeMap<String, String>) -> Boxed<'static, Answer<Vec<DestinationStatus>>> {
         let service = self.clone();
         Box::pin(async move {
-            service.call(move |detector| responses::route(&detector.notifier, &labels, clock::now())).await
+            service.call(move |responder| responses::route(&responder.notifier, &labels, clock::now())).await
         })
     }
 

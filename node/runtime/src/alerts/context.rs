@@ -1,0 +1,42 @@
+//! What the threads of detection and notification use of the node.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use crossbeam_channel::Sender;
+use tokio::sync::broadcast;
+use vigil_backend::Change;
+use vigil_crdt::LogStore;
+use vigil_model::LogId;
+
+use super::notifying::Call;
+use super::rules::Rules;
+use super::state::AlertState;
+use crate::membership::changes::Admin;
+use crate::membership::members::Members;
+use crate::replication::peer_status::PeerRows;
+use crate::search::queries::Queries;
+use crate::shared::Shared;
+
+#[derive(Clone)]
+pub(super) struct AlertContext {
+    /// The log that this process writes.
+    pub(super) log: LogId,
+    pub(super) store: Arc<dyn LogStore>,
+    pub(super) admin: Admin,
+    pub(super) members: Arc<Members>,
+    pub(super) rows: Arc<PeerRows>,
+    pub(super) shared: Arc<Shared>,
+    pub(super) state: Arc<AlertState>,
+    pub(super) queries: Arc<Queries>,
+    pub(super) rules: Arc<Rules>,
+    /// The queue of the notifying thread.
+    pub(super) calls: Sender<Call>,
+    /// Broadcasts incident and silence changes to subscribers.
+    pub(super) changes: broadcast::Sender<Change>,
+    /// The local sequence number at which this process started.
+    pub(super) begins_after: u64,
+    pub(super) data_dir: PathBuf,
+    /// `rules.memory`
+    pub(super) window_bytes: usize,
+}

@@ -1,0 +1,345 @@
+//! The notifying thread: holds the incidents, sends their notifications and answers requests about them.
+//!
+//! `vigil_respond` decides what happens to an incident and which node notifies. Cases come from the detection thread.
+//! Everything else (acknowledgements, silences, what other nodes have sent, problems of members) this thread reads from
+//! the log itself and writes through its own outbox, so that slow rules delay only new cases.
+
+mod delivery;
+mod incident_service;
+mod long_silences;
+mod member_problems;
+mod records;
+mod reports;
+mod responses;
+mod risks;
+mod supervisor;
+mod test_notification;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering;
+
+use crossbeam_channel::{Receiver, select};
+use vigil_backend::Change;
+use vigil_crdt::StoreError;
+use vigil_crdt::control::Erasures;
+use vigil_detect::Rule;
+use vigil_model::{Class, EventId, LogId, NoticeId, Timestamp};
+use vigil_respond::limits::INCIDENT_DAYS_MAX;
+use vigil_respond::limits::INCIDENTS_MAX;
+use vigil_respond::{Action, Case, Effect, Input, Notifier, Outcome};
+
+pub(crate) use self::incident_service::IncidentService;
+pub(crate) use self::long_silences::FILE as SILENCES_FILE;
+use self::long_silences::LongSilences;
+use self::member_problems::MemberProblems;
+use self::records::IncidentRecord;
+pub(super) use self::supervisor::work;
+use super::context::AlertContext;
+use super::detection::Detected;
+use super::findings::{DAY_MS, each_finding, follow_findings};
+use super::labels::labels;
+use super::outbox::{BUSY, IDLE, Outbox};
+use super::overflow::Overflow;
+use super::peer_view::{self, PeerWatermarks};
+use super::rules::ActiveRules;
+use crate::follower::LogFollower;
+use crate::os::clock;
+
+/// How often the peer view is refreshed.
+const PEER_VIEW_EVERY_MS: i64 = 1_000;
+/// How often changes are sent to incident subscribers.
+const BROADCAST_EVERY_MS: i64 = 250;
+
+/// A message to the notifying thread.
+pub(crate) enum Call {
+    /// Runs a closure on the thread, to read incidents or act on them.
+    Run(Box<dyn FnOnce(&mut Responder) + Send>),
+    /// The outcome of a notification.
+    Outcome(NoticeId, Outcome),
+    /// Write the pending records and stop, together with detection.
+    Stop,
+}
+
+/// The state of the thread.
+pub(crate) struct Responder {
+    context: AlertContext,
+    notifier: Notifier,
+    effects: Vec<Effect>,
+    outbox: Outbox,
+    follower: LogFollower,
+    /// The rules that detection last reported, and the position of each among them by its id.
+    rules: ActiveRules,
+    rule_indexes: BTreeMap<String, usize>,
+    /// The memory use that detection last reported.
+    overflow: Overflow,
+    /// The erasures whose values no label holds any more.
+    erasures: Erasures,
+    watermarks: PeerWatermarks,
+    peer_view_at: Timestamp,
+    member_problems: MemberProblems,
+    long_silences: LongSilences,
+    /// Logs of clones of this node that it has already reported.
+    reported_clones: BTreeSet<LogId>,
+    /// Version of the alert settings in effect.
+    settings: u64,
+    /// State last sent to subscribers, by id; `None` while there are no subscribers.
+    broadcast_state: Option<BTreeMap<String, Change>>,
+    broadcast_at: Timestamp,
+}
+
+impl Responder {
+    /// Loads the actions, silences and reports from the log.
+    fn begin(context: AlertContext) -> Result<Responder, StoreError> {
+        let now = clock::now();
+        let durable = context.shared.durable.load(Ordering::Acquire);
+        let (version, settings) = context.state.alerting.settings();
+        let store = context.store.clone();
+        let mut responder = Responder {
+            notifier: Notifier::new(context.log.node, settings),
+            effects: Vec::new(),
+            outbox: Outbox::new(context.admin.core.clone()),
+            follower: LogFollower::after(durable),
+            rules: ActiveRules::default(),
+            rule_indexes: BTreeMap::new(),
+            overflow: Overflow::default(),
+            erasures: Erasures::default(),
+            watermarks: PeerWatermarks::new(),
+            peer_view_at: Timestamp::MIN,
+            member_problems: MemberProblems::default(),
+            long_silences: LongSilences::new(&context.data_dir),
+            reported_clones: BTreeSet::new(),
+            settings: version,
+            broadcast_state: None,
+            broadcast_at: Timestamp::MIN,
+            context,
+        };
+        for action in responder.long_silences.load(&*store, durable, now)? {
+            responder.feed_notifier(Input::Action(action));
+        }
+        let from = now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS);
+        each_finding(&*store, 1..=durable, from, &mut |_, id, record| {
+            if let Some(record) = records::read(id, record) {
+                responder.apply(record);
+            }
+        })?;
+        Ok(responder)
+    }
+
+    /// Runs until it is stopped or detection has failed.
+    fn run(mut self, calls: &Receiver<Call>, reports: &Receiver<Detected>) {
+        // Until the first report, incidents are missing: nothing may be answered or sent.
+        let Ok(first) = reports.recv() else { return };
+        self.take_report(first);
+        loop {
+            self.step();
+            let pause = if self.outbox.is_empty() { IDLE } else { BUSY };
+            select! {
+                recv(calls) -> call => match call {
+                    Ok(Call::Run(run)) => run(&mut self),
+                    Ok(Call::Outcome(id, outcome)) => {
+                        // A failure may be retried at once, which an acknowledgement must prevent.
+                        self.catch_up();
+                        self.feed_notifier(Input::Outcome(id, outcome));
+                    }
+                    Ok(Call::Stop) | Err(_) => break,
+                },
+                recv(reports) -> report => match report {
+                    Ok(detected) => self.take_report(detected),
+                    Err(_) => break,
+                },
+                default(pause) => {}
+            }
+        }
+        self.outbox.flush();
+    }
+
+    fn step(&mut self) {
+        self.outbox.advance();
+        self.catch_up();
+        let now = clock::now();
+        if now >= self.peer_view_at.plus_millis(PEER_VIEW_EVERY_MS) {
+            self.peer_view_at = now;
+            let peer_view = peer_view::build(&self.context.rows, now, &mut self.watermarks);
+            self.feed_notifier(Input::PeerView(peer_view));
+            self.note_overflow(now);
+            self.report_member_problems(now);
+            self.report_clone(now);
+            self.long_silences.write_if_due(self.notifier.memory().silences(), self.follower.position(), now);
+        }
+        if self.notifier.wake_at().is_some_and(|at| at <= now) {
+            self.feed_notifier(Input::Wake);
+        }
+        self.broadcast_changes(now);
+        self.outbox.advance();
+    }
+
+    /// Applies all that may forbid or change a notification. It comes before every input that may cause one.
+    fn catch_up(&mut self) {
+        if self.context.state.alerting.version() != self.settings {
+            let (version, settings) = self.context.state.alerting.settings();
+            self.settings = version;
+            self.notifier.set_settings(settings, clock::now());
+        }
+        self.follow_erasures();
+        self.follow_log();
+    }
+
+    fn follow_log(&mut self) {
+        let durable = self.context.shared.durable.load(Ordering::Acquire);
+        let mut found = Vec::new();
+        let followed =
+            follow_findings(&*self.context.store, &mut self.follower, durable, Timestamp::MIN, &mut |_, id, record| {
+                found.extend(records::read(id, record));
+            });
+        if let Err(error) = followed {
+            tracing::error!(%error, "cannot read acknowledgements and silences from the log; retrying");
+        }
+        found.into_iter().for_each(|record| self.apply(record));
+    }
+
+    fn apply(&mut self, record: IncidentRecord) {
+        let members = &self.context.members;
+        let input = match record {
+            IncidentRecord::Action(action) => Input::Action(action),
+            IncidentRecord::Fork { log, at, id } => {
+                Input::Report(Case::of_fork(&log, &members.name(&log.node), at, id))
+            }
+            IncidentRecord::MemberProblem { node, problem, at, id } => {
+                Input::Report(Case::of_trouble(problem, &node, &members.name(&node), at, id))
+            }
+        };
+        self.feed_notifier(input);
+    }
+
+    fn take_report(&mut self, detected: Detected) {
+        // Detection may have read further than this thread. Another node's record that it has notified of these cases
+        // must be known before they are.
+        self.catch_up();
+        self.overflow = detected.overflow;
+        if detected.rules.set != self.rules.set {
+            self.change_rules(detected.rules);
+        }
+        for case in detected.cases {
+            // Its labels may have been read before an erasure that has arrived since.
+            let case = if self.has_erased_evidence(&case) { self.relabelled(case) } else { case };
+            self.feed_notifier(Input::Case(case));
+        }
+    }
+
+    /// Takes over the rules, and ends the incidents of those that are no longer enabled.
+    fn change_rules(&mut self, rules: ActiveRules) {
+        self.rule_indexes = rules.rules.iter().enumerate().map(|(index, rule)| (rule.id.clone(), index)).collect();
+        self.rules = rules;
+        let stays = |case: &Case| case.is_reported() || self.rule(&case.episode.rule).is_some();
+        let known = self.notifier.memory().cases().filter(|case| !case.episode.withdrawn);
+        let removed: Vec<Case> = known.filter(|case| !stays(case)).map(|case| (**case).clone()).collect();
+        for mut case in removed {
+            case.episode.withdrawn = true;
+            self.feed_notifier(Input::Case(case));
+        }
+    }
+
+    fn rule(&self, id: &str) -> Option<&Rule> {
+        self.rule_indexes.get(id).map(|index| &self.rules.rules[*index])
+    }
+
+    /// Recomputes the labels that may hold values of erased events. This does not wait for detection, which may be far
+    /// behind.
+    fn follow_erasures(&mut self) {
+        let control = self.context.members.snapshot();
+        if self.erasures.is_same(control.erasures()) {
+            return;
+        }
+        self.erasures = control.erasures().clone();
+        let touched = self.notifier.memory().cases().filter(|case| self.has_erased_evidence(case));
+        let relabelled: Vec<Case> = touched.map(|case| self.relabelled((**case).clone())).collect();
+        relabelled.into_iter().for_each(|case| self.feed_notifier(Input::Case(case)));
+    }
+
+    fn has_erased_evidence(&self, case: &Case) -> bool {
+        let is_erased = |id: &EventId| id.class == Class::Logs && self.erasures.contains(id);
+        !self.erasures.is_empty() && case.episode.evidence.iter().any(is_erased)
+    }
+
+    fn relabelled(&self, case: Case) -> Case {
+        let Case { episode, description, late, at_least, arrived, .. } = case;
+        let labels = labels(&episode, self.rule(&episode.rule), &self.context.queries.source(), &self.erasures);
+        Case { late, at_least, arrived, ..Case::new(episode, labels, description) }
+    }
+
+    fn note_overflow(&self, now: Timestamp) {
+        let incidents = self.notifier.memory();
+        let mut overflow = self.overflow.clone();
+        overflow.held.incidents = incidents.cases().len();
+        let quiet_before = now.plus_millis(-self.notifier.settings().resolve_after);
+        overflow.displaces_incidents =
+            incidents.cases().len() >= INCIDENTS_MAX && incidents.cases().all(|case| case.episode.to > quiet_before);
+        self.context.state.overflow.note(overflow);
+    }
+
+    /// Feeds an input to the notifier and performs its effects.
+    fn feed_notifier(&mut self, input: Input) {
+        let mut effects = std::mem::take(&mut self.effects);
+        // A fenced node cannot record that it sent a notification, and would send it repeatedly.
+        let fenced = !self.context.shared.fenced.lock().is_empty();
+        self.note_revisions(&input);
+        self.notifier.handle(input, clock::now(), &mut effects);
+        for effect in effects.drain(..) {
+            match effect {
+                Effect::Append(action) => self.append(&action),
+                Effect::Send { .. } if fenced => {}
+                Effect::Send { receiver, first, id, notice } => {
+                    let receivers = self.context.state.alerting.receivers();
+                    delivery::deliver(receivers, receiver, id, *notice, first, &self.context.calls);
+                }
+            }
+        }
+        self.effects = effects;
+    }
+
+    /// For live updates of pages. What they then ask is answered by this thread, and so after the input has been
+    /// handled.
+    fn note_revisions(&self, input: &Input) {
+        let state = &self.context.state;
+        if matches!(input, Input::Case(_) | Input::Report(_) | Input::Action(_)) {
+            state.incident_revision.fetch_add(1, Ordering::Relaxed);
+        }
+        if let Input::Action(recorded) = input
+            && recorded.action.kind.is_on_silence()
+        {
+            state.silence_revision.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// Appends an action to this node's log, from which it is read back.
+    fn append(&mut self, action: &Action) {
+        self.outbox.push(action.at, |fields| {
+            if let Err(error) = action.write(fields) {
+                tracing::error!(%error, "an action was dropped");
+            }
+        });
+    }
+
+    /// Sends new and changed incidents and silences to subscribers.
+    fn broadcast_changes(&mut self, now: Timestamp) {
+        if self.context.changes.receiver_count() == 0 {
+            self.broadcast_state = None;
+            return;
+        }
+        if now < self.broadcast_at.plus_millis(BROADCAST_EVERY_MS) {
+            return;
+        }
+        self.broadcast_at = now;
+        let incidents = responses::incidents(&self.notifier, now).into_iter();
+        let incidents = incidents.map(|incident| (incident.id.clone(), Change::Incident(Box::new(incident))));
+        let silences = responses::silences(&self.notifier, now).into_iter();
+        let silences = silences.map(|silence| (silence.id.clone(), Change::Silence(Box::new(silence))));
+        let all: BTreeMap<String, Change> = incidents.chain(silences).collect();
+        if let Some(before) = &self.broadcast_state {
+            let changed = all.iter().filter(|(id, change)| before.get(*id) != Some(change));
+            // Subscribers may have disconnected.
+            changed.for_each(|(_, change)| drop(self.context.changes.send(change.clone())));
+        }
+        self.broadcast_state = Some(all);
+    }
+}

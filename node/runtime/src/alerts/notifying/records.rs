@@ -1,0 +1,29 @@
+//! Parses the records of class findings that concern incidents directly, without a rule.
+
+use vigil_model::{EventId, LogId, NodeId, Record, Timestamp};
+use vigil_respond::{Action, MemberProblem, Recorded};
+
+use super::member_problems;
+use crate::alerts::fork_alerts::forked;
+
+pub(super) enum IncidentRecord {
+    /// An action on an incident or a silence.
+    Action(Recorded),
+    /// A log is forked.
+    Fork { log: LogId, at: Timestamp, id: EventId },
+    /// A member has a problem.
+    MemberProblem { node: NodeId, problem: MemberProblem, at: Timestamp, id: EventId },
+}
+
+/// Returns `None` if the record is of another kind or malformed: the bytes are untrusted.
+pub(super) fn read(id: EventId, record: &Record<'_>) -> Option<IncidentRecord> {
+    let at = record.time();
+    if let Some(log) = forked(record) {
+        return Some(IncidentRecord::Fork { log, at, id });
+    }
+    if let Some((node, problem)) = member_problems::read(record) {
+        return Some(IncidentRecord::MemberProblem { node, problem, at, id });
+    }
+    let action = Action::read(record).ok().flatten()?;
+    Some(IncidentRecord::Action(Recorded { record: id, action }))
+}
