@@ -38,11 +38,13 @@ struct Outcome {
 pub(crate) struct Report {
     start: Instant,
     outcomes: Vec<Outcome>,
+    /// What did not run, and why.
+    skipped: Vec<String>,
 }
 
 impl Report {
     pub(crate) fn new() -> Report {
-        Report { start: Instant::now(), outcomes: Vec::new() }
+        Report { start: Instant::now(), outcomes: Vec::new(), skipped: Vec::new() }
     }
 
     /// Runs steps one after another.
@@ -61,9 +63,17 @@ impl Report {
         });
     }
 
-    /// Prints the summary, and returns whether all steps passed.
+    /// Notes for the summary that some steps do not run.
+    pub(crate) fn skip(&mut self, steps: &str, reason: &str) {
+        self.skipped.push(format!("{steps}, because {reason}"));
+    }
+
+    /// Prints the summary, and returns whether all steps that ran passed.
     pub(crate) fn finish(self) -> bool {
         summarise(&self.outcomes, self.start.elapsed());
+        for skipped in &self.skipped {
+            print_line(&format!("not run: {skipped}"));
+        }
         self.outcomes.iter().all(Outcome::passed)
     }
 }
@@ -134,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_does_not_stop_the_steps_behind_it() {
+    fn a_failure_does_not_stop_later_steps() {
         let ran = AtomicUsize::new(0);
         let count = |findings: &[&str]| {
             ran.fetch_add(1, Ordering::Relaxed);

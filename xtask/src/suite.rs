@@ -7,7 +7,6 @@ use std::sync::OnceLock;
 use crate::args::Args;
 use crate::cargo::{self, Priority};
 use crate::error::Error;
-use crate::out::print_line;
 use crate::sim::{self, Plan};
 use crate::step::{Report, Step};
 use crate::test_binaries::{self, Run, TestBinary};
@@ -30,7 +29,7 @@ These steps start real nodes, and often wait:
   nodes     black-box tests of the program
   python    scripts/test-python
   web       scripts/test-web
-  packages  scripts/test-packages
+  packages  scripts/test-packages, on Debian or Ubuntu and with RocksDB linked statically
   deploy    scripts/test-deploy, if micromamba is installed
 
 These use the processors meanwhile:
@@ -66,7 +65,9 @@ fn run_everything(workspace: &Workspace, report: &mut Report) {
     let mut preparation = check::source_steps();
     preparation.push(Step::new("tools", "the clients and servers that tests use", fetch_tools));
     report.run_side_by_side(&[&preparation, &[build_step]]);
-    let Some(Built { vigil, black_box_tests }) = built.get() else { return };
+    let Some(Built { vigil, black_box_tests }) = built.get() else {
+        return report.skip("all tests, clippy and the simulations", "the build failed");
+    };
 
     let mut with_nodes = vec![
         Step::new("nodes", "black-box tests of the program", || {
@@ -74,12 +75,17 @@ fn run_everything(workspace: &Workspace, report: &mut Report) {
         }),
         Step::new("python", "ruff, mypy and pytest of the Python SDK", || script("scripts/test-python", vigil)),
         Step::new("web", "lint, types, build and browser tests", || script("scripts/test-web", vigil)),
-        Step::new("packages", "the release packages", || script("scripts/test-packages", vigil)),
     ];
+    match obstacle_to_packages(vigil) {
+        Some(reason) => report.skip("packages", reason),
+        None => {
+            with_nodes.push(Step::new("packages", "the release packages", || script("scripts/test-packages", vigil)))
+        }
+    }
     if Command::new("micromamba").arg("--version").output().is_ok() {
         with_nodes.push(Step::new("deploy", "the deployment files", || script("scripts/test-deploy", vigil)));
     } else {
-        print_line("── deploy: skipped, because its tools come from conda-forge and micromamba is not installed");
+        report.skip("deploy", "its tools come from conda-forge and micromamba is not installed");
     }
     let in_background = [
         check::clippy(Priority::Background),
@@ -87,6 +93,15 @@ fn run_everything(workspace: &Workspace, report: &mut Report) {
         Step::new("sim", "simulations, the default seeds", || sim::findings(&Plan::default(), Priority::Background)),
     ];
     report.run_side_by_side(&[&with_nodes, &in_background]);
+}
+
+/// Returns why `vigil` cannot be packaged on this machine.
+fn obstacle_to_packages(vigil: &Path) -> Option<&'static str> {
+    if Command::new("dpkg-query").arg("--version").output().is_err() {
+        return Some("they need Debian or Ubuntu");
+    }
+    let libraries = cargo::output(Command::new("ldd").arg(vigil)).unwrap_or_default();
+    libraries.contains("librocksdb").then_some("the program needs a shared RocksDB")
 }
 
 fn fetch_tools() -> Result<Vec<String>, Error> {

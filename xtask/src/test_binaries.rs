@@ -1,9 +1,10 @@
 //! Builds the test binaries and runs several of them at a time, where `cargo test` would run one after another.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 use std::sync::Mutex;
-use std::time::Instant;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
@@ -23,11 +24,13 @@ pub(crate) struct TestBinary {
 
 /// The number of binaries that run at a time. Each runs one test per processor, and many tests mostly wait.
 const BINARIES_AT_A_TIME: usize = 3;
+/// A binary that runs for longer is taken to hang. The slowest needs under ten minutes on two busy cores.
+const TIME_LIMIT: Duration = Duration::from_secs(30 * 60);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How to run a set of test binaries.
 #[derive(Default)]
 pub(crate) struct Run<'a> {
-    pub(crate) priority: cargo::Priority,
     /// The program that black-box tests start, if it was built.
     pub(crate) vigil: Option<&'a Path>,
     /// Only tests whose names contain one of these words run. Without any, all do.
@@ -68,46 +71,80 @@ impl Run<'_> {
     pub(crate) fn findings(&self, binaries: &[TestBinary]) -> Vec<String> {
         let waiting = Mutex::new(binaries.iter().enumerate());
         let next = || waiting.lock().expect("no worker panics with the lock").next();
+        let passed = AtomicUsize::new(0);
         let work = || {
             let mut findings = Vec::new();
             while let Some((index, binary)) = next() {
                 let position = format!("{} of {}", index + 1, binaries.len());
-                findings.extend(self.run_one(binary, &position).unwrap_or_else(|error| vec![error.to_string()]));
+                let outcome = self.run_one(binary, &position, &passed);
+                findings.extend(outcome.unwrap_or_else(|error| vec![error.to_string()]));
             }
             findings
         };
-        std::thread::scope(|scope| {
+        let findings: Vec<String> = std::thread::scope(|scope| {
             let workers: Vec<_> = (0..BINARIES_AT_A_TIME).map(|_| scope.spawn(work)).collect();
             workers.into_iter().flat_map(|worker| worker.join().expect("no worker panics")).collect()
-        })
+        });
+        if findings.is_empty() && passed.into_inner() == 0 {
+            return vec!["no test ran; check the filter".to_owned()];
+        }
+        findings
     }
 
-    fn run_one(&self, binary: &TestBinary, position: &str) -> Result<Vec<String>, Error> {
+    /// Adds the number of its passed tests to `total`.
+    fn run_one(&self, binary: &TestBinary, position: &str, total: &AtomicUsize) -> Result<Vec<String>, Error> {
         let name = binary.name();
         print_line(&format!("   running {name} ({position})"));
         let start = Instant::now();
-        let (passed, output) = self.execute(binary)?;
+        let (status, output) = self.execute(binary)?;
+        total.fetch_add(passed_tests(&output), Ordering::Relaxed);
         let seconds = start.elapsed().as_secs();
         print_line(&format!("   finished {name} in {seconds} s\n{}", output.trim()));
-        Ok(if passed { Vec::new() } else { failures(&name, &output) })
+        Ok(match status {
+            Some(status) if status.success() => Vec::new(),
+            Some(_) => failures(&name, &output),
+            None => vec![format!("{name} was stopped after {seconds} s; its output above names the slow tests")],
+        })
     }
 
-    /// Returns whether the binary passed, and its output.
-    fn execute(&self, binary: &TestBinary) -> Result<(bool, String), Error> {
+    /// Returns how the binary ended, or `None` if it had to be stopped, and its output.
+    fn execute(&self, binary: &TestBinary) -> Result<(Option<ExitStatus>, String), Error> {
         // With a pipe, a process that a test left behind would keep the output open for ever.
         let log_path = binary.executable.with_extension("log");
         let log = std::fs::File::create(&log_path).map_err(Error::file(&log_path))?;
         let log_for_errors = log.try_clone().map_err(Error::file(&log_path))?;
 
-        let mut command = self.priority.command(&binary.executable);
+        let mut command = Command::new(&binary.executable);
         command.args(self.filters).current_dir(&binary.folder).env("CARGO_MANIFEST_DIR", &binary.folder);
         if let Some(vigil) = self.vigil {
             command.env("VIGIL_BIN", vigil);
         }
-        let passed = cargo::succeeds(command.stdin(Stdio::null()).stdout(log).stderr(log_for_errors))?;
+        command.stdin(Stdio::null()).stdout(log).stderr(log_for_errors);
+        let status = run_within(&mut command, TIME_LIMIT).map_err(Error::file(&binary.executable))?;
         let output = std::fs::read(&log_path).map_err(Error::file(&log_path))?;
-        Ok((passed, String::from_utf8_lossy(&output).into_owned()))
+        Ok((status, String::from_utf8_lossy(&output).into_owned()))
     }
+}
+
+/// Runs a command, and kills it after `limit`. Returns its status if it ended by itself.
+fn run_within(command: &mut Command, limit: Duration) -> std::io::Result<Option<ExitStatus>> {
+    let start = Instant::now();
+    let mut child = command.spawn()?;
+    while start.elapsed() < limit {
+        if let Some(status) = child.try_wait()? {
+            return Ok(Some(status));
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    child.kill()?;
+    child.wait()?;
+    Ok(None)
+}
+
+/// Reads the number of passed tests from the summary of a successful binary.
+fn passed_tests(output: &str) -> usize {
+    let count = |line: &str| line.strip_prefix("test result: ok. ")?.split_once(" passed")?.0.parse::<usize>().ok();
+    output.lines().filter_map(count).sum()
 }
 
 /// Names the failed tests of a binary, or the binary itself if it crashed.
@@ -137,6 +174,19 @@ mod tests {
         assert_eq!(message(true), Some(expected));
         assert_eq!(message(false), None);
         assert_eq!(TestBinary::from_message(r#"{"reason":"build-finished"}"#), None);
+    }
+
+    #[test]
+    fn a_run_without_any_test_fails() {
+        assert_eq!(Run::default().findings(&[]), ["no test ran; check the filter"]);
+        assert_eq!(passed_tests("running 0 tests\n\ntest result: ok. 0 passed; 0 failed; 9 filtered out"), 0);
+        assert_eq!(passed_tests("test result: ok. 12 passed; 0 failed; 0 filtered out"), 12);
+    }
+
+    #[test]
+    fn a_hanging_binary_is_stopped() {
+        assert_eq!(run_within(Command::new("sleep").arg("600"), POLL_INTERVAL).unwrap(), None);
+        assert!(run_within(&mut Command::new("true"), TIME_LIMIT).unwrap().unwrap().success());
     }
 
     #[test]
