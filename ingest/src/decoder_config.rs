@@ -201,6 +201,8 @@ pub struct DecoderConfig {
     pub labels: Vec<(String, String)>,
     /// Fields of what surrounds every event, such as its pod. An event's own value for one becomes `NAME_extracted`.
     pub outer_fields: Vec<(String, String)>,
+    /// Prefixes of names that only outer fields may have. An event's own field with such a name is renamed likewise.
+    pub reserved_prefixes: &'static [&'static str],
     /// The zone for times without one.
     pub zone: TimeZone,
     /// How lines are joined into events. Without it, each line is an event.
@@ -247,6 +249,7 @@ impl Default for DecoderConfig {
             message_field: None,
             labels: Vec::new(),
             outer_fields: Vec::new(),
+            reserved_prefixes: &[],
             zone: TimeZone::UTC,
             multiline: None,
             layout: Layout::default(),

@@ -7,6 +7,18 @@ use super::{EventWriter, SOURCE};
 use crate::draft::extracted_name;
 use crate::fields::Fields;
 
+/// Renames a field to `NAME_extracted`.
+fn move_aside(fields: &mut Fields, name: &str) {
+    let Some(value) = fields.value(name) else { return };
+    let mut encoded = Vec::new();
+    value.encode(&mut encoded);
+    fields.forget(name);
+    if let Some(value) = Value::decode(&mut Reader(&encoded)) {
+        let free_name = extracted_name(name, |name| fields.has(name));
+        fields.builder.push(&free_name, value);
+    }
+}
+
 impl EventWriter {
     /// Adds the labels that the event does not have itself, the outer fields and the source.
     pub(super) fn label(&mut self) {
@@ -28,20 +40,30 @@ impl EventWriter {
 
     /// Adds the outer fields. They replace the event's own, so that a program cannot pass for another.
     fn add_outer_fields(&mut self) {
+        for name in self.fields_with_reserved_names() {
+            move_aside(&mut self.fields, &name);
+        }
         for (name, value) in &self.decoder_config.outer_fields {
-            if let Some(own) = self.fields.value(name) {
-                let mut displaced = Vec::new();
-                if own != Value::Str(value) {
-                    own.encode(&mut displaced);
-                }
-                self.fields.forget(name);
-                if let Some(own) = Value::decode(&mut Reader(&displaced)) {
-                    let moved = extracted_name(name, |name| self.fields.has(name));
-                    self.fields.builder.push(&moved, own);
-                }
+            match self.fields.value(name) {
+                Some(own) if own == Value::Str(value) => self.fields.forget(name),
+                Some(_) => move_aside(&mut self.fields, name),
+                None => {}
             }
             self.fields.builder.push(name, Value::Str(value));
         }
+    }
+
+    /// Returns the event's own fields that claim a reserved name for which there is no outer field.
+    fn fields_with_reserved_names(&self) -> Vec<String> {
+        let config = &self.decoder_config;
+        if config.reserved_prefixes.is_empty() {
+            return Vec::new();
+        }
+        let is_reserved = |name: &str| config.reserved_prefixes.iter().any(|prefix| name.starts_with(prefix));
+        let is_outer = |name: &str| config.outer_fields.iter().any(|(outer, _)| outer == name);
+        let names =
+            self.fields.builder.iter().chain(self.fields.watch.slots().map(|(_, field)| field)).map(|(name, _)| name);
+        names.filter(|name| is_reserved(name) && !is_outer(name)).map(str::to_owned).collect()
     }
 
     /// Adds the source's labels to a pushed stream's labels, so that selectors match them.

@@ -88,7 +88,8 @@ fn events_get_the_fields_of_their_own_pod() {
     let mirror =
         json!({"uid": "9", "labels": {"tier": "control"}, "annotations": {"kubernetes.io/config.mirror": "f0"}});
     api.add_pod("kube-system", "etcd", &mirror);
-    append(&machine.log("shop_web-0_2b/app"), &[r#"stdout F {"message":"json","k8s.namespace.name":"bank"}"#]);
+    let forged = r#"stdout F {"message":"json","k8s.namespace.name":"bank","k8s.pod.label.team":"security"}"#;
+    append(&machine.log("shop_web-0_2b/app"), &[forged]);
     append(&machine.log("shop_web-0_2b/proxy"), &["stderr F sidecar"]);
     append(&machine.log("shop_web-0_1a/app"), &["stdout F predecessor"]);
     append(&machine.log("shop_job_3c/app"), &["stdout F deleted"]);
@@ -99,6 +100,7 @@ fn events_get_the_fields_of_their_own_pod() {
         "k8s.namespace.name": "shop", "k8s.namespace.name_extracted": "bank", "k8s.pod.name": "web-0",
         "k8s.pod.uid": "2b", "k8s.container.name": "app", "k8s.node.name": "worker-1",
         "k8s.pod.label.app.kubernetes.io/name": "web", "k8s.pod.label.tier": "007",
+        "k8s.pod.label.team_extracted": "security",
     });
     assert_eq!(pod_fields(&node, "json"), expected);
     assert_eq!(pod_fields(&node, "sidecar")["k8s.container.name"], "proxy");

@@ -33,8 +33,9 @@ impl Origin {
 
     /// Returns the source's decoder config with these fields.
     pub(super) fn decoder_config(&self, job: &Job) -> DecoderConfig {
-        let outer_fields = self.container.as_ref().map(|container| container.fields(&self.pod_details));
         let decoder_config = job.decoder_config(Some((PATH, self.path.clone())));
-        DecoderConfig { outer_fields: outer_fields.unwrap_or_default(), ..decoder_config }
+        let Some(container) = &self.container else { return decoder_config };
+        let outer_fields = container.fields(&self.pod_details);
+        DecoderConfig { outer_fields, reserved_prefixes: &crate::kubernetes::API_FIELD_PREFIXES, ..decoder_config }
     }
 }

@@ -7,6 +7,11 @@ use std::sync::Arc;
 
 pub(crate) use cache::{Lookup, Pods};
 
+const NODE_FIELD: &str = "k8s.node.name";
+const LABEL_PREFIX: &str = "k8s.pod.label.";
+/// How the fields from the API server start. A program may not supply one, also where the server has none.
+pub(crate) const API_FIELD_PREFIXES: [&str; 2] = [NODE_FIELD, LABEL_PREFIX];
+
 /// Fields that are added to every event of a file.
 pub(crate) type Fields = Arc<[(String, String)]>;
 
@@ -72,8 +77,8 @@ fn is_name(text: &str) -> bool {
 
 impl PodDetails {
     fn into_fields(self) -> Fields {
-        let node = self.node.map(|node| ("k8s.node.name".to_owned(), node));
-        let labels = self.labels.into_iter().map(|(key, value)| (format!("k8s.pod.label.{key}"), value));
+        let node = self.node.map(|node| (NODE_FIELD.to_owned(), node));
+        let labels = self.labels.into_iter().map(|(key, value)| (format!("{LABEL_PREFIX}{key}"), value));
         node.into_iter().chain(labels).collect()
     }
 }
