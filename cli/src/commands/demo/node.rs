@@ -23,8 +23,8 @@ use crate::Context;
 use crate::args::process::own_program;
 use crate::commands::up;
 
-/// The node's settings. The file also marks a directory as the demo's.
-const SETTINGS: &str = "demo.yaml";
+/// The node's settings. The file also marks a directory as one that may be deleted, so no user would choose its name.
+const SETTINGS: &str = ".vigil-demo-node.yaml";
 /// What the node prints to stderr.
 pub(super) const LOG: &str = "stderr.log";
 
