@@ -11,6 +11,7 @@ check_on_debian() {
     step listen_on_port_514
     step join_second_node
     step upgrade_under_load
+    step explain_files_of_root
     step remove_and_purge
 }
 
@@ -155,6 +156,15 @@ upgrade_under_load() {
     eventually holds_all_acknowledged --url "$second_url"
     prints :5514 cat "$root/etc/vigil/vigil.yaml"
     say "both nodes hold all $(acknowledged | wc -l) acknowledged events"
+}
+
+# Root's files are named as such, not as damage.
+explain_files_of_root() {
+    inside systemctl stop vigil
+    inside chown root: /var/lib/vigil/log/CURRENT
+    refuses 'belongs to another user' inside runuser -u vigil -- vigil up --config /etc/vigil/vigil.yaml --data-dir /var/lib/vigil
+    inside chown -R vigil: /var/lib/vigil
+    inside systemctl start vigil
 }
 
 remove_and_purge() {

@@ -49,6 +49,11 @@ fn a_node_that_was_offline_at_its_removal_warns_of_it() {
         let status = site.client().get("/v1/status", &[]);
         status.is_ok_and(|status| status.json()["warnings"].to_string().contains("this node was removed"))
     });
+    // Load balancers must stop sending clients to it.
+    for purpose in ["ingest", "query"] {
+        let readiness = cluster.sites[1].client().get("/readyz", &[("for", purpose)]).expect("it serves");
+        assert_eq!(readiness.status, 503, "for {purpose}");
+    }
 }
 
 #[test]

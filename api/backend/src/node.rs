@@ -25,6 +25,12 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
     /// Succeeds if the node accepts events. Otherwise returns the reason.
     fn ready(&self) -> Result<(), String>;
 
+    /// Succeeds if clients may rely on the node as a member. Otherwise it still answers, so that its events can be
+    /// exported, but is not ready.
+    fn in_cluster(&self) -> Result<(), String> {
+        Ok(())
+    }
+
     /// Succeeds if the node may serve data. It may not while it cannot apply its peers' control records, since it would
     /// honour revoked credentials and show erased events. Returns the reason then.
     fn serving(&self) -> Result<(), String> {

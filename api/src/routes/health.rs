@@ -33,7 +33,7 @@ pub(crate) async fn healthz() -> &'static str {
 pub(crate) async fn readyz(State(app): State<Arc<App>>, uri: Uri) -> Result<&'static str, Failure> {
     let purpose = Params::of_uri(&uri).take("for")?;
     let ingest = app.backend.ready().map_err(|why| format!("{why} (cannot ingest)"));
-    let query = app.backend.serving().map_err(|why| format!("{why} (cannot answer)"));
+    let query = app.backend.in_cluster().and(app.backend.serving()).map_err(|why| format!("{why} (cannot answer)"));
     let ready = match purpose.as_deref() {
         Some("ingest") => ingest,
         Some("query") => query,

@@ -105,10 +105,18 @@ impl Backend for LiveNode {
         text
     }
 
-    fn ready(&self) -> Result<(), String> {
+    fn in_cluster(&self) -> Result<(), String> {
         if self.membership.awaits_admission() {
             return Err("this node has joined, and waits for the cluster's members and tokens".to_owned());
         }
+        if self.membership.was_removed() {
+            return Err("this node was removed from its cluster, and its events reach no member".to_owned());
+        }
+        Ok(())
+    }
+
+    fn ready(&self) -> Result<(), String> {
+        self.in_cluster()?;
         match self.mode() {
             mode if mode == "ok" => Ok(()),
             mode => Err(mode),

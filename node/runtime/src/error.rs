@@ -31,6 +31,14 @@ pub enum RunError {
         /// The operating system's error message.
         why: String,
     },
+    /// Another user has written to the data directory.
+    #[error("{path} belongs to another user; run the node as that user, or as root run: chown -R {user} {dir}")]
+    OtherOwner {
+        path: PathBuf,
+        dir: PathBuf,
+        /// The id of the user that runs the node.
+        user: u32,
+    },
     /// A restore into the data directory is unfinished.
     #[error("the restore into {0} is not finished; wait for it, or finish it: vigil restore BACKUP --data-dir {0}")]
     Restoring(PathBuf),

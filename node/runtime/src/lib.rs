@@ -77,6 +77,9 @@ pub enum Ended {
 pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> Result<Ended, RunError> {
     let settings = loaded.settings();
     check_exposure(&settings)?;
+    open::ownership::check(&settings.data_dir)?;
+    os::addresses::wait_if_supervised(settings.http.ip());
+    os::addresses::wait_if_supervised(settings.listen.ip());
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .thread_name("vigil-http")
@@ -134,7 +137,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
     let node = threads::start(opened, settings.clone(), network)?;
     let backend: Arc<dyn Backend> = node.live.clone();
     let served = runtime.block_on(async {
-        access::bootstrap::apply(&node.foundation, &node.live.access, &backend).await?;
+        access::bootstrap::apply(&node.foundation, &node.live.access, &node.live.membership, &backend).await?;
         if unattended::is_asked_for(&settings, &layers.variables) {
             supervision::start(&node.live.membership, &settings, runtime.handle())?;
         }
@@ -155,7 +158,8 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         };
         let inputs = Inputs::open(opening).await.map_err(RunError::Inputs)?;
         on_ready(&started);
-        service_manager::ready(&format!("serving on {http} as {}", started.name));
+        let serving = format!("serving on {http} as {}", started.name);
+        supervision::once_ready(&node.live.membership, move || service_manager::ready(&serving));
         tokio::spawn(access::leaked_secrets::watch(backend.clone(), node.live.access.leaks.clone()));
         serve(listener, &node, &server, stop, (inputs, signals.stop_requested.clone())).await;
         Ok(())

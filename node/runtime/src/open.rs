@@ -2,6 +2,7 @@
 
 #[cfg(unix)]
 mod file_modes;
+pub(crate) mod ownership;
 
 use std::net::SocketAddr;
 use std::path::Path;

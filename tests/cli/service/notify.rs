@@ -99,8 +99,23 @@ fn a_node_with_a_ticket_in_its_variables_is_ready_only_after_joining() {
     let node = NodeProcess::spawn(&place.path().join("data"), &options);
 
     manager.expect("READY=1\n");
+    assert_eq!(node.client().get("/readyz", &[]).expect("it serves").status, 200);
     let id = cluster.sites[0].cluster().expect("it runs")["cluster"].as_str().expect("an id").to_owned();
     assert!(node.printed().contains(&id), "{}", node.printed());
     assert_eq!(node.stop().code, Some(0));
     manager.expect("STOPPING=1\n");
+}
+
+#[test]
+fn a_service_waits_for_an_address_that_the_machine_does_not_have_yet() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let socket = place.path().join("notify");
+    let manager = Manager(UnixDatagram::bind(&socket).expect("a socket can be made"));
+    // The address is reserved for documentation.
+    let mut command = vigil_tests::clean_command();
+    command.args(["up", "--listen", "192.0.2.1:7701", "--data-dir"]).arg(place.path().join("data"));
+    let mut node = command.env("NOTIFY_SOCKET", &socket).spawn().expect("it starts");
+    let status = manager.next();
+    node.kill().and_then(|()| node.wait()).expect("it ends");
+    assert_eq!(status, "STATUS=waiting for this machine to have the address 192.0.2.1\n");
 }

@@ -51,11 +51,15 @@ fn restart() -> Failure {
 
 fn failure(error: &RunError, http: SocketAddr) -> Failure {
     let (exit, hint) = match error {
-        RunError::Bind(..) => {
-            (Exit::Config, Some(format!("another program, perhaps another node, is listening on {http}")))
-        }
+        RunError::Bind(..) => (
+            Exit::Config,
+            Some(format!(
+                "another program, perhaps another node, is listening on {http}, or the address is not this machine's"
+            )),
+        ),
         RunError::Exposed(_)
         | RunError::File { .. }
+        | RunError::OtherOwner { .. }
         | RunError::Key(_)
         | RunError::Restoring(_)
         | RunError::Join(_)

@@ -17,6 +17,8 @@ use super::service::AccessService;
 use super::tokens::Tokens;
 use crate::RunError;
 use crate::membership::identity;
+use crate::membership::join::supervision::await_admission;
+use crate::membership::service::Membership;
 use crate::os::clock;
 use crate::os::files::read_secrets;
 use crate::subsystem::Foundation;
@@ -41,6 +43,7 @@ pub(crate) fn is_asked_for(settings: &BootstrapSettings) -> bool {
 pub(crate) async fn apply(
     foundation: &Foundation,
     access: &AccessService,
+    membership: &Membership,
     backend: &Arc<dyn Backend>,
 ) -> Result<(), RunError> {
     let Foundation { settings, identity: this_node, members, shared, .. } = foundation;
@@ -56,12 +59,31 @@ pub(crate) async fn apply(
     // A founder that was restored may not know yet what the other members have seen since.
     let may_be_stale = shared.restored.known_until().is_some() && members.snapshot().authors().len() > 1;
     if this_node.home.is_joined() || may_be_stale {
-        if !service.any() {
-            tracing::warn!("the cluster has no user or token: `bootstrap` settings take effect only on its founder");
-        }
+        tokio::spawn(warn_of_missing(settings.bootstrap.clone(), access.tokens.clone(), membership.clone()));
         return Ok(());
     }
     create(&settings.bootstrap, service, backend).await.map_err(RunError::Bootstrap)
+}
+
+/// On a node that creates nothing, names the credentials that the cluster lacks, once the node knows those that it has.
+async fn warn_of_missing(settings: BootstrapSettings, service: Arc<Tokens>, membership: Membership) {
+    await_admission(membership).await;
+    if !service.any() {
+        tracing::warn!("the cluster has no user or token: `bootstrap` settings take effect only on its founder");
+        return;
+    }
+    // Only the founder needs the file, and reports its mistakes.
+    let Some(Ok(text)) = settings.tokens_file.as_deref().map(read_secrets) else { return };
+    let control = service.members.snapshot();
+    for WantedToken { order, secret } in parse_tokens(&text).unwrap_or_default() {
+        if control.token_by_hash(&token_hash(&secret)).is_none() {
+            tracing::warn!(
+                name = order.name,
+                "bootstrap.tokens_file: this token does not exist; only the founder \
+                creates it, at its next start; if the founder has lost its data, use `vigil token create`"
+            );
+        }
+    }
 }
 
 async fn create(settings: &BootstrapSettings, service: &Tokens, backend: &Arc<dyn Backend>) -> Result<(), String> {

@@ -127,6 +127,11 @@ impl Membership {
         self.join_state.awaits_admission.load(Ordering::Relaxed)
     }
 
+    /// Whether a member has told this node that it was removed.
+    pub(crate) fn was_removed(&self) -> bool {
+        self.rows.tracker.removal_reported()
+    }
+
     /// Creates a join ticket.
     pub(super) fn create_ticket(&self, request: &InviteRequest) -> Result<Invite, ClusterFailure> {
         let wrong = |message: &str, hint: &str| Err(fail(FailureKind::Invalid, "invite", message, hint));

@@ -88,6 +88,11 @@ fn send(message: &str) {
     }
 }
 
+/// Returns whether a service manager listens for notifications.
+pub(super) fn is_present() -> bool {
+    socket_name().is_some()
+}
+
 fn socket_name() -> Option<std::ffi::OsString> {
     std::env::var_os("NOTIFY_SOCKET").filter(|name| !name.is_empty())
 }

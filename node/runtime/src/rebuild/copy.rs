@@ -37,6 +37,7 @@ struct Copied {
 /// Rebuilds the store of a node that is not running. `on_progress` receives the blocks done and their total.
 pub fn rebuild_store(settings: &Settings, on_progress: impl FnMut(u64, u64)) -> Result<RebuildStatus, RunError> {
     let dir = &settings.data_dir;
+    crate::open::ownership::check(dir)?;
     finish_swap(dir)?;
     let (log, new) = (dir.join(LOG_DIR), dir.join(NEW_DIR));
     if !log.is_dir() {

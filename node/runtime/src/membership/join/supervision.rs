@@ -51,8 +51,21 @@ pub(crate) fn start(
     Ok(())
 }
 
-/// Keeps a new member from looking ready while it would still refuse the cluster's tokens.
-async fn await_admission(service: Membership) {
+/// Calls `announce` at once, or, if the node has just joined at its start, when it accepts the cluster's tokens.
+pub(crate) fn once_ready(service: &Membership, announce: impl FnOnce() + Send + 'static) {
+    if !service.awaits_admission() {
+        return announce();
+    }
+    let admission = await_admission(service.clone());
+    tokio::spawn(async move {
+        admission.await;
+        announce();
+    });
+}
+
+/// Resolves when the node has the records of its admission and of access. Until then it must not look ready, since it
+/// would refuse the cluster's tokens.
+pub(crate) async fn await_admission(service: Membership) {
     let mut changes = service.members.changes();
     while !service.knows_its_admission() && changes.changed().await.is_ok() {}
     service.shared.startup_barrier.wait().await;
