@@ -19,8 +19,9 @@ use crate::http::{body, public_url};
 use crate::inputs::{self, Dialect};
 use crate::middleware::{guard, path_aliases, slashes};
 use crate::routes::{
-    accounts, alerts, archive, backup, cold_storage, discover, events, evidence, health, ingest, leaked_secrets,
-    local_accounts, membership, peers, privacy, query, rebuild, retention, rules, sso, sync, tail, tokens, verify,
+    accounts, alerts, archive, backup, cold_storage, discover, documents, events, evidence, health, ingest,
+    leaked_secrets, local_accounts, membership, peers, privacy, query, rebuild, retention, rules, sso, sync, tail,
+    tokens, verify,
 };
 use crate::web;
 
@@ -48,6 +49,7 @@ fn routes() -> Vec<Route> {
         retention::routes(),
         alerts::routes(),
         rules::routes(),
+        documents::routes(),
         alertmanager::routes(),
         cold_storage::routes(),
         sso::routes(),

@@ -21,7 +21,11 @@ let node: VigilNode;
 let proxy: Server;
 let root: string;
 /** A value for the parameter of each route that has one, by its first segment. */
-const ids: Record<string, string> = { rules: 'disk-full', dashboards: 'builtin:overview' };
+const ids: Record<string, string> = {
+  rules: 'disk-full',
+  dashboards: 'builtin:overview',
+  documents: 'rules/disk-full',
+};
 const titles = new Map<string, string>();
 
 test.beforeAll(async ({ sharedNodes }) => {
@@ -109,7 +113,7 @@ for (const route of routes) {
     const strayRequests: string[] = [];
     page.on('request', (sent) => sent.url().startsWith(root) || strayRequests.push(sent.url()));
     await page.emulateMedia({ reducedMotion: 'reduce' });
-    await page.goto(root + route.replace(/\[.*\]/, ids[route.split('/')[1]]));
+    await page.goto(root + route.replace(/\/\[\[.*\]\]/, '').replace(/\[.*\]/, ids[route.split('/')[1]]));
     await settled(page);
     await screenshot(page, `route${route.replace(/\W+/g, '-')}`);
 

@@ -3,7 +3,7 @@
 
 pub mod limits;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Span, StrInput};
 use vigil_model::tree::{Content, Entry, Fault, Node, Place};
@@ -24,23 +24,38 @@ pub fn read(text: &str) -> (Option<Node>, Vec<Fault>) {
 
 /// Parses every non-empty document of `text` as far as possible, and returns them with all errors.
 pub fn read_all(text: &str) -> (Vec<Node>, Vec<Fault>) {
+    let stream = read_stream(text);
+    (stream.documents, stream.faults)
+}
+
+/// The documents of a text, for a reader that must tell `12` from `"12"`.
+pub struct Stream {
+    pub documents: Vec<Node>,
+    /// The places of the scalars that are quoted or in block style, and therefore strings.
+    pub quoted: BTreeSet<Place>,
+    pub faults: Vec<Fault>,
+}
+
+/// Like [`read_all`], and also notes which scalars are quoted.
+pub fn read_stream(text: &str) -> Stream {
     let mut reader = Reader::new(text);
     let mut documents = Vec::new();
     while !reader.ended {
         documents.extend(reader.document().filter(|node| node.content != Content::Nothing));
     }
-    (documents, reader.faults)
+    Stream { documents, quoted: reader.quoted.into_iter().collect(), faults: reader.faults }
 }
 
 struct Reader<'t> {
     parser: Parser<'t, StrInput<'t>>,
     faults: Vec<Fault>,
+    quoted: Vec<Place>,
     ended: bool,
 }
 
 impl<'t> Reader<'t> {
     fn new(text: &'t str) -> Reader<'t> {
-        Reader { parser: Parser::new_from_str(text), faults: Vec::new(), ended: false }
+        Reader { parser: Parser::new_from_str(text), faults: Vec::new(), quoted: Vec::new(), ended: false }
     }
 
     /// Records an error. Parsing stops after `FAULTS_MAX` errors.
@@ -94,7 +109,12 @@ impl<'t> Reader<'t> {
             return None;
         }
         let content = match event {
-            Event::Scalar(text, style, ..) => scalar(&text, style),
+            Event::Scalar(text, style, ..) => {
+                if style != ScalarStyle::Plain {
+                    self.quoted.push(at);
+                }
+                scalar(&text, style)
+            }
             Event::MappingStart(..) => Content::Map(self.map(depth)),
             Event::SequenceStart(..) => Content::List(self.list(depth)),
             Event::Alias(_) => self.alias(at),

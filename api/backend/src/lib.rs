@@ -10,6 +10,7 @@ mod alerts;
 mod backup;
 mod cluster;
 mod cold_storage;
+mod documents;
 mod erasure;
 mod evidence;
 mod failure;
@@ -57,6 +58,12 @@ pub use cluster::{
     PeerStatus, Removed,
 };
 pub use cold_storage::{ColdStorage, ObjectStatus, TierReport, TierStatus, VerifyObject};
+pub use documents::{
+    Collection, DocumentBackend, DocumentDetails, DocumentDiff, DocumentEdit, DocumentImportRequest, DocumentKind,
+    DocumentKinds, DocumentList, DocumentSaveRequest, DocumentSaved, DocumentState, DocumentStatus, DocumentSwitch,
+    DocumentValidation, DocumentValidationRequest, DocumentVersion, DocumentVersionRequest, DocumentVersions,
+    DocumentsSaved,
+};
 pub use erasure::{
     ErasureBackend, ErasureOrder, ErasureRequest, ErasureStarted, ErasureStatus, Found, FoundClass, LateOrder,
     MemberErasure,
@@ -94,7 +101,4 @@ pub use status::{IndexStatus, IngestStatus, ModeCode, ResourceStatus, SourceStat
 pub use time::read_time;
 pub use tokens::{TokenBackend, TokenOrder, TokenRequest, TokenStatus, scope_warning};
 pub use verify::{DamageStatus, VerifyBackend, VerifyRequest, VerifyStatus, WalkStatus};
-pub use web::{
-    BacktestOrder, Dashboard, DashboardVersion, Provenance, ReplicaState, ReplicaStatus, ScrubRequest, Topic, Watcher,
-    WebBackend,
-};
+pub use web::{BacktestOrder, Provenance, ReplicaState, ReplicaStatus, ScrubRequest, Topic, Watcher, WebBackend};

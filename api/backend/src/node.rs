@@ -87,6 +87,11 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
         None
     }
 
+    /// Returns the document service, if the node has one.
+    fn documents(&self) -> Option<Arc<dyn crate::DocumentBackend>> {
+        None
+    }
+
     /// Returns the operations for the web interface, if the node has one.
     fn web(&self) -> Option<Arc<dyn WebBackend>> {
         None

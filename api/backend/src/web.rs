@@ -1,7 +1,5 @@
 //! Interface and types for the routes of the web interface.
 
-use std::sync::Arc;
-
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use vigil_model::{EventId, Timestamp};
@@ -18,13 +16,6 @@ pub type Watcher = Box<dyn FnMut() -> Vec<Topic> + Send>;
 pub trait WebBackend: Send + Sync {
     /// Watches every topic but [`Topic::Peers`] from now on.
     fn watch(&self) -> Watcher;
-
-    /// Every dashboard that is not deleted, by id.
-    fn dashboards(&self) -> Answer<Vec<Arc<Dashboard>>>;
-
-    /// Saves a dashboard, or deletes it if there is no `content`; resolves when that is durable here. It is refused
-    /// unless `base`, where given, names exactly the latest versions.
-    fn edit_dashboard(&self, id: String, content: Option<Value>, base: Option<Vec<String>>) -> Answer<()>;
 
     /// What each rule of a text would have found. Dropping the future cancels it.
     fn backtest(&self, order: BacktestOrder) -> Answer<Vec<Value>>;
@@ -54,30 +45,8 @@ pub enum Topic {
     Accounts,
     /// Erasures and legal holds.
     Privacy,
-}
-
-/// A dashboard as it is now.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Dashboard {
-    /// Its id.
-    pub id: String,
-    /// The latest versions; the next edit must name them.
-    pub base: Vec<String>,
-    /// The newest of them that is no deletion.
-    pub shown: DashboardVersion,
-    /// The others, which were saved on other nodes at the same time.
-    pub conflicts: Vec<DashboardVersion>,
-}
-
-/// One version of a dashboard.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct DashboardVersion {
-    /// When it was saved, RFC 3339.
-    pub edited: String,
-    /// On which node, by name.
-    pub by: String,
-    /// The content; null for a deletion.
-    pub dashboard: Value,
+    /// Documents of any kind.
+    Documents,
 }
 
 /// A backtest to run.

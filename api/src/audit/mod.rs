@@ -162,6 +162,18 @@ impl AuditedAction {
     }
 }
 
+/// Joins ids into texts that each fit into an audit event.
+pub(crate) fn joined<'a>(ids: impl Iterator<Item = &'a str>) -> Vec<String> {
+    let mut texts: Vec<String> = Vec::new();
+    for id in ids {
+        match texts.last_mut() {
+            Some(text) if text.len() + 1 + id.len() <= TEXT_CHARS_MAX => *text += &format!(" {id}"),
+            _ => texts.push(id.to_owned()),
+        }
+    }
+    texts
+}
+
 /// Submits the records, retrying while the node is busy.
 async fn submit(app: &App, mut records: Records) -> Result<(), Refusal> {
     let options = SubmitOptions { class: Class::Audit, seal_now: true, idempotent: None };

@@ -9,6 +9,7 @@ pub(crate) mod archive;
 pub(crate) mod backup;
 pub(crate) mod cold_storage;
 pub(crate) mod discover;
+pub(crate) mod documents;
 pub(crate) mod events;
 pub(crate) mod evidence;
 pub(crate) mod health;

@@ -20,9 +20,10 @@ use crate::http::public_url::PublicUrl;
 /// The single page that shows every route of the interface.
 const INDEX: &str = "index.html";
 /// The first path segments of the pages in `web/src/routes`.
-const SECTIONS: [&str; 13] = [
+const SECTIONS: [&str; 14] = [
     "",
     "dashboards",
+    "documents",
     "incidents",
     "login",
     "people",

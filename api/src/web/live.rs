@@ -83,6 +83,7 @@ fn visible(access: &Access) -> BTreeSet<Topic> {
         (Topic::Silences, incidents),
         (Topic::Rules, unlimited),
         (Topic::Dashboards, unlimited),
+        (Topic::Documents, unlimited || access.session.is_some()),
         (Topic::Peers, operator),
         (Topic::Privacy, operator && unlimited),
         (Topic::Accounts, Need::Administer.admits(access)),

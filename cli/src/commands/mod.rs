@@ -11,6 +11,7 @@ mod completions;
 mod config;
 mod demo;
 mod doctor;
+mod documents;
 mod encryption;
 mod export;
 mod fields_and_values;
@@ -131,6 +132,15 @@ pub(crate) enum Command {
     Privacy(privacy::PrivacyArgs),
     /// Manage detection rules, in Sigma or Vigil's own format
     Rules(rules::RulesArgs),
+    /// Edit, compare, export and import dashboards
+    #[command(
+        subcommand,
+        before_help = "Examples:\n  vigil dashboards list\n  vigil dashboards export > dashboards.yaml\n",
+        help_template = template()
+    )]
+    Dashboards(documents::DocumentCommand),
+    /// Manage documents of any kind: history, changes, import and export
+    Documents(documents::DocumentsArgs),
     /// Diagnose problems and suggest fixes
     Doctor(doctor::DoctorArgs),
     /// Check, show or write the configuration
@@ -196,6 +206,8 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Audit(args) => audit::run(context, args),
         Command::Privacy(args) => privacy::run(context, args),
         Command::Rules(args) => rules::run(context, args),
+        Command::Dashboards(command) => documents::Collection::new(context, "dashboards").run(command),
+        Command::Documents(args) => documents::run(context, args),
         Command::Doctor(args) => doctor::run(context, args),
         Command::Config(args) => config::run(context, args),
         Command::Encryption(args) => encryption::run(context, &args),

@@ -70,6 +70,8 @@ fn top_level_help_shows_examples_first() {
           audit        Verify the log, prove events, and write and compare checkpoints
           privacy      Find and erase personal data on all nodes; manage legal holds and retention
           rules        Manage detection rules, in Sigma or Vigil's own format
+          dashboards   Edit, compare, export and import dashboards
+          documents    Manage documents of any kind: history, changes, import and export
           doctor       Diagnose problems and suggest fixes
           config       Check, show or write the configuration
           encryption   Manage the keys for encryption at rest

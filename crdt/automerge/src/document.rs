@@ -32,7 +32,7 @@ pub struct Document {
 }
 
 impl Document {
-    /// Builds the document from its changes, regardless of their order.
+    /// Builds the document from its changes, regardless of their order. They must be loaded.
     pub fn of(written: &DocumentHistory) -> Document {
         let mut claims: Vec<(Authorship, &[u8], Claim<'_>)> = written
             .changes()
@@ -51,8 +51,21 @@ impl Document {
         Document { heads, unread: written.changes().count() - versions.len(), versions }
     }
 
+    /// Adds a version whose parents are known.
+    pub(crate) fn push(&mut self, version: Version) {
+        if self.version(&version.id).is_some() {
+            return;
+        }
+        self.heads.retain(|head| !version.parents.contains(head));
+        self.heads.push(version.id);
+        self.heads.sort_unstable();
+        let order = |version: &Version| (version.operation.counter(), version.id);
+        let place = self.versions.partition_point(|known| order(known) < order(&version));
+        self.versions.insert(place, version);
+    }
+
     /// Replaces each text for which `full` returns one, since a stored text may be only a reference.
-    pub fn expand(&mut self, full: impl Fn(&str) -> Option<String>) {
+    pub fn expand(&mut self, mut full: impl FnMut(&str) -> Option<String>) {
         for version in &mut self.versions {
             if let Some(text) = full(&version.text) {
                 version.text = text;

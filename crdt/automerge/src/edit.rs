@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use automerge::ActorId;
-use vigil_crdt::control::{Change, DocumentHistory};
+use vigil_crdt::control::{Authorship, Change};
 use vigil_model::Hash;
 use vigil_model::limits::DOCUMENT_BYTES_MAX;
 
-use crate::change::write;
+use crate::change::{operation, write};
 use crate::{Document, Version};
 
 const ACTOR_DOMAIN: &str = "vigil document edit v1";
@@ -35,19 +35,30 @@ pub enum EditError {
     Unchanged,
 }
 
-/// Creates an edit that sets `document` to `text`, based on the versions `seen` (none for a new document).
-pub fn edit(document: &str, written: &DocumentHistory, seen: &[Hash], text: &str) -> Result<Edit, EditError> {
-    let known = Document::of(written);
-    let seen = latest(&known, seen)?;
-    if matches!(seen[..], [version] if version.text == text) {
-        return Err(EditError::Unchanged);
+impl Document {
+    /// Creates an edit that sets the document `name` to `text`, based on the versions `seen` (none for a new document).
+    pub fn edit(&self, name: &str, seen: &[Hash], text: &str) -> Result<Edit, EditError> {
+        let seen = latest(self, seen)?;
+        if matches!(seen[..], [version] if version.text == text) {
+            return Err(EditError::Unchanged);
+        }
+        let change = write(&seen, actor(name, &seen, text), text);
+        let bytes = change.raw_bytes();
+        if bytes.len() > DOCUMENT_BYTES_MAX {
+            return Err(EditError::TooLong(bytes.len()));
+        }
+        Ok(Edit { version: Hash(change.hash().0), change: Change { document: name.to_owned(), bytes: bytes.into() } })
     }
-    let change = write(&seen, actor(document, &seen, text), text);
-    let bytes = change.raw_bytes();
-    if bytes.len() > DOCUMENT_BYTES_MAX {
-        return Err(EditError::TooLong(bytes.len()));
+
+    /// Adds the version that [`Document::edit`] would create, for a history that is not kept in control records.
+    pub fn add(&mut self, name: &str, seen: &[Hash], text: &str, authorship: Authorship) -> Result<Hash, EditError> {
+        let seen = latest(self, seen)?;
+        let change = write(&seen, actor(name, &seen, text), text);
+        let id = Hash(change.hash().0);
+        let parents = seen.iter().map(|version| version.id).collect();
+        self.push(Version { id, parents, text: text.to_owned(), authorship, operation: operation(&change) });
+        Ok(id)
     }
-    Ok(Edit { version: Hash(change.hash().0), change: Change { document: document.to_owned(), bytes: bytes.into() } })
 }
 
 /// Returns the `seen` versions sorted by hash, without those that are ancestors of others.

@@ -6,8 +6,12 @@ use std::sync::Arc;
 use automerge::{Change as Chunk, ExpandedChange};
 use proptest::prelude::*;
 use vigil_crdt::control::{Change, Control, ControlRecord, DocumentHistory, Op, RecordPosition};
-use vigil_crdt_automerge::{Document, edit};
+use vigil_crdt_automerge::{Document, Edit, EditError};
 use vigil_model::{Epoch, Hash, LogId, NodeId, Timestamp, put_varint};
+
+fn edit(name: &str, written: &DocumentHistory, seen: &[Hash], text: &str) -> Result<Edit, EditError> {
+    Document::of(written).edit(name, seen, text)
+}
 
 fn change(bytes: &[u8]) -> Change {
     Change { document: "r".into(), bytes: bytes.into() }

@@ -5,10 +5,14 @@ use std::sync::Arc;
 use automerge::{Automerge, ChangeHash, ROOT, ReadDoc};
 use proptest::prelude::*;
 use vigil_crdt::control::{Change, Choice, Control, ControlRecord, DocumentHistory, Op, RecordPosition};
-use vigil_crdt_automerge::{Document, EditError, edit};
+use vigil_crdt_automerge::{Document, Edit, EditError};
 use vigil_model::{Epoch, Hash, LogId, NodeId, Timestamp};
 
 const FOUNDER: NodeId = NodeId([1; 32]);
+
+fn edit(name: &str, written: &DocumentHistory, seen: &[Hash], text: &str) -> Result<Edit, EditError> {
+    Document::of(written).edit(name, seen, text)
+}
 
 fn place(seq: u64) -> RecordPosition {
     RecordPosition { log: LogId { node: FOUNDER, epoch: Epoch([0; 16]) }, seq, offset: 0 }
@@ -17,10 +21,13 @@ fn place(seq: u64) -> RecordPosition {
 /// Folds these operations, each in its own block.
 fn fold(ops: impl IntoIterator<Item = (u64, Op)>) -> Arc<DocumentHistory> {
     let mut control = Control::new(Control::cluster_of(&FOUNDER));
-    for (seq, op) in ops {
+    let ops: Vec<(u64, Op)> = ops.into_iter().collect();
+    for (seq, op) in ops.clone() {
         control.insert(place(seq), ControlRecord { seen: Vec::new(), at: Timestamp(seq as i64), op });
     }
-    control.documents().of_kind("rule").get("r").cloned().unwrap_or_default()
+    let written = control.documents().of_kind("rule").get("r").cloned().unwrap_or_default();
+    let read = |position: RecordPosition| ops.iter().find(|(seq, _)| *seq == position.seq).map(|(_, op)| op.clone());
+    Arc::new(written.loaded(read).expect("every record is there"))
 }
 
 fn changes(changes: &[Change]) -> Op {
@@ -176,4 +183,25 @@ fn the_latest_choice_whose_version_is_here_is_in_force() {
     assert_eq!(in_force(&[off.clone(), on.clone(), written.clone()]), None);
     let unheard = choose(9, Some(Hash([7; 32])));
     assert_eq!(in_force(&[unheard, written, on]).as_deref(), Some("one"));
+}
+
+#[test]
+fn the_control_state_keeps_no_text_and_finds_it_in_the_log() {
+    let text = "x".repeat(10_000);
+    let change = edit("r", &DocumentHistory::default(), &[], &text).expect("new").change;
+    let op = changes(std::slice::from_ref(&change));
+    let bytes = Arc::downgrade(&change.bytes);
+    let on_disk = Change { document: change.document.clone(), bytes: change.bytes.to_vec().into() };
+    drop(change);
+
+    let mut control = Control::new(Control::cluster_of(&FOUNDER));
+    control.insert(place(3), ControlRecord { seen: Vec::new(), at: Timestamp(0), op });
+    let written = control.documents().of_kind("rule")["r"].clone();
+    assert!(bytes.upgrade().is_none() && written.contains(&on_disk));
+    assert_eq!(written.changes().count(), 0);
+
+    let loaded = written.loaded(|position| (position == place(3)).then(|| changes(std::slice::from_ref(&on_disk))));
+    assert_eq!(Document::of(&loaded.expect("it is there")).current().map(|version| &version.text), Some(&text));
+    let other = edit("r", &DocumentHistory::default(), &[], "other").expect("new").change;
+    assert_eq!(written.loaded(|_| Some(changes(std::slice::from_ref(&other)))), None);
 }

@@ -8,6 +8,9 @@
 //! The author uses its clock, or one nanosecond after the latest order it knows for these documents if that is later.
 //! Anyone who has seen an activation can thus override it despite a wrong clock.
 //!
+//! Versions, and the parts of long ones, do not stay in memory: the state keeps their hash and position, and
+//! [`DocumentHistory::loaded`] gets them back from the log. The small changes of other kinds, such as accounts, stay.
+//!
 //! Until the change that an activation names arrives, the previous version stays active.
 
 use std::collections::BTreeMap;
@@ -20,7 +23,7 @@ use super::fold::{Control, Key, StoredRecord};
 use super::read::{Fields, ReadError, unpack};
 use super::validate::{at_most, check_name};
 use super::write::kind;
-use super::{ControlError, Op};
+use super::{ControlError, Op, RecordPosition};
 use crate::limits::{DOCUMENT_NAME_BYTES_MAX, DOCUMENTS_BYTES_MAX, DOCUMENTS_MAX};
 
 /// A change of one document.
@@ -53,16 +56,52 @@ pub struct Authorship {
 /// All changes and choices that count for one document.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DocumentHistory {
+    name: String,
     /// Changes deduplicated by the hash of their bytes. Only the earliest author is recorded.
-    changes: BTreeMap<Hash, (Authorship, Arc<[u8]>)>,
+    changes: BTreeMap<Hash, (Authorship, Content)>,
     /// Sorted ascending; the last one wins.
     choices: Vec<(Timestamp, Key, Authorship, Option<Hash>)>,
 }
 
+/// The bytes of a change, or where they are.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Content {
+    InMemory(Arc<[u8]>),
+    InLog(RecordPosition),
+}
+
 impl DocumentHistory {
-    /// Returns the changes in arbitrary order.
+    /// Returns the changes that are in memory, in arbitrary order. For versions, call [`Self::loaded`] first.
     pub fn changes(&self) -> impl Iterator<Item = (Authorship, &[u8])> {
-        self.changes.values().map(|(authorship, bytes)| (*authorship, &**bytes))
+        self.changes.values().filter_map(|(authorship, content)| match content {
+            Content::InMemory(bytes) => Some((*authorship, &**bytes)),
+            Content::InLog(_) => None,
+        })
+    }
+
+    /// Returns a copy with all changes in memory. `read` returns the operation of the record at a position. Fails if
+    /// that record is unreadable or lacks the change.
+    pub fn loaded(&self, mut read: impl FnMut(RecordPosition) -> Option<Op>) -> Option<DocumentHistory> {
+        let mut loaded = self.clone();
+        for (hash, (_, content)) in &mut loaded.changes {
+            let Content::InLog(position) = *content else { continue };
+            let Op::Change { changes, .. } = read(position)? else { return None };
+            // Comparing names first saves hashing all other documents of a large import.
+            let mut own = changes.iter().filter(|change| change.document == self.name);
+            let change = own.find(|change| change.hash() == *hash)?;
+            *content = Content::InMemory(change.bytes.clone());
+        }
+        Some(loaded)
+    }
+
+    /// Returns whether this change is part of the document.
+    pub fn contains(&self, change: &Change) -> bool {
+        self.changes.contains_key(&change.hash())
+    }
+
+    /// Returns the number of changes and choices.
+    pub fn record_count(&self) -> usize {
+        self.changes.len() + self.choices.len()
     }
 
     /// Returns the history of enabled versions, oldest first. `None` means disabled.
@@ -75,9 +114,15 @@ impl DocumentHistory {
         self.choices.last().map_or(now, |(order, ..)| now.max(Timestamp(order.0.saturating_add(1))))
     }
 
-    fn add_change(&mut self, authorship: Authorship, bytes: &Arc<[u8]>) {
-        let known = self.changes.entry(Hash::of(CHANGE_DOMAIN, bytes)).or_insert_with(|| (authorship, bytes.clone()));
-        known.0 = known.0.min(authorship);
+    fn add_change(&mut self, position: RecordPosition, authorship: Authorship, change: &Change) {
+        let (hash, content) = match change.bytes.strip_prefix(PLACEHOLDER).and_then(|hash| hash.try_into().ok()) {
+            Some(hash) => (Hash(hash), Content::InLog(position)),
+            None => (change.hash(), Content::InMemory(change.bytes.clone())),
+        };
+        let added = (authorship, content);
+        if self.changes.get(&hash).is_none_or(|known| added < *known) {
+            self.changes.insert(hash, added);
+        }
     }
 
     fn add_choice(&mut self, order: Timestamp, key: Key, authorship: Authorship, version: Option<Hash>) {
@@ -89,6 +134,37 @@ impl DocumentHistory {
 }
 
 const CHANGE_DOMAIN: &str = "vigil document change v1";
+
+/// The kind of the documents that hold the pieces of a version that is too long for one record.
+pub const PARTS_KIND: &str = "rule-part";
+/// The first bytes of an Automerge change, which is how a version is encoded.
+const VERSION_MAGIC: &[u8] = b"\x85\x6f\x4a\x83";
+/// A shorter version stays in memory, where it takes little more than its placeholder.
+const SHORT_VERSION_BYTES: usize = 256;
+/// Followed by the hash of a change, this stands for its bytes in the in-memory form of a record.
+const PLACEHOLDER: &[u8] = b"\0the change is in the log\0";
+
+impl Change {
+    fn hash(&self) -> Hash {
+        Hash::of(CHANGE_DOMAIN, &self.bytes)
+    }
+}
+
+/// Returns an operation with placeholders instead of the versions in it.
+pub(super) fn without_versions(op: Op) -> Op {
+    let Op::Change { kind, changes } = op else { return op };
+    let shrink = |change: &Change| {
+        let is_version = change.bytes.starts_with(VERSION_MAGIC) && change.bytes.len() > SHORT_VERSION_BYTES;
+        // What only looks like a placeholder is replaced too, so that no member can misdirect another's change.
+        if is_version || kind == PARTS_KIND || change.bytes.starts_with(PLACEHOLDER) {
+            Change { document: change.document.clone(), bytes: [PLACEHOLDER, &change.hash().0].concat().into() }
+        } else {
+            change.clone()
+        }
+    };
+    let changes = changes.iter().map(shrink).collect();
+    Op::Change { kind, changes }
+}
 
 /// The documents of one kind, by name.
 pub type DocumentsOfKind = BTreeMap<String, Arc<DocumentHistory>>;
@@ -109,7 +185,7 @@ impl Documents {
             Op::Change { kind, changes } => {
                 let known = Arc::make_mut(self.0.entry(kind.clone()).or_default());
                 for change in changes.iter() {
-                    written(known, &change.document).add_change(authorship, &change.bytes);
+                    written(known, &change.document).add_change(key.0, authorship, change);
                 }
             }
             Op::Activate { kind, order, choices } => {
@@ -125,7 +201,8 @@ impl Documents {
 
 fn written<'k>(known: &'k mut DocumentsOfKind, document: &str) -> &'k mut DocumentHistory {
     if !known.contains_key(document) {
-        known.insert(document.to_owned(), Arc::default());
+        let empty = DocumentHistory { name: document.to_owned(), ..DocumentHistory::default() };
+        known.insert(document.to_owned(), Arc::new(empty));
     }
     Arc::make_mut(known.get_mut(document).expect("it was just put there"))
 }

@@ -129,6 +129,7 @@ impl Control {
         }
 
         // The record is accepted. Nothing above has changed the state.
+        let record = ControlRecord { op: super::document::without_versions(record.op), ..record };
         self.introduce(&place.log.node);
         // Rights that nobody has asked for yet are computed on first use. Those that are computed must be renewed, and
         // that needs the ends of the logs from before this record.

@@ -41,7 +41,7 @@ mod write;
 pub use checkpoint::{Checkpoint, LogPrefix, Witnessed};
 pub use cold_storage::{ColdObject, ColdObjects};
 pub use coverage::{CoverageStep, Extent, RemovedProgress, Search, SearchOrigin, closing_request};
-pub use document::{Authorship, Change, Choice, DocumentHistory, Documents, DocumentsOfKind, is_document};
+pub use document::{Authorship, Change, Choice, DocumentHistory, Documents, DocumentsOfKind, PARTS_KIND, is_document};
 pub use erasure::{Erasures, Receipt, Request, Target};
 pub use fold::Control;
 pub use hold::{Hold, Holds};

@@ -17,6 +17,7 @@ use super::alerts::notifying::IncidentService;
 use super::alerts::rules::Rules;
 use super::backup::service::BackupService;
 use super::cold_storage::ColdStorageService;
+use super::documents::Documents;
 use super::engine::ingest::Ingest;
 use super::erasure::service::ErasureSubsystem;
 use super::indexing::memory_buffer::MemoryBuffer;
@@ -59,6 +60,7 @@ pub(crate) struct LiveNode {
     pub(super) cold_storage: Arc<ColdStorageService>,
     pub(super) incident_service: Arc<IncidentService>,
     pub(super) rules: Arc<Rules>,
+    pub(super) documents: Arc<Documents>,
     pub(super) web: Arc<Web>,
 }
 
@@ -182,6 +184,10 @@ impl Backend for LiveNode {
 
     fn alerts(&self) -> Option<Arc<dyn AlertBackend>> {
         Some(self.incident_service.clone())
+    }
+
+    fn documents(&self) -> Option<Arc<dyn vigil_backend::DocumentBackend>> {
+        Some(self.documents.clone())
     }
 
     fn web(&self) -> Option<Arc<dyn WebBackend>> {

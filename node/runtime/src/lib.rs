@@ -5,6 +5,7 @@ mod alerts;
 mod backend;
 mod backup;
 mod cold_storage;
+mod documents;
 pub mod encryption;
 mod engine;
 mod erasure;

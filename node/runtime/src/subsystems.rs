@@ -10,17 +10,20 @@ use vigil_backend::TailBatch;
 use vigil_crdt::Recovered;
 use vigil_crdt::audit::Damage;
 use vigil_crdt_rocksdb::RocksStore;
+use vigil_documents::kinds;
 use vigil_model::cipher::Cipher;
 
 use crate::RunError;
 use crate::access::service::AccessService;
-use crate::alerts::rules::Rules;
+use crate::alerts::rules::{RuleRunner, Rules};
 use crate::alerts::state::AlertState;
 use crate::alerts::subsystem::Alerts;
 use crate::backend::LiveNode;
 use crate::backup::service::BackupService;
 use crate::cold_storage::subsystem::ColdStorageSubsystem;
 use crate::cold_storage::{ColdStorage, ColdStorageService};
+use crate::documents::Documents;
+use crate::documents::control_log::ControlLog;
 use crate::encryption::{BodyEncryptor, Encryption};
 use crate::engine::ingest::Ingest;
 use crate::erasure::requests::Privacy;
@@ -80,7 +83,8 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let queries = queries(foundation, &parts)?;
     let verifier = verifier(foundation, &parts);
     let privacy = Privacy::new(foundation, &queries, &parts.erasing, parts.cipher.clone());
-    let rules = Rules::new(foundation.members.clone(), foundation.admin.clone());
+    let document_log = ControlLog::new(foundation);
+    let rules = Rules::new(document_log.clone());
 
     let access = AccessService::new(foundation);
     let alerts = Alerts::new(foundation, queries.clone(), rules.clone(), parts.recovered.local_seq);
@@ -98,6 +102,8 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
 
     let alert_state = alerts.state();
     let incident_service = Arc::new(alerts.incident_service());
+    let rule_runner = Arc::new(RuleRunner { rules: rules.clone(), incident_service: incident_service.clone() });
+    let documents = Documents::new(document_log, access.accounts.clone(), vec![(&kinds::rules::KIND, rule_runner)]);
     let web = Web::new(foundation, queries, alert_state.clone(), evidence.clone());
 
     // They start in this order, and stop in the opposite one.
@@ -118,6 +124,7 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         Box::new(replication.clone()),
         Box::new(membership.clone()),
         Box::new(backups.clone()),
+        Box::new(documents.clone()),
         Box::new(input_state.clone()),
     ];
     let node = LiveNode {
@@ -142,6 +149,7 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         cold_storage: Arc::new(ColdStorageService(parts.cold_storage)),
         incident_service,
         rules,
+        documents,
         web,
     };
     Ok(Assembled { node, input_state, alert_state })

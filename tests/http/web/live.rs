@@ -34,7 +34,7 @@ impl Stream {
 fn changes_on_one_site_are_named_on_another() {
     let mut cluster = Cluster::start(2);
     let (there, mut stream) = (cluster.sites[0].node(), Stream::open(cluster.sites[1].node(), &[]));
-    let all = ["incidents", "silences", "rules", "dashboards", "peers", "accounts", "privacy"];
+    let all = ["incidents", "silences", "rules", "dashboards", "peers", "accounts", "privacy", "documents"];
     assert_eq!(stream.message().expect("the first"), all);
 
     ok(there, "PUT /v1/dashboards/a", &json!({"dashboard": {"title": "A"}}));
@@ -64,7 +64,7 @@ fn a_stream_has_the_rights_of_its_token_and_ends_with_it() {
     };
     let (mut of_reader, mut of_team) = (reader("reader", ""), reader("team", "team:blue"));
     of_admin.until("accounts", "rules");
-    assert_eq!(of_reader.message().expect("the first"), ["incidents", "silences", "rules", "dashboards"]);
+    assert_eq!(of_reader.message().expect("the first"), ["incidents", "silences", "rules", "dashboards", "documents"]);
 
     call(&node, "PUT /v1/dashboards/a", &as_admin, &json!({"dashboard": {"title": "A"}}));
     of_reader.until("dashboards", "accounts");

@@ -2,6 +2,7 @@
 
 mod assets;
 mod dashboards;
+mod documents;
 mod live;
 mod setup;
 mod tools;

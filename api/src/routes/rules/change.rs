@@ -12,7 +12,7 @@ use vigil_backend::{
 };
 
 use crate::app::App;
-use crate::audit::{AuditedAction, TEXT_CHARS_MAX};
+use crate::audit::{self, AuditedAction};
 use crate::auth::access;
 use crate::http::failure::Failure;
 use crate::http::{json_body, reply};
@@ -37,14 +37,8 @@ pub(super) async fn store(State(app): State<Arc<App>>, request: Request) -> Resu
 
 /// Returns the ids of the changed rules, joined into strings that each fit into an audit event.
 fn touched(stored: &RulesStored, activate: bool) -> Vec<String> {
-    let mut texts: Vec<String> = Vec::new();
-    for rule in stored.stored.iter().filter(|rule| activate || rule.outcome != "unchanged") {
-        match texts.last_mut() {
-            Some(text) if text.len() + 1 + rule.id.len() <= TEXT_CHARS_MAX => *text += &format!(" {}", rule.id),
-            _ => texts.push(rule.id.clone()),
-        }
-    }
-    texts
+    let touched = stored.stored.iter().filter(|rule| activate || rule.outcome != "unchanged");
+    audit::joined(touched.map(|rule| rule.id.as_str()))
 }
 
 /// `PUT /v1/rules/{rule}`: stores or rejects one rule text.

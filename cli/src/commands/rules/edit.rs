@@ -1,18 +1,15 @@
 //! `vigil rules edit`: stores a new text based on the versions that were read, so that no concurrent edit is lost.
 
-use std::io::Write;
 use std::path::PathBuf;
-use std::process::Command;
 
 use clap::Args;
-use tempfile::NamedTempFile;
 use vigil_backend::{RuleDetails, RuleText, RulesRequest, RulesStored};
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_detect::Heading;
 
-use super::list::short;
 use super::{lint, load};
 use crate::Context;
+use crate::commands::documents::{editor, short};
 use crate::output::{print_json, print_stderr};
 
 #[derive(Debug, Args)]
@@ -34,9 +31,9 @@ pub(super) fn run(context: &Context, args: &EditArgs) -> Result<Exit, Failure> {
     if let Some(file) = &args.file {
         return store(context, &client, args, &seen, load::of_paths(std::slice::from_ref(file))?.remove(0).text);
     }
-    let (file, text) = edited(&args.rule, &latest(&seen))?;
+    let (file, text) = editor::edited(&args.rule, &latest(&seen))?;
     let done = store(context, &client, args, &seen, text);
-    if let Some(path) = kept(file, &done) {
+    if let Some(path) = editor::keep_unless_stored(file, &done) {
         print_stderr(&format!(
             "your text is saved; continue with: vigil rules edit {} --file {}",
             args.rule,
@@ -44,14 +41,6 @@ pub(super) fn run(context: &Context, args: &EditArgs) -> Result<Exit, Failure> {
         ));
     }
     done
-}
-
-/// Keeps the editor's file and returns its path if the text was not stored. Otherwise deletes the file.
-fn kept(file: NamedTempFile, done: &Result<Exit, Failure>) -> Option<PathBuf> {
-    match done {
-        Ok(Exit::Ok) => None,
-        _ => file.keep().ok().map(|(_, path)| path),
-    }
 }
 
 fn store(
@@ -91,40 +80,5 @@ fn latest(details: &RuleDetails) -> String {
                 |it: &&vigil_backend::RuleVersion| format!("# ---- {} of {}\n{}\n", short(&it.version), it.by, it.text);
             several.iter().map(part).collect()
         }
-    }
-}
-
-/// Opens `text` in an editor. Returns the temporary file and the edited text.
-fn edited(rule: &str, text: &str) -> Result<(NamedTempFile, String), Failure> {
-    let set = |name: &str| std::env::var(name).ok().filter(|editor| !editor.trim().is_empty());
-    let editor = set("VISUAL").or_else(|| set("EDITOR")).ok_or_else(|| {
-        Failure::new(Exit::Usage, "no editor is configured").hint("set EDITOR, or pass the text with --file")
-    })?;
-    let mut file = tempfile::Builder::new().prefix(&format!("{rule}-")).suffix(".yml").tempfile()?;
-    file.write_all(text.as_bytes())?;
-    let mut words = editor.split_whitespace();
-    let program = words.next().expect("it is not blank");
-    let status = Command::new(program).args(words).arg(file.path()).status();
-    let failed = |why: String| Failure::new(Exit::No, format!("{editor} {why}; nothing was stored"));
-    let status = status.map_err(|error| failed(format!("does not start: {error}")))?;
-    if !status.success() {
-        return Err(failed(format!("ended with {status}")));
-    }
-    let edited = std::fs::read_to_string(file.path())?;
-    if edited == text { Err(Failure::new(Exit::No, "nothing was changed")) } else { Ok((file, edited)) }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_text_that_was_not_stored_is_kept() {
-        let file = || NamedTempFile::new().expect("a place for tests");
-        for refused in [Ok(Exit::No), Err(Failure::new(Exit::No, "no answer"))] {
-            let path = kept(file(), &refused).expect("it is kept");
-            std::fs::remove_file(path).expect("it is there");
-        }
-        assert_eq!(kept(file(), &Ok(Exit::Ok)), None);
     }
 }

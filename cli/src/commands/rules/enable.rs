@@ -5,8 +5,8 @@ use serde::Serialize;
 use vigil_backend::{RuleEnable, RuleStatus};
 use vigil_client::{Exit, Failure, read_json, segment};
 
-use super::list::short;
 use crate::Context;
+use crate::commands::documents::short;
 use crate::output::print_json;
 use crate::prompt::confirm;
 

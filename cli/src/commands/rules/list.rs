@@ -8,6 +8,7 @@ use vigil_client::{Exit, Failure, read_json, segment};
 
 use super::lint;
 use crate::Context;
+use crate::commands::documents::short;
 use crate::output::table::{Cell, Table};
 use crate::output::{OutputStyle, Paint, print_json, stdout};
 
@@ -77,11 +78,6 @@ fn note(rule: &RuleStatus) -> String {
     }
     let newer = rule.active_version.is_some() && rule.active_version != rule.version;
     if newer { "edited since it was enabled".to_owned() } else { String::new() }
-}
-
-/// Returns the short form of a version name.
-pub(super) fn short(version: &str) -> &str {
-    version.get(..10).unwrap_or(version)
 }
 
 /// `vigil rules show`

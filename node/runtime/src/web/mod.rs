@@ -1,7 +1,6 @@
 //! The node's side of the web interface: its files, and what its routes ask for.
 
 mod backtest;
-mod dashboards;
 mod watch;
 
 use std::sync::Arc;
@@ -11,15 +10,14 @@ use serde_json::Value;
 use tokio::sync::Semaphore;
 use vigil_api::Assets;
 use vigil_backend::{
-    BacktestOrder, Boxed, ClusterFailure, Dashboard, FailureKind, Provenance, ScrubRequest, Watcher, WebBackend, fail,
+    BacktestOrder, Boxed, ClusterFailure, FailureKind, Provenance, ScrubRequest, Watcher, WebBackend, fail,
 };
 use vigil_ingest::{InputKind, Sources};
 use vigil_model::EventId;
 use vigil_settings::Settings;
 
-use self::dashboards::Dashboards;
 use super::alerts::state::AlertState;
-use super::backend::{blocking, flat, spawned};
+use super::backend::{blocking, flat};
 use super::integrity::evidence::{self, EvidenceService};
 use super::membership::identity;
 use super::membership::members::Members;
@@ -52,7 +50,6 @@ pub(super) struct Web {
     alert_state: Arc<AlertState>,
     evidence: EvidenceService,
     queries: Arc<Queries>,
-    dashboards: Arc<Dashboards>,
     backtests: Arc<Semaphore>,
 }
 
@@ -63,14 +60,12 @@ impl Web {
         alert_state: Arc<AlertState>,
         evidence: EvidenceService,
     ) -> Arc<Web> {
-        let dashboards = Arc::new(Dashboards::new(foundation.members.clone(), foundation.admin.clone()));
         Arc::new(Web {
             members: foundation.members.clone(),
             shared: foundation.shared.clone(),
             alert_state,
             evidence,
             queries,
-            dashboards,
             backtests: Arc::new(Semaphore::new(BACKTESTS_MAX)),
         })
     }
@@ -79,17 +74,6 @@ impl Web {
 impl WebBackend for Web {
     fn watch(&self) -> Watcher {
         watch::watcher(self.members.clone(), self.alert_state.clone())
-    }
-
-    fn dashboards(&self) -> Answer<Vec<Arc<Dashboard>>> {
-        let dashboards = self.dashboards.clone();
-        Box::pin(async move { flat(blocking(move || Ok(dashboards.all())).await) })
-    }
-
-    fn edit_dashboard(&self, id: String, content: Option<Value>, base: Option<Vec<String>>) -> Answer<()> {
-        let dashboards = self.dashboards.clone();
-        // Spawned: the next edit must not be checked before this one shows, even if its client has gone.
-        Box::pin(async move { flat(spawned(dashboards.edit(id, content, base)).await) })
     }
 
     fn backtest(&self, order: BacktestOrder) -> Answer<Vec<Value>> {

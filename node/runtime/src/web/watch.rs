@@ -6,9 +6,8 @@ use std::sync::atomic::Ordering;
 use vigil_accounts::{FACTS_KIND, personal};
 use vigil_backend::{Topic, Watcher};
 use vigil_crdt::control::Control;
+use vigil_documents::kinds::{self, dashboards, rules};
 
-use super::dashboards;
-use crate::alerts::rules;
 use crate::alerts::state::AlertState;
 use crate::membership::members::Members;
 
@@ -32,8 +31,9 @@ fn differences(before: &Control, now: &Control) -> Vec<Topic> {
         !(Arc::ptr_eq(&before, &now) || (before.is_empty() && now.is_empty()))
     };
     let topics = [
-        (Topic::Rules, differ(rules::KIND)),
-        (Topic::Dashboards, differ(dashboards::KIND)),
+        (Topic::Rules, differ(rules::KIND.singular)),
+        (Topic::Dashboards, differ(dashboards::KIND.singular)),
+        (Topic::Documents, kinds::ALL.iter().any(|kind| differ(kind.singular)) || differ(personal::KIND)),
         (Topic::Accounts, differ(FACTS_KIND) || differ(personal::KIND) || before.tokens() != now.tokens()),
         (Topic::Privacy, !before.erasures().is_same(now.erasures()) || !before.holds().is_same(now.holds())),
     ];

@@ -6,7 +6,7 @@ import { request } from './client';
 import { toApiError } from './error';
 import { readLines } from './stream';
 
-export type Topic = 'incidents' | 'silences' | 'rules' | 'dashboards' | 'peers' | 'accounts' | 'privacy';
+export type Topic = 'incidents' | 'silences' | 'rules' | 'dashboards' | 'documents' | 'peers' | 'accounts' | 'privacy';
 
 /** The node sends a heartbeat every 15 seconds. */
 const SILENCE_MS = 40_000;

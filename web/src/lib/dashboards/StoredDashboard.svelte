@@ -2,6 +2,7 @@
 <script lang="ts">
   import { toApiError } from '$lib/api';
   import { resource } from '$lib/api/resource.svelte';
+  import { documentPath } from '$lib/documents/api';
   import { href, navigate } from '$lib/nav';
   import { session } from '$lib/session.svelte';
   import { Empty, ErrorMessage, Loaded, Notice, Page, Time, confirm, toast } from '$lib/ui';
@@ -35,7 +36,7 @@
   }
 
   async function remove(current: Stored) {
-    const message = 'It is deleted on every site. This cannot be undone.';
+    const message = 'It is deleted on every site. Its versions are kept.';
     if (!(await confirm({ title: `Delete ${current.title}?`, message, action: 'Delete', danger: true }))) return;
     await deleteDashboard(current);
     toast('Dashboard deleted');
@@ -43,7 +44,7 @@
   }
 
   async function keep(current: Stored, version: unknown) {
-    const message = 'The other versions are discarded on every site.';
+    const message = 'Where the versions contradict each other, the others are discarded on every site.';
     if (!(await confirm({ title: 'Keep this version?', message, action: 'Keep' }))) return;
     await saveDashboard(id, version, current.base);
     await stored.reload();
@@ -62,6 +63,7 @@
     {:else}
       <button class="button" type="button" onclick={() => (repairing = current)}>Edit JSON</button>
     {/if}
+    <a class="button" href={href(documentPath('dashboards', id))}>History</a>
     <button class="button danger" type="button" onclick={() => remove(current).catch(toast.error)}>Delete</button>
   {/if}
 {/snippet}

@@ -3,14 +3,14 @@
   import { page } from '$app/state';
   import { api } from '$lib/api';
   import { action } from '$lib/api/resource.svelte';
+  import { guardUnsaved } from '$lib/documents/unsaved';
+  import YamlEditor from '$lib/documents/YamlEditor.svelte';
   import { keepOnSignIn, setParams } from '$lib/nav';
   import { session } from '$lib/session.svelte';
   import { Card, confirm, ErrorMessage, Notice, toast } from '$lib/ui';
   import { rulePath, type RuleDetails } from './api';
   import Backtest from './Backtest.svelte';
   import Conflict from './Conflict.svelte';
-  import { guardUnsaved } from './unsaved';
-  import YamlEditor from './YamlEditor.svelte';
 
   let { rule, onchange }: { rule: RuleDetails; onchange: () => Promise<void> } = $props();
 
@@ -60,10 +60,10 @@
   {#if restored && draft?.text === restored}
     <Notice tone="warn">This is unsaved text from the address of this page, not the stored rule.</Notice>
   {/if}
-  <YamlEditor bind:value={() => text, edit} readonly={!canEdit || save.busy} />
+  <YamlEditor kind="rules" noun="rule" bind:value={() => text, edit} readonly={!canEdit || save.busy} />
   {#if outdated && !save.busy}
     <Notice tone="warn">
-      This rule was changed on {rule.by} while you were editing. If you save, both versions are kept as a conflict to merge.
+      This rule was changed on {rule.by} while you were editing. If you save, both edits are merged, or kept as a conflict if they change the same line.
     </Notice>
   {/if}
   <ErrorMessage error={save.error} />

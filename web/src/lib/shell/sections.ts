@@ -51,6 +51,7 @@ const SECTIONS: Section[] = [
       { label: 'Sources', path: '/settings', needs: 'operate' },
       { label: 'Scrubbing', path: '/settings/scrubbing', needs: 'operate' },
       { label: 'Notifications', path: '/settings/notifications', needs: 'operate' },
+      { label: 'Documents', path: '/documents', needs: 'operate' },
     ],
   },
 ];

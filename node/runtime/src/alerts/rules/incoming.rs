@@ -4,43 +4,80 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use vigil_backend::{RuleFault, RuleStored, RuleText, RulesStored};
-use vigil_crdt::control::{Change, Choice, DocumentHistory, is_document};
-use vigil_crdt_automerge::{EditError, edit};
+use vigil_crdt::control::{Choice, is_document};
+use vigil_crdt_automerge::EditError;
 use vigil_detect::{Heading, Refused, RuleReader};
 use vigil_model::Hash;
 
-use super::parts;
 use super::snapshot::{Entry, RulesSnapshot};
 use crate::alerts::rules::faults;
+use crate::documents::{History, Revision};
 
-/// The edits for valid texts and the faults for the others.
-#[derive(Default)]
-pub(super) struct Incoming {
-    pub(super) changes: Vec<Change>,
-    /// Parts of texts that are too long for one change.
-    pub(super) parts: Vec<Change>,
-    /// The resulting version of each text.
-    pub(super) choices: Vec<Choice>,
+/// The valid texts of a request, and the faults of the others.
+pub(super) struct Accepted {
+    pub(super) texts: Vec<ValidText>,
     pub(super) response: RulesStored,
 }
 
-/// Parses the texts and turns each into an edit of the rule with its id.
-pub(super) fn incoming(snapshot: &RulesSnapshot, texts: &[RuleText]) -> Incoming {
+/// A text that may be stored as the document `id`.
+pub(super) struct ValidText {
+    pub(super) id: String,
+    pub(super) text: RuleText,
+}
+
+/// What must be written to store valid texts.
+#[derive(Default)]
+pub(super) struct Edits {
+    pub(super) revisions: Vec<Revision>,
+    /// The resulting version of each text.
+    pub(super) choices: Vec<Choice>,
+}
+
+/// Why a text cannot be stored although its rules are valid.
+#[derive(Debug, thiserror::Error)]
+enum Unstorable {
+    #[error("`id` is missing: it identifies the rule permanently")]
+    NoId,
+    #[error("the id `{0}` is invalid: at most 128 ASCII letters, digits, `-`, `_` or `.`")]
+    InvalidId(String),
+    #[error("another of these texts has the id `{0}`")]
+    RepeatedId(String),
+    #[error("the rule `{rule}` is stored in `{holder}` already: take it out of one of the texts")]
+    StoredElsewhere { rule: String, holder: String },
+    #[error("`{0}` in `base` is not a version")]
+    InvalidBase(String),
+    #[error(transparent)]
+    Edit(#[from] EditError),
+}
+
+/// Parses the texts and checks them against each other and the stored rules.
+pub(super) fn accept(snapshot: &RulesSnapshot, texts: &[RuleText]) -> Accepted {
     let texts: Vec<RuleText> = texts.iter().enumerate().map(|(at, text)| named(at, text)).collect();
     let headings: Vec<Heading> = texts.iter().map(|text| Heading::of(&text.text)).collect();
     let coming: BTreeSet<&str> = headings.iter().filter_map(|heading| heading.id.as_deref()).collect();
     let others = snapshot.entries.iter().filter(|(id, _)| !coming.contains(id.as_str()));
     let others: Vec<(&String, &Arc<Entry>)> = others.collect();
-    let mut found = Incoming { response: validate(&others, &texts), ..Incoming::default() };
-    let refused: BTreeSet<String> = found.response.refused.iter().map(|fault| fault.name.clone()).collect();
-    let (holders, mut ids) = (holders(&others), BTreeSet::new());
-    for (text, heading) in texts.iter().zip(&headings).filter(|(text, _)| !refused.contains(&text.name)) {
-        if let Err(message) = found.take(snapshot, text, heading, &holders, &mut ids) {
-            let name = text.name.clone();
-            found.response.refused.push(RuleFault { name, line: 1, column: 1, field: String::new(), message });
+
+    let mut accepted = Accepted { texts: Vec::new(), response: validate(&others, &texts) };
+    let refused: BTreeSet<String> = accepted.response.refused.iter().map(|fault| fault.name.clone()).collect();
+    let holders = holders(&others);
+    let mut taken = BTreeSet::new();
+    for (text, heading) in texts.into_iter().zip(&headings).filter(|(text, _)| !refused.contains(&text.name)) {
+        match document_id(heading, &holders, &mut taken) {
+            Ok(id) => accepted.texts.push(ValidText { id, text }),
+            Err(why) => accepted.response.refused.push(fault(&text, why.to_string())),
         }
     }
-    found
+    accepted
+}
+
+pub(super) fn ids(texts: &[ValidText]) -> Vec<&str> {
+    texts.iter().map(|text| text.id.as_str()).collect()
+}
+
+/// Returns an error of a whole text.
+pub(super) fn fault(text: &RuleText, message: String) -> RuleFault {
+    RuleFault { name: text.name.clone(), line: 1, column: 1, field: String::new(), message }
 }
 
 /// Maps each rule id to the document that contains it.
@@ -77,62 +114,69 @@ fn read<'t>(texts: &[RuleText], others: impl IntoIterator<Item = &'t str>) -> (V
     (warnings, reader.finish().1)
 }
 
-impl Incoming {
-    fn take(
-        &mut self,
-        snapshot: &RulesSnapshot,
-        text: &RuleText,
-        heading: &Heading,
-        holders: &BTreeMap<&str, &str>,
-        ids: &mut BTreeSet<String>,
-    ) -> Result<(), String> {
-        let id = heading.id.clone().ok_or("`id` is missing: it identifies the rule permanently")?;
-        if !is_document(&id) {
-            return Err(format!("the id `{id}` is invalid: at most 128 ASCII letters, digits, `-`, `_` or `.`"));
-        }
-        if !ids.insert(id.clone()) {
-            return Err(format!("another of these texts has the id `{id}`"));
-        }
-        // Of two rules with the same id, only the first one parsed would be active.
-        if let Some((rule, holder)) = heading.ids.iter().find_map(|rule| holders.get_key_value(rule.as_str())) {
-            return Err(format!("the rule `{rule}` is stored in `{holder}` already: take it out of one of the texts"));
-        }
-        let (entry, nothing) = (snapshot.entries.get(&id), DocumentHistory::default());
-        let written = entry.map_or(&nothing, |entry| &entry.written);
-        let seen = seen(entry.map(|entry| &**entry), text.base.as_deref())?;
-        let mut made = edit(&id, written, &seen, &text.text);
-        if let Err(EditError::TooLong(_)) = made {
-            let (list, parts) = parts::split(&text.text);
-            made = edit(&id, written, &seen, &list).inspect(|_| self.parts.extend(parts));
-        }
-        let (version, outcome) = match made {
-            Ok(made) => {
-                self.changes.push(made.change);
-                (made.version, if entry.is_some() { "edited" } else { "new" })
-            }
-            Err(EditError::Unchanged) => (seen[0], "unchanged"),
-            Err(error) => return Err(error.to_string()),
-        };
-        let (name, outcome) = (text.name.clone(), outcome.to_owned());
-        self.response.stored.push(RuleStored { id: id.clone(), name, version: version.to_hex(), outcome });
-        self.choices.push(Choice { document: id, version: Some(version) });
-        Ok(())
+/// Returns the id under which a text is stored, and adds it to those `taken` by this request.
+fn document_id(
+    heading: &Heading,
+    holders: &BTreeMap<&str, &str>,
+    taken: &mut BTreeSet<String>,
+) -> Result<String, Unstorable> {
+    let id = heading.id.clone().ok_or(Unstorable::NoId)?;
+    if !is_document(&id) {
+        return Err(Unstorable::InvalidId(id));
+    }
+    if !taken.insert(id.clone()) {
+        return Err(Unstorable::RepeatedId(id));
+    }
+    // Of two rules with the same id, only the first one parsed would be active.
+    match heading.ids.iter().find_map(|rule| holders.get_key_value(rule.as_str())) {
+        Some((rule, holder)) => Err(Unstorable::StoredElsewhere { rule: (*rule).into(), holder: (*holder).into() }),
+        None => Ok(id),
     }
 }
 
+/// Turns each text into an edit of its history, and adds the outcome to `response`. A text without a history is new.
+///
+/// Unlike the document routes, this accepts an outdated `base`: the edit is then concurrent with the newer ones.
+pub(super) fn revise(texts: Vec<ValidText>, histories: Vec<History>, response: &mut RulesStored) -> Edits {
+    let mut edits = Edits::default();
+    let mut histories = histories.into_iter();
+    for ValidText { id, text } in texts {
+        let history = histories.next().unwrap_or_default();
+        let revised = seen(&history, text.base.as_deref()).and_then(|seen| Ok(history.revise(&id, &seen, &text.text)?));
+        let (version, revision) = match revised {
+            Ok(revised) => revised,
+            Err(why) => {
+                response.refused.push(fault(&text, why.to_string()));
+                continue;
+            }
+        };
+        let outcome = match revision {
+            None => "unchanged",
+            Some(_) if history.document.versions().is_empty() => "new",
+            Some(_) => "edited",
+        };
+        let outcome = outcome.to_owned();
+        response.stored.push(RuleStored { id: id.clone(), name: text.name, version: version.to_hex(), outcome });
+        edits.choices.push(Choice { document: id, version: Some(version) });
+        edits.revisions.extend(revision);
+    }
+    edits
+}
+
 /// Returns the versions that an edit is based on; all latest versions unless `base` is given.
-fn seen(entry: Option<&Entry>, base: Option<&[String]>) -> Result<Vec<Hash>, String> {
-    let Some(base) = base else { return Ok(entry.map_or_else(Vec::new, |entry| entry.document.heads().to_vec())) };
-    let read = |text: &String| Hash::from_hex(text).ok_or_else(|| format!("`{text}` in `base` is not a version"));
-    base.iter().map(read).collect()
+fn seen(history: &History, base: Option<&[String]>) -> Result<Vec<Hash>, Unstorable> {
+    let Some(base) = base else { return Ok(history.document.heads().to_vec()) };
+    base.iter().map(|text| Hash::from_hex(text).ok_or_else(|| Unstorable::InvalidBase(text.clone()))).collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use vigil_crdt::control::{Control, ControlRecord, Op, RecordPosition};
-    use vigil_model::{Epoch, LogId, NodeId, Timestamp};
+    use vigil_crdt::control::Authorship;
+    use vigil_documents::kinds::rules::KIND;
+    use vigil_model::{NodeId, Timestamp};
 
     use super::*;
+    use crate::documents::Latest;
 
     const BASE: &str = "id: tries\ndetection: {s: {a: 1}, condition: s}\n";
     const CHAIN: &str =
@@ -145,20 +189,21 @@ mod tests {
     /// Returns the snapshot after storing these texts.
     fn stored(texts: &[&str]) -> RulesSnapshot {
         let texts: Vec<RuleText> = texts.iter().map(|one| text(one)).collect();
-        let found = incoming(&RulesSnapshot::default(), &texts);
-        assert_eq!(found.response.refused, []);
-        let node = NodeId([1; 32]);
-        let mut control = Control::new(Control::cluster_of(&node));
-        let place = RecordPosition { log: LogId { node, epoch: Epoch([0; 16]) }, seq: 0, offset: 0 };
-        let op = Op::Change { kind: "rule".into(), changes: found.changes.into() };
-        control.insert(place, ControlRecord { seen: Vec::new(), at: Timestamp(0), op });
-        RulesSnapshot::default().next(control.documents().of_kind("rule"), &control.documents().of_kind(parts::KIND))
+        let accepted = accept(&RulesSnapshot::default(), &texts);
+        assert_eq!(accepted.response.refused, []);
+        let latest = |ValidText { id, text }| {
+            let mut history = History::default();
+            let authorship = Authorship { at: Timestamp(0), by: NodeId([1; 32]) };
+            history.document.add(&id, &[], &text.text, authorship).expect("a first version");
+            (id, Arc::new(Latest::of(&KIND, &history).expect("it has a version")))
+        };
+        RulesSnapshot::default().next(Arc::new(accepted.texts.into_iter().map(latest).collect()))
     }
 
     #[test]
     fn no_text_takes_over_the_rule_of_another() {
         let refused = |snapshot: &RulesSnapshot, new: &str| {
-            let response = incoming(snapshot, &[text(new)]).response;
+            let response = accept(snapshot, &[text(new)]).response;
             response.refused.into_iter().map(|fault| fault.message).collect::<Vec<_>>()
         };
         let both = format!("{CHAIN}---\n{BASE}");

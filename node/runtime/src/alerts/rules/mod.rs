@@ -4,8 +4,8 @@
 
 pub mod faults;
 mod incoming;
-mod parts;
 mod responses;
+mod runner;
 mod service;
 mod snapshot;
 
@@ -14,22 +14,19 @@ use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
+use vigil_documents::kinds::rules::KIND;
 
 use crate::backend::blocking;
-use crate::membership::changes::Admin;
-use crate::membership::members::Members;
+use crate::documents::control_log::ControlLog;
 use crate::monitoring::metrics::put;
 
+pub(crate) use runner::RuleRunner;
 pub(crate) use snapshot::ActiveRules;
 use snapshot::RulesSnapshot;
 
-/// The document kind of rules in the log.
-pub(crate) const KIND: &str = "rule";
-
 /// The rules stored in the log.
 pub(crate) struct Rules {
-    members: Arc<Members>,
-    admin: Admin,
+    log: Arc<ControlLog>,
     cached: Mutex<Arc<RulesSnapshot>>,
     active: watch::Sender<ActiveRules>,
     /// Number of live [`Hold`]s.
@@ -50,16 +47,9 @@ impl Drop for Hold<'_> {
 
 impl Rules {
     /// Creates an empty set; the rules are loaded on first use.
-    pub(crate) fn new(members: Arc<Members>, admin: Admin) -> Arc<Rules> {
+    pub(crate) fn new(log: Arc<ControlLog>) -> Arc<Rules> {
         let (active, _) = watch::channel(ActiveRules::default());
-        Arc::new(Rules {
-            members,
-            admin,
-            cached: Mutex::default(),
-            active,
-            holds: AtomicUsize::new(0),
-            released: Arc::default(),
-        })
+        Arc::new(Rules { log, cached: Mutex::default(), active, holds: AtomicUsize::new(0), released: Arc::default() })
     }
 
     fn hold(&self) -> Hold<'_> {
@@ -91,11 +81,11 @@ impl Rules {
     fn snapshot(&self) -> Arc<RulesSnapshot> {
         let mut cached = self.cached.lock();
         // Checked before and after reading the records, because a hold may begin or end in between.
-        let (was_held, control) = (self.is_held(), self.members.snapshot());
+        let was_held = self.is_held();
+        let documents = self.log.listing(&KIND);
         let whole = !was_held && !self.is_held();
-        let documents = control.documents().of_kind(KIND);
         if !cached.shows(&documents) {
-            *cached = Arc::new(cached.next(documents, &control.documents().of_kind(parts::KIND)));
+            *cached = Arc::new(cached.next(documents));
         }
         self.active.send_if_modified(|known| {
             let changed = whole && known.set != cached.active.set;
@@ -110,7 +100,7 @@ impl Rules {
 
 /// Keeps the active rules in sync with the log until the node stops.
 pub(crate) async fn follow(rules: Weak<Rules>) {
-    let signals = rules.upgrade().map(|rules| (rules.members.changes(), rules.released.clone()));
+    let signals = rules.upgrade().map(|rules| (rules.log.members.changes(), rules.released.clone()));
     let Some((mut changes, released)) = signals else { return };
     loop {
         let Some(now) = rules.upgrade() else { return };

@@ -1,11 +1,7 @@
 //! Converts rules to their API form.
 
-use std::collections::BTreeSet;
-
-use vigil_backend::{RuleActivation, RuleDetails, RuleFault, RuleStatus, RuleVersion};
-use vigil_crdt_automerge::Version;
+use vigil_backend::{DocumentVersion, DocumentVersions, RuleDetails, RuleFault, RuleStatus, RuleVersion};
 use vigil_detect::{Keys, Refused};
-use vigil_model::Hash;
 use vigil_query::Filter;
 
 use super::Rules;
@@ -15,16 +11,14 @@ use crate::alerts::rules::faults;
 impl Rules {
     /// Returns the status of a rule.
     pub(super) fn status(&self, snapshot: &RulesSnapshot, id: &str, entry: &Entry) -> RuleStatus {
-        let latest: BTreeSet<&str> = entry.document.conflict().iter().map(|version| version.text.as_str()).collect();
-        let current = entry.document.current();
+        let current = entry.latest.current();
         let problems = snapshot.problems.get(id).map_or(&[][..], Vec::as_slice);
-        let state = match (entry.active, current) {
+        let state = match (entry.active(), current) {
             (Some(_), _) if !problems.is_empty() => "broken",
             (Some(_), _) => "active",
             (None, Some(version)) if version.text.is_empty() => "deleted",
             (None, _) => "off",
         };
-        let last = entry.document.versions().iter().map(|version| version.authorship).max();
         RuleStatus {
             id: id.to_owned(),
             title: entry.heading.title.clone(),
@@ -32,35 +26,36 @@ impl Rules {
             tags: entry.heading.tags.iter().cloned().collect(),
             state: state.to_owned(),
             version: current.map(|version| version.id.to_hex()),
-            active_version: entry.active.map(|id| id.to_hex()),
-            latest: latest.len().max(1),
+            active_version: entry.active().map(|id| id.to_hex()),
+            latest: entry.latest.candidates.len(),
             problems: rule_faults(entry, problems),
-            edited: last.map(|origin| origin.at.to_string()).unwrap_or_default(),
-            by: last.map(|origin| self.members.name(&origin.by)).unwrap_or_default(),
+            edited: entry.latest.edited.at.to_string(),
+            by: self.log.members.name(&entry.latest.edited.by),
         }
     }
 
     /// Returns the status of a rule with its full history.
-    pub(super) fn details(&self, snapshot: &RulesSnapshot, id: &str, entry: &Entry) -> RuleDetails {
-        let version = |version: &Version| RuleVersion {
-            version: version.id.to_hex(),
-            base: version.parents.iter().map(Hash::to_hex).collect(),
-            latest: entry.document.heads().contains(&version.id),
-            at: version.authorship.at.to_string(),
-            by: self.members.name(&version.authorship.by),
-            text: version.text.clone(),
+    pub(super) fn details(
+        &self,
+        snapshot: &RulesSnapshot,
+        id: &str,
+        entry: &Entry,
+        history: DocumentVersions,
+    ) -> RuleDetails {
+        let version = |DocumentVersion { version, base, latest, at, by, text, .. }| RuleVersion {
+            version,
+            base,
+            latest,
+            at,
+            by,
+            text,
         };
-        let activations = entry.written.choices().map(|(origin, version)| RuleActivation {
-            version: version.map(|id| id.to_hex()),
-            at: origin.at.to_string(),
-            by: self.members.name(&origin.by),
-        });
         RuleDetails {
             status: self.status(snapshot, id, entry),
-            text: entry.document.current().map(|version| version.text.clone()),
+            text: entry.latest.current().map(|version| version.text.clone()),
             query: entry.active_text().or(entry.latest_texts().next()).map(query).unwrap_or_default(),
-            versions: entry.document.versions().iter().map(version).collect(),
-            activations: activations.collect(),
+            versions: history.versions.into_iter().map(version).collect(),
+            activations: history.activations,
         }
     }
 }

@@ -1,15 +1,12 @@
 //! A snapshot of all rules and of the active ones, derived from their documents.
 
 use std::collections::BTreeMap;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use vigil_crdt::control::{DocumentHistory, DocumentsOfKind};
-use vigil_crdt_automerge::Document;
 use vigil_detect::{Heading, Refused, Rule, RuleReader};
 use vigil_model::Hash;
 
-use super::parts;
+use crate::documents::{Latest, Listing};
 
 const SET_DOMAIN: &str = "vigil rules in force v1";
 
@@ -25,49 +22,36 @@ pub(crate) struct ActiveRules {
 /// One rule document.
 #[derive(Debug)]
 pub(super) struct Entry {
-    pub(super) written: Arc<DocumentHistory>,
-    pub(super) document: Document,
+    pub(super) latest: Arc<Latest>,
     pub(super) heading: Heading,
-    /// The active version.
-    pub(super) active: Option<Hash>,
 }
 
 impl Entry {
-    fn of(written: &Arc<DocumentHistory>, parts: &DocumentsOfKind) -> Entry {
-        let mut document = document(written);
-        document.expand(|text| parts::join(text, parts));
-        let active = document.in_force(written).map(|version| version.id);
-        let latest = document.heads().iter().filter_map(|id| document.version(id)).find(|it| !it.text.is_empty());
-        // A deleted rule is described by its last non-empty text.
-        let shown = latest.or_else(|| document.versions().iter().rev().find(|version| !version.text.is_empty()));
-        let heading = shown.map(|version| Heading::of(&version.text)).unwrap_or_default();
-        Entry { written: written.clone(), document, heading, active }
+    fn of(latest: &Arc<Latest>) -> Entry {
+        let text = if latest.is_deleted() { &latest.text_before_deletion } else { &latest.shown().text };
+        Entry { latest: latest.clone(), heading: Heading::of(text) }
+    }
+
+    /// Returns the active version.
+    pub(super) fn active(&self) -> Option<Hash> {
+        self.latest.active.as_ref().map(|version| version.id)
     }
 
     /// Returns the text of the active version.
     pub(super) fn active_text(&self) -> Option<&str> {
-        self.active.and_then(|id| self.document.version(&id)).map(|version| version.text.as_str())
+        self.latest.active.as_ref().map(|version| version.text.as_str())
     }
 
     /// Returns the latest texts, excluding deletions.
     pub(super) fn latest_texts(&self) -> impl Iterator<Item = &str> {
-        let latest = self.document.heads().iter().filter_map(|id| self.document.version(id));
-        latest.map(|version| version.text.as_str()).filter(|text| !text.is_empty())
+        self.latest.heads.iter().map(|version| version.text.as_str()).filter(|text| !text.is_empty())
     }
-}
-
-/// Changes are untrusted bytes from any member: a panic in Automerge must not affect the other rules.
-fn document(written: &DocumentHistory) -> Document {
-    catch_unwind(AssertUnwindSafe(|| Document::of(written))).unwrap_or_else(|_| {
-        tracing::error!("a rule's history cannot be read; the rule is left out here");
-        Document::default()
-    })
 }
 
 /// A snapshot of all rule documents.
 #[derive(Debug, Default)]
 pub(super) struct RulesSnapshot {
-    documents: Arc<DocumentsOfKind>,
+    documents: Listing,
     pub(super) entries: BTreeMap<String, Arc<Entry>>,
     pub(super) active: ActiveRules,
     /// Faults in the active texts on this node, by document.
@@ -76,15 +60,15 @@ pub(super) struct RulesSnapshot {
 
 impl RulesSnapshot {
     /// Returns whether the snapshot was built from these documents.
-    pub(super) fn shows(&self, documents: &Arc<DocumentsOfKind>) -> bool {
-        Arc::ptr_eq(&self.documents, documents) || (documents.is_empty() && self.documents.is_empty())
+    pub(super) fn shows(&self, documents: &Listing) -> bool {
+        Arc::ptr_eq(&self.documents, documents)
     }
 
     /// Builds the snapshot for these documents, reusing unchanged entries.
-    pub(super) fn next(&self, documents: Arc<DocumentsOfKind>, parts: &DocumentsOfKind) -> RulesSnapshot {
-        let entry = |(name, written): (&String, &Arc<DocumentHistory>)| {
-            let known = self.entries.get(name).filter(|known| known.written == *written);
-            (name.clone(), known.cloned().unwrap_or_else(|| Arc::new(Entry::of(written, parts))))
+    pub(super) fn next(&self, documents: Listing) -> RulesSnapshot {
+        let entry = |(name, latest): (&String, &Arc<Latest>)| {
+            let known = self.entries.get(name).filter(|known| Arc::ptr_eq(&known.latest, latest));
+            (name.clone(), known.cloned().unwrap_or_else(|| Arc::new(Entry::of(latest))))
         };
         let entries: BTreeMap<String, Arc<Entry>> = documents.iter().map(entry).collect();
         let set = set(&entries);
@@ -99,7 +83,7 @@ impl RulesSnapshot {
 /// Returns a hash of the active versions.
 fn set(entries: &BTreeMap<String, Arc<Entry>>) -> Hash {
     let mut bytes = Vec::new();
-    for (name, version) in entries.iter().filter_map(|(name, entry)| Some((name, entry.active?))) {
+    for (name, version) in entries.iter().filter_map(|(name, entry)| Some((name, entry.active()?))) {
         bytes.extend_from_slice(name.as_bytes());
         bytes.push(0);
         bytes.extend_from_slice(&version.0);

@@ -8,8 +8,8 @@
   import Backtest from '$lib/rules/Backtest.svelte';
   import { filterOf, toYaml, type Draft } from '$lib/rules/draft';
   import RuleForm from '$lib/rules/RuleForm.svelte';
-  import { guardUnsaved } from '$lib/rules/unsaved';
-  import YamlEditor from '$lib/rules/YamlEditor.svelte';
+  import { guardUnsaved } from '$lib/documents/unsaved';
+  import YamlEditor from '$lib/documents/YamlEditor.svelte';
   import { truncate } from '$lib/search/row';
   import { session } from '$lib/session.svelte';
   import { Card, confirm, ErrorMessage, Notice, Page, toast } from '$lib/ui';
@@ -92,7 +92,7 @@
         </fieldset>
       </Card>
       <Card title="YAML">
-        <YamlEditor bind:value={() => text, (next) => (edited = next)} />
+        <YamlEditor kind="rules" noun="rule" bind:value={() => text, (next) => (edited = next)} />
         {#if edited !== undefined}
           <div class="row">
             <span class="muted">You edited the YAML, so the form no longer applies.</span>

@@ -1,4 +1,4 @@
-// Protects unsaved rule text. Call during component initialization.
+// Protects the unsaved text of a document. Call during component initialization.
 import { beforeNavigate } from '$app/navigation';
 import { isPublicPage, keepOnSignIn } from '$lib/nav';
 
@@ -8,6 +8,6 @@ export function guardUnsaved(unsaved: () => string | undefined): void {
   beforeNavigate(({ type, from, to, cancel }) => {
     if (unsaved() === undefined || (to && (isPublicPage(to.url) || to.url.pathname === from?.url.pathname))) return;
     // Cancelling `leave` makes the browser ask. Other navigations need an answer at once, so no custom dialog works.
-    if (type === 'leave' || !window.confirm('Leave this page and discard your changes to the rule?')) cancel();
+    if (type === 'leave' || !window.confirm('Leave this page and discard your changes?')) cancel();
   });
 }

@@ -1,17 +1,26 @@
-<!-- A rule's YAML with line numbers. The node checks it while the user types; problems are marked at their line. -->
+<!-- A document's YAML with line numbers. The node checks it while the user types; problems are marked at their line. -->
 <script lang="ts">
   import { resource } from '$lib/api/resource.svelte';
-  import { sentence } from '$lib/format';
+  import { capitalize, sentence } from '$lib/format';
   import { debounced } from '$lib/incidents/debounced.svelte';
   import { ErrorMessage, Status } from '$lib/ui';
-  import { lintRules, type Fault } from './api';
+  import { validate, type Fault } from './api';
 
-  let { value = $bindable(), readonly = false }: { value: string; readonly?: boolean } = $props();
+  interface Props {
+    kind: string;
+    /** The id under which the text is to be saved, if it is known. */
+    id?: string;
+    /** What the labels call the document. */
+    noun?: string;
+    value: string;
+    readonly?: boolean;
+  }
+  let { kind, id: documentId, noun = 'document', value = $bindable(), readonly = false }: Props = $props();
 
   const id = $props.id();
   const typed = debounced(() => value);
-  const lint = resource((signal) => lintRules([{ name: 'rule', text: typed.value }], signal));
-  const errors = $derived(lint.data?.refused ?? []);
+  const lint = resource((signal) => validate(kind, typed.value, documentId, signal));
+  const errors = $derived(lint.data?.errors ?? []);
   const warnings = $derived(lint.data?.warnings ?? []);
   const lines = $derived(value.split('\n'));
   let input: HTMLTextAreaElement;
@@ -24,10 +33,10 @@
   }
 </script>
 
-{#snippet problem(fault: Fault, tone: 'bad' | 'warn', kind: string)}
+{#snippet problem(fault: Fault, tone: 'bad' | 'warn', level: string)}
   <li>
     <button type="button" class="button" onclick={() => goTo(fault)}>
-      <Status {tone}>{kind} in line {fault.line}</Status>
+      <Status {tone}>{level} in line {fault.line}</Status>
     </button>
     <span>{sentence(fault.message)}</span>
   </li>
@@ -49,7 +58,7 @@
     bind:this={input}
     bind:value
     {readonly}
-    aria-label="Rule YAML"
+    aria-label="{capitalize(noun)} YAML"
     aria-invalid={errors.length > 0}
     aria-describedby={id}
     spellcheck="false"
@@ -65,7 +74,7 @@
       {#each warnings as fault, index (index)}{@render problem(fault, 'warn', 'Warning')}{/each}
     </ul>
   {:else if lint.data && typed.value === value && !lint.outdated}
-    <Status tone="good">The rule is valid</Status>
+    <Status tone="good">The {noun} is valid</Status>
   {:else}
     <span class="muted">Checking…</span>
   {/if}

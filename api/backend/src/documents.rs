@@ -1,0 +1,256 @@
+//! Interface and types for documents of every kind.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use vigil_accounts::PersonId;
+use vigil_documents::Kind;
+
+use crate::{Boxed, ClusterFailure, RuleFault};
+
+type Answer<T> = Boxed<'static, Result<T, ClusterFailure>>;
+
+/// A node's document service. A change resolves once it is durable and in effect on this node.
+pub trait DocumentBackend: Send + Sync {
+    /// Returns the documents that are not deleted, sorted by id.
+    fn list(&self, collection: Collection) -> Answer<Vec<DocumentDetails>>;
+
+    /// Returns a hash that changes whenever one of the documents does. It is cheap and does not block.
+    fn revision(&self, collection: Collection) -> String;
+
+    /// Returns a document, even a deleted one.
+    fn get(&self, collection: Collection, id: String) -> Answer<DocumentDetails>;
+
+    /// Returns all versions and activations of a document.
+    fn history(&self, collection: Collection, id: String) -> Answer<DocumentVersions>;
+
+    /// Compares two versions, given by prefixes. They default to the latest version and the one before it.
+    fn diff(
+        &self,
+        collection: Collection,
+        id: String,
+        from: Option<String>,
+        to: Option<String>,
+    ) -> Answer<DocumentDiff>;
+
+    /// Checks the YAML of one document without storing it. Without an id, the text may have any.
+    fn validate(&self, collection: Collection, id: Option<String>, text: String) -> Answer<DocumentValidation>;
+
+    /// Saves documents. If one of them is refused, none is saved.
+    fn save(&self, collection: Collection, edits: Vec<DocumentEdit>, activate: bool) -> Answer<Vec<DocumentSaved>>;
+
+    /// Changes the state of a document without new content.
+    fn switch(&self, collection: Collection, id: String, switch: DocumentSwitch) -> Answer<DocumentDetails>;
+}
+
+/// The documents of one kind that a caller works with.
+#[derive(Clone, Copy, Debug)]
+pub struct Collection {
+    pub kind: &'static Kind,
+    /// The user whose documents these are, if the kind is personal.
+    pub owner: Option<PersonId>,
+}
+
+/// New content for a document.
+#[derive(Clone, Debug)]
+pub struct DocumentEdit {
+    pub id: String,
+    /// An object or a text, as the kind requires.
+    pub content: Value,
+    /// The edit is refused unless these are exactly the latest versions; none for a new document.
+    pub base: Option<Vec<String>>,
+}
+
+/// A change of a document that needs no new content. Versions are given by a prefix.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DocumentSwitch {
+    /// Puts this version in force, or the latest.
+    Activate(Option<String>),
+    /// Leaves no version in force.
+    Deactivate,
+    /// Saves the content of this version again, and activates it if the document is active.
+    RollBack(String),
+    /// Deactivates and deletes the document. See [`DocumentEdit::base`].
+    Delete { base: Option<Vec<String>> },
+}
+
+/// `GET /v1/documents`
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+pub struct DocumentKinds {
+    pub kinds: Vec<DocumentKind>,
+}
+
+/// A kind of document.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+pub struct DocumentKind {
+    /// The name in routes and commands.
+    pub name: String,
+    /// The lowest role that may read.
+    pub readers: String,
+    /// The lowest role that may write.
+    pub writers: String,
+    /// A version has no effect until it is activated.
+    pub needs_activation: bool,
+    /// Each user has their own documents, which are kept in the erasable store.
+    pub personal: bool,
+}
+
+/// `GET /v1/documents/{kind}`
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+pub struct DocumentList {
+    /// Pass it as `after` to wait for the next change.
+    pub revision: String,
+    /// The documents that are not deleted, sorted by id.
+    pub documents: Vec<DocumentStatus>,
+}
+
+/// What a document does now.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "snake_case")]
+pub enum DocumentState {
+    /// Its kind needs no activation.
+    Saved,
+    /// Its latest version is in force.
+    Active,
+    /// Another version than the latest is in force.
+    Pending,
+    /// No version is in force.
+    Off,
+    /// It is deleted.
+    Deleted,
+}
+
+/// The summary of a document.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+pub struct DocumentStatus {
+    pub id: String,
+    pub title: String,
+    pub state: DocumentState,
+    /// The latest versions, which the next edit names.
+    pub base: Vec<String>,
+    /// The version in force.
+    pub active_version: Option<String>,
+    /// The parts that were changed in contradicting ways, such as `panels[1].query`. The next edit resolves them.
+    pub conflicts: Vec<String>,
+    /// When it was last edited, RFC 3339.
+    pub edited: String,
+    /// The name of the node on which it was edited.
+    pub by: String,
+}
+
+/// `GET /v1/documents/{kind}/{id}`
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+pub struct DocumentDetails {
+    #[serde(flatten)]
+    pub status: DocumentStatus,
+    /// An object or a text; null if the document is deleted. In a conflict, the newest edit wins.
+    pub content: Value,
+    /// The content as YAML.
+    pub text: String,
+    /// In a conflict, the result if each of the other edits wins.
+    pub alternatives: Vec<DocumentVersion>,
+}
+
+/// A version of a document.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+pub struct DocumentVersion {
+    /// The version's hash.
+    pub version: String,
+    /// The versions that it is based on. A merge has several.
+    pub base: Vec<String>,
+    /// No later edit is based on this version.
+    pub latest: bool,
+    /// Time of the edit, RFC 3339.
+    pub at: String,
+    /// The name of the node on which it was edited.
+    pub by: String,
+    /// The content as YAML; empty if this version deletes the document.
+    pub text: String,
+    /// The content as an object, if the kind has objects.
+    #[serde(default, skip_serializing_if = "Value::is_null")]
+    pub content: Value,
+}
+
+/// `GET /v1/documents/{kind}/{id}/history`
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+pub struct DocumentVersions {
+    /// All versions, each after those that it is based on.
+    pub versions: Vec<DocumentVersion>,
+    /// The activations, newest last.
+    pub activations: Vec<crate::RuleActivation>,
+}
+
+/// `GET /v1/documents/{kind}/{id}/diff`
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+pub struct DocumentDiff {
+    /// The earlier version; null if `to` is the first.
+    pub from: Option<String>,
+    pub to: String,
+    /// The differences between their YAML texts, in unified format.
+    pub diff: String,
+}
+
+/// `PUT /v1/documents/{kind}/{id}`
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[serde(deny_unknown_fields, default)]
+pub struct DocumentSaveRequest {
+    /// The content, as YAML or JSON.
+    pub text: String,
+    /// The latest versions that the caller has seen; empty for a new document. If absent, any version is replaced.
+    pub base: Option<Vec<String>>,
+    /// Put the new version in force.
+    pub activate: bool,
+}
+
+/// `POST /v1/documents/{kind}`
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[serde(deny_unknown_fields, default)]
+pub struct DocumentImportRequest {
+    /// An exported file: YAML documents with an `id` and a `content`.
+    pub text: String,
+    /// Put the new versions in force.
+    pub activate: bool,
+}
+
+/// `POST /v1/lint/documents/{kind}`
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[serde(deny_unknown_fields, default)]
+pub struct DocumentValidationRequest {
+    /// The content, as YAML or JSON.
+    pub text: String,
+    /// The id under which it is to be saved.
+    pub id: Option<String>,
+}
+
+/// `POST /v1/documents/{kind}/{id}/activate` and `rollback`
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[serde(deny_unknown_fields, default)]
+pub struct DocumentVersionRequest {
+    /// A prefix of the version. An activation defaults to the latest.
+    pub version: Option<String>,
+}
+
+/// The result of checking a text.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+pub struct DocumentValidation {
+    /// Why the text would be refused.
+    pub errors: Vec<RuleFault>,
+    /// Constructs that are valid but may be unintended.
+    pub warnings: Vec<RuleFault>,
+}
+
+/// The result of saving or importing.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+pub struct DocumentsSaved {
+    /// The documents, in request order.
+    pub saved: Vec<DocumentSaved>,
+}
+
+/// A saved document.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+pub struct DocumentSaved {
+    pub id: String,
+    /// The version that has the content.
+    pub version: String,
+    /// False if the document had this content already.
+    pub changed: bool,
+}

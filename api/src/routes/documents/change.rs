@@ -1,0 +1,157 @@
+//! Saves, imports, activates, rolls back and deletes documents, and audits each change.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use vigil_backend::limits::RULES_REQUEST_BYTES_MAX;
+use vigil_backend::{
+    Collection, Credentials, DocumentBackend, DocumentEdit, DocumentImportRequest, DocumentSaveRequest, DocumentSwitch,
+    DocumentVersionRequest, DocumentsSaved, FailureKind,
+};
+use vigil_documents::{Entry, Problem, Storage};
+
+use super::{Intent, kind_named, open};
+use crate::app::App;
+use crate::audit::AuditedAction;
+use crate::http::failure::{Failure, refusal};
+use crate::http::params::Params;
+use crate::http::{json_body, reply};
+
+/// A permitted request to change documents.
+struct Change {
+    app: Arc<App>,
+    service: Arc<dyn DocumentBackend>,
+    collection: Collection,
+    /// `None` for personal documents, whose ids and errors are not for the readers of the audit log.
+    audit: Option<AuditedAction>,
+}
+
+impl Change {
+    /// Checks the caller's rights. It takes the request and returns it, because a reference cannot cross an `await`.
+    async fn begin(
+        app: Arc<App>,
+        request: Request,
+        kind: &str,
+        action: &'static str,
+    ) -> Result<(Change, Request), Failure> {
+        let kind = kind_named(kind)?;
+        let audit = match kind.storage {
+            Storage::ControlLog => Some(AuditedAction::of(action, &request).with("document.kind", kind.name)),
+            Storage::Personal => None,
+        };
+        match (open(&app, &request, kind, Intent::Write), audit) {
+            (Ok((service, collection)), audit) => Ok((Change { app, service, collection, audit }, request)),
+            (Err(failure), Some(audit)) => audit.end(&app, Err(failure)).await,
+            (Err(failure), None) => Err(failure),
+        }
+    }
+
+    async fn record<T>(&self, id: &str, activate: bool, result: Result<T, Failure>) -> Result<T, Failure> {
+        let Some(audit) = self.audit.clone() else { return result };
+        let audit = audit.with("document.id", id).with("document.activate", if activate { "true" } else { "" });
+        audit.end(&self.app, result).await
+    }
+
+    async fn save(&self, edits: Vec<DocumentEdit>, activate: bool) -> Result<Response, Failure> {
+        let credentials = Credentials::of(&*self.app.backend);
+        edits.iter().try_for_each(|edit| credentials.refuse(&format!("{} {}", edit.id, edit.content)))?;
+        let first = edits.first().map(|edit| edit.id.clone()).unwrap_or_default();
+        let saved = match self.service.save(self.collection, edits, activate).await {
+            Ok(saved) => saved,
+            Err(failure) => return self.record(&first, activate, Err(failure.into())).await,
+        };
+        let touched = saved.iter().filter(|document| activate || document.changed);
+        for ids in crate::audit::joined(touched.map(|document| document.id.as_str())) {
+            self.record(&ids, activate, Ok(())).await?;
+        }
+        Ok(reply::json(StatusCode::OK, &DocumentsSaved { saved }))
+    }
+
+    async fn switch(mut self, id: String, switch: DocumentSwitch) -> Result<Response, Failure> {
+        if let DocumentSwitch::Activate(Some(version)) | DocumentSwitch::RollBack(version) = &switch {
+            self.audit = self.audit.map(|audit| audit.with("document.version", version));
+        }
+        let switched = self.service.switch(self.collection, id.clone(), switch).await;
+        Ok(reply::json(StatusCode::OK, &self.record(&id, false, switched.map_err(Failure::Cluster)).await?))
+    }
+
+    fn unreadable(&self, text: &str, problem: &Problem) -> Failure {
+        let message = format!("{}: {problem}", problem.place(text));
+        refusal(FailureKind::Invalid, &self.collection.kind.code("bad"), &message, "nothing was saved")
+    }
+}
+
+/// `PUT /v1/documents/{kind}/{id}`
+pub(super) async fn save(
+    State(app): State<Arc<App>>,
+    Path((kind, id)): Path<(String, String)>,
+    request: Request,
+) -> Result<Response, Failure> {
+    let (change, request) = Change::begin(app, request, &kind, "document.save").await?;
+    let DocumentSaveRequest { text, base, activate } =
+        json_body::read_within(&change.app, request, RULES_REQUEST_BYTES_MAX).await?;
+    let content = change.collection.kind.parse(&text).map_err(|problem| change.unreadable(&text, &problem))?;
+    change.save(vec![DocumentEdit { id, content, base }], activate).await
+}
+
+/// `POST /v1/documents/{kind}`
+pub(super) async fn import(
+    State(app): State<Arc<App>>,
+    Path(kind): Path<String>,
+    request: Request,
+) -> Result<Response, Failure> {
+    let (change, request) = Change::begin(app, request, &kind, "document.import").await?;
+    let DocumentImportRequest { text, activate } =
+        json_body::read_within(&change.app, request, RULES_REQUEST_BYTES_MAX).await?;
+    let entries = Entry::read_all(&text).map_err(|problem| change.unreadable(&text, &problem))?;
+    let edits = entries.into_iter().map(|Entry { id, content }| DocumentEdit { id, content, base: None });
+    change.save(edits.collect(), activate).await
+}
+
+/// `DELETE /v1/documents/{kind}/{id}`
+pub(super) async fn delete(
+    State(app): State<Arc<App>>,
+    Path((kind, id)): Path<(String, String)>,
+    request: Request,
+) -> Result<Response, Failure> {
+    let (change, request) = Change::begin(app, request, &kind, "document.delete").await?;
+    let mut params = Params::of_uri(request.uri());
+    let base = Some(params.take_all("base")).filter(|base| !base.is_empty());
+    params.finish(&["base"])?;
+    change.switch(id, DocumentSwitch::Delete { base }).await
+}
+
+/// `POST /v1/documents/{kind}/{id}/activate`
+pub(super) async fn activate(
+    State(app): State<Arc<App>>,
+    Path((kind, id)): Path<(String, String)>,
+    request: Request,
+) -> Result<Response, Failure> {
+    let (change, request) = Change::begin(app, request, &kind, "document.activate").await?;
+    let DocumentVersionRequest { version } = json_body::read(&change.app, request).await?;
+    change.switch(id, DocumentSwitch::Activate(version)).await
+}
+
+/// `POST /v1/documents/{kind}/{id}/deactivate`
+pub(super) async fn deactivate(
+    State(app): State<Arc<App>>,
+    Path((kind, id)): Path<(String, String)>,
+    request: Request,
+) -> Result<Response, Failure> {
+    let (change, _) = Change::begin(app, request, &kind, "document.deactivate").await?;
+    change.switch(id, DocumentSwitch::Deactivate).await
+}
+
+/// `POST /v1/documents/{kind}/{id}/rollback`
+pub(super) async fn roll_back(
+    State(app): State<Arc<App>>,
+    Path((kind, id)): Path<(String, String)>,
+    request: Request,
+) -> Result<Response, Failure> {
+    let (change, request) = Change::begin(app, request, &kind, "document.rollback").await?;
+    let DocumentVersionRequest { version } = json_body::read(&change.app, request).await?;
+    let missing = || refusal(FailureKind::Invalid, "no_version", "`version` is missing", "the history lists them");
+    change.switch(id, DocumentSwitch::RollBack(version.ok_or_else(missing)?)).await
+}

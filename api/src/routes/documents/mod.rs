@@ -1,0 +1,91 @@
+//! `/v1/documents`: one family of routes for every kind of document. The kind decides who may call them.
+
+mod change;
+mod inspect;
+
+use std::sync::Arc;
+
+use axum::extract::Request;
+use axum::routing::{get, post};
+use vigil_backend::{Collection, DocumentBackend, FailureKind};
+use vigil_crdt::control::Role;
+use vigil_documents::{Kind, Storage, kinds};
+
+use crate::app::App;
+use crate::auth::access;
+use crate::auth::need::Need;
+use crate::http::failure::{Failure, refusal};
+use crate::router::{Needs, READ, Route};
+
+const POST: Needs = &[("post", Need::Read)];
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        ("/v1/documents", READ, get(inspect::kinds)),
+        ("/v1/documents/{kind}", &[("get", Need::Read), ("post", Need::Read)], get(inspect::list).post(change::import)),
+        (
+            "/v1/documents/{kind}/{id}",
+            &[("get", Need::Read), ("put", Need::Read), ("delete", Need::Read)],
+            get(inspect::show).put(change::save).delete(change::delete),
+        ),
+        ("/v1/documents/{kind}/{id}/history", READ, get(inspect::history)),
+        ("/v1/documents/{kind}/{id}/diff", READ, get(inspect::diff)),
+        ("/v1/documents/{kind}/{id}/activate", POST, post(change::activate)),
+        ("/v1/documents/{kind}/{id}/deactivate", POST, post(change::deactivate)),
+        ("/v1/documents/{kind}/{id}/rollback", POST, post(change::roll_back)),
+        ("/v1/export/documents/{kind}", READ, get(inspect::export)),
+        ("/v1/lint/documents/{kind}", POST, post(inspect::validate)),
+    ]
+}
+
+/// What a request does with documents.
+#[derive(Clone, Copy)]
+pub(crate) enum Intent {
+    Read,
+    Write,
+}
+
+/// Returns the service and the caller's documents of a kind, if the caller may use them like this.
+pub(crate) fn open(
+    app: &App,
+    request: &Request,
+    kind: &'static Kind,
+    intent: Intent,
+) -> Result<(Arc<dyn DocumentBackend>, Collection), Failure> {
+    let caller = access::of(request);
+    let (role, verb) = match intent {
+        Intent::Read => (kind.readers, "reading"),
+        Intent::Write => (kind.writers, "changing"),
+    };
+    if !need_of(role).admits(caller) {
+        let message = format!("{verb} {} requires the {} role", kind.name, role.name());
+        return Err(refusal(FailureKind::Forbidden, "role_needed", &message, "use another token or account"));
+    }
+    let owner = match (kind.storage, &caller.session) {
+        (Storage::ControlLog, _) => access::unlimited(caller).map(|()| None)?,
+        (Storage::Personal, Some(session)) => Some(session.person),
+        (Storage::Personal, None) => {
+            let message = format!("{} belong to a user, and this request is not from one", kind.name);
+            return Err(refusal(FailureKind::Forbidden, "no_user", &message, "sign in, as with: vigil login"));
+        }
+    };
+    let absent = || refusal(FailureKind::NotFound, "no_documents", "this node stores no documents", "");
+    Ok((app.backend.documents().ok_or_else(absent)?, Collection { kind, owner }))
+}
+
+fn need_of(role: Role) -> Need {
+    match role {
+        Role::Reader => Need::Read,
+        Role::Writer => Need::Write,
+        Role::Operator => Need::Operate,
+        Role::Admin => Need::Administer,
+    }
+}
+
+fn kind_named(name: &str) -> Result<&'static Kind, Failure> {
+    kinds::named(name).ok_or_else(|| {
+        let names: Vec<&str> = kinds::ALL.iter().map(|kind| kind.name).collect();
+        let hint = format!("the kinds are: {}", names.join(", "));
+        refusal(FailureKind::NotFound, "unknown_kind", "there is no such kind of document", &hint)
+    })
+}

@@ -1,0 +1,177 @@
+//! Recovers the operations of an edit from the value before it and the value after it.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use serde_json::{Map, Value};
+use similar::DiffTag;
+use similar::algorithms::{Capture, myers};
+
+/// A longer list counts as one value, because aligning two lists can take quadratic time.
+const ALIGNED_ITEMS_MAX: usize = 5_000;
+/// The fields that identify an item of a list, best first.
+const IDENTIFYING_FIELDS: [&str; 3] = ["id", "name", "title"];
+
+/// One step of a path into the value before the edit.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Step {
+    Key(String),
+    Item(usize),
+    /// The place before this item of a list.
+    Gap(usize),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Effect<'v> {
+    Put(&'v Value),
+    Remove,
+    Insert(&'v [Value]),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Operation<'v> {
+    pub(super) path: Vec<Step>,
+    pub(super) effect: Effect<'v>,
+}
+
+impl Operation<'_> {
+    /// Returns the path at which two concurrent operations contradict each other, if they do.
+    pub(super) fn contradiction<'o>(&'o self, other: &'o Operation<'_>) -> Option<&'o [Step]> {
+        match (&self.effect, &other.effect) {
+            (Effect::Remove, Effect::Remove) | (Effect::Insert(_), Effect::Insert(_)) => None,
+            _ if self == other => None,
+            _ if other.path.starts_with(&self.path) => Some(&self.path),
+            _ if self.path.starts_with(&other.path) => Some(&other.path),
+            _ => None,
+        }
+    }
+}
+
+/// Returns the operations that turn `before` into `after`. Those on a list run from its end to its start, so that each
+/// finds its item at the old index.
+pub(super) fn operations<'v>(before: &Value, after: &'v Value) -> Vec<Operation<'v>> {
+    let mut found = Operations(Vec::new());
+    found.compare(&[], before, after);
+    found.0
+}
+
+struct Operations<'v>(Vec<Operation<'v>>);
+
+impl<'v> Operations<'v> {
+    fn push(&mut self, path: Vec<Step>, effect: Effect<'v>) {
+        self.0.push(Operation { path, effect });
+    }
+
+    fn compare(&mut self, path: &[Step], before: &Value, after: &'v Value) {
+        match (before, after) {
+            _ if before == after => {}
+            (Value::Object(old), Value::Object(new)) => self.compare_objects(path, old, new),
+            (Value::Array(old), Value::Array(new)) => match align(old, new) {
+                Some(alignment) => self.compare_lists(path, old, new, &alignment),
+                None => self.push(path.to_vec(), Effect::Put(after)),
+            },
+            _ => self.push(path.to_vec(), Effect::Put(after)),
+        }
+    }
+
+    fn compare_objects(&mut self, path: &[Step], old: &Map<String, Value>, new: &'v Map<String, Value>) {
+        for key in old.keys().filter(|key| !new.contains_key(*key)) {
+            self.push(child(path, Step::Key(key.clone())), Effect::Remove);
+        }
+        for (key, value) in new {
+            let path = child(path, Step::Key(key.clone()));
+            match old.get(key) {
+                Some(before) => self.compare(&path, before, value),
+                None => self.push(path, Effect::Put(value)),
+            }
+        }
+    }
+
+    fn compare_lists(&mut self, path: &[Step], old: &[Value], new: &'v [Value], alignment: &[Stretch]) {
+        for Stretch { is_common, old: old_range, new: new_range } in alignment.iter().rev() {
+            // The first items of both sides take each other's place. The longer side has a remainder.
+            let paired = old_range.len().min(new_range.len());
+            let added = &new[new_range.start + paired..new_range.end];
+            if !added.is_empty() {
+                self.push(child(path, Step::Gap(old_range.end)), Effect::Insert(added));
+            }
+            for index in (old_range.start + paired..old_range.end).rev() {
+                self.push(child(path, Step::Item(index)), Effect::Remove);
+            }
+            for offset in (0..paired).rev() {
+                let before = &old[old_range.start + offset];
+                let after = &new[new_range.start + offset];
+                let item = child(path, Step::Item(old_range.start + offset));
+                if *is_common || differ_in_one_field(before, after) {
+                    self.compare(&item, before, after);
+                } else {
+                    // It may be another item altogether, into which nobody's edit of the old one may be merged.
+                    self.push(item, Effect::Put(after));
+                }
+            }
+        }
+    }
+}
+
+fn child(path: &[Step], step: Step) -> Vec<Step> {
+    [path, &[step]].concat()
+}
+
+/// Finds out which items of two lists are the same. Returns `None` if the lists are too long, or an item has moved:
+/// Automerge can only remove and insert it, so that two concurrent moves would double it.
+fn align(old: &[Value], new: &[Value]) -> Option<Vec<Stretch>> {
+    if old.len().max(new.len()) > ALIGNED_ITEMS_MAX {
+        return None;
+    }
+    let field = IDENTIFYING_FIELDS.into_iter().find(|field| identifies(field, old) && identifies(field, new));
+    let identity = |item: &Value| field.map_or(item, |field| &item[field]).to_string();
+    let old_ids: Vec<String> = old.iter().map(identity).collect();
+    let new_ids: Vec<String> = new.iter().map(identity).collect();
+    let alignment = stretches(&old_ids, &new_ids);
+
+    let changed = || alignment.iter().filter(|stretch| !stretch.is_common);
+    let removed: BTreeSet<&String> = changed().flat_map(|stretch| &old_ids[stretch.old.clone()]).collect();
+    let has_moved = changed().flat_map(|stretch| &new_ids[stretch.new.clone()]).any(|id| removed.contains(id));
+    if has_moved { None } else { Some(alignment) }
+}
+
+/// Items of the old list, and those that are in their place in the new one.
+struct Stretch {
+    /// Both lists have these items.
+    is_common: bool,
+    old: Range<usize>,
+    new: Range<usize>,
+}
+
+/// Divides two lists into common stretches and the gaps around them. Only the common ones are taken from the library,
+/// whose insertions do not always carry their index in the old list.
+fn stretches(old: &[String], new: &[String]) -> Vec<Stretch> {
+    let mut capture = Capture::new();
+    let Ok(()) = myers::diff(&mut capture, old, 0..old.len(), new, 0..new.len());
+    let mut stretches = Vec::new();
+    let mut old_end = 0;
+    let mut new_end = 0;
+    for common in capture.ops().iter().filter(|found| found.tag() == DiffTag::Equal) {
+        let (_, old, new) = common.as_tag_tuple();
+        stretches.push(Stretch { is_common: false, old: old_end..old.start, new: new_end..new.start });
+        old_end = old.end;
+        new_end = new.end;
+        stretches.push(Stretch { is_common: true, old, new });
+    }
+    stretches.push(Stretch { is_common: false, old: old_end..old.len(), new: new_end..new.len() });
+    stretches
+}
+
+/// Returns whether every item has its own value in this field.
+fn identifies(field: &str, items: &[Value]) -> bool {
+    let values: BTreeSet<String> = items.iter().filter_map(|item| item.get(field)).map(Value::to_string).collect();
+    values.len() == items.len()
+}
+
+/// Recognises an item that was renamed, or that has no name.
+fn differ_in_one_field(before: &Value, after: &Value) -> bool {
+    let (Value::Object(old), Value::Object(new)) = (before, after) else { return false };
+    let keys: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
+    let different = keys.iter().filter(|key| old.get(**key) != new.get(**key)).count();
+    different == 1 && keys.len() > 1 && old.get("id") == new.get("id")
+}

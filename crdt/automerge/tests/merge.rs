@@ -1,0 +1,105 @@
+//! Tests that concurrent edits of different parts both survive, and that contradicting ones are reported.
+
+use proptest::prelude::*;
+use serde_json::{Value, json};
+use vigil_crdt::control::Authorship;
+use vigil_crdt_automerge::{Document, Merge, Structure};
+use vigil_model::{Hash, NodeId, Timestamp};
+
+fn add(document: &mut Document, parents: &[Hash], text: &str) -> Hash {
+    let authorship = Authorship { at: Timestamp(0), by: NodeId([1; 32]) };
+    document.add("d", parents, text, authorship).expect("the parents are known")
+}
+
+fn merge_texts(structure: Structure, base: &str, left: &str, right: &str) -> Option<Merge> {
+    let mut document = Document::default();
+    let base = add(&mut document, &[], base);
+    let sides = [left, right].map(|text| add(&mut document, &[base], text));
+    document.merge(&sides, structure)
+}
+
+/// Merges dashboards whose panels are written as `title=query`. Returns the panels and the conflicts.
+fn merge(base: &str, left: &str, right: &str) -> (String, Vec<String>) {
+    let merged = merge_texts(Structure::Json, &dashboard(base), &dashboard(left), &dashboard(right)).expect("JSON");
+    (panels(&merged.text), merged.conflicts)
+}
+
+fn dashboard(panels: &str) -> String {
+    let panels = panels.split_whitespace().filter_map(|panel| panel.split_once('='));
+    let panels: Vec<Value> = panels.map(|(title, query)| json!({"title": title, "query": query})).collect();
+    json!({"panels": panels, "size": u64::MAX}).to_string()
+}
+
+fn panels(text: &str) -> String {
+    let dashboard: Value = serde_json::from_str(text).expect("JSON");
+    assert_eq!(dashboard["size"], u64::MAX);
+    let panels = dashboard["panels"].as_array().expect("a list").iter();
+    panels.map(|it| format!("{}={}", it["title"], it["query"]).replace('"', "")).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn edits_of_different_parts_both_survive() {
+    for [base, left, right, merged] in [
+        ["a=1 b=2", "a=9 b=2", "a=1 b=8", "a=9 b=8"],
+        ["a=1 b=2", "n=0 a=1 b=2", "a=1 b=8", "n=0 a=1 b=8"],
+        ["a=1 b=2 c=3", "b=2 c=3", "a=1 b=2 c=7", "b=2 c=7"],
+        ["a=1 b=2", "renamed=1 b=2", "a=9 b=2", "renamed=9 b=2"],
+        ["a=1", "a=1 n=0", "a=9 n=0", "a=9 n=0"],
+        ["a=1 a=2", "a=2", "a=1 a=2 n=0", "a=2 n=0"],
+    ] {
+        assert_eq!(merge(base, left, right), (merged.to_owned(), Vec::new()), "{left} and {right}");
+    }
+    let (both, conflicts) = merge("a=1", "a=1 l=2", "a=1 r=3");
+    assert!(["a=1 l=2 r=3", "a=1 r=3 l=2"].contains(&both.as_str()) && conflicts.is_empty(), "{both}");
+}
+
+#[test]
+fn contradicting_edits_are_conflicts_and_the_rest_is_merged() {
+    for [left, right, merged, conflict] in [
+        ["a=8 b=2", "a=9 b=7", "a=8 b=7", "panels[0].query"],
+        ["b=2", "a=9 b=2", "b=2", "panels[0]"],
+        ["a=9 b=2", "b=2", "a=9 b=2", "panels[0]"],
+        ["other=5 b=2", "a=9 b=2", "other=5 b=2", "panels[0]"],
+        ["b=2 a=1", "a=9 b=2", "b=2 a=1", "panels"],
+    ] {
+        assert_eq!(merge("a=1 b=2", left, right), (merged.to_owned(), vec![conflict.to_owned()]));
+    }
+    assert_eq!(merge_texts(Structure::Json, &dashboard("a=1"), &dashboard("a=2"), ""), None);
+}
+
+#[test]
+fn a_text_is_merged_by_lines_and_keeps_its_comments() {
+    let merge = |left, right| merge_texts(Structure::Lines, "a: 1 # why\nb: 2\n", left, right).expect("lines");
+    assert_eq!(merge("a: 9 # why\nb: 2\n", "a: 1 # why\nb: 8\n").text, "a: 9 # why\nb: 8\n");
+    assert_eq!(merge("a: 1 # why\nb: 7\n", "a: 1 # why\nb: 8\n").conflicts, ["line 2"]);
+    let repeated = merge_texts(Structure::Lines, "c\nb", "b\nb\na", "first\nc\nb").expect("lines");
+    assert_eq!(repeated.text, "first\nb\nb\na");
+}
+
+#[test]
+fn overlapping_merges_of_three_sites_merge_again() {
+    let mut document = Document::default();
+    let base = add(&mut document, &[], &dashboard("a=1 b=2"));
+    let [a, b, c] = ["a=9 b=2", "a=1 b=2 n=0", "a=1 b=8"].map(|it| add(&mut document, &[base], &dashboard(it)));
+    let partial = add(&mut document, &[a, b], &dashboard("a=9 b=2 n=0"));
+    let edited = add(&mut document, &[partial], &dashboard("a=1 b=2 n=5"));
+    let whole = add(&mut document, &[a, b, c], &dashboard("a=9 b=8 n=0"));
+    let merged = document.merge(&[edited, whole], Structure::Json).expect("JSON");
+    assert_eq!((panels(&merged.text).as_str(), merged.conflicts), ("a=1 b=8 n=5", Vec::new()));
+}
+
+fn any_value() -> impl Strategy<Value = Value> {
+    (0..4).prop_map(Value::from).prop_recursive(3, 24, 5, |inner| {
+        let fields = prop::collection::btree_map("id|name|x", inner.clone(), 0..3);
+        prop_oneof![prop::collection::vec(inner, 0..6).prop_map(Value::from), fields.prop_map(Value::from_iter)]
+    })
+}
+
+proptest! {
+    #[test]
+    fn any_two_edits_of_separate_fields_are_replayed_exactly([a, b, new_a, new_b] in [(); 4].map(|()| any_value())) {
+        let text = |a: &Value, b: &Value| json!({"a": a, "b": b}).to_string();
+        let merged = merge_texts(Structure::Json, &text(&a, &b), &text(&new_a, &b), &text(&a, &new_b));
+        prop_assert_eq!(merged, Some(Merge { text: text(&new_a, &new_b), conflicts: Vec::new() }));
+    }
+}

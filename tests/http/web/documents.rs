@@ -1,0 +1,89 @@
+//! The document service: one life cycle for every kind, and merges between sites.
+
+use serde_json::{Value, json};
+use vigil_tests::{Cluster, NodeProcess};
+
+use super::{RULE, call, get, node, ok, refusal};
+
+const BOARD: &str = "/v1/documents/dashboards/board";
+const ROOT: &str = "/v1/documents/rules/root";
+
+fn board(first: &str, second: &str) -> String {
+    format!("title: Board\npanels:\n  - query: {first}\n    title: A\n  - query: {second}\n    title: B\n")
+}
+
+fn save(node: &NodeProcess, path: &str, text: &str) -> Value {
+    let request = json!({"text": text, "activate": path == ROOT});
+    ok(node, &format!("PUT {path}"), &request)["saved"][0]["version"].clone()
+}
+
+fn shown(node: &NodeProcess, path: &str) -> Value {
+    call(node, &format!("GET {path}"), &[], &Value::Null).json()
+}
+
+#[test]
+fn a_document_is_compared_rolled_back_exported_and_imported() {
+    let (node, _place) = node("", &[]);
+    // Long enough to be read back from the log.
+    let long = "x".repeat(1_000);
+    let first = save(&node, BOARD, &board(&long, "b"));
+    save(&node, BOARD, &board(&long, "c"));
+    assert_eq!(refusal(&node, &format!("PUT {BOARD}"), &json!({"text": "title: A", "base": [first]})), "edit_conflict");
+    let diff = get(&node, &format!("{BOARD}/diff"));
+    assert!(diff["diff"].as_str().expect("a text").contains("-  - query: b\n+  - query: c\n"), "{diff}");
+    assert_eq!(ok(&node, &format!("POST {BOARD}/rollback"), &json!({"version": first}))["text"], board(&long, "b"));
+
+    let file = call(&node, "GET /v1/export/documents/dashboards", &[], &Value::Null).text;
+    ok(&node, &format!("DELETE {BOARD}"), &Value::Null);
+    let broken = json!({"text": format!("{file}---\nid: other\ncontent: {{}}\n")});
+    assert_eq!(refusal(&node, "POST /v1/documents/dashboards", &broken), "bad_dashboard");
+    assert_eq!(get(&node, "/v1/documents/dashboards")["documents"], json!([]));
+    ok(&node, "POST /v1/documents/dashboards", &json!({"text": file}));
+    assert_eq!(get(&node, BOARD)["text"], board(&long, "b"));
+}
+
+#[test]
+fn the_kind_decides_who_may_write() {
+    let (node, _place) = node("", &[]);
+    let bearer = |made: Value| format!("Bearer {}", made["secret"].as_str().expect("a secret"));
+    let admin = bearer(ok(&node, "POST /v1/tokens", &json!({"name": "admin", "role": "admin"})));
+    for (name, role, filter, statuses) in [
+        ("reader", "reader", "", [200, 403]),
+        ("team", "operator", "a:b", [403, 403]),
+        ("all", "operator", "", [200; 2]),
+    ] {
+        let order = json!({"name": name, "role": role, "filter": filter});
+        let token = bearer(call(&node, "POST /v1/tokens", &[("authorization", &admin)], &order).json());
+        let status = |route: &str, body: &Value| call(&node, route, &[("authorization", &token)], body).status;
+        let read = status("GET /v1/documents/dashboards", &Value::Null);
+        assert_eq!([read, status(&format!("PUT {BOARD}"), &json!({"text": "title: A"}))], statuses, "{name}");
+    }
+}
+
+#[test]
+fn edits_on_separated_sites_are_merged_and_a_merged_rule_waits_for_activation() {
+    let mut cluster = Cluster::start(2);
+    save(cluster.sites[0].node(), BOARD, &board("a", "b"));
+    save(cluster.sites[0].node(), ROOT, RULE);
+    cluster.sites[1].wait("it is replicated", |site| shown(site.node(), ROOT)["state"] == "active");
+    cluster.sites[1].stop();
+    save(cluster.sites[0].node(), BOARD, &board("left", "b"));
+    save(cluster.sites[0].node(), ROOT, &RULE.replace("high", "low"));
+    cluster.sites[0].stop();
+    cluster.sites[1].start();
+    save(cluster.sites[1].node(), BOARD, &board("a", "right"));
+    let reviewed = save(cluster.sites[1].node(), ROOT, &RULE.replace("user: root", "user: admin"));
+    cluster.sites[0].start();
+    let merged_rule = RULE.replace("high", "low").replace("user: root", "user: admin");
+    for site in &cluster.sites {
+        for (path, text) in [(BOARD, &board("left", "right")), (ROOT, &merged_rule)] {
+            site.wait("the merge is written", |site| {
+                let document = shown(site.node(), path);
+                document["text"] == **text && document["base"].as_array().is_some_and(|base| base.len() == 1)
+            });
+        }
+        let rule = shown(site.node(), ROOT);
+        assert_eq!((&rule["state"], &rule["active_version"]), (&json!("pending"), &reviewed));
+    }
+    assert_eq!(ok(cluster.sites[0].node(), &format!("POST {ROOT}/activate"), &json!({}))["state"], "active");
+}

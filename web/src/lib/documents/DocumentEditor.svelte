@@ -1,0 +1,152 @@
+<!-- Edits a document of any kind as YAML, with its conflicts, activation and history. -->
+<script lang="ts">
+  import { page } from '$app/state';
+  import { action, resource } from '$lib/api/resource.svelte';
+  import { keepOnSignIn, navigate } from '$lib/nav';
+  import { Card, CodeBlock, confirm, ErrorMessage, Loaded, Notice, Time, toast } from '$lib/ui';
+  import { mayWrite } from './access';
+  import * as documents from './api';
+  import { guardUnsaved } from './unsaved';
+  import YamlEditor from './YamlEditor.svelte';
+
+  let { kind, id }: { kind: documents.Kind; id: string } = $props();
+
+  /** An unknown id is a new document. */
+  async function load(signal: AbortSignal) {
+    const requests = [
+      documents.getDocument(kind.name, id, signal),
+      documents.getVersions(kind.name, id, signal),
+    ] as const;
+    try {
+      const [details, versions] = await Promise.all(requests);
+      return { details, versions };
+    } catch (error) {
+      if ((error as { status?: number }).status === 404) return { versions: [] };
+      throw error;
+    }
+  }
+
+  const stored = resource(load, { live: ['documents'] });
+  const details = $derived(stored.data?.details);
+  const canEdit = $derived(mayWrite(kind));
+
+  const restored = page.url.searchParams.get('yaml');
+  /** The base is fixed when editing starts, so that the node notices changes made meanwhile. */
+  let draft = $state.raw(restored ? { text: restored, base: page.url.searchParams.getAll('base') } : undefined);
+  let diffs = $state<Record<string, string>>({});
+  const text = $derived(draft?.text ?? details?.text ?? '');
+  guardUnsaved(() => draft?.text);
+  keepOnSignIn(() => ({ base: draft?.base }));
+
+  function edit(next: string) {
+    draft = { text: next, base: draft?.base ?? details?.base ?? [] };
+  }
+
+  const change = action(async (request: () => Promise<unknown>, done: string) => {
+    await request();
+    await stored.reload();
+    toast(done);
+  });
+
+  function save(activate: boolean) {
+    const request = async () => {
+      await documents.saveDocument(kind.name, id, text, draft?.base ?? details?.base ?? [], activate);
+      draft = undefined;
+    };
+    return change.run(request, activate ? 'Saved and activated' : 'Saved');
+  }
+
+  const switchTo = (verb: 'activate' | 'deactivate' | 'rollback', done: string, version?: string) =>
+    change.run(() => documents.switchDocument(kind.name, id, verb, version), done);
+
+  async function remove(current: documents.Summary) {
+    const question = { title: `Delete ${id}?`, message: 'It is deleted on every site.', action: 'Delete' };
+    if (!(await confirm({ ...question, danger: true }))) return;
+    if (!(await change.run(() => documents.deleteDocument(kind.name, current), 'Deleted'))) return;
+    draft = undefined;
+    await navigate(documents.documentPath(kind.name));
+  }
+
+  async function compare(version: string) {
+    diffs[version] = await documents.getDiff(kind.name, id, version);
+  }
+</script>
+
+<Loaded resource={stored}>
+  {#snippet children({ versions })}
+    {#if details?.conflicts.length}
+      <Notice tone="warn">
+        <p>
+          Several sites changed {details.conflicts.join(', ')} at once. The editor has the value from {details.by}. Save
+          to resolve the conflict.
+        </p>
+        {#each details.alternatives as other (other.version)}
+          {#if !other.text}
+            <p>It was also deleted on {other.by}.</p>
+          {:else if canEdit}
+            <button type="button" class="button" onclick={() => edit(other.text)}>Use the value from {other.by}</button>
+          {/if}
+        {/each}
+      </Notice>
+    {:else if details?.state === 'pending'}
+      <Notice tone="warn">The text below is saved, but another version is active.</Notice>
+    {:else if details?.state === 'deleted'}
+      <Notice>This document is deleted. Roll back to a version to restore it.</Notice>
+    {/if}
+    <div class="columns">
+      <Card title="Content">
+        {#if restored && draft?.text === restored}
+          <Notice tone="warn">This is unsaved text from the address of this page, not the stored document.</Notice>
+        {/if}
+        <YamlEditor kind={kind.name} {id} bind:value={() => text, edit} readonly={!canEdit || change.busy} />
+        <ErrorMessage error={change.error} />
+        {#if canEdit}
+          <div class="row">
+            {#if kind.needs_activation}
+              <button type="button" class="button primary" onclick={() => save(true)}>Save and activate</button>
+            {/if}
+            <button type="button" class="button" class:primary={!kind.needs_activation} onclick={() => save(false)}>
+              Save
+            </button>
+            {#if draft}
+              <button type="button" class="button ghost" onclick={() => (draft = undefined)}>Discard changes</button>
+            {/if}
+            {#if details?.active_version}
+              <button type="button" class="button" onclick={() => switchTo('deactivate', 'Deactivated')}>
+                Deactivate
+              </button>
+            {/if}
+            {#if details && details.state !== 'deleted'}
+              <button type="button" class="button danger" onclick={() => remove(details)}>Delete</button>
+            {/if}
+          </div>
+        {/if}
+      </Card>
+      <Card title="Versions">
+        {#each versions.toReversed() as { version, base, at, by, text: content } (version)}
+          <div class="stack">
+            <p>
+              {content ? (base.length > 1 ? 'Merged' : 'Saved') : 'Deleted'} on {by} at <Time value={at} />
+              {#if version === details?.active_version}<span class="badge">Active</span>{/if}
+            </p>
+            <div class="row">
+              {#if diffs[version] === undefined}
+                <button type="button" class="button" onclick={() => compare(version).catch(toast.error)}>
+                  Show changes
+                </button>
+              {/if}
+              {#if canEdit && content && !details?.base.includes(version)}
+                <button type="button" class="button" onclick={() => switchTo('rollback', 'Rolled back', version)}>
+                  Roll back to this
+                </button>
+              {/if}
+            </div>
+            {#if diffs[version] !== undefined}<CodeBlock code={diffs[version]} label="changes" />{/if}
+          </div>
+        {:else}
+          <p class="muted">This document has not been saved yet.</p>
+        {/each}
+      </Card>
+    </div>
+  {/snippet}
+</Loaded>

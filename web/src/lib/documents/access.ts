@@ -1,0 +1,11 @@
+// Which kinds of document the user may read and change. The node enforces the same.
+import { session } from '$lib/session.svelte';
+import type { Kind } from './api';
+
+function hasRole(role: string, { personal }: Kind): boolean {
+  if (personal ? !session.user : !session.can('readAll')) return false;
+  return session.can(role === 'admin' ? 'admin' : role === 'reader' ? 'read' : 'operate');
+}
+
+export const mayRead = (kind: Kind) => hasRole(kind.readers, kind);
+export const mayWrite = (kind: Kind) => hasRole(kind.writers, kind);
