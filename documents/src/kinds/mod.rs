@@ -2,11 +2,12 @@
 
 pub mod dashboards;
 pub mod rules;
+pub mod searches;
 
 use crate::Kind;
 
 /// Every kind.
-pub static ALL: &[&Kind] = &[&dashboards::KIND, &rules::KIND];
+pub static ALL: &[&Kind] = &[&dashboards::KIND, &rules::KIND, &searches::SHARED, &searches::PRIVATE];
 
 /// Returns the kind with this name.
 pub fn named(name: &str) -> Option<&'static Kind> {

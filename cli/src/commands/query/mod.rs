@@ -26,7 +26,7 @@ pub(crate) use pages::Pages;
 pub(crate) use printer::Printer;
 
 /// Arguments of `vigil query`.
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 #[command(
     before_help = "Examples:\n  \
         vigil query 'level:error AND host:web*' --from -1h\n  \
@@ -38,6 +38,9 @@ pub(crate) use printer::Printer;
 pub(crate) struct QueryArgs {
     #[command(flatten)]
     pub(crate) question: QuerySelection,
+    /// Run this saved search: your private one, or else the shared one; --from, --to and --class override it
+    #[arg(long, value_name = "ID", conflicts_with = "query")]
+    saved: Option<String>,
     /// Maximum number of rows [default: what the query says, or else 100]
     #[arg(short = 'n', long, value_name = "ROWS")]
     limit: Option<usize>,
@@ -68,6 +71,25 @@ pub(crate) struct QueryArgs {
 }
 
 impl QueryArgs {
+    /// Returns these arguments with the query and the time range of the saved search, if they name one.
+    fn with_saved_search(&self, client: &Client) -> Result<QueryArgs, Failure> {
+        let Some(id) = &self.saved else { return Ok(self.clone()) };
+        let path = |kind| format!("/v1/documents/{kind}/{}", vigil_client::segment(id));
+        let private = client.get(&path("private-searches"), &[]).map_err(|why| client.failure(&why))?;
+        // Only a user has private searches, so a token is refused here.
+        let kind = if matches!(private.status, 403 | 404) { "searches" } else { "private-searches" };
+        let search = client.fetch_json::<vigil_backend::DocumentDetails>(&path(kind), &[])?.content;
+        let field = |name: &str| search[name].as_str().map(str::to_owned);
+        let query = field("query").ok_or_else(|| Failure::new(Exit::No, format!("the search `{id}` is deleted")))?;
+        let question = QuerySelection {
+            query: vec![query],
+            from: self.question.from.clone().or(field("from")),
+            to: self.question.to.clone().or(field("to")),
+            class: self.question.class.clone().or(field("class")),
+        };
+        Ok(QueryArgs { question, ..self.clone() })
+    }
+
     fn pages<'a>(&'a self, client: &'a Client, wanted: usize) -> Pages<'a> {
         Pages::new(client, &self.question, wanted, self.cursor.clone())
             .explained(self.explain)
@@ -100,6 +122,7 @@ pub(crate) enum Format {
 /// Runs the query and prints the rows.
 pub(crate) fn run(context: &Context, args: &QueryArgs) -> Result<Exit, Failure> {
     let client = context.client()?;
+    let args = &args.with_saved_search(&client)?;
     interrupt::watch(|| {});
     let format = args.output.or(context.style.json.then_some(Format::Json));
     let wanted = if args.all { usize::MAX } else { args.limit.unwrap_or(ANSWER_ROWS_DEFAULT) };

@@ -7,6 +7,7 @@
   import type { TimeRange } from '$lib/time-range';
   import { Icon, Popover, TimeRangePicker } from '$lib/ui';
   import QueryEditor from './QueryEditor.svelte';
+  import SavedSearches from './SavedSearches.svelte';
   import SyntaxHelp from './SyntaxHelp.svelte';
   import { CLASSES, type SearchUrl } from './url';
 
@@ -50,6 +51,7 @@
     <QueryEditor bind:this={editor} bind:value={draft} {scope} onrun={() => onrun()} />
     <SyntaxHelp onchoose={edit} />
   </div>
+  <SavedSearches search={{ query: draft, ...scope }} {onrun} />
   <Popover label="Event class" bind:open={classesOpen}>
     {#snippet trigger()}<span class="sr-only">Event class:</span> {capitalize(eventClass)}<Icon name="down" />{/snippet}
     {#each CLASSES as name (name)}

@@ -1,0 +1,73 @@
+<!-- Runs a saved search, or saves the current one. -->
+<script lang="ts">
+  import { action, resource } from '$lib/api/resource.svelte';
+  import { newId } from '$lib/dashboards/store';
+  import { documentPath, getDocument, listDocuments, saveDocument } from '$lib/documents/api';
+  import { href, type Params } from '$lib/nav';
+  import { session } from '$lib/session.svelte';
+  import { Checkbox, Dialog, ErrorMessage, Field, Icon, Popover, toast } from '$lib/ui';
+
+  type Search = { query: string; from?: string; to?: string; class?: string };
+  let { search, onrun }: { search: Search; onrun: (params: Params) => void } = $props();
+
+  const PRIVATE = 'private-searches';
+  const SHARED = 'searches';
+  const kinds = $derived([...(session.user ? [PRIVATE] : []), ...(session.can('readAll') ? [SHARED] : [])]);
+  const canShare = $derived(session.can('operateAll'));
+  let open = $state(false);
+  let saving = $state(false);
+  let name = $state('');
+  let shared = $state(false);
+
+  const saved = resource(async (signal) => {
+    const list = async (kind: string) => (await listDocuments(kind, signal)).map((entry) => ({ kind, ...entry }));
+    return open ? (await Promise.all(kinds.map(list))).flat() : undefined;
+  });
+
+  async function run(kind: string, id: string) {
+    open = false;
+    const { query, from, to, class: eventClass } = (await getDocument<Search>(kind, id)).content;
+    onrun({ q: query, from: from ?? null, to: to ?? null, class: eventClass ?? null, event: null, live: null });
+  }
+
+  function startSaving() {
+    open = false;
+    name = '';
+    shared = !session.user;
+    save.reset();
+    saving = true;
+  }
+
+  const save = action(async () => {
+    const content = JSON.stringify({ ...search, query: search.query.trim() || '*', name });
+    await saveDocument(shared ? SHARED : PRIVATE, newId(name), content, []);
+    saving = false;
+    toast('Search saved');
+  });
+</script>
+
+{#if kinds.length}
+  <Popover label="Saved searches" bind:open>
+    {#snippet trigger()}Saved<Icon name="down" />{/snippet}
+    <ErrorMessage error={saved.error} />
+    {#each saved.data ?? [] as { kind, id, title } (`${kind}/${id}`)}
+      <button class="menu-item" type="button" onclick={() => run(kind, id).catch(toast.error)}>
+        {title} <span class="muted">{kind === PRIVATE ? 'Private' : 'Shared'}</span>
+      </button>
+    {/each}
+    {#if session.user || canShare}
+      <button class="menu-item" type="button" onclick={startSaving}>Save this search…</button>
+    {/if}
+    <a class="menu-item" href={href(documentPath(kinds[0]))}>Manage saved searches</a>
+  </Popover>
+{/if}
+
+<Dialog bind:open={saving} title="Save this search" onsubmit={save.run} busy={save.busy} error={save.error}>
+  <Field label="Name" bind:value={name} />
+  <Checkbox
+    label="Share with everyone"
+    bind:checked={shared}
+    disabled={!session.user || !canShare}
+    hint="A shared search cannot be erased, so keep personal data out of it. Private searches need an account."
+  />
+</Dialog>
