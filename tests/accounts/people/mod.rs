@@ -5,6 +5,7 @@ mod partition;
 mod restore;
 mod roles;
 mod routes;
+mod searches;
 
 use std::time::{Duration, Instant};
 
