@@ -79,7 +79,7 @@ pub use join::{
 };
 pub use leaked_secrets::{LeakedSecret, LeakedSecrets, leaked_secrets};
 pub use membership::MembershipBackend;
-pub use metrics::{DurationHistogram, Labels, MetricSource, MetricValue, Metrics};
+pub use metrics::{DurationHistogram, Labels, MetricValue, Metrics};
 pub use node::{Backend, Boxed};
 pub use query::{QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailReceiver};
 pub use rebuild::{RebuildRequest, RebuildStage, RebuildStatus};

@@ -1,6 +1,6 @@
 //! The registry of Vigil's own metrics, which `GET /metrics` fills and encodes.
 //!
-//! A part of the node keeps its counters as it likes, and reports them as a [`MetricSource`] when a scrape asks. Nothing
+//! A part of the node keeps its counters as it likes, and adds them to [`Metrics`] when a scrape asks. Nothing
 //! is global, and a series disappears with the peer or source that it describes.
 
 use std::collections::BTreeMap;
@@ -8,12 +8,6 @@ use std::time::Duration;
 
 use prometheus::TextEncoder;
 use prometheus::proto::{self, LabelPair, Metric, MetricFamily, MetricType};
-
-/// A part of the node that has metrics.
-pub trait MetricSource {
-    /// Adds the current values to `metrics`.
-    fn collect(&self, metrics: &mut Metrics);
-}
 
 /// The metrics of one scrape, by name.
 #[derive(Debug, Default)]

@@ -8,7 +8,8 @@ use vigil_model::Timestamp;
 
 use crate::{
     AccountStore, AlertBackend, BackupBackend, ColdStorage, ErasureBackend, Evidence, IngestBackend, MembershipBackend,
-    ReplicationBackend, RetentionBackend, RuleBackend, SearchBackend, Status, TokenBackend, VerifyBackend, WebBackend,
+    Metrics, ReplicationBackend, RetentionBackend, RuleBackend, SearchBackend, Status, TokenBackend, VerifyBackend,
+    WebBackend,
 };
 
 /// A boxed future, so that the backend traits can be trait objects.
@@ -19,8 +20,8 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
     /// Returns the node's identity and health.
     fn status(&self) -> Status;
 
-    /// Returns all metrics except those of HTTP itself, in Prometheus text format.
-    fn metrics(&self) -> String;
+    /// Adds all metrics except those of HTTP itself.
+    fn collect_metrics(&self, metrics: &mut Metrics);
 
     /// Succeeds if the node accepts events. Otherwise returns the reason.
     fn ready(&self) -> Result<(), String>;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use vigil_backend::{DurationHistogram, MetricSource, Metrics};
+use vigil_backend::{DurationHistogram, Metrics};
 
 /// Upper bounds of the histogram, in seconds.
 const BOUNDS: [f64; 12] = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0];
@@ -56,10 +56,9 @@ impl Meter {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<(String, u16), DurationHistogram>> {
         self.routes.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
 
-impl MetricSource for Meter {
-    fn collect(&self, metrics: &mut Metrics) {
+    /// Adds the current values to a scrape.
+    pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {
         let in_flight = self.in_flight.load(Ordering::Relaxed);
         metrics.gauge("vigil_http_requests_in_flight", "Requests not answered yet.", in_flight);
         let help = "Input lines that could not be parsed as events.";
@@ -92,7 +91,7 @@ mod tests {
 
     fn text_of(meter: &Meter) -> String {
         let mut metrics = Metrics::default();
-        meter.collect(&mut metrics);
+        meter.collect_metrics(&mut metrics);
         metrics.into_text()
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
-use vigil_backend::{MetricSource, Metrics, SourceStatus};
+use vigil_backend::{Metrics, SourceStatus};
 
 use crate::app::App;
 use crate::auth::{access, cookies};
@@ -49,10 +49,10 @@ pub(crate) async fn readyz(State(app): State<Arc<App>>, uri: Uri) -> Result<&'st
 /// `GET /metrics`: Prometheus text.
 pub(crate) async fn metrics(State(app): State<Arc<App>>) -> Response {
     let mut metrics = Metrics::default();
-    app.meter.collect(&mut metrics);
-    app.places.collect(&mut metrics);
-    let text = format!("{}\n{}", app.backend.metrics().trim_end(), metrics.into_text());
-    ([(header::CONTENT_TYPE, Metrics::CONTENT_TYPE)], text).into_response()
+    app.backend.collect_metrics(&mut metrics);
+    app.meter.collect_metrics(&mut metrics);
+    app.places.collect_metrics(&mut metrics);
+    ([(header::CONTENT_TYPE, Metrics::CONTENT_TYPE)], metrics.into_text()).into_response()
 }
 
 /// `GET /openapi.json`

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use vigil_backend::{MetricSource, Metrics};
+use vigil_backend::Metrics;
 
 use crate::server::activity::Busy;
 
@@ -90,10 +90,9 @@ impl ConnectionSlots {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Arc<Busy>>> {
         self.open.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
 
-impl MetricSource for ConnectionSlots {
-    fn collect(&self, metrics: &mut Metrics) {
+    /// Adds the current values to a scrape.
+    pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {
         let open = self.limit.saturating_sub(self.free.available_permits());
         metrics.gauge("vigil_http_connections", "Open HTTP connections.", open);
         metrics.gauge("vigil_http_connections_max", "Connections that may be open at once.", self.limit);
@@ -142,7 +141,7 @@ mod tests {
         assert!(connect(&places, &fourth).await, "the third is idle again");
         drop(under_way);
         let mut metrics = Metrics::default();
-        places.collect(&mut metrics);
+        places.collect_metrics(&mut metrics);
         let text = metrics.into_text();
         for line in [
             "vigil_http_connections 2",

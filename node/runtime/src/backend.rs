@@ -5,8 +5,8 @@ use std::time::Instant;
 
 use vigil_backend::{
     AccountStore, AlertBackend, Backend, BackupBackend, ClusterFailure, ErasureBackend, Evidence, FailureKind,
-    IngestBackend, MembershipBackend, ReplicationBackend, RetentionBackend, SearchBackend, Status, TokenBackend,
-    VerifyBackend, WebBackend, fail,
+    IngestBackend, MembershipBackend, Metrics, ReplicationBackend, RetentionBackend, SearchBackend, Status,
+    TokenBackend, VerifyBackend, WebBackend, fail,
 };
 use vigil_crdt::{LogStore, Recovered};
 use vigil_model::Timestamp;
@@ -90,21 +90,13 @@ impl Backend for LiveNode {
         status
     }
 
-    fn metrics(&self) -> String {
-        let mut text = metrics::render(&self.status());
-        self.shared.health.render(&mut text);
-        self.subsystems.iter().for_each(|subsystem| subsystem.metrics(&mut text));
-        let serving = u64::from(self.serving().is_ok());
-        metrics::put(&mut text, "vigil_serving", "gauge", "0 while this node refuses to serve data.", serving);
-        let fenced = u64::from(!self.shared.fenced.lock().is_empty());
-        metrics::put(
-            &mut text,
-            "vigil_fenced",
-            "gauge",
-            "1 while this node is fenced because another copy of it is running.",
-            fenced,
-        );
-        text
+    fn collect_metrics(&self, metrics: &mut Metrics) {
+        metrics::collect_status(metrics, &self.status());
+        self.shared.health.collect_metrics(metrics);
+        self.subsystems.iter().for_each(|subsystem| subsystem.metrics(metrics));
+        metrics.gauge("vigil_serving", "0 while this node refuses to serve data.", self.serving().is_ok());
+        let is_fenced = !self.shared.fenced.lock().is_empty();
+        metrics.gauge("vigil_fenced", "1 while this node is fenced because another copy of it is running.", is_fenced);
     }
 
     fn in_cluster(&self) -> Result<(), String> {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 
 use tokio::runtime::Handle;
-use vigil_backend::Status;
+use vigil_backend::{Metrics, Status};
 use vigil_crdt::LogStore;
 use vigil_settings::Settings;
 
@@ -33,7 +33,7 @@ pub(crate) trait Subsystem: Send + Sync {
     fn status(&self, _status: &mut Status) {}
 
     /// Adds its metrics.
-    fn metrics(&self, _out: &mut String) {}
+    fn metrics(&self, _metrics: &mut Metrics) {}
 }
 
 /// What exists before any subsystem. A constructor borrows it and keeps only the parts that it needs.

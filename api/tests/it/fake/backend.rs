@@ -6,7 +6,7 @@ use std::time::Duration;
 use vigil_backend::{
     Access, AlertBackend, Backend, Boxed, ClusterFailure, ClusterStatus, Departure, ErasureBackend, ErasureOrder,
     ErasureStarted, ErasureStatus, Evidence, Handover, IngestBackend, Invite, InviteRequest, InviteStatus, JoinOffer,
-    JoinOfferRequest, JoinRequest, JoinStatus, LogLag, MembershipBackend, Missing, PeerStatus, QueryAnswer,
+    JoinOfferRequest, JoinRequest, JoinStatus, LogLag, MembershipBackend, Metrics, Missing, PeerStatus, QueryAnswer,
     QueryFailure, QueryRequest, Removed, ReplicationBackend, RetentionBackend, SearchBackend, Status, StorageStatus,
     SubmitOptions, TailBatch, TailReceiver, TokenBackend, TokenRequest, TokenStatus, VerifyBackend, VerifyRequest,
     VerifyStatus, WalkStatus,
@@ -26,9 +26,9 @@ impl Backend for Handle {
         Status { name, node: "fake".to_owned(), log: LOG.to_string(), mode, storage, ..Status::default() }
     }
 
-    fn metrics(&self) -> String {
+    fn collect_metrics(&self, metrics: &mut Metrics) {
         assert!(!self.0.state().metrics_panics, "this panic is part of a test");
-        "vigil_fake 1".to_owned()
+        metrics.gauge("vigil_fake", "A metric of the backend.", true);
     }
 
     fn alerts(&self) -> Option<Arc<dyn AlertBackend>> {

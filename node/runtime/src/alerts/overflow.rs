@@ -1,9 +1,8 @@
 //! Reports the memory use of detection, and what it drops on overflow.
 
 use parking_lot::Mutex;
+use vigil_backend::Metrics;
 use vigil_respond::limits::INCIDENTS_MAX;
-
-use crate::monitoring::metrics::put;
 
 /// The latest report on detection and incidents.
 #[derive(Default)]
@@ -58,12 +57,11 @@ impl OverflowTracker {
         of_rules.into_iter().chain(of_findings).chain(of_incidents).collect()
     }
 
-    /// Writes the Prometheus metrics.
-    pub(crate) fn render(&self, out: &mut String) {
+    /// Adds the current values to a scrape.
+    pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {
         let known = self.0.lock();
-        let help = "Window rules with more groups than fit in memory.";
-        put(out, "vigil_rules_crowded", "gauge", help, known.full);
+        metrics.gauge("vigil_rules_crowded", "Window rules with more groups than fit in memory.", known.full);
         let help = "Findings dropped by correlations on overflow since the rules last changed.";
-        put(out, "vigil_findings_left_out", "gauge", help, known.findings);
+        metrics.gauge("vigil_findings_left_out", help, known.findings);
     }
 }

@@ -6,7 +6,7 @@ use std::thread::JoinHandle;
 use crossbeam_channel::{Receiver, bounded};
 use parking_lot::Mutex;
 use tokio::sync::broadcast;
-use vigil_backend::Status;
+use vigil_backend::{Metrics, Status};
 
 use super::context::AlertContext;
 use super::notifying::{self, Call, IncidentService};
@@ -93,12 +93,12 @@ impl Subsystem for Alerts {
         status.resources.incidents = held.incidents as u64;
     }
 
-    fn metrics(&self, out: &mut String) {
+    fn metrics(&self, metrics: &mut Metrics) {
         let AlertContext { rules, state, members, .. } = &self.context;
-        rules.render(out);
-        state.overflow.render(out);
+        rules.collect_metrics(metrics);
+        state.overflow.collect_metrics(metrics);
         let problems = state.member_problems.lock().clone();
         let named = problems.iter().map(|(node, problem)| (members.name(node), problem.rule()));
-        metrics::put_member_problems(out, &named.collect());
+        metrics::collect_member_problems(metrics, &named.collect());
     }
 }

@@ -8,7 +8,7 @@ use futures::stream::BoxStream;
 use parking_lot::Mutex;
 use vigil_backend::{
     ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, BackupSchedule, Boxed,
-    ClusterFailure, FailureKind, RebuildRequest, RebuildStatus, Redundancy, Status, fail,
+    ClusterFailure, FailureKind, Metrics, RebuildRequest, RebuildStatus, Redundancy, Status, fail,
 };
 use vigil_crdt::LogStore;
 use vigil_model::ClusterId;
@@ -76,9 +76,9 @@ impl Subsystem for BackupService {
         status.backup.clone_from(&self.schedule_status.lock());
     }
 
-    fn metrics(&self, out: &mut String) {
+    fn metrics(&self, metrics: &mut Metrics) {
         if let Some(schedule) = &*self.schedule_status.lock() {
-            metrics::put_backups(out, schedule);
+            metrics::collect_backups(metrics, schedule);
         }
     }
 }

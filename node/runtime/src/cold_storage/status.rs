@@ -4,14 +4,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use vigil_backend::{Boxed, ClusterFailure, FailureKind, ObjectStatus, TierStatus, fail};
+use vigil_backend::{Boxed, ClusterFailure, FailureKind, Metrics, ObjectStatus, TierStatus, fail};
 use vigil_crdt::control::ColdObject;
 
 use super::ColdStorage;
 use super::damaged_objects::Broken;
 use super::object::name;
 use crate::backend::{blocking, flat};
-use crate::monitoring::metrics::put;
 
 /// Cold storage counters and problems of this process.
 #[derive(Default)]
@@ -85,19 +84,20 @@ impl ColdStorage {
         reachable.copied().partition(|object| !broken.names().contains(&name(object)))
     }
 
-    /// Writes the Prometheus metrics; none if cold storage is unused.
-    pub(crate) fn render(&self, out: &mut String) {
+    /// Adds the current values to a scrape.
+    pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {
         let status = self.summary();
-        if !self.is_on() && status.objects == 0 {
+        let is_unused = !self.is_on() && status.objects == 0;
+        if is_unused {
             return;
         }
-        put(out, "vigil_archive_objects", "gauge", "Objects in cold storage, from all nodes.", status.objects);
-        put(out, "vigil_archive_bytes", "gauge", "Total size of the objects in cold storage.", status.bytes);
-        put(out, "vigil_archive_events", "gauge", "Events in cold storage.", status.events);
-        put(out, "vigil_archive_uploaded_bytes_total", "counter", "Bytes uploaded to cold storage.", status.uploaded);
-        put(out, "vigil_archive_fetched_bytes_total", "counter", "Bytes downloaded from cold storage.", status.fetched);
-        put(out, "vigil_archive_damaged_total", "counter", "Objects that did not match their listing.", status.damaged);
-        put(out, "vigil_archive_failures_total", "counter", "Failed cold storage operations.", status.failures);
+        metrics.gauge("vigil_archive_objects", "Objects in cold storage, from all nodes.", status.objects);
+        metrics.gauge("vigil_archive_bytes", "Total size of the objects in cold storage.", status.bytes);
+        metrics.gauge("vigil_archive_events", "Events in cold storage.", status.events);
+        metrics.counter("vigil_archive_uploaded_bytes_total", "Bytes uploaded to cold storage.", status.uploaded);
+        metrics.counter("vigil_archive_fetched_bytes_total", "Bytes downloaded from cold storage.", status.fetched);
+        metrics.counter("vigil_archive_damaged_total", "Objects that did not match their listing.", status.damaged);
+        metrics.counter("vigil_archive_failures_total", "Failed cold storage operations.", status.failures);
     }
 
     fn summary(&self) -> TierStatus {

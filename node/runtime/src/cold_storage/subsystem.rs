@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use vigil_backend::Status;
+use vigil_backend::{Metrics, Status};
 use vigil_model::Timestamp;
 
 use super::{ColdStorage, ColdStorageWorker};
@@ -28,7 +28,7 @@ impl Subsystem for ColdStorageSubsystem {
         }
     }
 
-    fn metrics(&self, out: &mut String) {
-        self.cold_storage.render(out);
+    fn metrics(&self, metrics: &mut Metrics) {
+        self.cold_storage.collect_metrics(metrics);
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
-use vigil_backend::{CertificateStatus, Status};
+use vigil_backend::{CertificateStatus, Metrics, Status};
 
 use super::NEEDS_RESTART;
 use crate::monitoring::metrics;
@@ -40,7 +40,7 @@ impl Subsystem for Arc<InputState> {
         status.config_file = self.config_file.lock().as_ref().map(|file| file.display().to_string());
     }
 
-    fn metrics(&self, out: &mut String) {
-        metrics::put_certificates(out, &self.certificates.lock());
+    fn metrics(&self, metrics: &mut Metrics) {
+        metrics::collect_certificates(metrics, &self.certificates.lock());
     }
 }

@@ -4,10 +4,9 @@
 //! thread opens an incident on every member, and resolves it when the subsystem no longer reports the problem.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 
 use parking_lot::Mutex;
-use vigil_backend::ProblemStatus;
+use vigil_backend::{Metrics, ProblemStatus};
 use vigil_respond::MemberProblem;
 
 /// The kinds of problem that subsystems report here.
@@ -77,15 +76,13 @@ impl Health {
         rows
     }
 
-    /// Writes the Prometheus metrics.
-    pub(crate) fn render(&self, out: &mut String) {
-        let name = "vigil_node_problems";
+    /// Adds the current values to a scrape.
+    pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {
         let help = "Current problems of this node, by the built-in rule of their incident.";
-        writeln!(out, "# HELP {name} {help}\n# TYPE {name} gauge").expect("a string takes everything");
         let known = self.0.lock();
         for kind in KINDS {
             let count = known.get(&kind).map_or(0, Vec::len);
-            writeln!(out, "{name}{{rule=\"{}\"}} {count}", kind.rule()).expect("a string takes everything");
+            metrics.labelled_gauge("vigil_node_problems", help, &[("rule", kind.rule())], count);
         }
     }
 }

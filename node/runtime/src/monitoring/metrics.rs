@@ -1,156 +1,130 @@
-//! The node's metrics in the Prometheus text format.
+//! The metrics that are read from the node's status: storage, ingest, resources, sources, peers, certificates and backups.
 
 use std::collections::BTreeSet;
-use std::fmt::{Display, Write};
+use std::time::Duration;
 
-use vigil_backend::{BackupSchedule, CertificateStatus, PeerStatus, SourceStatus, Status};
+use vigil_backend::{BackupSchedule, CertificateStatus, Metrics, PeerStatus, ResourceStatus, SourceStatus, Status};
 use vigil_model::Timestamp;
 
-/// Renders the metrics of `status`, with help and type lines.
-pub(crate) fn render(status: &Status) -> String {
-    let mut out = String::new();
-    let mut put = |name: &str, kind: &str, help: &str, value: u64| put(&mut out, name, kind, help, value);
-    put("vigil_up_seconds", "gauge", "Seconds since the process started.", status.uptime_s);
-    put(
-        "vigil_ingest_events_total",
-        "counter",
-        "Events acknowledged since the process started.",
-        status.ingest.accepted,
-    );
-    put("vigil_ingest_refused_events_total", "counter", "Events refused: queue or disk full.", status.ingest.refused);
-    put("vigil_ingest_pending_events", "gauge", "Events accepted and not yet durable.", status.ingest.pending);
-    put("vigil_ingest_pending_bytes", "gauge", "Bytes accepted and not yet durable.", status.ingest.pending_bytes);
-    put("vigil_log_events", "gauge", "Events held, of class logs.", status.storage.events);
-    put("vigil_log_blocks", "gauge", "Blocks held.", status.storage.blocks);
-    put("vigil_log_arrival", "gauge", "Last local sequence number.", status.storage.local_seq);
-    put("vigil_disk_bytes", "gauge", "Bytes on disk, log and index.", status.storage.disk_bytes);
-    put(
-        "vigil_index_arrival",
-        "gauge",
-        "Local sequence number up to which everything is indexed.",
-        status.index.local_seq,
-    );
-    put("vigil_index_lag_bytes", "gauge", "Durable bytes that are not in the index yet.", status.index.lag_bytes);
-    put("vigil_index_shelves", "gauge", "Index partitions.", status.index.partitions);
+/// Adds the metrics of `status`.
+pub(crate) fn collect_status(metrics: &mut Metrics, status: &Status) {
+    metrics.gauge("vigil_up_seconds", "Seconds since the process started.", status.uptime_s);
+    metrics.gauge("vigil_accepting", "1 while events are accepted.", status.mode == "ok");
+    metrics.gauge("vigil_warnings", "Warnings that `vigil status` shows.", status.warnings.len());
+
+    let ingest = &status.ingest;
+    metrics.counter("vigil_ingest_events_total", "Events acknowledged since the process started.", ingest.accepted);
+    metrics.counter("vigil_ingest_refused_events_total", "Events refused: queue or disk full.", ingest.refused);
+    metrics.gauge("vigil_ingest_pending_events", "Events accepted and not yet durable.", ingest.pending);
+    metrics.gauge("vigil_ingest_pending_bytes", "Bytes accepted and not yet durable.", ingest.pending_bytes);
+    for source in &ingest.sources {
+        collect_source(metrics, source);
+    }
+
+    let storage = &status.storage;
+    metrics.gauge("vigil_log_events", "Events held, of class logs.", storage.events);
+    metrics.gauge("vigil_log_blocks", "Blocks held.", storage.blocks);
+    metrics.gauge("vigil_log_arrival", "Last local sequence number.", storage.local_seq);
+    metrics.gauge("vigil_disk_bytes", "Bytes on disk, log and index.", storage.disk_bytes);
+
+    let index = &status.index;
+    metrics.gauge("vigil_index_arrival", "Local sequence number up to which everything is indexed.", index.local_seq);
+    metrics.gauge("vigil_index_lag_bytes", "Durable bytes that are not in the index yet.", index.lag_bytes);
+    metrics.gauge("vigil_index_shelves", "Index partitions.", index.partitions);
     let help = "Rebuilds of the index or of some of its partitions since the process started.";
-    put("vigil_index_rebuilds_total", "counter", help, status.index.rebuilds);
-    put("vigil_accepting", "gauge", "1 while events are accepted.", u64::from(status.mode == "ok"));
-    put("vigil_warnings", "gauge", "Warnings that `vigil status` shows.", status.warnings.len() as u64);
-    let used = &status.resources;
-    put("vigil_log_files", "gauge", "Files of the log store.", used.store_files);
-    put("vigil_log_bytes", "gauge", "Size of the log store, without the index.", used.store_bytes);
-    put("vigil_log_unmerged_blocks", "gauge", "Blocks that have not been merged into packs yet.", used.unmerged_blocks);
-    put("vigil_control_records", "gauge", "Control records held; they are never removed.", used.control_records);
-    put("vigil_erasures_pending", "gauge", "Erasure requests that are unfinished here.", used.pending_erasures);
-    put("vigil_rules_window_bytes", "gauge", "Memory for the counts of window rules.", used.window_bytes);
-    put(
-        "vigil_rules_window_max_bytes",
-        "gauge",
-        "Memory limit for the counts of window rules (rules.memory).",
-        used.window_bytes_limit,
+    metrics.counter("vigil_index_rebuilds_total", help, index.rebuilds);
+
+    collect_resources(metrics, &status.resources);
+}
+
+fn collect_resources(metrics: &mut Metrics, used: &ResourceStatus) {
+    metrics.gauge("vigil_log_files", "Files of the log store.", used.store_files);
+    metrics.gauge("vigil_log_bytes", "Size of the log store, without the index.", used.store_bytes);
+    metrics.gauge(
+        "vigil_log_unmerged_blocks",
+        "Blocks that have not been merged into packs yet.",
+        used.unmerged_blocks,
     );
-    put("vigil_findings_in_memory", "gauge", "Findings in memory.", used.findings);
-    put("vigil_incidents_in_memory", "gauge", "Incidents in memory.", used.incidents);
-    put("vigil_disk_written_bytes_total", "counter", "Bytes written to disk.", used.written_bytes);
-    put("process_resident_memory_bytes", "gauge", "Resident memory.", used.memory_bytes);
-    put("process_open_fds", "gauge", "Open files and sockets.", used.open_files);
-    put("process_max_fds", "gauge", "Limit of open files and sockets.", used.open_files_limit);
-    self::put(&mut out, "process_cpu_seconds_total", "counter", "CPU time.", used.cpu_ms as f64 / 1e3);
-    put_sources(&mut out, &status.ingest.sources);
-    out
+    metrics.gauge("vigil_control_records", "Control records held; they are never removed.", used.control_records);
+    metrics.gauge("vigil_erasures_pending", "Erasure requests that are unfinished here.", used.pending_erasures);
+    metrics.gauge("vigil_rules_window_bytes", "Memory for the counts of window rules.", used.window_bytes);
+    let help = "Memory limit for the counts of window rules (rules.memory).";
+    metrics.gauge("vigil_rules_window_max_bytes", help, used.window_bytes_limit);
+    metrics.gauge("vigil_findings_in_memory", "Findings in memory.", used.findings);
+    metrics.gauge("vigil_incidents_in_memory", "Incidents in memory.", used.incidents);
+    metrics.counter("vigil_disk_written_bytes_total", "Bytes written to disk.", used.written_bytes);
+    metrics.gauge("process_resident_memory_bytes", "Resident memory.", used.memory_bytes);
+    metrics.gauge("process_open_fds", "Open files and sockets.", used.open_files);
+    metrics.gauge("process_max_fds", "Limit of open files and sockets.", used.open_files_limit);
+    metrics.counter("process_cpu_seconds_total", "CPU time.", Duration::from_millis(used.cpu_ms));
 }
 
-/// Extracts one metric from a source.
-type OfSource = fn(&SourceStatus) -> i64;
-/// Name, type, help and value of each per-source metric.
-const OF_SOURCES: [(&str, &str, &str, OfSource); 6] = [
-    ("vigil_source_events_total", "counter", "Events kept.", |source| count(source.events)),
-    ("vigil_source_bytes_total", "counter", "Bytes received, after decompression.", |source| count(source.bytes)),
-    ("vigil_source_rejected_total", "counter", "Pieces of input that became no event.", |source| {
-        count(source.rejected)
-    }),
-    ("vigil_source_parse_errors_total", "counter", "Events kept as plain text.", |source| count(source.parse_errors)),
-    ("vigil_source_turned_away_total", "counter", "Datagrams and connections that could not be accepted.", |source| {
-        count(source.turned_away)
-    }),
-    ("vigil_source_lag_ms", "gauge", "Milliseconds by which the last event was late.", |source| source.lag_ms),
-];
-
-fn count(count: u64) -> i64 {
-    i64::try_from(count).unwrap_or(i64::MAX)
-}
-
-fn put_sources(out: &mut String, sources: &[SourceStatus]) {
-    let mut line = |text: std::fmt::Arguments<'_>| writeln!(out, "{text}").expect("a string takes everything");
-    for (name, kind, help, value) in OF_SOURCES {
-        line(format_args!("# HELP {name} {help}\n# TYPE {name} {kind}"));
-        for source in sources {
-            line(format_args!("{name}{{source=\"{}\",door=\"{}\"}} {}", source.name, source.input_kind, value(source)));
-        }
-    }
-    line(format_args!("# HELP vigil_source_dropped_total Events that a stage dropped."));
-    line(format_args!("# TYPE vigil_source_dropped_total counter"));
-    for source in sources {
-        for (stage, dropped) in &source.dropped {
-            let labels = format!("source=\"{}\",door=\"{}\",stage=\"{stage}\"", source.name, source.input_kind);
-            line(format_args!("vigil_source_dropped_total{{{labels}}} {dropped}"));
-        }
+fn collect_source(metrics: &mut Metrics, source: &SourceStatus) {
+    let source_label = ("source", source.name.as_str());
+    let kind_label = ("door", source.input_kind.as_str());
+    let labels = &[source_label, kind_label];
+    metrics.labelled_counter("vigil_source_events_total", "Events kept.", labels, source.events);
+    metrics.labelled_counter("vigil_source_bytes_total", "Bytes received, after decompression.", labels, source.bytes);
+    let help = "Pieces of input that became no event.";
+    metrics.labelled_counter("vigil_source_rejected_total", help, labels, source.rejected);
+    let help = "Events kept as plain text.";
+    metrics.labelled_counter("vigil_source_parse_errors_total", help, labels, source.parse_errors);
+    let help = "Datagrams and connections that could not be accepted.";
+    metrics.labelled_counter("vigil_source_turned_away_total", help, labels, source.turned_away);
+    let help = "Milliseconds by which the last event was late.";
+    metrics.labelled_gauge("vigil_source_lag_ms", help, labels, source.lag_ms);
+    for (stage, dropped) in &source.dropped {
+        let labels = &[source_label, kind_label, ("stage", stage.as_str())];
+        metrics.labelled_counter("vigil_source_dropped_total", "Events that a stage dropped.", labels, *dropped);
     }
 }
 
-/// Extracts one metric from a peer.
-type OfPeer = fn(&PeerStatus) -> Option<u64>;
-/// Name, help and value of each per-peer metric.
-const OF_PEERS: [(&str, &str, OfPeer); 4] = [
-    ("vigil_peer_connected", "1 while the peer is connected.", |peer| Some(u64::from(peer.state != "offline"))),
-    ("vigil_peer_missing_blocks", "Blocks that the peer has and this node lacks.", |peer| peer.behind_blocks),
-    ("vigil_peer_lacks_blocks", "Blocks that this node has and the peer lacks.", |peer| peer.ahead_blocks),
-    ("vigil_peer_silent_ms", "Milliseconds since the last message from the peer.", |peer| peer.last_heard_ms),
-];
-
-/// Writes the metrics of every other member.
-pub(crate) fn put_peers(out: &mut String, peers: &[PeerStatus]) {
-    let mut line = |text: std::fmt::Arguments<'_>| writeln!(out, "{text}").expect("a string takes everything");
-    for (name, help, value) in OF_PEERS {
-        line(format_args!("# HELP {name} {help}\n# TYPE {name} gauge"));
-        let others = peers.iter().filter(|peer| !matches!(peer.state.as_str(), "this node" | "removed" | "pending"));
-        for (peer, value) in others.filter_map(|peer| Some((peer, value(peer)?))) {
-            line(format_args!("{name}{{peer=\"{}\"}} {value}", peer.name));
+/// Adds the metrics of every other member.
+pub(crate) fn collect_peers(metrics: &mut Metrics, peers: &[PeerStatus]) {
+    for peer in peers {
+        if matches!(peer.state.as_str(), "this node" | "removed" | "pending") {
+            continue;
+        }
+        let labels = &[("peer", peer.name.as_str())];
+        let is_connected = peer.state != "offline";
+        metrics.labelled_gauge("vigil_peer_connected", "1 while the peer is connected.", labels, is_connected);
+        if let Some(blocks) = peer.behind_blocks {
+            let help = "Blocks that the peer has and this node lacks.";
+            metrics.labelled_gauge("vigil_peer_missing_blocks", help, labels, blocks);
+        }
+        if let Some(blocks) = peer.ahead_blocks {
+            let help = "Blocks that this node has and the peer lacks.";
+            metrics.labelled_gauge("vigil_peer_lacks_blocks", help, labels, blocks);
+        }
+        if let Some(silent_ms) = peer.last_heard_ms {
+            let help = "Milliseconds since the last message from the peer.";
+            metrics.labelled_gauge("vigil_peer_silent_ms", help, labels, silent_ms);
         }
     }
 }
 
-/// Writes a line for each member and built-in rule with an open incident.
-pub(crate) fn put_member_problems(out: &mut String, member_problems: &BTreeSet<(String, &str)>) {
-    let name = "vigil_member_incident";
-    let mut line = |text: std::fmt::Arguments<'_>| writeln!(out, "{text}").expect("a string takes everything");
-    line(format_args!("# HELP {name} 1 while a built-in incident about the member is open.\n# TYPE {name} gauge"));
-    member_problems
-        .iter()
-        .for_each(|(member, rule)| line(format_args!("{name}{{member=\"{member}\",rule=\"{rule}\"}} 1")));
+/// Adds a series for each member and built-in rule with an open incident.
+pub(crate) fn collect_member_problems(metrics: &mut Metrics, member_problems: &BTreeSet<(String, &str)>) {
+    let help = "1 while a built-in incident about the member is open.";
+    for (member, rule) in member_problems {
+        metrics.labelled_gauge("vigil_member_incident", help, &[("member", member), ("rule", rule)], true);
+    }
 }
 
-/// Writes the expiry of each certificate.
-pub(crate) fn put_certificates(out: &mut String, certificates: &[CertificateStatus]) {
-    let name = "vigil_certificate_expiry_seconds";
-    let mut line = |text: std::fmt::Arguments<'_>| writeln!(out, "{text}").expect("a string takes everything");
-    line(format_args!("# HELP {name} Unix time at which a listener's certificate expires.\n# TYPE {name} gauge"));
+/// Adds the expiry of each certificate.
+pub(crate) fn collect_certificates(metrics: &mut Metrics, certificates: &[CertificateStatus]) {
+    let help = "Unix time at which a listener's certificate expires.";
     for CertificateStatus { listener, expires_s, .. } in certificates {
-        line(format_args!("{name}{{listener=\"{listener}\"}} {expires_s}"));
+        metrics.labelled_gauge("vigil_certificate_expiry_seconds", help, &[("listener", listener)], *expires_s);
     }
 }
 
-/// Writes the metrics of scheduled backups.
-pub(crate) fn put_backups(out: &mut String, schedule: &BackupSchedule) {
+/// Adds the metrics of scheduled backups.
+pub(crate) fn collect_backups(metrics: &mut Metrics, schedule: &BackupSchedule) {
     let last = schedule.last.as_ref().and_then(|last| last.parse::<Timestamp>().ok());
     let last_s = last.map_or(0, |last| last.millis() / 1_000);
-    put(out, "vigil_backup_last_seconds", "gauge", "Unix time of the newest backup in backup.to; 0 if none.", last_s);
-    put(out, "vigil_backup_failures_total", "counter", "Scheduled backups that failed.", schedule.failures);
-}
-
-/// Writes one metric.
-pub(crate) fn put(out: &mut String, name: &str, kind: &str, help: &str, value: impl Display) {
-    writeln!(out, "# HELP {name} {help}\n# TYPE {name} {kind}\n{name} {value}").expect("a string takes everything");
+    metrics.gauge("vigil_backup_last_seconds", "Unix time of the newest backup in backup.to; 0 if none.", last_s);
+    metrics.counter("vigil_backup_failures_total", "Scheduled backups that failed.", schedule.failures);
 }
 
 #[cfg(test)]
@@ -158,30 +132,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_number_has_help_and_type() {
-        let mut status = Status { mode: "ok".to_owned(), ..Status::default() };
+    fn a_source_has_a_series_for_each_stage_that_dropped_events() {
+        let mut status = Status::default();
         let source = SourceStatus { name: "firewall".into(), input_kind: "syslog".into(), ..SourceStatus::default() };
         status.ingest.sources.push(SourceStatus { dropped: [("drop".to_owned(), 7)].into(), ..source });
-        let text = render(&status);
-        let values = text.lines().filter(|line| !line.starts_with('#')).count();
-        assert_eq!(text.lines().filter(|line| line.starts_with("# HELP")).count(), values);
-        assert_eq!(text.lines().filter(|line| line.starts_with("# TYPE")).count(), values);
-        assert!(text.contains("\nvigil_log_blocks 0\n") && text.contains("\nvigil_accepting 1\n"));
-        let dropped = "vigil_source_dropped_total{source=\"firewall\",door=\"syslog\",stage=\"drop\"} 7\n";
-        assert!(text.ends_with(dropped), "{text}");
+        let mut metrics = Metrics::default();
+        collect_status(&mut metrics, &status);
+        let text = metrics.into_text();
+        let dropped = "\nvigil_source_dropped_total{source=\"firewall\",door=\"syslog\",stage=\"drop\"} 7\n";
+        assert!(text.contains(dropped), "{text}");
     }
 
     #[test]
-    fn each_other_member_has_a_line() {
-        let peer = |name: &str, state: &str, behind| PeerStatus {
+    fn each_other_member_has_a_series() {
+        let peer = |name: &str, state: &str, behind_blocks| PeerStatus {
             name: name.into(),
             state: state.into(),
-            behind_blocks: behind,
+            behind_blocks,
             ..PeerStatus::default()
         };
-        let mut out = String::new();
-        put_peers(&mut out, &[peer("a", "this node", None), peer("b", "offline", None), peer("c", "in step", Some(3))]);
-        let values: Vec<&str> = out.lines().filter(|line| !line.starts_with('#')).collect();
+        let peers = [peer("a", "this node", None), peer("b", "offline", None), peer("c", "in step", Some(3))];
+        let mut metrics = Metrics::default();
+        collect_peers(&mut metrics, &peers);
+        let text = metrics.into_text();
+        let values: Vec<&str> = text.lines().filter(|line| !line.starts_with('#')).collect();
         let wanted = [
             "vigil_peer_connected{peer=\"b\"} 0",
             "vigil_peer_connected{peer=\"c\"} 1",

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use vigil_backend::{
-    Boxed, ClusterFailure, ClusterStatus, Coverage, FailureKind, LogLag, Missing, ReplicationBackend, fail,
+    Boxed, ClusterFailure, ClusterStatus, Coverage, FailureKind, LogLag, Metrics, Missing, ReplicationBackend, fail,
 };
 use vigil_crdt::PlacedBlock;
 use vigil_gossip::Event;
@@ -67,8 +67,8 @@ impl Subsystem for Replication {
         Ok(())
     }
 
-    fn metrics(&self, out: &mut String) {
-        metrics::put_peers(out, &self.rows.peers(&[]));
+    fn metrics(&self, metrics: &mut Metrics) {
+        metrics::collect_peers(metrics, &self.rows.peers(&[]));
     }
 }
 

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use vigil_backend::{
-    Access, Boxed, ClusterFailure, FailureKind, HoldRequest, HoldStatus, RetentionBackend, RetentionStatus, Status,
-    fail,
+    Access, Boxed, ClusterFailure, FailureKind, HoldRequest, HoldStatus, Metrics, RetentionBackend, RetentionStatus,
+    Status, fail,
 };
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Hold, Op};
@@ -72,8 +72,8 @@ impl Subsystem for Retention {
         status.warnings.extend(texts.into_iter().filter(|text| !text.is_empty()));
     }
 
-    fn metrics(&self, out: &mut String) {
-        self.shared.retention.render(out);
+    fn metrics(&self, metrics: &mut Metrics) {
+        self.shared.retention.collect_metrics(metrics);
     }
 }
 

@@ -5,11 +5,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex, RwLock};
+use vigil_backend::Metrics;
 use vigil_settings::retention_rules::Rules;
 
 use super::gaps::Gaps;
 use super::survey::Survey;
-use crate::monitoring::metrics::put;
 
 /// Shared between the retention thread, settings and status.
 #[derive(Default)]
@@ -63,23 +63,12 @@ impl RetentionTracker {
         self.retry.swap(false, Ordering::Relaxed)
     }
 
-    /// Writes the Prometheus metrics.
-    pub(crate) fn render(&self, out: &mut String) {
-        let (rules, cleanups) = (self.retired.load(Ordering::Relaxed), self.cleanups.load(Ordering::Relaxed));
-        put(
-            out,
-            "vigil_retention_retired_total",
-            "counter",
-            "Log truncations caused by a retention rule or mark.",
-            rules,
-        );
-        put(
-            out,
-            "vigil_retention_made_room_total",
-            "counter",
-            "Log truncations caused by a nearly full disk.",
-            cleanups,
-        );
+    /// Adds the current values to a scrape.
+    pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {
+        let help = "Log truncations caused by a retention rule or mark.";
+        metrics.counter("vigil_retention_retired_total", help, self.retired.load(Ordering::Relaxed));
+        let help = "Log truncations caused by a nearly full disk.";
+        metrics.counter("vigil_retention_made_room_total", help, self.cleanups.load(Ordering::Relaxed));
     }
 
     /// Waits to be woken, with a timeout. Returns whether it was.

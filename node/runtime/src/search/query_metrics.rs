@@ -1,16 +1,15 @@
 //! Records query durations for `/metrics` and logs slow queries.
 
-use std::fmt::Write;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use parking_lot::Mutex;
+use vigil_backend::{DurationHistogram, Metrics};
 use vigil_index::{QueryMemory, QueryStats};
 use vigil_query::PermittedQuery;
 
-use crate::monitoring::metrics::put;
-
-/// Upper bounds of the histogram buckets, in milliseconds.
-const BUCKETS_MS: [u64; 11] = [1, 2, 5, 10, 25, 50, 100, 250, 1_000, 5_000, 30_000];
+/// Upper bounds of the histogram buckets, in seconds.
+const BOUNDS: [f64; 11] = [0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1.0, 5.0, 30.0];
 /// Maximum number of characters logged of a slow query.
 const TEXT_MAX: usize = 2_000;
 
@@ -24,21 +23,31 @@ pub(crate) struct QueryTime {
 }
 
 /// Query counters and duration histogram of this process.
-#[derive(Default)]
 pub(crate) struct Tally {
     answered: AtomicU64,
     failed: AtomicU64,
     slow: AtomicU64,
-    /// Number of queries in each bucket, not cumulative.
-    buckets: [AtomicU64; BUCKETS_MS.len() + 1],
-    wall_us: AtomicU64,
+    durations: Mutex<DurationHistogram>,
     cpu_us: AtomicU64,
+}
+
+impl Default for Tally {
+    fn default() -> Tally {
+        Tally {
+            answered: AtomicU64::new(0),
+            failed: AtomicU64::new(0),
+            slow: AtomicU64::new(0),
+            durations: Mutex::new(DurationHistogram::new(&BOUNDS)),
+            cpu_us: AtomicU64::new(0),
+        }
+    }
 }
 
 impl Tally {
     /// Counts a successful or failed query.
     pub(crate) fn count(&self, answered: bool) {
-        if answered { &self.answered } else { &self.failed }.fetch_add(1, Ordering::Relaxed);
+        let counter = if answered { &self.answered } else { &self.failed };
+        counter.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Records a query's duration, and logs the query if it took `slow_ms` or more; 0 disables logging. `question` is
@@ -51,10 +60,7 @@ impl Tally {
         limit: usize,
         stats: &QueryStats,
     ) {
-        let ms = took.wall.as_millis() as u64;
-        let bucket = BUCKETS_MS.iter().position(|end| took.wall <= Duration::from_millis(*end));
-        self.buckets[bucket.unwrap_or(BUCKETS_MS.len())].fetch_add(1, Ordering::Relaxed);
-        self.wall_us.fetch_add(took.wall.as_micros() as u64, Ordering::Relaxed);
+        self.durations.lock().observe(took.wall);
         self.cpu_us.fetch_add(took.cpu.as_micros() as u64, Ordering::Relaxed);
         if !took.is_slow(slow_ms) {
             return;
@@ -67,7 +73,7 @@ impl Tally {
             query = text,
             class = question.map_or("-", |question| question.class().name()),
             limit,
-            wall_ms = ms,
+            wall_ms = took.wall.as_millis() as u64,
             cpu_ms = took.cpu.as_millis() as u64,
             rows = stats.rows_read,
             bytes = stats.bytes_read,
@@ -76,35 +82,21 @@ impl Tally {
         );
     }
 
-    /// Writes the Prometheus metrics.
-    pub(crate) fn render(&self, memory: &QueryMemory, out: &mut String) {
-        let (answered, failed) = (get(&self.answered), get(&self.failed));
-        put(out, "vigil_queries_total", "counter", "Queries answered or failed.", answered + failed);
-        put(out, "vigil_queries_failed_total", "counter", "Queries that failed.", failed);
-        put(out, "vigil_slow_queries_total", "counter", "Queries that took query.slow or longer.", get(&self.slow));
-        let cpu = seconds(get(&self.cpu_us));
-        put(out, "vigil_query_cpu_seconds_total", "counter", "Processor time of queries.", cpu);
-        let usage = memory.usage();
-        put(out, "vigil_query_memory_bytes", "gauge", "Memory that running queries hold.", usage.held);
-        put(out, "vigil_query_memory_peak_bytes", "gauge", "The most memory that queries have held.", usage.peak);
-        put(out, "vigil_query_memory_limit_bytes", "gauge", "The value of query.memory.", memory.limit());
-        put(out, "vigil_query_memory_exceeded_total", "counter", "Queries stopped by query.memory.", usage.stopped);
-        self.render_histogram(out);
-    }
+    /// Adds the metrics of queries and of their memory.
+    pub(crate) fn collect_metrics(&self, memory: &QueryMemory, metrics: &mut Metrics) {
+        let failed = get(&self.failed);
+        metrics.counter("vigil_queries_total", "Queries answered or failed.", get(&self.answered) + failed);
+        metrics.counter("vigil_queries_failed_total", "Queries that failed.", failed);
+        metrics.counter("vigil_slow_queries_total", "Queries that took query.slow or longer.", get(&self.slow));
+        let cpu = Duration::from_micros(get(&self.cpu_us));
+        metrics.counter("vigil_query_cpu_seconds_total", "Processor time of queries.", cpu);
+        metrics.histogram("vigil_query_seconds", "How long queries take, in seconds.", &[], &self.durations.lock());
 
-    fn render_histogram(&self, out: &mut String) {
-        let name = "vigil_query_seconds";
-        let mut line = |text: String| writeln!(out, "{text}").expect("a string takes everything");
-        line(format!("# HELP {name} How long queries take, in seconds."));
-        line(format!("# TYPE {name} histogram"));
-        let mut count = 0;
-        let ends = BUCKETS_MS.iter().map(|ms| seconds(ms * 1_000)).chain(["+Inf".to_owned()]);
-        for (end, bucket) in ends.zip(&self.buckets) {
-            count += get(bucket);
-            line(format!("{name}_bucket{{le=\"{end}\"}} {count}"));
-        }
-        line(format!("{name}_sum {}", seconds(get(&self.wall_us))));
-        line(format!("{name}_count {count}"));
+        let usage = memory.usage();
+        metrics.gauge("vigil_query_memory_bytes", "Memory that running queries hold.", usage.held);
+        metrics.gauge("vigil_query_memory_peak_bytes", "The most memory that queries have held.", usage.peak);
+        metrics.gauge("vigil_query_memory_limit_bytes", "The value of query.memory.", memory.limit());
+        metrics.counter("vigil_query_memory_exceeded_total", "Queries stopped by query.memory.", usage.stopped);
     }
 }
 
@@ -116,10 +108,6 @@ impl QueryTime {
 
 fn get(counter: &AtomicU64) -> u64 {
     counter.load(Ordering::Relaxed)
-}
-
-fn seconds(us: u64) -> String {
-    format!("{}", us as f64 / 1e6)
 }
 
 #[cfg(test)]
@@ -134,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn slow_is_slow_by_the_clock_or_by_the_processors() {
+    fn a_query_is_slow_by_wall_time_or_cpu_time() {
         assert!(!took(999, 0).is_slow(1_000));
         assert!(took(1_000, 0).is_slow(1_000));
         assert!(took(10, 1_500).is_slow(1_000));
@@ -150,8 +138,9 @@ mod tests {
             tally.note(&took(wall_ms, 1), 1_000, Some(&question), 100, &QueryStats::default());
             tally.count(wall_ms != 7);
         }
-        let mut text = String::new();
-        tally.render(&QueryMemory::new(1), &mut text);
+        let mut metrics = Metrics::default();
+        tally.collect_metrics(&QueryMemory::new(1), &mut metrics);
+        let text = metrics.into_text();
         for line in [
             "vigil_queries_total 4",
             "vigil_queries_failed_total 1",

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use tokio::sync::broadcast;
-use vigil_backend::{Boxed, Missing, QueryAnswer, QueryFailure, QueryRequest, SearchBackend, TailBatch, TailReceiver};
+use vigil_backend::{
+    Boxed, Metrics, Missing, QueryAnswer, QueryFailure, QueryRequest, SearchBackend, TailBatch, TailReceiver,
+};
 use vigil_index::Row;
 use vigil_model::{EventId, LogId};
 use vigil_query::Permission;
@@ -21,8 +23,8 @@ pub(crate) struct SearchService {
 }
 
 impl Subsystem for SearchService {
-    fn metrics(&self, out: &mut String) {
-        self.queries.tally.render(&self.queries.memory, out);
+    fn metrics(&self, metrics: &mut Metrics) {
+        self.queries.tally.collect_metrics(&self.queries.memory, metrics);
     }
 }
 

@@ -14,11 +14,11 @@ use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
+use vigil_backend::Metrics;
 use vigil_documents::kinds::rules::KIND;
 
 use crate::backend::blocking;
 use crate::documents::control_log::ControlLog;
-use crate::monitoring::metrics::put;
 
 pub(crate) use runner::RuleRunner;
 pub(crate) use snapshot::ActiveRules;
@@ -71,10 +71,10 @@ impl Rules {
         self.snapshot().active.clone()
     }
 
-    /// Writes the number of active rules as a Prometheus metric.
-    pub(crate) fn render(&self, out: &mut String) {
+    /// Adds the current values to a scrape.
+    pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {
         let active = self.active().borrow().rules.len();
-        put(out, "vigil_rules_active", "gauge", "Detection rules in force here.", active);
+        metrics.gauge("vigil_rules_active", "Detection rules in force here.", active);
     }
 
     /// Returns the current snapshot. May be slow, because it parses what changed.

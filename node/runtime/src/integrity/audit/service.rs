@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use vigil_backend::{Access, Boxed, ClusterFailure, VerifyBackend, VerifyRequest, VerifyStatus};
+use vigil_backend::{Access, Boxed, ClusterFailure, Metrics, VerifyBackend, VerifyRequest, VerifyStatus};
 
 use super::Auditor;
 use crate::RunError;
@@ -23,8 +23,8 @@ impl Subsystem for Verifier {
         tasks.thread("vigil-repair", move || repairer.repair())
     }
 
-    fn metrics(&self, out: &mut String) {
-        self.auditor.tracker.render(out);
+    fn metrics(&self, metrics: &mut Metrics) {
+        self.auditor.tracker.collect_metrics(metrics);
     }
 }
 

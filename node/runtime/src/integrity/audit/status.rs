@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use vigil_backend::{DamageStatus, VerifyStatus, WalkStatus};
+use vigil_backend::{DamageStatus, Metrics, VerifyStatus, WalkStatus};
 use vigil_crdt::audit::{AuditPosition, Damage, Part, Report};
 use vigil_crdt::limits::AUDIT_DAMAGES_MAX;
 use vigil_model::{LogId, Timestamp};
@@ -15,7 +15,6 @@ use vigil_model::{LogId, Timestamp};
 use super::verify::Verification;
 use crate::error::DAMAGE_REMEDY;
 use crate::monitoring::health::Problem;
-use crate::monitoring::metrics::put;
 
 /// Maximum number of damage entries in a response.
 const SHOWN: usize = 100;
@@ -153,37 +152,24 @@ impl AuditTracker {
         }
     }
 
-    /// Writes the Prometheus metrics.
-    pub(crate) fn render(&self, out: &mut String) {
+    /// Adds the current values to a scrape.
+    pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {
         let status = self.status();
-        let whole = self.last_whole.lock().map_or(0, |time| time.0 / 1_000_000_000);
-        let mut put = |name: &str, kind: &str, help: &str, value: u64| put(out, name, kind, help, value);
-        put("vigil_audit_scrub_done", "gauge", "Blocks and rows checked by the current scrub pass.", status.scrub.done);
-        put(
-            "vigil_audit_scrub_total",
-            "gauge",
-            "Blocks and rows that the current scrub pass has to check.",
-            status.scrub.total,
+        metrics.gauge(
+            "vigil_audit_scrub_done",
+            "Blocks and rows checked by the current scrub pass.",
+            status.scrub.done,
         );
-        put(
-            "vigil_audit_last_whole_seconds",
-            "gauge",
-            "Unix time at which the last full scrub pass ended.",
-            whole.max(0) as u64,
-        );
-        put(
-            "vigil_audit_damage_open",
-            "gauge",
-            "Damaged locations and files that are not repaired yet.",
-            self.open_count() as u64,
-        );
-        put(
-            "vigil_audit_damage_found_total",
-            "counter",
-            "Damaged locations found, including by queries.",
-            status.found,
-        );
-        put("vigil_audit_damage_healed_total", "counter", "Damaged locations repaired.", status.healed);
+        let help = "Blocks and rows that the current scrub pass has to check.";
+        metrics.gauge("vigil_audit_scrub_total", help, status.scrub.total);
+        let last_whole_s = self.last_whole.lock().map_or(0, |time| time.0 / 1_000_000_000);
+        let help = "Unix time at which the last full scrub pass ended.";
+        metrics.gauge("vigil_audit_last_whole_seconds", help, last_whole_s.max(0));
+        let help = "Damaged locations and files that are not repaired yet.";
+        metrics.gauge("vigil_audit_damage_open", help, self.open_count());
+        let help = "Damaged locations found, including by queries.";
+        metrics.counter("vigil_audit_damage_found_total", help, status.found);
+        metrics.counter("vigil_audit_damage_healed_total", "Damaged locations repaired.", status.healed);
     }
 }
 
