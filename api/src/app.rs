@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use axum::body::HttpBody;
 use axum::response::Response;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
-use vigil_backend::Backend;
+use vigil_backend::{Backend, Logging};
 use vigil_ingest::limits::KEYED_BYTES_MAX;
 
 use crate::audit::searches::AuditedQueries;
@@ -75,6 +75,8 @@ pub struct HttpOptions {
     pub heartbeat: Duration,
     /// Maximum number of open connections across all sockets.
     pub connections: usize,
+    /// Controls the diagnostic log of the process.
+    pub logging: Option<Arc<dyn Logging>>,
     /// Shutdown signal that ends long-running requests.
     pub stop: Stop,
 }
@@ -100,6 +102,7 @@ impl Default for HttpOptions {
             query_timeout: Duration::from_secs(60),
             heartbeat: Duration::from_secs(15),
             connections: CONNECTIONS_USUAL,
+            logging: None,
             stop: Stop::never(),
         }
     }

@@ -20,8 +20,8 @@ use crate::inputs::{self, Dialect};
 use crate::middleware::{guard, path_aliases, slashes};
 use crate::routes::{
     accounts, alerts, archive, backup, cold_storage, discover, documents, events, evidence, health, ingest,
-    leaked_secrets, local_accounts, membership, peers, privacy, query, rebuild, retention, rules, sso, sync, tail,
-    tokens, verify,
+    leaked_secrets, local_accounts, logging, membership, peers, privacy, query, rebuild, retention, rules, sso, sync,
+    tail, tokens, verify,
 };
 use crate::web;
 
@@ -52,6 +52,7 @@ fn routes() -> Vec<Route> {
         documents::routes(),
         alertmanager::routes(),
         cold_storage::routes(),
+        logging::routes(),
         sso::routes(),
         web::routes(),
         victoria::routes(),

@@ -12,9 +12,10 @@ use std::borrow::Cow;
 use clap::{CommandFactory, FromArgMatches};
 use vigil_backend::mask_secrets;
 use vigil_client::{Client, Exit, Failure};
+use vigil_runtime::LogFormat;
 
 use args::{Cli, Global};
-use output::{MaskedStderr, OutputStyle, Paint, print_stderr};
+use output::{OutputStyle, Paint, print_stderr};
 
 /// Global options and output style, passed to every command.
 pub(crate) struct Context {
@@ -56,7 +57,10 @@ fn run_command_line() -> Exit {
     if let Err(failure) = args::env_file::apply(&cli.global.env_file) {
         return report_failure(&style, &failure);
     }
-    log_to_stderr(&style);
+    match log_format(&style) {
+        Ok(format) => vigil_runtime::start_logging(format),
+        Err(failure) => return report_failure(&style, &failure),
+    }
     let context = Context { global: cli.global, style };
     commands::run(&context, cli.command).unwrap_or_else(|failure| report_failure(&context.style, &failure))
 }
@@ -86,10 +90,11 @@ fn report_failure(style: &OutputStyle, failure: &Failure) -> Exit {
     failure.exit
 }
 
-/// Sets up logging as configured by `RUST_LOG`; warnings and errors by default.
-fn log_to_stderr(style: &OutputStyle) {
-    use tracing_subscriber::EnvFilter;
-    let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new("warn"));
-    let lines = tracing_subscriber::fmt().with_env_filter(filter).with_ansi(style.color_errors);
-    let _ = lines.with_writer(|| MaskedStderr).try_init();
+/// Returns the format that `VIGIL_LOG_FORMAT` asks for.
+fn log_format(style: &OutputStyle) -> Result<LogFormat, Failure> {
+    match std::env::var_os("VIGIL_LOG_FORMAT").unwrap_or_default().to_str() {
+        Some("" | "text") => Ok(LogFormat::Text { color: style.color_errors }),
+        Some("json") => Ok(LogFormat::Json),
+        _ => Err(Failure::new(Exit::Config, "VIGIL_LOG_FORMAT must be `text` or `json`")),
+    }
 }

@@ -3,6 +3,7 @@
 mod backup;
 mod cluster_commands;
 mod demo;
+mod diagnosis;
 mod fake;
 mod files;
 mod join_failures;

@@ -20,6 +20,7 @@ mod ingest;
 mod join;
 mod leaked_secrets;
 pub mod limits;
+mod logging;
 mod membership;
 mod metrics;
 mod node;
@@ -78,6 +79,9 @@ pub use join::{
     WAITING_TO_JOIN,
 };
 pub use leaked_secrets::{LeakedSecret, LeakedSecrets, leaked_secrets};
+pub use logging::{
+    DRY_RUN_TARGET, LogLevel, LogLevelRequest, LogLevels, LogLines, LogModule, LogOverride, Logging, SLOW_QUERY_TARGET,
+};
 pub use membership::MembershipBackend;
 pub use metrics::{DurationHistogram, Labels, MetricValue, Metrics};
 pub use node::{Backend, Boxed};
@@ -94,7 +98,8 @@ pub use rules::{
 };
 pub use search::SearchBackend;
 pub use secrets::{
-    ContainsSecret, Credentials, INVITATION_PREFIX, TOKEN_PREFIX, mask_secrets, token_candidates, token_hash,
+    ContainsSecret, Credentials, INVITATION_PREFIX, TOKEN_PREFIX, mask_secrets, scrub_secrets, token_candidates,
+    token_hash,
 };
 pub use sso::{SsoCheck, SsoReport};
 pub use status::{IndexStatus, IngestStatus, ModeCode, ResourceStatus, SourceStatus, Status, StorageStatus};

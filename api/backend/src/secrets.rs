@@ -46,7 +46,7 @@ pub fn mask_secrets(text: &str) -> Cow<'_, str> {
 
 /// As [`mask_secrets`], and also masks the keys and passwords of other systems that the default scrubbing rules
 /// recognise.
-pub(crate) fn scrub(text: &str) -> String {
+pub fn scrub_secrets(text: &str) -> String {
     static SCRUBBER: LazyLock<Scrubber> = LazyLock::new(Scrubber::usual);
     SCRUBBER.text(&mask_secrets(text)).to_string()
 }
@@ -123,9 +123,9 @@ impl Credentials {
         texts.chain(tokens.map(|(part, _)| part))
     }
 
-    /// Masks these credentials and everything that `scrub` masks.
+    /// Masks these credentials and everything that `scrub_secrets` masks.
     pub fn mask(&self, text: &str) -> String {
-        scrub(&self.found(text).fold(text.to_owned(), |masked, secret| masked.replace(secret, MASK)))
+        scrub_secrets(&self.found(text).fold(text.to_owned(), |masked, secret| masked.replace(secret, MASK)))
     }
 
     /// Rejects a text that contains one of these credentials or most of a token secret. For text that is stored where

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::secrets::scrub;
+use crate::secrets::scrub_secrets;
 use crate::{BackupSchedule, CertificateStatus, ProblemStatus, SessionStatus};
 
 /// A node's identity and health: the response of `GET /v1/status`.
@@ -228,8 +228,8 @@ impl SourceStatus {
             lag_ms: counted.lag_ms,
             last: counted.last.map(|time| time.to_string()).unwrap_or_default(),
             last_error_at: problem.as_ref().map(|problem| problem.at.to_string()).unwrap_or_default(),
-            last_error_sample: problem.as_ref().map(|problem| scrub(&problem.sample)).unwrap_or_default(),
-            last_error: problem.map(|problem| scrub(&problem.reason)).unwrap_or_default(),
+            last_error_sample: problem.as_ref().map(|problem| scrub_secrets(&problem.sample)).unwrap_or_default(),
+            last_error: problem.map(|problem| scrub_secrets(&problem.reason)).unwrap_or_default(),
         }
     }
 

@@ -6,6 +6,7 @@ use axum::body::Body;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use tokio::sync::OwnedSemaphorePermit;
+use vigil_backend::DRY_RUN_TARGET;
 use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
 use vigil_ingest::{Asked, Batch, DecoderConfig, InputKind, Writer};
 use vigil_model::{Class, Records, Timestamp};
@@ -126,7 +127,7 @@ impl Intake {
     /// Logs the first events of a dry run. They have already been scrubbed.
     pub(super) fn show(&self, chunks: &[Records]) {
         for record in chunks.iter().flat_map(Records::iter).flatten().take(TRIAL_EVENTS) {
-            tracing::info!(input_kind = self.input_kind.name(), ?record, "an event of a request with debug=1");
+            tracing::info!(target: DRY_RUN_TARGET, input_kind = self.input_kind.name(), ?record, "an event of a request with debug=1");
         }
     }
 }

@@ -12,8 +12,10 @@ use axum::http::{HeaderValue, Method, Version, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use futures::FutureExt;
+use tracing::Instrument;
 use vigil_backend::Access;
 
+use super::trace;
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::audit::searches::SearchAudit;
@@ -34,22 +36,29 @@ pub(crate) async fn guard(State(app): State<Arc<App>>, mut request: Request, nex
         request.extensions().get::<MatchedPath>().map_or_else(|| "other".to_owned(), |path| path.as_str().to_owned());
     let dialect = Dialect::of(&request);
     let from_script = cookies::is_script(request.headers());
-    let response = match admit(&app, &route, &mut request) {
+    let need = app.needs.need(&route, request.method());
+    let span = trace::request_span(need, &route, &request);
+    let response = match admit(&app, &route, need, &mut request) {
         Ok(()) => {
             let search = SearchAudit::begin(&app, &route, &mut request);
-            let answer = answer_closing(request, next, dialect).await;
+            let answer = answer_closing(request, next, dialect).instrument(span.clone()).await;
             let answer = app.held(answer).unwrap_or_else(|failure| dialect.refusal(failure));
             if let Some(search) = search {
                 search.end(&app, &answer).await;
             }
             answer
         }
-        Err(denied) => refused(request, denied.audit(&app).await, dialect).await,
+        Err(denied) => {
+            span.in_scope(|| trace::refused(need, &denied.failure));
+            refused(request, denied.audit(&app).await, dialect).await
+        }
     };
     let mut response = inputs::in_client_format(&route, response);
     response.headers_mut().insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     cookies::protect(&app, from_script, &mut response);
-    app.meter.answered(&route, response.status().as_u16(), began.elapsed());
+    let took = began.elapsed();
+    app.meter.answered(&route, response.status().as_u16(), took);
+    span.in_scope(|| trace::answered(need, &response, took));
     response
 }
 
@@ -108,9 +117,8 @@ impl RefusedRequest {
 }
 
 /// Authenticates and authorizes the request.
-fn admit(app: &App, route: &str, request: &mut Request) -> Result<(), RefusedRequest> {
+fn admit(app: &App, route: &str, need: Need, request: &mut Request) -> Result<(), RefusedRequest> {
     check_origin_and_host(app, request)?;
-    let need = app.needs.need(route, request.method());
     if !is_always_served(route, request.method(), need) {
         app.backend.serving().map_err(Failure::NotServing)?;
     }

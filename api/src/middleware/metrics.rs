@@ -40,6 +40,10 @@ impl Meter {
     /// Counts input that could not be parsed as events.
     pub(crate) fn rejected(&self, count: u64) {
         self.rejected.fetch_add(count, Ordering::Relaxed);
+        if count > 0 {
+            // The reasons quote the input, so they stay out of the log.
+            tracing::debug!(target: "vigil_api::inputs", count, "rejected input; `vigil status` shows the last reason");
+        }
     }
 
     /// Counts an audit event that could not be written.

@@ -4,3 +4,4 @@ pub(crate) mod guard;
 pub(crate) mod metrics;
 pub(crate) mod path_aliases;
 pub(crate) mod slashes;
+mod trace;

@@ -16,6 +16,7 @@ pub(crate) mod health;
 pub(crate) mod ingest;
 pub(crate) mod leaked_secrets;
 pub(crate) mod local_accounts;
+pub(crate) mod logging;
 pub(crate) mod membership;
 pub(crate) mod peers;
 pub(crate) mod privacy;

@@ -23,6 +23,7 @@ mod ingest;
 mod invite;
 mod join;
 mod leave;
+mod log_level;
 mod login;
 mod man;
 mod parse;
@@ -143,6 +144,8 @@ pub(crate) enum Command {
     Documents(documents::DocumentsArgs),
     /// Diagnose problems and suggest fixes
     Doctor(doctor::DoctorArgs),
+    /// Show or change how much a running node logs
+    LogLevel(log_level::LogLevelArgs),
     /// Check, show or write the configuration
     Config(config::ConfigArgs),
     /// Manage the keys for encryption at rest
@@ -209,6 +212,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Dashboards(command) => documents::Collection::new(context, "dashboards").run(command),
         Command::Documents(args) => documents::run(context, args),
         Command::Doctor(args) => doctor::run(context, args),
+        Command::LogLevel(args) => log_level::run(context, args),
         Command::Config(args) => config::run(context, args),
         Command::Encryption(args) => encryption::run(context, &args),
         Command::Bench(args) => bench::run(&args),

@@ -73,6 +73,7 @@ fn top_level_help_shows_examples_first() {
           dashboards   Edit, compare, export and import dashboards
           documents    Manage documents of any kind: history, changes, import and export
           doctor       Diagnose problems and suggest fixes
+          log-level    Show or change how much a running node logs
           config       Check, show or write the configuration
           encryption   Manage the keys for encryption at rest
           bench        Benchmark the log and the index on this machine

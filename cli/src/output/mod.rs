@@ -103,23 +103,6 @@ pub(crate) fn print_stderr(text: &str) {
     };
 }
 
-/// Stderr writer for the log that masks secrets: logs are often collected, and a query or an address may contain a
-/// secret.
-pub(crate) struct MaskedStderr;
-
-impl Write for MaskedStderr {
-    /// The subscriber writes each event in a single call.
-    fn write(&mut self, event: &[u8]) -> io::Result<usize> {
-        let text = String::from_utf8_lossy(event);
-        io::stderr().lock().write_all(mask_secrets(&text).as_bytes())?;
-        Ok(event.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        io::stderr().flush()
-    }
-}
-
 /// Returns stdout, buffered and locked. A terminal receives no control characters except colours, newlines and tabs; a
 /// file or a pipe receives every byte unchanged.
 pub(crate) fn stdout() -> Output<BufWriter<StdoutLock<'static>>> {

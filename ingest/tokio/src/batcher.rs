@@ -21,6 +21,8 @@ use crate::{Intake, Submitted};
 pub(crate) struct Batcher {
     intake: Arc<dyn Intake>,
     counts: Arc<Counts>,
+    /// The name of the source, for the log.
+    source: String,
     /// The batch that a decoder writes to.
     pub(crate) batch: Batch,
     under_way: FuturesUnordered<Submitted>,
@@ -37,6 +39,7 @@ impl Batcher {
         Batcher {
             intake: Arc::clone(&job.intake),
             counts: Arc::clone(job.counts()),
+            source: job.source().spec.name.clone(),
             batch: Batch::new(Class::Logs),
             under_way: FuturesUnordered::new(),
             since: None,
@@ -72,6 +75,14 @@ impl Batcher {
     }
 
     fn submit(&mut self, records: Records) {
+        tracing::debug!(
+            source = self.source,
+            events = records.len(),
+            bytes = records.bytes().len(),
+            in_flight = self.under_way.len(),
+            blocked_ms = self.waited.as_millis(),
+            "submitting events"
+        );
         let (submitted, counts, intake) = (
             self.intake.submit(self.batch.class(), records.clone()),
             Arc::clone(&self.counts),

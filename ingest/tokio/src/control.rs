@@ -75,6 +75,8 @@ impl Job {
 
     /// Records a problem that is not tied to an event.
     pub(crate) fn note(&self, reason: &str) {
+        // The reason may quote what a sender wrote, so it stays out of the log.
+        tracing::debug!(source = self.source.spec.name, "a source has a problem; `vigil status` shows it");
         self.counts().note(reason, "", self.now());
     }
 

@@ -9,6 +9,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
+use tracing::Instrument;
 use vigil_ingest::{InputKind, Transport};
 
 use crate::control::{ConnectionSlot, Job};
@@ -33,7 +34,10 @@ pub(crate) async fn listen(listener: Arc<TcpListener>, transport: Transport, mut
                 Ok((stream, peer)) => {
                     job.changed();
                     match job.place() {
-                        Some(place) => drop(connections.spawn(connect(stream, peer, transport, job.clone(), place))),
+                        Some(place) => {
+                            let span = tracing::debug_span!("connection", source = job.source().spec.name, client = %peer);
+                            connections.spawn(connect(stream, peer, transport, job.clone(), place).instrument(span));
+                        }
                         None => turn_away(&job),
                     }
                 }
@@ -50,11 +54,13 @@ pub(crate) async fn listen(listener: Arc<TcpListener>, transport: Transport, mut
 
 fn turn_away(job: &Job) {
     let limit = job.connections_max();
+    tracing::debug!(source = job.source().spec.name, limit, "turned a connection away: too many are open");
     let setting = if limit < job.source().spec.connections { "the limit of open files" } else { "`connections`" };
     job.counts().turn_away(1, &format!("{limit} connections are open already; raise {setting}"), job.now());
 }
 
 async fn connect(stream: TcpStream, peer: SocketAddr, transport: Transport, job: Job, _place: ConnectionSlot) {
+    tracing::debug!("accepted a connection");
     // Best effort: without keepalive, a dead peer is merely noticed later.
     let _ = SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE));
     if transport != Transport::Tls {
@@ -69,7 +75,10 @@ async fn connect(stream: TcpStream, peer: SocketAddr, transport: Transport, job:
     };
     match greeted {
         Ok(Ok(stream)) => serve_connection(stream, peer, job).await,
-        Ok(Err(error)) => job.note(&format!("no TLS with {}: {error}", peer.ip())),
+        Ok(Err(error)) => {
+            tracing::debug!(%error, "the TLS handshake failed");
+            job.note(&format!("no TLS with {}: {error}", peer.ip()));
+        }
         Err(_) => job.note(&format!("no TLS with {}: it took longer than {HANDSHAKE_SECONDS} s", peer.ip())),
     }
 }
@@ -82,4 +91,5 @@ where
         InputKind::Forward => forward::serve(stream, peer, job).await,
         _ => stream::read(stream, peer, job).await,
     }
+    tracing::debug!("a connection ended");
 }

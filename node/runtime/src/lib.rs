@@ -53,6 +53,7 @@ pub use inputs::scrubbed;
 use inputs::{Inputs, Opening};
 pub use integrity::audit::{damage_status, walk_status};
 use membership::join::{supervision, unattended};
+pub use monitoring::logging::{LogFormat, start_logging};
 use open::Opened;
 pub use os::clock::now;
 pub use os::cpu::of_this_thread as cpu_of_this_thread;
@@ -133,6 +134,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         proxies: settings.trusted_proxies.clone(),
         second_factor_required: settings.second_factor_required,
         audited_queries: settings.audit.queries,
+        logging: monitoring::logging::control(),
         ..HttpOptions::default()
     };
     let node = threads::start(opened, settings.clone(), network)?;

@@ -183,7 +183,7 @@ pub(crate) fn check_variables(all: &BTreeMap<String, String>) -> (Values, Vec<Pr
 const HTTP_FALLBACK: &str = "VIGIL_ADDR";
 
 /// Variables that are not settings: of client commands, secrets, and for contributors.
-const OTHER_VARIABLES: [&str; 11] = [
+const OTHER_VARIABLES: [&str; 12] = [
     "VIGIL_URL",
     "VIGIL_CONFIG",
     "VIGIL_TOKEN_FILE",
@@ -195,6 +195,7 @@ const OTHER_VARIABLES: [&str; 11] = [
     "VIGIL_ENCRYPTION_OLD_KEY",
     super::JOIN_TICKET_VARIABLE,
     "VIGIL_UI_DIR",
+    "VIGIL_LOG_FORMAT",
 ];
 
 /// Other software also sets VIGIL_ variables (a container platform names services that way), so this only warns, and

@@ -8,6 +8,7 @@ mod effective;
 mod forming;
 mod kind;
 mod list_value;
+mod outline;
 mod problem;
 mod profile;
 #[cfg(test)]
@@ -34,6 +35,7 @@ pub use check::{Found, Values};
 pub use definitions::{SETTINGS, Setting};
 pub use forming::JOIN_TICKET_VARIABLE;
 pub use kind::Value;
+pub use outline::{Outline, outline};
 pub use problem::{Origin, Problem, Severity};
 pub use sections::{Alerts, InputConfig, Section, Sections, alerts, inputs};
 pub use typed::{

@@ -37,7 +37,7 @@ pub struct Section {
     /// The file that contains it.
     file: String,
     /// Its content, with variables substituted.
-    node: Node,
+    pub(crate) node: Node,
 }
 
 /// Sections by name.

@@ -1,5 +1,6 @@
 //! `vigil doctor`: checks for problems and suggests a fix for each.
 
+mod bundle;
 pub(super) mod health;
 mod local;
 mod peers;
@@ -8,21 +9,32 @@ mod remote;
 mod tokens;
 
 use std::io::Write;
+use std::path::PathBuf;
 
 use clap::Args;
 use serde::Serialize;
-use vigil_client::{Exit, Failure};
+use vigil_backend::Status;
+use vigil_client::{Client, Exit, Failure};
 use vigil_settings::{Layers, Loaded, load};
 
 use crate::Context;
 use crate::args::{ConfigFlag, template};
+use crate::commands::status;
 use crate::output::table::{Cell, Table};
 use crate::output::{OutputStyle, Paint, stdout};
+use bundle::{Bundle, Collector};
 
 /// Arguments of `vigil doctor`.
 #[derive(Debug, Args)]
-#[command(before_help = "Examples:\n  vigil doctor\n  vigil doctor --json\n", help_template = template())]
+#[command(before_help = "Examples:\n  vigil doctor\n  vigil doctor --json\n  vigil doctor --bundle\n  \
+        journalctl -u vigil -n 5000 | vigil doctor --bundle support.tar.gz --log -\n", help_template = template())]
 pub(crate) struct DoctorArgs {
+    /// Write a support archive without secrets or events [default: vigil-support-TIME.tar.gz]
+    #[arg(long, value_name = "FILE")]
+    bundle: Option<Option<PathBuf>>,
+    /// Add the end of this log of the node to the archive; - reads stdin
+    #[arg(long, value_name = "FILE", requires = "bundle")]
+    log: Option<PathBuf>,
     #[command(flatten)]
     config: ConfigFlag,
 }
@@ -40,7 +52,7 @@ enum CheckOutcome {
 
 /// A check and its result.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-struct Finding {
+pub(crate) struct Finding {
     check: &'static str,
     #[serde(rename = "verdict")]
     outcome: CheckOutcome,
@@ -67,23 +79,47 @@ impl Finding {
     }
 }
 
-/// Runs all checks and prints the results.
+/// Runs all checks, and prints the results or writes them into a support bundle.
 pub(crate) fn run(context: &Context, args: DoctorArgs) -> Result<Exit, Failure> {
-    let loaded = load(&Layers::of_process(args.config.config, Vec::new()));
     let client = context.client()?;
-    let mut findings = vec![configuration(&loaded)];
-    let (of_node, status) = remote::check(&client);
-    findings.extend(of_node);
-    findings.extend(status.iter().flat_map(health::check));
-    if status.is_some() {
-        findings.extend(peers::check(&client));
-        findings.extend(tokens::check(&client));
-        findings.push(redundancy::check(&client));
+    let bundle = args.bundle.map(Bundle::create).transpose()?;
+    let status = client.fetch("/v1/status", &[]).and_then(|bytes| status::parse(&bytes));
+    let local_status = if client.is_local() { status.as_ref().ok() } else { None };
+
+    let mut config = args.config.config;
+    if bundle.is_some() && config.is_none() {
+        // The bundle describes the node, which may have been started with a file in another place.
+        config = local_status
+            .and_then(|status| status.config_file.as_ref())
+            .map(PathBuf::from)
+            .filter(|file| file.is_file());
     }
-    findings.extend(local::check(&loaded, status.as_ref().filter(|_| client.is_local())));
+    let loaded = load(&Layers::of_process(config, Vec::new()));
+
+    let mut findings = vec![configuration(&loaded)];
+    findings.extend(match &status {
+        Ok(status) => check_running_node(&client, status),
+        Err(failure) => remote::unreachable(failure),
+    });
+    findings.extend(local::check(&loaded, local_status));
+
+    if let Some(bundle) = bundle {
+        let log = args.log.as_deref();
+        let parts = Collector { client: &client, status: &status, loaded: &loaded, findings: &findings, log }.collect();
+        return bundle.finish(&parts, &context.style);
+    }
     show(&findings, &context.style)?;
     let failed = findings.iter().any(|finding| finding.outcome == CheckOutcome::Failed);
     Ok(if failed { Exit::No } else { Exit::Ok })
+}
+
+fn check_running_node(client: &Client, status: &Status) -> Vec<Finding> {
+    let mut findings = remote::check(client, &health::without_problems(status));
+    findings.extend(health::check(status));
+    findings.extend(peers::check(client));
+    findings.extend(tokens::check(client));
+    findings.push(redundancy::check(client));
+    findings
 }
 
 fn configuration(loaded: &Loaded) -> Finding {

@@ -3,33 +3,25 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use vigil_backend::{ModeCode, Status};
-use vigil_client::Client;
+use vigil_client::{Client, Failure};
 use vigil_model::Timestamp;
 use vigil_model::units::{size_round, span_round};
 use vigil_node::limits::INDEX_LAG_BYTES_MAX;
 
 use super::Finding;
-use crate::commands::status::parse;
 
 /// Maximum clock skew that does not cause a warning.
 const SKEW_MOST: Duration = Duration::from_secs(5);
 
-/// Returns the findings, and the node's status if it could be fetched.
-pub(super) fn check(client: &Client) -> (Vec<Finding>, Option<Status>) {
-    let status = client.fetch("/v1/status", &[]).and_then(|bytes| parse(&bytes));
-    match status {
-        Err(failure) => (unreachable(failure.message, failure.hint), None),
-        Ok(status) => (findings(client, &super::health::without_problems(&status)), Some(status)),
-    }
-}
-
-fn unreachable(message: String, hint: Option<String>) -> Vec<Finding> {
-    let fix = hint.unwrap_or_else(|| "check the node's log on stderr".into());
+/// Returns the findings for a node that did not tell its status.
+pub(super) fn unreachable(failure: &Failure) -> Vec<Finding> {
+    let fix = failure.hint.as_deref().unwrap_or("check the node's log on stderr");
     let skipped = ["ready", "state", "index", "clock"].map(|check| Finding::skipped(check, "the node is unreachable"));
-    std::iter::once(Finding::failed("node", message, fix)).chain(skipped).collect()
+    std::iter::once(Finding::failed("node", &failure.message, fix)).chain(skipped).collect()
 }
 
-fn findings(client: &Client, status: &Status) -> Vec<Finding> {
+/// Returns the findings for a node with this status.
+pub(super) fn check(client: &Client, status: &Status) -> Vec<Finding> {
     let name = format!("{} answers at {}, version {}", status.name, client.base(), status.version);
     vec![Finding::ok("node", name), version(status), ready(client), state(status), index(status), clock(status)]
 }

@@ -207,6 +207,7 @@ impl Watcher {
 
     fn follow(&mut self, start: Start, file: &FoundFile) -> std::io::Result<()> {
         let (id, original, begins) = (start.id, start.original.clone(), start.at == 0);
+        tracing::debug!(source = self.job.source().spec.name, path = file.path, offset = start.at, "following a file");
         let mut follow = Follow::new(start, &file.path, &self.job, &mut self.gather)?;
         follow.found = !file.outside;
         // A copy continues its original, not a predecessor.

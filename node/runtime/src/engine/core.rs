@@ -33,8 +33,12 @@ use crate::indexing::memory_buffer::MemoryBuffer;
 use crate::os::clock;
 use crate::replication::peer_snapshot::REFRESH_EVERY;
 use crate::replication::replicator::Replicator;
+use crate::replication::trace;
 use crate::retention::legal_holds::LegalHolds;
 use crate::shared::Shared;
+
+/// The fate of submitted events is logged with the inputs, under the module `ingest`.
+const INGEST: &str = "vigil_runtime::inputs";
 
 /// Drives the state machine.
 pub(crate) struct Core {
@@ -173,7 +177,10 @@ impl Core {
             }
             CoreMessage::Hashed { ticket, prepared } => self.hashed(ticket, *prepared),
             CoreMessage::Checked { ticket, offer, outcome } => self.checked(ticket, offer, outcome),
-            CoreMessage::Gossip(event) => Input::Gossip(*event),
+            CoreMessage::Gossip(event) => {
+                trace::log_event(&self.replicator.tracker, &event);
+                Input::Gossip(*event)
+            }
             CoreMessage::Offered { offer, held } => self.offered(offer, *held),
             CoreMessage::Asked { pull, serving } => Input::Gossip(self.replicator.register_pull(pull, serving)),
             CoreMessage::Written { ticket } => {
@@ -228,6 +235,9 @@ impl Core {
     }
 
     fn checked(&mut self, ticket: Ticket, offer: OfferId, outcome: Outcome) -> Input {
+        if let Err(fault) = &outcome {
+            trace::log_invalid_block(offer, *fault);
+        }
         let outcome = outcome.map(|(checked, prepared)| {
             // Ignore an offer that was discarded in the meantime.
             if self.checking.contains_key(&offer) {
@@ -249,6 +259,7 @@ impl Core {
 
     fn offered(&mut self, mut offer: Offer, held: Held) -> Input {
         offer.id = self.offers.hold(held);
+        trace::log_offer(&offer);
         Input::Offered(offer)
     }
 
@@ -375,6 +386,7 @@ impl Core {
         let Some(waiting) = self.waiting.remove(&receipt.submission) else { return };
         if waiting.class == Class::Logs {
             self.shared.accepted.fetch_add(waiting.records.len() as u64, Ordering::Relaxed);
+            tracing::debug!(target: INGEST, events = waiting.records.len(), seq = receipt.placed.seq, "stored events");
         }
         // The client may have disconnected.
         match waiting.reply {
@@ -417,6 +429,7 @@ impl Core {
     fn refuse(&mut self, submission: SubmissionId, refusal: Refusal) {
         let Some(waiting) = self.waiting.remove(&submission) else { return };
         self.shared.refused.fetch_add(waiting.records.len() as u64, Ordering::Relaxed);
+        tracing::debug!(target: INGEST, class = %waiting.class, events = waiting.records.len(), %refusal, "refused events");
         match waiting.reply {
             Waiter::Client(reply) => drop(reply.send(Err((refusal, Arc::unwrap_or_clone(waiting.records))))),
             Waiter::Administrator(reply) => drop(reply.send(Err(Denied::Refused(refusal)))),

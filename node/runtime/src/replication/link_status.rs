@@ -88,6 +88,7 @@ impl LinkTracker {
             });
             let seen = inner.peers.entry(peer).or_default();
             seen.failure = reasons.collect::<Vec<String>>().join("; ");
+            tracing::debug!(%peer, why = seen.failure, "cannot reach a peer");
             seen.causes = causes.collect();
             seen.causes.dedup();
         }

@@ -86,7 +86,9 @@ impl Links {
     /// An announcement is only a hint: without capacity it is dropped, and the block is pulled later.
     async fn announcement(&self, link: Link, frame: BlockFrame, bytes: usize) {
         let Some(peer) = self.tracker.peer(link) else { return };
-        let Ok(permit) = self.capacity.clone().try_acquire_many_owned(permits(bytes)) else { return };
+        let Ok(permit) = self.capacity.clone().try_acquire_many_owned(permits(bytes)) else {
+            return tracing::debug!(%peer, "dropped an announced block: too many are waiting to be checked");
+        };
         let offer = offer_of(&frame, link, peer, None);
         send_to_core(&self.core, CoreMessage::Offered { offer, held: Box::new(Held { frame, permit }) }).await;
     }

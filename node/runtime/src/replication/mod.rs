@@ -15,4 +15,5 @@ pub(crate) mod pulls;
 pub(crate) mod replicator;
 pub(crate) mod serve;
 pub(crate) mod service;
+pub(crate) mod trace;
 pub(crate) mod wire;

@@ -3,6 +3,7 @@
 //! The semaphore of offered bytes provides backpressure: a fast peer waits until there is capacity.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use crossbeam_channel::Sender;
 use tokio::sync::Semaphore;
@@ -32,10 +33,12 @@ pub(crate) struct PullReader {
 impl PullReader {
     /// Offers each block, then reports how the pull ended.
     pub(crate) async fn run(self, reader: Option<RangeReader>) {
+        let began = Instant::now();
         let (next, end) = match reader {
             Some(reader) => self.read(reader).await,
             None => (self.from, End::Broken),
         };
+        tracing::debug!(?end, next, ms = began.elapsed().as_millis(), "a pull ended");
         send_to_core(
             &self.core,
             CoreMessage::Gossip(Box::new(Event::PullEnded { link: self.link, pull: self.pull, next, end })),
@@ -48,7 +51,11 @@ impl PullReader {
         loop {
             let bytes = match reader.next().await {
                 Ok(Some(bytes)) => bytes,
-                Ok(None) | Err(_) => return (next, End::Broken),
+                Ok(None) => return (next, End::Broken),
+                Err(error) => {
+                    tracing::debug!(%error, "the stream of a pull broke");
+                    return (next, End::Broken);
+                }
             };
             match RangeFrame::decode(&bytes) {
                 Ok(RangeFrame::Block(frame)) => {
@@ -66,6 +73,9 @@ impl PullReader {
     }
 
     async fn offer(&self, frame: BlockFrame, bytes: usize) {
+        if self.capacity.available_permits() < permits(bytes) as usize {
+            tracing::debug!("a pull waits until earlier blocks are checked and written");
+        }
         let capacity = self.capacity.clone().acquire_many_owned(permits(bytes)).await;
         let permit = capacity.expect("the semaphore is never closed");
         let offer = offer_of(&frame, self.link, self.peer, Some(self.pull));

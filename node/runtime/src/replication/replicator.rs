@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crossbeam_channel::Sender;
 use tokio::sync::Semaphore;
+use tracing::Instrument;
 use vigil_crdt::body::Salts;
 use vigil_crdt::control::Control;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
@@ -17,7 +18,7 @@ use super::copies::Copies;
 use super::link_status::LinkTracker;
 use super::pulls::PullReader;
 use super::serve::{self, Answer};
-use super::wire;
+use super::{trace, wire};
 use crate::engine::message::CoreMessage;
 use crate::membership::members::Members;
 
@@ -43,6 +44,7 @@ pub(crate) struct Replicator {
 impl Replicator {
     /// Performs one effect. Returns an event if the result is known immediately.
     pub(crate) fn perform(&mut self, effect: GossipEffect) -> Option<Event> {
+        trace::log_effect(&self.tracker, &effect);
         match effect {
             GossipEffect::Send { link, message } => self.send(link, wire::MESSAGE, &message.encode(), None),
             GossipEffect::Announce { links, log, seq, eager, bytes, flood } => {
@@ -142,10 +144,15 @@ impl Replicator {
         let bytes = postcard::to_stdvec(request).expect("a pull is plain data");
         let (capacity, core, transport) = (self.capacity.clone(), self.core.clone(), self.transport.clone());
         let reading = PullReader { link, peer, pull, from: request.from, capacity, core };
-        self.runtime.spawn(async move {
+        let Pull { log, from, until, part, .. } = request;
+        let span = tracing::debug_span!("pull", %peer, %log, from, until, ?part);
+        let pulling = async move {
+            tracing::debug!("asking a peer for blocks");
             let reader = transport.pull(link, &bytes).await;
+            let reader = reader.inspect_err(|error| tracing::debug!(%error, "cannot open the stream of a pull"));
             reading.run(reader.ok()).await;
-        });
+        };
+        self.runtime.spawn(pulling.instrument(span));
     }
 
     fn serve(&mut self, link: Link, serve: ServeId, request: Pull) {

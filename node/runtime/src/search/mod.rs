@@ -7,4 +7,5 @@ pub(crate) mod queries;
 pub(crate) mod query_metrics;
 pub(crate) mod service;
 pub(crate) mod source;
+mod trace;
 pub(crate) mod unindexed;

@@ -17,6 +17,7 @@ use super::first_pages::FirstPages;
 use super::pool::Pool;
 use super::query_metrics::{QueryTime, Tally};
 use super::source::Source;
+use super::trace;
 use super::unindexed::{IndexView, Unindexed};
 use crate::backend::blocking;
 use crate::cold_storage::ColdStorage;
@@ -70,13 +71,16 @@ pub(crate) struct Queries {
 impl Queries {
     /// Runs a query. Dropping the future cancels it.
     pub(crate) async fn answer(self: Arc<Queries>, request: QueryRequest) -> Result<QueryAnswer, QueryFailure> {
+        let span = trace::query_span(&request);
+        let arrived = Instant::now();
         self.shared.startup_barrier.wait().await;
-        let permit = self.admit().await?;
+        let permit = self.admit().await.inspect_err(|failure| span.in_scope(|| trace::log_failure(failure)))?;
+        span.in_scope(|| tracing::debug!(waited_ms = arrived.elapsed().as_millis(), "started a query"));
         let supervisor = self.memory.supervise();
         let _cancel = supervisor.stop_on_drop();
         let queries = self.clone();
         let answer = blocking(move || {
-            let answer = queries.timed(&request, &supervisor);
+            let answer = span.in_scope(|| queries.timed(&request, &supervisor));
             drop(permit);
             answer
         });
@@ -112,6 +116,10 @@ impl Queries {
         if let Ok(QueryAnswer { answer, .. }) = &mut answer {
             answer.stats.cpu_us += took.cpu.as_micros() as u64;
             took.cpu = Duration::from_micros(answer.stats.cpu_us);
+        }
+        match &answer {
+            Ok(answer) => trace::log_answer(answer, took),
+            Err(failure) => trace::log_failure(failure),
         }
         let stats = answer.as_ref().map_or(Default::default(), |answer| answer.answer.stats);
         let question = (!request.sensitive).then_some(&request.permitted);

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use vigil_backend::{DurationHistogram, Metrics};
+use vigil_backend::{DurationHistogram, Metrics, SLOW_QUERY_TARGET};
 use vigil_index::{QueryMemory, QueryStats};
 use vigil_query::PermittedQuery;
 
@@ -69,7 +69,7 @@ impl Tally {
         let text = |question: &PermittedQuery| question.query().to_string().chars().take(TEXT_MAX).collect();
         let text: String = question.map_or_else(|| "(about a person)".to_owned(), text);
         tracing::warn!(
-            target: "vigil::slow_query",
+            target: SLOW_QUERY_TARGET,
             query = text,
             class = question.map_or("-", |question| question.class().name()),
             limit,

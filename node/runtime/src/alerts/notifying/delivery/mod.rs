@@ -5,7 +5,7 @@ mod http;
 mod mail;
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crossbeam_channel::Sender;
 use vigil_model::NoticeId;
@@ -29,6 +29,17 @@ enum DeliveryResponse {
 }
 
 impl DeliveryResponse {
+    /// Describes the response without its text, which may repeat the notification.
+    fn summary(&self) -> String {
+        match self {
+            DeliveryResponse::Http { status, .. } => format!("HTTP {status}"),
+            DeliveryResponse::Smtp { code, .. } => format!("SMTP {code}"),
+            DeliveryResponse::Exit { code: Some(code), .. } => format!("exit code {code}"),
+            DeliveryResponse::Exit { code: None, .. } => "killed by a signal".to_owned(),
+            DeliveryResponse::Nothing(why) => format!("none: {why}"),
+        }
+    }
+
     fn answer(&self) -> Answer<'_> {
         match self {
             DeliveryResponse::Http { status, retry_after, body } => {
@@ -64,10 +75,25 @@ pub(super) fn deliver(
 
 /// Sends a notification once and waits for the response.
 pub(super) fn attempt(receivers: &Receivers, receiver: &str, notice: &Notice, first: Option<&str>) -> Outcome {
+    // The title and labels come from events, and the receiver's address may be a secret, so they are not logged.
+    let span =
+        tracing::debug_span!("notification", id = notice.id, receiver, rule = notice.rule, status = ?notice.status);
+    let _entered = span.enter();
     let Some(known) = receivers.get(receiver) else {
+        tracing::debug!("the receiver is not in the settings of this node");
         return Outcome::Refused("there is no such receiver in the settings of this node".to_owned());
     };
-    known.outcome(&perform(known.send(notice, clock::now(), first)).answer())
+    tracing::debug!(incidents = ?notice.incidents, "sending a notification");
+    let began = Instant::now();
+    let response = perform(known.send(notice, clock::now(), first));
+    let outcome = known.outcome(&response.answer());
+    let result = match &outcome {
+        Outcome::Delivered(_) => "delivered a notification",
+        Outcome::Failed(..) => "a notification failed and may be tried again",
+        Outcome::Refused(_) => "the receiver refused a notification for good",
+    };
+    tracing::debug!(response = response.summary(), ms = began.elapsed().as_millis(), "{result}");
+    outcome
 }
 
 fn perform(delivery: Delivery) -> DeliveryResponse {
