@@ -9,7 +9,6 @@ use std::time::Duration;
 use axum::extract::Request;
 use axum::response::Response;
 use tracing::Span;
-use tracing::field::display;
 
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
@@ -38,7 +37,7 @@ pub(super) fn request_span(need: Need, route: &str, request: &Request) -> Span {
         id = NEXT_ID.fetch_add(1, Ordering::Relaxed),
         method = %request.method(),
         route,
-        client = public_url::client(request).map(display)
+        client = public_url::client(request).map(tracing::field::display)
     )
 }
 

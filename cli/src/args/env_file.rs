@@ -118,8 +118,13 @@ fn unquoted<'t>(mut line: &'t str, following: Following<'_, 't>) -> String {
     let mut value = String::new();
     loop {
         let comment = [" #", "\t#"].into_iter().filter_map(|start| line.find(start)).min();
-        let Some(continued) = line.strip_suffix('\\').filter(|_| comment.is_none()) else {
-            value.push_str(&line[..comment.unwrap_or(line.len())]);
+        if let Some(comment) = comment {
+            // A backslash at the end of a comment does not continue the value.
+            value.push_str(&line[..comment]);
+            return value.trim().to_owned();
+        }
+        let Some(continued) = line.strip_suffix('\\') else {
+            value.push_str(line);
             return value.trim().to_owned();
         };
         value.push_str(continued);

@@ -3,6 +3,7 @@
 pub(crate) mod env_file;
 pub(crate) mod process;
 pub(crate) mod query;
+pub(crate) mod value_error;
 
 use std::path::PathBuf;
 use std::time::Duration;

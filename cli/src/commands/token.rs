@@ -11,6 +11,7 @@ use vigil_model::{Class, Timestamp};
 
 use crate::Context;
 use crate::args::template;
+use crate::args::value_error::ValueError;
 use crate::output::table::{Cell, Table};
 use crate::output::{Paint, print_json, relative_time, stdout};
 
@@ -26,11 +27,11 @@ use crate::output::{Paint, print_json, relative_time, stdout};
 )]
 pub(crate) struct TokenArgs {
     #[command(subcommand)]
-    action: Action,
+    action: TokenCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum TokenCommand {
     /// Create a token and print its secret, which is shown only once
     Create(CreateArgs),
     /// List all tokens, without secrets
@@ -86,25 +87,25 @@ impl Role {
 }
 
 /// Rejects an empty filter, which typically comes from an unset script variable and would match everything.
-pub(super) fn filter(text: &str) -> Result<String, String> {
+pub(super) fn filter(text: &str) -> Result<String, ValueError> {
     if text.trim().is_empty() {
-        return Err("it is empty; leave --filter out to allow everything".to_owned());
+        return Err(ValueError::EmptyFilter);
     }
     Ok(text.to_owned())
 }
 
-pub(super) fn class(text: &str) -> Result<Class, String> {
+pub(super) fn class(text: &str) -> Result<Class, ValueError> {
     let known: Vec<&str> = Class::ALL.iter().map(|class| class.name()).collect();
-    text.parse().map_err(|_| format!("`{text}` is not one of: {}", known.join(", ")))
+    text.parse().map_err(|_| ValueError::UnknownClass { text: text.to_owned(), known: known.join(", ") })
 }
 
 /// Runs the subcommand.
 pub(crate) fn run(context: &Context, args: TokenArgs) -> Result<Exit, Failure> {
     let client = context.client()?;
     match args.action {
-        Action::Create(args) => create(context, &client, args),
-        Action::List => list(context, &client),
-        Action::Revoke { token } => revoke(context, &client, &token),
+        TokenCommand::Create(args) => create(context, &client, args),
+        TokenCommand::List => list(context, &client),
+        TokenCommand::Revoke { token } => revoke(context, &client, &token),
     }
 }
 
@@ -234,7 +235,7 @@ mod tests {
 
     #[test]
     fn classes_are_validated_before_the_request() {
-        assert_eq!(class("audit"), Ok(Class::Audit));
-        assert!(class("log").is_err_and(|why| why.contains("logs")));
+        assert_eq!(class("audit").ok(), Some(Class::Audit));
+        assert!(class("log").is_err_and(|why| why.to_string().contains("logs")));
     }
 }

@@ -43,7 +43,7 @@ fn message_paint(severity: Option<Severity>) -> Paint {
 }
 
 fn add_fields(line: &mut Line<'_>, row: &Row, level_is_shown: bool) {
-    let level = row.level_field().filter(|_| level_is_shown);
+    let level = if level_is_shown { row.level_field() } else { None };
     let shown = [row.message_field(), row.host_field(), level];
     for (name, value) in row.columns() {
         if HIDDEN.contains(&name) || shown.contains(&Some(name)) {

@@ -58,17 +58,28 @@ pub(crate) fn show(address: &Multiaddr) -> String {
     }
 }
 
+/// Why a peer's address cannot be dialled.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ResolveError {
+    #[error("not an address: {0}")]
+    Malformed(#[from] libp2p::multiaddr::Error),
+    #[error(transparent)]
+    Lookup(#[from] std::io::Error),
+    #[error("the name has no address")]
+    NoAddress,
+}
+
 /// Parses a multiaddress, or resolves `host:port`.
-pub(crate) async fn resolve(text: &str) -> Result<Vec<Multiaddr>, String> {
+pub(crate) async fn resolve(text: &str) -> Result<Vec<Multiaddr>, ResolveError> {
     if text.starts_with('/') {
-        return text.parse().map(|address| vec![address]).map_err(|error| format!("not an address: {error}"));
+        return Ok(vec![text.parse()?]);
     }
     if let Ok(socket) = text.parse::<SocketAddr>() {
         return Ok(vec![quic_address(socket)]);
     }
-    let found = tokio::net::lookup_host(text).await.map_err(|error| error.to_string())?;
+    let found = tokio::net::lookup_host(text).await?;
     let addresses: Vec<Multiaddr> = found.map(quic_address).collect();
-    if addresses.is_empty() { Err("the name has no address".into()) } else { Ok(addresses) }
+    if addresses.is_empty() { Err(ResolveError::NoAddress) } else { Ok(addresses) }
 }
 
 #[cfg(test)]
@@ -76,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_and_its_peer_are_the_same_thing() {
+    fn a_node_id_and_a_peer_id_convert_both_ways() {
         let pair = identity::Keypair::generate_ed25519();
         let node = node_of(&pair.public().to_peer_id()).expect("an Ed25519 key");
         assert_eq!(peer_of(&node), Some(pair.public().to_peer_id()));
@@ -84,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_of_another_kind_is_no_node() {
+    fn a_hashed_peer_id_has_no_node_id() {
         let hashed = PeerId::random();
         assert_eq!(node_of(&hashed), None);
     }
@@ -103,7 +114,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_unusable_address_is_an_error() {
-        assert!(resolve("/ip4/nonsense").await.expect_err("no address").starts_with("not an address"));
+        assert!(matches!(resolve("/ip4/nonsense").await, Err(ResolveError::Malformed(_))));
         assert!(resolve("no-port-here").await.is_err());
         assert_eq!(resolve("127.0.0.1:9").await.expect("a socket").len(), 1);
     }

@@ -49,26 +49,35 @@ pub(crate) struct Bulk {
     shared: OnceLock<Weak<Shared>>,
 }
 
+/// Why the bulk lane cannot be set up.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SetupError {
+    #[error(transparent)]
+    Certificate(#[from] libp2p::tls::certificate::GenError),
+    #[error(transparent)]
+    CipherSuite(#[from] quinn::crypto::rustls::NoInitialCipherSuite),
+    #[error(transparent)]
+    Socket(#[from] std::io::Error),
+}
+
 impl Bulk {
-    /// Listens on the socket, or returns a description of the failure.
+    /// Listens on the socket.
     pub(crate) fn new(
         socket: UdpSocket,
         keys: &identity::Keypair,
         cluster: &ClusterId,
         members: Members,
         silence: Duration,
-    ) -> Result<Bulk, String> {
-        let text = |error: &dyn std::fmt::Display| error.to_string();
+    ) -> Result<Bulk, SetupError> {
         let alpn = format!("vigil-bulk/1/{}", &cluster.to_string()[..16]).into_bytes();
-        let mut tls = libp2p::tls::make_server_config(keys).map_err(|error| text(&error))?;
+        let mut tls = libp2p::tls::make_server_config(keys)?;
         tls.alpn_protocols = vec![alpn.clone()];
-        let crypto = QuicServerConfig::try_from(tls).map_err(|error| text(&error))?;
+        let crypto = QuicServerConfig::try_from(tls)?;
         let transport = Arc::new(tuned(silence));
         let mut server = quinn::ServerConfig::with_crypto(Arc::new(crypto));
         server.transport_config(transport.clone());
         let endpoint =
-            Endpoint::new(quinn::EndpointConfig::default(), Some(server), socket, Arc::new(quinn::TokioRuntime))
-                .map_err(|error| text(&error))?;
+            Endpoint::new(quinn::EndpointConfig::default(), Some(server), socket, Arc::new(quinn::TokioRuntime))?;
         let (keys, connections, shared) = (keys.clone(), Mutex::default(), OnceLock::new());
         Ok(Bulk { endpoint, keys, alpn, transport, members, connections, shared })
     }
@@ -136,11 +145,11 @@ impl Bulk {
         Ok(connection)
     }
 
-    fn client(&self, link: &OpenLink) -> Result<quinn::ClientConfig, String> {
+    fn client(&self, link: &OpenLink) -> Result<quinn::ClientConfig, SetupError> {
         let peer = peer_of(&link.node);
-        let mut tls = libp2p::tls::make_client_config(&self.keys, peer).map_err(|error| error.to_string())?;
+        let mut tls = libp2p::tls::make_client_config(&self.keys, peer)?;
         tls.alpn_protocols = vec![self.alpn.clone()];
-        let crypto = QuicClientConfig::try_from(tls).map_err(|error| error.to_string())?;
+        let crypto = QuicClientConfig::try_from(tls)?;
         let mut config = quinn::ClientConfig::new(Arc::new(crypto));
         config.transport_config(self.transport.clone());
         Ok(config)

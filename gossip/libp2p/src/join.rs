@@ -31,7 +31,7 @@ pub(crate) async fn join(
         let resolved = match resolve(text).await {
             Ok(resolved) => resolved,
             Err(why) => {
-                failures.push(DialFailure::Unreachable { address: text.clone(), why });
+                failures.push(DialFailure::Unreachable { address: text.clone(), why: why.to_string() });
                 continue;
             }
         };

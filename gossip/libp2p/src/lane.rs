@@ -26,9 +26,9 @@ pub(crate) trait Lane: Send + Sync {
     fn open<'a>(&'a self, link: &'a OpenLink) -> BoxFuture<'a, Result<Halves, StreamError>>;
 }
 
-/// The path of a pull.
+/// The lane that a pull takes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Way {
+pub(crate) enum LaneKind {
     Streams,
     Bulk,
 }
@@ -62,39 +62,39 @@ pub(crate) struct Meter {
 
 impl Meter {
     /// Chooses the path for the next pull. `possible` is true if the peer has a bulk lane.
-    pub(crate) fn choose(&self, choice: LaneChoice, possible: bool, now: u64) -> Way {
+    pub(crate) fn choose(&self, choice: LaneChoice, possible: bool, now: u64) -> LaneKind {
         if !possible || now < self.backoff_until || choice == LaneChoice::Streams {
-            return Way::Streams;
+            return LaneKind::Streams;
         }
         if choice == LaneChoice::Bulk {
-            return Way::Bulk;
+            return LaneKind::Bulk;
         }
         let Some(streams) = self.streams.filter(|rate| rate.bytes_per_second < FAST_BYTES_PER_SECOND) else {
-            return Way::Streams;
+            return LaneKind::Streams;
         };
-        let Some(bulk) = self.bulk else { return Way::Bulk };
+        let Some(bulk) = self.bulk else { return LaneKind::Bulk };
         let (best, other) = if bulk.bytes_per_second * 100 > streams.bytes_per_second * BETTER_PERCENT {
-            (Way::Bulk, (Way::Streams, streams))
+            (LaneKind::Bulk, (LaneKind::Streams, streams))
         } else {
-            (Way::Streams, (Way::Bulk, bulk))
+            (LaneKind::Streams, (LaneKind::Bulk, bulk))
         };
         if now.saturating_sub(other.1.at) > STALE_MS { other.0 } else { best }
     }
 
     /// Records a pull that received `bytes` while waiting `micros` microseconds.
-    pub(crate) fn measured(&mut self, way: Way, bytes: u64, micros: u64, now: u64) {
+    pub(crate) fn measured(&mut self, lane: LaneKind, bytes: u64, micros: u64, now: u64) {
         if bytes < MEASURED_BYTES_MIN {
             return;
         }
         let new = bytes.saturating_mul(1_000_000) / micros.max(1);
-        let rate = match way {
-            Way::Streams => &mut self.streams,
-            Way::Bulk => &mut self.bulk,
+        let rate = match lane {
+            LaneKind::Streams => &mut self.streams,
+            LaneKind::Bulk => &mut self.bulk,
         };
         // Average with the previous measurement, unless that is stale.
         let old = rate.filter(|rate| now.saturating_sub(rate.at) <= STALE_MS).map_or(new, |rate| rate.bytes_per_second);
         *rate = Some(Rate { bytes_per_second: old / 2 + new / 2, at: now });
-        if way == Way::Bulk {
+        if lane == LaneKind::Bulk {
             self.failures = 0;
         }
     }
@@ -120,35 +120,35 @@ mod tests {
 
     fn meter(streams: u64, bulk: u64) -> Meter {
         let mut meter = Meter::default();
-        meter.measured(Way::Streams, streams * MB, MB, 0);
-        meter.measured(Way::Bulk, bulk * MB, MB, 0);
+        meter.measured(LaneKind::Streams, streams * MB, MB, 0);
+        meter.measured(LaneKind::Bulk, bulk * MB, MB, 0);
         meter
     }
 
     #[test]
     fn a_fast_link_never_leaves_the_streams() {
-        assert_eq!(Meter::default().choose(LaneChoice::Auto, true, 0), Way::Streams);
-        assert_eq!(meter(300, 0).choose(LaneChoice::Auto, true, 0), Way::Streams);
+        assert_eq!(Meter::default().choose(LaneChoice::Auto, true, 0), LaneKind::Streams);
+        assert_eq!(meter(300, 0).choose(LaneChoice::Auto, true, 0), LaneKind::Streams);
     }
 
     #[test]
     fn a_starved_link_tries_the_bulk_lane_and_keeps_what_is_better() {
-        assert_eq!(meter(1, 0).choose(LaneChoice::Auto, true, 0), Way::Bulk);
-        assert_eq!(meter(1, 40).choose(LaneChoice::Auto, true, 0), Way::Bulk);
-        assert_eq!(meter(10, 11).choose(LaneChoice::Auto, true, 0), Way::Streams);
-        assert_eq!(meter(1, 40).choose(LaneChoice::Auto, false, 0), Way::Streams, "the peer has none");
+        assert_eq!(meter(1, 0).choose(LaneChoice::Auto, true, 0), LaneKind::Bulk);
+        assert_eq!(meter(1, 40).choose(LaneChoice::Auto, true, 0), LaneKind::Bulk);
+        assert_eq!(meter(10, 11).choose(LaneChoice::Auto, true, 0), LaneKind::Streams);
+        assert_eq!(meter(1, 40).choose(LaneChoice::Auto, false, 0), LaneKind::Streams, "the peer has none");
     }
 
     #[test]
     fn the_other_lane_is_measured_again_now_and_then() {
-        assert_eq!(meter(1, 40).choose(LaneChoice::Auto, true, STALE_MS + 1), Way::Streams);
-        assert_eq!(meter(10, 11).choose(LaneChoice::Auto, true, STALE_MS + 1), Way::Bulk);
+        assert_eq!(meter(1, 40).choose(LaneChoice::Auto, true, STALE_MS + 1), LaneKind::Streams);
+        assert_eq!(meter(10, 11).choose(LaneChoice::Auto, true, STALE_MS + 1), LaneKind::Bulk);
     }
 
     #[test]
     fn small_pulls_are_not_measured() {
         let mut meter = Meter::default();
-        meter.measured(Way::Streams, MEASURED_BYTES_MIN - 1, MB, 0);
+        meter.measured(LaneKind::Streams, MEASURED_BYTES_MIN - 1, MB, 0);
         assert_eq!(meter.rates(), (0, 0));
     }
 
@@ -159,10 +159,10 @@ mod tests {
         let mut rests = Vec::new();
         for _ in 0..12 {
             meter.bulk_failed(now);
-            assert_eq!(meter.choose(LaneChoice::Bulk, true, now), Way::Streams);
+            assert_eq!(meter.choose(LaneChoice::Bulk, true, now), LaneKind::Streams);
             rests.push(meter.backoff_until - now);
             now = meter.backoff_until;
-            assert_eq!(meter.choose(LaneChoice::Bulk, true, now), Way::Bulk);
+            assert_eq!(meter.choose(LaneChoice::Bulk, true, now), LaneKind::Bulk);
         }
         assert!(rests.is_sorted() && rests[0] == REST_MS_MIN && rests[11] == REST_MS_MAX);
     }

@@ -116,7 +116,7 @@ async fn run(shared: &Shared, mut greeter: Greeter, admission: Admission) {
         end = read(shared, &link, &mut greeter.reader) => end,
         written = &mut writing => match written {
             Ok(ending) => End::Own(ending),
-            Err(why) => End::Broken(why),
+            Err(error) => End::Broken(error.to_string()),
         },
     };
     shared.registry.remove(&link);
@@ -168,8 +168,17 @@ async fn read(shared: &Shared, link: &OpenLink, reader: &mut FrameReader) -> End
     }
 }
 
+/// Why frames cannot be sent on a link.
+#[derive(Debug, thiserror::Error)]
+enum WriteError {
+    #[error(transparent)]
+    Stream(#[from] std::io::Error),
+    #[error("the peer read nothing for {} seconds", STALL.as_secs())]
+    Stalled,
+}
+
 /// Writes queued frames, and the goodbye when the link ends.
-async fn write(shared: &Shared, link: &OpenLink, writer: &mut FrameWriter) -> Result<Ending, String> {
+async fn write(shared: &Shared, link: &OpenLink, writer: &mut FrameWriter) -> Result<Ending, WriteError> {
     while let Some(batch) = link.queue.take(BATCH_BYTES).await {
         for waiting in &batch {
             writer.add(&waiting.frame);
@@ -186,14 +195,11 @@ async fn write(shared: &Shared, link: &OpenLink, writer: &mut FrameWriter) -> Re
     Ok(ending)
 }
 
-async fn flush(shared: &Shared, link: &OpenLink, writer: &mut FrameWriter) -> Result<(), String> {
+async fn flush(shared: &Shared, link: &OpenLink, writer: &mut FrameWriter) -> Result<(), WriteError> {
     shared.limiter.pass(writer.waiting()).await;
     link.sent.fetch_add(writer.waiting() as u64, Ordering::Relaxed);
-    match timeout(STALL, writer.flush()).await {
-        Ok(Ok(())) => Ok(()),
-        Ok(Err(error)) => Err(error.to_string()),
-        Err(_) => Err(format!("the peer read nothing for {} seconds", STALL.as_secs())),
-    }
+    let flushed = timeout(STALL, writer.flush()).await.map_err(|_| WriteError::Stalled)?;
+    Ok(flushed?)
 }
 
 /// Reports sent bytes to the shell, unless the link is ending: no event may follow its disconnect event.

@@ -15,7 +15,7 @@ use vigil_gossip::Link;
 use vigil_model::limits::WIRE_FRAME_BYTES_MAX;
 
 use crate::frames::{FrameReader, FrameWriter};
-use crate::lane::Way;
+use crate::lane::LaneKind;
 use crate::lock::lock;
 use crate::registry::OpenLink;
 use crate::shared::Shared;
@@ -41,7 +41,7 @@ pub struct RangeReader {
     reader: FrameReader,
     /// Held open, because the peer treats a closed writer as the reader having gone away.
     _writer: FrameWriter,
-    way: Way,
+    lane: LaneKind,
     bytes: u64,
     waited: Duration,
 }
@@ -52,11 +52,11 @@ impl RangeReader {
         link: Arc<OpenLink>,
         request: &[u8],
     ) -> Result<RangeReader, StreamError> {
-        let (way, (read, write)) = shared.open_range(&link).await?;
+        let (lane, (read, write)) = shared.open_range(&link).await?;
         let (reader, mut writer) = (FrameReader::new(read, WIRE_FRAME_BYTES_MAX), FrameWriter::new(write));
         writer.add(request);
         within(writer.flush()).await?;
-        Ok(RangeReader { link, shared, reader, _writer: writer, way, bytes: 0, waited: Duration::ZERO })
+        Ok(RangeReader { link, shared, reader, _writer: writer, lane, bytes: 0, waited: Duration::ZERO })
     }
 
     /// Returns the next frame, or `None` when the peer has finished.
@@ -78,7 +78,7 @@ impl Drop for RangeReader {
     /// Records the pull's throughput for lane selection.
     fn drop(&mut self) {
         let micros = u64::try_from(self.waited.as_micros()).unwrap_or(u64::MAX);
-        lock(&self.link.meter).measured(self.way, self.bytes, micros, self.shared.now());
+        lock(&self.link.meter).measured(self.lane, self.bytes, micros, self.shared.now());
     }
 }
 

@@ -11,7 +11,7 @@ use vigil_model::{ClusterId, NodeId};
 use crate::accept::halves;
 use crate::bulk::{Bulk, address_of};
 use crate::command::Command;
-use crate::lane::{Halves, Lane, Way};
+use crate::lane::{Halves, Lane, LaneKind};
 use crate::limiter::Limiter;
 use crate::lock::lock;
 use crate::registry::{OpenLink, Registry};
@@ -81,18 +81,18 @@ impl Shared {
     }
 
     /// Opens a stream for a pull on the lane that performs better on this link.
-    pub(crate) async fn open_range(&self, link: &OpenLink) -> Result<(Way, Halves), StreamError> {
+    pub(crate) async fn open_range(&self, link: &OpenLink) -> Result<(LaneKind, Halves), StreamError> {
         let wanted = lock(&link.meter).choose(self.lane, address_of(link).is_some(), self.now());
-        if let (Way::Bulk, Some(bulk)) = (wanted, &self.bulk) {
+        if let (LaneKind::Bulk, Some(bulk)) = (wanted, &self.bulk) {
             match bulk.open(link).await {
-                Ok(halves) => return Ok((Way::Bulk, halves)),
+                Ok(halves) => return Ok((LaneKind::Bulk, halves)),
                 Err(error) => {
                     tracing::debug!(peer = %link.node, %error, "the bulk lane failed; backing off");
                     lock(&link.meter).bulk_failed(self.now());
                 }
             }
         }
-        Ok((Way::Streams, Streams(self).open(link).await?))
+        Ok((LaneKind::Streams, Streams(self).open(link).await?))
     }
 }
 

@@ -74,7 +74,7 @@ impl Transport {
         let bulk = match socket {
             Some(socket) => Some(
                 Bulk::new(socket, &keys, &config.cluster, members.clone(), config.silence)
-                    .map_err(TransportError::Identity)?,
+                    .map_err(|error| TransportError::Identity(error.to_string()))?,
             ),
             None => None,
         };

@@ -15,7 +15,7 @@ use vigil_model::{Class, Records, Timestamp};
 
 use crate::control::Job;
 use crate::limits::GATHER_MILLISECONDS;
-use crate::{Intake, Submitted};
+use crate::{Intake, NotStored, Submitted};
 
 /// Pending and in-flight events of one connection, socket or file.
 pub(crate) struct Batcher {
@@ -29,7 +29,7 @@ pub(crate) struct Batcher {
     /// Arrival time of the oldest pending event.
     since: Option<Instant>,
     /// The error, if events submitted since the last flush were not stored.
-    failure: Option<String>,
+    failure: Option<NotStored>,
     /// Total time that reading was blocked waiting for the node.
     waited: Duration,
 }
@@ -91,7 +91,7 @@ impl Batcher {
         self.under_way.push(Box::pin(async move {
             let kept = submitted.await;
             if let Err(why) = &kept {
-                counts.turn_away(records.len() as u64, why, intake.now());
+                counts.turn_away(records.len() as u64, &why.to_string(), intake.now());
             }
             kept
         }));
@@ -104,7 +104,10 @@ impl Batcher {
 
     /// Returns when the oldest pending event must be submitted, or `None` while too many submissions are in flight.
     pub(crate) fn due(&self) -> Option<Instant> {
-        self.since.filter(|_| self.has_room()).map(|since| since + Duration::from_millis(GATHER_MILLISECONDS))
+        if !self.has_room() {
+            return None;
+        }
+        self.since.map(|since| since + Duration::from_millis(GATHER_MILLISECONDS))
     }
 
     /// Waits for one submission to complete. Never resolves if none is in flight.
@@ -135,10 +138,10 @@ impl Batcher {
     }
 
     /// Submits everything and waits until it is stored. Fails if anything since the last flush was not stored.
-    pub(crate) async fn flush(&mut self, job: &mut Job) -> Result<(), String> {
+    pub(crate) async fn flush(&mut self, job: &mut Job) -> Result<(), NotStored> {
         self.hand_on();
         if !self.settle_down_to(0, job).await {
-            return Err("the node stops".to_owned());
+            return Err(NotStored::Abandoned);
         }
         self.failure.take().map_or(Ok(()), Err)
     }

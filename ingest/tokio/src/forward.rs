@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use vigil_ingest::protocols::forward::{ForwardError, Message, Messages, Ping, helo, pong};
 use vigil_ingest::{Refusal, Writer};
 
+use crate::NotStored;
 use crate::batcher::Batcher;
 use crate::control::Job;
 use crate::limits::{HANDSHAKE_SECONDS, SOURCE_SILENT_SECONDS};
@@ -22,6 +23,27 @@ use crate::unpack;
 const READ_BYTES: usize = 64 * 1024;
 /// Length of the handshake nonce.
 const NONCE_BYTES: usize = 32;
+
+/// Why a connection ends early.
+#[derive(Debug, thiserror::Error)]
+enum ConnectionError {
+    #[error("cannot generate a nonce: {0}")]
+    Nonce(#[from] getrandom::Error),
+    #[error("the client did not prove its key in time")]
+    HandshakeTimeout,
+    #[error("the client left before it proved its key")]
+    HandshakeAborted,
+    #[error("the client does not know the key set in `secret`")]
+    WrongKey,
+    #[error("the connection ended within a message")]
+    Truncated,
+    #[error(transparent)]
+    Unreadable(ForwardError),
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+    #[error(transparent)]
+    NotStored(#[from] NotStored),
+}
 
 /// Serves one connection until it closes or the job stops.
 pub(crate) async fn serve<S: AsyncRead + AsyncWrite + Unpin>(stream: S, peer: SocketAddr, job: Job) {
@@ -45,10 +67,10 @@ struct Link<S> {
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Link<S> {
-    async fn run(&mut self) -> Result<(), String> {
+    async fn run(&mut self) -> Result<(), ConnectionError> {
         if let Some(key) = self.job.source().spec.secret.clone() {
             let time_limit = Duration::from_secs(HANDSHAKE_SECONDS);
-            timeout(time_limit, self.greet(&key)).await.map_err(|_| "the client did not prove its key in time")??;
+            timeout(time_limit, self.greet(&key)).await.map_err(|_| ConnectionError::HandshakeTimeout)??;
         }
         let mut writer = Writer::new(self.job.decoder_config(None));
         while let Some(length) = self.next().await? {
@@ -62,11 +84,11 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Link<S> {
     }
 
     /// Waits for a complete message and returns its length, or `None` at the end of the stream.
-    async fn next(&mut self) -> Result<Option<usize>, String> {
+    async fn next(&mut self) -> Result<Option<usize>, ConnectionError> {
         let silent = Instant::now() + Duration::from_secs(SOURCE_SILENT_SECONDS);
         loop {
             if let Some(length) =
-                self.messages.next(&self.bytes[self.at..]).map_err(|broken| self.unreadable(&broken))?
+                self.messages.next(&self.bytes[self.at..]).map_err(|broken| self.unreadable(broken))?
             {
                 return Ok(Some(length));
             }
@@ -83,9 +105,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Link<S> {
                 () = self.gather.settle() => {}
                 read = self.stream.read_buf(&mut self.bytes), if room => match read {
                     Ok(0) if self.bytes.is_empty() => return Ok(None),
-                    Ok(0) => return Err("the connection ended within a message".to_owned()),
+                    Ok(0) => return Err(ConnectionError::Truncated),
                     Ok(_) => {}
-                    Err(error) => return Err(error.to_string()),
+                    Err(error) => return Err(error.into()),
                 },
                 () = sleep_until(due) => {
                     if silent <= Instant::now() {
@@ -103,13 +125,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Link<S> {
         self.bytes[begin..self.at].to_vec()
     }
 
-    fn unreadable(&mut self, broken: &ForwardError) -> String {
+    fn unreadable(&mut self, broken: ForwardError) -> ConnectionError {
         let writer = Writer::new(self.job.decoder_config(None));
         writer.reject(0, Refusal::Item(broken.to_string()), b"", self.gather.now(), &mut self.gather.batch);
-        broken.to_string()
+        ConnectionError::Unreadable(broken)
     }
 
-    async fn message(&mut self, bytes: &[u8], writer: &mut Writer) -> Result<(), String> {
+    async fn message(&mut self, bytes: &[u8], writer: &mut Writer) -> Result<(), ConnectionError> {
         let mut message = match Message::read(bytes, &|packing, packed| {
             unpack::entries(packing, packed).map_err(vigil_model::Cause::new)
         }) {
@@ -126,7 +148,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Link<S> {
             more = message.events(writer, now, &mut self.gather.batch);
             self.gather.took();
             if !self.gather.make_room(&mut self.job).await {
-                return Err("the node stops".to_owned());
+                return Err(NotStored::Abandoned.into());
             }
         }
         match message.ack() {
@@ -139,26 +161,26 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Link<S> {
     }
 
     /// Performs the handshake in which both sides prove that they know the shared key.
-    async fn greet(&mut self, key: &str) -> Result<(), String> {
+    async fn greet(&mut self, key: &str) -> Result<(), ConnectionError> {
         let mut nonce = [0; NONCE_BYTES];
-        getrandom::fill(&mut nonce).map_err(|error| format!("cannot generate a nonce: {error}"))?;
+        getrandom::fill(&mut nonce)?;
         self.send(&helo(&nonce)).await?;
         let Some(length) = self.next().await? else {
-            return Err("the client left before it proved its key".to_owned());
+            return Err(ConnectionError::HandshakeAborted);
         };
         let ping = Ping::read(&self.cut(length)).filter(|ping| ping.knows(&nonce, key));
         self.send(&pong(ping.as_ref(), &self.job.source().spec.name, &nonce, key)).await?;
-        if ping.is_some() { Ok(()) } else { Err("the client does not know the key set in `secret`".to_owned()) }
+        if ping.is_some() { Ok(()) } else { Err(ConnectionError::WrongKey) }
     }
 
-    async fn send(&mut self, bytes: &[u8]) -> Result<(), String> {
+    async fn send(&mut self, bytes: &[u8]) -> Result<(), ConnectionError> {
         let written = async {
             self.stream.write_all(bytes).await?;
             self.stream.flush().await
         };
         tokio::select! {
-            written = written => written.map_err(|error| error.to_string()),
-            () = self.job.abandoned() => Err("the node stops".to_owned()),
+            written = written => Ok(written?),
+            () = self.job.abandoned() => Err(NotStored::Abandoned.into()),
         }
     }
 }

@@ -10,7 +10,18 @@ use vigil_model::{Class, Records, Timestamp};
 use crate::PodApi;
 
 /// Resolves when the records are durable, or with the reason why they never will be.
-pub type Submitted = Pin<Box<dyn Future<Output = Result<(), String>> + Send>>;
+pub type Submitted = Pin<Box<dyn Future<Output = Result<(), NotStored>> + Send>>;
+
+/// Why submitted records will never be stored.
+#[derive(Debug, thiserror::Error)]
+pub enum NotStored {
+    /// The listener was shut down while it waited.
+    #[error("the node is stopping")]
+    Abandoned,
+    /// The node refused them for good.
+    #[error(transparent)]
+    Refused(Box<dyn std::error::Error + Send + Sync>),
+}
 
 /// Destination of decoded events.
 pub trait Intake: Send + Sync + 'static {

@@ -10,6 +10,7 @@
 
 mod batcher;
 mod control;
+mod error;
 mod file;
 mod forward;
 mod gelf;
@@ -25,6 +26,7 @@ mod tls;
 mod udp;
 mod unpack;
 
-pub use intake::{Intake, Submitted};
+pub use error::SourceError;
+pub use intake::{Intake, NotStored, Submitted};
 pub use kubernetes::{Pod, PodApi, PodDetails};
 pub use running::{Bound, Plan, Presented, Running, SpareSockets, StartError, start};

@@ -15,6 +15,7 @@ use tokio::time::timeout;
 use vigil_ingest::{InputKind, Listen, Source, Sources, Spec, Transport};
 
 use crate::control::{ControlState, Job};
+use crate::error::SourceError;
 use crate::port::{self, Port, PortKey};
 use crate::stdin::{self, Pipe};
 use crate::tls::SourceTls;
@@ -24,13 +25,14 @@ use crate::{Intake, file, forward, tcp, tls, udp};
 const TIME_LIMIT: Duration = Duration::from_secs(10);
 
 /// Error starting a source.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 #[error("source `{source_name}`: {why}")]
 pub struct StartError {
     /// Name of the source.
     pub source_name: String,
     /// The problem and how to fix it.
-    pub why: String,
+    #[source]
+    pub why: SourceError,
 }
 
 /// A listening socket.
@@ -111,7 +113,7 @@ impl Running {
     }
 
     /// Reads a source's certificate files again, for new connections. After an error, the previous ones stay in use.
-    pub fn reload_certificate(&self, name: &str) -> Result<(), String> {
+    pub fn reload_certificate(&self, name: &str) -> Result<(), SourceError> {
         let Some(source) = self.sources.get(name) else { return Ok(()) };
         let tls = tls::open(&source.spec)?;
         source.orders.send_modify(|order| order.tls = tls);
@@ -152,7 +154,8 @@ impl Running {
             .map(|(name, _)| name.clone())
             .collect();
         self.leave(leaving).await;
-        (self.ports, self.pipe) = (plan.ports, plan.pipe);
+        self.ports = plan.ports;
+        self.pipe = plan.pipe;
         for (source, tls) in plan.sources {
             let order = ControlState { source, tls, stopping: false };
             match self.sources.get(&order.source.spec.name) {
@@ -180,7 +183,7 @@ impl Running {
         if errors.is_empty() { Ok(plan) } else { Err(errors) }
     }
 
-    fn add(&self, source: &Arc<Source>, plan: &mut Plan, spare: &mut SpareSockets) -> Result<(), String> {
+    fn add(&self, source: &Arc<Source>, plan: &mut Plan, spare: &mut SpareSockets) -> Result<(), SourceError> {
         let spec = &source.spec;
         let tls = tls::open(spec)?;
         for listen in &spec.listen {
@@ -189,10 +192,10 @@ impl Running {
         match spec.input_kind {
             InputKind::File => file::check(&spec.paths, &self.state, &spec.name)?,
             InputKind::Stdin if plan.pipe.is_some() => {
-                return Err("another source reads standard input already".to_owned());
+                return Err(SourceError::DuplicateStdin);
             }
             InputKind::Stdin => {
-                let open = || stdin::open(io::stdin()).map_err(|error| format!("standard input: {error}"));
+                let open = || stdin::open(io::stdin()).map_err(SourceError::Stdin);
                 plan.pipe = Some(self.pipe.clone().map_or_else(open, Ok)?);
             }
             _ => {}
@@ -201,14 +204,15 @@ impl Running {
         Ok(())
     }
 
-    fn open(&self, listen: &Listen, plan: &mut Plan, spare: &mut SpareSockets) -> Result<(), String> {
+    fn open(&self, listen: &Listen, plan: &mut Plan, spare: &mut SpareSockets) -> Result<(), SourceError> {
         let key = port::key(listen);
         if plan.ports.contains_key(&key) {
-            return Err(format!("{} is listened on twice", listen.address));
+            return Err(SourceError::DuplicateAddress(listen.address));
         }
         let port = match self.ports.get(&key) {
             Some(port) => port.clone(),
-            None => Port::take_or_open(listen, spare).map_err(|error| refused(listen, &error))?,
+            None => Port::take_or_open(listen, spare)
+                .map_err(|source| SourceError::Listen { address: listen.address, source })?,
         };
         plan.ports.insert(key, port);
         Ok(())
@@ -299,16 +303,4 @@ fn heartbeats(
             None
         }
     }
-}
-
-fn refused(listen: &Listen, error: &io::Error) -> String {
-    let hint = match error.kind() {
-        io::ErrorKind::PermissionDenied => {
-            "; ports below 1024 need the right CAP_NET_BIND_SERVICE, or choose a higher one"
-        }
-        io::ErrorKind::AddrInUse => "; another program listens there",
-        io::ErrorKind::AddrNotAvailable => "; this machine does not have the address",
-        _ => "",
-    };
-    format!("{} cannot be listened on: {error}{hint}", listen.address)
 }

@@ -46,7 +46,8 @@ pub(crate) struct Flow {
 
 impl Flow {
     pub(crate) fn new(job: Job, peer: Option<SocketAddr>) -> Flow {
-        let peer = peer.filter(|_| matches!(job.source().spec.input_kind, InputKind::Syslog | InputKind::Socket));
+        let records_sender = matches!(job.source().spec.input_kind, InputKind::Syslog | InputKind::Socket);
+        let peer = if records_sender { peer } else { None };
         let gelf = (job.source().spec.input_kind == InputKind::Gelf).then(Messages::default);
         let (decoder, gather) = (Decoder::new(decoder_config(&job, peer)), Batcher::new(&job));
         let unfinished = Unfinished::new(&job);

@@ -10,6 +10,8 @@ use rustls::server::WebPkiClientVerifier;
 use rustls::{RootCertStore, ServerConfig};
 use vigil_ingest::{Spec, Transport};
 
+use crate::error::SourceError;
+
 /// A source's TLS configuration, and the certificates that it presents.
 #[derive(Clone)]
 pub(crate) struct SourceTls {
@@ -18,44 +20,46 @@ pub(crate) struct SourceTls {
 }
 
 /// Loads a source's TLS configuration from its files. Returns `None` if none of its sockets uses TLS.
-pub(crate) fn open(spec: &Spec) -> Result<Option<SourceTls>, String> {
+pub(crate) fn open(spec: &Spec) -> Result<Option<SourceTls>, SourceError> {
     if spec.listen.iter().all(|listen| listen.transport != Transport::Tls) {
         return Ok(None);
     }
     let Some((cert, key)) = &spec.tls else {
-        return Err("it listens by TLS and has no certificate: set `tls_cert` and `tls_key`".to_owned());
+        return Err(SourceError::NoCertificate);
     };
     let provider = Arc::new(aws_lc_rs::default_provider());
     let builder = ServerConfig::builder_with_provider(Arc::clone(&provider))
         .with_safe_default_protocol_versions()
-        .map_err(|error| error.to_string())?;
+        .map_err(SourceError::Protocols)?;
     let builder = match &spec.client_ca {
         None => builder.with_no_client_auth(),
         Some(path) => {
             let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots(path)?), provider);
-            builder.with_client_cert_verifier(verifier.build().map_err(|error| format!("{path}: {error}"))?)
+            let verifier = verifier.build().map_err(|source| SourceError::Verifier { path: path.clone(), source })?;
+            builder.with_client_cert_verifier(verifier)
         }
     };
     let private = PrivateKeyDer::from_pem_file(Path::new(key))
-        .map_err(|error| format!("{key}: {error}; it should hold a private key in PEM"))?;
+        .map_err(|source| SourceError::Key { path: key.clone(), source })?;
     let chain = certificates(cert)?;
-    let config = builder
-        .with_single_cert(chain.clone(), private)
-        .map_err(|error| format!("the certificate {cert} and the key {key} cannot be used together: {error}"))?;
+    let config = builder.with_single_cert(chain.clone(), private).map_err(|source| SourceError::KeyMismatch {
+        certificate: cert.clone(),
+        key: key.clone(),
+        source,
+    })?;
     Ok(Some(SourceTls { config: Arc::new(config), chain }))
 }
 
-fn roots(path: &str) -> Result<RootCertStore, String> {
+fn roots(path: &str) -> Result<RootCertStore, SourceError> {
     let mut roots = RootCertStore::empty();
     for certificate in certificates(path)? {
-        roots.add(certificate).map_err(|error| format!("{path}: {error}"))?;
+        roots.add(certificate).map_err(|source| SourceError::Authority { path: path.to_owned(), source })?;
     }
     Ok(roots)
 }
 
-fn certificates(path: &str) -> Result<Vec<CertificateDer<'static>>, String> {
+fn certificates(path: &str) -> Result<Vec<CertificateDer<'static>>, SourceError> {
     let read = CertificateDer::pem_file_iter(Path::new(path)).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    let unreadable = |why: String| format!("{path}: {why}; it should hold certificates in PEM");
-    let chain = read.map_err(|error| unreadable(error.to_string()))?;
-    if chain.is_empty() { Err(unreadable("no certificate was found".to_owned())) } else { Ok(chain) }
+    let chain = read.map_err(|source| SourceError::Certificates { path: path.to_owned(), source })?;
+    if chain.is_empty() { Err(SourceError::EmptyCertificates(path.to_owned())) } else { Ok(chain) }
 }

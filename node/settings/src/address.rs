@@ -2,35 +2,48 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
 
+/// Why a text is not an address to listen on.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum AddressError {
+    #[error("`{0}` is not an address such as 127.0.0.1:8080")]
+    Malformed(String),
+    #[error("`{0}` is not an address such as 127.0.0.1:8080 or [::1]:8080")]
+    MalformedHost(String),
+    #[error("a port is missing; write {}", SocketAddr::new(*.0, 8080))]
+    NoPort(IpAddr),
+    #[error("`{0}` is not a port from 0 to 65535")]
+    InvalidPort(String),
+    #[error("a host is missing; write 127.0.0.1:{port} for this machine, 0.0.0.0:{port} for all")]
+    NoHost { port: u16 },
+    #[error("the host `{host}` is not known ({source})")]
+    Lookup { host: String, source: std::io::Error },
+    #[error("the host `{0}` is not known")]
+    UnknownHost(String),
+}
+
 /// Parses `127.0.0.1:8080`, `[::1]:8080`, `localhost:8080` or a host name, which is resolved.
-pub(crate) fn read(text: &str) -> Result<SocketAddr, String> {
+pub(crate) fn read(text: &str) -> Result<SocketAddr, AddressError> {
     if let Ok(address) = text.parse() {
         return Ok(address);
     }
-    let (host, port) = text.rsplit_once(':').ok_or_else(|| without_port(text))?;
-    let port: u16 = port.parse().map_err(|_| format!("`{port}` is not a port from 0 to 65535"))?;
+    let Some((host, port)) = text.rsplit_once(':') else {
+        return Err(text.parse().map_or_else(|_| AddressError::Malformed(text.to_owned()), AddressError::NoPort));
+    };
+    let port: u16 = port.parse().map_err(|_| AddressError::InvalidPort(port.to_owned()))?;
     match host {
-        "" => Err(format!("a host is missing; write 127.0.0.1:{port} for this machine, 0.0.0.0:{port} for all")),
+        "" => Err(AddressError::NoHost { port }),
         "localhost" => Ok(SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), port)),
         host => resolve(host, port),
     }
 }
 
-fn without_port(text: &str) -> String {
-    match text.parse::<IpAddr>() {
-        Ok(IpAddr::V6(_)) => format!("a port is missing; write [{text}]:8080"),
-        Ok(IpAddr::V4(_)) => format!("a port is missing; write {text}:8080"),
-        Err(_) => format!("`{text}` is not an address such as 127.0.0.1:8080"),
-    }
-}
-
-fn resolve(host: &str, port: u16) -> Result<SocketAddr, String> {
+fn resolve(host: &str, port: u16) -> Result<SocketAddr, AddressError> {
     if host.contains(['/', ':', ' ']) {
-        return Err(format!("`{host}:{port}` is not an address such as 127.0.0.1:8080 or [::1]:8080"));
+        return Err(AddressError::MalformedHost(format!("{host}:{port}")));
     }
-    let failed = |why: String| format!("the host `{host}` is not known{why}");
-    let mut found = (host, port).to_socket_addrs().map_err(|error| failed(format!(" ({error})")))?;
-    found.next().ok_or_else(|| failed(String::new()))
+    let found = (host, port).to_socket_addrs();
+    let mut found = found.map_err(|source| AddressError::Lookup { host: host.to_owned(), source })?;
+    found.next().ok_or_else(|| AddressError::UnknownHost(host.to_owned()))
 }
 
 #[cfg(test)]
@@ -38,9 +51,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses() {
-        assert_eq!(read("localhost:1").map(|a| a.to_string()), Ok("127.0.0.1:1".into()));
-        assert_eq!(read("[::1]:80").map(|a| a.port()), Ok(80));
+    fn an_address_needs_a_host_and_a_port() {
+        assert_eq!(read("localhost:1").expect("valid").to_string(), "127.0.0.1:1");
+        assert_eq!(read("[::1]:80").expect("valid").port(), 80);
         for wrong in ["", "127.0.0.1", "::1", ":8080", "127.0.0.1:http", "127.0.0.1:99999", "http://127.0.0.1:80"] {
             assert!(read(wrong).is_err(), "{wrong}");
         }

@@ -9,6 +9,7 @@ use super::kind::Value;
 use super::problem::{Origin, Place, Problem, suggestion, with_hint};
 use super::sections::{self, Section, Sections};
 use super::substitute::substitute;
+use super::value_error::ValueError;
 
 /// A value and where it came from.
 #[derive(Clone, Debug, PartialEq)]
@@ -92,7 +93,7 @@ impl Checker<'_> {
         let expected = setting.kind.expected();
         match &entry.value.content {
             Content::Scalar(text) => self.scalar(setting, entry.value.at, text),
-            Content::Nothing if setting.kind.read("none") == Ok(Value::None) => {
+            Content::Nothing if matches!(setting.kind.read("none"), Ok(Value::None)) => {
                 self.enter(setting, entry.at, Value::None);
             }
             Content::Nothing => self.error(entry.at, format!("`{}` has no value: expected {expected}", setting.path)),
@@ -131,9 +132,9 @@ impl Checker<'_> {
         }
     }
 
-    fn item(&self, setting: &'static Setting, item: &Node) -> Result<String, String> {
-        let Content::Scalar(text) = &item.content else { return Err("expected a text".into()) };
-        let text = substitute(text, self.variables).map_err(|faults| faults.join("; "))?;
+    fn item(&self, setting: &'static Setting, item: &Node) -> Result<String, ValueError> {
+        let Content::Scalar(text) = &item.content else { return Err(ValueError::NotText) };
+        let text = substitute(text, self.variables).map_err(ValueError::Substitution)?;
         setting.kind.read(&text).map(|_| text)
     }
 
@@ -170,7 +171,7 @@ pub(crate) fn check_flags(flags: &[(&'static str, String)]) -> (Values, Vec<Prob
 pub(crate) fn check_variables(all: &BTreeMap<String, String>) -> (Values, Vec<Problem>) {
     let paths = SETTINGS.iter().map(|setting| setting.path).chain(RENAMED.iter().map(|(former, _)| *former));
     let given = paths.filter_map(|path| {
-        let fallback = || all.get_key_value(HTTP_FALLBACK).filter(|_| path == "http");
+        let fallback = || if path == "http" { all.get_key_value(HTTP_FALLBACK) } else { None };
         let (name, text) = all.get_key_value(&variable(path)).or_else(fallback)?;
         Some((path, Origin::Variable(name.clone()), text.as_str()))
     });
@@ -225,7 +226,7 @@ fn read_all(given: Vec<(&str, Origin, &str)>) -> (Values, Vec<Problem>) {
         let Some(setting) = find(path) else { continue };
         match setting.kind.read(text) {
             Ok(value) => drop(values.insert(setting.path, Found { value, origin })),
-            Err(fault) => problems.push(Problem::error(origin, fault)),
+            Err(fault) => problems.push(Problem::error(origin, fault.to_string())),
         }
     }
     (values, problems)

@@ -459,7 +459,7 @@ mod tests {
         for setting in SETTINGS.iter().filter(|setting| !matches!(setting.kind, Kind::Path)) {
             let value = setting.kind.read(setting.default).expect(setting.path);
             let text = value.to_string();
-            assert_eq!(setting.kind.read(text.trim_matches('"')), Ok(value), "{}", setting.path);
+            assert_eq!(setting.kind.read(text.trim_matches('"')).ok(), Some(value), "{}", setting.path);
         }
     }
 

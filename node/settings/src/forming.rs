@@ -27,8 +27,9 @@ pub(super) fn check(values: &Values, variables: &BTreeMap<String, String>) -> Ve
         }
     }
     let has_variable = variables.get(JOIN_TICKET_VARIABLE).is_some_and(|ticket| !ticket.trim().is_empty());
-    let ways: Vec<_> = ["join.ticket_file", "join.url"].into_iter().filter_map(given).collect();
-    if let Some(first) = ways.first().filter(|_| ways.len() + usize::from(has_variable) > 1) {
+    let methods: Vec<_> = ["join.ticket_file", "join.url"].into_iter().filter_map(given).collect();
+    let is_ambiguous = methods.len() + usize::from(has_variable) > 1;
+    if is_ambiguous && let Some(first) = methods.first() {
         let message = format!("set only one of `join.ticket_file`, {JOIN_TICKET_VARIABLE} and `join.url`");
         problems.push(Problem::error(first.origin.clone(), message));
     }

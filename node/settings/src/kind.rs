@@ -8,7 +8,7 @@ use vigil_api::{Network, PublicUrl};
 use vigil_model::units::{duration_text, parse_duration, parse_size, size_text};
 
 use super::list_value;
-use super::problem::with_hint;
+use super::value_error::ValueError;
 
 /// The type and bounds of a setting.
 #[derive(Debug, Clone, Copy)]
@@ -97,7 +97,7 @@ impl Kind {
     }
 
     /// Parses a value. The error says what is wrong and what was expected.
-    pub(crate) fn read(&self, text: &str) -> Result<Value, String> {
+    pub(crate) fn read(&self, text: &str) -> Result<Value, ValueError> {
         let text = text.trim();
         match *self {
             Kind::Text(max) => read_text(text, max),
@@ -109,19 +109,23 @@ impl Kind {
             Kind::Words(alone, words) => list_value::read(text, alone, words.len(), |word| {
                 list_value::word(word, words).ok_or_else(|| self.mismatch(word))
             }),
-            Kind::Address => super::address::read(text).map(Value::Address),
+            Kind::Address => Ok(Value::Address(super::address::read(text)?)),
             Kind::PublicUrl if is_none(text) => Ok(Value::None),
-            Kind::PublicUrl => text.parse::<PublicUrl>().map(|url| Value::Text(url.to_string())),
-            Kind::Networks(most) => {
-                list_value::read(text, &["none"], most, |item| item.parse::<Network>().map(|_| item.into()))
+            Kind::PublicUrl => {
+                text.parse::<PublicUrl>().map(|url| Value::Text(url.to_string())).map_err(ValueError::unparsable)
             }
+            Kind::Networks(most) => list_value::read(text, &["none"], most, |item| {
+                item.parse::<Network>().map(|_| item.into()).map_err(ValueError::unparsable)
+            }),
             Kind::Flag => text.parse().map(Value::Flag).map_err(|_| self.mismatch(text)),
             Kind::Word(words) if words.contains(&text) => Ok(Value::Text(text.into())),
-            Kind::Word(words) => Err(with_hint(self.mismatch(text), text, words)),
+            Kind::Word(words) => {
+                Err(ValueError::UnknownWord { text: text.to_owned(), expected: self.expected(), words })
+            }
             Kind::SizeOrNone(..) if is_none(text) => Ok(Value::None),
             Kind::SizeOrAuto(..) if text == "auto" => Ok(Value::Text(text.into())),
             Kind::Size(least, most) | Kind::SizeOrNone(least, most) | Kind::SizeOrAuto(least, most) => {
-                bounded(parse_size(text).map_err(|error| error.to_string())?, least, most, size_text).map(Value::Size)
+                bounded(parse_size(text).map_err(ValueError::unparsable)?, least, most, size_text).map(Value::Size)
             }
             Kind::Duration(least, most) => read_duration(text, least, most),
             Kind::Count(least, most) => {
@@ -131,8 +135,8 @@ impl Kind {
         }
     }
 
-    fn mismatch(&self, text: &str) -> String {
-        format!("`{text}` is not {}", self.expected())
+    fn mismatch(&self, text: &str) -> ValueError {
+        ValueError::mismatch(text, self.expected())
     }
 }
 
@@ -157,31 +161,36 @@ fn is_none(text: &str) -> bool {
     matches!(text, "none" | "null" | "~")
 }
 
-fn read_text(text: &str, max: usize) -> Result<Value, String> {
-    let too_long = || format!("a text of {} bytes is longer than {max}", text.len());
+fn read_text(text: &str, max: usize) -> Result<Value, ValueError> {
     if text.chars().any(char::is_control) {
-        return Err("control characters are not allowed here".into());
+        return Err(ValueError::ControlCharacters);
     }
-    (text.len() <= max).then(|| Value::Text(text.into())).ok_or_else(too_long)
+    if text.len() > max {
+        return Err(ValueError::TooLong { bytes: text.len(), max });
+    }
+    Ok(Value::Text(text.into()))
 }
 
-fn read_path(text: &str) -> Result<Value, String> {
+fn read_path(text: &str) -> Result<Value, ValueError> {
     if text.is_empty() {
-        return Err("a path is missing".into());
+        return Err(ValueError::NoPath);
     }
     let home = text.strip_prefix("~/").and_then(|rest| Some(PathBuf::from(std::env::var_os("HOME")?).join(rest)));
     Ok(Value::Path(home.unwrap_or_else(|| text.into())))
 }
 
-fn read_duration(text: &str, least: u64, most: u64) -> Result<Value, String> {
-    let ms = u64::try_from(parse_duration(text).map_err(|error| error.to_string())?.as_millis()).unwrap_or(u64::MAX);
+fn read_duration(text: &str, least: u64, most: u64) -> Result<Value, ValueError> {
+    let ms = u64::try_from(parse_duration(text).map_err(ValueError::unparsable)?.as_millis()).unwrap_or(u64::MAX);
     let name = |ms| duration_text(Duration::from_millis(ms));
     bounded(ms, least, most, name).map(|ms| Value::Duration(Duration::from_millis(ms)))
 }
 
-fn bounded(n: u64, least: u64, most: u64, name: impl Fn(u64) -> String) -> Result<u64, String> {
+fn bounded(n: u64, least: u64, most: u64, name: impl Fn(u64) -> String) -> Result<u64, ValueError> {
     if n < least {
-        return Err(format!("{} is below the minimum, {}", name(n), name(least)));
+        return Err(ValueError::BelowMinimum { value: name(n), min: name(least) });
     }
-    (n <= most).then_some(n).ok_or_else(|| format!("{} is above the maximum, {}", name(n), name(most)))
+    if n > most {
+        return Err(ValueError::AboveMaximum { value: name(n), max: name(most) });
+    }
+    Ok(n)
 }

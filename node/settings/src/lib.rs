@@ -21,6 +21,7 @@ mod substitute;
 mod tests;
 mod typed;
 mod usable;
+mod value_error;
 mod write;
 
 use std::collections::BTreeMap;

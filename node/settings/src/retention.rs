@@ -9,6 +9,7 @@ use vigil_query::Permission;
 
 use super::problem::{Place, with_hint};
 use crate::retention_rules::{ClassRule, FreeDisk, KeepRule, Rules};
+use crate::value_error::ValueError;
 
 /// Maximum number of `keep` rules.
 const KEEP_MAX: usize = 64;
@@ -57,7 +58,7 @@ impl Reader {
                     rules.grace = self.text(&entry).and_then(|text| self.read(&entry, parse_duration(&text)))
                 }
                 ("dry_run", _) => {
-                    let flag = |text: String| text.parse().map_err(|_| format!("`{text}` is not true or false"));
+                    let flag = |text: String| text.parse().map_err(|_| ValueError::mismatch(&text, "true or false"));
                     rules.dry_run =
                         self.text(&entry).and_then(|text| self.read(&entry, flag(text))).unwrap_or_default();
                 }
@@ -173,30 +174,34 @@ fn keys() -> Vec<String> {
     classes.chain(["keep", "free_disk", "grace", "dry_run"].map(str::to_owned)).collect()
 }
 
-fn age(text: &str) -> Result<Duration, String> {
-    let age = parse_duration(text).map_err(|error| error.to_string())?;
-    let bounds = AGE_MIN..=AGE_MAX;
-    bounds.contains(&age).then_some(age).ok_or_else(|| format!("`{text}` is not between one second and 200 years"))
+fn age(text: &str) -> Result<Duration, ValueError> {
+    let age = parse_duration(text).map_err(ValueError::unparsable)?;
+    if !(AGE_MIN..=AGE_MAX).contains(&age) {
+        return Err(ValueError::mismatch(text, "between one second and 200 years"));
+    }
+    Ok(age)
 }
 
-fn free(text: &str) -> Result<FreeDisk, String> {
+fn free(text: &str) -> Result<FreeDisk, ValueError> {
     let Some(percent) = text.strip_suffix('%') else {
-        return parse_size(text).map(FreeDisk::Bytes).map_err(|error| error.to_string());
+        return parse_size(text).map(FreeDisk::Bytes).map_err(ValueError::unparsable);
     };
     let percent = percent.trim().parse().ok().filter(|percent| (1..=PERCENT_MAX).contains(percent));
-    percent.map(FreeDisk::Percent).ok_or_else(|| format!("`{text}` is not a percentage from 1% to {PERCENT_MAX}%"))
+    percent
+        .map(FreeDisk::Percent)
+        .ok_or_else(|| ValueError::mismatch(text, format!("a percentage from 1% to {PERCENT_MAX}%")))
 }
 
 /// Validates a filter, which must not depend on the current time.
-fn filter_of(text: &str) -> Result<String, String> {
+fn filter_of(text: &str) -> Result<String, ValueError> {
     if text.is_empty() || text.len() > FILTER_BYTES_MAX {
-        return Err(format!("expected a filter of 1 to {FILTER_BYTES_MAX} bytes"));
+        return Err(ValueError::FilterSize { max: FILTER_BYTES_MAX });
     }
     Permission::new(ClassSet::ALL, text, Timestamp(0))
-        .map_err(|error| format!("not a filter\n{}", error.render(text)))?;
+        .map_err(|error| ValueError::InvalidFilter(error.render(text)))?;
     let read = |now| vigil_query::parse_stored(text, Timestamp(now)).ok();
     if read(0) != read(-1) {
-        return Err("relative times are not allowed here; use `age`".to_owned());
+        return Err(ValueError::RelativeTime);
     }
     Ok(text.to_owned())
 }

@@ -15,7 +15,7 @@ use vigil_respond::channel::Receivers;
 
 use super::check::Variables;
 use super::problem::{Origin, Place, Problem};
-use super::substitute::substitute;
+use super::substitute::{SubstitutionError, substitute};
 use crate::retention_rules::Rules;
 
 /// Names of all such sections.
@@ -45,14 +45,14 @@ pub type Sections = BTreeMap<&'static str, Section>;
 
 impl Section {
     /// Substitutes variables in every scalar. Also returns the substitutions that failed.
-    pub(super) fn new(file: &str, node: &Node, variables: Variables<'_>) -> (Section, Vec<(Place, String)>) {
+    pub(super) fn new(file: &str, node: &Node, variables: Variables<'_>) -> (Section, Vec<(Place, SubstitutionError)>) {
         let (mut node, mut faults) = (node.clone(), Vec::new());
         substitute_all(&mut node, variables, &mut faults);
         (Section { file: file.to_owned(), node }, faults)
     }
 }
 
-fn substitute_all(node: &mut Node, variables: Variables<'_>, faults: &mut Vec<(Place, String)>) {
+fn substitute_all(node: &mut Node, variables: Variables<'_>, faults: &mut Vec<(Place, SubstitutionError)>) {
     match &mut node.content {
         Content::Nothing => {}
         Content::Scalar(text) => match substitute(text, variables) {

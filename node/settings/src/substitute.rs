@@ -1,65 +1,83 @@
 //! Substitutes `${VAR}`, `${VAR:-default}` and `${file:PATH}` in a value. `$$` is a literal dollar sign.
 
-use std::io::Read;
+use std::fs::File;
+use std::io::{self, Read};
+
+use super::check::Variables;
 
 /// Maximum size of a file included by `${file:…}`.
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 
-/// Returns the text with all substitutions made, or one error message for each that failed.
-pub(crate) fn substitute(text: &str, variable: &dyn Fn(&str) -> Option<String>) -> Result<String, Vec<String>> {
-    let (mut out, mut faults, mut rest) = (String::with_capacity(text.len()), Vec::new(), text);
+/// Why an expression cannot be substituted.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SubstitutionError {
+    #[error("`${{` without a closing `}}`; write `$$` for a dollar sign")]
+    Unclosed,
+    #[error("`${{{0}}}` does not name a variable")]
+    InvalidName(String),
+    #[error("variable {0} is not set; write ${{{0}:-DEFAULT}} to give it a default")]
+    Unset(String),
+    #[error("cannot open {path}: {source}")]
+    Open { path: String, source: io::Error },
+    #[error("cannot read {path}: {source}")]
+    Read { path: String, source: io::Error },
+    #[error("{0} is longer than {FILE_BYTES_MAX} bytes")]
+    TooLong(String),
+}
+
+/// Returns the text with all substitutions made, or one error for each that failed.
+pub(crate) fn substitute(text: &str, variable: Variables<'_>) -> Result<String, Vec<SubstitutionError>> {
+    let mut out = String::with_capacity(text.len());
+    let mut errors = Vec::new();
+    let mut rest = text;
     while let Some(at) = rest.find('$') {
         out.push_str(&rest[..at]);
-        rest = match step(&rest[at..], variable) {
-            Ok((part, rest)) => {
-                out.push_str(&part);
-                rest
-            }
-            Err((fault, rest)) => {
-                faults.push(fault);
-                rest
-            }
-        };
+        let (expanded, after) = expand(&rest[at..], variable);
+        match expanded {
+            Ok(value) => out.push_str(&value),
+            Err(error) => errors.push(error),
+        }
+        rest = after;
     }
     out.push_str(rest);
-    if faults.is_empty() { Ok(out) } else { Err(faults) }
+    if errors.is_empty() { Ok(out) } else { Err(errors) }
 }
 
 /// Expands the `$` expression at the start of `text`. Returns its value and the remaining text.
-fn step<'t>(text: &'t str, variable: &dyn Fn(&str) -> Option<String>) -> Result<(String, &'t str), (String, &'t str)> {
+fn expand<'t>(text: &'t str, variable: Variables<'_>) -> (Result<String, SubstitutionError>, &'t str) {
     if let Some(rest) = text.strip_prefix("$$") {
-        return Ok(("$".into(), rest));
+        return (Ok("$".into()), rest);
     }
     let Some(inner) = text.strip_prefix("${") else {
-        return Ok(("$".into(), &text[1..]));
+        return (Ok("$".into()), &text[1..]);
     };
-    let Some((name, rest)) = inner.split_once('}') else {
-        return Err(("`${` without a closing `}`; write `$$` for a dollar sign".into(), ""));
-    };
-    resolve(name, variable).map(|part| (part, rest)).map_err(|fault| (fault, rest))
+    match inner.split_once('}') {
+        Some((name, rest)) => (resolve(name, variable), rest),
+        None => (Err(SubstitutionError::Unclosed), ""),
+    }
 }
 
-fn resolve(name: &str, variable: &dyn Fn(&str) -> Option<String>) -> Result<String, String> {
+fn resolve(name: &str, variable: Variables<'_>) -> Result<String, SubstitutionError> {
     if let Some(path) = name.strip_prefix("file:") {
         return file(path);
     }
     let (name, default) = name.split_once(":-").map_or((name, None), |(name, default)| (name, Some(default)));
     let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
     if name.is_empty() || !name.chars().all(is_name) {
-        return Err(format!("`${{{name}}}` does not name a variable"));
+        return Err(SubstitutionError::InvalidName(name.to_owned()));
     }
+    // As in a shell, the default also replaces an empty value.
     let set = variable(name).filter(|value| default.is_none() || !value.is_empty());
-    let missing = || format!("variable {name} is not set; write ${{{name}:-DEFAULT}} to give it a default");
-    set.or(default.map(str::to_owned)).ok_or_else(missing)
+    set.or(default.map(str::to_owned)).ok_or_else(|| SubstitutionError::Unset(name.to_owned()))
 }
 
-fn file(path: &str) -> Result<String, String> {
+fn file(path: &str) -> Result<String, SubstitutionError> {
     let mut text = String::new();
-    let opened = std::fs::File::open(path).map_err(|error| format!("cannot open {path}: {error}"))?;
+    let opened = File::open(path).map_err(|source| SubstitutionError::Open { path: path.to_owned(), source })?;
     let read = opened.take(FILE_BYTES_MAX + 1).read_to_string(&mut text);
-    read.map_err(|error| format!("cannot read {path}: {error}"))?;
+    read.map_err(|source| SubstitutionError::Read { path: path.to_owned(), source })?;
     if text.len() as u64 > FILE_BYTES_MAX {
-        return Err(format!("{path} is longer than {FILE_BYTES_MAX} bytes"));
+        return Err(SubstitutionError::TooLong(path.to_owned()));
     }
     text.truncate(text.trim_end_matches(['\r', '\n']).len());
     Ok(text)
@@ -69,7 +87,7 @@ fn file(path: &str) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    fn with_host(text: &str) -> Result<String, Vec<String>> {
+    fn with_host(text: &str) -> Result<String, Vec<SubstitutionError>> {
         substitute(text, &|name| match name {
             "HOST" => Some("a".into()),
             "EMPTY" => Some(String::new()),
@@ -78,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn values() {
+    fn variables_and_defaults_are_substituted() {
         let table = [
             ("plain", "plain"),
             ("${HOST}:1", "a:1"),
@@ -90,7 +108,7 @@ mod tests {
             ("${NONE:-}", ""),
         ];
         for (text, wanted) in table {
-            assert_eq!(with_host(text).as_deref(), Ok(wanted), "{text}");
+            assert_eq!(with_host(text).expect("valid"), wanted, "{text}");
         }
     }
 
@@ -106,6 +124,6 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let path = dir.path().join("secret");
         std::fs::write(&path, "s3cret\n").expect("written");
-        assert_eq!(with_host(&format!("${{file:{}}}", path.display())).as_deref(), Ok("s3cret"));
+        assert_eq!(with_host(&format!("${{file:{}}}", path.display())).expect("readable"), "s3cret");
     }
 }

@@ -253,7 +253,7 @@ impl Default for Peers {
 impl Storage {
     /// Returns the disk limit if the node drops data to stay within it.
     pub fn drop_replicated_limit(&self) -> Option<u64> {
-        self.max_disk.filter(|_| self.when_full == WhenFull::DropReplicated)
+        if self.when_full == WhenFull::DropReplicated { self.max_disk } else { None }
     }
 }
 

@@ -49,8 +49,10 @@ fn count(
     let (mut totals, mut decision) = (Totals::default(), None);
     for batch in batches(input, args)? {
         let batch = batch?;
-        for note in batch.notes.iter().filter(|_| !context.style.json) {
-            context.style.note(&format!("{}: {note}", one_line(&batch.file)));
+        if !context.style.json {
+            for note in &batch.notes {
+                context.style.note(&format!("{}: {note}", one_line(&batch.file)));
+            }
         }
         decision = decision.or(batch.decision);
         totals.bytes += batch.bytes.len() as u64;

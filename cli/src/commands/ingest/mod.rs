@@ -21,6 +21,7 @@ use vigil_ingest::{DecoderConfig, Format};
 use vigil_model::units::{count_text, events_text, parse_duration, parse_size, size_round, span_round};
 
 use crate::args::template;
+use crate::args::value_error::ValueError;
 use crate::limits::CLIENT_BATCH_BYTES_MAX;
 use crate::output::{OutputStyle, Paint, one_line, stdout};
 use crate::{Context, interrupt};
@@ -143,30 +144,32 @@ pub(crate) struct Reject {
 }
 
 /// Parses a format name.
-fn format(name: &str) -> Result<Format, String> {
+fn format(name: &str) -> Result<Format, ValueError> {
     match crate::commands::parse::format(name)? {
-        Format::Custom => Err("patterns are defined in a node's settings: configure the source there".to_owned()),
+        Format::Custom => Err(ValueError::CustomFormat),
         format => Ok(format),
     }
 }
 
 /// Validates a time format.
-fn time_format(text: &str) -> Result<String, String> {
-    vigil_ingest::check_time_format(text).map(|()| text.to_owned()).map_err(|error| error.to_string())
+fn time_format(text: &str) -> Result<String, ValueError> {
+    vigil_ingest::check_time_format(text).map_err(|error| ValueError::Unparsable(error.into()))?;
+    Ok(text.to_owned())
 }
 
-fn batch_bytes(text: &str) -> Result<usize, String> {
+fn batch_bytes(text: &str) -> Result<usize, ValueError> {
     let most = CLIENT_BATCH_BYTES_MAX as u64;
-    let bytes = parse_size(text).map_err(|error| error.to_string())?;
-    let fits = (1..=most).contains(&bytes);
-    fits.then_some(bytes as usize)
-        .ok_or_else(|| format!("the batch size must be between 1 byte and {}", size_round(most)))
+    let bytes = parse_size(text).map_err(|error| ValueError::Unparsable(error.into()))?;
+    if !(1..=most).contains(&bytes) {
+        return Err(ValueError::BatchSize { max: most });
+    }
+    Ok(bytes as usize)
 }
 
 /// Validates a resume key: the prefix of all idempotency keys, to which the batch number is appended.
-fn resume_key(text: &str) -> Result<String, String> {
+fn resume_key(text: &str) -> Result<String, ValueError> {
     let fits = !text.is_empty() && text.len() <= 100 && text.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    fits.then(|| text.to_owned()).ok_or_else(|| "a key has 1 to 100 letters and digits".to_owned())
+    if fits { Ok(text.to_owned()) } else { Err(ValueError::InvalidResumeKey) }
 }
 
 /// Sends all inputs, then reports the result.
@@ -313,7 +316,7 @@ mod tests {
 
     #[test]
     fn batches_have_bounds() {
-        assert_eq!(batch_bytes("1MiB"), Ok(1 << 20));
+        assert_eq!(batch_bytes("1MiB").ok(), Some(1 << 20));
         assert!(batch_bytes("0").is_err());
         assert!(batch_bytes("1GiB").is_err());
     }

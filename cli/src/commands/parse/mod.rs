@@ -14,6 +14,7 @@ use vigil_model::units::{count_text, events_text};
 use vigil_settings::{Layers, inputs, load};
 
 use crate::Context;
+use crate::args::value_error::ValueError;
 use crate::args::{ConfigFlag, template};
 use crate::commands::ingest::input::{Chunk, open_all};
 use crate::output::{OutputStyle, one_line, stdout};
@@ -55,9 +56,8 @@ pub(crate) struct ParseArgs {
 }
 
 /// Parses a format name.
-pub(super) fn format(name: &str) -> Result<Format, String> {
-    let known = || Format::names().collect::<Vec<_>>().join(", ");
-    Format::of_name(name).ok_or_else(|| format!("there is no such format; there are: {}", known()))
+pub(super) fn format(name: &str) -> Result<Format, ValueError> {
+    Format::of_name(name).ok_or(ValueError::UnknownFormat)
 }
 
 /// Parses the files and prints their events.
@@ -128,23 +128,24 @@ pub(super) fn decoder_config(
 ) -> Result<DecoderConfig, Failure> {
     let loaded = load(&Layers::of_process(config.config.clone(), Vec::new()));
     crate::commands::config::report(&loaded)?;
-    let ways = inputs(&loaded.sections, Arc::new(NoNames));
+    let configured = inputs(&loaded.sections, Arc::new(NoNames));
     let decoder_config = match source {
-        None => ways.sources.at(InputKind::Ingest, None).decoder_config.clone(),
+        None => configured.sources.at(InputKind::Ingest, None).decoder_config.clone(),
         Some(name) => {
-            let source = ways.sources.all().find(|source| source.spec.name == name);
-            let known = || ways.sources.all().map(|source| source.spec.name.as_str()).collect::<Vec<_>>().join(", ");
+            let source = configured.sources.all().find(|source| source.spec.name == name);
+            let known =
+                || configured.sources.all().map(|source| source.spec.name.as_str()).collect::<Vec<_>>().join(", ");
             let missing = || Failure::new(Exit::Usage, format!("there is no source `{name}`")).hint(known());
             source.ok_or_else(missing)?.decoder_config.clone()
         }
     };
     let format = format.map(|name| named(name, &decoder_config.formats)).transpose();
-    let format = format.map_err(|why| Failure::new(Exit::Usage, why))?;
+    let format = format.map_err(|why| Failure::new(Exit::Usage, why.to_string()))?;
     Ok(DecoderConfig { format: format.unwrap_or(decoder_config.format), counts: None, ..decoder_config })
 }
 
 /// Looks up a format defined in the settings, or else a built-in one.
-fn named(name: &str, formats: &[UserFormat]) -> Result<Format, String> {
+fn named(name: &str, formats: &[UserFormat]) -> Result<Format, ValueError> {
     let own = formats.iter().zip(0..).find(|(own, _)| own.name == name);
     own.map_or_else(|| format(name), |(own, n)| Ok(Format::Own(n, own.name)))
 }
@@ -152,9 +153,9 @@ fn named(name: &str, formats: &[UserFormat]) -> Result<Format, String> {
 /// Returns a source's decoder config from the local settings, as far as they are valid.
 pub(super) fn local_decoder_config(source: Option<&str>, zone: Option<&str>) -> Result<DecoderConfig, Failure> {
     let loaded = load(&Layers::of_process(None, Vec::new()));
-    let ways = inputs(&loaded.sections, Arc::new(NoNames));
-    let named = ways.sources.all().find(|known| Some(known.spec.name.as_str()) == source).cloned();
-    in_zone(named.unwrap_or_else(|| ways.sources.at(InputKind::Ingest, None)).decoder_config.clone(), zone)
+    let configured = inputs(&loaded.sections, Arc::new(NoNames));
+    let named = configured.sources.all().find(|known| Some(known.spec.name.as_str()) == source).cloned();
+    in_zone(named.unwrap_or_else(|| configured.sources.at(InputKind::Ingest, None)).decoder_config.clone(), zone)
 }
 
 /// Applies the time zone given on the command line, if any.

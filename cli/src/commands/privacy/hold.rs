@@ -6,6 +6,7 @@ use vigil_client::{Client, Exit, Failure, read_json, read_list, segment};
 use vigil_model::{Class, Timestamp};
 
 use crate::Context;
+use crate::args::value_error::ValueError;
 use crate::output::table::{Cell, Table};
 use crate::output::{Paint, print_json};
 
@@ -53,13 +54,14 @@ struct PlaceArgs {
     clear_text: bool,
 }
 
-fn class(text: &str) -> Result<Class, String> {
-    text.parse().map_err(|_| format!("`{text}` is not one of: logs, metrics, traces, audit, findings"))
+fn class(text: &str) -> Result<Class, ValueError> {
+    let known = "logs, metrics, traces, audit, findings".to_owned();
+    text.parse().map_err(|_| ValueError::UnknownClass { text: text.to_owned(), known })
 }
 
-fn time(text: &str) -> Result<String, String> {
+fn time(text: &str) -> Result<String, ValueError> {
     let time: Result<Timestamp, _> = text.parse();
-    time.map(|time| time.to_string()).map_err(|_| format!("`{text}` is not a time such as 2026-01-31T12:00:00Z"))
+    time.map(|time| time.to_string()).map_err(|_| ValueError::InvalidTime(text.to_owned()))
 }
 
 /// Runs the subcommand.

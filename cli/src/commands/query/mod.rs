@@ -137,7 +137,9 @@ pub(crate) fn run(context: &Context, args: &QueryArgs) -> Result<Exit, Failure> 
         }
     };
     shown.notes.iter().for_each(|note| print_stderr(&context.style.paint_error(Paint::Yellow, note)));
-    if let Some(cursor) = shown.cursor.filter(|_| shown.rows > 0) {
+    if shown.rows > 0
+        && let Some(cursor) = shown.cursor
+    {
         context.style.note(&format!("-- more rows: --all, or continue with --cursor {cursor}"));
     }
     Ok(match (shown.complete, shown.rows) {

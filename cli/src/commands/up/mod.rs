@@ -148,9 +148,12 @@ fn next_commands(started: &Started) -> String {
     let here = ip.is_loopback() || ip.is_unspecified();
     let local = if ip.is_unspecified() { format!("127.0.0.1:{port}") } else { started.http.to_string() };
     let base = if here { format!("http://{local}") } else { url(started) };
-    let pin = started.fingerprint.iter().filter(|_| !here).map(|pin| format!(" --fingerprint {pin}"));
+    let pin = match &started.fingerprint {
+        Some(fingerprint) if !here => format!(" --fingerprint {fingerprint}"),
+        _ => String::new(),
+    };
     let usual = base == "http://127.0.0.1:8080";
-    let node = if usual { String::new() } else { format!(" --url {base}{}", pin.collect::<String>()) };
+    let node = if usual { String::new() } else { format!(" --url {base}{pin}") };
     let line = |name: &str, command: &str| format!("{name:<8} {command}\n");
     let mut out = line("Try", &format!("echo '{{\"level\":\"info\",\"message\":\"hello\"}}' | vigil ingest{node}"));
     out += &line("", &format!("vigil query hello{node}"));

@@ -151,7 +151,7 @@ async fn look_up(shared: &Shared, node: NodeId, texts: Vec<String>) {
     for text in texts {
         match resolve(&text).await {
             Ok(found) => addresses.extend(found.into_iter().map(|address| (address, ()))),
-            Err(why) => failures.push(DialFailure::Unreachable { address: text, why }),
+            Err(error) => failures.push(DialFailure::Unreachable { address: text, why: error.to_string() }),
         }
     }
     let addresses: Vec<Multiaddr> = addresses.into_keys().collect();

@@ -75,7 +75,7 @@ impl Driver {
         // The swarm withholds an observed address that is also the listen address, since `offer_as_relay` confirmed it.
         let is_direct =
             self.state.connections.get(&connection).is_some_and(|known| socket_of(&known.address).is_some());
-        if let Some(dcutr) = finding.dcutr.as_mut().filter(|_| is_direct) {
+        if is_direct && let Some(dcutr) = finding.dcutr.as_mut() {
             let candidate = NewExternalAddrCandidate { addr: &info.observed_addr };
             dcutr.on_swarm_event(FromSwarm::NewExternalAddrCandidate(candidate));
         }

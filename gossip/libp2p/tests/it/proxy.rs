@@ -40,7 +40,7 @@ struct Late {
 }
 
 #[derive(Clone)]
-struct Way {
+struct Direction {
     badness: Impairment,
     dice: Arc<AtomicU32>,
     stopped: Arc<AtomicBool>,
@@ -56,14 +56,14 @@ impl Proxy {
         let address = first.local_addr().expect("bound");
         for (number, socket) in [first, second].into_iter().enumerate() {
             let target = SocketAddr::new(target.ip(), target.port() + number as u16);
-            let way = |seed| Way {
+            let direction = |seed| Direction {
                 badness,
                 dice: Arc::new(AtomicU32::new(seed)),
                 stopped: stopped.clone(),
                 cut: cut.clone(),
                 queue: deliverer(),
             };
-            let (there, back) = (way(1), way(2));
+            let (there, back) = (direction(1), direction(2));
             thread::spawn(move || forward(socket, target, &there, &back));
         }
         Proxy { address, stopped, cut }
@@ -76,7 +76,7 @@ impl Proxy {
     }
 }
 
-impl Way {
+impl Direction {
     fn send(&self, from: &Arc<UdpSocket>, to: Option<SocketAddr>, bytes: &[u8]) {
         let next = |dice: u32| Some(dice.wrapping_mul(1_664_525).wrapping_add(1_013_904_223));
         let dice = self.dice.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).expect("always some");
@@ -104,7 +104,7 @@ fn deliverer() -> mpsc::SyncSender<Late> {
     sender
 }
 
-fn forward(socket: UdpSocket, target: SocketAddr, there: &Way, back: &Way) {
+fn forward(socket: UdpSocket, target: SocketAddr, there: &Direction, back: &Direction) {
     let socket = Arc::new(socket);
     let mut clients: HashMap<SocketAddr, Arc<UdpSocket>> = HashMap::new();
     let mut buffer = vec![0; 65_536];
@@ -121,7 +121,7 @@ fn forward(socket: UdpSocket, target: SocketAddr, there: &Way, back: &Way) {
     }
 }
 
-fn answer(upstream: &UdpSocket, socket: &Arc<UdpSocket>, client: SocketAddr, back: &Way) {
+fn answer(upstream: &UdpSocket, socket: &Arc<UdpSocket>, client: SocketAddr, back: &Direction) {
     let mut buffer = vec![0; 65_536];
     while !back.stopped.load(Ordering::Relaxed) {
         if let Ok(length) = upstream.recv(&mut buffer) {

@@ -8,6 +8,7 @@ use std::path::Path;
 use glob::MatchOptions;
 
 use super::mark::{FileId, written};
+use crate::error::SourceError;
 use crate::limits::FILES_KNOWN_MAX;
 
 /// A file found by a scan.
@@ -60,10 +61,8 @@ pub(super) fn names(globs: &[String], path: &str) -> bool {
 }
 
 /// Validates a glob.
-pub(super) fn check(pattern: &str) -> Result<(), String> {
-    glob::Pattern::new(pattern)
-        .map(drop)
-        .map_err(|error| format!("`{pattern}` is not a glob such as /var/log/*.log: {error}"))
+pub(super) fn check(pattern: &str) -> Result<(), SourceError> {
+    glob::Pattern::new(pattern).map(drop).map_err(|source| SourceError::Glob { pattern: pattern.to_owned(), source })
 }
 
 fn options() -> MatchOptions {

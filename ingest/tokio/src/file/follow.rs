@@ -80,7 +80,9 @@ impl Follow {
         let origin = Origin::new(path, &log, job);
         let mut reading = Reading::new(origin.decoder_config(job), at);
         if at > 0 && !reading.continue_table(origin.decoder_config(job), &table_head(&file, path, at)?, gather) {
-            if let Some(utf16) = Utf16::of(&bytes(&file, 0, 4)?).filter(|_| at % 2 == 0) {
+            if at % 2 == 0
+                && let Some(utf16) = Utf16::of(&bytes(&file, 0, 4)?)
+            {
                 // The encoding may be undetectable mid-file. Two byte order marks are enough to detect it and produce
                 // no text.
                 reading.prepare(&utf16.bytes(0xfeff).repeat(2), gather);
@@ -119,7 +121,7 @@ impl Follow {
         if !mark.is_of(&self.file)? {
             return Ok(None);
         }
-        let follow = Follow::new(Start::behind(mark, self.file), &self.path, job, gather)?;
+        let follow = Follow::new(Start::after(mark, self.file), &self.path, job, gather)?;
         Ok(Some(Follow { found: self.found, is_new: false, before: self.before, ..follow }))
     }
 
@@ -226,7 +228,7 @@ impl Follow {
     /// Records how far the file was read before it was truncated, so that a copy is read from there.
     pub(super) fn note_truncated(&self, positions: &mut Positions) {
         positions.truncated(self.id);
-        positions.truncated_behind(self.id, self.reading.fed(), Print::of(self.input.recent()));
+        positions.truncated_after(self.id, self.reading.fed(), Print::of(self.input.recent()));
     }
 
     /// Resumes where `truncated` was read to, since this file is its copy.

@@ -38,6 +38,7 @@ use tokio::time::timeout;
 
 use crate::batcher::Batcher;
 use crate::control::Job;
+use crate::error::SourceError;
 use crate::kubernetes::Pods;
 use follow::{Follow, Predecessor};
 use mark::FileId;
@@ -65,9 +66,9 @@ const REFUSED_FOR: Duration = Duration::from_secs(1);
 const SAVE: Duration = Duration::from_secs(1);
 
 /// Checks that a source can start: validates its globs, creates the state directory and loads the positions.
-pub(crate) fn check(globs: &[String], state: &Path, source: &str) -> Result<(), String> {
+pub(crate) fn check(globs: &[String], state: &Path, source: &str) -> Result<(), SourceError> {
     globs.iter().try_for_each(|glob| find::check(glob))?;
-    std::fs::create_dir_all(state).map_err(|error| format!("{}: {error}", state.display()))?;
+    std::fs::create_dir_all(state).map_err(|source| SourceError::State { path: state.to_owned(), source })?;
     Positions::load(state, source).map(drop)
 }
 
@@ -75,7 +76,7 @@ pub(crate) fn check(globs: &[String], state: &Path, source: &str) -> Result<(), 
 pub(crate) fn listen(state: &Path, job: Job) {
     match Positions::load(state, &job.source().spec.name) {
         Ok(positions) => Watcher::new(positions, job).run(),
-        Err(why) => job.note(&why),
+        Err(error) => job.note(&error.to_string()),
     }
 }
 

@@ -22,18 +22,18 @@ pub(super) fn is_rotated(path: &str, original: &str) -> bool {
 pub(super) fn is_rotated_log(path: &str, log: &str) -> bool {
     let (name, _) = unpacked(file_name(path));
     let mut wanted = words(log).peekable();
-    let (mut within, mut behind) = (Vec::new(), Vec::new());
+    let (mut within, mut after) = (Vec::new(), Vec::new());
     for word in words(name) {
         match wanted.peek() {
             Some(next) if *next == word => drop(wanted.next()),
             Some(_) => within.push(word),
-            None => behind.push(word),
+            None => after.push(word),
         }
     }
     let is_whole = wanted.peek().is_none();
     let is_dated = within.iter().any(|word| has_year(word)) && within.iter().all(|word| is_time(word));
-    let is_numbered = behind.iter().all(|word| is_time(word) || *word == "old");
-    is_whole && is_numbered && (is_dated || within.is_empty() && !behind.is_empty())
+    let is_numbered = after.iter().all(|word| is_time(word) || *word == "old");
+    is_whole && is_numbered && (is_dated || within.is_empty() && !after.is_empty())
 }
 
 /// Returns the last component of a path.

@@ -44,7 +44,7 @@ impl Start {
         let id = FileId::of(&file.metadata()?);
         positions.check(id, &file)?;
         if let Some(mark) = positions.get(id) {
-            return Ok(Some(Start::behind(mark, file)));
+            return Ok(Some(Start::after(mark, file)));
         }
         let log = finding.file.log.as_ref().unwrap_or(path).clone();
         let start = Start { file, id, at: 0, again: Vec::new(), log, known: false, original: None };
@@ -66,7 +66,7 @@ impl Start {
     }
 
     /// Resumes at `mark` in a file that still has the content that was read.
-    pub(super) fn behind(mark: &Mark, file: File) -> Start {
+    pub(super) fn after(mark: &Mark, file: File) -> Start {
         let (again, log) = (mark.waiting.clone(), mark.path.clone());
         Start { file, id: mark.id, at: mark.at, again, log, known: true, original: None }
     }

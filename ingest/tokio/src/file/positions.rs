@@ -11,6 +11,7 @@ use super::find::{self, FoundFile};
 use super::logs::Logs;
 use super::mark::{FileId, Mark, Print, SECOND};
 use super::{input, names};
+use crate::error::SourceError;
 use crate::limits::FILES_KNOWN_MAX;
 
 /// Maximum number of truncated files remembered for matching copies. The latest are kept.
@@ -55,16 +56,15 @@ impl Saved {
 
 impl Positions {
     /// Loads the positions. A missing state file gives an empty set.
-    pub(super) fn load(state: &Path, source: &str) -> Result<Positions, String> {
+    pub(super) fn load(state: &Path, source: &str) -> Result<Positions, SourceError> {
         let path = state.join(format!("{source}.json"));
         let mut saved = match fs::read(&path) {
-            Ok(bytes) => serde_json::from_slice(&bytes).map_err(|error| {
-                format!("{}: {error}; delete it, and the files are read from their beginning", path.display())
-            })?,
+            Ok(bytes) => serde_json::from_slice(&bytes)
+                .map_err(|source| SourceError::DamagedState { path: path.clone(), source })?,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 Saved { globs: Vec::new(), files: Vec::new(), truncated: Vec::new(), logs: None }
             }
-            Err(error) => return Err(format!("{}: {error}", path.display())),
+            Err(source) => return Err(SourceError::State { path, source }),
         };
         let logs = saved.logs.take().unwrap_or_else(|| saved.logs());
         let known = saved.files.into_iter().map(|mark| (mark.id, mark)).collect();
@@ -145,7 +145,7 @@ impl Positions {
     }
 
     /// Updates a truncated file's mark to offset `at`, preceded by `tail`, so that a copy is read from there.
-    pub(super) fn truncated_behind(&mut self, id: FileId, at: u64, tail: Print) {
+    pub(super) fn truncated_after(&mut self, id: FileId, at: u64, tail: Print) {
         if let Some(mark) = self.truncated.iter_mut().rfind(|mark| mark.id == id) {
             (mark.at, mark.tail, self.dirty) = (at, tail, true);
             // The pending lines move with the decoder state.

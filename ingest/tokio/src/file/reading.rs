@@ -202,7 +202,7 @@ impl Reading {
         let Some(utf16) = self.decoder.utf16() else {
             // The first bytes may be too few to detect the encoding.
             let odd = self.half.is_some() != (bytes.len() % 2 == 1);
-            self.half = bytes.last().copied().or(self.half).filter(|_| odd);
+            self.half = if odd { bytes.last().copied().or(self.half) } else { None };
             return memchr::memchr_iter(b'\n', bytes).map(|end| at + end as u64 + 1).collect();
         };
         let (feed, mut ends) = (utf16.bytes(u16::from(b'\n')), Vec::new());

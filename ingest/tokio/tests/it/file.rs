@@ -8,7 +8,7 @@ use std::sync::Arc;
 use tempfile::TempDir;
 use vigil_ingest::{DecoderConfig, Format, InputKind, Multiline, Rule, Source, Spec};
 
-use crate::{EVENTS, Kept, TestSource, lines, source, spec, until};
+use crate::{EVENTS, RecordingIntake, TestSource, lines, source, spec, until};
 
 pub(crate) struct Files(TempDir);
 
@@ -35,7 +35,7 @@ impl Files {
         source(Spec { paths, from_end, ..spec(InputKind::File, None) }, Format::Lines)
     }
 
-    pub(crate) async fn start(&self, glob: &str, kept: &Arc<Kept>) -> TestSource {
+    pub(crate) async fn start(&self, glob: &str, kept: &Arc<RecordingIntake>) -> TestSource {
         TestSource::with(self.source(glob, false), &self.state(), Arc::clone(kept)).await
     }
 }
@@ -48,7 +48,7 @@ pub(crate) fn gzip(from: &Path, to: &Path) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ten_thousand_lines_through_renames_and_restarts() {
-    let (files, kept) = (Files::new(), Kept::new());
+    let (files, kept) = (Files::new(), RecordingIntake::new());
     let mut at = files.start("app.log*", &kept).await;
     for part in 0..10 {
         let (from, to) = (part * EVENTS / 10, (part + 1) * EVENTS / 10);
@@ -77,7 +77,7 @@ async fn ten_thousand_lines_through_renames_and_restarts() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ten_thousand_lines_through_copies_and_truncation() {
-    let (files, kept) = (Files::new(), Kept::new());
+    let (files, kept) = (Files::new(), RecordingIntake::new());
     let mut at = files.start("app.log*", &kept).await;
     for part in 0..10 {
         let (from, to) = (part * EVENTS / 10, (part + 1) * EVENTS / 10);
@@ -105,7 +105,7 @@ async fn ten_thousand_lines_through_copies_and_truncation() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_packed_file_is_read_and_one_that_was_read_before_is_not() {
-    let (files, kept) = (Files::new(), Kept::new());
+    let (files, kept) = (Files::new(), RecordingIntake::new());
     files.append("app.log", &lines(0..500));
     let at = files.start("app.log*", &kept).await;
     kept.until(500).await;
@@ -167,7 +167,7 @@ async fn lines_without_end_wait_and_several_names_are_one_file() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn events_that_were_not_kept_are_read_again() {
-    let (files, kept) = (Files::new(), Kept::new());
+    let (files, kept) = (Files::new(), RecordingIntake::new());
     files.append("app.log", &lines(0..3_000));
     let at = files.start("app.log", &kept).await;
     kept.until(3_000).await;
@@ -189,7 +189,7 @@ async fn events_that_were_not_kept_are_read_again() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_last_position_of_lines_that_belong_together_is_behind_what_is_kept() {
-    let (files, kept) = (Files::new(), Kept::new());
+    let (files, kept) = (Files::new(), RecordingIntake::new());
     let multiline = Some(Multiline { rule: Rule::Indent, lines: 100 });
     let grouped = || {
         let source = files.source("app.log", false);
@@ -232,15 +232,15 @@ async fn what_cannot_be_opened_is_reported_and_tried_again() {
     wrong.stop().await;
     fs::write(files.state().join("it.json"), "no json").expect("ours");
     let sources = vigil_ingest::Sources::of(vec![files.source("*.log", false)]);
-    let kept = Kept::new();
+    let kept = RecordingIntake::new();
     let refused = vigil_ingest_tokio::start(&sources, kept, &files.state()).await.err().expect("no positions");
-    assert!(refused[0].why.contains("delete it"), "{}", refused[0]);
+    assert!(matches!(refused[0].why, vigil_ingest_tokio::SourceError::DamagedState { .. }), "{}", refused[0]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn utf16_is_read_to_its_last_line_and_through_restarts() {
     for encode in [u16::to_le_bytes, u16::to_be_bytes] {
-        let (files, kept) = (Files::new(), Kept::new());
+        let (files, kept) = (Files::new(), RecordingIntake::new());
         let mut file = File::create(files.path("app.log")).expect("a directory of ours");
         // One byte of `上` equals a line feed.
         for (n, line) in ["first\r\n", "上海\r\n"].into_iter().enumerate() {

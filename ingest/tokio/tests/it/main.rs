@@ -20,14 +20,14 @@ use tokio::sync::watch;
 use vigil_ingest::{
     Counts, CountsSnapshot, DecoderConfig, Format, InputKind, Listen, Source, Sources, Spec, Transport,
 };
-use vigil_ingest_tokio::{Intake, Running, Submitted, start};
+use vigil_ingest_tokio::{Intake, NotStored, Running, Submitted, start};
 use vigil_model::{Records, Timestamp, Value};
 
 /// Number of events sent through each input.
 pub(crate) const EVENTS: usize = 10_000;
 
 /// A test intake that stores events unless it is paused or set to refuse. Its clock can be advanced.
-pub(crate) struct Kept {
+pub(crate) struct RecordingIntake {
     records: Arc<Mutex<Vec<Records>>>,
     held: watch::Sender<bool>,
     refuses: Arc<AtomicBool>,
@@ -37,10 +37,10 @@ pub(crate) struct Kept {
     ahead: AtomicU64,
 }
 
-impl Kept {
-    pub(crate) fn new() -> Arc<Kept> {
+impl RecordingIntake {
+    pub(crate) fn new() -> Arc<RecordingIntake> {
         let (held, _) = watch::channel(false);
-        Arc::new(Kept {
+        Arc::new(RecordingIntake {
             records: Arc::default(),
             held,
             refuses: Arc::default(),
@@ -120,7 +120,7 @@ impl Kept {
     }
 }
 
-impl Intake for Kept {
+impl Intake for RecordingIntake {
     fn submit(&self, class: vigil_model::Class, records: Records) -> Submitted {
         assert_eq!(class, vigil_model::Class::Logs, "sockets and files carry logs");
         let (kept, waiting, mut held) = (Arc::clone(&self.records), Arc::clone(&self.waiting), self.held.subscribe());
@@ -130,7 +130,7 @@ impl Intake for Kept {
             let _ = held.wait_for(|held| !held).await;
             waiting.fetch_sub(1, Ordering::Relaxed);
             if refuses.load(Ordering::Relaxed) {
-                return Err("the store is broken".to_owned());
+                return Err(NotStored::Refused("the store is broken".into()));
             }
             kept.lock().expect("no thread panicked").push(records);
             Ok(())
@@ -182,17 +182,17 @@ pub(crate) fn source(spec: Spec, format: Format) -> Source {
 
 /// A running source under test.
 pub(crate) struct TestSource {
-    pub(crate) kept: Arc<Kept>,
+    pub(crate) kept: Arc<RecordingIntake>,
     pub(crate) running: Running,
     counts: Arc<Counts>,
 }
 
 impl TestSource {
     pub(crate) async fn start(source: Source, state: &Path) -> TestSource {
-        TestSource::with(source, state, Kept::new()).await
+        TestSource::with(source, state, RecordingIntake::new()).await
     }
 
-    pub(crate) async fn with(source: Source, state: &Path, kept: Arc<Kept>) -> TestSource {
+    pub(crate) async fn with(source: Source, state: &Path, kept: Arc<RecordingIntake>) -> TestSource {
         let counts = Arc::clone(source.counts());
         let intake: Arc<dyn Intake> = Arc::clone(&kept) as Arc<dyn Intake>;
         let running = start(&Sources::of(vec![source]), intake, state).await.expect("it starts");

@@ -89,7 +89,7 @@ impl Holder<'_> {
     fn reload(&self, listeners: &Running) -> Result<(), String> {
         match &self.reload {
             Reload::Http(all) => all.iter().try_for_each(|tls| tls.reload()).map_err(|error| error.to_string()),
-            Reload::Source(name) => listeners.reload_certificate(name),
+            Reload::Source(name) => listeners.reload_certificate(name).map_err(|error| error.to_string()),
         }
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use vigil_backend::{Backend, SubmitOptions};
 use vigil_ingest::Kubernetes;
-use vigil_ingest_tokio::{Intake, PodApi, Submitted};
+use vigil_ingest_tokio::{Intake, NotStored, PodApi, Submitted};
 use vigil_model::{Class, Records, Timestamp};
 use vigil_node::Refusal;
 
@@ -38,13 +38,15 @@ impl Intake for NodeIntake {
 }
 
 /// Retries until the records are accepted. Fails only if they never will be.
-pub(super) async fn submit(backend: &dyn Backend, class: Class, mut records: Records) -> Result<(), String> {
+pub(super) async fn submit(backend: &dyn Backend, class: Class, mut records: Records) -> Result<(), NotStored> {
     let options = SubmitOptions { class, seal_now: false, idempotent: None };
     let mut pause = Duration::from_millis(20);
     loop {
         match backend.ingest().submit(records, options.clone()).await {
             Ok(_) => return Ok(()),
-            Err((refusal @ (Refusal::Stopping | Refusal::KeyReused), _)) => return Err(refusal.to_string()),
+            Err((refusal @ (Refusal::Stopping | Refusal::KeyReused), _)) => {
+                return Err(NotStored::Refused(refusal.into()));
+            }
             // Retry even if the store fails or the node may not write, so that nothing is lost; senders hold on to the
             // rest.
             Err((_, refused)) => records = refused,
