@@ -9,6 +9,7 @@ use vigil_accounts::{Directory, Grant, Mark, Person, PersonId, Session};
 use vigil_crdt::control::Change;
 use vigil_model::{EventId, RequestId, Timestamp};
 
+use crate::open_enum::open_enum;
 use crate::tokens::reading_warning;
 use crate::{Boxed, ClusterFailure};
 
@@ -149,8 +150,7 @@ pub struct UserStatus {
     pub email: String,
     /// `local`, or the company's identity provider.
     pub provider: String,
-    /// `active`, `disabled`, `erased`, or `unreadable` on this node.
-    pub state: String,
+    pub state: UserState,
     /// Creation time, RFC 3339.
     pub created: String,
     /// The user's own role.
@@ -159,14 +159,25 @@ pub struct UserStatus {
     pub groups: Vec<String>,
 }
 
+open_enum! {
+    /// Whether a user can sign in.
+    pub enum UserState {
+        Active = "active",
+        Disabled = "disabled",
+        Erased = "erased",
+        /// This node cannot read the profile.
+        Unreadable = "unreadable",
+    }
+}
+
 impl UserStatus {
     /// Describes a user.
     pub fn of(person: &Person, directory: &Directory, now: Timestamp) -> UserStatus {
         let state = match (person.erased, &person.profile, person.disabled) {
-            (true, ..) => "erased",
-            (_, None, _) => "unreadable",
-            (.., true) => "disabled",
-            _ => "active",
+            (true, ..) => UserState::Erased,
+            (_, None, _) => UserState::Unreadable,
+            (.., true) => UserState::Disabled,
+            _ => UserState::Active,
         };
         let profile = person.profile.clone().unwrap_or_default();
         let local = if person.profile.is_some() { "local" } else { "" };
@@ -177,7 +188,7 @@ impl UserStatus {
             full_name: profile.full_name,
             email: profile.email,
             provider: profile.external.map_or_else(|| local.to_owned(), |external| external.provider),
-            state: state.to_owned(),
+            state,
             created: person.created.to_string(),
             grant: person.grant.as_ref().map(|grant| GrantStatus::of(grant, now)),
             groups: groups.map(|group| group.settings.name.clone()).collect(),

@@ -3,13 +3,13 @@
 use serde::{Deserialize, Serialize};
 use vigil_model::{Severity, Timestamp};
 
-use crate::{ClusterFailure, FailureKind, mask_secrets, read_time};
+use crate::{ClusterFailure, FailureKind, IncidentState, mask_secrets, read_time};
 
 /// A filter for incidents. Empty fields match everything.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct IncidentFilter {
-    /// Allowed states, see [`IncidentStatus::state`](super::IncidentStatus).
-    pub states: Vec<String>,
+    /// Allowed states.
+    pub states: Vec<IncidentState>,
     /// Allowed rule ids.
     pub rules: Vec<String>,
     /// Minimum severity.

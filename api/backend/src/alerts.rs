@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 
+use crate::open_enum::open_enum;
 use crate::{Boxed, ClusterFailure, DecisionOrder, IncidentFilter, SilenceOrder};
 
 /// The alerting operations of a node. Label tests are strings such as `host=~"web.*"`; an invalid one is refused with
@@ -67,8 +68,7 @@ pub struct IncidentStatus {
     pub description: String,
     /// `informational`, `low`, `medium`, `high` or `critical`.
     pub severity: String,
-    /// `open`, `acknowledged`, `silenced`, `historical` or `resolved`.
-    pub state: String,
+    pub state: IncidentState,
     /// The labels that silences and routes match on.
     pub labels: BTreeMap<String, String>,
     /// Event time of the first evidence.
@@ -95,6 +95,17 @@ pub struct IncidentStatus {
     pub receivers: Vec<String>,
 }
 
+open_enum! {
+    /// The state of an incident.
+    pub enum IncidentState {
+        Open = "open",
+        Acknowledged = "acknowledged",
+        Silenced = "silenced",
+        Historical = "historical",
+        Resolved = "resolved",
+    }
+}
+
 /// `GET /v1/incidents/{id}`
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
 #[serde(default)]
@@ -115,9 +126,7 @@ pub struct IncidentStory {
 pub struct TimelineEntryStatus {
     /// The time of the entry.
     pub at: String,
-    /// `began`, `evidence`, `acknowledged`, `unacknowledged`, `resolved`, `reopened`, `assigned`, `noted`, `telling`,
-    /// `told`.
-    pub what: String,
+    pub what: TimelineEvent,
     /// Detail for `what`: `until 2026-…`, `to anna`, or a receiver's name; may be empty.
     pub about: String,
     /// The person, or the node if it acted automatically; empty for evidence.
@@ -127,6 +136,24 @@ pub struct TimelineEntryStatus {
     /// With `telling` and `told`: the notification.
     #[serde(flatten)]
     pub notification: Option<NotificationStatus>,
+}
+
+open_enum! {
+    /// What happened in an entry of an incident's timeline.
+    pub enum TimelineEvent {
+        Began = "began",
+        Evidence = "evidence",
+        Acknowledged = "acknowledged",
+        Unacknowledged = "unacknowledged",
+        Resolved = "resolved",
+        Reopened = "reopened",
+        Assigned = "assigned",
+        Noted = "noted",
+        /// A notification is being sent.
+        Telling = "telling",
+        /// A notification was delivered.
+        Told = "told",
+    }
 }
 
 /// A notification in a timeline.
@@ -184,8 +211,7 @@ pub struct RiskStatus {
 #[serde(default)]
 pub struct SilenceStatus {
     pub id: String,
-    /// `pending`, `active` or `expired`.
-    pub state: String,
+    pub state: SilenceState,
     /// It covers incidents that pass all of these label tests, each written as `host="web1"`, `!=`, `=~` or `!~`.
     pub tests: Vec<String>,
     /// Start time.
@@ -200,6 +226,16 @@ pub struct SilenceStatus {
     pub changed: String,
     /// Who ended it early.
     pub expired_by: Option<String>,
+}
+
+open_enum! {
+    /// Whether a silence applies.
+    pub enum SilenceState {
+        /// It has not begun.
+        Pending = "pending",
+        Active = "active",
+        Expired = "expired",
+    }
 }
 
 /// A destination that an incident would be routed to.

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::Access;
+use crate::open_enum::open_enum;
 
 /// A member, as listed by `GET /v1/peers`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
@@ -11,9 +12,7 @@ pub struct PeerStatus {
     pub node: String,
     /// The member's name.
     pub name: String,
-    /// `this node`, `in step`, `catching up`, `behind` (it lacks what we have), `connecting`,
-    /// `offline`, `pending`, `removed`.
-    pub state: String,
+    pub state: PeerState,
     /// Why the member is not in sync; empty if it is.
     pub reason: String,
     /// What `reason` says, for programs, as far as it has a remedy of its own.
@@ -58,6 +57,23 @@ pub struct PeerStatus {
     pub words: String,
     /// When it became a member or requested to join, RFC 3339.
     pub since: Option<String>,
+}
+
+open_enum! {
+    /// A member's replication state, as this node sees it.
+    pub enum PeerState {
+        ThisNode = "this node",
+        InStep = "in step",
+        /// This node lacks what the member has.
+        CatchingUp = "catching up",
+        /// The member lacks what this node has.
+        Behind = "behind",
+        Connecting = "connecting",
+        Offline = "offline",
+        /// It waits for approval to join.
+        Pending = "pending",
+        Removed = "removed",
+    }
 }
 
 /// Whether a member hands over its events before it goes.
@@ -163,8 +179,18 @@ pub struct LogEnd {
     pub blocks: u64,
     /// Hash of the last header.
     pub hash: String,
-    /// `open`, `ended` or `frozen`.
-    pub state: String,
+    pub state: LogState,
+}
+
+open_enum! {
+    /// Whether a log can still grow.
+    pub enum LogState {
+        Open = "open",
+        /// Its author is no longer a member.
+        Ended = "ended",
+        /// It has a fork.
+        Frozen = "frozen",
+    }
 }
 
 /// A fork: two different headers for one position in a log.
@@ -228,15 +254,13 @@ pub struct Coverage {
     pub missing: Vec<Missing>,
 }
 
-/// The state of a member that is not connected.
-pub const OFFLINE: &str = "offline";
-
 impl Missing {
     /// Returns whether the member is disconnected, so that waiting is pointless.
     pub fn is_offline(&self) -> bool {
         // Earlier releases send no kind. They put the member's state before the reason, as `STATE: REASON`.
         let state = self.reason.split(':').next();
-        self.kind == MissingKind::Offline || self.kind == MissingKind::Other && state == Some(OFFLINE)
+        self.kind == MissingKind::Offline
+            || self.kind == MissingKind::Other && state == Some(PeerState::Offline.as_str())
     }
 
     /// Removes the figures for callers who see only some events, since counts per time range reveal information about

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use vigil_model::{Class, EventId};
 
+use crate::open_enum::open_enum;
 use crate::{Access, AccountReport, Boxed, ClusterFailure, Missing, QueryFailure};
 
 /// `POST /v1/privacy/erase`: selects events by id or by filter.
@@ -129,12 +130,23 @@ pub struct ErasureStatus {
     pub events: u64,
     /// The time by which every member should be done, RFC 3339.
     pub deadline: String,
-    /// `done`, `held` (done except for events under a legal hold), `under way` or `late` (past the deadline).
-    pub state: String,
+    pub state: ErasureState,
     /// Until when this node searches for late events, RFC 3339; null if it does not.
     pub late_until: Option<String>,
     /// Progress of each member.
     pub members: Vec<MemberErasure>,
+}
+
+open_enum! {
+    /// The progress of an erasure on all members.
+    pub enum ErasureState {
+        Done = "done",
+        /// It is done except for events under a legal hold.
+        Held = "held",
+        UnderWay = "under way",
+        /// It is past its deadline.
+        Late = "late",
+    }
 }
 
 /// Erasure progress of one member.
@@ -142,8 +154,7 @@ pub struct ErasureStatus {
 pub struct MemberErasure {
     /// The node name.
     pub node: String,
-    /// `done`, `held` or `waiting`.
-    pub state: String,
+    pub state: MemberErasureState,
     /// When it finished, or when the wait for it started, RFC 3339.
     pub since: String,
     /// Number of events that it destroyed.
@@ -161,6 +172,16 @@ pub struct MemberErasure {
     /// What the erasure has not reached there, such as unreadable objects.
     #[serde(default)]
     pub unreached: Vec<String>,
+}
+
+open_enum! {
+    /// The progress of an erasure on one member.
+    pub enum MemberErasureState {
+        Done = "done",
+        /// It is done except for events under a legal hold.
+        Held = "held",
+        Waiting = "waiting",
+    }
 }
 
 /// Erases events on all members.

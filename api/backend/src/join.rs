@@ -7,6 +7,8 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::open_enum::open_enum;
+
 /// Prefix of a [`JoinStatus::pass`].
 pub const JOIN_PASS_PREFIX: &str = "vigil_joined_";
 /// The error code with which a node answers while it waits to join.
@@ -118,8 +120,7 @@ pub struct Invite {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
 pub struct InviteStatus {
     pub id: String,
-    /// `good`, `used` (it has no use left), `expired` or `revoked`.
-    pub state: String,
+    pub state: InviteState,
     pub uses: Uses,
     /// How many nodes have used it.
     pub used: u64,
@@ -133,6 +134,17 @@ pub struct InviteStatus {
     pub name: String,
 }
 
+open_enum! {
+    /// Whether a ticket is accepted.
+    pub enum InviteState {
+        Good = "good",
+        /// It has no use left.
+        Used = "used",
+        Expired = "expired",
+        Revoked = "revoked",
+    }
+}
+
 /// Request of `POST /v1/join`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
 #[serde(deny_unknown_fields)]
@@ -144,8 +156,8 @@ pub struct JoinRequest {
 /// The state of a join request.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
 pub struct JoinStatus {
-    /// `joined`, or `pending` until the other side approves. To poll, repeat the request with the same target.
-    pub state: String,
+    /// To poll while it is `pending`, repeat the request with the same target.
+    pub state: JoinState,
     /// The cluster's id.
     pub cluster: String,
     /// The member that admits the node.
@@ -161,6 +173,15 @@ pub struct JoinStatus {
     /// credentials of the new cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pass: Option<String>,
+}
+
+open_enum! {
+    /// Whether a node was admitted.
+    pub enum JoinState {
+        Joined = "joined",
+        /// The other side has not approved yet.
+        Pending = "pending",
+    }
 }
 
 /// Request of `POST /v1/join/offer`, by a node that holds the shared secret.

@@ -8,6 +8,7 @@ use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_model::Class;
 use vigil_query::Permission;
 
+use crate::open_enum::open_enum;
 use crate::secrets::{token_id, token_secrets};
 use crate::{Backend, QueryFailure, QueryRequest, TOKEN_PREFIX, TokenStatus};
 
@@ -32,8 +33,18 @@ pub struct LeakedSecret {
     pub field: String,
     /// The token's name; empty if no token of this cluster has this secret.
     pub token: String,
-    /// `good`, `expired`, `revoked`, or `unknown`.
-    pub state: String,
+    pub state: LeakedTokenState,
+}
+
+open_enum! {
+    /// Whether a leaked secret is still accepted.
+    pub enum LeakedTokenState {
+        Good = "good",
+        Expired = "expired",
+        Revoked = "revoked",
+        /// No token of this cluster has this secret.
+        Unknown = "unknown",
+    }
 }
 
 /// Searches all events of a class that the permission allows.
@@ -78,7 +89,7 @@ fn of_row<'a>(row: &'a Row, tokens: &'a [TokenStatus]) -> impl Iterator<Item = L
             time: column("_time"),
             field: field.to_owned(),
             token: token.map(|token| token.name.clone()).unwrap_or_default(),
-            state: token.map_or("unknown", |token| token.state.as_str()).to_owned(),
+            state: token.map_or(LeakedTokenState::Unknown, |token| token.state.as_str().into()),
         }
     })
 }

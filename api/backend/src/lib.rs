@@ -24,6 +24,7 @@ mod logging;
 mod membership;
 mod metrics;
 mod node;
+mod open_enum;
 mod query;
 mod rebuild;
 mod replication;
@@ -41,22 +42,23 @@ mod web;
 pub use access::Access;
 pub use accounts::{
     AccountReport, AccountStore, GrantStatus, GroupRequest, GroupStatus, ProfileRequest, RoleRequest, SessionStatus,
-    SignedIn, UserRequest, UserStatus,
+    SignedIn, UserRequest, UserState, UserStatus,
 };
 pub use alert_requests::{
     Decision, DecisionOrder, DecisionRequest, IncidentFilter, SilenceOrder, SilenceRequest, bad_alert_request,
 };
 pub use alerts::{
-    AlertBackend, Change, DeliveryStatus, DestinationStatus, IncidentStatus, IncidentStory, NotificationFailure,
-    NotificationStatus, RiskStatus, SilenceStatus, TimelineEntryStatus,
+    AlertBackend, Change, DeliveryStatus, DestinationStatus, IncidentState, IncidentStatus, IncidentStory,
+    NotificationFailure, NotificationStatus, RiskStatus, SilenceState, SilenceStatus, TimelineEntryStatus,
+    TimelineEvent,
 };
 pub use backup::{
     ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, Imported, KnownErasure,
     Pieces, Redundancy,
 };
 pub use cluster::{
-    ClusterStatus, Coverage, Departure, ForkStatus, Handover, LogEnd, LogLag, Missing, MissingKind, OFFLINE, PeerCause,
-    PeerStatus, Removed,
+    ClusterStatus, Coverage, Departure, ForkStatus, Handover, LogEnd, LogLag, LogState, Missing, MissingKind,
+    PeerCause, PeerState, PeerStatus, Removed,
 };
 pub use cold_storage::{ColdStorage, ObjectStatus, TierReport, TierStatus, VerifyObject};
 pub use documents::{
@@ -66,8 +68,8 @@ pub use documents::{
     DocumentsSaved,
 };
 pub use erasure::{
-    ErasureBackend, ErasureOrder, ErasureRequest, ErasureStarted, ErasureStatus, Found, FoundClass, LateOrder,
-    MemberErasure,
+    ErasureBackend, ErasureOrder, ErasureRequest, ErasureStarted, ErasureState, ErasureStatus, Found, FoundClass,
+    LateOrder, MemberErasure, MemberErasureState,
 };
 pub use evidence::{CheckpointLog, CheckpointStatus, Evidence, WitnessStatus};
 pub use failure::{ClusterFailure, FailureKind, fail};
@@ -75,10 +77,10 @@ pub use health::{BackupSchedule, CertificateStatus, ProblemStatus};
 pub use id_prefix::find_by_prefix;
 pub use ingest::{IngestBackend, SubmitOptions};
 pub use join::{
-    Invite, InviteRequest, InviteStatus, JOIN_PASS_PREFIX, JoinOffer, JoinOfferRequest, JoinRequest, JoinStatus, Uses,
-    WAITING_TO_JOIN,
+    Invite, InviteRequest, InviteState, InviteStatus, JOIN_PASS_PREFIX, JoinOffer, JoinOfferRequest, JoinRequest,
+    JoinState, JoinStatus, Uses, WAITING_TO_JOIN,
 };
-pub use leaked_secrets::{LeakedSecret, LeakedSecrets, leaked_secrets};
+pub use leaked_secrets::{LeakedSecret, LeakedSecrets, LeakedTokenState, leaked_secrets};
 pub use logging::{
     DRY_RUN_TARGET, LogLevel, LogLevelRequest, LogLevels, LogLines, LogModule, LogOverride, Logging, SLOW_QUERY_TARGET,
 };
@@ -103,7 +105,7 @@ pub use secrets::{
 };
 pub use sso::{SsoCheck, SsoReport};
 pub use status::{IndexStatus, IngestStatus, ModeCode, ResourceStatus, SourceStatus, Status, StorageStatus};
-pub use time::read_time;
-pub use tokens::{TokenBackend, TokenOrder, TokenRequest, TokenStatus, scope_warning};
-pub use verify::{DamageStatus, VerifyBackend, VerifyRequest, VerifyStatus, WalkStatus};
+pub use time::{InvalidTime, read_time};
+pub use tokens::{TokenBackend, TokenOrder, TokenRequest, TokenState, TokenStatus, scope_warning};
+pub use verify::{DamageStatus, VerifyBackend, VerifyRequest, VerifyStatus, WalkState, WalkStatus};
 pub use web::{BacktestOrder, Provenance, ReplicaState, ReplicaStatus, ScrubRequest, Topic, Watcher, WebBackend};

@@ -4,12 +4,15 @@ use vigil_model::Timestamp;
 
 const SECOND: i64 = 1_000_000_000;
 
+/// A text that is not a time.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("`{0}` is no time; write 2026-01-31T12:00:00Z, 2026-01-31, an epoch, -15m, now-1h or now")]
+pub struct InvalidTime(String);
+
 /// Parses a time. Relative times count from `now`.
-pub fn read_time(text: &str, now: Timestamp) -> Result<Timestamp, String> {
+pub fn read_time(text: &str, now: Timestamp) -> Result<Timestamp, InvalidTime> {
     let text = text.trim();
-    relative(text, now).or_else(|| epoch(text)).or_else(|| calendar(text)).ok_or_else(|| {
-        format!("`{text}` is no time; write 2026-01-31T12:00:00Z, 2026-01-31, an epoch, -15m, now-1h or now")
-    })
+    relative(text, now).or_else(|| epoch(text)).or_else(|| calendar(text)).ok_or_else(|| InvalidTime(text.to_owned()))
 }
 
 /// `now`, `-15m`, `15m` (ago), `now-1h`, `now+1h`.
@@ -65,7 +68,7 @@ mod tests {
     const NOW: Timestamp = Timestamp(1_769_860_800 * SECOND);
 
     #[test]
-    fn every_way_to_say_it() {
+    fn every_notation_is_read() {
         for (text, time) in [
             ("now", "2026-01-31T12:00:00Z"),
             ("-15m", "2026-01-31T11:45:00Z"),
@@ -86,12 +89,12 @@ mod tests {
     }
 
     #[test]
-    fn other_texts_are_refused_with_what_would_do() {
+    fn other_texts_are_refused_with_examples() {
         for text in ["", "-", "yesterday", "15", "now-", "15x", "1.2.3", "now1h", "2026-13-01", "é5m", "1é"] {
             let read = read_time(text, NOW);
             match text {
                 "15" => assert_eq!(read, Ok(Timestamp(15 * SECOND))),
-                _ => assert!(read.is_err_and(|why| why.contains("is no time")), "{text}"),
+                _ => assert!(read.is_err_and(|error| error.to_string().contains("is no time")), "{text}"),
             }
         }
     }

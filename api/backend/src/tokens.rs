@@ -6,6 +6,7 @@ use vigil_crdt::limits::{NAME_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
 
+use crate::open_enum::open_enum;
 use crate::{Access, Boxed, ClusterFailure, FailureKind};
 
 /// Maximum lifetime of a token.
@@ -56,14 +57,22 @@ pub struct TokenStatus {
     pub expires: Option<String>,
     /// When it was last used on this node, RFC 3339.
     pub last_used: Option<String>,
-    /// `good`, `expired`, `revoked`.
-    pub state: String,
+    pub state: TokenState,
     /// Present if the token may not do what its creator intended.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub warning: Option<String>,
     /// The secret. Only present in the response to its creation.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub secret: Option<String>,
+}
+
+open_enum! {
+    /// Whether a token is accepted.
+    pub enum TokenState {
+        Good = "good",
+        Expired = "expired",
+        Revoked = "revoked",
+    }
 }
 
 /// A parsed and validated [`TokenRequest`].

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::open_enum::open_enum;
 use crate::{Access, Boxed, ClusterFailure};
 
 /// What to verify: the body of `POST /v1/audit/verify`.
@@ -32,8 +33,7 @@ pub struct DamageStatus {
 /// The progress of a pass over the log.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
 pub struct WalkStatus {
-    /// `none`, `running`, `stopped`, `done`, or `failed`.
-    pub state: String,
+    pub state: WalkState,
     /// The log that it is limited to; empty for all.
     pub only: String,
     /// When it started, RFC 3339.
@@ -62,6 +62,18 @@ pub struct WalkStatus {
     pub damages: Vec<DamageStatus>,
     /// Why it failed; empty when it did not.
     pub error: String,
+}
+
+open_enum! {
+    /// The state of a pass over the log.
+    pub enum WalkState {
+        /// There has been no pass.
+        None = "none",
+        Running = "running",
+        Stopped = "stopped",
+        Done = "done",
+        Failed = "failed",
+    }
 }
 
 /// `GET /v1/audit/verify`: the integrity status of the log.

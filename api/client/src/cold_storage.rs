@@ -17,7 +17,7 @@ const RESPONSE_BYTES_MAX: u64 = 1 << 30;
 pub struct ColdStorageTransport {
     plain: Agent,
     /// Created lazily, because a store on this machine needs no certificate authorities.
-    tls: OnceLock<Result<Agent, String>>,
+    tls: OnceLock<Result<Agent, Failure>>,
 }
 
 impl ColdStorageTransport {
@@ -30,8 +30,8 @@ impl ColdStorageTransport {
         if scheme != Some("https") {
             return Ok(&self.plain);
         }
-        let tls = self.tls.get_or_init(|| agent(TIME_LIMIT, Some(&Trust::System)).map_err(|failure| failure.message));
-        tls.as_ref().map_err(|why| HttpTransportError { sent: false, why: why.clone() })
+        let tls = self.tls.get_or_init(|| agent(TIME_LIMIT, Some(&Trust::System)));
+        tls.as_ref().map_err(|failure| HttpTransportError { sent: false, why: failure.message.clone() })
     }
 }
 

@@ -30,7 +30,7 @@ pub use reply::{Refusal, Reply};
 pub use session::SavedSession;
 pub use sso::SettingsDirectory;
 pub use token::Token;
-pub use trust::{Fingerprint, Trust};
+pub use trust::{Fingerprint, InvalidFingerprint, Trust};
 use url::Url;
 pub use url::{check_url, segment};
 

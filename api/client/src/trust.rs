@@ -16,7 +16,7 @@ use rustls::{ClientConfig, ConfigBuilder, RootCertStore};
 use crate::exit::{Exit, Failure};
 
 pub(super) use connector::TlsConnector;
-pub use pin::Fingerprint;
+pub use pin::{Fingerprint, InvalidFingerprint};
 
 /// Usual locations of the system's CA bundle.
 const SYSTEM_FILES: [&str; 4] = [

@@ -9,13 +9,12 @@ use std::time::Duration;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::Response;
-use serde::Serialize;
-use serde_json::{Value, json};
 use vigil_model::Hash;
 
 use crate::app::App;
 use crate::auth::constant_time::is_same;
 use crate::auth::origin::check_page;
+use crate::auth::sign_in_answer::SignInAnswer;
 use crate::http::failure::Failure;
 use crate::http::{public_url, reply};
 
@@ -75,12 +74,12 @@ impl Jar {
         self.set(response, CSRF, &csrf_token(session), max_age);
     }
 
-    /// Builds a sign-in response, which has a `session` field. With `cookie`, the session goes into the cookie instead.
-    pub(crate) fn answer(&self, signed_in: impl Serialize, cookie: bool) -> Response {
-        let mut answer = json!(signed_in);
-        let session = answer.as_object_mut().filter(|_| cookie).and_then(|members| members.remove("session"));
+    /// Builds a sign-in response. With `cookie`, the session goes into the cookie instead of the body.
+    pub(crate) fn answer(&self, signed_in: impl Into<SignInAnswer>, cookie: bool) -> Response {
+        let mut answer = signed_in.into();
+        let session = if cookie { answer.session.take() } else { None };
         let mut response = reply::json(StatusCode::OK, &answer);
-        if let Some(Value::String(session)) = session {
+        if let Some(session) = session {
             self.start(&mut response, &session, COOKIE_TIME);
         }
         response

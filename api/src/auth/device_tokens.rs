@@ -4,23 +4,23 @@ use std::time::Duration;
 
 use axum::response::Response;
 use data_encoding::HEXLOWER;
-use serde_json::{Value, json};
 use vigil_model::Hash;
 
 use crate::auth::constant_time::is_same;
 use crate::auth::cookies::Jar;
 use crate::auth::random::random;
+use crate::auth::sign_in_answer::SignInAnswer;
 use crate::http::failure::Failure;
 
-/// Name of the cookie that holds the token, and of the response field for clients without cookies.
+/// Name of the cookie that holds the token.
 pub(crate) const NAME: &str = "device";
 const COOKIE_TIME: Duration = Duration::from_secs(365 * 86_400);
 
 /// Builds a sign-in response with a new token, which is valid for as long as the person has this `secret`.
-pub(crate) fn answer(jar: &Jar, mut signed_in: Value, cookie: bool, secret: &str) -> Result<Response, Failure> {
+pub(crate) fn answer(jar: &Jar, mut signed_in: SignInAnswer, cookie: bool, secret: &str) -> Result<Response, Failure> {
     let token = token(&HEXLOWER.encode(&random::<16>()?), secret);
     if !cookie {
-        signed_in[NAME] = json!(token);
+        signed_in.device = Some(token.clone());
     }
     let mut response = jar.answer(signed_in, cookie);
     if cookie {

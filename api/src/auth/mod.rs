@@ -15,3 +15,4 @@ pub(crate) mod random;
 pub(crate) mod rate_limits;
 pub(crate) mod session;
 pub(crate) mod setup_code;
+pub(crate) mod sign_in_answer;

@@ -148,8 +148,8 @@ struct Envelope {
 
 impl Failure {
     /// Creates a failure for an invalid parameter value.
-    pub(crate) fn parameter(name: &str, why: impl Into<String>) -> Failure {
-        Failure::Parameter { name: name.to_owned(), why: why.into() }
+    pub(crate) fn parameter(name: &str, why: impl std::fmt::Display) -> Failure {
+        Failure::Parameter { name: name.to_owned(), why: why.to_string() }
     }
 
     /// Returns the stable error code.

@@ -44,35 +44,44 @@ impl PublicUrl {
 
     /// Strips the prefix from `path`, if present.
     fn strip<'a>(&self, path: &'a str) -> Option<&'a str> {
-        match path.strip_prefix(&self.prefix).filter(|_| !self.prefix.is_empty())? {
+        if self.prefix.is_empty() {
+            return None;
+        }
+        match path.strip_prefix(&self.prefix)? {
             "" => Some("/"),
             rest => rest.starts_with('/').then_some(rest),
         }
     }
 }
 
-impl FromStr for PublicUrl {
-    type Err = String;
+/// A text that is not a [`PublicUrl`]. The error does not quote it, since it may contain credentials.
+#[derive(Debug, thiserror::Error)]
+#[error("expected an address such as https://logs.example.com/vigil, without login or query")]
+pub struct InvalidPublicUrl;
 
-    /// The error does not quote the input, which may contain credentials.
-    fn from_str(text: &str) -> Result<PublicUrl, String> {
-        let wrong = || "expected an address such as https://logs.example.com/vigil, without login or query".to_owned();
+impl FromStr for PublicUrl {
+    type Err = InvalidPublicUrl;
+
+    fn from_str(text: &str) -> Result<PublicUrl, InvalidPublicUrl> {
         let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-._~:/[]".contains(c));
-        let uri: Uri = text.parse().ok().filter(|_| is_plain).ok_or_else(wrong)?;
+        if !is_plain {
+            return Err(InvalidPublicUrl);
+        }
+        let uri: Uri = text.parse().map_err(|_| InvalidPublicUrl)?;
         let (scheme, default_port) = match uri.scheme_str() {
             Some("https") => ("https", 443),
             Some("http") => ("http", 80),
-            _ => return Err(wrong()),
+            _ => return Err(InvalidPublicUrl),
         };
-        let authority = uri.authority().filter(|it| !it.host().is_empty()).ok_or_else(wrong)?;
+        let authority = uri.authority().filter(|it| !it.host().is_empty()).ok_or(InvalidPublicUrl)?;
         let port = match authority.port_u16() {
             Some(port) if port != default_port => format!(":{port}"),
-            None if authority.as_str() != authority.host() => return Err(wrong()),
+            None if authority.as_str() != authority.host() => return Err(InvalidPublicUrl),
             _ => String::new(),
         };
         let prefix = uri.path().trim_end_matches('/').to_owned();
         if prefix.split('/').skip(1).any(|segment| ["", ".", ".."].contains(&segment)) {
-            return Err(wrong());
+            return Err(InvalidPublicUrl);
         }
         Ok(PublicUrl { origin: format!("{scheme}://{}{port}", authority.host().to_ascii_lowercase()), prefix })
     }
@@ -102,11 +111,16 @@ impl Network {
     }
 }
 
-impl FromStr for Network {
-    type Err = String;
+/// A text that is not a [`Network`].
+#[derive(Debug, thiserror::Error)]
+#[error("`{0}` is not an address or a network such as 10.0.0.0/8")]
+pub struct InvalidNetwork(String);
 
-    fn from_str(text: &str) -> Result<Network, String> {
-        let wrong = || format!("`{text}` is not an address or a network such as 10.0.0.0/8");
+impl FromStr for Network {
+    type Err = InvalidNetwork;
+
+    fn from_str(text: &str) -> Result<Network, InvalidNetwork> {
+        let wrong = || InvalidNetwork(text.to_owned());
         let (address, bits) = text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
         let address = address.parse::<IpAddr>().map_err(|_| wrong())?.to_canonical();
         let most = if address.is_ipv4() { 32 } else { 128 };

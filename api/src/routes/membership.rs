@@ -6,7 +6,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use vigil_backend::{Handover, InviteRequest, InviteStatus, JoinOfferRequest, JoinRequest};
+use vigil_backend::{Handover, InviteRequest, InviteStatus, JoinOfferRequest, JoinRequest, JoinState};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
@@ -71,7 +71,7 @@ pub(crate) async fn join(State(app): State<Arc<App>>, request: Request) -> Resul
     // After joining, this process may exit before it can record the outcome.
     act.begin(&app).await;
     let status = act.end(&app, app.backend.membership().join(order, by).await.map_err(Failure::Cluster)).await?;
-    let joined = status.state == "joined";
+    let joined = status.state == JoinState::Joined;
     Ok(reply::json(if joined { StatusCode::OK } else { StatusCode::ACCEPTED }, &status))
 }
 

@@ -6,7 +6,9 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use vigil_backend::{Access, ClusterFailure, FailureKind, TOKEN_PREFIX, TokenRequest, TokenStatus, token_candidates};
+use vigil_backend::{
+    Access, ClusterFailure, FailureKind, TOKEN_PREFIX, TokenRequest, TokenState, TokenStatus, token_candidates,
+};
 use vigil_crdt::control::Role;
 
 use crate::app::App;
@@ -97,7 +99,7 @@ fn check(app: &App, wanted: &TokenRequest) -> Result<(), Failure> {
         return Err(refused("first_token", message, hint));
     }
     // The audit log identifies actors by this name.
-    let taken = |token: &TokenStatus| token.name == order.name && token.state == "good";
+    let taken = |token: &TokenStatus| token.name == order.name && token.state == TokenState::Good;
     if app.backend.token_store().tokens().iter().any(taken) {
         let message = format!("there is already a valid token called `{}`", order.name);
         return Err(refused("name_taken", message, "choose another name, or revoke it first".to_owned()));
@@ -119,7 +121,7 @@ fn spares_other_admins(app: &App, caller: &Access, revoked: &str) -> Result<(), 
 }
 
 fn is_valid_admin(token: &TokenStatus) -> bool {
-    token.role == Role::Admin.name() && token.state == "good"
+    token.role == Role::Admin.name() && token.state == TokenState::Good
 }
 
 /// Refuses to revoke the last valid admin token, without which no new token could be created.

@@ -73,7 +73,7 @@ pub enum TlsError {
     Names { names: String, why: String },
     /// The certificate authorities for client certificates cannot be read.
     #[error("sso.certificates: {0}")]
-    ClientAuthorities(String),
+    ClientAuthorities(crate::AuthorityError),
     /// The generated certificate cannot be stored.
     #[error("{path} cannot be written: {why}")]
     Write { path: PathBuf, why: String },

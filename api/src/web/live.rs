@@ -16,7 +16,7 @@ use futures::stream;
 use serde_json::json;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
-use vigil_backend::{Access, Backend, PeerStatus, Topic, Watcher};
+use vigil_backend::{Access, Backend, PeerState, PeerStatus, Topic, Watcher};
 
 use crate::Stop;
 use crate::app::App;
@@ -129,7 +129,8 @@ impl Subscription {
         let (now, (before, sent)) = (self.backend.upgrade()?.membership().peers(), &self.peers);
         let with_lag = sent.elapsed() >= LAG_EVERY;
         let differs = |(a, b): (&PeerStatus, &PeerStatus)| {
-            let is_linked = |peer: &PeerStatus| matches!(peer.state.as_str(), "in step" | "catching up" | "behind");
+            let is_linked =
+                |peer: &PeerStatus| matches!(peer.state, PeerState::InStep | PeerState::CatchingUp | PeerState::Behind);
             let lags = (&a.state, &a.reason, a.behind_events, a.ahead_events)
                 != (&b.state, &b.reason, b.behind_events, b.ahead_events);
             (&a.node, &a.name, &a.words) != (&b.node, &b.name, &b.words)

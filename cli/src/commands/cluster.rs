@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use clap::Args;
-use vigil_backend::{ClusterStatus, ForkStatus};
+use vigil_backend::{ClusterStatus, ForkStatus, LogState};
 use vigil_client::{Exit, Failure, read_json};
 use vigil_model::units::count_text;
 
@@ -76,12 +76,12 @@ fn fork(fork: &ForkStatus) -> String {
 fn logs(cluster: &ClusterStatus) -> Table {
     let mut table = Table::new(["AUTHOR", "EPOCH", "BLOCKS", "STATE", "LAST HASH"]);
     for log in &cluster.logs {
-        let paint = if log.state == "frozen" { Paint::Red } else { Paint::Plain };
+        let paint = if log.state == LogState::Frozen { Paint::Red } else { Paint::Plain };
         table.push(vec![
             Cell::text(&log.author).paint(Paint::Bold),
             Cell::text(epoch(&log.log)).paint(Paint::Dim),
             Cell::number(&count_text(log.blocks)),
-            Cell::text(&log.state).paint(paint),
+            Cell::text(log.state.as_str()).paint(paint),
             Cell::text(front(&log.hash)).paint(Paint::Dim),
         ]);
     }

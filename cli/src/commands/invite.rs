@@ -8,7 +8,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use qrcode::render::unicode::Dense1x2;
 use qrcode::{EcLevel, QrCode};
 use tempfile::NamedTempFile;
-use vigil_backend::{Invite, InviteRequest, InviteStatus, Uses};
+use vigil_backend::{Invite, InviteRequest, InviteState, InviteStatus, Uses};
 use vigil_client::{Exit, Failure, read_json, read_list, segment};
 use vigil_model::Ticket;
 use vigil_model::units::parse_duration;
@@ -180,11 +180,11 @@ fn list(context: &Context) -> Result<(), Failure> {
     }
     let mut table = Table::new(["ID", "STATE", "USED", "EXPIRES IN", "PROFILE", "NAME", "LAST USED BY"]);
     for invite in &invites {
-        let is_good = invite.state == "good";
+        let is_good = invite.state == InviteState::Good;
         let left = relative_time::until(&invite.expires, relative_time::now()).filter(|_| is_good);
         table.push(vec![
             Cell::text(&invite.id).paint(Paint::Bold),
-            Cell::text(&invite.state).paint(if is_good { Paint::Green } else { Paint::Dim }),
+            Cell::text(invite.state.as_str()).paint(if is_good { Paint::Green } else { Paint::Dim }),
             Cell::text(&format!("{} of {}", invite.used, invite.uses)),
             Cell::text(left.as_deref().unwrap_or("-")),
             Cell::text(&invite.profile),

@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use vigil_backend::{ClusterStatus, JoinRequest, JoinStatus};
+use vigil_backend::{ClusterStatus, JoinRequest, JoinState, JoinStatus};
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_model::units::parse_duration;
 
@@ -59,7 +59,7 @@ pub(crate) fn run(context: &Context, args: &JoinArgs) -> Result<Exit, Failure> {
     }?;
     // Taken out, so that it is not printed.
     let pass = status.pass.take();
-    if status.state != "joined" {
+    if status.state != JoinState::Joined {
         show(context, &status, &waiting(&status))?;
         return Ok(Exit::Partial);
     }
@@ -109,7 +109,7 @@ fn admitted(context: &Context, client: &Client, target: &str, until: Option<Inst
         if let Some(warning) = &status.warning {
             crate::output::print_stderr(&format!("warning: {warning}"));
         }
-        if status.state == "joined" || until.is_none_or(|until| Instant::now() + ASK_EVERY >= until) {
+        if status.state == JoinState::Joined || until.is_none_or(|until| Instant::now() + ASK_EVERY >= until) {
             return Ok(status);
         }
         if !instructions_shown {

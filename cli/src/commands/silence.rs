@@ -4,7 +4,7 @@ use std::io::Write;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use vigil_backend::{SilenceRequest, SilenceStatus};
+use vigil_backend::{SilenceRequest, SilenceState, SilenceStatus};
 use vigil_client::{Client, Exit, Failure, read_json, read_list, segment};
 use vigil_model::Timestamp;
 use vigil_model::units::parse_duration;
@@ -82,7 +82,7 @@ pub(crate) fn run(context: &Context, args: SilenceArgs) -> Result<Exit, Failure>
 fn list(context: &Context, client: &Client, all: bool) -> Result<Exit, Failure> {
     let bytes = client.fetch("/v1/silences", &[])?;
     let mut silences: Vec<SilenceStatus> = read_list(&bytes, "silences")?;
-    silences.retain(|silence| all || silence.state != "expired");
+    silences.retain(|silence| all || silence.state != SilenceState::Expired);
     let mut out = stdout();
     if context.style.json {
         let answer = serde_json::json!({ "silences": silences });
@@ -148,13 +148,13 @@ fn expire(context: &Context, client: &Client, silences: &[String]) -> Result<Exi
 fn table(silences: &[SilenceStatus], now: Timestamp) -> Table {
     let mut table = Table::new(["ID", "STATE", "TIME", "BY", "TESTS", "WHY"]);
     for silence in silences {
-        let paint = match silence.state.as_str() {
-            "active" => Paint::Yellow,
+        let paint = match silence.state {
+            SilenceState::Active => Paint::Yellow,
             _ => Paint::Dim,
         };
         table.push(vec![
             Cell::text(front(&silence.id)),
-            Cell::text(&silence.state).paint(paint),
+            Cell::text(silence.state.as_str()).paint(paint),
             Cell::text(&when(silence, now)),
             Cell::text(&silence.by),
             Cell::text(&silence.tests.join(" ")),
@@ -166,9 +166,9 @@ fn table(silences: &[SilenceStatus], now: Timestamp) -> Table {
 
 /// Formats the time until a silence starts or ends, or since it ended.
 fn when(silence: &SilenceStatus, now: Timestamp) -> String {
-    let relative = match silence.state.as_str() {
-        "pending" => relative_time::until(&silence.from, now).map(|span| format!("in {span}")),
-        "active" => relative_time::until(&silence.until, now).map(|span| format!("{span} left")),
+    let relative = match silence.state {
+        SilenceState::Pending => relative_time::until(&silence.from, now).map(|span| format!("in {span}")),
+        SilenceState::Active => relative_time::until(&silence.until, now).map(|span| format!("{span} left")),
         _ => relative_time::age(&silence.until, now).map(|span| format!("{span} ago")),
     };
     relative.unwrap_or_else(|| "-".to_owned())

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
-use vigil_backend::{TokenRequest, TokenStatus};
+use vigil_backend::{TokenRequest, TokenState, TokenStatus};
 use vigil_client::{Client, Exit, Failure, read_json, read_list, segment};
 use vigil_model::units::parse_duration;
 use vigil_model::{Class, Timestamp};
@@ -168,11 +168,11 @@ fn table(tokens: &[TokenStatus], now: Timestamp) -> Table {
         let left = expires
             .map_or_else(|| "never".into(), |time| relative_time::until(time, now).unwrap_or_else(|| "-".into()));
         let used = token.last_used.as_deref().and_then(|time| relative_time::age(time, now));
-        let paint = if token.state == "good" { Paint::Green } else { Paint::Dim };
+        let paint = if token.state == TokenState::Good { Paint::Green } else { Paint::Dim };
         table.push(vec![
             Cell::text(&token.name).paint(Paint::Bold),
             Cell::text(&token.role),
-            Cell::text(&token.state).paint(paint),
+            Cell::text(token.state.as_str()).paint(paint),
             Cell::text(&left),
             Cell::text(&used.map_or_else(|| "not here".into(), |age| format!("{age} ago"))),
             Cell::text(&token.classes.join(",")),

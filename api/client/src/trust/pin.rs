@@ -24,17 +24,23 @@ impl Fingerprint {
     }
 }
 
+/// A text that is not a [`Fingerprint`].
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("a fingerprint is SHA-256 in hexadecimal: 64 digits, with or without colons")]
+pub struct InvalidFingerprint;
+
 impl FromStr for Fingerprint {
-    type Err = String;
+    type Err = InvalidFingerprint;
 
     /// Parses 64 hex digits, with or without colons, in either case.
-    fn from_str(text: &str) -> Result<Fingerprint, String> {
+    fn from_str(text: &str) -> Result<Fingerprint, InvalidFingerprint> {
         let digits: String = text.trim().chars().filter(|c| *c != ':').collect();
+        if digits.len() != 64 || !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+            return Err(InvalidFingerprint);
+        }
         let pair = |at: usize| u8::from_str_radix(digits.get(2 * at..2 * at + 2)?, 16).ok();
         let bytes: Option<Vec<u8>> = (0..32).map(pair).collect();
-        let good = bytes.filter(|_| digits.len() == 64 && digits.bytes().all(|digit| digit.is_ascii_hexdigit()));
-        good.map(|bytes| Fingerprint::written(&bytes))
-            .ok_or_else(|| "a fingerprint is SHA-256 in hexadecimal: 64 digits, with or without colons".into())
+        bytes.map(|bytes| Fingerprint::written(&bytes)).ok_or(InvalidFingerprint)
     }
 }
 

@@ -7,7 +7,7 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use vigil_backend::{AlertBackend, IncidentFilter, IncidentStatus};
+use vigil_backend::{AlertBackend, IncidentFilter, IncidentState, IncidentStatus};
 use vigil_index::limits::ANSWER_ROWS_MAX;
 
 use super::date;
@@ -110,7 +110,7 @@ impl AlertFilter {
 
     async fn of(self, alerts: &dyn AlertBackend) -> Result<Vec<IncidentStatus>, Failure> {
         let permitted = IncidentFilter {
-            states: ["open", "acknowledged", "silenced"].map(str::to_owned).to_vec(),
+            states: vec![IncidentState::Open, IncidentState::Acknowledged, IncidentState::Silenced],
             tests: self.tests.clone(),
             limit: ANSWER_ROWS_MAX,
             ..IncidentFilter::default()
@@ -130,7 +130,7 @@ impl AlertFilter {
 }
 
 fn is_silenced(incident: &IncidentStatus) -> bool {
-    incident.state == "silenced"
+    incident.state == IncidentState::Silenced
 }
 
 impl Alert {

@@ -6,7 +6,9 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
-use vigil_backend::{AlertBackend, ClusterFailure, SilenceOrder, SilenceStatus, bad_alert_request, find_by_prefix};
+use vigil_backend::{
+    AlertBackend, ClusterFailure, SilenceOrder, SilenceState, SilenceStatus, bad_alert_request, find_by_prefix,
+};
 use vigil_model::Timestamp;
 
 use super::date;
@@ -35,7 +37,7 @@ struct Silence {
 
 #[derive(Serialize)]
 struct Status {
-    state: String,
+    state: SilenceState,
 }
 
 /// A silence in a request. If it has the id of an existing one, it replaces that one.
@@ -65,7 +67,7 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
     let mut params = Params::of_uri(request.uri());
     let (tests, expired) = (params.take_all("filter"), params.read::<bool>("expired")?.unwrap_or(true));
     let silences = alerts.silences(tests).await.map_err(Failure::Cluster)?;
-    let silences = silences.into_iter().filter(|silence| expired || silence.state != "expired");
+    let silences = silences.into_iter().filter(|silence| expired || silence.state != SilenceState::Expired);
     let silences: Vec<Silence> = silences.map(Silence::of).collect();
     Ok(reply::json(StatusCode::OK, &silences))
 }
@@ -108,7 +110,7 @@ async fn replace(
         id => Some(known(alerts, id).await?),
     };
     let made = alerts.silence(wanted.order(by.clone(), now)?).await?;
-    if let Some(old) = old.filter(|old| old.id != made.id && old.state != "expired") {
+    if let Some(old) = old.filter(|old| old.id != made.id && old.state != SilenceState::Expired) {
         alerts.expire(old.id, by).await?;
     }
     Ok(Saved { silence_id: made.id })

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::{Method, StatusCode};
 use axum::response::Response;
-use serde_json::json;
+use serde::Serialize;
 use vigil_accounts::{Directory, Edit, Group, GroupId, GroupSettings};
 use vigil_backend::{Credentials, FailureKind, GrantStatus, GroupRequest, GroupStatus};
 use vigil_crdt::limits::NAME_BYTES_MAX;
@@ -57,13 +57,19 @@ fn status(group: &Group, directory: &Directory, now: Timestamp) -> GroupStatus {
     }
 }
 
+/// Response of `GET /v1/groups`.
+#[derive(Serialize)]
+struct Groups {
+    groups: Vec<GroupStatus>,
+}
+
 /// `GET /v1/groups`
 pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Answer {
     Params::of_uri(request.uri()).finish(&[])?;
     let directory = app.accounts()?.directory();
     let mut groups: Vec<_> = directory.groups().map(|group| status(group, &directory, app.backend.now())).collect();
     groups.sort_by(|one, other| one.name.cmp(&other.name));
-    Ok(reply::json(StatusCode::OK, &json!({ "groups": groups })))
+    Ok(reply::json(StatusCode::OK, &Groups { groups }))
 }
 
 /// `PUT /v1/groups/{group}`

@@ -10,7 +10,7 @@ use vigil_accounts::{
     Directory, Edit, FACTS_KIND, Grant, GroupId, MARKS_KIND, Mark, PROFILE_TOPIC, Person, PersonId, Profile, Session,
 };
 use vigil_backend::{
-    AccountReport, AccountStore, Backend, FailureKind, SignedIn, TokenRequest, TokenStatus, UserStatus,
+    AccountReport, AccountStore, Backend, FailureKind, SignedIn, TokenRequest, TokenState, TokenStatus, UserStatus,
 };
 use vigil_crdt::control::Role;
 use vigil_model::RequestId;
@@ -206,7 +206,7 @@ impl Accounts {
             changes.push(before.change(edit, u64::from_le_bytes(random()?) >> 16));
         }
         let after = (*before).clone().with(changes.iter().map(|change| (change.document.as_str(), &*change.bytes)));
-        let is_admin = |token: &TokenStatus| token.role == Role::Admin.name() && token.state == "good";
+        let is_admin = |token: &TokenStatus| token.role == Role::Admin.name() && token.state == TokenState::Good;
         if self.has_admin(&before)
             && !self.has_admin(&after)
             && !self.backend.token_store().tokens().iter().any(is_admin)

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::Response;
-use serde_json::json;
+use serde::Serialize;
 use vigil_accounts::{Method, PersonId, Session, SessionId};
 use vigil_backend::{FailureKind, SignedIn};
 use vigil_model::Timestamp;
@@ -66,6 +66,12 @@ pub(super) async fn renew(State(app): State<Arc<App>>, request: Request) -> Resu
     Ok(jar.answer(renewed, !request.headers().contains_key(header::AUTHORIZATION)))
 }
 
+/// Response of `POST /v1/auth/logout`.
+#[derive(Serialize)]
+struct SignedOut {
+    signed_out: bool,
+}
+
 /// `POST /v1/auth/logout`
 pub(super) async fn logout(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let (act, jar, session) =
@@ -74,7 +80,7 @@ pub(super) async fn logout(State(app): State<Arc<App>>, request: Request) -> Res
     let ended =
         if everywhere { accounts.end_sessions(session.person).await } else { accounts.end_session(&session).await };
     act.with("session.scope", if everywhere { "all" } else { "" }).end(&app, ended).await?;
-    let mut response = reply::json(StatusCode::OK, &json!({"signed_out": true}));
+    let mut response = reply::json(StatusCode::OK, &SignedOut { signed_out: true });
     jar.end(&mut response);
     Ok(response)
 }

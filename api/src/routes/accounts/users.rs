@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use serde_json::json;
+use serde::Serialize;
 use vigil_accounts::{Edit, Grant, PersonId, Profile};
 use vigil_backend::{FailureKind, GrantStatus, ProfileRequest, RoleRequest, UserRequest, UserStatus};
 
@@ -19,21 +19,43 @@ use crate::http::{json_body, reply};
 
 type Answer = Result<Response, Failure>;
 
+/// The signed-in user and their session.
+#[derive(Serialize)]
+struct Me {
+    user: UserStatus,
+    /// The user's groups, including those from the identity provider.
+    groups: Vec<String>,
+    /// The user's own role and those of the groups.
+    grants: Vec<GrantStatus>,
+    /// How the user signed in.
+    method: &'static str,
+    /// Expiry time unless the session is renewed, RFC 3339.
+    expires: String,
+    /// Absolute expiry time, RFC 3339.
+    ends: String,
+}
+
 /// `GET /v1/me`
 pub(super) async fn me(State(app): State<Arc<App>>, request: Request) -> Answer {
     let (accounts, session, now) = (app.accounts()?, session_of(&request), app.backend.now());
     let (person, directory) = (accounts.find(&session.person.to_string())?, accounts.directory());
     let groups = directory.groups_of(&person, &session.groups);
     let grants = directory.grants(&person, &session.groups);
-    let me = json!({
-        "user": UserStatus::of(&person, &directory, now),
-        "groups": groups.iter().map(|group| &group.settings.name).collect::<Vec<_>>(),
-        "grants": grants.iter().map(|grant| GrantStatus::of(grant, now)).collect::<Vec<_>>(),
-        "method": session.method.name(),
-        "expires": session.expires.to_string(),
-        "ends": session.ends.to_string(),
-    });
+    let me = Me {
+        user: UserStatus::of(&person, &directory, now),
+        groups: groups.iter().map(|group| group.settings.name.clone()).collect(),
+        grants: grants.iter().map(|grant| GrantStatus::of(grant, now)).collect(),
+        method: session.method.name(),
+        expires: session.expires.to_string(),
+        ends: session.ends.to_string(),
+    };
     Ok(reply::json(StatusCode::OK, &me))
+}
+
+/// Response of `GET /v1/users`.
+#[derive(Serialize)]
+struct Users {
+    users: Vec<UserStatus>,
 }
 
 /// `GET /v1/users`
@@ -43,7 +65,7 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Answe
     let mut people: Vec<_> = directory.people().collect();
     people.sort_by_key(|person| person.created);
     let users: Vec<_> = people.into_iter().map(|person| UserStatus::of(person, &directory, now)).collect();
-    Ok(reply::json(StatusCode::OK, &json!({ "users": users })))
+    Ok(reply::json(StatusCode::OK, &Users { users }))
 }
 
 /// `GET /v1/users/{user}`
@@ -124,13 +146,21 @@ pub(super) async fn profile(State(app): State<Arc<App>>, Path(user): Path<String
     Ok(reply::json(StatusCode::OK, &accounts.status(person.id)))
 }
 
+/// Response of `DELETE /v1/users/{user}`.
+#[derive(Serialize)]
+struct ErasedUser {
+    id: String,
+    /// The ids of the erasure requests.
+    requests: Vec<String>,
+}
+
 /// `DELETE /v1/users/{user}`
 pub(super) async fn erase(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
     let (act, accounts) = (AuditedAction::of("user.erase", &request), app.accounts()?);
     let person = accounts.find(&user)?;
     let erased = accounts.erase(&person, &format!("the account of user {}", person.id)).await;
     let requests: Vec<String> = act.about(person.id).end(&app, erased).await?.iter().map(ToString::to_string).collect();
-    Ok(reply::json(StatusCode::OK, &json!({"id": person.id, "requests": requests})))
+    Ok(reply::json(StatusCode::OK, &ErasedUser { id: person.id.to_string(), requests }))
 }
 
 /// Adds the granted role to an audit event.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use serde::Serialize;
-use vigil_backend::{DecisionRequest, IncidentFilter, IncidentStatus};
+use vigil_backend::{DecisionRequest, IncidentFilter, IncidentState, IncidentStatus};
 
 use super::{LIMIT, check_limit, open, person};
 use crate::app::App;
@@ -18,8 +18,6 @@ use crate::routes::accounts;
 use crate::routes::query::moment;
 
 const PARAMETERS: &[&str] = &["state", "rule", "severity", "label", "since", "limit"];
-/// Valid values of `state=`.
-const STATES: [&str; 5] = ["open", "acknowledged", "silenced", "historical", "resolved"];
 
 /// Response of `GET /v1/incidents`.
 #[derive(Serialize)]
@@ -45,7 +43,7 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
 fn filter(app: &App, request: &Request) -> Result<IncidentFilter, Failure> {
     let mut params = Params::of_uri(request.uri());
     let filter = IncidentFilter {
-        states: params.take_all("state"),
+        states: params.take_all("state").iter().map(|name| name.as_str().into()).collect(),
         rules: params.take_all("rule"),
         severity: params.read("severity")?.unwrap_or_default(),
         tests: params.take_all("label"),
@@ -53,8 +51,11 @@ fn filter(app: &App, request: &Request) -> Result<IncidentFilter, Failure> {
         limit: params.read("limit")?.unwrap_or(LIMIT),
     };
     params.finish(PARAMETERS)?;
-    if let Some(state) = filter.states.iter().find(|state| !STATES.contains(&state.as_str())) {
-        return Err(Failure::parameter("state", format!("`{state}` is not one of {}", STATES.join(", "))));
+    if let Some(state) = filter.states.iter().find(|state| matches!(state, IncidentState::Other(_))) {
+        return Err(Failure::parameter(
+            "state",
+            format!("`{state}` is not one of {}", IncidentState::NAMES.join(", ")),
+        ));
     }
     check_limit(filter.limit)?;
     Ok(filter)

@@ -6,9 +6,8 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::Response;
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
 use vigil_accounts::PersonId;
 use vigil_backend::FailureKind;
 
@@ -51,8 +50,15 @@ impl OwnAccountRequest {
     /// Audits a change of the factors and responds with any new recovery codes.
     async fn changed(&self, app: &App, result: Result<Vec<String>, Failure>) -> Result<Response, Failure> {
         let codes = self.caller.act.end(app, result).await?;
-        Ok(reply::json(StatusCode::OK, &json!({"recovery_codes": codes})))
+        Ok(reply::json(StatusCode::OK, &RecoveryCodes { recovery_codes: codes }))
     }
+}
+
+/// Response to a change of second factors.
+#[derive(Serialize)]
+struct RecoveryCodes {
+    /// New recovery codes, which are shown only once; empty if there are no new ones.
+    recovery_codes: Vec<String>,
 }
 
 fn load(app: &App, id: PersonId) -> Result<Account, Failure> {
@@ -61,16 +67,38 @@ fn load(app: &App, id: PersonId) -> Result<Account, Failure> {
         .ok_or_else(|| refusal(FailureKind::Conflict, "not_local", "this account has no password here", hint))
 }
 
+/// The second factors of an account.
+#[derive(Serialize)]
+struct FactorsStatus {
+    /// Whether an authenticator app is set up.
+    totp: bool,
+    passkeys: Vec<PasskeyStatus>,
+    recovery_codes_left: usize,
+}
+
+/// A registered passkey.
+#[derive(Serialize)]
+struct PasskeyStatus {
+    id: String,
+    /// The name chosen by its owner.
+    label: String,
+    /// The host name that it is bound to.
+    host: String,
+}
+
 /// `GET /v1/account/factors`
 pub(super) async fn factors(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let account = load(&app, session_of(&request).person)?;
-    let passkeys =
-        account.factors.passkeys.iter().map(|key| json!({"id": key.id, "label": key.label, "host": key.host}));
-    let answer = json!({
-        "totp": account.factors.totp.is_some(),
-        "passkeys": passkeys.collect::<Vec<_>>(),
-        "recovery_codes_left": account.recovery_codes_left(app.accounts()?),
+    let passkeys = account.factors.passkeys.iter().map(|key| PasskeyStatus {
+        id: key.id.clone(),
+        label: key.label.clone(),
+        host: key.host.clone(),
     });
+    let answer = FactorsStatus {
+        totp: account.factors.totp.is_some(),
+        passkeys: passkeys.collect(),
+        recovery_codes_left: account.recovery_codes_left(app.accounts()?),
+    };
     Ok(reply::json(StatusCode::OK, &answer))
 }
 
@@ -98,6 +126,14 @@ pub(super) async fn change_password(State(app): State<Arc<App>>, request: Reques
     Ok(start_session(&app, own.caller, proved, Vec::new(), cookie).await?)
 }
 
+/// A secret for an authenticator app, which takes effect once a code confirms it.
+#[derive(Serialize)]
+pub(super) struct TotpOffer {
+    secret: String,
+    /// The same secret as an `otpauth:` URI, for a QR code.
+    uri: String,
+}
+
 /// `POST /v1/account/totp`: nothing changes until it is confirmed.
 pub(super) async fn begin_totp(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let (own, given) = OwnAccountRequest::read(&app, "user.totp.add", request).await?;
@@ -106,10 +142,11 @@ pub(super) async fn begin_totp(State(app): State<Arc<App>>, request: Request) ->
 }
 
 /// Generates a pending secret for an authenticator app.
-pub(super) fn offer_totp(app: &App, account: &Account) -> Result<Value, Failure> {
+pub(super) fn offer_totp(app: &App, account: &Account) -> Result<TotpOffer, Failure> {
     let secret = totp::new_secret()?;
     Pending::TotpSecret.put(app, account.generation(), &secret);
-    Ok(json!({"secret": secret, "uri": totp::uri(&secret, &account.name)}))
+    let uri = totp::uri(&secret, &account.name);
+    Ok(TotpOffer { secret, uri })
 }
 
 #[derive(Deserialize)]

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use vigil_accounts::{Method, PersonId, Profile};
 use vigil_backend::{Backend, FailureKind, INVITATION_PREFIX as PREFIX};
@@ -43,6 +43,13 @@ struct Setup {
     email: String,
 }
 
+/// Response of `POST /v1/auth/setup`.
+#[derive(Serialize)]
+struct FirstAdmin {
+    /// The id of the new user.
+    user: String,
+}
+
 /// `POST /v1/auth/setup`
 pub(super) async fn setup(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("user.setup", &request);
@@ -50,16 +57,32 @@ pub(super) async fn setup(State(app): State<Arc<App>>, request: Request) -> Resu
     let data = sign_in_data(&app.local.hasher, &name, &password).await?;
     let created = app.accounts()?.create_first(Profile { name, full_name, email, external: None }, data).await;
     let act = if let Ok(id) = &created { act.about(*id) } else { act };
-    Ok(reply::json(StatusCode::OK, &json!({"user": act.end(&app, created).await?})))
+    let user = act.end(&app, created).await?;
+    Ok(reply::json(StatusCode::OK, &FirstAdmin { user: user.to_string() }))
+}
+
+/// Why the first administrator was not created.
+#[derive(Debug, thiserror::Error)]
+pub enum FirstAdminError {
+    /// The backend stores no accounts.
+    #[error("this node has no accounts")]
+    NoAccounts,
+    /// The name or password was refused, or the account could not be stored.
+    #[error(transparent)]
+    Refused(Box<dyn std::error::Error + Send + Sync>),
 }
 
 /// Creates the first administrator without a request, for a node whose settings name one. Returns the user's id.
-pub async fn create_first_admin(backend: &Arc<dyn Backend>, name: &str, password: &str) -> Result<PersonId, String> {
-    let accounts = Accounts::of(backend).ok_or("this node has no accounts")?;
-    let data =
-        sign_in_data(&password::Hasher::default(), name, password).await.map_err(|failure| failure.to_string())?;
+pub async fn create_first_admin(
+    backend: &Arc<dyn Backend>,
+    name: &str,
+    password: &str,
+) -> Result<PersonId, FirstAdminError> {
+    let refused = |failure: Failure| FirstAdminError::Refused(Box::new(failure));
+    let accounts = Accounts::of(backend).ok_or(FirstAdminError::NoAccounts)?;
+    let data = sign_in_data(&password::Hasher::default(), name, password).await.map_err(refused)?;
     let profile = Profile { name: name.to_owned(), ..Profile::default() };
-    accounts.create_first(profile, data).await.map_err(|failure| failure.to_string())
+    accounts.create_first(profile, data).await.map_err(refused)
 }
 
 /// Checks the password of a new account, and returns what is stored for signing in, by topic.
@@ -83,6 +106,19 @@ struct Invite {
     /// signing in.
     #[serde(default)]
     remove_second_factors: bool,
+}
+
+/// An invitation to set a password.
+#[derive(Serialize)]
+struct NewInvitation {
+    /// The secret, which is shown only once.
+    invitation: String,
+    /// The id of the invited user.
+    user: String,
+    /// Expiry time, RFC 3339.
+    expires: String,
+    /// The page on which the user accepts it.
+    url: String,
 }
 
 /// `POST /v1/users/{user}/invitation`
@@ -116,7 +152,7 @@ pub(super) async fn invite(
     };
     let act = act.about(person.id).with("invite.removes_second_factors", order.remove_second_factors.to_string());
     let invitation = act.end(&app, invited).await?;
-    let answer = json!({"invitation": invitation, "user": person.id, "expires": expires.to_string(), "url": url});
+    let answer = NewInvitation { invitation, user: person.id.to_string(), expires: expires.to_string(), url };
     Ok(reply::json(StatusCode::OK, &answer))
 }
 
@@ -143,6 +179,15 @@ struct Accept {
     password: String,
 }
 
+/// Response of `POST /v1/auth/accept`.
+#[derive(Serialize)]
+struct AcceptedInvitation {
+    /// The user's id.
+    user: String,
+    /// The name to sign in with.
+    name: String,
+}
+
 /// `POST /v1/auth/accept`: sets the password. Signing in follows as usual, with the second factor.
 pub(super) async fn accept(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let caller = Caller::of(&app, "user.invitation.accept", &request);
@@ -166,7 +211,7 @@ pub(super) async fn accept(State(app): State<Arc<App>>, request: Request) -> Res
         accounts.write(id, PASSWORD, &password).await
     };
     caller.act.signing_in(Some(id), Method::Invitation).end(&app, accepted.await).await?;
-    Ok(reply::json(StatusCode::OK, &json!({"user": id, "name": name})))
+    Ok(reply::json(StatusCode::OK, &AcceptedInvitation { user: id.to_string(), name }))
 }
 
 /// Returns the user's id and name and the invitation for `text`, if it can still be accepted.

@@ -14,6 +14,7 @@ use super::proof::{Caller, Claim, Device, GivenCredentials, Proved, Refused};
 use super::{body, refusal};
 use crate::app::App;
 use crate::auth::device_tokens;
+use crate::auth::sign_in_answer::SignInAnswer;
 use crate::http::failure::Failure;
 use crate::routes::accounts::{Proof, sign_in};
 
@@ -48,7 +49,7 @@ pub(super) async fn login(State(app): State<Arc<App>>, request: Request) -> Resu
                 "this node requires a second factor",
                 hint,
             );
-            return Err(Refused { failure, next: Some(("totp", offer_totp(&app, &proved.account)?)) });
+            return Err(Refused { failure, next: Some(("totp", json!(offer_totp(&app, &proved.account)?))) });
         }
         let act = caller.act.clone().named("user.totp.add").signing_in(person, Method::Password);
         recovery_codes = act.end(&app, enable_totp(&app, &mut proved.account, &code).await).await?;
@@ -71,9 +72,7 @@ pub(super) async fn start_session(
         // That may have been the last recovery code.
         recovery_codes = proved.account.save_factors(app.accounts()?).await?;
     }
-    let mut answer = json!(signed_in);
-    if !recovery_codes.is_empty() {
-        answer["recovery_codes"] = json!(recovery_codes);
-    }
+    let mut answer = SignInAnswer::from(signed_in);
+    answer.recovery_codes = recovery_codes;
     device_tokens::answer(&caller.jar, answer, cookie, &proved.account.password.hash)
 }

@@ -20,7 +20,7 @@ use axum::response::Response;
 use axum::routing::{get, post};
 use serde::de::DeserializeOwned;
 
-pub use self::invitation::create_first_admin;
+pub use self::invitation::{FirstAdminError, create_first_admin};
 use crate::app::App;
 use crate::auth::constant_time::is_same;
 use crate::auth::need::Need;

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use rustls::RootCertStore;
 use rustls::crypto::aws_lc_rs;
-use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, UnixTime};
-use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
+use rustls::server::{VerifierBuilderError, WebPkiClientVerifier};
 use vigil_model::Timestamp;
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
@@ -20,6 +20,29 @@ use super::identity::{Identity, SsoError};
 #[derive(Clone)]
 pub(crate) struct ClientChain(pub(crate) Arc<[CertificateDer<'static>]>);
 
+/// Why the certificate authorities or their revocation lists cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum AuthorityError {
+    /// The file cannot be read as PEM.
+    #[error("{}: {cause}", path.display())]
+    Unreadable { path: PathBuf, cause: pem::Error },
+    /// The file has no item of the expected kind.
+    #[error("{} holds no {expected} in PEM", path.display())]
+    Empty { path: PathBuf, expected: &'static str },
+    /// A certificate is not valid for an authority.
+    #[error("{}: {cause}", path.display())]
+    Certificate { path: PathBuf, cause: rustls::Error },
+    /// No verifier can be built, usually because a revocation list is invalid.
+    #[error("{}: {cause}", path.display())]
+    Verifier { path: PathBuf, cause: VerifierBuilderError },
+}
+
+impl From<AuthorityError> for SsoError {
+    fn from(error: AuthorityError) -> SsoError {
+        SsoError::Provider(error.to_string())
+    }
+}
+
 /// The certificate authorities that are trusted for sign-in.
 pub(super) struct Certificates {
     pub(super) ca: PathBuf,
@@ -29,28 +52,28 @@ pub(super) struct Certificates {
 impl Certificates {
     /// Returns the verifier for the TLS handshake. It requests a certificate without requiring one: tokens and
     /// passwords use the same port.
-    pub(super) fn handshake_verifier(&self) -> Result<Arc<dyn ClientCertVerifier>, String> {
+    pub(super) fn handshake_verifier(&self) -> Result<Arc<dyn ClientCertVerifier>, AuthorityError> {
         self.verifier_with(None)
     }
 
     /// Returns a verifier with the current revocation lists, so that a new list needs no restart.
-    pub(super) fn verifier(&self) -> Result<Arc<dyn ClientCertVerifier>, String> {
+    pub(super) fn verifier(&self) -> Result<Arc<dyn ClientCertVerifier>, AuthorityError> {
         self.verifier_with(self.crl.as_deref())
     }
 
-    fn verifier_with(&self, crl: Option<&Path>) -> Result<Arc<dyn ClientCertVerifier>, String> {
+    fn verifier_with(&self, crl: Option<&Path>) -> Result<Arc<dyn ClientCertVerifier>, AuthorityError> {
         let mut roots = RootCertStore::empty();
-        for certificate in pem(&self.ca, "certificates")? {
-            roots.add(certificate).map_err(|error| format!("{}: {error}", self.ca.display()))?;
+        for certificate in read_pem(&self.ca, "certificates")? {
+            roots.add(certificate).map_err(|cause| AuthorityError::Certificate { path: self.ca.clone(), cause })?;
         }
-        let lists = crl.map(|path| pem(path, "revocation lists")).transpose()?.unwrap_or_default();
+        let lists = crl.map(|path| read_pem(path, "revocation lists")).transpose()?.unwrap_or_default();
         WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::new(aws_lc_rs::default_provider()))
             .with_crls(lists)
             .only_check_end_entity_revocation()
             .enforce_revocation_expiration()
             .allow_unauthenticated()
             .build()
-            .map_err(|error| format!("{}: {error}", crl.unwrap_or(&self.ca).display()))
+            .map_err(|cause| AuthorityError::Verifier { path: crl.unwrap_or(&self.ca).to_owned(), cause })
     }
 
     /// Returns the identity in the chain if it is still valid: a connection can outlast a certificate.
@@ -58,7 +81,7 @@ impl Certificates {
         let missing = || SsoError::refused("no client certificate was presented to this node");
         let (leaf, intermediates) = chain.and_then(|chain| chain.0.split_first()).ok_or_else(missing)?;
         let now = UnixTime::since_unix_epoch(Duration::from_secs(now_s.try_into().unwrap_or_default()));
-        let verified = self.verifier().map_err(SsoError::Provider)?.verify_client_cert(leaf, intermediates, now);
+        let verified = self.verifier()?.verify_client_cert(leaf, intermediates, now);
         verified.map_err(|error| SsoError::Refused(format!("the client certificate is not accepted ({error})")))?;
         named(leaf).ok_or_else(|| SsoError::refused("the client certificate has no URI or e-mail address as its name"))
     }
@@ -82,10 +105,10 @@ fn named(certificate: &[u8]) -> Option<Identity> {
     })
 }
 
-fn pem<T: PemObject>(path: &Path, what: &str) -> Result<Vec<T>, String> {
+fn read_pem<T: PemObject>(path: &Path, expected: &'static str) -> Result<Vec<T>, AuthorityError> {
     match T::pem_file_iter(path).and_then(Iterator::collect::<Result<Vec<T>, _>>) {
         Ok(found) if !found.is_empty() => Ok(found),
-        Ok(_) => Err(format!("{} holds no {what} in PEM", path.display())),
-        Err(error) => Err(format!("{}: {error}", path.display())),
+        Ok(_) => Err(AuthorityError::Empty { path: path.to_owned(), expected }),
+        Err(cause) => Err(AuthorityError::Unreadable { path: path.to_owned(), cause }),
     }
 }

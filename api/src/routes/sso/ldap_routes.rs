@@ -11,7 +11,6 @@ use axum::extract::{Request, State};
 use axum::response::Response;
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use vigil_accounts::{Method, PersonId};
 use vigil_model::Timestamp;
 
@@ -77,12 +76,12 @@ pub(super) async fn sign_in(State(app): State<Arc<App>>, request: Request) -> Re
     }
     let account = check.run().await;
     let person = account.as_ref().ok().map(|(person, _)| *person);
-    let signed_in = json!(sign_in.finish_as(account).await?);
+    let signed_in = sign_in.finish_as(account).await?;
     let person = person.ok_or_else(sign_in_failed)?;
     let secret = secret(person).unwrap_or(HEXLOWER.encode(&random::<32>()?));
     // If it cannot be stored, the device stays unknown, which is no reason to refuse the sign-in.
     let _ = accounts.write(person, DEVICE, &secret).await;
-    device_tokens::answer(&jar, signed_in, login.cookie, &secret)
+    device_tokens::answer(&jar, signed_in.into(), login.cookie, &secret)
 }
 
 /// The check of one name and password.

@@ -11,6 +11,7 @@ mod ldap_routes;
 mod oidc;
 mod oidc_routes;
 mod settings;
+mod shown_settings;
 
 use std::fmt;
 use std::sync::Arc;
@@ -22,8 +23,7 @@ use axum::middleware::from_fn;
 use axum::response::Response;
 use axum::routing::{get, post};
 use rustls::server::danger::ClientCertVerifier;
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use vigil_accounts::{External, Method, PersonId, Profile};
 use vigil_backend::{FailureKind, SignedIn, SsoCheck, SsoReport};
@@ -39,6 +39,7 @@ use crate::middleware::guard;
 use crate::router::{Needs, Route};
 use crate::routes::accounts::{self, Proof};
 use crate::routes::local_accounts::to_the_end;
+pub use certificate::AuthorityError;
 use certificate::Certificates;
 use identity::{Identity, SsoError};
 use ldap::Ldap;
@@ -81,7 +82,7 @@ impl Sso {
     }
 
     /// Returns the verifier of client certificates for the TLS handshake.
-    pub(crate) fn handshake_verifier(&self) -> Result<Option<Arc<dyn ClientCertVerifier>>, String> {
+    pub(crate) fn handshake_verifier(&self) -> Result<Option<Arc<dyn ClientCertVerifier>>, AuthorityError> {
         self.certificates.as_ref().map(Certificates::handshake_verifier).transpose()
     }
 }
@@ -117,39 +118,24 @@ pub(crate) fn routes() -> Vec<Route> {
         ("/v1/sso/oidc/device/token", POST, post(oidc_routes::poll_device)),
         ("/v1/sso/ldap", POST, post(ldap_routes::sign_in)),
         ("/v1/sso/certificate", POST, post(by_certificate)),
-        ("/v1/sso/settings", &[("get", Need::Administer)], get(show_settings)),
+        ("/v1/sso/settings", &[("get", Need::Administer)], get(shown_settings::show)),
         ("/v1/sso/test", &[("post", Need::Administer)], post(test)),
     ];
     routes.into_iter().map(|(path, needs, handler)| (path, needs, handler.route_layer(from_fn(to_the_end)))).collect()
 }
 
-/// `GET /v1/sso/settings`: the settings in force, without their secrets.
-async fn show_settings(State(app): State<Arc<App>>, request: Request) -> Response {
-    let Sso { oidc, ldap, certificates, .. } = &*app.options.sso;
-    let oidc = oidc.as_ref().map(|oidc| {
-        json!({
-            "issuer": oidc.issuer, "client_id": oidc.client_id, "scopes": oidc.scopes.split(' ').collect::<Vec<_>>(),
-            "groups_claim": oidc.groups_claim, "device_flow": oidc.device_flow,
-            "redirect_uri": public_url::link(&app, &request, oidc_routes::CALLBACK),
-        })
-    });
-    let ldap = ldap.as_ref().map(|ldap| {
-        json!({
-            "url": ldap.url, "bind_dn": ldap.service.as_ref().map(|(dn, _)| dn), "user_base": ldap.user_base,
-            "user_filter": ldap.user_filter, "group_base": ldap.group_search.as_ref().map(|(base, _)| base),
-            "offline_sign_in": ldap.offline_sign_in,
-        })
-    });
-    let certificate = certificates.as_ref().map(|Certificates { ca, crl }| {
-        json!({ "ca": ca.to_string_lossy(), "crl": crl.as_ref().map(|crl| crl.to_string_lossy()) })
-    });
-    reply::json(StatusCode::OK, &json!({ "oidc": oidc, "ldap": ldap, "certificate": certificate }))
+/// The methods of single sign-on that are set up.
+#[derive(Serialize)]
+struct SsoMethods {
+    oidc: bool,
+    ldap: bool,
+    certificate: bool,
 }
 
 /// `GET /v1/sso`: lists the methods that a sign-in page should offer.
 async fn methods(State(app): State<Arc<App>>) -> Response {
     let Sso { oidc, ldap, certificates, .. } = &*app.options.sso;
-    let methods = json!({ "oidc": oidc.is_some(), "ldap": ldap.is_some(), "certificate": certificates.is_some() });
+    let methods = SsoMethods { oidc: oidc.is_some(), ldap: ldap.is_some(), certificate: certificates.is_some() };
     reply::json(StatusCode::OK, &methods)
 }
 
@@ -273,7 +259,7 @@ async fn test(State(app): State<Arc<App>>, request: Request) -> Result<Response,
     if let Some(certificates) = &sso.certificates {
         let read =
             certificates.verifier().map(|verifier| format!("authorities: {}", verifier.root_hint_subjects().len()));
-        results.push((Method::Certificate, read.map_err(SsoError::Provider)));
+        results.push((Method::Certificate, read.map_err(SsoError::from)));
     }
     let check = |(method, result): (Method, Result<String, SsoError>)| SsoCheck {
         method: method.name().to_owned(),

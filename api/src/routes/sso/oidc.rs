@@ -133,7 +133,9 @@ impl Oidc {
             ("redirect_uri", redirect_uri),
             ("code_verifier", &verifier),
         ];
-        let tokens = self.post(&provider, &provider.metadata.token_endpoint, &form)?.map_err(|code| rejected(&code))?;
+        let tokens = self
+            .post(&provider, &provider.metadata.token_endpoint, &form)?
+            .map_err(|OauthError(code)| rejected(&code))?;
         self.identity(&provider, &tokens, Some(&flow.derive("nonce")), now_s)
     }
 
@@ -144,7 +146,7 @@ impl Oidc {
         let endpoint = endpoint.ok_or_else(|| SsoError::refused("the identity provider has no device flow"))?;
         // A provider that requires PKCE of a client may require it here too; others ignore it.
         let form = [("scope", &*self.scopes), ("code_challenge", &challenge), ("code_challenge_method", "S256")];
-        let mut device: Device = self.post(&provider, endpoint, &form)?.map_err(|code| rejected(&code))?;
+        let mut device: Device = self.post(&provider, endpoint, &form)?.map_err(|OauthError(code)| rejected(&code))?;
         device.device_code = format!("{}.{}", flow.0, device.device_code);
         Ok(device)
     }
@@ -156,9 +158,9 @@ impl Oidc {
         let form = [("grant_type", DEVICE_GRANT), ("device_code", code), ("code_verifier", &verifier)];
         match self.post(&provider, &provider.metadata.token_endpoint, &form)? {
             Ok(tokens) => self.identity(&provider, &tokens, None, now_s).map(Polled::Approved),
-            Err(code) if code == "authorization_pending" => Ok(Polled::Pending { slow_down: false }),
-            Err(code) if code == "slow_down" => Ok(Polled::Pending { slow_down: true }),
-            Err(code) => Err(rejected(&code)),
+            Err(OauthError(code)) if code == "authorization_pending" => Ok(Polled::Pending { slow_down: false }),
+            Err(OauthError(code)) if code == "slow_down" => Ok(Polled::Pending { slow_down: true }),
+            Err(OauthError(code)) => Err(rejected(&code)),
         }
     }
 
@@ -219,7 +221,7 @@ impl Oidc {
     fn discover(&self) -> Result<Arc<Provider>, SsoError> {
         let url = format!("{}/.well-known/openid-configuration", self.issuer.trim_end_matches('/'));
         let metadata: Metadata = self.get(&url, None)?;
-        metadata.check(&self.issuer).map_err(SsoError::Provider)?;
+        metadata.check(&self.issuer)?;
         let keys = self.get(&metadata.jwks_uri, None)?;
         let provider = Arc::new(Provider { metadata, keys, fetched: Instant::now() });
         *self.cache.lock().unwrap_or_else(PoisonError::into_inner) = Some(Arc::clone(&provider));
@@ -231,16 +233,17 @@ impl Oidc {
         if let Some(token) = bearer {
             request = request.header("authorization", format!("Bearer {token}"));
         }
-        read(url, request.header("accept", "application/json").call())?.map_err(|code| unexpected(url, &code))
+        read(url, request.header("accept", "application/json").call())?
+            .map_err(|OauthError(code)| unexpected(url, &code))
     }
 
-    /// Posts a form with client authentication. The inner error is the OAuth error code.
+    /// Posts a form with client authentication.
     fn post<T: DeserializeOwned>(
         &self,
         provider: &Provider,
         url: &str,
         form: &[(&str, &str)],
-    ) -> Result<Result<T, String>, SsoError> {
+    ) -> Result<Result<T, OauthError>, SsoError> {
         let mut request = self.agent.post(url).config().timeout_global(Some(TIME_LIMIT)).build();
         let mut form = [form, &[("client_id", &self.client_id)]].concat();
         let methods = provider.metadata.token_endpoint_auth_methods_supported.as_ref();
@@ -258,16 +261,22 @@ impl Oidc {
     }
 }
 
+/// The error code with which a provider declined a request, such as `invalid_grant`.
+struct OauthError(String);
+
 impl Metadata {
-    fn check(&self, issuer: &str) -> Result<(), String> {
+    fn check(&self, issuer: &str) -> Result<(), SsoError> {
         if self.issuer != issuer {
-            return Err(format!("the provider calls itself {:.200?}; `issuer` must be exactly that", self.issuer));
+            return Err(SsoError::Provider(format!(
+                "the provider calls itself {:.200?}; `issuer` must be exactly that",
+                self.issuer
+            )));
         }
         let required = [&self.authorization_endpoint, &self.token_endpoint, &self.jwks_uri];
         let all = required.into_iter().chain(&self.userinfo_endpoint).chain(&self.device_authorization_endpoint);
         let is_safe = |url: &str| is_private(url) && (url.starts_with("https:") || issuer.starts_with("http:"));
         match all.into_iter().find(|url| !is_safe(url)) {
-            Some(url) => Err(format!("the provider's endpoint {url:.200?} is not https")),
+            Some(url) => Err(SsoError::Provider(format!("the provider's endpoint {url:.200?} is not https"))),
             None => Ok(()),
         }
     }
@@ -296,7 +305,7 @@ fn claim<'c>(claims: &'c Claims, name: &str) -> Option<&'c Value> {
 fn read<T: DeserializeOwned>(
     url: &str,
     answer: Result<Response<ureq::Body>, ureq::Error>,
-) -> Result<Result<T, String>, SsoError> {
+) -> Result<Result<T, OauthError>, SsoError> {
     let unreachable = |error| match error {
         ureq::Error::Timeout(_) => SsoError::Unreachable(format!("{url}: no answer in time")),
         error => SsoError::Unreachable(format!("{url}: {error}")),
@@ -309,7 +318,7 @@ fn read<T: DeserializeOwned>(
     let body = answer.into_body().into_with_config().limit(ANSWER_BYTES_MAX).read_to_vec().map_err(unreachable)?;
     let json: Value = serde_json::from_slice(&body).unwrap_or_default();
     match json["error"].as_str() {
-        Some(code) => Ok(Err(code.to_owned())),
+        Some(code) => Ok(Err(OauthError(code.to_owned()))),
         None if !status.is_success() => Err(SsoError::Provider(format!("{url} answers {status}"))),
         None => T::deserialize(json).map(Ok).map_err(|_| SsoError::Provider(format!("{url} is not OpenID Connect"))),
     }

@@ -7,8 +7,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64URL_NOPAD;
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 use vigil_accounts::Method;
 use vigil_backend::FailureKind;
 
@@ -118,6 +117,13 @@ struct Poll {
     device_code: String,
 }
 
+/// The user has not approved the device yet.
+#[derive(Serialize)]
+struct DevicePending {
+    /// Whether the identity provider asks for longer pauses between requests.
+    slow_down: bool,
+}
+
 /// `POST /v1/sso/oidc/device/token`
 pub(super) async fn poll_device(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     check_device_flow(&app)?;
@@ -126,7 +132,7 @@ pub(super) async fn poll_device(State(app): State<Arc<App>>, request: Request) -
     let now_s = now_s(&app);
     let identity = match call(&app, move |oidc| oidc.poll_device(&poll.device_code, now_s)).await {
         Ok(Polled::Pending { slow_down }) => {
-            return Ok(reply::json(StatusCode::ACCEPTED, &json!({ "slow_down": slow_down })));
+            return Ok(reply::json(StatusCode::ACCEPTED, &DevicePending { slow_down }));
         }
         Ok(Polled::Approved(identity)) => Ok(identity),
         Err(failure) => Err(failure),

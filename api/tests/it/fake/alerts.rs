@@ -32,7 +32,7 @@ fn incident() -> IncidentStatus {
         title: text("Many failed logins"),
         description: text("Block the address."),
         severity: text("high"),
-        state: text("open"),
+        state: "open".into(),
         labels: labels.map(|(name, value)| (text(name), text(value))).into(),
         from: text("2026-01-31T11:00:00Z"),
         to: NOW.to_string(),
@@ -93,7 +93,7 @@ impl Alerts {
             }
             Decision::Unacknowledge | Decision::Reopen | Decision::Note => "open",
         };
-        state.clone_into(&mut incident.state);
+        incident.state = state.into();
         Ok(incident.clone())
     }
 
@@ -111,7 +111,7 @@ impl Alerts {
         let mut silences = self.silences.lock().expect("no test panics with the lock");
         let silence = SilenceStatus {
             id: format!("{}silence", ["a", "b", "c"][silences.len()]),
-            state: "active".to_owned(),
+            state: "active".into(),
             tests: order.tests,
             from: order.from.to_string(),
             until: order.until.to_string(),
@@ -128,7 +128,7 @@ impl Alerts {
         let mut silences = self.silences.lock().expect("no test panics with the lock");
         let at =
             find_by_prefix("silence", id, silences.iter().enumerate().map(|(at, silence)| (silence.id.clone(), at)))?;
-        "expired".clone_into(&mut silences[at].state);
+        silences[at].state = "expired".into();
         silences[at].expired_by = Some(by);
         Ok(silences[at].clone())
     }
@@ -148,7 +148,7 @@ impl AlertBackend for Alerts {
 
     fn incident(&self, id: String) -> Boxed<'static, Result<IncidentStory, ClusterFailure>> {
         let moment =
-            TimelineEntryStatus { at: NOW.to_string(), what: "began".to_owned(), ..TimelineEntryStatus::default() };
+            TimelineEntryStatus { at: NOW.to_string(), what: "began".into(), ..TimelineEntryStatus::default() };
         ready(self.named(&id).map(|incident| IncidentStory {
             incident,
             evidence: vec!["a.b.7.logs.0".to_owned()],

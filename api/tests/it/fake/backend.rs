@@ -295,7 +295,7 @@ impl TokenBackend for Handle {
     }
 
     fn revoke_token(&self, token: String, by: Access) -> Boxed<'static, Result<TokenStatus, ClusterFailure>> {
-        let revoked = TokenStatus { name: token.clone(), state: "revoked".to_owned(), ..TokenStatus::default() };
+        let revoked = TokenStatus { name: token.clone(), state: "revoked".into(), ..TokenStatus::default() };
         self.0.act(&by, format!("revoke {token}"), revoked)
     }
 
@@ -315,7 +315,7 @@ impl VerifyBackend for Handle {
     }
 
     fn verify(&self, request: VerifyRequest, _: Access) -> Boxed<'static, Result<VerifyStatus, ClusterFailure>> {
-        let verify = WalkStatus { state: "running".to_owned(), only: request.log, ..WalkStatus::default() };
+        let verify = WalkStatus { state: "running".into(), only: request.log, ..WalkStatus::default() };
         Box::pin(async move { Ok(VerifyStatus { verify, ..VerifyStatus::default() }) })
     }
 

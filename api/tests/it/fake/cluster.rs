@@ -116,7 +116,7 @@ fn status(access: &Access) -> TokenStatus {
         created: NOW.to_string(),
         expires: Some(NOW.to_string()),
         last_used: None,
-        state: "good".to_owned(),
+        state: "good".into(),
         warning: None,
         // The API must not reveal the secret even if the backend includes it.
         secret: Some(access.name.clone()),
@@ -127,7 +127,7 @@ pub(super) fn peer(name: &str) -> PeerStatus {
     PeerStatus {
         node: "aaaq".to_owned(),
         name: name.to_owned(),
-        state: "catching up".to_owned(),
+        state: "catching up".into(),
         profile: "full".to_owned(),
         behind_events: Some(18_204),
         behind_blocks: Some(40),
@@ -165,7 +165,7 @@ pub(super) fn ticket() -> Invite {
 
 pub(super) fn join(pending: bool) -> JoinStatus {
     let state = if pending { "pending" } else { "joined" };
-    JoinStatus { state: state.to_owned(), by: "site-a".to_owned(), ..JoinStatus::default() }
+    JoinStatus { state: state.into(), by: "site-a".to_owned(), ..JoinStatus::default() }
 }
 
 /// Formats a duration as `60 s`.

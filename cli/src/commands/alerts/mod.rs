@@ -10,7 +10,7 @@ mod tests;
 mod watch;
 
 use clap::{Args, Subcommand};
-use vigil_backend::IncidentStatus;
+use vigil_backend::{IncidentState, IncidentStatus};
 use vigil_client::{Exit, Failure};
 use vigil_respond::OWN_LABELS;
 
@@ -102,11 +102,11 @@ fn severity_paint(severity: &str) -> Paint {
 }
 
 /// The colour of a state.
-fn state_paint(state: &str) -> Paint {
+fn state_paint(state: &IncidentState) -> Paint {
     match state {
-        "open" => Paint::Bold,
-        "acknowledged" => Paint::Yellow,
-        "resolved" => Paint::Green,
+        IncidentState::Open => Paint::Bold,
+        IncidentState::Acknowledged => Paint::Yellow,
+        IncidentState::Resolved => Paint::Green,
         _ => Paint::Dim,
     }
 }

@@ -119,7 +119,7 @@ fn incident_line(incident: &IncidentStatus, style: &OutputStyle) -> String {
     let parts = [
         style.paint(Paint::Dim, &one_line(&incident.changed)),
         style.paint(severity_paint(&incident.severity), short(&one_line(&incident.severity))),
-        style.paint(state_paint(&incident.state), short(&one_line(&incident.state))),
+        style.paint(state_paint(&incident.state), short(&one_line(incident.state.as_str()))),
         one_line(&incident.title),
         style.paint(Paint::Cyan, &one_line(&about(incident))),
         style.paint(Paint::Dim, front(&one_line(&incident.id))),
@@ -130,7 +130,7 @@ fn incident_line(incident: &IncidentStatus, style: &OutputStyle) -> String {
 fn silence_line(silence: &SilenceStatus, style: &OutputStyle) -> String {
     let parts = [
         style.paint(Paint::Dim, &one_line(&silence.changed)),
-        format!("silence {}", one_line(&silence.state)),
+        format!("silence {}", one_line(silence.state.as_str())),
         style.paint(Paint::Cyan, &one_line(&silence.tests.join(" "))),
         format!("by {}: {}", one_line(&silence.by), one_line(&silence.comment)),
         style.paint(Paint::Dim, front(&one_line(&silence.id))),

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use serde_json::json;
-use vigil_backend::WalkStatus;
+use vigil_backend::{WalkState, WalkStatus};
 use vigil_client::{Exit, Failure};
 use vigil_crdt::audit::Round;
 use vigil_crdt::{LogStore, StoreError};
@@ -139,7 +139,7 @@ impl Offline<'_> {
         let threads = Threads(std::thread::available_parallelism().map_or(1, usize::from));
         let mut saved = Instant::now();
         while round.step(self.store, &threads).map_err(failed)? {
-            progress.at(&walk_status("running", Some(round.place()), round.report()));
+            progress.at(&walk_status(WalkState::Running, Some(round.place()), round.report()));
             let stops = stop.load(Ordering::Relaxed);
             if stops || saved.elapsed() >= SAVE_EVERY {
                 saved = Instant::now();
@@ -153,7 +153,7 @@ impl Offline<'_> {
         progress.clear();
         // From here on Ctrl-C has nothing to wait for.
         stopped.store(true, Ordering::Release);
-        Ok(walk_status("done", Some(round.place()), round.report()))
+        Ok(walk_status(WalkState::Done, Some(round.place()), round.report()))
     }
 
     fn save(&self, round: &Round) {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::Args;
 use vigil_backend::limits::ERASURE_EVENTS_MAX;
-use vigil_backend::{ErasureRequest, ErasureStarted, LeakedSecret, LeakedSecrets};
+use vigil_backend::{ErasureRequest, ErasureStarted, LeakedSecret, LeakedSecrets, LeakedTokenState};
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_model::Class;
 use vigil_model::units::count_text;
@@ -60,12 +60,12 @@ pub(super) fn run(context: &Context, args: &SecretsArgs) -> Result<Exit, Failure
 fn table(secrets: &[LeakedSecret]) -> Table {
     let mut table = Table::new(["TIME", "FIELD", "TOKEN", "STATE", "EVENT"]);
     for secret in secrets {
-        let paint = if secret.state == "good" { Paint::Red } else { Paint::Plain };
+        let paint = if secret.state == LeakedTokenState::Good { Paint::Red } else { Paint::Plain };
         table.push(vec![
             Cell::text(&secret.time),
             Cell::text(&secret.field),
             Cell::text(if secret.token.is_empty() { "-" } else { &secret.token }).paint(Paint::Bold),
-            Cell::text(&secret.state).paint(paint),
+            Cell::text(secret.state.as_str()).paint(paint),
             Cell::text(&secret.event).paint(Paint::Dim),
         ]);
     }
@@ -74,7 +74,8 @@ fn table(secrets: &[LeakedSecret]) -> Table {
 
 /// Returns the next steps, starting with revoking the tokens that are still valid.
 fn advice(secrets: &[LeakedSecret], args: &SecretsArgs) -> Vec<String> {
-    let good: BTreeSet<&str> = secrets.iter().filter(|it| it.state == "good").map(|it| it.token.as_str()).collect();
+    let good: BTreeSet<&str> =
+        secrets.iter().filter(|it| it.state == LeakedTokenState::Good).map(|it| it.token.as_str()).collect();
     let mut lines: Vec<String> = good.iter().map(|name| format!("still valid: vigil token revoke {name}")).collect();
     if !args.erase {
         lines.push(format!("erase these events: vigil audit secrets --class {} --erase", args.class));

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use clap::Args;
 use serde_json::json;
-use vigil_backend::{DamageStatus, VerifyRequest, VerifyStatus, WalkStatus};
+use vigil_backend::{DamageStatus, VerifyRequest, VerifyStatus, WalkState, WalkStatus};
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_model::units::{count_text, events_text, size_round};
 
@@ -66,7 +66,7 @@ fn ask(context: &Context, args: &VerifyArgs) -> Result<Exit, Failure> {
     let mut pause = FIRST_POLL;
     loop {
         let status: VerifyStatus = read_json(&bytes)?;
-        if status.verify.state != "running" {
+        if status.verify.state != WalkState::Running {
             progress.clear();
             if context.style.json {
                 print_json(&bytes)?;
@@ -91,9 +91,9 @@ fn stop_on_interrupt(client: &Arc<Client>, progress: &Progress) {
 
 /// Prints the result. `open` is the damage that has not been repaired in the meantime.
 pub(super) fn report(context: &Context, walk: &WalkStatus, open: Option<&[DamageStatus]>) -> Result<Exit, Failure> {
-    match walk.state.as_str() {
-        "done" => {}
-        "stopped" => {
+    match walk.state {
+        WalkState::Done => {}
+        WalkState::Stopped => {
             context.style.note("verification was stopped; continue with --resume");
             return Ok(Exit::Interrupted);
         }

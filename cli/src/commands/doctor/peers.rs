@@ -1,6 +1,6 @@
 //! Checks the cluster and the peers as the node reports them.
 
-use vigil_backend::{ClusterStatus, IncidentStatus, PeerCause, PeerStatus};
+use vigil_backend::{ClusterStatus, IncidentState, IncidentStatus, PeerCause, PeerState, PeerStatus};
 use vigil_client::{Client, read_list};
 
 use super::Finding;
@@ -26,7 +26,10 @@ pub(super) fn check(client: &Client) -> Vec<Finding> {
 fn incidents(client: &Client) -> Vec<Finding> {
     let rules = [("label", r#"rule=~"vigil.member.(full|copied|behind|clock_off)""#.to_owned())];
     let listed = client.fetch("/v1/incidents", &rules).and_then(|bytes| read_list(&bytes, "incidents"));
-    let open = listed.unwrap_or_default().into_iter().filter(|incident: &IncidentStatus| incident.state != "resolved");
+    let open = listed
+        .unwrap_or_default()
+        .into_iter()
+        .filter(|incident: &IncidentStatus| incident.state != IncidentState::Resolved);
     let check = |incident: &IncidentStatus| if incident.rule.ends_with("clock_off") { "clock" } else { "peers" };
     open.map(|incident| Finding::warning(check(&incident), incident.title, incident.description)).collect()
 }
@@ -45,7 +48,7 @@ fn findings(cluster: &ClusterStatus, peers: &[PeerStatus]) -> Vec<Finding> {
 
 /// Detects that this node was removed. That is then its only problem, and no peer is at fault.
 fn removed(peers: &[PeerStatus]) -> Option<Finding> {
-    let itself = peers.first().is_some_and(|peer| peer.state == "removed");
+    let itself = peers.first().is_some_and(|peer| peer.state == PeerState::Removed);
     let reported_by_peer = peers.iter().any(|peer| peer.causes.contains(&PeerCause::ReportsRemoval));
     let fix = "its key cannot rejoin: start it with an empty data directory, then `vigil invite` on a member and `vigil \
                join` here; `vigil export --format native` saves what only this node has";
@@ -77,27 +80,29 @@ fn of_peer(peer: &PeerStatus) -> Option<Finding> {
     let detail = format!("{} is {}{because}", peer.name, peer.state);
     let explain = format!("vigil peers lag {} --explain", peer.name);
     let has = |cause| peer.causes.contains(&cause);
-    match peer.state.as_str() {
+    match peer.state {
         _ if has(PeerCause::ClockOff) => {
             Some(Finding::warning("clock", detail, "run a time service (chrony, systemd-timesyncd) on every machine"))
         }
-        "offline" if has(PeerCause::WrongKey) => {
+        PeerState::Offline if has(PeerCause::WrongKey) => {
             let fix = format!(
                 "if its disk was replaced, it has a new key: `vigil peers remove {}`, then let the new node join by `vigil invite`",
                 peer.name
             );
             Some(Finding::warning("peers", detail, fix))
         }
-        "offline" if has(PeerCause::UnknownToPeer) => {
+        PeerState::Offline if has(PeerCause::UnknownToPeer) => {
             let fix =
                 "start a member that knows this node, such as the one that admitted it; the others learn from that one";
             Some(Finding::warning("peers", detail, fix))
         }
-        "offline" if has(PeerCause::ConnectionReplaced) => {
+        PeerState::Offline if has(PeerCause::ConnectionReplaced) => {
             Some(Finding::warning("peers", detail, "if this persists, a copy of this node runs too: stop that copy"))
         }
-        "offline" => Some(Finding::warning("peers", detail, "start it, or see whether its UDP port is reachable")),
-        "pending" => Some(Finding::warning("peers", detail, "`vigil peers approve` or `vigil peers reject`")),
+        PeerState::Offline => {
+            Some(Finding::warning("peers", detail, "start it, or see whether its UDP port is reachable"))
+        }
+        PeerState::Pending => Some(Finding::warning("peers", detail, "`vigil peers approve` or `vigil peers reject`")),
         _ if !peer.faults.is_empty() => {
             let kinds: Vec<&str> = peer.faults.keys().map(String::as_str).collect();
             Some(Finding::warning("peers", format!("{detail}; it broke the protocol: {}", kinds.join(", ")), explain))

@@ -1,6 +1,6 @@
 //! Checks for tokens that may not see what their creators intended.
 
-use vigil_backend::TokenStatus;
+use vigil_backend::{TokenState, TokenStatus};
 use vigil_client::{Client, read_list};
 
 use super::Finding;
@@ -15,7 +15,7 @@ pub(super) fn check(client: &Client) -> Vec<Finding> {
 }
 
 fn findings(tokens: &[TokenStatus]) -> Vec<Finding> {
-    let good = || tokens.iter().filter(|token| token.state == "good");
+    let good = || tokens.iter().filter(|token| token.state == TokenState::Good);
     let doubtful = good().filter_map(|token| {
         let warning = token.warning.as_ref()?;
         let fix = format!("vigil token revoke {}, and create it again", token.name);

@@ -54,16 +54,15 @@ impl EventSelection {
         let (now, text) = (relative_time::now(), question.text());
         let query = parse(&text, now).map_err(|error| Failure::new(Exit::Usage, error.render(&text)))?;
         let wrong = |why: String| Failure::new(Exit::Usage, why);
-        let time = |text: &Option<String>| text.as_deref().map(|text| vigil_backend::read_time(text, now)).transpose();
+        let time = |text: &Option<String>| {
+            let read = text.as_deref().map(|text| vigil_backend::read_time(text, now));
+            read.transpose().map_err(|error| wrong(error.to_string()))
+        };
         let class = question.class.as_deref().map_or(Ok(Class::Logs), str::parse);
         let class = class.map_err(|error| wrong(error.to_string()))?;
         let allowed = Permission::everything().allow(query, class).map_err(|error| wrong(error.to_string()))?;
         let lens = Lens::new(&allowed).map_err(|error| wrong(format!("without a node: {error}")))?;
-        Ok(EventSelection {
-            class,
-            times: (time(&question.from).map_err(wrong)?, time(&question.to).map_err(wrong)?),
-            lens,
-        })
+        Ok(EventSelection { class, times: (time(&question.from)?, time(&question.to)?), lens })
     }
 
     /// Adds the selected events of a block to the spool.

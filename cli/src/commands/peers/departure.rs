@@ -4,7 +4,7 @@
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
 use std::time::Duration;
 
-use vigil_backend::{Handover, OFFLINE, PeerStatus};
+use vigil_backend::{Handover, PeerState, PeerStatus};
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_model::units::events_text;
 
@@ -22,7 +22,7 @@ pub(crate) fn query(now: bool) -> Vec<(&'static str, String)> {
 
 /// Returns a sentence, with a leading space, on what removing this peer will lose; empty if it will be drained.
 pub(super) fn expected_loss(peer: &PeerStatus, now: bool) -> String {
-    if !now && peer.state != OFFLINE {
+    if !now && peer.state != PeerState::Offline {
         return String::new();
     }
     let known = match peer.behind_events {

@@ -7,7 +7,7 @@ mod show;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use vigil_backend::PeerStatus;
+use vigil_backend::{PeerState, PeerStatus};
 use vigil_client::{Client, Exit, Failure, read_list, segment};
 
 use crate::Context;
@@ -95,7 +95,7 @@ pub(crate) fn run(context: &Context, args: PeersArgs) -> Result<Exit, Failure> {
 
 fn approve(context: &Context, client: &Client, peer: &str, yes: bool) -> Result<Exit, Failure> {
     let found = find(fetch(client)?, peer)?;
-    if found.state != "pending" {
+    if found.state != PeerState::Pending {
         let message = format!("{} does not wait for approval; it is {}", found.name, found.state);
         return Err(Failure::new(Exit::No, message).hint("`vigil peers` shows who does"));
     }

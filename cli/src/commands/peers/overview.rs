@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::time::Duration;
 
-use vigil_backend::PeerStatus;
+use vigil_backend::{PeerState, PeerStatus};
 use vigil_client::{Client, Exit, Failure, read_list};
 use vigil_model::Timestamp;
 use vigil_model::units::count_text;
@@ -33,7 +33,7 @@ fn screen(peers: &[PeerStatus], now: Timestamp, style: &OutputStyle) -> String {
     peers.iter().for_each(|peer| table.push(row(peer, now)));
     let mut out = table.render(style).0;
     // Removed peers need no explanation, except the responding node, which is listed first.
-    let concern = peers.iter().enumerate().filter(|(at, peer)| *at == 0 || peer.state != "removed");
+    let concern = peers.iter().enumerate().filter(|(at, peer)| *at == 0 || peer.state != PeerState::Removed);
     for (_, peer) in concern {
         if let Some(why) = explanation(peer) {
             out.push_str(&format!("{}\n", style.paint(Paint::Yellow, &crate::output::one_line(&why))));
@@ -44,11 +44,11 @@ fn screen(peers: &[PeerStatus], now: Timestamp, style: &OutputStyle) -> String {
 
 fn row(peer: &PeerStatus, now: Timestamp) -> Vec<Cell> {
     let dash = |text: Option<String>| Cell::text(&text.filter(|text| !text.is_empty()).unwrap_or_else(|| "-".into()));
-    let this = peer.state == "this node";
+    let this = peer.state == PeerState::ThisNode;
     let other = |text: Option<String>| dash(text.filter(|_| !this));
     vec![
         Cell::text(&peer.name).paint(Paint::Bold),
-        Cell::text(&peer.state).paint(paint(&peer.state)),
+        Cell::text(peer.state.as_str()).paint(paint(&peer.state)),
         other(we_lack(peer)),
         other(it_lacks(peer)),
         other(peer.oldest_missing.as_deref().and_then(|time| relative_time::age(time, now))),
@@ -61,11 +61,11 @@ fn row(peer: &PeerStatus, now: Timestamp) -> Vec<Cell> {
 }
 
 /// Returns the colour for a peer state.
-pub(super) fn paint(state: &str) -> Paint {
+pub(super) fn paint(state: &PeerState) -> Paint {
     match state {
-        "in step" | "this node" => Paint::Green,
-        "removed" => Paint::Dim,
-        "offline" => Paint::Red,
+        PeerState::InStep | PeerState::ThisNode => Paint::Green,
+        PeerState::Removed => Paint::Dim,
+        PeerState::Offline => Paint::Red,
         _ => Paint::Yellow,
     }
 }
@@ -105,9 +105,9 @@ pub(super) fn rtt(ms: f64) -> String {
 /// Explains why the peer is not in sync and what the operator can do.
 fn explanation(peer: &PeerStatus) -> Option<String> {
     let reason = Some(peer.reason.as_str()).filter(|reason| !reason.is_empty());
-    let text = match (peer.state.as_str(), reason) {
-        ("this node" | "in step" | "removed", None) => return None,
-        ("pending", _) => format!(
+    let text = match (&peer.state, reason) {
+        (PeerState::ThisNode | PeerState::InStep | PeerState::Removed, None) => return None,
+        (PeerState::Pending, _) => format!(
             "waits for approval: if it shows the words `{}` too, run `vigil peers approve {}`",
             peer.words, peer.name
         ),

@@ -37,7 +37,7 @@ fn screen(peer: &PeerStatus, now: Timestamp, style: &OutputStyle) -> String {
     };
     line("name", Some(peer.name.clone()), Paint::Bold);
     line("id", Some(peer.node.clone()), Paint::Plain);
-    line("state", Some(peer.state.clone()), paint(&peer.state));
+    line("state", Some(peer.state.to_string()), paint(&peer.state));
     line("because", Some(peer.reason.clone()), Paint::Yellow);
     line("words", Some(peer.words.clone()), Paint::Cyan);
     line("profile", Some(peer.profile.clone()), Paint::Plain);

@@ -5,7 +5,10 @@ use std::io::Write;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use vigil_backend::{ErasureRequest, ErasureStarted, ErasureStatus, MemberErasure, PeerStatus};
+use vigil_backend::{
+    ErasureRequest, ErasureStarted, ErasureState, ErasureStatus, MemberErasure, MemberErasureState, PeerState,
+    PeerStatus,
+};
 use vigil_client::{Client, Exit, Failure, read_json, read_list};
 use vigil_model::units::count_text;
 
@@ -205,7 +208,7 @@ fn wait(context: &Context, client: &Client, request: &str) -> Result<Exit, Failu
             return Err(Failure::new(Exit::No, format!("the node does not know the request {request}")));
         };
         let (waiting, finished): (Vec<_>, Vec<_>) =
-            erasure.members.iter().partition(|member| member.state == "waiting");
+            erasure.members.iter().partition(|member| member.state == MemberErasureState::Waiting);
         // A member reports again when others add events to the request.
         for line in finished.iter().map(|member| format!("{}: {}", status::name(member), status::outcome(member))) {
             if reported.insert(line.clone()) {
@@ -226,7 +229,7 @@ fn wait(context: &Context, client: &Client, request: &str) -> Result<Exit, Failu
 /// Returns the members that are currently unreachable.
 fn offline_members(client: &Client) -> Result<Vec<String>, Failure> {
     let peers: Vec<PeerStatus> = read_list(&client.fetch("/v1/peers", &[])?, "peers")?;
-    let is_away = |peer: &PeerStatus| matches!(peer.state.as_str(), "offline" | "connecting");
+    let is_away = |peer: &PeerStatus| matches!(peer.state, PeerState::Offline | PeerState::Connecting);
     Ok(peers.into_iter().filter(is_away).map(|peer| peer.name).collect())
 }
 
@@ -243,5 +246,5 @@ fn end(context: &Context, bytes: &[u8], erasure: &ErasureStatus, waiting: &[&Mem
         context.style.note(&context.style.paint_error(Paint::Yellow, &line));
         return Ok(Exit::Partial);
     }
-    Ok(if erasure.state == "held" { Exit::No } else { Exit::Ok })
+    Ok(if erasure.state == ErasureState::Held { Exit::No } else { Exit::Ok })
 }

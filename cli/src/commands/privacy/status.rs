@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use clap::Args;
-use vigil_backend::{ErasureStatus, MemberErasure};
+use vigil_backend::{ErasureState, ErasureStatus, MemberErasure, MemberErasureState};
 use vigil_client::{Exit, Failure, read_list};
 use vigil_model::Timestamp;
 use vigil_model::units::count_text;
@@ -40,7 +40,7 @@ pub(super) fn run(context: &Context, args: &StatusArgs) -> Result<Exit, Failure>
         erasures.iter().flat_map(obstacles).for_each(|line| context.style.note(&line));
         erasures.iter().filter_map(kept).for_each(|line| context.style.note(&line));
     }
-    let late = erasures.iter().any(|erasure| erasure.state == "late");
+    let late = erasures.iter().any(|erasure| erasure.state == ErasureState::Late);
     Ok(if late { Exit::No } else { Exit::Ok })
 }
 
@@ -57,7 +57,7 @@ fn table(erasures: &[ErasureStatus], now: Timestamp) -> Table {
     for erasure in erasures {
         table.push(vec![
             Cell::text(&erasure.request).paint(Paint::Bold),
-            Cell::text(&erasure.state).paint(paint(&erasure.state)),
+            Cell::text(erasure.state.as_str()).paint(paint(&erasure.state)),
             Cell::text(&ago(&erasure.at)),
             Cell::number(&format!("of {}", number(erasure.events))),
             Cell::number(""),
@@ -66,13 +66,13 @@ fn table(erasures: &[ErasureStatus], now: Timestamp) -> Table {
             Cell::text(&erasure.reason),
         ]);
         for member in &erasure.members {
-            let waits = member.state == "waiting";
+            let waits = member.state == MemberErasureState::Waiting;
             let count = |count: u64| {
                 Cell::number(&if waits || (member.removed && count == 0) { "-".to_owned() } else { number(count) })
             };
             table.push(vec![
                 Cell::text(""),
-                Cell::text(&member.state).paint(paint(&member.state)),
+                Cell::text(member.state.as_str()).paint(member_paint(&member.state)),
                 Cell::text(&ago(&member.since)),
                 count(member.destroyed),
                 count(member.absent),
@@ -127,10 +127,14 @@ fn number(count: u64) -> String {
     count_text(count)
 }
 
-fn paint(state: &str) -> Paint {
+fn member_paint(state: &MemberErasureState) -> Paint {
+    if *state == MemberErasureState::Done { Paint::Green } else { Paint::Yellow }
+}
+
+fn paint(state: &ErasureState) -> Paint {
     match state {
-        "done" => Paint::Green,
-        "late" => Paint::Red,
+        ErasureState::Done => Paint::Green,
+        ErasureState::Late => Paint::Red,
         _ => Paint::Yellow,
     }
 }

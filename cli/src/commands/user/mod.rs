@@ -6,7 +6,7 @@ use std::io::Write;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use vigil_backend::{AccountReport, GrantStatus, ProfileRequest, RoleRequest, UserRequest, UserStatus};
+use vigil_backend::{AccountReport, GrantStatus, ProfileRequest, RoleRequest, UserRequest, UserState, UserStatus};
 use vigil_client::{Client, Exit, Failure, read_json, read_list, segment};
 use vigil_model::Class;
 
@@ -222,7 +222,7 @@ pub(super) fn report(account: &AccountReport, style: &OutputStyle) -> String {
     line("full name", &user.full_name);
     line("e-mail", &user.email);
     line("provider", &user.provider);
-    line("state", &user.state);
+    line("state", user.state.as_str());
     line("created", &user.created);
     line("role", &role(user.grant.as_ref()));
     line("groups", &user.groups.join(","));
@@ -259,7 +259,11 @@ fn table(users: &[UserStatus]) -> Table {
             Cell::text(or_dash(&user.name)).paint(Paint::Bold),
             Cell::text(or_dash(&user.email)),
             Cell::text(or_dash(&user.provider)),
-            Cell::text(&user.state).paint(if user.state == "active" { Paint::Green } else { Paint::Dim }),
+            Cell::text(user.state.as_str()).paint(if user.state == UserState::Active {
+                Paint::Green
+            } else {
+                Paint::Dim
+            }),
             Cell::text(&role(user.grant.as_ref())),
             Cell::text(or_dash(&user.groups.join(","))),
             Cell::text(&user.id).paint(Paint::Dim),

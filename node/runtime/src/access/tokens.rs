@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use vigil_backend::{
-    Access, ClusterFailure, FailureKind, TOKEN_PREFIX, TokenOrder, TokenRequest, TokenStatus, fail, scope_warning,
-    token_hash,
+    Access, ClusterFailure, FailureKind, TOKEN_PREFIX, TokenOrder, TokenRequest, TokenState, TokenStatus, fail,
+    scope_warning, token_hash,
 };
 use vigil_crdt::control::{Op, Scope, Token, TokenId};
 use vigil_model::Timestamp;
@@ -57,9 +57,9 @@ impl Tokens {
 
     fn status(&self, token: &Token) -> TokenStatus {
         let state = match (token.revoked, token.good_at(clock::now())) {
-            (true, _) => "revoked",
-            (false, true) => "good",
-            (false, false) => "expired",
+            (true, _) => TokenState::Revoked,
+            (false, true) => TokenState::Good,
+            (false, false) => TokenState::Expired,
         };
         TokenStatus {
             id: token.id.to_string(),
@@ -71,7 +71,7 @@ impl Tokens {
             created: token.created.to_string(),
             expires: token.expires.map(|at| at.to_string()),
             last_used: self.used.lock().get(&token.id).map(ToString::to_string),
-            state: state.to_owned(),
+            state,
             warning: scope_warning(token.role, &token.scope, clock::now()),
             secret: None,
         }

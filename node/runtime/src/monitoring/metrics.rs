@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use vigil_backend::{BackupSchedule, CertificateStatus, Metrics, PeerStatus, ResourceStatus, SourceStatus, Status};
+use vigil_backend::{
+    BackupSchedule, CertificateStatus, Metrics, PeerState, PeerStatus, ResourceStatus, SourceStatus, Status,
+};
 use vigil_model::Timestamp;
 
 /// Adds the metrics of `status`.
@@ -82,11 +84,11 @@ fn collect_source(metrics: &mut Metrics, source: &SourceStatus) {
 /// Adds the metrics of every other member.
 pub(crate) fn collect_peers(metrics: &mut Metrics, peers: &[PeerStatus]) {
     for peer in peers {
-        if matches!(peer.state.as_str(), "this node" | "removed" | "pending") {
+        if matches!(peer.state, PeerState::ThisNode | PeerState::Removed | PeerState::Pending) {
             continue;
         }
         let labels = &[("peer", peer.name.as_str())];
-        let is_connected = peer.state != "offline";
+        let is_connected = peer.state != PeerState::Offline;
         metrics.labelled_gauge("vigil_peer_connected", "1 while the peer is connected.", labels, is_connected);
         if let Some(blocks) = peer.behind_blocks {
             let help = "Blocks that the peer has and this node lacks.";

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use vigil_backend::{
-    ClusterStatus, Coverage, ForkStatus, LogEnd, LogLag, Missing, MissingKind, OFFLINE, PeerCause, PeerStatus,
+    ClusterStatus, Coverage, ForkStatus, LogEnd, LogLag, LogState, Missing, MissingKind, PeerCause, PeerState,
+    PeerStatus,
 };
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Member, MemberState};
@@ -27,8 +28,6 @@ use crate::os::clock;
 use crate::retention::sealed;
 use crate::shared::Shared;
 
-/// The state of a peer that lacks what this node has.
-const BEHIND: &str = "behind";
 /// Offset in milliseconds beyond which a clock is certainly wrong. Up to `CLOCK_AHEAD_MAX_MS`, a clock that is ahead
 /// advances the others too.
 const CLOCK_OFF_MS: i64 = CLOCK_AHEAD_MAX_MS as i64 + 60_000;
@@ -54,7 +53,7 @@ pub(crate) struct PeerRows {
 
 /// A peer's state and the reason for it.
 pub(crate) struct PeerSyncState {
-    state: &'static str,
+    state: PeerState,
     reason: String,
     /// Whether the peer may hold data that this node lacks.
     incomplete: bool,
@@ -71,32 +70,38 @@ fn sync_state(peer: Option<&Peer>, seen: &PeerLinkState, now: Timestamp) -> Peer
     let silent = peer.last_message.map_or(0, |last_message| now.millis().saturating_sub(last_message.millis()));
     match peer.view.progress {
         Progress::NotLinked => offline(seen),
-        _ if silent > SILENT_MS => {
-            state_of(OFFLINE, &format!("no message from it for {} s, although it is connected", silent / 1_000), true)
+        _ if silent > SILENT_MS => state_of(
+            PeerState::Offline,
+            &format!("no message from it for {} s, although it is connected", silent / 1_000),
+            true,
+        ),
+        Progress::InStep => state_of(PeerState::InStep, "", false),
+        Progress::NotFollowed => state_of(PeerState::InStep, "what differs is not followed here", false),
+        Progress::Bounded => {
+            state_of(PeerState::InStep, "what differs lies behind the end of a forked or removed log", false)
         }
-        Progress::InStep => state_of("in step", "", false),
-        Progress::NotFollowed => state_of("in step", "what differs is not followed here", false),
-        Progress::Bounded => state_of("in step", "what differs lies behind the end of a forked or removed log", false),
-        Progress::PeerBehind => state_of(BEHIND, "it lacks what this node has, and fetches it", false),
-        Progress::LinkSlow => state_of(BEHIND, "data for it is queuing up: the link is slow", false),
-        Progress::Pulling => state_of("catching up", "blocks are on their way", true),
+        Progress::PeerBehind => state_of(PeerState::Behind, "it lacks what this node has, and fetches it", false),
+        Progress::LinkSlow => state_of(PeerState::Behind, "data for it is queuing up: the link is slow", false),
+        Progress::Pulling => state_of(PeerState::CatchingUp, "blocks are on their way", true),
         Progress::PullingElsewhere => {
-            state_of("catching up", "the missing blocks are being requested from other peers", true)
+            state_of(PeerState::CatchingUp, "the missing blocks are being requested from other peers", true)
         }
-        Progress::Auditing => state_of("catching up", "two chains of a log are being compared", true),
-        Progress::Greeting => state_of("connecting", "it has not reported yet what it holds", true),
-        Progress::WaitingForCapacity => {
-            state_of("catching up", "this node cannot accept more now: its queues, disk or index are full", true)
-        }
-        Progress::PeerBusy { .. } => state_of("catching up", "the peer is busy; retrying", true),
+        Progress::Auditing => state_of(PeerState::CatchingUp, "two chains of a log are being compared", true),
+        Progress::Greeting => state_of(PeerState::Connecting, "it has not reported yet what it holds", true),
+        Progress::WaitingForCapacity => state_of(
+            PeerState::CatchingUp,
+            "this node cannot accept more now: its queues, disk or index are full",
+            true,
+        ),
+        Progress::PeerBusy { .. } => state_of(PeerState::CatchingUp, "the peer is busy; retrying", true),
         Progress::NotBrought { .. } => {
-            state_of("catching up", "it did not deliver the blocks that it reported; retrying", true)
+            state_of(PeerState::CatchingUp, "it did not deliver the blocks that it reported; retrying", true)
         }
         Progress::Faulted { .. } => {
-            state_of("catching up", "it violated the protocol; requests to it are paused", true)
+            state_of(PeerState::CatchingUp, "it violated the protocol; requests to it are paused", true)
         }
         Progress::AuthorUnknown => {
-            state_of("catching up", "it has logs of nodes that are not known as members here yet", true)
+            state_of(PeerState::CatchingUp, "it has logs of nodes that are not known as members here yet", true)
         }
     }
 }
@@ -115,7 +120,7 @@ fn clock_off(ahead_ms: i64, reason: &str) -> String {
 
 fn offline(seen: &PeerLinkState) -> PeerSyncState {
     let reason = if seen.failure.is_empty() { "no connection yet" } else { &seen.failure };
-    PeerSyncState { state: OFFLINE, reason: reason.to_owned(), incomplete: true }
+    PeerSyncState { state: PeerState::Offline, reason: reason.to_owned(), incomplete: true }
 }
 
 impl PeerRows {
@@ -131,7 +136,7 @@ impl PeerRows {
                 row.causes.push(PeerCause::ClockOff);
             }
         }
-        rows.sort_by_key(|row| (row.node != me.to_string(), row.state == "removed", row.name.clone()));
+        rows.sort_by_key(|row| (row.node != me.to_string(), row.state == PeerState::Removed, row.name.clone()));
         rows.extend(pending.iter().map(pending_row));
         rows
     }
@@ -146,8 +151,8 @@ impl PeerRows {
         let of = |node: &NodeId| {
             let peer = snapshot.peers.get(node);
             match sync_state(peer, &self.tracker.seen(node), now).state {
-                OFFLINE => Some((*node, MemberProblem::Offline)),
-                BEHIND if peer.is_some_and(is_stuck) => Some((*node, MemberProblem::Behind)),
+                PeerState::Offline => Some((*node, MemberProblem::Offline)),
+                PeerState::Behind if peer.is_some_and(is_stuck) => Some((*node, MemberProblem::Behind)),
                 _ => None,
             }
         };
@@ -195,13 +200,13 @@ impl PeerRows {
         };
         match &member.state {
             MemberState::Removed { at, by, .. } => PeerStatus {
-                state: "removed".to_owned(),
+                state: PeerState::Removed,
                 reason: format!("removed on {at} by {}", self.members.name(by)),
                 ..base
             },
             MemberState::Active if member.node == self.identity.log.node => {
                 let version = env!("CARGO_PKG_VERSION").to_owned();
-                PeerStatus { state: "this node".to_owned(), version, ..base }
+                PeerStatus { state: PeerState::ThisNode, version, ..base }
             }
             MemberState::Active => self.peer_row(member, base),
         }
@@ -214,7 +219,7 @@ impl PeerRows {
         let last_heard = self.last_heard(&member.node, peer);
         let moved = peer.and_then(|peer| self.transport.stats(peer.view.link?)).unwrap_or_default();
         let linked = PeerStatus {
-            state: state.to_owned(),
+            state,
             reason,
             rtt_ms: seen.rtt_us.map(|micros| micros as f64 / 1_000.0),
             path: seen.path,
@@ -278,7 +283,7 @@ impl PeerRows {
 
     /// Whether a member is connected and has sent something lately.
     pub(crate) fn is_reachable(&self, node: &NodeId) -> bool {
-        self.sync_state(node, &self.shared.peers.snapshot()).state != OFFLINE
+        self.sync_state(node, &self.shared.peers.snapshot()).state != PeerState::Offline
     }
 
     /// Returns the time of a member's last message.
@@ -380,7 +385,7 @@ impl PeerRows {
             return state;
         }
         let reason = "it has not confirmed lately what it holds".to_owned();
-        PeerSyncState { state: "catching up", reason, incomplete: true }
+        PeerSyncState { state: PeerState::CatchingUp, reason, incomplete: true }
     }
 
     /// Explains why data of a member may be missing.
@@ -393,11 +398,13 @@ impl PeerRows {
         };
         Missing {
             node: self.members.name(node),
-            behind_events: peer.filter(|_| incomplete && state != OFFLINE).map(|peer| self.events(peer.view.behind)),
+            behind_events: peer
+                .filter(|_| incomplete && state != PeerState::Offline)
+                .map(|peer| self.events(peer.view.behind)),
             oldest_missing: peer.and_then(|peer| self.oldest_missing(peer)).map(|at| at.to_string()),
             last_heard: self.last_heard(node, peer).map(|at| at.to_string()),
             reason,
-            kind: if state == OFFLINE { MissingKind::Offline } else { MissingKind::Other },
+            kind: if state == PeerState::Offline { MissingKind::Offline } else { MissingKind::Other },
         }
     }
 
@@ -455,9 +462,9 @@ impl PeerRows {
             let frozen = members.fork(log).is_some();
             let member = members.member(&log.node);
             match (frozen, member.map(|member| &member.state)) {
-                (true, _) => "frozen",
-                (false, Some(MemberState::Active)) => "open",
-                (false, _) => "ended",
+                (true, _) => LogState::Frozen,
+                (false, Some(MemberState::Active)) => LogState::Open,
+                (false, _) => LogState::Ended,
             }
         };
         let end = |head: vigil_crdt::LogHead| LogEnd {
@@ -465,7 +472,7 @@ impl PeerRows {
             author: self.members.name(&head.log.node),
             blocks: head.seq + 1,
             hash: head.hash.to_hex(),
-            state: state(&head.log).to_owned(),
+            state: state(&head.log),
         };
         self.store.log_heads().into_iter().map(end).collect()
     }
@@ -493,7 +500,7 @@ fn pending_row(pending: &Pending) -> PeerStatus {
     PeerStatus {
         node: pending.node.to_string(),
         name: pending.name.clone(),
-        state: "pending".to_owned(),
+        state: PeerState::Pending,
         reason: "waits for approval: compare the four words, then approve or reject".to_owned(),
         path: pending.address.clone(),
         version: pending.software.clone(),

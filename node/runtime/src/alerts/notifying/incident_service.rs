@@ -8,8 +8,8 @@ use crossbeam_channel::{Sender, TrySendError};
 use tokio::sync::{broadcast, oneshot};
 use vigil_backend::{
     AlertBackend, Boxed, Change, ClusterFailure, Decision as Ordered, DecisionOrder, DeliveryStatus, DestinationStatus,
-    FailureKind, IncidentFilter, IncidentStatus, IncidentStory, RiskStatus, SilenceOrder, SilenceStatus, fail,
-    find_by_prefix,
+    FailureKind, IncidentFilter, IncidentStatus, IncidentStory, RiskStatus, SilenceOrder, SilenceState, SilenceStatus,
+    fail, find_by_prefix,
 };
 use vigil_model::{Class, Hash, IncidentId, RecordBuilder, Records, Severity, SilenceId, Timestamp};
 use vigil_respond::{Action, ActionKind, Decision, LabelMatcher, Labels, Silence};
@@ -114,11 +114,10 @@ fn tests(texts: &[String]) -> Answer<Vec<LabelMatcher>> {
 }
 
 fn matches_filter(filter: &IncidentFilter, tests: &[LabelMatcher], incident: &IncidentStatus) -> bool {
-    let among = |all: &[String], one: &String| all.is_empty() || all.contains(one);
     let severity = incident.severity.parse::<Severity>().unwrap_or_default();
     let changed: Option<Timestamp> = incident.changed.parse().ok();
-    among(&filter.states, &incident.state)
-        && among(&filter.rules, &incident.rule)
+    (filter.states.is_empty() || filter.states.contains(&incident.state))
+        && (filter.rules.is_empty() || filter.rules.contains(&incident.rule))
         && severity >= filter.severity
         && tests.iter().all(|test| test.passes(&incident.labels))
         && filter.since.is_none_or(|since| changed.is_some_and(|changed| changed >= since))
@@ -208,7 +207,7 @@ impl AlertBackend for IncidentService {
         let service = self.clone();
         Box::pin(async move {
             let silence = service.one_silence(&id).await?;
-            if silence.state == "expired" {
+            if silence.state == SilenceState::Expired {
                 return Ok(silence);
             }
             let known = SilenceId::parse(&silence.id).expect("it was just written");

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use vigil_backend::{
     DestinationStatus, IncidentStatus, IncidentStory, NotificationFailure, NotificationStatus, SilenceStatus,
-    TimelineEntryStatus,
+    TimelineEntryStatus, TimelineEvent,
 };
 use vigil_model::tree::Content;
 use vigil_model::{IncidentId, SilenceId, Timestamp};
@@ -88,7 +88,7 @@ fn status(notifier: &Notifier, incident: &Incident, by: Option<IncidentId>, now:
         title: episode.title.clone(),
         description: incident.case.description.clone(),
         severity: episode.severity.to_string(),
-        state: incident.state.name().to_owned(),
+        state: incident.state.name().into(),
         labels: labels.clone(),
         from: episode.from.to_string(),
         to: episode.to.to_string(),
@@ -105,14 +105,14 @@ fn status(notifier: &Notifier, incident: &Incident, by: Option<IncidentId>, now:
 }
 
 fn timeline_entry(moment: &TimelineEntry, members: &Members) -> Option<TimelineEntryStatus> {
-    let plain = |at: &Timestamp, what: &str| TimelineEntryStatus {
+    let plain = |at: &Timestamp, what: TimelineEvent| TimelineEntryStatus {
         at: at.to_string(),
-        what: what.to_owned(),
+        what,
         ..TimelineEntryStatus::default()
     };
     match moment {
-        TimelineEntry::Began(at) => Some(plain(at, "began")),
-        TimelineEntry::LastEvidence(at) => Some(plain(at, "evidence")),
+        TimelineEntry::Began(at) => Some(plain(at, TimelineEvent::Began)),
+        TimelineEntry::LastEvidence(at) => Some(plain(at, TimelineEvent::Evidence)),
         TimelineEntry::Done(recorded) => action_entry(recorded, members),
     }
 }
@@ -121,31 +121,26 @@ fn action_entry(recorded: &Recorded, members: &Members) -> Option<TimelineEntryS
     let Action { at, by, note, kind } = &recorded.action;
     let (what, about) = match kind {
         ActionKind::Incident(_, decision) => decided(decision),
-        ActionKind::Attempt(sent) => ("telling", sent.via.clone()),
-        ActionKind::Sent(sent) => ("told", sent.via.clone()),
+        ActionKind::Attempt(sent) => (TimelineEvent::Telling, sent.via.clone()),
+        ActionKind::Sent(sent) => (TimelineEvent::Told, sent.via.clone()),
         ActionKind::Silence(_) | ActionKind::EndSilence(..) | ActionKind::ExpireSilence(_) | ActionKind::Failed(_) => {
             return None;
         }
     };
     let by = if by.is_empty() { members.name(&recorded.author()) } else { by.clone() };
-    Some(TimelineEntryStatus {
-        at: at.to_string(),
-        what: what.to_owned(),
-        about,
-        by,
-        note: note.clone(),
-        notification: None,
-    })
+    Some(TimelineEntryStatus { at: at.to_string(), what, about, by, note: note.clone(), notification: None })
 }
 
-fn decided(decision: &Decision) -> (&'static str, String) {
+fn decided(decision: &Decision) -> (TimelineEvent, String) {
     match decision {
-        Decision::Acknowledge(until) => ("acknowledged", until.map_or_else(String::new, |at| format!("until {at}"))),
-        Decision::Unacknowledge => ("unacknowledged", String::new()),
-        Decision::Resolve => ("resolved", String::new()),
-        Decision::Reopen => ("reopened", String::new()),
-        Decision::Assign(to) => ("assigned", format!("to {to}")),
-        Decision::Note => ("noted", String::new()),
+        Decision::Acknowledge(until) => {
+            (TimelineEvent::Acknowledged, until.map_or_else(String::new, |at| format!("until {at}")))
+        }
+        Decision::Unacknowledge => (TimelineEvent::Unacknowledged, String::new()),
+        Decision::Resolve => (TimelineEvent::Resolved, String::new()),
+        Decision::Reopen => (TimelineEvent::Reopened, String::new()),
+        Decision::Assign(to) => (TimelineEvent::Assigned, format!("to {to}")),
+        Decision::Note => (TimelineEvent::Noted, String::new()),
     }
 }
 
@@ -161,16 +156,16 @@ pub(super) fn silences(notifier: &Notifier, now: Timestamp) -> Vec<SilenceStatus
 fn silence(id: SilenceId, known: &SilenceState, now: Timestamp) -> Option<SilenceStatus> {
     let (made, silence) = known.made.as_ref()?;
     let state = match known.span() {
-        Some(_) if known.is_active(now) => "active",
-        Some((from, _)) if now < from => "pending",
-        _ => "expired",
+        Some(_) if known.is_active(now) => vigil_backend::SilenceState::Active,
+        Some((from, _)) if now < from => vigil_backend::SilenceState::Pending,
+        _ => vigil_backend::SilenceState::Expired,
     };
     let ended = known.expired.as_ref().or(known.end.as_ref().map(|(_, signature)| signature));
     let until = known.end.as_ref().map_or(silence.until, |(end, _)| silence.until.min(*end));
     let until = known.expired.as_ref().map_or(until, |expired| until.min(expired.at));
     Some(SilenceStatus {
         id: id.to_string(),
-        state: state.to_owned(),
+        state,
         tests: silence.tests.iter().map(ToString::to_string).collect(),
         from: silence.from.to_string(),
         until: until.to_string(),

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_backend::{ErasureStatus, MemberErasure};
+use vigil_backend::{ErasureState, ErasureStatus, MemberErasure, MemberErasureState};
 use vigil_crdt::control::{ColdObject, Control, Extent, Receipt, RemovedProgress, Request, closing_request};
 use vigil_model::{NodeId, RequestId, Timestamp};
 
@@ -44,7 +44,7 @@ pub(super) fn erasures(
             reason: progress.request.reason.clone(),
             events: progress.request.events(),
             deadline: deadline.to_string(),
-            state: state(&rows, now > deadline).to_owned(),
+            state: state(&rows, now > deadline),
             late_until: late(progress.id).map(|until| until.to_string()),
             members: rows,
         }
@@ -104,7 +104,7 @@ impl<'a> Progress<'a> {
         let owes_search = self.control.search_due(self.id, member) == Some(Extent::First) && receipt.is_some();
         MemberErasure {
             node: self.members.name(member),
-            state: finished.map_or("waiting", |receipt| done_or_held(receipt.held)).to_owned(),
+            state: finished.map_or(MemberErasureState::Waiting, |receipt| done_or_held(receipt.held)),
             since: finished.map_or(self.at, |receipt| receipt.at).to_string(),
             destroyed: count(|receipt| receipt.destroyed),
             absent: count(|receipt| receipt.absent),
@@ -119,7 +119,7 @@ impl<'a> Progress<'a> {
     fn of_removed(&self, member: &NodeId, objects: &[ColdObject]) -> Option<MemberErasure> {
         let row = MemberErasure {
             node: self.members.name(member),
-            state: "waiting".to_owned(),
+            state: MemberErasureState::Waiting,
             since: self.at.to_string(),
             removed: true,
             ..MemberErasure::default()
@@ -133,22 +133,22 @@ impl<'a> Progress<'a> {
         Some(match self.control.removed_progress(self.id, member, objects)? {
             RemovedProgress::Unsearched => MemberErasure { unreached: unreached("was not searched", objects), ..row },
             RemovedProgress::Uncleaned(left) => MemberErasure { unreached: unreached("has events", &left), ..row },
-            RemovedProgress::Cleaned { held } => MemberErasure { state: done_or_held(held).to_owned(), held, ..row },
+            RemovedProgress::Cleaned { held } => MemberErasure { state: done_or_held(held), held, ..row },
         })
     }
 }
 
-fn done_or_held(held: u64) -> &'static str {
-    if held > 0 { "held" } else { "done" }
+fn done_or_held(held: u64) -> MemberErasureState {
+    if held > 0 { MemberErasureState::Held } else { MemberErasureState::Done }
 }
 
-fn state(members: &[MemberErasure], is_late: bool) -> &'static str {
-    let any = |state: &str| members.iter().any(|member| member.state == state);
-    match (any("waiting"), any("held"), is_late) {
-        (true, _, true) => "late",
-        (true, _, false) => "under way",
-        (false, true, _) => "held",
-        (false, false, _) => "done",
+fn state(members: &[MemberErasure], is_late: bool) -> ErasureState {
+    let any = |state: MemberErasureState| members.iter().any(|member| member.state == state);
+    match (any(MemberErasureState::Waiting), any(MemberErasureState::Held), is_late) {
+        (true, _, true) => ErasureState::Late,
+        (true, _, false) => ErasureState::UnderWay,
+        (false, true, _) => ErasureState::Held,
+        (false, false, _) => ErasureState::Done,
     }
 }
 
@@ -159,12 +159,12 @@ mod tests {
     #[test]
     fn a_request_is_as_far_as_the_slowest_member() {
         let of = |states: &[&str]| -> Vec<MemberErasure> {
-            let member = |state: &&str| MemberErasure { state: (*state).to_owned(), ..MemberErasure::default() };
+            let member = |state: &&str| MemberErasure { state: (*state).into(), ..MemberErasure::default() };
             states.iter().map(member).collect()
         };
-        assert_eq!(state(&of(&["done", "done"]), true), "done");
-        assert_eq!(state(&of(&["done", "held"]), false), "held");
-        assert_eq!(state(&of(&["held", "waiting"]), false), "under way");
-        assert_eq!(state(&of(&["done", "waiting"]), true), "late");
+        assert_eq!(state(&of(&["done", "done"]), true), ErasureState::Done);
+        assert_eq!(state(&of(&["done", "held"]), false), ErasureState::Held);
+        assert_eq!(state(&of(&["held", "waiting"]), false), ErasureState::UnderWay);
+        assert_eq!(state(&of(&["done", "waiting"]), true), ErasureState::Late);
     }
 }

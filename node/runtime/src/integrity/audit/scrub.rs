@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
-use vigil_backend::{DamageStatus, WalkStatus};
+use vigil_backend::{DamageStatus, WalkState, WalkStatus};
 use vigil_crdt::LogStore;
 use vigil_crdt::audit::{AuditPosition, Damage, Part, Report, Round, Serial, Tally};
 use vigil_model::{LogId, Timestamp};
@@ -114,7 +114,7 @@ impl Scrub {
     }
 
     fn show(&self, tracker: &AuditTracker, round: &Round, error: Option<String>) {
-        let state = if error.is_some() { "failed" } else { "running" };
+        let state = if error.is_some() { WalkState::Failed } else { WalkState::Running };
         let walk = walk_status(state, Some(round.place()), round.report());
         let started = Some(self.began.to_string());
         *tracker.scrub.lock() = WalkStatus { started, error: error.unwrap_or_default(), ..walk };

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use vigil_backend::{DamageStatus, Metrics, VerifyStatus, WalkStatus};
+use vigil_backend::{DamageStatus, Metrics, VerifyStatus, WalkState, WalkStatus};
 use vigil_crdt::audit::{AuditPosition, Damage, Part, Report};
 use vigil_crdt::limits::AUDIT_DAMAGES_MAX;
 use vigil_model::{LogId, Timestamp};
@@ -181,9 +181,9 @@ pub fn damage_status(damage: &Damage) -> DamageStatus {
 }
 
 /// Converts the progress of a pass to its API form.
-pub fn walk_status(state: &str, place: Option<AuditPosition>, report: &Report) -> WalkStatus {
+pub fn walk_status(state: WalkState, place: Option<AuditPosition>, report: &Report) -> WalkStatus {
     WalkStatus {
-        state: state.to_owned(),
+        state,
         log: place.and_then(|place| place.log).map(|log| log.to_string()).unwrap_or_default(),
         seq: place.map_or(0, |place| place.seq),
         done: report.done(),

@@ -1,7 +1,7 @@
 //! Starts, stops and resumes verifications on request, one at a time.
 
 use parking_lot::Mutex;
-use vigil_backend::{ClusterFailure, FailureKind, VerifyRequest, WalkStatus, fail};
+use vigil_backend::{ClusterFailure, FailureKind, VerifyRequest, WalkState, WalkStatus, fail};
 use vigil_crdt::LogStore;
 use vigil_crdt::audit::{Damage, Round, Serial};
 use vigil_model::{LogId, Timestamp};
@@ -20,7 +20,7 @@ pub(crate) struct Verification {
 struct Job {
     round: Round,
     only: Option<LogId>,
-    state: &'static str,
+    state: WalkState,
     started: Timestamp,
     finished: Option<Timestamp>,
     error: String,
@@ -33,11 +33,11 @@ impl Job {
             started: Some(self.started.to_string()),
             finished: self.finished.map(|time| time.to_string()),
             error: self.error.clone(),
-            ..walk_status(self.state, Some(self.round.place()), self.round.report())
+            ..walk_status(self.state.clone(), Some(self.round.place()), self.round.report())
         }
     }
 
-    fn end(&mut self, state: &'static str) {
+    fn end(&mut self, state: WalkState) {
         (self.state, self.finished) = (state, Some(clock::now()));
     }
 }
@@ -45,7 +45,7 @@ impl Job {
 impl Verification {
     pub(super) fn status(&self) -> WalkStatus {
         let shown = self.shown.lock().clone();
-        if shown.state.is_empty() { WalkStatus { state: "none".to_owned(), ..shown } } else { shown }
+        if shown.state == WalkState::default() { WalkStatus { state: WalkState::None, ..shown } } else { shown }
     }
 
     /// Starts a verification, attaches to the running one, or resumes a stopped or failed one.
@@ -53,8 +53,8 @@ impl Verification {
         let only = log_of(store, &wanted.log)?;
         let mut slot = self.job.lock();
         match slot.as_mut() {
-            Some(job) if job.state == "running" && wanted.resume => return Ok(()),
-            Some(job) if job.state == "running" => {
+            Some(job) if job.state == WalkState::Running && wanted.resume => return Ok(()),
+            Some(job) if job.state == WalkState::Running => {
                 let (done, total) = (job.round.report().done(), job.round.report().total);
                 let message = format!("a verification is under way: {done} of {total} blocks and rows");
                 return Err(fail(
@@ -64,13 +64,16 @@ impl Verification {
                     "follow it with --resume, or stop it with DELETE",
                 ));
             }
-            Some(job) if wanted.resume && matches!(job.state, "stopped" | "failed") && job.only == only => {
-                (job.state, job.finished, job.error) = ("running", None, String::new());
+            Some(job)
+                if wanted.resume && matches!(job.state, WalkState::Stopped | WalkState::Failed) && job.only == only =>
+            {
+                (job.state, job.finished, job.error) = (WalkState::Running, None, String::new());
             }
             _ => {
                 let round = Round::begin(store, only.as_ref());
                 let started = clock::now();
-                *slot = Some(Job { round, only, state: "running", started, finished: None, error: String::new() });
+                *slot =
+                    Some(Job { round, only, state: WalkState::Running, started, finished: None, error: String::new() });
             }
         }
         self.show(slot.as_ref());
@@ -78,13 +81,13 @@ impl Verification {
     }
 
     pub(super) fn is_running(&self) -> bool {
-        self.shown.lock().state == "running"
+        self.shown.lock().state == WalkState::Running
     }
 
     /// Stops the verification at its current position.
     pub(crate) fn stop(&self) -> Result<(), ClusterFailure> {
         let mut slot = self.job.lock();
-        let running = slot.as_mut().filter(|job| job.state == "running");
+        let running = slot.as_mut().filter(|job| job.state == WalkState::Running);
         let none = || {
             fail(
                 FailureKind::Conflict,
@@ -93,7 +96,7 @@ impl Verification {
                 "start one: vigil audit verify",
             )
         };
-        running.ok_or_else(none)?.end("stopped");
+        running.ok_or_else(none)?.end(WalkState::Stopped);
         self.show(slot.as_ref());
         Ok(())
     }
@@ -101,14 +104,14 @@ impl Verification {
     /// Takes a step if a verification is running, and returns the damage found.
     pub(super) fn step(&self, store: &dyn LogStore) -> Option<Vec<Damage>> {
         let mut slot = self.job.lock();
-        let job = slot.as_mut().filter(|job| job.state == "running")?;
+        let job = slot.as_mut().filter(|job| job.state == WalkState::Running)?;
         let before = job.round.report().damages.len();
         match job.round.step(store, &Serial) {
             Ok(true) => {}
-            Ok(false) => job.end("done"),
+            Ok(false) => job.end(WalkState::Done),
             Err(error) => {
                 job.error = error.to_string();
-                job.end("failed");
+                job.end(WalkState::Failed);
             }
         }
         let found = job.round.report().damages[before..].to_vec();
@@ -167,7 +170,7 @@ mod tests {
         let (disk, store, _) = store();
         disk.flip_bit(3);
         let verification = Verification::default();
-        assert_eq!(verification.status().state, "none");
+        assert_eq!(verification.status().state, WalkState::None);
         assert_eq!(verification.step(&store), None, "none was requested");
         start(&verification, &store, "", false).expect("none runs");
         assert_eq!(verification.step(&store).map(|found| found.len()), Some(1));

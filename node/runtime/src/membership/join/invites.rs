@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde::{Deserialize, Serialize};
-use vigil_backend::{ClusterFailure, FailureKind, InviteRequest, InviteStatus, Uses, fail};
+use vigil_backend::{ClusterFailure, FailureKind, InviteRequest, InviteState, InviteStatus, Uses, fail};
 use vigil_model::ticket::ticket_id;
 use vigil_model::{Hash, NodeId, Timestamp};
 
@@ -109,14 +109,14 @@ impl Invite {
 
     fn status(&self, now: Timestamp) -> InviteStatus {
         let state = match self.state(now) {
-            State::Good => "good",
-            State::UsedUp(_) => "used",
-            State::Expired => "expired",
-            State::Revoked(_) => "revoked",
+            State::Good => InviteState::Good,
+            State::UsedUp(_) => InviteState::Used,
+            State::Expired => InviteState::Expired,
+            State::Revoked(_) => InviteState::Revoked,
         };
         InviteStatus {
             id: shown_id(&self.id),
-            state: state.to_owned(),
+            state,
             uses: self.uses,
             used: self.use_count(),
             last_used_by: self.used.as_ref().map(|used| used.name.clone()),

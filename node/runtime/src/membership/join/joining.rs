@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crossbeam_channel::Sender;
-use vigil_backend::{ClusterFailure, FailureKind, JoinStatus, fail};
+use vigil_backend::{ClusterFailure, FailureKind, JoinState, JoinStatus, fail};
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Adopted, Control};
 use vigil_gossip_libp2p::{DialFailure, Transport};
@@ -256,7 +256,7 @@ impl Joining {
         let me = self.identity.log.node;
         let words = tokio::task::spawn_blocking(move || words(&cluster, &me, &peer)).await;
         JoinStatus {
-            state: "pending".to_owned(),
+            state: JoinState::Pending,
             cluster: cluster.to_string(),
             words: words.unwrap_or_default(),
             message: format!(
@@ -368,7 +368,7 @@ impl Joining {
         };
         home.save(&self.data_dir).map_err(|error| failed(error.to_string()))?;
         Ok(JoinStatus {
-            state: "joined".to_owned(),
+            state: JoinState::Joined,
             cluster: contacted.cluster.to_string(),
             by: contacted.by.clone(),
             words: String::new(),

@@ -1,0 +1,75 @@
+//! `GET /v1/sso/settings`: the settings in force, without their secrets.
+
+use std::sync::Arc;
+
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use serde::Serialize;
+
+use super::{Sso, oidc_routes};
+use crate::app::App;
+use crate::http::{public_url, reply};
+
+/// The settings of single sign-on, without secrets. A method that is not set up is null.
+#[derive(Serialize)]
+struct SsoSettings {
+    oidc: Option<OidcSettings>,
+    ldap: Option<LdapSettings>,
+    certificate: Option<CertificateSettings>,
+}
+
+/// The settings under `sso.oidc`.
+#[derive(Serialize)]
+struct OidcSettings {
+    issuer: String,
+    client_id: String,
+    scopes: Vec<String>,
+    groups_claim: String,
+    device_flow: bool,
+    /// The address to register with the identity provider.
+    redirect_uri: String,
+}
+
+/// The settings under `sso.ldap`.
+#[derive(Serialize)]
+struct LdapSettings {
+    url: String,
+    bind_dn: Option<String>,
+    user_base: String,
+    user_filter: String,
+    group_base: Option<String>,
+    offline_sign_in: bool,
+}
+
+/// The files against which client certificates are checked.
+#[derive(Serialize)]
+struct CertificateSettings {
+    ca: String,
+    crl: Option<String>,
+}
+
+pub(super) async fn show(State(app): State<Arc<App>>, request: Request) -> Response {
+    let Sso { oidc, ldap, certificates, .. } = &*app.options.sso;
+    let oidc = oidc.as_ref().map(|oidc| OidcSettings {
+        issuer: oidc.issuer.clone(),
+        client_id: oidc.client_id.clone(),
+        scopes: oidc.scopes.split(' ').map(str::to_owned).collect(),
+        groups_claim: oidc.groups_claim.clone(),
+        device_flow: oidc.device_flow,
+        redirect_uri: public_url::link(&app, &request, oidc_routes::CALLBACK),
+    });
+    let ldap = ldap.as_ref().map(|ldap| LdapSettings {
+        url: ldap.url.clone(),
+        bind_dn: ldap.service.as_ref().map(|(dn, _password)| dn.clone()),
+        user_base: ldap.user_base.clone(),
+        user_filter: ldap.user_filter.clone(),
+        group_base: ldap.group_search.as_ref().map(|(base, _filter)| base.clone()),
+        offline_sign_in: ldap.offline_sign_in,
+    });
+    let certificate = certificates.as_ref().map(|files| CertificateSettings {
+        ca: files.ca.display().to_string(),
+        crl: files.crl.as_ref().map(|crl| crl.display().to_string()),
+    });
+    reply::json(StatusCode::OK, &SsoSettings { oidc, ldap, certificate })
+}
