@@ -26,6 +26,7 @@ use crate::documents::Documents;
 use crate::documents::control_log::ControlLog;
 use crate::encryption::{BodyEncryptor, Encryption};
 use crate::engine::ingest::Ingest;
+use crate::engine::start_record::StartRecord;
 use crate::erasure::requests::Privacy;
 use crate::erasure::service::ErasureSubsystem;
 use crate::erasure::worker::ErasureContext;
@@ -107,6 +108,12 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let web = Web::new(foundation, queries, alert_state.clone(), evidence.clone());
 
     // They start in this order, and stop in the opposite one.
+    let start_record = StartRecord {
+        ingest: Ingest::new(foundation),
+        node_name: foundation.identity.name.clone(),
+        blocks_cut: parts.recovered.cut.len(),
+        lost_end: parts.lost_end.clone(),
+    };
     let subsystems: Vec<Box<dyn Subsystem>> = vec![
         Box::new(search.clone()),
         Box::new(access.clone()),
@@ -120,6 +127,8 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         // Its start imports the erasures of a restored backup, and fails if it cannot. What follows writes records
         // or backups, which a node that is not going to serve should not leave behind.
         Box::new(erasure.clone()),
+        // Before the others that write audit records.
+        Box::new(start_record),
         Box::new(evidence.clone()),
         Box::new(replication.clone()),
         Box::new(membership.clone()),

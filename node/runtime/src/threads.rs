@@ -26,7 +26,6 @@ use super::engine::hasher;
 use super::engine::in_flight::Workers;
 use super::engine::merger::Merger;
 use super::engine::message::CoreMessage;
-use super::engine::start_record::note_start;
 use super::engine::writer::{Writer, WriterMessage};
 use super::erasure::worker::{Destroyer, EraserMessage, ErasureContext, PurgeJob, PurgeQueue, Purger, Recheck};
 use super::error::RunError;
@@ -170,7 +169,7 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     let cold_storage = ColdStorage::new(&foundation);
     let parts = Parts {
         recovered,
-        lost_end: lost_end.clone(),
+        lost_end,
         rocks,
         damage_reports,
         cipher,
@@ -203,7 +202,6 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     for subsystem in &mut node.subsystems {
         subsystem.start(&mut tasks)?;
     }
-    note_start(&node, &lost_end);
     Ok(Running { live: Arc::new(node), foundation, input_state, alert_state, transport, threads: tasks.threads })
 }
 

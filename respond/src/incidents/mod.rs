@@ -50,6 +50,8 @@ use crate::silence::{Signature, Silences};
 /// All retained incidents and their actions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Incidents {
+    /// The time up to which cases are known, if that may be earlier than the present.
+    pub(crate) detected_until: Option<Timestamp>,
     cases: BTreeMap<IncidentId, Arc<Case>>,
     /// Ordered by (last activity, id): the eviction order.
     oldest: BTreeSet<(Timestamp, IncidentId)>,

@@ -121,6 +121,19 @@ impl Notifier {
 
     /// Applies an input, and evaluates all topics if that is due.
     pub fn handle(&mut self, input: Input, now: Timestamp, effects: &mut Vec<Effect>) {
+        self.apply(input, now, effects);
+        if self.wake_at.is_some_and(|at| at <= now) {
+            self.evaluate(now, effects);
+        }
+    }
+
+    /// Says how far detection has got, for a shell in which actions can overtake the cases that they are about.
+    pub fn set_detected_until(&mut self, time: Timestamp) {
+        self.incidents.detected_until = Some(time);
+    }
+
+    /// Applies an input, and leaves the evaluation to the next call of [`Notifier::handle`].
+    pub fn apply(&mut self, input: Input, now: Timestamp, effects: &mut Vec<Effect>) {
         // The clock was set back: the planned evaluation may be far away, and what seemed over may be open.
         if now < self.last_evaluation {
             self.unsettle_all();
@@ -142,9 +155,6 @@ impl Notifier {
         }
         if is_relevant {
             self.schedule_evaluation(now);
-        }
-        if self.wake_at.is_some_and(|at| at <= now) {
-            self.evaluate(now, effects);
         }
     }
 

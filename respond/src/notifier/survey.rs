@@ -112,6 +112,7 @@ impl Survey {
         // A receiver that several routes lead to is notified once, through the first route that is not muted.
         let mut destinations = settings.destinations(labels, now);
         destinations.sort_by_key(|destination| destination.muted_by.is_some());
+        let detected_until = incidents.detected_until.map_or(now, |until| until.min(now));
         let mut led_to = BTreeSet::new();
         for destination in destinations {
             let suppression = inhibited.map(Suppression::Inhibited).or(destination.muted_by.map(Suppression::Muted));
@@ -122,7 +123,7 @@ impl Survey {
                     continue;
                 }
                 let last = incidents.last_notified(&incident.names, receiver, now);
-                let kind = notification_kind(incident, last, suppression.clone(), now);
+                let kind = notification_kind(incident, last, suppression.clone(), detected_until);
                 let id = settings.topic(route, receiver, labels, &incident.id);
                 let topic =
                     self.topics.entry(id).or_insert_with(|| Topic::new(id, destination.route, receiver.clone()));
@@ -153,11 +154,12 @@ fn notification_kind(
     incident: &Incident,
     last: Option<LastNotified>,
     suppression: Option<Suppression>,
-    now: Timestamp,
+    detected_until: Timestamp,
 ) -> NotificationKind {
     // The sender of the last notification knew more than this node does. After a while, assume that the missing evidence
     // was erased rather than still in transit.
-    let lacks_evidence = last.is_some_and(|last| incident.changed < last.as_of && now < last.at.plus_millis(STALE));
+    let lacks_evidence =
+        last.is_some_and(|last| incident.changed < last.as_of && detected_until < last.at.plus_millis(STALE));
     if lacks_evidence {
         return NotificationKind::Nothing(Suppression::Outdated);
     }

@@ -128,6 +128,19 @@ fn alertmanager_3283_stale_state_does_not_contradict_newer_state() {
     assert_eq!(machine.wait(after(820)).len(), 1, "now this node knows more");
 }
 
+/// A peer's record of a notification may be read long before the evidence that it is about.
+#[test]
+fn a_node_whose_detection_lags_does_not_resolve_what_a_peer_reported() {
+    let mut machine = Machine::new(1, 1);
+    let old = case("disk", "db1", START, after(10));
+    machine.notifier.set_detected_until(after(10));
+    machine.feed(notified_by_another(&machine, &old, Status::Firing, after(50), after(60)), after(60));
+    machine.feed(Input::Case(old), after(61));
+    assert_eq!(machine.deliver(after(100_000)), []);
+    machine.notifier.set_detected_until(after(100_000));
+    assert_eq!(machine.deliver(after(110_000)), [Status::Resolved], "the newer evidence never came");
+}
+
 /// A mail server may take half a minute to accept a message. Retrying meanwhile would send it twice.
 #[test]
 fn a_slow_mail_server_gets_a_message_once() {

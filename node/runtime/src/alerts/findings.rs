@@ -45,8 +45,16 @@ pub(super) fn follow_findings(
                 continue;
             }
             let Some(log) = store.log_id(entry.block.log) else { continue };
-            // Skip a damaged body: it is reported elsewhere and fetched again from a peer.
-            let Ok(Some((_, records))) = store.body(entry.block, Class::Findings) else { continue };
+            let records = match store.body(entry.block, Class::Findings) {
+                Ok(Some((_, records))) => records,
+                Ok(None) => continue,
+                // Waiting for its repair would hold back every later acknowledgement.
+                Err(error) => {
+                    tracing::warn!(%error, %log, seq = entry.block.seq, "skipping unreadable findings; \
+                        acknowledgements and silences among them have no effect on this node until it restarts");
+                    continue;
+                }
+            };
             for (offset, record) in (0..).zip(records.iter()) {
                 let Some(record) = record else { continue };
                 take(entry.local_seq, EventId { log, seq: entry.block.seq, class: Class::Findings, offset }, &record);

@@ -43,6 +43,8 @@ pub(super) struct Detected {
     pub(super) rules: ActiveRules,
     /// The cases that are new or have changed.
     pub(super) cases: Vec<Case>,
+    /// The time up to which detection has processed the log.
+    pub(super) until: Timestamp,
     pub(super) overflow: Overflow,
 }
 
@@ -129,7 +131,7 @@ impl Detector {
             return None;
         }
         self.reported = Some((now, rules.set));
-        Some(Detected { rules: rules.clone(), cases, overflow: self.episode_builder.overflowing() })
+        Some(Detected { rules: rules.clone(), cases, until: self.upto, overflow: self.episode_builder.overflowing() })
     }
 
     /// Applies changed rules.

@@ -208,7 +208,7 @@ impl Responder {
                 Input::Report(Case::of_trouble(problem, &node, &members.name(&node), at, id))
             }
         };
-        self.feed_notifier(input);
+        self.inform_notifier(input);
     }
 
     fn take_report(&mut self, detected: Detected) {
@@ -224,6 +224,7 @@ impl Responder {
             let case = if self.has_erased_evidence(&case) { self.relabelled(case) } else { case };
             self.feed_notifier(Input::Case(case));
         }
+        self.notifier.set_detected_until(detected.until);
     }
 
     /// Takes over the rules, and ends the incidents of those that are no longer enabled.
@@ -250,10 +251,13 @@ impl Responder {
         if self.erasures.is_same(control.erasures()) {
             return;
         }
-        self.erasures = control.erasures().clone();
-        let touched = self.notifier.memory().cases().filter(|case| self.has_erased_evidence(case));
+        let before = std::mem::replace(&mut self.erasures, control.erasures().clone());
+        // Other cases keep their labels: the rest of their evidence may have expired since.
+        let is_newly_erased =
+            |id: &EventId| id.class == Class::Logs && self.erasures.contains(id) && !before.contains(id);
+        let touched = self.notifier.memory().cases().filter(|case| case.episode.evidence.iter().any(is_newly_erased));
         let relabelled: Vec<Case> = touched.map(|case| self.relabelled((**case).clone())).collect();
-        relabelled.into_iter().for_each(|case| self.feed_notifier(Input::Case(case)));
+        relabelled.into_iter().for_each(|case| self.inform_notifier(Input::Case(case)));
     }
 
     fn has_erased_evidence(&self, case: &Case) -> bool {
@@ -275,6 +279,13 @@ impl Responder {
         overflow.displaces_incidents =
             incidents.cases().len() >= INCIDENTS_MAX && incidents.cases().all(|case| case.episode.to > quiet_before);
         self.context.state.overflow.note(overflow);
+    }
+
+    /// Tells the notifier a case, report or action, without letting it send before it has all others.
+    fn inform_notifier(&mut self, input: Input) {
+        self.note_revisions(&input);
+        // Only an outcome has effects of its own.
+        self.notifier.apply(input, clock::now(), &mut Vec::new());
     }
 
     /// Feeds an input to the notifier and performs its effects.
