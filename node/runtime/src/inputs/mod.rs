@@ -185,7 +185,8 @@ impl Inputs {
                 service_manager::ready("serving; reloaded the settings");
             }
             Err(why) => {
-                tracing::warn!("cannot reload the settings, they stay unchanged: {why}");
+                // A field, because it may quote a misplaced secret, and support bundles mask it by name.
+                tracing::warn!(settings_problem = %why, "cannot reload the settings, they stay unchanged");
                 *self.state.settings_problem.lock() = why;
                 service_manager::ready(
                     "serving with the previous settings; `vigil status` shows why the reload failed",
