@@ -77,7 +77,8 @@ impl Directory {
         changes: impl IntoIterator<Item = (&'a str, &'a [u8])>,
     ) -> Directory {
         let person = |StoredPerson { id, created, profile, erased }| {
-            let (grant, groups) = (None, BTreeSet::new());
+            let grant = None;
+            let groups = BTreeSet::new();
             (id, Person { id, created, profile, erased, disabled: false, grant, groups, generation: 0 })
         };
         Directory { people: people.into_iter().map(person).collect(), ..Directory::default() }.with(changes)
@@ -92,7 +93,8 @@ impl Directory {
             }
         }
         self.groups = self.facts.iter().filter_map(|(fact, register)| group(fact, register)).collect();
-        let (facts, empty) = (&self.facts, Register::default());
+        let facts = &self.facts;
+        let empty = Register::default();
         let register = |fact| facts.get(&fact).unwrap_or(&empty);
         for (id, person) in &mut self.people {
             person.disabled = register(Fact::Disabled(*id)).values().any(|disabled| disabled != Some(false));
@@ -209,7 +211,8 @@ fn intersection(one: Option<Grant>, other: Option<Grant>) -> Option<Grant> {
 fn group(fact: &Fact, register: &Register) -> Option<(GroupId, Group)> {
     let Fact::Group(id) = *fact else { return None };
     let common = |one: Option<GroupSettings>, other: Option<GroupSettings>| {
-        let (mut one, other) = (one?, other?);
+        let mut one = one?;
+        let other = other?;
         one.external.retain(|name| other.external.contains(name));
         Some(GroupSettings { grant: intersection(one.grant, other.grant), ..one })
     };

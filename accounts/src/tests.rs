@@ -31,7 +31,8 @@ fn merged(past: &[Edit], one: &[Edit], other: &[Edit]) -> Directory {
     };
     let past = after(&[], past);
     let all = [after(&past, one), after(&past, other), past].concat();
-    let (forward, backward) = (directory(&all), directory(all.iter().rev()));
+    let forward = directory(&all);
+    let backward = directory(all.iter().rev());
     assert!(forward.people().eq(backward.people()) && forward.groups().eq(backward.groups()), "order must not matter");
     forward
 }
@@ -81,7 +82,8 @@ fn disabling_reaches_the_account_that_the_other_side_made_for_the_same_person() 
 
 #[test]
 fn a_voided_change_is_restated_only_to_allow_less() {
-    let (admin, team) = (Some(Grant::admin()), Some(grant(Role::Reader, &[Class::Logs], "team:blue")));
+    let admin = Some(Grant::admin());
+    let team = Some(grant(Role::Reader, &[Class::Logs], "team:blue"));
     let after = |counting: &[Option<Grant>], voided: &Option<Grant>| {
         let past: Vec<_> = counting.iter().map(|it| directory([]).change(&Edit::Role(BEN, it.clone()), 1)).collect();
         let lost = directory(&past).change(&Edit::Role(BEN, voided.clone()), 2);
@@ -105,7 +107,8 @@ fn what_cannot_be_read_grants_nothing() {
 
 #[test]
 fn a_union_of_roles_opens_nothing_that_none_of_them_opens() {
-    let (logs, audit) = (Class::Logs, Class::Audit);
+    let logs = Class::Logs;
+    let audit = Class::Audit;
     let reader = |classes: &[Class], filter| grant(Role::Reader, classes, filter);
     for (one, other, union) in [
         (reader(&[logs], "a"), reader(&[logs], "b"), reader(&[logs], "(a\n) OR (b\n)")),
@@ -126,7 +129,9 @@ fn session(directory: &Directory) -> Session {
 #[test]
 fn ending_all_sessions_reaches_those_that_began_concurrently() {
     let end = [Edit::EndSessions(BEN)];
-    let (before, after, both) = (merged(&[], &[], &[]), merged(&end, &[], &[]), merged(&[], &end, &end));
+    let before = merged(&[], &[], &[]);
+    let after = merged(&end, &[], &[]);
+    let both = merged(&[], &end, &end);
     assert!(after.holder(&session(&before)).is_none());
     assert!(before.holder(&session(&after)).is_some(), "a node that is behind accepts a newer session");
     assert!(both.holder(&session(&after)).is_none());
@@ -134,7 +139,8 @@ fn ending_all_sessions_reaches_those_that_began_concurrently() {
 
 #[test]
 fn a_session_is_good_unchanged_in_its_cluster_and_in_its_time() {
-    let (key, cluster) = (SigningKey::from_bytes(&[4; 32]), ClusterId([5; 32]));
+    let key = SigningKey::from_bytes(&[4; 32]);
+    let cluster = ClusterId([5; 32]);
     let session = session(&directory([]));
     let text = session.sign(&cluster, &key);
     let minutes = |count: i64| Timestamp(count * 60_000_000_000);

@@ -199,7 +199,8 @@ async fn wrong_method(request: Request) -> Response {
     let dialect = Dialect::of(&request);
     let (parts, body) = request.into_parts();
     body::refuse(&parts.headers, body).await;
-    let (path, method) = (parts.uri.path().to_owned(), parts.method.to_string());
+    let path = parts.uri.path().to_owned();
+    let method = parts.method.to_string();
     dialect.refusal(Failure::WrongMethod { path, method })
 }
 

@@ -59,7 +59,8 @@ impl Encoded {
         for text in texts {
             digits.extend(varying.chunks(2).map(|pair| {
                 let value = |at: &usize| VALUES[usize::from(text[*at])];
-                let (high, low) = (value(&pair[0]), pair.get(1).map_or(0, value));
+                let high = value(&pair[0]);
+                let low = pair.get(1).map_or(0, value);
                 seen |= high | low;
                 high << 4 | low
             }));
@@ -96,7 +97,8 @@ impl StoredHex {
     }
 
     pub(crate) fn read(&self, blocks: &Blocks, count: usize) -> Result<Strings> {
-        let (digits, varying) = (blocks.part(self.digits)?, varying(&self.pattern));
+        let digits = blocks.part(self.digits)?;
+        let varying = varying(&self.pattern);
         let width = varying.len().div_ceil(2);
         if width == 0 || digits.len() != count * width {
             return Err(ColumnError::Malformed("the count of hexadecimal digits is wrong"));

@@ -27,7 +27,8 @@ impl Interner {
     pub(crate) fn intern(&mut self, string: &[u8]) -> u32 {
         let mut hasher = FxHasher::default();
         hasher.write(string);
-        let (hash, mask) = (hasher.finish() as usize, self.slots.len() - 1);
+        let hash = hasher.finish() as usize;
+        let mask = self.slots.len() - 1;
         let next = self.strings.len() as u32;
         for probe in 0..PROBES_MAX {
             let slot = &mut self.slots[hash.wrapping_add(probe) & mask];

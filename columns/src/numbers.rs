@@ -87,7 +87,8 @@ impl Numbers {
             1 => Some(unzigzag(parser.reader.varint()?)),
             _ => return None,
         };
-        let (least, scale) = (unzigzag(parser.reader.varint()?), parser.reader.varint()? as i64);
+        let least = unzigzag(parser.reader.varint()?);
+        let scale = parser.reader.varint()? as i64;
         let width = parser.reader.u8().filter(|width| *width <= 8)?;
         let planes = (0..width).map(|_| parser.part()).collect::<Option<_>>()?;
         Some(Numbers { start, least, scale, planes })

@@ -41,7 +41,8 @@ struct Directory {
 impl Directory {
     fn parse(mut parser: Parser<'_>, names: &mut String) -> Option<Directory> {
         let rows = parser.count().filter(|rows| *rows <= PACK_RECORDS_MAX)?;
-        let (times, time_assumed) = (Numbers::parse(&mut parser)?, Numbers::parse(&mut parser)?);
+        let times = Numbers::parse(&mut parser)?;
+        let time_assumed = Numbers::parse(&mut parser)?;
         let shape_of_row = Numbers::parse(&mut parser)?;
         let shapes = parser.count().filter(|shapes| *shapes <= rows)?;
         let shapes: Vec<_> = (0..shapes).map(|_| parse_shape(&mut parser)).collect::<Option<_>>()?;
@@ -55,7 +56,8 @@ impl Directory {
 
 fn parse_shape(parser: &mut Parser<'_>) -> Option<Vec<u32>> {
     let count = parser.count().filter(|count| *count <= parser.reader.0.len())?;
-    let (mut shape, mut next) = (Vec::with_capacity(count), 0_u32);
+    let mut shape = Vec::with_capacity(count);
+    let mut next = 0_u32;
     for _ in 0..count {
         let column = next.checked_add(parser.count()? as u32)?;
         shape.push(column);
@@ -67,7 +69,8 @@ fn parse_shape(parser: &mut Parser<'_>) -> Option<Vec<u32>> {
 impl Columns {
     /// Reads the directory. The records must not be longer than `bytes_max` in all, which bounds time and memory.
     pub fn open(source: Box<dyn BlockSource>, bytes_max: usize) -> Result<Columns> {
-        let (blocks, mut names) = (Blocks::new(source, bytes_max), String::new());
+        let blocks = Blocks::new(source, bytes_max);
+        let mut names = String::new();
         let directory = Directory::parse(Parser::new(blocks.block(0)?, blocks.count()), &mut names);
         // Every value takes bytes in its record.
         let fits =
@@ -115,7 +118,8 @@ impl Columns {
 
     /// Returns the rows whose shape has a column.
     pub(crate) fn rows_with(&self, column: usize) -> Result<Vec<u16>> {
-        let (all, count) = (0..self.rows() as u16, self.directory.columns[column].values);
+        let all = 0..self.rows() as u16;
+        let count = self.directory.columns[column].values;
         if count == self.rows() {
             return Ok(all.collect());
         }
@@ -146,11 +150,13 @@ impl Columns {
 
     /// Rebuilds the records of these rows, which must ascend. Columns that none of them has are not decoded.
     pub fn records(&self, rows: impl IntoIterator<Item = usize>) -> Result<Records> {
-        let (times, shape_of_row) = (self.times()?, self.shape_of_row()?);
+        let times = self.times()?;
+        let shape_of_row = self.shape_of_row()?;
         let time_assumed = self.directory.time_assumed.read(&self.blocks, self.rows())?;
         let mut cursors: Vec<Option<Cursor<'_>>> = self.all().map(|_| None).collect();
         let rows = rows.into_iter();
-        let (count, mut ends) = (rows.size_hint().0, Vec::new());
+        let count = rows.size_hint().0;
+        let mut ends = Vec::new();
         let mut bytes = Vec::with_capacity(self.bytes_max * count / self.rows().max(1));
         for row in rows {
             let shape = &self.directory.shapes[usize::from(shape_of_row[row])];

@@ -29,7 +29,8 @@ impl StoredStrings {
 
     pub(crate) fn read(&self, blocks: &Blocks, count: usize) -> Result<Strings> {
         let bytes = blocks.part(self.bytes)?;
-        let (mut ends, mut end) = (Vec::with_capacity(count), 0_u64);
+        let mut ends = Vec::with_capacity(count);
+        let mut end = 0_u64;
         for length in self.lengths.read(blocks, count)? {
             end = end.saturating_add(length as u64);
             ends.push(end as u32);

@@ -196,7 +196,8 @@ impl<'a> Templates<'a> {
     /// separated by spaces, and returns the position of its first match.
     pub fn with_variable(&self, kind: Variables, find: impl Fn(&[u8]) -> Option<usize>) -> Result<Vec<usize>> {
         let variables = self.blocks.part(self.stored.variables[kind as usize])?;
-        let (mut found, mut from) = (Vec::new(), 0);
+        let mut found = Vec::new();
+        let mut from = 0;
         while let Some(at) = find(&variables[from..]) {
             let starts = self.starts(kind as usize)?;
             let next = starts.partition_point(|start| *start as usize <= from + at);
@@ -209,7 +210,8 @@ impl<'a> Templates<'a> {
 
     /// Decodes all parts, for rebuilding texts.
     pub fn builder(&self) -> Result<TextBuilder<'a>> {
-        let (templates, starts) = (self.distinct()?, [self.starts(0)?, self.starts(1)?]);
+        let templates = self.distinct()?;
+        let starts = [self.starts(0)?, self.starts(1)?];
         let cursor = |code: usize| Cursor { next: starts.map(|starts| starts[code]), skipped: 0 };
         Ok(TextBuilder {
             templates,
@@ -227,10 +229,12 @@ impl<'a> Templates<'a> {
 
     fn starts(&self, list: usize) -> Result<&'a [u32]> {
         let find = || {
-            let (variables, counts) = (self.blocks.part(self.stored.variables[list])?, &self.placeholders()?.counts);
+            let variables = self.blocks.part(self.stored.variables[list])?;
+            let counts = &self.placeholders()?.counts;
             let mut texts = vec![0; counts.len()];
             self.codes()?.iter().for_each(|code| texts[usize::from(*code)] += 1);
-            let (mut starts, mut at) = (vec![0], 0);
+            let mut starts = vec![0];
+            let mut at = 0;
             for (counts, texts) in counts.iter().zip(texts) {
                 let end = skip_variables(variables, at, counts[list] as usize * texts);
                 at = end.ok_or(ColumnError::Malformed("a template lacks a variable"))?;
@@ -277,14 +281,16 @@ impl TextBuilder<'_> {
         self.next_text = n + 1;
         let code = usize::from(self.codes[n]);
         let cursor = &mut self.cursors[code];
-        let (mut next, skipped) = (cursor.next.map(|at| at as usize), std::mem::take(&mut cursor.skipped) as usize);
+        let mut next = cursor.next.map(|at| at as usize);
+        let skipped = std::mem::take(&mut cursor.skipped) as usize;
         if skipped > 0 {
             for (list, count) in self.placeholders.counts[code].into_iter().enumerate() {
                 let end = skip_variables(self.variables[list], next[list], skipped * count as usize);
                 next[list] = end.expect("the variables were counted");
             }
         }
-        let (joined, span) = (self.templates.joined().as_bytes(), self.templates.span(code));
+        let joined = self.templates.joined().as_bytes();
+        let span = self.templates.span(code);
         let mut at = span.start;
         for placeholder in self.placeholders.of_template(code).iter().map(|at| *at as usize) {
             append(out, &joined[at..], placeholder - at);
@@ -324,7 +330,8 @@ fn skip_variables(bytes: &[u8], mut at: usize, mut count: usize) -> Option<usize
         if found >= count {
             break;
         }
-        (at, count) = (at + CHUNK, count - found);
+        at = at + CHUNK;
+        count = count - found;
     }
     while count > 0 {
         count -= usize::from(*bytes.get(at)? == SEPARATOR);
@@ -348,7 +355,8 @@ impl Placeholders {
         let joined = templates.joined().as_bytes();
         let mut all = Placeholders { positions: Vec::new(), bounds: vec![0], counts: Vec::new() };
         for span in (0..templates.len()).map(|code| templates.span(code)) {
-            let (mut at, mut counts) = (span.start, [0; 2]);
+            let mut at = span.start;
+            let mut counts = [0; 2];
             while let Some(offset) = first_digit(&joined[at..span.end]) {
                 all.positions.push((at + offset) as u32);
                 counts[usize::from(joined[at + offset] & 1)] += 1;
@@ -372,7 +380,8 @@ mod tests {
 
     #[test]
     fn words_with_digits_are_variables() {
-        let (mut template, mut variables) = (Vec::new(), <[Strings; 2]>::default());
+        let mut template = Vec::new();
+        let mut variables = <[Strings; 2]>::default();
         split("größe2 took 12.5 ms on web3, blk_-38 /:9".as_bytes(), &mut template, &mut variables);
         assert_eq!(String::from_utf8_lossy(&template), "größ1 took 0.0 ms on 1, blk_-0 /:0");
         assert_eq!([variables[0].get(0), variables[1].get(0)], [b"12 5 38 9 ".as_slice(), b"e2 web3 "]);

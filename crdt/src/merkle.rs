@@ -144,7 +144,9 @@ pub fn verify_inclusion(leaf: &Hash, index: u64, size: u64, path: &[Hash], root:
     if index >= size {
         return false;
     }
-    let (mut f, mut s, mut reached) = (index, size - 1, *leaf);
+    let mut f = index;
+    let mut s = size - 1;
+    let mut reached = *leaf;
     for sibling in path {
         if s == 0 {
             return false;

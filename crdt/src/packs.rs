@@ -78,7 +78,9 @@ impl<'a> StoredPack<'a> {
         let count = usize::from(reader.u16().ok_or_else(cut_off)?);
         let mut table = Reader(reader.take(MEMBER_BYTES * count).ok_or_else(cut_off)?);
         let parts = Parts::parse(row, reader)?;
-        let (mut members, mut seeds, mut end) = (Vec::with_capacity(count), Vec::with_capacity(count), 0);
+        let mut members = Vec::with_capacity(count);
+        let mut seeds = Vec::with_capacity(count);
+        let mut end = 0;
         while let (Some(distance), Some(records), Some(seed)) = (table.u8(), table.u16(), table.array()) {
             let start = end;
             end += usize::from(records);
@@ -123,7 +125,8 @@ fn fits_size(records: usize, bytes: usize) -> bool {
 fn encode(first: BodyRef, bodies: &[PlainBody], codec: &'static dyn Codec) -> Option<Vec<u8>> {
     let mut all = Records::new();
     bodies.iter().for_each(|body| all.append(&body.records));
-    let (count, raw_len) = (all.len(), all.bytes().len());
+    let count = all.len();
+    let raw_len = all.bytes().len();
     assert!(fits(first.block.seq..bodies.last()?.seq, count, raw_len), "a pack keeps its limits");
     let mut head = Front { version: PACK, class: first.class, count: count as u32, raw_len: raw_len as u32 }.to_bytes();
     head.extend_from_slice(&(bodies.len() as u16).to_le_bytes());

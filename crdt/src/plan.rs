@@ -90,7 +90,8 @@ impl<'a> Plan<'a> {
         let ops = Vec::with_capacity(4 * (commit.blocks.len() + commit.backfills.len()) + commit.idempotency.len() + 2);
         let mut plan = Plan { ops, touched: BTreeMap::new(), named: BTreeMap::new(), local_seq: state.local_seq };
         let mut listed = Listed { state, stored, blocks: &commit.blocks, last: None };
-        let (mut blocks, mut backfills) = (commit.blocks.iter().peekable(), commit.backfills.iter().peekable());
+        let mut blocks = commit.blocks.iter().peekable();
+        let mut backfills = commit.backfills.iter().peekable();
         loop {
             plan.local_seq += 1;
             if let Some(block) = blocks.next_if(|block| block.local_seq == plan.local_seq) {

@@ -148,7 +148,8 @@ impl<E: Engine> Recovery<'_, E> {
     }
 
     fn read_frontier(&mut self) -> Result<(), StoreError> {
-        let (state, partial) = (&mut self.state, &mut self.partial);
+        let state = &mut self.state;
+        let partial = &mut self.partial;
         let read = walk(self.engine, Table::Frontier, &[], |key, value| {
             if let Some((number, row, whole)) = rows::get_log(key, value) {
                 state.insert(number, row);

@@ -82,7 +82,8 @@ impl<E: Engine> KeyedStore<E> {
         rest: &impl Engine,
         is_stopping: &dyn Fn() -> bool,
     ) -> Result<Vec<Damage>, CommitError> {
-        let (mut differing, mut damages) = (Vec::new(), Vec::new());
+        let mut differing = Vec::new();
+        let mut damages = Vec::new();
         for key in self.possible_keys(table, keys).chain(self.other_keys(table, keys, rest).map_err(io)?) {
             if is_stopping() {
                 return Err(CommitError::Io("the node is stopping".to_owned()));

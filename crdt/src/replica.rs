@@ -28,7 +28,8 @@ impl ForkProof {
             return Err(BlockError::NoFork("both are the same header"));
         }
         for signed in [&a, &b] {
-            let (log, seq) = (signed.header.log, signed.header.seq);
+            let log = signed.header.log;
+            let seq = signed.header.seq;
             signed.verify().map_err(|source| BlockError::Header { log, seq, source })?;
         }
         let (lower, upper) = if a.hash < b.hash { (a, b) } else { (b, a) };

@@ -328,7 +328,9 @@ pub(crate) fn get_log(key: &[u8], value: &[u8]) -> Option<(LogNumber, LogRow, bo
     let number = LogNumber(u32::from_be_bytes(key.try_into().ok()?));
     let mut reader = open(Table::Frontier, key, value)?;
     let mut row = LogRow::genesis(get_log_id(&mut reader)?);
-    let (seq, last, sealed) = (reader.u64()?, Hash(reader.array()?), Hlc(reader.u64()?));
+    let seq = reader.u64()?;
+    let last = Hash(reader.array()?);
+    let sealed = Hlc(reader.u64()?);
     for count in &mut row.records {
         *count = reader.u64()?;
     }
@@ -408,8 +410,11 @@ pub(crate) fn put_receipt(key: &Hash, receipt: &IdempotencyRow) -> Vec<u8> {
 
 pub(crate) fn get_receipt(key: &[u8], value: &[u8]) -> Option<IdempotencyRow> {
     let mut reader = open(Table::Idempotency, key, value)?;
-    let (body, at, records) = (Hash(reader.array()?), Timestamp(reader.i64()?), reader.u64()?);
-    let (complete, log) = (reader.u8()? != 0, get_log_id(&mut reader)?);
+    let body = Hash(reader.array()?);
+    let at = Timestamp(reader.i64()?);
+    let records = reader.u64()?;
+    let complete = reader.u8()? != 0;
+    let log = get_log_id(&mut reader)?;
     let blocks = (0..reader.u32()?).map(|_| get_placed(&mut reader)).collect::<Option<Vec<_>>>()?;
     Some(IdempotencyRow { body, at, records, complete, blocks, log })
 }

@@ -135,7 +135,8 @@ impl<E: Engine> Remains<E> {
     /// Reads a block that was not copied. `copy` is its header from a peer, in case this store has lost it.
     pub fn cut_block(&self, block: BlockRef, copy: Option<SignedHeader>) -> Result<CutBlock, CommitError> {
         let header = self.header(block)?.map(|row| row.signed).or(copy);
-        let (mut bodies, mut lost_bodies) = (Vec::new(), Vec::new());
+        let mut bodies = Vec::new();
+        let mut lost_bodies = Vec::new();
         for class in header.as_ref().map_or(ClassSet::ALL, rows::listed).iter() {
             if let Some(body) = self.body(block, class, header.as_ref())? {
                 bodies.push((class, body));
@@ -191,7 +192,8 @@ impl<E: Engine> Remains<E> {
     /// Finds the logs, and decides how much of each is copied.
     fn survey(&self, salvaged: &mut Salvaged) -> Result<BTreeMap<LogNumber, LogCopy>, CommitError> {
         let mut logs = BTreeMap::new();
-        let (mut number, mut unused) = (LogNumber(0), 0);
+        let mut number = LogNumber(0);
+        let mut unused = 0;
         while unused < UNUSED_NUMBERS_MAX {
             unused += 1;
             if let Some(log) = self.survey_log(number, salvaged)? {
@@ -209,7 +211,9 @@ impl<E: Engine> Remains<E> {
         let row = self.log_row(number)?;
         let known_end = row.as_ref().map_or(0, |row| row.chain.next_seq());
         let stored_end = known_end.max(self.bodies_end(number));
-        let (mut first, mut readable_end, mut unreadable) = (None, 0, Vec::new());
+        let mut first = None;
+        let mut readable_end = 0;
+        let mut unreadable = Vec::new();
         for seq in 0.. {
             let block = BlockRef { log: number, seq };
             match self.header(block)? {
@@ -279,9 +283,12 @@ impl<E: Engine> Remains<E> {
         salvaged: &mut Salvaged,
     ) -> Result<Vec<Op<'static>>, CommitError> {
         let header = self.header(block)?.map(|row| row.signed);
-        let (id, seq, key) = (log.new.chain.log(), block.seq, rows::block_key(block));
+        let id = log.new.chain.log();
+        let seq = block.seq;
+        let key = rows::block_key(block);
         let mut entry = BlockEntry { local_seq, block, backfill: false, bodies: Vec::new() };
-        let (mut ops, mut lacking) = (Vec::new(), ClassSet::NONE);
+        let mut ops = Vec::new();
+        let mut lacking = ClassSet::NONE;
         for class in header.as_ref().map_or(ClassSet::ALL, rows::listed).iter() {
             if log.new.has_dropped(class, seq) {
                 continue;

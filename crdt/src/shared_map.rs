@@ -131,7 +131,8 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
             Bound::Included(start) => key < start,
             Bound::Excluded(start) => key <= start,
         };
-        let (mut above, mut node) = (Vec::new(), &*self.root);
+        let mut above = Vec::new();
+        let mut node = &*self.root;
         loop {
             match node {
                 Node::Leaf(entries) => {
@@ -264,7 +265,8 @@ mod tests {
     use super::*;
 
     fn fill(keys: &[u16]) -> (SharedMap<u16, usize>, BTreeMap<u16, usize>) {
-        let (mut map, mut model) = (SharedMap::default(), BTreeMap::new());
+        let mut map = SharedMap::default();
+        let mut model = BTreeMap::new();
         for (n, key) in keys.iter().enumerate() {
             map.insert(*key, n);
             model.insert(*key, n);

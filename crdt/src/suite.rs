@@ -68,7 +68,8 @@ fn erase(stores: &[Box<dyn LogStore>], model: &mut Model, which: u8) {
     let Some((block, class)) = model.pick(usize::from(which)) else { return };
     let offsets: Vec<u32> = (0..5).map(|n| u32::from(which) * n % 97).collect();
     let destroyed = model.erase(block, class, &offsets);
-    let (log, seq) = (model.blocks[block].header.header.log, model.blocks[block].header.header.seq);
+    let log = model.blocks[block].header.header.log;
+    let seq = model.blocks[block].header.header.seq;
     for store in stores {
         let at = BlockRef { log: store.log_number(&log).expect("the block arrived"), seq };
         assert_eq!(store.erase(at, class, &offsets).expect("healthy"), destroyed);
@@ -107,7 +108,8 @@ pub fn commits(script: &[u8], store: &dyn LogStore) -> Vec<(Commit, bool)> {
 /// Generates blocks, backfills or both, depending on the step's bytes. The model gets the blocks but does not yet
 /// record their arrival.
 fn next_step(model: &mut Model, authors: &mut [Author], step: &[u8]) -> Step {
-    let (kind, size) = (step[0] / 8, step[1]);
+    let kind = step[0] / 8;
+    let size = step[1];
     let known = model.blocks.len();
     let mut arrived = Vec::new();
     if step[0] % 8 < 5 {
@@ -217,7 +219,9 @@ fn commit_one(store: &dyn LogStore, block: CommitBlock) {
 
 fn neighbours_are_merged_and_split_by_an_erasure(open: &Opener<'_>) {
     let stores = [open()];
-    let (store, mut model, mut author) = (stores[0].as_ref(), Model::default(), Author::new(1, 1));
+    let store = stores[0].as_ref();
+    let mut model = Model::default();
+    let mut author = Author::new(1, 1);
     for n in 0..5 {
         let block = author.seal(Class::Logs, &records(n * 20..n * 20 + 20));
         commit_one(store, block.pack(store, n + 1));

@@ -125,7 +125,8 @@ impl TestBlock {
 
     /// Encodes the bodies of `classes` as a backfill.
     pub fn backfill(&self, store: &dyn LogStore, local_seq: u64, classes: ClassSet) -> CommitBackfill {
-        let (log, seq) = (self.header.header.log, self.header.header.seq);
+        let log = self.header.header.log;
+        let seq = self.header.header.seq;
         CommitBackfill { local_seq, log, seq, bodies: self.encoded(store, classes) }
     }
 

@@ -31,8 +31,11 @@ fn main() -> ExitCode {
         _ => return ExitCode::from(2),
     };
     let rules = rules();
-    let (mut users, mut correlator, mut revisions) = (users(&rules), Correlator::new(&rules), 0);
-    let (mut builder, mut bytes) = (RecordBuilder::new(), Vec::new());
+    let mut users = users(&rules);
+    let mut correlator = Correlator::new(&rules);
+    let mut revisions = 0;
+    let mut builder = RecordBuilder::new();
+    let mut bytes = Vec::new();
     for n in 0..FINDINGS {
         // Squares have few distinct remainders, so some users repeat.
         let finding = &mut users[if busy { n * n } else { n * 7_919 } % USERS];
@@ -67,7 +70,8 @@ fn rules() -> Vec<Rule> {
     ];
     let login = Match { source: LogSource::default(), filter: Filter::All, alone: true };
     let correlations = tests.into_iter().enumerate().map(|(n, test)| {
-        let (rules, group_by) = (vec!["login".to_owned()], vec!["user".to_owned()]);
+        let rules = vec!["login".to_owned()];
+        let group_by = vec!["user".to_owned()];
         let correlation = Correlation { rules, test, group_by, aliases: BTreeMap::new(), span: 60_000 * STEP };
         rule(&format!("correlation {n}"), RuleKind::Correlation(correlation))
     });
@@ -89,9 +93,11 @@ fn rule(id: &str, kind: RuleKind) -> Rule {
 
 /// A finding for each user.
 fn users(rules: &[Rule]) -> Vec<Finding> {
-    let (aspects, id) = (Aspects::new(rules), EventId { log: LogId::default(), seq: 0, class: Class::Logs, offset: 0 });
+    let aspects = Aspects::new(rules);
+    let id = EventId { log: LogId::default(), seq: 0, class: Class::Logs, offset: 0 };
     let finding = |user: usize| {
-        let (mut builder, mut bytes) = (RecordBuilder::new(), Vec::new());
+        let mut builder = RecordBuilder::new();
+        let mut bytes = Vec::new();
         builder.push("user", Value::Str(&format!("user-{user}")));
         builder.push("source.ip", Value::Str(&format!("192.0.2.{}", user % 200)));
         builder.push("host", Value::Str(&format!("host-{}", user % 500)));

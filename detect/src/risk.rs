@@ -42,7 +42,8 @@ impl Risk {
     /// Computes the risk from the severity and rule tags of each episode. Only the [`RISK_EPISODES_MAX`] most severe
     /// count.
     pub fn of<'a>(episodes: impl IntoIterator<Item = (Severity, &'a [String])>) -> Risk {
-        let (mut scores, mut tactics) = (Vec::new(), BTreeSet::new());
+        let mut scores = Vec::new();
+        let mut tactics = BTreeSet::new();
         for (severity, tags) in episodes {
             scores.push(score(severity));
             tactics.extend(tags.iter().filter_map(|tag| tactic(tag)));

@@ -1,11 +1,11 @@
 //! Fuzzes the parsers of Loki push bodies, in protobuf and JSON.
 #![no_main]
 
-use vigil_model::Class;
 use libfuzzer_sys::fuzz_target;
 use vigil_fuzz::NOW;
 use vigil_ingest::protocols::loki;
 use vigil_ingest::{Batch, DecoderConfig, Writer};
+use vigil_model::Class;
 
 fuzz_target!(|body: &[u8]| {
     let (mut writer, mut batch) = (Writer::new(DecoderConfig::default()), Batch::new(Class::Logs));

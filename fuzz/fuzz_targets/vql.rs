@@ -19,7 +19,8 @@ fuzz_target!(|text: &str| {
 });
 
 fn records() -> Records {
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     builder.push("host", Value::Str("web-1"));
     builder.push("level", Value::Str("Error"));
     builder.push(

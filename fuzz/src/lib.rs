@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use vigil_ingest::{Batch, Counts, Decoder, Format, Pipeline, DecoderConfig};
+use vigil_ingest::{Batch, Counts, Decoder, DecoderConfig, Format, Pipeline};
 use vigil_model::{Class, Record, Timestamp};
 
 /// The arrival time of all input.

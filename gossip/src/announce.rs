@@ -36,7 +36,8 @@ impl Gossip {
         }
         let held = self.logs.get(number);
         self.works.settled(held, now);
-        let (blocks, stepped) = (held.blocks(), held.blocks() == before + 1);
+        let blocks = held.blocks();
+        let stepped = held.blocks() == before + 1;
         let own = from.is_none() && log == self.config.log;
         let notified = if own && stepped { self.announce(number, newest_bytes, effects) } else { Vec::new() };
         for node in self.linked() {
@@ -50,7 +51,8 @@ impl Gossip {
 
     /// Marks a log as changed for a peer, and schedules the notification.
     fn mark_dirty(&mut self, node: NodeId, number: Number, log: &LogId, blocks: u64, from: Option<NodeId>, now: u64) {
-        let (ack, relay) = (self.config.ack_ms, self.config.relay_ms);
+        let ack = self.config.ack_ms;
+        let relay = self.config.relay_ms;
         let Some(peer) = self.peers.get_mut(&node) else { return };
         let knows = peer.holding(number).is_some_and(|holding| holding.known && holding.blocks >= blocks);
         let Some(link_state) = &mut peer.link_state else { return };
@@ -75,7 +77,8 @@ impl Gossip {
     /// Announces the newest block of this node's log. Returns the peers that need no further notification.
     fn announce(&mut self, number: Number, newest_bytes: u32, effects: &mut Vec<GossipEffect>) -> Vec<NodeId> {
         let held = self.logs.get(number);
-        let (log, seq) = (held.log, held.blocks() - 1);
+        let log = held.log;
+        let seq = held.blocks() - 1;
         let lacks = held.lacks(ClassSet::ALL);
         let (nodes, flood) = self.direct_recipients(seq);
         let mut notified = Vec::new();

@@ -151,7 +151,8 @@ impl Gossip {
         search.theirs = None;
         search.our_header = None;
         search.at = search.low + (search.high - search.low) / 2;
-        let (at, over) = (search.at, search.over());
+        let at = search.at;
+        let over = search.over();
         let question = if over { Message::Show { log, seq: at } } else { Message::Probe { log, seq: at } };
         let probing =
             Gossip::send(link_state, question, effects) && self.look_up(link, log, at, Purpose::Search, effects);
@@ -308,7 +309,8 @@ impl Gossip {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         let Some(link_state) = peer.link_state.as_mut().filter(|link_state| link_state.forks_at <= now) else { return };
         link_state.forks_at = now + FORKS_MS;
-        let (link_state, peer) = (&*link_state, &peer.holdings);
+        let link_state = &*link_state;
+        let peer = &peer.holdings;
         let open = |(number, held): (Number, &Held)| {
             let last = held.blocks().checked_sub(1)?;
             let there = peer.get(number as usize).is_some_and(|holding| holding.blocks > last);
@@ -329,7 +331,8 @@ impl Gossip {
     }
 
     fn audit_in_turn(&mut self, node: NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
-        let (logs, interval) = (self.logs.len() as u32, self.config.audit_ms);
+        let logs = self.logs.len() as u32;
+        let interval = self.config.audit_ms;
         let Some(peer) = self.peers.get_mut(&node) else { return };
         let Some(link_state) = peer.link_state.as_mut().filter(|link_state| link_state.audit_at <= now && logs > 0)
         else {
@@ -338,7 +341,8 @@ impl Gossip {
         link_state.audit_at = now + interval;
         let number = link_state.audit_next % logs;
         link_state.audit_next = number + 1;
-        let (held, theirs) = (self.logs.get(number), peer.holding(number).map_or(0, |holding| holding.blocks));
+        let held = self.logs.get(number);
+        let theirs = peer.holding(number).map_or(0, |holding| holding.blocks);
         let common = held.blocks().min(theirs);
         if common > 0 {
             // Pick a seq that cannot be predicted without the nonce, since any block may be the forged one.
@@ -347,7 +351,8 @@ impl Gossip {
                 &[&self.config.instance.to_le_bytes()[..], &now.to_le_bytes()].concat(),
             );
             let draw = u64::from_le_bytes(*seed.0.first_chunk().expect("32 bytes are at least 8"));
-            let (log, seq) = (held.log, draw % common);
+            let log = held.log;
+            let seq = draw % common;
             self.spot_check(node, log, seq, now, effects);
         }
     }

@@ -198,7 +198,8 @@ impl Logs {
 
     /// The logs of a node, by epoch.
     pub(crate) fn of_node(&self, node: NodeId) -> impl Iterator<Item = (Number, &Held)> {
-        let (first, last) = (Epoch([0; 16]), Epoch([0xff; 16]));
+        let first = Epoch([0; 16]);
+        let last = Epoch([0xff; 16]);
         let logs = LogId { node, epoch: first }..=LogId { node, epoch: last };
         self.numbers.range(logs).map(|(_, number)| (*number, self.get(*number)))
     }
@@ -277,7 +278,8 @@ mod tests {
     fn what_does_not_count_makes_no_difference() {
         let mut without = Logs::default();
         without.set(log(1), view(3, Bound::Open, true));
-        let (digest, fold) = (without.refresh(), without.fold(log(1).node));
+        let digest = without.refresh();
+        let fold = without.fold(log(1).node);
         let strange = LogId { epoch: Epoch([9; 16]), ..log(1) };
         for bound in [Bound::Ended(0), Bound::Frozen(0)] {
             for (blocks, name) in [(0, strange), (4, strange), (4, log(2))] {

@@ -203,7 +203,8 @@ impl Gossip {
 
     /// Handles a locally closed log: either the peer's copy is equal, or both sides exchange its entry soon.
     fn on_fold(&mut self, node: NodeId, number: Number, equal: bool, now: u64) {
-        let (log, blocks) = (self.logs.get(number).log, self.logs.get(number).blocks());
+        let log = self.logs.get(number).log;
+        let blocks = self.logs.get(number).blocks();
         let peer = self.peers.get_mut(&node).expect("the message came from it");
         let holding = peer.holding_mut(number);
         holding.known = true;

@@ -17,7 +17,8 @@ impl Gossip {
     pub(crate) fn wake(&mut self, now: u64, effects: &mut Vec<GossipEffect>) {
         for node in self.linked() {
             let link_state = self.peers[&node].link_state.as_ref().expect("a link has its peer");
-            let (soon, round) = (link_state.soon_at.is_some_and(|at| at <= now), link_state.round_at <= now);
+            let soon = link_state.soon_at.is_some_and(|at| at <= now);
+            let round = link_state.round_at <= now;
             if round {
                 self.round(node, now, effects);
             } else if soon {
@@ -34,7 +35,8 @@ impl Gossip {
 
     /// Runs one round on one link.
     fn round(&mut self, node: NodeId, now: u64, effects: &mut Vec<GossipEffect>) {
-        let (interval, silence) = (self.config.frontier_ms.max(1), self.config.silence_ms);
+        let interval = self.config.frontier_ms.max(1);
+        let silence = self.config.silence_ms;
         let peer = self.peers.get_mut(&node).expect("only linked peers have rounds");
         let last_message = peer.last_heard.unwrap_or(now);
         let link_state = peer.link_state.as_mut().expect("only linked peers have rounds");
@@ -49,7 +51,8 @@ impl Gossip {
             return;
         }
         link_state.requested_names.clear();
-        let (requested, waits) = (std::mem::take(&mut link_state.ask_later), link_state.waits_until);
+        let requested = std::mem::take(&mut link_state.ask_later);
+        let waits = link_state.waits_until;
         self.ask_names(node, requested.into_iter().collect(), effects);
         if waits.is_some_and(|until| until <= now) {
             // The peer should have sent its frontier first but did not, so send ours instead.

@@ -150,7 +150,8 @@ impl Gossip {
 
     fn view_of(&self, peer: &Peer, now: u64) -> PeerView {
         let link_state = peer.link_state.as_ref();
-        let (behind, ahead) = (self.behind(peer), self.ahead(peer));
+        let behind = self.behind(peer);
+        let ahead = self.ahead(peer);
         PeerView {
             peer: peer.node,
             link: link_state.map(|link_state| link_state.link),

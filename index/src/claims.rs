@@ -53,7 +53,8 @@ impl Claims {
     /// Returns the `n`th posting, which the caller has claimed, and claims the others that `body` can answer. They are
     /// in row order.
     pub(crate) fn claim_members<'a>(&'a self, n: usize, body: &'a BodyColumns) -> Vec<(&'a Posting, &'a Member)> {
-        let (own, log) = (self.order[n] as usize, self.get(n).at.block.log);
+        let own = self.order[n] as usize;
+        let log = self.get(n).at.block.log;
         let (Some(first), Some(last)) = (body.members.first(), body.members.last()) else { return Vec::new() };
         let position =
             |seq| self.postings.partition_point(|posting| (posting.at.block.log, posting.at.block.seq) < (log, seq));

@@ -158,7 +158,8 @@ struct Group {
 /// context comes first. Events from the input rows are kept unchanged.
 pub(crate) fn run(rows: Vec<Row>, around: Context, pipe: &PipeContext<'_>) -> (Vec<Row>, Option<String>) {
     let PipeContext { permission, supervisor, .. } = *pipe;
-    let (bodies, mut reason) = (&RecentBodies::of(pipe.bodies, supervisor), None);
+    let bodies = &RecentBodies::of(pipe.bodies, supervisor);
+    let mut reason = None;
     let mut memory = supervisor.reserve(0);
     let mut events: BTreeMap<(LogId, Place), (Timestamp, Row)> = BTreeMap::new();
     let mut spans: Vec<(LogId, Place, Place)> = Vec::new();

@@ -135,7 +135,8 @@ impl Evaluator {
         read: Result<Option<Arc<Records>>, SourceError>,
         partial: &mut Partial,
     ) {
-        let (number, seq) = (posting.at.block.log, posting.at.block.seq);
+        let number = posting.at.block.log;
+        let seq = posting.at.block.seq;
         let records = match read {
             Ok(Some(records)) => records,
             Ok(None) => return partial.problems.add(missing(posting, log)),

@@ -55,7 +55,8 @@ impl Lens {
     pub fn rows(&self, id: EventId, record: &Record<'_>) -> Vec<Row> {
         let mut rows = Vec::new();
         if self.matcher.matches(record) {
-            let (scratch, mut names) = (Scratch::default(), Names::default());
+            let scratch = Scratch::default();
+            let mut names = Names::default();
             self.steps.run(View::event(&scratch, id, *record), &mut |view| rows.push(view.to_row(&mut names)));
         }
         rows

@@ -141,7 +141,8 @@ impl Execution {
     /// Validates the cursor and queries the index for the bodies to read.
     pub fn of(resolved: &Resolved, options: &Options, sources: Sources<'_>) -> Result<Execution, QueryError> {
         let permitted = resolved.permitted();
-        let (query, class) = (permitted.query(), permitted.class());
+        let query = permitted.query();
+        let class = permitted.class();
         let hash = plan_hash(permitted);
         let cursor = options.cursor.as_ref();
         if let Some(cursor) = cursor {

@@ -127,7 +127,8 @@ impl Execution {
 
     /// Outputs rows that are recomputed for each page. The cursor counts them.
     fn put_table(&self, rows: Vec<Row>, has_estimates: bool, bodies: &dyn BodySource, answer: &mut Answer) {
-        let (permission, tables) = (self.resolved.permitted().permission(), self.resolved.tables());
+        let permission = self.resolved.permitted().permission();
+        let tables = self.resolved.tables();
         let time = &self.resolved.permitted().query().time;
         let has_estimates = Cell::new(has_estimates);
         let around = PipeContext {
@@ -167,9 +168,11 @@ impl Execution {
         let plan = &self.evaluator.plan;
         let shape = Steps::of(&head.shape);
         let whole = Steps::of(&[&plan.steps[..], &head.shape].concat());
-        let (mut scratch, mut names) = (Scratch::supervised(self.supervisor()), Names::default());
+        let mut scratch = Scratch::supervised(self.supervisor());
+        let mut names = Names::default();
         let mut memory = self.supervisor().reserve(0);
-        let (mut rows, mut count) = (Vec::new(), 0);
+        let mut rows = Vec::new();
+        let mut count = 0;
         for candidate in candidates {
             if memory.bytes() > ROWS_BYTES_MAX || memory.is_stopped() {
                 break;

@@ -21,7 +21,8 @@ pub(crate) fn run(rows: Vec<Row>, join: &Join, others: &[Row], supervisor: &Supe
             partners.entry(key).or_default().push(other);
         }
     }
-    let (mut scratch, mut names) = (Scratch::default(), Names::default());
+    let mut scratch = Scratch::default();
+    let mut names = Names::default();
     let mut held = BoundedRows::new(supervisor);
     for row in rows {
         match key(&row, &join.by).and_then(|key| partners.get(&key)) {

@@ -62,7 +62,8 @@ impl MemoryLog {
 
 impl Pack {
     fn of(bodies: &[(BodyRef, &Records)]) -> Option<Pack> {
-        let (mut all, mut members) = (Records::new(), Vec::new());
+        let mut all = Records::new();
+        let mut members = Vec::new();
         for (at, records) in bodies {
             let start = all.live();
             all.append(records);

@@ -78,7 +78,8 @@ impl Execution {
         stop: &dyn Fn() -> bool,
     ) -> SliceEnd {
         let before = partial.fresh_bytes();
-        let (mut settled, mut cut) = (None, None);
+        let mut settled = None;
+        let mut cut = None;
         for item in slice.items.clone().filter(|item| !self.postings.is_claimed(*item)) {
             let posting = self.postings.get(item);
             if self.evaluator.is_settled(partial, posting) {
@@ -102,7 +103,8 @@ impl Execution {
 
     /// Evaluates a claimed posting, and the others of its pack.
     fn read(&self, item: usize, bodies: &dyn BodySource, partial: &mut Partial) {
-        let (evaluator, posting) = (&self.evaluator, self.postings.get(item));
+        let evaluator = &self.evaluator;
+        let posting = self.postings.get(item);
         partial.stats.candidates += 1;
         if evaluator.eval_unread(posting, partial) {
             return;

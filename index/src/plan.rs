@@ -123,7 +123,8 @@ fn with_leading_filters(query: &Query) -> (Filter, Vec<Pipe>) {
     let mut pipes = &query.pipes[..];
     while let Some((Pipe::Where(more), after)) = pipes.split_first() {
         let (more, more_of_row) = split(more);
-        (filter, of_row) = (filter.and(more), of_row.and(more_of_row));
+        filter = filter.and(more);
+        of_row = of_row.and(more_of_row);
         pipes = after;
     }
     let first = (of_row != Filter::All).then_some(Pipe::Where(of_row));
@@ -217,7 +218,8 @@ mod tests {
 
     #[test]
     fn a_row_decides_on_what_a_record_does_not_hold() {
-        let (name, level) = (Filter::field("_id", FieldTest::Exists), Filter::field("level", FieldTest::Exists));
+        let name = Filter::field("_id", FieldTest::Exists);
+        let level = Filter::field("level", FieldTest::Exists);
         let either = Filter::Or(vec![name.clone(), level.clone()]);
         for (filter, of_record, of_row) in [
             (name.clone(), Filter::All, name.clone()),

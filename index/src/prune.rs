@@ -199,7 +199,8 @@ fn phrase(text: &str, of_whole: &dyn Fn(&[u8]) -> Prune) -> Option<Prune> {
 
 /// Whether the first or last word of the phrase may be part of a longer word.
 fn may_be_cut(phrase: &str) -> bool {
-    let (first, last) = (phrase.chars().next(), phrase.chars().next_back());
+    let first = phrase.chars().next();
+    let last = phrase.chars().next_back();
     first.is_some_and(words::is_word) && !words::starts_word(phrase)
         || last.is_some_and(words::is_word) && !words::ends_word(phrase)
 }

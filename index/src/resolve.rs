@@ -77,7 +77,8 @@ struct SubqueryResults {
 impl Resolver<'_> {
     fn resolve(&mut self, permitted: &PermittedQuery, depth: usize) -> Result<Resolved, QueryError> {
         let mut results = SubqueryResults::default();
-        let (mut filled, mut tables) = (permitted.clone(), Vec::new());
+        let mut filled = permitted.clone();
+        let mut tables = Vec::new();
         if permitted.query().has_subqueries() {
             filled = permitted.filled::<QueryError>(&mut |query| {
                 let rows = self.ask(permitted, query, depth, &mut results)?;

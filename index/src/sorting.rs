@@ -36,7 +36,8 @@ mod tests {
 
     #[test]
     fn equal_items_keep_their_order() {
-        let (mut items, mut expected) = (shuffled(), shuffled());
+        let mut items = shuffled();
+        let mut expected = shuffled();
         sort_by(&mut items, &Supervisor::default(), |a, b| a.0.cmp(&b.0));
         expected.sort_by_key(|item| item.0);
         assert_eq!(items, expected);

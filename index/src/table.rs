@@ -45,7 +45,8 @@ pub(crate) type Output = (Vec<Row>, Option<String>);
 
 /// Runs the pipes in order.
 pub(crate) fn run(mut rows: Vec<Row>, mut pipes: &[Pipe], around: &PipeContext<'_>) -> Output {
-    let (mut reason, mut around) = (None, *around);
+    let mut reason = None;
+    let mut around = *around;
     while let Some(first) = pipes.first() {
         // A pipe accounts for what it makes, and this for what it is given.
         let input = around.supervisor.reserve(rows.iter().map(Row::size).sum());
@@ -146,7 +147,8 @@ impl BoundedRows {
 
 fn run_steps(rows: Vec<Row>, pipes: &[Pipe], supervisor: &Supervisor) -> Output {
     let steps = Steps::of(pipes);
-    let (mut scratch, mut names) = (Scratch::supervised(supervisor), Names::default());
+    let mut scratch = Scratch::supervised(supervisor);
+    let mut names = Names::default();
     let mut held = BoundedRows::new(supervisor);
     for row in rows {
         steps.run(View::row(&scratch, &row), &mut |view| held.push(|| view.to_row(&mut names)));

@@ -86,7 +86,8 @@ impl Batch {
     pub fn take_rest(&mut self) -> Vec<Records> {
         self.close();
         // Free the buffers: the input may now be idle for a long time.
-        (self.bytes, self.ends) = (Vec::new(), Vec::new());
+        self.bytes = Vec::new();
+        self.ends = Vec::new();
         self.take_full()
     }
 

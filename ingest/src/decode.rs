@@ -207,7 +207,8 @@ impl Decoder {
 
 /// Cuts the text after its last line feed that is outside quotes.
 fn whole_rows(text: &[u8]) -> &[u8] {
-    let (mut is_quoted, mut end) = (false, 0);
+    let mut is_quoted = false;
+    let mut end = 0;
     for at in memchr::memchr2_iter(b'"', b'\n', text) {
         match text[at] {
             b'"' => is_quoted = !is_quoted,

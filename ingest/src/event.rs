@@ -132,7 +132,8 @@ impl EventWriter {
 
     /// Applies the detected format.
     pub(crate) fn decide(&mut self, format: Format, layout: Layout) {
-        (self.decoder_config.format, self.decoder_config.layout) = (format, layout);
+        self.decoder_config.format = format;
+        self.decoder_config.layout = layout;
         self.decoder_config.multiline = Multiline::detected(&self.decoder_config);
         self.parser = formats::parser(&self.decoder_config);
         self.roles = Roles::of(&self.decoder_config);
@@ -147,7 +148,9 @@ impl EventWriter {
 
     /// Switches to another config, keeping the detected format and its parser's state.
     pub(crate) fn follow(&mut self, decoder_config: DecoderConfig) {
-        let (format, layout, parser) = (self.decoder_config.format, self.decoder_config.layout, self.parser.take());
+        let format = self.decoder_config.format;
+        let layout = self.decoder_config.layout;
+        let parser = self.parser.take();
         let others = self.others.take();
         *self = EventWriter { others, ..EventWriter::new(DecoderConfig { format, layout, ..decoder_config }) };
         if format != Format::Custom {
@@ -247,7 +250,8 @@ impl EventWriter {
         fill: impl FnOnce(&mut Draft<'_>) -> Result<(), Refusal>,
     ) -> Result<Result<WriteOutcome, Refusal>, Refusal> {
         self.fields.clear();
-        let (zone, parser) = (&self.decoder_config.zone, self.parser.take());
+        let zone = &self.decoder_config.zone;
+        let parser = self.parser.take();
         let mut draft = Draft { parser, ..Draft::new(&mut self.fields, self.decoder_config.reference_time(now), zone) };
         let filled = fill(&mut draft).map(|()| (draft.time, draft.skipped));
         self.parser = draft.parser.take();
@@ -307,7 +311,8 @@ impl EventWriter {
     /// Extracts the event time from the fields. Sets `parse_error` if a configured time field yields none.
     fn take_time(&mut self, now: Timestamp) -> Option<Timestamp> {
         let named = self.decoder_config.time_field.is_some();
-        let (watch, zone) = (&mut self.fields.watch, &self.decoder_config.zone);
+        let watch = &mut self.fields.watch;
+        let zone = &self.decoder_config.zone;
         let read = |value: Value<'_>| match (&self.decoder_config.time_form, value) {
             (Some(form), Value::Str(text)) => {
                 time::strftime::read(form, text, self.decoder_config.reference_time(now), zone)
@@ -393,7 +398,8 @@ impl EventWriter {
                 self.decoder_config.pipeline.run_shown(&mut event, &mut shown)
             }
         };
-        let (time, assumed) = (event.time, event.time_assumed);
+        let time = event.time;
+        let assumed = event.time_assumed;
         let outcome = match &self.decoder_config.write_filter {
             Some(filter) if outcome == StageOutcome::Keep && !filter.admits(&event) => {
                 Err(self.refused(Refusal::OutsideFilter(filter.text().to_owned()), b"", now))

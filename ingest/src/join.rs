@@ -55,7 +55,8 @@ impl Joiner {
 
     /// Returns the line numbers of the pending event, including empty lines within it.
     pub(crate) fn held(&self) -> impl Iterator<Item = u64> + use<> {
-        let (first, last) = (self.first, self.last);
+        let first = self.first;
+        let last = self.last;
         (self.lines > 0).then_some(first..=last).into_iter().flatten()
     }
 

@@ -84,7 +84,8 @@ pub(crate) type Rename = fn(&str, &mut Fields);
 
 #[cold]
 fn not_json(error: &serde_json::Error) -> Refusal {
-    let (line, column) = (error.line(), error.column());
+    let line = error.line();
+    let column = error.column();
     let mut what = error.to_string();
     if let Some(end) = what.rfind(" at line ") {
         what.truncate(end);

@@ -32,7 +32,8 @@ impl Network {
 /// Parses a range such as `10.0.0.0-10.0.0.9` into the networks that cover it exactly.
 pub(crate) fn range(text: &str) -> Option<Vec<Network>> {
     let (from, to) = text.split_once('-')?;
-    let (from, to) = (address(from)?, address(to)?);
+    let from = address(from)?;
+    let to = address(to)?;
     if from.is_ipv4() != to.is_ipv4() {
         return None;
     }

@@ -162,7 +162,8 @@ impl Pipeline {
 /// runs before that stage, while the names still identify secrets.
 fn scrubbing_last(mut steps: Vec<Step>) -> Vec<Step> {
     let rest = steps.split_off(steps.iter().rposition(|step| step.stage.writes_text()).map_or(0, |last| last + 1));
-    let (mut ordered, mut moved) = (Vec::new(), Vec::new());
+    let mut ordered = Vec::new();
+    let mut moved = Vec::new();
     for step in steps {
         if step.stage.scrubs() {
             moved.push(step);

@@ -13,7 +13,9 @@ pub(crate) fn replaced(json: &str) -> Cow<'_, str> {
     if !may_have(b"\\ud") && !may_have(b"\\uD") {
         return Cow::Borrowed(json);
     }
-    let (mut out, mut copied, mut at) = (String::new(), 0, 0);
+    let mut out = String::new();
+    let mut copied = 0;
+    let mut at = 0;
     while let Some(next) = memchr::memchr(b'\\', &bytes[at..]) {
         let escape = at + next;
         at = match (unit(bytes, escape), unit(bytes, escape + 6)) {

@@ -144,7 +144,8 @@ mod tests {
 
     #[test]
     fn an_incident_is_named_by_rule_group_and_anchor() {
-        let (group, other) = (GroupKey::of(["a"]), GroupKey::of(["b"]));
+        let group = GroupKey::of(["a"]);
+        let other = GroupKey::of(["b"]);
         let id = IncidentId::of("rule", &group, Timestamp(1));
         assert_eq!(id, IncidentId::of("rule", &group, Timestamp(1)));
         let others = [

@@ -55,7 +55,8 @@ impl Dropping {
     /// Records the disk usage. Returns whether anything must be dropped.
     fn record_usage(&mut self, used: u64) -> bool {
         let Some(max) = self.max_disk else { return false };
-        let (high, low) = (max / 10 * HIGH_TENTHS, max / 10 * LOW_TENTHS);
+        let high = max / 10 * HIGH_TENTHS;
+        let low = max / 10 * LOW_TENTHS;
         // Once dropping has begun, it goes on down to the low watermark.
         let threshold = if self.wanted > 0 { low } else { high };
         self.wanted = if used > threshold { used - low } else { 0 };
@@ -108,7 +109,8 @@ impl Node {
     fn droppable(&self) -> Option<(LogId, Class, u64)> {
         self.dropping.own.iter().find_map(|log| {
             let class = |class| {
-                let (floor, until) = (self.holdings.floor(log, class), self.replicated(log, class));
+                let floor = self.holdings.floor(log, class);
+                let until = self.replicated(log, class);
                 (floor < until).then_some((floor, class, until))
             };
             let (_, class, until) = data().filter_map(class).min()?;

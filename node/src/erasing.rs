@@ -285,7 +285,8 @@ impl Node {
 
     /// Immediately retries the postponed requests that touch newly stored bodies, which may replace damaged ones.
     pub(crate) fn resume_erasures(&mut self, place: &Placement) {
-        let (erasures, blocks) = (self.control.erasures(), place.seq..place.seq + 1);
+        let erasures = self.control.erasures();
+        let blocks = place.seq..place.seq + 1;
         let touches = |id: &RequestId| {
             erasures.request(id).is_some_and(|request| request.touches(&place.log, blocks.clone(), place.held))
         };
@@ -444,7 +445,8 @@ impl Node {
 
     /// Returns the next batch of a request's events whose bodies are here, and counts the others as absent.
     fn next_batch(&self, round: &mut Round, id: &RequestId) -> Vec<Target> {
-        let (mut targets, mut events) = (Vec::new(), 0);
+        let mut targets = Vec::new();
+        let mut events = 0;
         let Some(request) = self.control.erasures().request(id) else { return targets };
         while targets.len() < ERASE_BODIES_MAX && events < ERASE_IDS_MAX {
             let Some((log, seq, class, offsets)) = request.body_after(round.after) else { break };

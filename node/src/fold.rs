@@ -69,7 +69,8 @@ impl Node {
 
     /// Applies newly inserted control records.
     pub(crate) fn fold(&mut self, effects: &mut Effects) {
-        let (control, before) = (&self.control, &self.folded);
+        let control = &self.control;
+        let before = &self.folded;
         // Most records change neither erasures nor rights, so skip the scans over all requests and logs.
         let holds_changed = !control.holds().is_same(before.holds());
         let erasures_changed = !control.erasures().is_same(before.erasures());
@@ -163,7 +164,8 @@ impl Node {
     /// Reports the durable state of a log to the replication state machine. Logs from before joining that this cluster
     /// did not adopt are omitted.
     pub(crate) fn show(&mut self, log: LogId, newest_bytes: u32, from: Option<NodeId>) {
-        let (ours, named) = (self.control.log_cluster(&log), self.holdings.cluster(&log));
+        let ours = self.control.log_cluster(&log);
+        let named = self.holdings.cluster(&log);
         let foreign = named.is_some() && ours.is_some() && named != ours;
         let own = log == self.logs.own();
         if foreign || (ours.is_none() && !own && named != Some(self.control.cluster())) {
@@ -248,7 +250,8 @@ impl Node {
             request.until = blocks;
         }
         if request.from >= request.until {
-            let (next, end) = (request.from, End::Done);
+            let next = request.from;
+            let end = End::Done;
             return self.queue_gossip(Event::PullEnded { link, pull, next, end });
         }
         self.inbox.pull(link, pull, request.clone());

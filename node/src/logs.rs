@@ -190,7 +190,8 @@ impl Logs {
     pub(crate) fn backfill(&mut self, signed: &SignedHeader, offer: &Offer) -> Placement {
         let bodies = signed.header.bodies.iter().filter(|body| offer.classes.has(body.class));
         let bytes = bodies.map(|body| u64::from(body.raw_len)).sum();
-        let (held, from) = (offer.classes, Some(offer.peer));
+        let held = offer.classes;
+        let from = Some(offer.peer);
         let place =
             Placement { local_seq: self.tip + 1, log: offer.log, seq: offer.seq, block: None, held, bytes, from };
         self.push(&place);
@@ -199,7 +200,8 @@ impl Logs {
 
     fn next_place(&self, header: &Header, hash: Hash, held: ClassSet, bytes: u64, from: Option<NodeId>) -> Placement {
         let listed = header.bodies.iter().map(|body| body.class).collect();
-        let (cluster, previous_epoch) = (header.cluster, header.previous_epoch);
+        let cluster = header.cluster;
+        let previous_epoch = header.previous_epoch;
         let block = Some(Link { hash, sealed: header.sealed, listed, cluster, previous_epoch });
         Placement { local_seq: self.tip + 1, log: header.log, seq: header.seq, block, held, bytes, from }
     }

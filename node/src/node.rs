@@ -338,7 +338,8 @@ impl Node {
 
     fn report_capacity(&mut self) {
         self.report_intake();
-        let (room, most) = (self.capacity(), self.capacity_max());
+        let room = self.capacity();
+        let most = self.capacity_max();
         if let Some(Capacity { bytes, blocks }) = self.inbox.capacity_update(room, most) {
             self.queue_gossip(Event::Capacity { bytes, blocks });
         }
@@ -404,7 +405,8 @@ impl Node {
                         continue;
                     }
                     self.inbox.received.ahead += u64::from(!backfill && is_ahead(signed.header.sealed, self.now));
-                    let (log, seq) = (offer.log, offer.seq);
+                    let log = offer.log;
+                    let seq = offer.seq;
                     let place = if backfill {
                         self.logs.backfill(signed, offer)
                     } else {

@@ -178,7 +178,10 @@ impl Node {
 
     fn take_in(&mut self, offer: Offer, admission: Admission, effects: &mut Effects) {
         let backfill = admission == Admission::Backfill;
-        let (id, log, seq, hash) = (offer.id, offer.log, offer.seq, offer.header);
+        let id = offer.id;
+        let log = offer.log;
+        let seq = offer.seq;
+        let hash = offer.header;
         self.space.received(offer.bytes);
         if backfill {
             self.inbox.backfill(&offer);
@@ -243,7 +246,8 @@ impl Node {
 
     /// Decides how to handle a checked block.
     pub(crate) fn judge(&self, offer: &Offer, backfill: bool, signed: &SignedHeader) -> OfferOutcome {
-        let (header, log) = (&signed.header, &offer.log);
+        let header = &signed.header;
+        let log = &offer.log;
         if !self.counts(log, offer.seq) {
             return OfferOutcome::Unwanted;
         }

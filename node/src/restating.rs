@@ -64,7 +64,8 @@ mod tests {
 
     #[test]
     fn ineffective_restatements_back_off() {
-        let (mut restating, op) = (Restating::default(), Op::RevokeToken { id: TokenId([1; 8]) });
+        let mut restating = Restating::default();
+        let op = Op::RevokeToken { id: TokenId([1; 8]) };
         let day = 24 * 60 * 60;
         let second = |n: u64| Elapsed::default().plus_millis(n * 1_000);
         let submitted = (1..day).filter(|n| !restating.choose(vec![op.clone()], second(*n)).is_empty());

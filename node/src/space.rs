@@ -249,7 +249,8 @@ mod tests {
 
     #[test]
     fn a_limit_leaves_a_reserve_and_a_failed_write_does_not() {
-        let (mut space, full) = (Space::new(None, 0), || Err("storage.max_disk".to_owned()));
+        let mut space = Space::new(None, 0);
+        let full = || Err("storage.max_disk".to_owned());
         space.ask(Elapsed(1));
         space.answered(full(), Elapsed(2));
         assert!(space.refusal().is_some() && space.has_reserve());

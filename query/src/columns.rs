@@ -104,7 +104,9 @@ impl Columns {
     fn without(&self, name: &str) -> Option<String> {
         let names = self.names.as_ref().filter(|names| !name.ends_with('*') && !names.contains(name))?;
         if let Some(at) = name.find(['/', '-']).filter(|at| names.contains(&name[..*at])) {
-            let (left, sign, right) = (&name[..at], &name[at..=at], &name[at + 1..]);
+            let left = &name[..at];
+            let sign = &name[at..=at];
+            let right = &name[at + 1..];
             return Some(format!(
                 "`{}` is read as a field name; to compute it, write | math {left} {sign} {right} as x",
                 shown(name)

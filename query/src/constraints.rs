@@ -62,7 +62,8 @@ mod tests {
             Pipe::Union(inner) => (**inner).clone(),
             pipe => panic!("{pipe} is no union"),
         };
-        let (second, third) = (inner(&query), inner(&inner(&query)));
+        let second = inner(&query);
+        let third = inner(&inner(&query));
         assert_eq!((query.time, third.time), (time, time));
         assert_eq!(second.time, TimeRange { to: Timestamp(7), ..time });
         assert_eq!(query.pipes.last(), read("* | join by (x) (d)").pipes.last());

@@ -227,12 +227,14 @@ fn expanded(pipe: Pipe) -> Vec<Pipe> {
 }
 
 fn expanded_stats(mut stats: Stats) -> Vec<Pipe> {
-    let (mut packs, mut renames) = (Vec::new(), Vec::new());
+    let mut packs = Vec::new();
+    let mut renames = Vec::new();
     for stat in &mut stats.functions {
         let function = &mut stat.function;
         match function.function {
             Function::Median | Function::Quantile => {
-                (function.function, function.share) = (Function::QuantileHigh, function.share.or(Some(0.5)));
+                function.function = Function::QuantileHigh;
+                function.share = function.share.or(Some(0.5));
             }
             Function::Histogram => renames.push(replace("\"range\"", "\"vmrange\"", &stat.name)),
             Function::MinBy | Function::MaxBy => {
@@ -271,7 +273,8 @@ mod tests {
 
     #[test]
     fn rows_are_made_only_where_a_pipe_sees_them() {
-        let (row, shape) = (Some(LogsqlPipe::Row), Some(LogsqlPipe::RowShape));
+        let row = Some(LogsqlPipe::Row);
+        let shape = Some(LogsqlPipe::RowShape);
         for (pipes, step) in [
             ("stats by (host) count(*)", None),
             ("math a * 2 as b | stats sum(b)", None),

@@ -342,7 +342,8 @@ mod tests {
 
     #[test]
     fn whole_numbers_compare_where_floats_would_round() {
-        let (big, float) = (9_007_199_254_740_993, 9_007_199_254_740_992.0);
+        let big = 9_007_199_254_740_993;
+        let float = 9_007_199_254_740_992.0;
         assert_eq!(Number::Int(big).compare(Number::Float(float)), Some(Ordering::Greater));
         assert_eq!(Number::Float(float).compare(Number::Int(big)), Some(Ordering::Less));
         assert_eq!(Number::Int(i64::MAX).compare(Number::Float(i64::MAX as f64)), Some(Ordering::Less));

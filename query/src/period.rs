@@ -82,7 +82,8 @@ pub fn months_start(time: Timestamp, count: u32, offset: i64) -> Timestamp {
     let date = Offset::UTC.to_datetime(moment).date();
     let months = (i64::from(date.year()) - 1970) * 12 + i64::from(date.month()) - 1;
     let first = months.div_euclid(i64::from(count.max(1))) * i64::from(count.max(1));
-    let (year, month) = (1970 + first.div_euclid(12), first.rem_euclid(12) + 1);
+    let year = 1970 + first.div_euclid(12);
+    let month = first.rem_euclid(12) + 1;
     let start = i16::try_from(year).ok().and_then(|year| DateTime::new(year, month as i8, 1, 0, 0, 0, 0).ok());
     let start = start.and_then(|start| self::moment(start, Offset::UTC)).unwrap_or(Timestamp::MIN);
     Timestamp(start.0.saturating_add(offset))

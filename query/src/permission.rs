@@ -106,7 +106,8 @@ impl Permission {
 
     /// Whether the filter only excludes events, so that an event without any field is visible.
     pub fn only_excludes(&self) -> bool {
-        let (mut records, mut fields) = (Records::new(), RecordBuilder::new());
+        let mut records = Records::new();
+        let mut fields = RecordBuilder::new();
         let written = records.push(&mut fields, Timestamp::MIN, false).is_ok();
         let empty = if written { records.get(0) } else { None };
         self.filter != Filter::All && empty.is_some_and(|record| self.matcher.matches(&record))

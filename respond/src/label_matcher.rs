@@ -101,7 +101,8 @@ impl FromStr for LabelMatcher {
         }
         let form = || LabelMatcherError::Form(text.to_owned());
         let end = text.find(['=', '!']).ok_or_else(form)?;
-        let (label, rest) = (text[..end].trim(), &text[end..]);
+        let label = text[..end].trim();
+        let rest = &text[end..];
         if label.is_empty() || label.contains(|c: char| c.is_whitespace() || "\"'{},~".contains(c)) {
             return Err(form());
         }

@@ -170,7 +170,8 @@ mod tests {
     fn the_same_seed_runs_the_same_way() {
         for world in World::ALL {
             for seed in [3, 11, 27] {
-                let (once, again) = (run(world, seed, Tracing::Kept), run(world, seed, Tracing::Kept));
+                let once = run(world, seed, Tracing::Kept);
+                let again = run(world, seed, Tracing::Kept);
                 assert!(once.trace_lines > 100, "seed {seed} does something in the world {world}");
                 assert_eq!(once.trace_hash, again.trace_hash, "seed {seed} {world}");
                 assert_eq!(once.result, again.result, "seed {seed} {world}");

@@ -118,7 +118,8 @@ impl World<'_> {
         self.power_lost = true;
         let keep = self.random.below(self.disk.unsynced() as u64 + 1) as usize;
         if self.random.chance(self.plan.torn) {
-            let (ops, bytes) = (self.random.below(12) as usize, self.random.below(400) as usize);
+            let ops = self.random.below(12) as usize;
+            let bytes = self.random.below(400) as usize;
             return Crash::Torn { keep, ops, bytes };
         }
         Crash::Lost { keep }

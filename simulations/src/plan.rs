@@ -51,10 +51,15 @@ pub(crate) struct Plan {
 impl Plan {
     pub(crate) fn draw(random: &mut Random) -> Plan {
         let mut every = |percent, range: Range<u64>| random.chance(percent).then(|| random.within(range));
-        let (crash, stop) = (every(75, 300..3_000), every(30, 1_000..5_000));
-        let (full, quota, failing) = (every(40, 500..3_000), every(25, 500..4_000), every(25, 800..4_000));
-        let (slow_disk, slow_index) = (every(40, 500..3_000), every(25, 500..3_000));
-        let (clock_jump, flip) = (every(25, 500..3_000), every(15, 1_000..6_000));
+        let crash = every(75, 300..3_000);
+        let stop = every(30, 1_000..5_000);
+        let full = every(40, 500..3_000);
+        let quota = every(25, 500..4_000);
+        let failing = every(25, 800..4_000);
+        let slow_disk = every(40, 500..3_000);
+        let slow_index = every(25, 500..3_000);
+        let clock_jump = every(25, 500..3_000);
+        let flip = every(15, 1_000..6_000);
         Plan {
             config: config(random),
             storm_ms: random.within(3_000..8_000),

@@ -33,7 +33,8 @@ pub fn run_all(request: &Request) -> Result<bool, String> {
     let worlds = worlds(request.world.as_deref())?;
     let from = request.from.unwrap_or_else(|| RandomState::new().hash_one(0) % START_MAX);
     let mut jobs: Vec<(World, u64)> = regressions(REGRESSIONS).filter(|(world, _)| worlds.contains(world)).collect();
-    let (count, kept) = (request.count, jobs.len());
+    let count = request.count;
+    let kept = jobs.len();
     jobs.extend((from..from.saturating_add(count)).flat_map(|seed| worlds.iter().map(move |world| (*world, seed))));
     print_line(&format!(
         "{kept} kept seeds, and {count} of each world from {from} on (again: --from {from} --seeds {count})"
@@ -55,7 +56,8 @@ pub fn replay(seed: u64, world: Option<&str>, verbose: bool) -> Result<bool, Str
         let outcome = run(world, seed, tracing);
         match &outcome.result {
             Ok(stats) => {
-                let (hash, lines) = (outcome.trace_hash, outcome.trace_lines);
+                let hash = outcome.trace_hash;
+                let lines = outcome.trace_lines;
                 print_line(&format!(
                     "seed {seed} passes in the world {world}; trace {hash:016x}, {lines} lines\n{stats}"
                 ));
@@ -89,7 +91,8 @@ struct Progress {
 
 impl Progress {
     fn new(jobs: usize, keep_going: bool) -> Progress {
-        let (now, sums) = (Instant::now(), Sums::default());
+        let now = Instant::now();
+        let sums = Sums::default();
         Progress { begun: now, reported_at: now, jobs, next: 0, done: 0, keep_going, failed: Vec::new(), sums }
     }
 
@@ -159,7 +162,8 @@ fn command(world: World, seed: u64) -> String {
 }
 
 fn report(outcome: &Outcome, violation: &Violation) {
-    let (seed, world) = (outcome.seed, outcome.world);
+    let seed = outcome.seed;
+    let world = outcome.world;
     outcome.last.iter().for_each(|line| print_line(line));
     print_line(&format!("seed {seed} violates an invariant in the world {world}: {}", violation.invariant));
     print_line(&format!("  {}", violation.what));

@@ -53,13 +53,15 @@ impl World<'_> {
     fn check_machine(&mut self) -> CheckResult {
         let process = self.alive();
         let held = process.held_bytes;
-        let (status, count): (Status, usize) = (process.node.status(), process.held.len());
+        let status: Status = process.node.status();
+        let count: usize = process.held.len();
         limits::check(&self.plan.config, &status, held, count)
     }
 
     fn set_timer(&mut self) -> CheckResult {
         let wall = self.wall();
-        let (now_ns, interval_ms) = (self.now_ns, self.plan.longest_interval_ms());
+        let now_ns = self.now_ns;
+        let interval_ms = self.plan.longest_interval_ms();
         let process = self.alive();
         let Some((at, why)) = process.node.wake_at() else { return Ok(()) };
         ensure(at > wall, "the machine does not spin", || {
@@ -111,7 +113,8 @@ impl World<'_> {
                 self.durability.followed(local_seq)
             }
             Effect::CheckSpace => {
-                let (number, wait) = (self.alive().number, self.random.within(10..20_000));
+                let number = self.alive().number;
+                let wait = self.random.within(10..20_000);
                 self.after_us(wait, Event::Space(number));
                 Ok(())
             }
@@ -182,7 +185,8 @@ impl World<'_> {
             CommitError::Io(why) | CommitError::Damaged(why) => WriteFailure::Io(why),
         };
         let process = self.alive();
-        let (number, ticket) = (process.number, process.writer.fail());
+        let number = process.number;
+        let ticket = process.writer.fail();
         if let Some(synced) = self.alive().writer.synced {
             // The writer's last success is delivered again, late.
             self.after_us(300, Event::Echo(number, synced));
@@ -336,7 +340,8 @@ impl std::fmt::Display for Short<'_, Effect> {
         match self.0 {
             Effect::Hash { ticket, parts } => write!(f, "hash {} of {} submissions", ticket.0, parts.len()),
             Effect::Persist { ticket, local_seq, header, idempotency } => {
-                let (seq, rows) = (header.seq, idempotency.len());
+                let seq = header.seq;
+                let rows = idempotency.len();
                 write!(f, "persist {} local seq {local_seq} seq {seq} {:?} rows {rows}", ticket.0, header.previous)
             }
             Effect::Acknowledge(it) => {

@@ -134,7 +134,9 @@ impl World<'_> {
 
     fn act_keyed(&mut self, client: usize, request: usize) -> CheckResult {
         let Some(attempt) = &self.clients[client].attempt else { return self.look_up(client, request) };
-        let (id, next, outstanding) = (attempt.id, attempt.next, attempt.outstanding);
+        let id = attempt.id;
+        let next = attempt.next;
+        let outstanding = attempt.outstanding;
         let len = self.requests[request].len();
         if next == len || outstanding >= WINDOW {
             return Ok(());

@@ -241,7 +241,8 @@ impl<'a> World<'a> {
 
     /// Checks that everything settles after the faults: all clients finish, and then the node stops.
     fn check_liveness(&mut self) -> CheckResult {
-        let (steps, now_ms) = (self.stats.steps, self.now_ns / MS);
+        let steps = self.stats.steps;
+        let now_ms = self.now_ns / MS;
         ensure(steps < STEPS_MAX, "the machine does not spin", || format!("{steps} steps in {now_ms} ms"))?;
         if !self.calm {
             return Ok(());

@@ -56,7 +56,8 @@ fn what_three_nodes_saw_together_is_one_incident_and_one_message() {
 fn a_silence_of_one_node_is_heeded_by_all_and_an_acknowledgement_too() {
     let receiver = Receiver::start();
     let (_place, cluster) = receiver.watched(2, &[RULE]);
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     let silence = json!({ "tests": ["host=\"web-2\""], "until": "now+1h", "comment": "new disk", "by": "anna" });
     let (status, made) = b.post("/v1/silences", &silence.to_string());
     assert_eq!(status, 200, "{made}");

@@ -45,7 +45,8 @@ fn a_full_site_raises_an_incident_on_every_member() {
 #[test]
 fn test_and_backtest_evaluate_the_condition_of_a_window_rule() {
     let cluster = vigil_tests::Cluster::start(1);
-    let (site, place) = (&cluster.sites[0], tempfile::tempdir().expect("a place for tests"));
+    let site = &cluster.sites[0];
+    let place = tempfile::tempdir().expect("a place for tests");
     let path = |name: &str| place.path().join(name).to_string_lossy().into_owned();
     std::fs::write(path("rule.yml"), RULE).expect("writable");
     let event = |host: &str| json!({"time": "2020-01-01T10:00:00Z", "host": host, "message": "Failed password"});

@@ -39,7 +39,8 @@ fn two_witness_what_one_states() {
     let place = tempfile::tempdir().expect("a place for tests");
     // Any member can prove an event; this one did not write it.
     let url = &cluster.sites[1].node().url;
-    let (id, proof) = (id_of(&cluster.sites[1].client(), 150), place.path().join("proof"));
+    let id = id_of(&cluster.sites[1].client(), 150);
+    let proof = place.path().join("proof");
     let made = run(&["audit", "prove", &id, "-o", text(&proof), "--url", url]);
     assert!(made.status.success(), "{made:?}");
     let output = verify(&[text(&proof)]);

@@ -7,7 +7,9 @@ use crate::{copy, events, text};
 #[test]
 fn a_directory_that_was_cut_is_not_as_in_the_checkpoint() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (dir, cut, kept) = (place.path().join("data"), place.path().join("cut"), place.path().join("kept.json"));
+    let dir = place.path().join("data");
+    let cut = place.path().join("cut");
+    let kept = place.path().join("kept.json");
     let node = NodeProcess::start(&dir);
     node.client().ingest(&events(0..100));
     assert_eq!(node.stop().code, Some(0));

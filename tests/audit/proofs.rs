@@ -10,7 +10,8 @@ fn an_event_is_proved_and_checked_without_a_node() {
     let node = NodeProcess::start(&place.path().join("node"));
     node.client().ingest(&events(0..100));
     let id = id_of(&node.client(), 42);
-    let (alone, stated) = (place.path().join("alone"), place.path().join("stated"));
+    let alone = place.path().join("alone");
+    let stated = place.path().join("stated");
     let made = run(&["audit", "prove", &id, "-o", text(&alone), "--url", &node.url]);
     assert!(made.status.success(), "{made:?}");
     let written = run(&["audit", "checkpoint", "--url", &node.url]);

@@ -50,7 +50,8 @@ fn there(path: &Path) -> bool {
 #[test]
 fn backups_share_what_did_not_change_are_listed_and_thinned_out() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (data, dest) = (place.path().join("data"), place.path().join("backups"));
+    let data = place.path().join("data");
+    let dest = place.path().join("backups");
     let node = NodeProcess::start(&data);
     node.client().ingest(&lines(0..30_000));
     let first = backup(&node, &dest, &[]);
@@ -88,7 +89,8 @@ fn backups_share_what_did_not_change_are_listed_and_thinned_out() {
 #[test]
 fn only_a_sound_backup_is_restored_and_only_where_nothing_is() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (data, dest) = (place.path().join("data"), place.path().join("backups"));
+    let data = place.path().join("data");
+    let dest = place.path().join("backups");
     let node = NodeProcess::start(&data);
     node.client().ingest(&lines(0..10_000));
     let made = backup(&node, &dest, &[]);

@@ -64,7 +64,8 @@ fn a_wrong_silence_is_refused_with_the_reason() {
 fn alerts_handed_in_are_events() {
     let node = Node::with_sources("");
     printed_by(&node, &["alert", "add", "alertname=DiskFull", "host=web1", "--annotation", "summary=No room on web1"]);
-    let (begun, client) = (Instant::now(), node.process.client());
+    let begun = Instant::now();
+    let client = node.process.client();
     while client.count("source:alertmanager") == 0 {
         assert!(begun.elapsed() < TIME_LIMIT, "the alert is not found");
         std::thread::sleep(Duration::from_millis(50));

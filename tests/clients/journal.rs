@@ -25,7 +25,8 @@ fn export() -> String {
 fn upload() {
     let node = Node::with_sources("");
     let place = node.place.path();
-    let (exported, journal) = (place.join("journal.export"), place.join("system.journal"));
+    let exported = place.join("journal.export");
+    let journal = place.join("system.journal");
     std::fs::write(&exported, export()).expect("a file");
     let mut convert = program("lib/systemd/systemd-journal-remote");
     succeed(convert.arg("-o").args([&journal, &exported]), "systemd-journal-remote");

@@ -63,7 +63,8 @@ fn udp_slowly() {
 #[test]
 fn tls() {
     let place = tempfile::tempdir().expect("a directory");
-    let (cert, key) = (place.path().join("cert.pem"), place.path().join("key.pem"));
+    let cert = place.path().join("cert.pem");
+    let key = place.path().join("key.pem");
     let made = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()]).expect("a certificate");
     fs::write(&cert, made.cert.pem()).expect("a file");
     fs::write(&key, made.signing_key.serialize_pem()).expect("a file");

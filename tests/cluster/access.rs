@@ -5,7 +5,8 @@ use vigil_tests::Cluster;
 #[test]
 fn a_token_made_on_one_node_is_honoured_and_revoked_on_all() {
     let cluster = Cluster::start(2);
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     let (status, admin) = a.post("/v1/tokens", r#"{"name":"boss","role":"admin"}"#);
     assert_eq!(status, 200, "{admin}");
     let secret = format!("Bearer {}", admin["secret"].as_str().expect("shown once"));
@@ -22,7 +23,9 @@ fn a_token_made_on_one_node_is_honoured_and_revoked_on_all() {
 #[test]
 fn a_removed_node_is_fenced_and_its_earlier_events_stay() {
     let cluster = Cluster::start(3);
-    let (a, b, c) = (&cluster.sites[0], &cluster.sites[1], &cluster.sites[2]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
+    let c = &cluster.sites[2];
     b.client().ingest("{\"message\":\"before\"}\n");
     cluster.wait_in_step();
     let answer = a.delete("/v1/peers/site-b");
@@ -59,7 +62,8 @@ fn a_node_that_was_offline_at_its_removal_warns_of_it() {
 #[test]
 fn a_node_that_leaves_keeps_its_data_and_can_join_again_as_a_new_one() {
     let cluster = Cluster::start(2);
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     a.client().ingest("{\"message\":\"shared\"}\n");
     cluster.wait_in_step();
     let before = b.cluster().expect("reachable")["node"].clone();

@@ -34,7 +34,8 @@ pub(crate) fn imported(site: &Site, file: &Path) -> Value {
 fn a_member_behind_an_air_gap_gets_the_logs_by_file() {
     let mut cluster = Cluster::start(2);
     let place = tempfile::tempdir().expect("a place for tests");
-    let (first, second) = (place.path().join("first.vigil"), place.path().join("second.vigil"));
+    let first = place.path().join("first.vigil");
+    let second = place.path().join("second.vigil");
     cluster.sites[0].client().ingest(&events(0..1_000, "shared"));
     cluster.wait_in_step();
     // From here on there is no link: one of the two is always down.

@@ -42,7 +42,8 @@ fn a_restored_backup_is_a_new_epoch_and_no_fork() {
     let mut cluster = Cluster::start(2);
     cluster.wait_in_step();
     cluster.sites[1].stop();
-    let (live, backup) = (cluster.sites[1].dir.clone(), cluster.sites[1].dir.with_file_name("backup"));
+    let live = cluster.sites[1].dir.clone();
+    let backup = cluster.sites[1].dir.with_file_name("backup");
     copy(&live, &backup);
     cluster.sites[1].start();
     cluster.sites[1].client().ingest("{\"message\":\"after the backup\"}\n");

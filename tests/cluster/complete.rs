@@ -46,7 +46,8 @@ fn a_busy_healthy_cluster_answers_completely_up_to_as_of() {
     let acknowledged = Mutex::new(Vec::new());
     let answers: Vec<Value> = std::thread::scope(|scope| {
         for client in cluster.sites.iter().map(Site::client) {
-            let (ended, acknowledged) = (&ended, &acknowledged);
+            let ended = &ended;
+            let acknowledged = &acknowledged;
             scope.spawn(move || trickle(&client, ended, acknowledged));
         }
         let ask = |site| {

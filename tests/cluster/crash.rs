@@ -11,8 +11,11 @@ use crate::{events, soak};
 #[test]
 fn nothing_acknowledged_is_lost_when_one_node_is_killed_again_and_again() {
     let mut cluster = Cluster::start(3);
-    let (ended, total) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
-    let (client, done, sum) = (cluster.sites[0].client(), ended.clone(), total.clone());
+    let ended = Arc::new(AtomicBool::new(false));
+    let total = Arc::new(AtomicU64::new(0));
+    let client = cluster.sites[0].client();
+    let done = ended.clone();
+    let sum = total.clone();
     let writer = std::thread::spawn(move || {
         let mut first = 0;
         while !done.load(Ordering::Relaxed) {
@@ -25,7 +28,8 @@ fn nothing_acknowledged_is_lost_when_one_node_is_killed_again_and_again() {
     let begun = Instant::now();
     let mut round = 0;
     while round < 4 || begun.elapsed() < soak(0) {
-        let (first, last) = (round * 100, round * 100 + 100);
+        let first = round * 100;
+        let last = round * 100 + 100;
         let accepted = cluster.sites[1].client().ingest(&events(first..last, "host-b"));
         promised += accepted["accepted"].as_u64().expect("a number");
         std::thread::sleep(Duration::from_millis(100 + 170 * (round % 5)));

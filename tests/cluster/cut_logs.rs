@@ -86,7 +86,8 @@ fn an_erasure_is_not_done_while_the_damaged_store_may_hold_its_events() {
         flip(&later.expect("the last events have a file"), Spot::FirstRows);
     }
     assert!(rebuild_stopped(site, &[])["set_aside"].as_u64() > Some(0));
-    let (dir, listen) = (site.dir.clone(), Some(site.listen().to_owned()));
+    let dir = site.dir.clone();
+    let listen = Some(site.listen().to_owned());
     let options = NodeOptions { listen, name: Some("site-b".to_owned()), ..NodeOptions::default() };
     cluster.sites[0].start();
     let recovering = NodeProcess::spawn(&dir, &options);

@@ -84,10 +84,12 @@ fn an_edge_node_makes_room_with_what_the_other_holds_and_with_nothing_else() {
     // The edge node never holds the other node's events, so `wait_in_step` would wait forever.
     cluster.sites[0]
         .wait("the edge node is linked", |site| site.peer("edge").is_some_and(|peer| peer["state"] != "offline"));
-    let (edge, dir) = (cluster.sites[1].client(), cluster.sites[1].dir.clone());
+    let edge = cluster.sites[1].client();
+    let dir = cluster.sites[1].dir.clone();
 
     // Several times the disk size. All of it is accepted, since the other node keeps up.
-    let (mut taken, mut most) = (0, 0);
+    let mut taken = 0;
+    let mut most = 0;
     while taken < 200 {
         wait("room", || send(&edge, taken * BATCH));
         taken += 1;

@@ -74,7 +74,8 @@ fn readiness(site: &Site) -> [u16; 3] {
 #[test]
 fn revocations_and_erasures_reach_a_full_member() {
     let cluster = pair(None);
-    let (big, full) = (&cluster.sites[0], &cluster.sites[1]);
+    let big = &cluster.sites[0];
+    let full = &cluster.sites[1];
     let admin = administrator(big);
     let revoked_there = admin.create_token(big, "there", full);
     let revoked_here = admin.create_token(big, "here", full);
@@ -105,7 +106,8 @@ fn revocations_and_erasures_reach_a_full_member() {
 #[test]
 fn a_member_without_reserve_stops_serving_until_it_has_caught_up() {
     let cluster = pair(Some("0B"));
-    let (big, full) = (&cluster.sites[0], &cluster.sites[1]);
+    let big = &cluster.sites[0];
+    let full = &cluster.sites[1];
     let admin = administrator(big);
     let revoked = admin.create_token(big, "leaked", full);
     admin.fill(full);
@@ -129,7 +131,8 @@ fn a_member_without_reserve_stops_serving_until_it_has_caught_up() {
 #[test]
 fn a_member_that_is_not_serving_signs_nobody_in_and_keeps_other_admin_tokens() {
     let cluster = pair(Some("0B"));
-    let (big, full) = (&cluster.sites[0], &cluster.sites[1]);
+    let big = &cluster.sites[0];
+    let full = &cluster.sites[1];
     let admin = administrator(big);
     let leaked = Caller::of(&admin.post(big, "/v1/tokens", r#"{"name":"leaked","role":"admin"}"#).json());
     full.wait("the token arrives", |site| leaked.get(site, "/v1/tokens", &[]).text.contains("leaked"));

@@ -38,14 +38,17 @@ fn nodes_whose_names_begin_their_keys_come_to_rest() {
         cluster.sites[n].join_by(&ticket);
     }
     cluster.wait_in_step();
-    let (begun, mut since, mut before) = (Instant::now(), Instant::now(), written(&cluster));
+    let begun = Instant::now();
+    let mut since = Instant::now();
+    let mut before = written(&cluster);
     assert!(before.iter().all(|(blocks, control)| blocks.as_u64() > Some(0) && control.as_u64() > Some(0)));
     while since.elapsed() < QUIET {
         assert!(begun.elapsed() < TIME_LIMIT, "it still writes: {before:?}\n{}", cluster.printed());
         std::thread::sleep(Duration::from_millis(500));
         let now = written(&cluster);
         if now != before {
-            (since, before) = (Instant::now(), now);
+            since = Instant::now();
+            before = now;
         }
     }
     // A node that kept renaming itself would do so less and less often.

@@ -54,7 +54,8 @@ fn a_node_whose_admission_is_lost_joins_again_with_all_it_wrote() {
     cluster.sites[0].dir = restored;
     cluster.sites[0].start();
 
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     b.wait("no member admits it", |site| site.cluster().is_some_and(|cluster| cluster["connected"] == 0));
     b.client().ingest(&events(100..200, "second"));
     b.join_by(&a.invite());
@@ -68,7 +69,8 @@ fn a_node_whose_admission_is_lost_joins_again_with_all_it_wrote() {
 #[test]
 fn a_node_without_a_ticket_waits_for_approval() {
     let cluster = Cluster::apart(2, &[]);
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     let (status, asked) = b.join(a.listen());
     assert_eq!((status, asked["state"].as_str()), (202, Some("pending")), "{asked}");
     let pending = a.peer("site-b").expect("it is listed");

@@ -40,7 +40,8 @@ fn a_partition_under_load_heals() {
         cluster.sites[n].join_by(&ticket);
     }
     cluster.wait_in_step();
-    let (ended, total) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
+    let ended = Arc::new(AtomicBool::new(false));
+    let total = Arc::new(AtomicU64::new(0));
     let writers: Vec<_> =
         (0..3).map(|n| load(cluster.sites[n].client(), format!("host-{n}"), ended.clone(), total.clone())).collect();
     std::thread::sleep(Duration::from_secs(2));

@@ -40,7 +40,8 @@ fn wait_until_paused(site: &Site) {
 #[test]
 fn removal_drains_events_and_the_member_refuses_changes_meanwhile() {
     let cluster = with_unsent_events();
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     let (status, removed) = std::thread::scope(|scope| {
         let client = a.client();
         let removal = scope.spawn(move || client.delete("/v1/peers/site-b").expect("reachable"));
@@ -65,7 +66,8 @@ fn removal_drains_events_and_the_member_refuses_changes_meanwhile() {
 #[test]
 fn removal_names_the_changes_that_it_voids() {
     let cluster = with_unsent_events();
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     let removed = std::thread::scope(|scope| {
         let client = a.client();
         let removal = scope.spawn(move || client.delete("/v1/peers/site-b").expect("reachable"));
@@ -85,12 +87,14 @@ fn removal_names_the_changes_that_it_voids() {
 #[test]
 fn no_acknowledged_event_is_lost_when_a_busy_member_is_removed() {
     let cluster = Cluster::start(2);
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     cluster.wait_in_step();
     let acknowledged = AtomicU64::new(0);
     std::thread::scope(|scope| {
         for _ in 0..4 {
-            let (client, acknowledged) = (b.client(), &acknowledged);
+            let client = b.client();
+            let acknowledged = &acknowledged;
             scope.spawn(move || {
                 let batch = events(0..50, "b");
                 while client.post("/v1/ingest", &[], batch.as_bytes()).expect("reachable").status == 200 {
@@ -132,7 +136,8 @@ fn removing_an_offline_member_says_what_may_be_lost() {
 #[test]
 fn a_member_that_leaves_hands_over_its_events_first() {
     let cluster = with_unsent_events();
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     let left = std::thread::scope(|scope| {
         let client = b.client();
         let leaving = scope.spawn(move || client.post("/v1/leave", &[], b"").expect("reachable"));

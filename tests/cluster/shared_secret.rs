@@ -127,7 +127,8 @@ fn another_secret_neither_joins_nor_founds_and_a_return_is_reported() {
 fn an_offer_without_proof_is_not_followed() {
     let mut cluster = replicas(1, "http", &[]);
     cluster.sites[0].start();
-    let (member, id) = (&cluster.sites[0], cluster.sites[0].cluster().expect("it answers"));
+    let member = &cluster.sites[0];
+    let id = cluster.sites[0].cluster().expect("it answers");
     let (status, refusal) = member.post("/v1/join/offer", r#"{"nonce":"00","proof":"00"}"#);
     assert_eq!((status, &refusal["error"]["code"]), (403, &"secret_refused".into()));
 
@@ -151,7 +152,8 @@ fn answer_always(body: String) -> String {
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
             // The request ends with its JSON object. A client that has gone needs no response.
-            let (mut request, mut piece) = (Vec::new(), [0; 1_024]);
+            let mut request = Vec::new();
+            let mut piece = [0; 1_024];
             while let Some(count) = stream.read(&mut piece).ok().filter(|count| *count > 0) {
                 request.extend_from_slice(&piece[..count]);
                 if request.ends_with(b"}") {

@@ -111,7 +111,8 @@ fn a_node_waits_for_the_issuer_and_stays_out_after_leaving() {
     wait_refusing(joiner, "");
 
     cluster.sites[0].start();
-    let (issuer, joiner) = (&cluster.sites[0], &cluster.sites[1]);
+    let issuer = &cluster.sites[0];
+    let joiner = &cluster.sites[1];
     joiner.wait_ready();
     assert_eq!(cluster_id(joiner), cluster_id(issuer));
 

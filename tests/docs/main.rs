@@ -23,7 +23,8 @@ fn check(kind: Kind, complaints_of: impl Fn(&Page) -> Vec<String> + Sync) {
     let mut pages = pages::all();
     pages.retain(|page| page.blocks_of(kind).next().is_some());
     assert!(!pages.is_empty());
-    let (left, complaints) = (Mutex::new(pages.iter()), Mutex::new(Vec::new()));
+    let left = Mutex::new(pages.iter());
+    let complaints = Mutex::new(Vec::new());
     let next = || left.lock().expect("the lock is not poisoned").next();
     let work = || {
         while let Some(page) = next() {

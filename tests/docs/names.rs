@@ -8,7 +8,8 @@ use crate::pages::repository;
 /// Appends the text of all Rust files below `dir` to `all`.
 fn sources(dir: &Path, all: &mut String) {
     for entry in std::fs::read_dir(dir).expect("readable").map(|entry| entry.expect("readable")) {
-        let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
+        let path = entry.path();
+        let name = entry.file_name().to_string_lossy().into_owned();
         if entry.file_type().expect("readable").is_dir()
             && !matches!(name.as_str(), "target" | "node_modules")
             && !name.starts_with('.')

@@ -46,7 +46,8 @@ pub(crate) fn all() -> Vec<Page> {
 fn read(path: &Path) -> Page {
     let name = path.file_name().expect("a file").to_string_lossy().into_owned();
     let text = std::fs::read_to_string(path).expect("readable");
-    let (mut lines, mut blocks) = ((1..).zip(text.lines()), Vec::new());
+    let mut lines = (1..).zip(text.lines());
+    let mut blocks = Vec::new();
     while let Some((line, fence)) = lines.next() {
         let Some((indent, language)) = fence.split_once("```").filter(|(indent, _)| indent.trim().is_empty()) else {
             continue;

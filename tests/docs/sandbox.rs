@@ -44,7 +44,8 @@ impl Sandbox {
 
     /// Rewrites absolute paths to lie below the root, and `HOST:PORT` and `--port PORT` to use loopback.
     pub(crate) fn confine(&mut self, text: &str) -> String {
-        let (mut confined, mut rest) = (String::new(), text);
+        let mut confined = String::new();
+        let mut rest = text;
         while let Some(next) = rest.chars().next() {
             let is_path = rest.strip_prefix('/').is_some_and(|path| {
                 path.starts_with(|letter: char| letter.is_ascii_lowercase()) && !path.starts_with("dev/")

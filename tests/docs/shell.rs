@@ -32,7 +32,8 @@ pub(crate) fn run(page: &Page) -> Vec<String> {
     let mut command = sandbox.command(Path::new("bash"));
     command.arg(repository("tests/docs/run.sh")).arg(vigil_bin()).process_group(0);
     let command = command.stdout(output.try_clone().expect("a file can be shared")).stderr(output);
-    let (mut shell, begun) = (command.spawn().expect("there is bash"), Instant::now());
+    let mut shell = command.spawn().expect("there is bash");
+    let begun = Instant::now();
     while shell.try_wait().expect("a child can be asked").is_none() && begun.elapsed() < TIME_LIMIT {
         std::thread::sleep(Duration::from_millis(50));
     }

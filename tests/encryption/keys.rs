@@ -21,7 +21,8 @@ fn errors(output: &Output) -> String {
 #[test]
 fn only_the_right_key_opens_a_directory_and_nothing_is_touched_before() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (dir, settings) = (place.path().join("data"), place.path().join("vigil.yaml"));
+    let dir = place.path().join("data");
+    let settings = place.path().join("vigil.yaml");
     let node = start(&dir, &key(7));
     node.client().ingest("{\"message\":\"one\"}\n");
     node.stop();
@@ -50,7 +51,9 @@ fn a_new_key_takes_the_place_of_the_old_one_and_old_events_stay() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     let path = |name: &str| place.path().join(name).to_string_lossy().into_owned();
-    let (old, new, data) = (path("old.key"), path("new.key"), path("data"));
+    let old = path("old.key");
+    let new = path("new.key");
+    let data = path("data");
     let made = run(&["encryption", "key"]);
     std::fs::write(&new, &made.stdout).expect("writable");
     std::fs::write(&old, key(7)).expect("writable");

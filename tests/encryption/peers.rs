@@ -30,8 +30,10 @@ fn nodes_with_other_keys_and_without_replicate_and_a_backup_opens_with_its_key()
     assert_eq!(plain, [false, false, true]);
 
     let place = tempfile::tempdir().expect("a place for tests");
-    let (dest, restored) = (place.path().join("backups"), place.path().join("restored"));
-    let (to, url) = (dest.to_string_lossy(), cluster.sites[0].node().url.clone());
+    let dest = place.path().join("backups");
+    let restored = place.path().join("restored");
+    let to = dest.to_string_lossy();
+    let url = cluster.sites[0].node().url.clone();
     assert_eq!(run(&["backup", &to, "--url", &url]).status.code(), Some(0));
     assert!(files_with(&dest, WORD).is_empty());
     let output = run(&["restore", &to, "--data-dir", &restored.to_string_lossy()]);

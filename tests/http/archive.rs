@@ -14,7 +14,8 @@ const OLD: u64 = 40_000;
 pub(crate) fn batch(first: u64, count: u64, case: &str, age_s: i64) -> String {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).expect("after 1970").as_secs() as i64;
     let line = |n: u64| {
-        let (time, noise) = (now - age_s, n.wrapping_mul(0x9e37_79b9_7f4a_7c15));
+        let time = now - age_s;
+        let noise = n.wrapping_mul(0x9e37_79b9_7f4a_7c15);
         format!("{{\"time\":{time},\"n\":{n},\"case\":\"{case}\",\"message\":\"request {n} of {noise:016x}\"}}\n")
     };
     (first..first + count).map(line).collect()
@@ -58,7 +59,8 @@ pub(crate) fn command(node: &NodeProcess, arguments: &[&str]) -> Output {
 #[test]
 fn old_events_go_to_a_directory_and_come_back_for_a_query() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (dir, outside) = (place.path().join("data"), place.path().join("outside"));
+    let dir = place.path().join("data");
+    let outside = place.path().join("outside");
     let node = start(&dir, "");
     for first in (0..OLD).step_by(10_000) {
         node.client().ingest(&batch(first, 10_000, "old", 3 * 86_400));
@@ -127,7 +129,8 @@ fn old_events_go_to_a_directory_and_come_back_for_a_query() {
 #[test]
 fn what_the_archive_no_longer_keeps_is_gone_for_good() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (dir, outside) = (place.path().join("data"), place.path().join("outside"));
+    let dir = place.path().join("data");
+    let outside = place.path().join("outside");
     std::fs::create_dir(&outside).expect("writable");
     let settings = |keep: &str| {
         let to = outside.display();
@@ -150,7 +153,8 @@ fn what_the_archive_no_longer_keeps_is_gone_for_good() {
 #[test]
 fn a_damaged_object_is_written_again_before_its_events_leave_the_disk() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (dir, outside) = (place.path().join("data"), place.path().join("outside"));
+    let dir = place.path().join("data");
+    let outside = place.path().join("outside");
     std::fs::create_dir(&outside).expect("writable");
     let settings = |keep_local: &str| {
         let to = outside.display();
@@ -189,7 +193,8 @@ fn a_damaged_object_is_written_again_before_its_events_leave_the_disk() {
 #[test]
 fn lost_cold_storage_is_rewritten_in_one_pass() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (dir, outside) = (place.path().join("data"), place.path().join("outside"));
+    let dir = place.path().join("data");
+    let outside = place.path().join("outside");
     std::fs::create_dir(&outside).expect("writable");
     // With these settings, cold storage passes are minutes apart.
     let settings = |keep_local: &str| {
@@ -247,7 +252,8 @@ fn a_node_that_lost_its_disk_has_its_archive_again_by_its_key_and_without_it_by_
     // Nothing at all is left.
     let text = |path: PathBuf| path.to_string_lossy().into_owned();
     let export = |file: &str, more: &[&str]| {
-        let (blocks, file) = (text(outside.clone()), text(path(file)));
+        let blocks = text(outside.clone());
+        let file = text(path(file));
         vigil_tests::run(&[&["export", "--blocks", &blocks, "--file", &file], more].concat())
     };
     for file in ["all.ndjson", "all.parquet"] {
@@ -275,7 +281,8 @@ fn a_node_that_lost_its_disk_has_its_archive_again_by_its_key_and_without_it_by_
 fn what_was_archived_after_the_backup_is_found_by_the_restored_node() {
     let place = tempfile::tempdir().expect("a place for tests");
     let path = |name: &str| place.path().join(name);
-    let (outside, backups) = (path("outside"), path("backups").to_string_lossy().into_owned());
+    let outside = path("outside");
+    let backups = path("backups").to_string_lossy().into_owned();
     std::fs::create_dir(&outside).expect("writable");
     let node = start(&path("data"), "");
     node.client().ingest(&batch(0, 2_000, "old", 3 * 86_400));

@@ -22,7 +22,8 @@ fn backups(dir: &Path) -> Vec<PathBuf> {
 #[test]
 fn the_last_sound_backup_stays_when_the_log_is_damaged() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (dir, outside) = (place.path().join("data"), place.path().join("backups"));
+    let dir = place.path().join("data");
+    let outside = place.path().join("backups");
     let node = NodeProcess::start(&dir);
     for n in 0..20u64 {
         let line = |k: u64| format!("{{\"n\":{k},\"message\":\"{:016x}\"}}\n", k.wrapping_mul(0x9e37_79b9_7f4a_7c15));
@@ -67,7 +68,8 @@ fn a_restore_that_was_broken_off_is_no_new_node() {
     let output_text = NodeProcess::refused(&dir, &NodeOptions::default());
     assert!(output_text.contains("not finished") && output_text.contains("vigil restore"), "{output_text}");
 
-    let (node, outside) = (NodeProcess::start(&place.path().join("source")), place.path().join("backups"));
+    let node = NodeProcess::start(&place.path().join("source"));
+    let outside = place.path().join("backups");
     node.client().ingest("{\"message\":\"kept\"}\n");
     assert!(backup(&node, &outside).status.success());
     std::fs::write(dir.join("log.restoring/CURRENT"), "MANI").expect("writable");

@@ -59,7 +59,8 @@ fn every_listener_loads_a_renewed_certificate_and_keeps_it_while_the_files_are_u
          apps: {{input: loki, listen: 'tls://127.0.0.1:{loki}', {own}}}\n  \
          agents: {{input: otlp, listen: 'tls://127.0.0.1:{shared}'}}\n"
     ));
-    let (old, new) = (pair(90), pair(91));
+    let old = pair(90);
+    let new = pair(91);
     install(&node, &old.cert, &old.key);
     node.site.start();
     let main = node.site.node().url.rsplit(':').next().and_then(|port| port.parse().ok()).expect("a port");

@@ -36,7 +36,9 @@ fn nothing_acknowledged_is_lost_and_nothing_is_doubled() {
         let node = NodeProcess::start(&dir);
         let stop = Arc::new(AtomicBool::new(false));
         let sender = {
-            let (client, acknowledged, stop) = (node.client(), acknowledged.clone(), stop.clone());
+            let client = node.client();
+            let acknowledged = acknowledged.clone();
+            let stop = stop.clone();
             std::thread::spawn(move || send_until_dead(&client, &acknowledged, &stop))
         };
         std::thread::sleep(Duration::from_millis(300 + 137 * round));

@@ -33,7 +33,8 @@ fn fails_and_mends(keep: bool) {
     node.wait_indexed();
     assert_eq!(node.client().count("number"), 2_000);
 
-    let (index, away) = (dir.join("index"), place.path().join("away"));
+    let index = dir.join("index");
+    let away = place.path().join("away");
     std::fs::rename(&index, &away).expect("the index is there");
     std::fs::write(&index, "").expect("writable");
     send(&node, 1_000);

@@ -11,7 +11,8 @@ const DAYS: u64 = 4;
 
 fn send(node: &NodeProcess, from: u64, count: u64) {
     let line = |n: u64| {
-        let (day, second) = (1 + n % DAYS, n / DAYS % 60);
+        let day = 1 + n % DAYS;
+        let second = n / DAYS % 60;
         format!(
             "{{\"time\":\"2026-04-0{day}T00:00:{second:02}Z\",\"host\":\"web-{}\",\"message\":\"number {n}\"}}\n",
             n % 3

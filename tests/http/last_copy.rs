@@ -216,7 +216,8 @@ fn imported_events_repair_an_object_that_was_intact_at_an_earlier_check() {
 #[test]
 fn a_member_that_archived_its_events_is_not_behind_and_copies_are_counted_where_they_are() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (outside, config) = (place.path().join("outside"), place.path().join("a.yaml"));
+    let outside = place.path().join("outside");
+    let config = place.path().join("a.yaml");
     std::fs::create_dir(&outside).expect("writable");
     std::fs::write(&config, settings(&outside, "30d")).expect("writable");
     let mut cluster = Cluster::apart(0, &[]);
@@ -228,7 +229,8 @@ fn a_member_that_archived_its_events_is_not_behind_and_copies_are_counted_where_
     cluster.sites[0].stop();
     std::fs::write(&config, settings(&outside, "1s")).expect("writable");
     cluster.sites[0].start();
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     wait("the events leave the disk", || a.client().count("case:old") == 0);
     // Once the member has a later block, it has learned of the drop.
     a.client().ingest(&batch(0, 1, "new", -3_600));
@@ -259,7 +261,8 @@ fn the_export_of_a_member_repairs_objects_whose_events_have_left_the_disk() {
     cluster.sites[0].stop();
     std::fs::write(&config, settings(&outside, "1s")).expect("writable");
     cluster.sites[0].start();
-    let (node, member) = (cluster.sites[0].node(), cluster.sites[1].node());
+    let node = cluster.sites[0].node();
+    let member = cluster.sites[1].node();
     wait("the events leave the disk", || node.client().count("case:old") == 0);
     let all = objects(&outside);
     flip(&all[0]);

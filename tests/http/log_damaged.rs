@@ -219,7 +219,8 @@ fn a_damaged_write_ahead_log_is_named_even_without_an_index() {
 fn a_damaged_write_ahead_log_does_not_remove_the_tokens_of_a_quiet_node() {
     for is_killed in [true, false] {
         let place = tempfile::tempdir().expect("a place for tests");
-        let (data, log) = (place.path().join("data"), place.path().join("data/log"));
+        let data = place.path().join("data");
+        let log = place.path().join("data/log");
         let logs = || {
             let all = std::fs::read_dir(&log).expect("the log is there").flatten().map(|entry| entry.path());
             all.filter(|path| path.extension().is_some_and(|end| end == "log"))

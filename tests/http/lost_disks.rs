@@ -320,7 +320,8 @@ impl Life {
     fn back_up(&mut self, keep: Option<usize>) {
         let number = self.files.len();
         self.record_step(format!("backup {number}, keep {keep:?}"));
-        let (dir, keep) = (self.path(BACKUPS), keep.map(|keep| format!("--keep={keep}")));
+        let dir = self.path(BACKUPS);
+        let keep = keep.map(|keep| format!("--keep={keep}"));
         let text = dir.to_string_lossy();
         let arguments: Vec<&str> = ["backup", &text, "--with-identity"].into_iter().chain(keep.as_deref()).collect();
         let made = command(self.node(), &arguments);

@@ -56,7 +56,8 @@ fn call_with(node: &NodeProcess, method: &str, path: &str, secret: Option<&str>,
         write!(head, "authorization: Bearer {secret}\r\n").expect("a string takes everything");
     }
     stream.write_all(format!("{head}\r\n{body}").as_bytes()).expect("it reads");
-    let (mut answer, mut piece) = (Vec::new(), [0; 64 * 1024]);
+    let mut answer = Vec::new();
+    let mut piece = [0; 64 * 1024];
     loop {
         // The first bytes may take a while, but what follows the headers may never come.
         let time_limit = if answer.is_empty() { Duration::from_secs(60) } else { SILENCE };
@@ -92,7 +93,9 @@ fn every_route_checks_every_token_and_leaks_no_secret() {
     }
     // This makes the node leave the cluster.
     routes.sort_by_key(|(_, path)| path == "/v1/leave");
-    let (mut table, mut responses, mut audits) = (heading(), answer, String::new());
+    let mut table = heading();
+    let mut responses = answer;
+    let mut audits = String::new();
     // The example of a rebuild would restart the node.
     let restarts = |method: &str, path: &str| path == "/v1/leave" || (method, path) == ("POST", "/v1/rebuild");
     for (method, path) in routes.iter().filter(|(method, path)| !restarts(method, path)) {

@@ -35,7 +35,8 @@ fn in_force(node: &Configured) -> String {
 #[test]
 fn a_reload_that_cannot_open_a_port_changes_nothing() {
     let mut node = Configured::new();
-    let (port, added) = (free_port(), free_port());
+    let port = free_port();
+    let added = free_port();
     node.configure(&settings("30d", "before", &source("apps", "loki", port)));
     node.site.start();
     let before = in_force(&node);
@@ -60,7 +61,8 @@ fn a_reload_that_cannot_open_a_port_changes_nothing() {
 #[test]
 fn a_port_passes_between_kinds_of_source_in_one_reload() {
     let mut node = Configured::new();
-    let (one, other) = (free_port(), free_port());
+    let one = free_port();
+    let other = free_port();
     node.configure(&format!("sources:\n{}{}", source("apps", "loki", one), source("lines", "socket", other)));
     node.site.start();
     node.configure(&format!("sources:\n{}{}", source("apps", "loki", other), source("swapped", "socket", one)));

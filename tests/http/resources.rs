@@ -61,7 +61,8 @@ fn idle_connections_do_not_use_up_the_file_descriptors() {
 
 #[test]
 fn connections_to_a_source_do_not_use_up_the_file_descriptors() {
-    let (place, port) = (tempfile::tempdir().expect("a place for tests"), free_port());
+    let place = tempfile::tempdir().expect("a place for tests");
+    let port = free_port();
     let file = place.path().join("vigil.yaml");
     std::fs::write(&file, format!("sources: {{syslog: {{listen: 'tcp://127.0.0.1:{port}'}}}}")).expect("writable");
     let arguments = vec!["--config".to_owned(), file.display().to_string()];

@@ -16,7 +16,8 @@ fn neighbours() -> String {
 #[test]
 fn an_erasure_reaches_the_archive() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (outside, config) = (place.path().join("outside"), place.path().join("vigil.yaml"));
+    let outside = place.path().join("outside");
+    let config = place.path().join("vigil.yaml");
     std::fs::create_dir(&outside).expect("writable");
     let to = outside.display();
     let settings = format!("archive: {{to: 'file://{to}', after: 1s, keep_local: 1s}}\n");
@@ -105,7 +106,8 @@ fn an_erasure_on_a_restored_node_takes_no_other_events_along() {
 #[test]
 fn what_a_hold_kept_in_the_archive_alone_goes_when_it_is_released() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (outside, config) = (place.path().join("outside"), place.path().join("vigil.yaml"));
+    let outside = place.path().join("outside");
+    let config = place.path().join("vigil.yaml");
     std::fs::create_dir(&outside).expect("writable");
     std::fs::write(&config, format!("archive: {{to: 'file://{}', after: 1s, keep_local: 1s}}\n", outside.display()))
         .expect("writable");
@@ -115,7 +117,8 @@ fn what_a_hold_kept_in_the_archive_alone_goes_when_it_is_released() {
     site.client().ingest(&(event_of_the_person() + &neighbours()));
     site.wait("the events go", |site| site.client().count("*") == 0);
     site.kill();
-    let (lost, again) = (site.dir.clone(), place.path().join("again"));
+    let lost = site.dir.clone();
+    let again = place.path().join("again");
     std::fs::create_dir(&again).expect("writable");
     std::fs::copy(lost.join("node.key"), again.join("node.key")).expect("it is there");
     site.dir = again;

@@ -36,7 +36,8 @@ fn check(cluster: &Cluster) {
 fn a_person_is_erased_on_all_nodes_though_one_is_away() {
     let mut cluster = Cluster::start(3);
     for (n, site) in cluster.sites.iter().enumerate() {
-        let (from, to) = (EVENTS / 3 * n as u64, EVENTS / 3 * (n as u64 + 1));
+        let from = EVENTS / 3 * n as u64;
+        let to = EVENTS / 3 * (n as u64 + 1);
         site.client().ingest(&events(from..to, EVERY));
     }
     cluster.wait_in_step();

@@ -27,7 +27,8 @@ fn a_filter_is_encrypted_while_it_holds_and_erased_at_the_release() {
     cluster.wait_in_step();
     cluster.sites[1].stop();
     cluster.sites[1].start();
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     assert_eq!(holds(b)[0]["filter"], filter());
     for class in ["control", "audit"] {
         let rows = rows(b, class);

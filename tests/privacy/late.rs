@@ -39,7 +39,8 @@ fn events_that_arrive_late_are_erased_by_a_request_of_their_own() {
 #[test]
 fn one_of_several_kept_filters_finds_its_late_events() {
     let cluster = Cluster::start(1);
-    let (site, client) = (&cluster.sites[0], cluster.sites[0].client());
+    let site = &cluster.sites[0];
+    let client = cluster.sites[0].client();
     client.ingest(&events(0..1_000, 100));
     for filter in ["n:=0".to_owned(), filter(), "n:=1".to_owned()] {
         erase(site, &json!({ "where": filter, "reason": "request 17" }));

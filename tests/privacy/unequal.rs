@@ -51,7 +51,8 @@ fn hq_and_small() -> Cluster {
 fn an_erasure_on_a_small_node_reaches_what_only_its_peer_holds() {
     let cluster = hq_and_small();
     let [hq, small] = &cluster.sites[..] else { panic!("two sites") };
-    let (url, filter) = (&small.node().url, filter());
+    let url = &small.node().url;
+    let filter = filter();
     for arguments in [&["report", &filter][..], &["report", &filter, "--export"]] {
         let report = vigil_tests::run(&[&["--url", url, "privacy"], arguments].concat());
         assert_eq!(report.status.code(), Some(6), "{report:?}");

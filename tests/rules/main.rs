@@ -35,7 +35,8 @@ fn set(site: &Site) -> Value {
 #[test]
 fn a_rule_that_is_edited_on_one_node_is_in_force_on_the_other() {
     let cluster = Cluster::start(2);
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     let stored = store(a, &json!({ "text": tries("low") }), true);
     let first = stored["stored"][0]["version"].clone();
     let begun = Instant::now();
@@ -60,7 +61,8 @@ fn a_rule_that_is_edited_on_one_node_is_in_force_on_the_other() {
 #[test]
 fn two_edits_of_one_version_are_a_conflict_until_it_is_resolved() {
     let cluster = Cluster::start(2);
-    let (a, b) = (&cluster.sites[0], &cluster.sites[1]);
+    let a = &cluster.sites[0];
+    let b = &cluster.sites[1];
     let first = store(a, &json!({ "text": tries("low") }), true)["stored"][0]["version"].clone();
     b.wait("it is there", |site| rule(site, "tries")["version"] == first);
     store(a, &json!({ "text": tries("medium"), "base": [first] }), false);

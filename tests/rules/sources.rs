@@ -32,10 +32,13 @@ fn rule(id: &str, source: &Value, selection: &Value) -> String {
 #[test]
 fn every_product_and_agent_is_recognised_without_settings() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (mut texts, mut files, mut silent) = (Vec::new(), Vec::new(), BTreeSet::new());
+    let mut texts = Vec::new();
+    let mut files = Vec::new();
+    let mut silent = BTreeSet::new();
     for line in include_str!("sources.ndjson").lines() {
         let case: Value = serde_json::from_str(line).expect("JSON");
-        let (name, event) = (case["name"].as_str().expect("a name"), case["event"].as_str().expect("an event"));
+        let name = case["name"].as_str().expect("a name");
+        let event = case["event"].as_str().expect("an event");
         texts.push(rule(name, &case["logsource"], &case["selection"]));
         files.push(write(dir.path(), name, &format!("{event}\n")));
         silent.insert(name.to_owned());
@@ -54,8 +57,10 @@ fn every_product_and_agent_is_recognised_without_settings() {
 #[test]
 fn stored_fields_count_and_a_resemblance_makes_no_log_source() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (proxy, web) = (json!({ "category": "proxy" }), json!({ "category": "webserver" }));
-    let (linux, apache) = (json!({ "product": "linux" }), json!({ "service": "apache" }));
+    let proxy = json!({ "category": "proxy" });
+    let web = json!({ "category": "webserver" });
+    let linux = json!({ "product": "linux" });
+    let apache = json!({ "service": "apache" });
     let output_text = r#"{"logsource.category":"proxy","cs-host":"good.example","cs-uri":"/admin","url.original":"http://10.0.0.1/a"}"#;
     let cases = json!([
         [true, proxy, { "cs-host": "good.example", "cs-uri|startswith": "/admin" }, output_text],
@@ -82,14 +87,16 @@ fn a_rule_is_tested_with_the_settings_of_a_node() {
     let settings = "formats:\n  - name: gate\n    pattern: '^gate %{WORD:verb} %{NOTSPACE:where}$'\n    \
         logsource: {category: proxy}\n    fields: {cs-method: verb}\n\
         sources:\n  till:\n    door: syslog\n    listen: [udp://127.0.0.1:5514]\n    pipeline: [{set: {logsource.product: till}}]\n";
-    let (settings, events) = (write(dir.path(), "vigil.yaml", settings), write(dir.path(), "a.log", "gate PUT /a\n"));
+    let settings = write(dir.path(), "vigil.yaml", settings);
+    let events = write(dir.path(), "a.log", "gate PUT /a\n");
     let test = |source: Value, selection: Value, more: &[&str]| {
         let rule = write(dir.path(), "a.yml", &rule("a", &source, &selection));
         let (code, _, notes) =
             vigil(&[&["rules", "test", &rule, "--events", &events, "--config", &settings], more].concat());
         (code == Some(0), notes)
     };
-    let (proxy, till) = (json!({ "category": "proxy" }), json!({ "product": "till" }));
+    let proxy = json!({ "category": "proxy" });
+    let till = json!({ "product": "till" });
     assert!(test(proxy.clone(), json!({ "cs-method": "PUT" }), &[]).0);
     assert!(!test(proxy, json!(["proxy"]), &[]).0, "keywords do not search the name of the source");
     let (found, notes) = test(till.clone(), json!(["PUT"]), &[]);
@@ -110,8 +117,10 @@ fn states(site: &Site) -> Vec<(String, String)> {
 #[test]
 fn imported_rules_are_in_force_together_and_old_events_make_history() {
     let mut cluster = Cluster::start(1);
-    let (site, dir) = (&mut cluster.sites[0], tempfile::tempdir().expect("a directory"));
-    let (proxy, any) = (json!({ "category": "proxy" }), json!({}));
+    let site = &mut cluster.sites[0];
+    let dir = tempfile::tempdir().expect("a directory");
+    let proxy = json!({ "category": "proxy" });
+    let any = json!({});
     write(dir.path(), "base.yml", &rule("base", &proxy, &json!({ "c-uri-extension": "exe" })));
     let twice = "title: t\nid: twice\ncorrelation: {type: event_count, rules: [base], group-by: [cs-host], timespan: 5m, \
         condition: {gte: 2}}\n";
@@ -155,7 +164,8 @@ fn imported_rules_are_in_force_together_and_old_events_make_history() {
 #[test]
 fn a_line_that_is_forwarded_unread_is_parsed_for_rules_and_stored_as_it_came() {
     let mut cluster = Cluster::start(1);
-    let (site, dir) = (&mut cluster.sites[0], tempfile::tempdir().expect("a directory"));
+    let site = &mut cluster.sites[0];
+    let dir = tempfile::tempdir().expect("a directory");
     let access = |status| format!(r#"192.0.2.7 - - [01/Aug/2026:10:00:00 +0000] "GET /.env HTTP/1.1" {status} 9"#);
     let okta = json!({ "eventType": "user.account.lock", "actor": { "alternateId": "ana@shop.example" } });
     let cases = json!([

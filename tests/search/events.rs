@@ -21,7 +21,8 @@ pub(crate) fn lines(count: u64) -> String {
 }
 
 fn line(n: u64, out: &mut String) {
-    let (level, service) = (LEVELS[(n % 5) as usize], SERVICES[(n / 2 % 3) as usize]);
+    let level = LEVELS[(n % 5) as usize];
+    let service = SERVICES[(n / 2 % 3) as usize];
     // Mix the bits, so that no two fields are correlated.
     let mixed = n.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
     write!(

@@ -227,14 +227,16 @@ impl NodeProcess {
 
     /// Like `wait_merged`, for a node that requires a token.
     pub fn wait_merged_with(&self, secret: &str) {
-        let (mut fewest, mut progressed) = (u64::MAX, Instant::now());
+        let mut fewest = u64::MAX;
+        let mut progressed = Instant::now();
         loop {
             let left = self.status(secret)["resources"]["unmerged_blocks"].as_u64().expect("a number");
             if left == 0 {
                 return;
             }
             if left < fewest {
-                (fewest, progressed) = (left, Instant::now());
+                fewest = left;
+                progressed = Instant::now();
             }
             assert!(progressed.elapsed() < MERGE_TIMEOUT, "{left} blocks are not merged: {}", self.printed());
             std::thread::sleep(Duration::from_millis(100));

@@ -101,7 +101,8 @@ fn answering(front: &UdpSocket, client: SocketAddr, target: SocketAddr, weather:
     socket.connect(target).expect("loopback is there");
     socket.set_read_timeout(Some(POLL_INTERVAL)).expect("a socket can wait");
     let socket = Arc::new(socket);
-    let (reading, front) = (socket.clone(), front.try_clone().expect("a socket can be shared"));
+    let reading = socket.clone();
+    let front = front.try_clone().expect("a socket can be shared");
     let weather = weather.clone();
     thread::spawn(move || {
         let mut buffer = vec![0; DATAGRAM];

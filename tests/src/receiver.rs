@@ -24,8 +24,10 @@ impl Receiver {
     pub fn start() -> Receiver {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
         let url = format!("http://{}/hook", listener.local_addr().expect("it is bound"));
-        let (got, status) = (Arc::<Mutex<Vec<(Instant, Value)>>>::default(), Arc::new(AtomicU16::new(200)));
-        let (keep, answer) = (got.clone(), status.clone());
+        let got = Arc::<Mutex<Vec<(Instant, Value)>>>::default();
+        let status = Arc::new(AtomicU16::new(200));
+        let keep = got.clone();
+        let answer = status.clone();
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let status = answer.load(Ordering::SeqCst);

@@ -135,7 +135,8 @@ fn statement(proved: &Proved, part: Part) -> Result<Statement, Fault> {
     if proved.class != Class::Control {
         return Err(wrong(part, "it is not of class control"));
     }
-    let (bytes, end) = (proved.record.clone(), proved.record.len() as u32);
+    let bytes = proved.record.clone();
+    let end = proved.record.len() as u32;
     let records = Records::from_parts(bytes, vec![end]).map_err(|_| wrong(part, "it is empty"))?;
     let entry = control::read(&records).pop().ok_or_else(|| wrong(part, "it is no control record of a known kind"))?;
     let at = entry.record.at;
@@ -148,7 +149,8 @@ fn statement(proved: &Proved, part: Part) -> Result<Statement, Fault> {
 
 fn check_witness(witness: &Proved, part: Part, vouchers: &Vouchers, checkpoint: &Statement) -> Result<Witness, Fault> {
     let stated = statement(witness, part)?;
-    let (of, by) = (&vouchers.checkpoint.header.header, &witness.header.header);
+    let of = &vouchers.checkpoint.header.header;
+    let by = &witness.header.header;
     let faults = [
         (stated.of != Some(of.log.node), "it is no witness of the author's checkpoint"),
         (by.log.node == of.log.node, "a node cannot be its own witness"),

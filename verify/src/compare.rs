@@ -84,7 +84,8 @@ mod tests {
 
     /// Returns a store with one log, and its tree after each block.
     fn log(blocks: u64, epoch: u8, offset: u64) -> (MemoryStore, Vec<KeptLog>) {
-        let (store, mut author) = (MemoryStore::open(MemoryDisk::new()).expect("empty"), Author::new(1, epoch));
+        let store = MemoryStore::open(MemoryDisk::new()).expect("empty");
+        let mut author = Author::new(1, epoch);
         let mut kept = Vec::new();
         for n in 0..blocks {
             let block = author.seal(Class::Logs, &records(offset + n..offset + n + 1));

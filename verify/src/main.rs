@@ -28,7 +28,9 @@ fn main() -> ExitCode {
 }
 
 fn run(arguments: &[String]) -> Result<Verdict, End> {
-    let (mut bundle, mut node, mut kept) = (None, None, None);
+    let mut bundle = None;
+    let mut node = None;
+    let mut kept = None;
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
         match argument.as_str() {

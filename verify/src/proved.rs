@@ -63,7 +63,8 @@ impl Proved {
         let rest = (|| {
             let class = Class::from_number(reader.u8()?)?;
             let offset = u32::try_from(reader.varint()?).ok()?;
-            let (salt, path) = (reader.array()?, read_path(reader)?);
+            let salt = reader.array()?;
+            let path = read_path(reader)?;
             Some((class, EventProof { offset, salt, path }, reader.sized()?.to_vec()))
         })();
         let (class, proof, record) = rest.ok_or_else(cut)?;

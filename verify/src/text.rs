@@ -56,7 +56,8 @@ impl Bundle {
             return Err(Fault::Changed);
         }
         let at = before.rfind(PROOF).ok_or(Fault::Form("it has no proof"))?;
-        let (readable, proof) = (&before[..at], &before[at + PROOF.len()..]);
+        let readable = &before[..at];
+        let proof = &before[at + PROOF.len()..];
         let bundle = Bundle::from_bytes(&unpack(proof, readable)?)?;
         if bundle.readable()? != readable { Err(Fault::Readable) } else { Ok(bundle) }
     }

@@ -9,7 +9,8 @@ pub fn find_by_prefix<T: PartialEq>(
     prefix: &str,
     ids: impl IntoIterator<Item = (String, T)>,
 ) -> Result<T, ClusterFailure> {
-    let (mut found, mut others) = (None, false);
+    let mut found = None;
+    let mut others = false;
     for (id, item) in ids {
         if id == prefix {
             return Ok(item);

@@ -56,7 +56,9 @@ pub async fn leaked_secrets(
     let reference_time = backend.now();
     let query = vigil_query::parse(&format!("*{TOKEN_PREFIX}*"), reference_time).expect("a part of a text is a query");
     let permitted = permission.allow(query, class).map_err(|denied| QueryFailure::Failed(denied.to_string()))?;
-    let (tokens, mut found, mut cursor) = (backend.token_store().tokens(), LeakedSecrets::default(), None);
+    let tokens = backend.token_store().tokens();
+    let mut found = LeakedSecrets::default();
+    let mut cursor = None;
     loop {
         let permitted = permitted.clone();
         let request = QueryRequest {

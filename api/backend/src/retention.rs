@@ -168,7 +168,8 @@ pub struct KeepStatus {
 impl HoldRequest {
     /// Parses and validates the request. Relative times in the filter count back from `now`.
     pub fn read(&self, now: Timestamp) -> Result<HoldOrder, ClusterFailure> {
-        let (from, to) = (time("from", self.from.as_deref())?, time("to", self.to.as_deref())?);
+        let from = time("from", self.from.as_deref())?;
+        let to = time("to", self.to.as_deref())?;
         if from.zip(to).is_some_and(|(from, to)| from >= to) {
             return Err(wrong(
                 "time",
@@ -179,7 +180,8 @@ impl HoldRequest {
         if self.reason.len() > CONTROL_REASON_BYTES_MAX {
             return Err(wrong("reason", "the reason is too long", "shorten it"));
         }
-        let (name, reason) = (self.name()?, mask_secrets(&self.reason).into_owned());
+        let name = self.name()?;
+        let reason = mask_secrets(&self.reason).into_owned();
         Ok(HoldOrder { name, from, to, classes: self.classes()?, filter: self.filter(now)?, reason })
     }
 

@@ -57,7 +57,8 @@ impl Jar {
     pub(crate) fn set(&self, response: &mut Response, name: &str, value: &str, max_age: Duration) {
         let secure = if self.is_https { "; Secure" } else { "" };
         let hidden = if name == CSRF { "" } else { "; HttpOnly" };
-        let (name, seconds) = (self.full_name(name), max_age.as_secs());
+        let name = self.full_name(name);
+        let seconds = max_age.as_secs();
         let cookie = format!("{name}={value}; Path=/; Max-Age={seconds}; SameSite=Lax{secure}{hidden}");
         if let Ok(cookie) = HeaderValue::try_from(cookie) {
             response.headers_mut().append(header::SET_COOKIE, cookie);

@@ -143,7 +143,8 @@ mod tests {
 
     #[test]
     fn a_flood_of_wrong_device_tokens_is_not_checked() {
-        let (attempts, mut checked) = (Attempts::default(), 0);
+        let attempts = Attempts::default();
+        let mut checked = 0;
         assert!((0..200).all(|_| attempts.is_known(Duration::ZERO, None, || true)));
         for _ in 0..200 {
             attempts.is_known(Duration::ZERO, None, || {

@@ -308,7 +308,8 @@ impl Failure {
             _ => (None, None),
         };
         let masked = |text: String| mask_secrets(&text).into_owned();
-        let (hint, rendered) = (self.hint().map(masked), rendered.map(masked));
+        let hint = self.hint().map(masked);
+        let rendered = rendered.map(masked);
         ErrorBody { code: self.code(), message: self.message(), hint, span, rendered }
     }
 

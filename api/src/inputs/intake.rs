@@ -76,7 +76,8 @@ impl Intake {
         body: Vec<u8>,
         decode: impl FnOnce(&[u8], &mut Writer, Timestamp, &mut Batch) -> T + Send + 'static,
     ) -> Result<(Batch, T), Failure> {
-        let (decoder_config, now) = (self.decoder_config.clone(), self.app.backend.now());
+        let decoder_config = self.decoder_config.clone();
+        let now = self.app.backend.now();
         run_decoding(body.len(), move || {
             let mut batch = Batch::new(Class::Logs);
             let answer = decode(&body, &mut Writer::new(decoder_config), now, &mut batch);
@@ -114,7 +115,8 @@ impl Intake {
 
     /// Logs the result of a dry run.
     pub(super) fn trial(&self, batch: &mut Batch) {
-        let (accepted, rejected) = (batch.accepted(), batch.rejects().count());
+        let accepted = batch.accepted();
+        let rejected = batch.rejects().count();
         tracing::info!(
             input_kind = self.input_kind.name(),
             accepted,
@@ -135,7 +137,8 @@ impl Intake {
 /// Returns the failure for a request of which some or all events could not be parsed. The others are already stored.
 /// Most clients drop the request on this status, and none should resend all of it.
 pub(super) fn rejected(batch: &Batch) -> Option<Failure> {
-    let (stored, rejects) = (batch.accepted(), batch.rejects());
+    let stored = batch.accepted();
+    let rejects = batch.rejects();
     let first = rejects.named().first().map(|first| format!("item {}: {}", first.line, first.reason))?;
     Some(match stored + batch.dropped() {
         0 => Failure::AllRejected(first),

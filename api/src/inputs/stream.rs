@@ -27,7 +27,8 @@ impl Stream {
     /// follows. Rejected events count as a failure.
     pub(super) async fn take(self, app: &App, headers: &HeaderMap, body: Body) -> Result<u64, Failure> {
         let mut reader = BodyReader::open(headers, body, self.limit, app.options.time_limit).await?.sniffing();
-        let (mut decoder, mut batch) = (Decoder::new(self.decoder_config), Batch::new(Class::Logs));
+        let mut decoder = Decoder::new(self.decoder_config);
+        let mut batch = Batch::new(Class::Logs);
         let mut submitter = if self.always_retry { deliverer(app).always_retrying() } else { deliverer(app) };
         let ended = loop {
             match reader.next().await {

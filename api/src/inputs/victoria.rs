@@ -62,7 +62,8 @@ async fn stream(intake: &Intake, headers: &HeaderMap, body: Body) -> Result<(Bat
     let reader = BodyReader::open(headers, body, REQUEST_BYTES_MAX, app.options.time_limit).await?;
     let mut reader = reader.sniffing();
     let mut decoder = Decoder::new(decoder_config(intake));
-    let (mut batch, mut submitter) = (Batch::new(Class::Logs), deliverer(app));
+    let mut batch = Batch::new(Class::Logs);
+    let mut submitter = deliverer(app);
     let end = loop {
         match reader.next().await {
             Ok(Some(piece)) => decoder.feed(piece, app.backend.now(), &mut batch),

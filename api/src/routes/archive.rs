@@ -47,7 +47,8 @@ fn choice(params: &mut Params, now: Timestamp) -> Result<ArchiveSelection, Failu
         Some(text) => read_time(&text, now).map(Some).map_err(|why| Failure::parameter(name, why)),
         None => Ok(None),
     };
-    let (from, to) = (time("from")?, time("to")?);
+    let from = time("from")?;
+    let to = time("to")?;
     let logs = list_param(params, "log").iter().map(|text| log(text)).collect::<Result<_, _>>()?;
     let classes = list_param(params, "class").iter().map(|text| class(text)).collect::<Result<Vec<Class>, _>>()?;
     let classes = if classes.is_empty() { ClassSet::ALL } else { classes.into_iter().collect() };
@@ -100,7 +101,8 @@ pub(crate) async fn import(State(app): State<Arc<App>>, request: Request) -> Res
 /// Decodes the body and passes each block to the node as it arrives.
 async fn take(app: &App, reader: &mut BodyReader) -> Result<Imported, Failure> {
     let backups = backups_of(&*app.backend)?;
-    let (mut decoder, mut intake): (Decoder, Option<Box<dyn ArchiveImport>>) = (Decoder::default(), None);
+    let mut decoder: Decoder = Decoder::default();
+    let mut intake: Option<Box<dyn ArchiveImport>> = None;
     while let Some(piece) = reader.next().await? {
         decoder.push(piece);
         while let Some(item) = decoder.next_item().map_err(bad)? {

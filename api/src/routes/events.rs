@@ -47,7 +47,8 @@ pub(crate) async fn context(
     let permission = access::permission(&access, app.backend.now())?;
     let event = read_id(&id)?;
     let mut params = Params::of_uri(request.uri());
-    let (before, after) = (neighbours(&mut params, "before")?, neighbours(&mut params, "after")?);
+    let before = neighbours(&mut params, "before")?;
+    let after = neighbours(&mut params, "after")?;
     params.finish(&["before", "after"])?;
     let mut coverage = app.backend.replication().coverage(event.class);
     let rows = app.backend.search().context(event, before, after, permission).await?;

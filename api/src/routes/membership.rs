@@ -37,7 +37,8 @@ pub(crate) async fn invites(State(app): State<Arc<App>>, request: Request) -> Re
 
 /// `POST /v1/invites`
 pub(crate) async fn invite(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (act, by) = (AuditedAction::of("cluster.invite", &request), access::of(&request).clone());
+    let act = AuditedAction::of("cluster.invite", &request);
+    let by = access::of(&request).clone();
     let order: InviteRequest = json_body::read(&app, request).await?;
     let act = act.with("invite.profile", &order.profile).with("invite.for_s", order.for_s.to_string());
     let act = act.with("invite.uses", order.uses.to_string());
@@ -52,7 +53,8 @@ pub(crate) async fn revoke_invite(
     Path(id): Path<String>,
     request: Request,
 ) -> Result<Response, Failure> {
-    let (act, by) = (AuditedAction::of("cluster.invite.revoke", &request), access::of(&request).clone());
+    let act = AuditedAction::of("cluster.invite.revoke", &request);
+    let by = access::of(&request).clone();
     let revoked = app.backend.membership().revoke_invite(id, by).await.map_err(Failure::Cluster);
     let act = if let Ok(invite) = &revoked { act.with("invite.id", &invite.id) } else { act };
     Ok(reply::json(StatusCode::OK, &act.end(&app, revoked).await?))
@@ -66,7 +68,8 @@ pub(crate) async fn offer(State(app): State<Arc<App>>, request: Request) -> Resu
 
 /// `POST /v1/join`
 pub(crate) async fn join(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (act, by) = (AuditedAction::of("cluster.join", &request), access::of(&request).clone());
+    let act = AuditedAction::of("cluster.join", &request);
+    let by = access::of(&request).clone();
     let order: JoinRequest = json_body::read(&app, request).await?;
     // After joining, this process may exit before it can record the outcome.
     act.begin(&app).await;

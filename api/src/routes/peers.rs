@@ -94,7 +94,8 @@ pub(crate) async fn rename(
     Path(peer): Path<String>,
     request: Request,
 ) -> Result<Response, Failure> {
-    let (act, by) = (AuditedAction::of("peer.rename", &request).with("peer.name", &peer), access::of(&request).clone());
+    let act = AuditedAction::of("peer.rename", &request).with("peer.name", &peer);
+    let by = access::of(&request).clone();
     let order: Rename = json_body::read(&app, request).await?;
     let act = act.with("peer.new_name", &order.name);
     let renamed = app.backend.membership().rename(peer, order.name, by).await.map_err(Failure::Cluster);

@@ -34,7 +34,8 @@ pub(crate) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
 
 /// `POST /v1/tokens`
 pub(crate) async fn create(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (act, by) = (AuditedAction::of("token.create", &request), access::of(&request).clone());
+    let act = AuditedAction::of("token.create", &request);
+    let by = access::of(&request).clone();
     let wanted: TokenRequest = json_body::read(&app, request).await?;
     let act = act.with("token.name", &wanted.name).with("token.role", &wanted.role);
     let act = act.with("token.filter", &wanted.filter);

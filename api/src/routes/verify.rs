@@ -22,7 +22,8 @@ pub(crate) async fn status(State(app): State<Arc<App>>, request: Request) -> Res
 
 /// `POST /v1/audit/verify`
 pub(crate) async fn start(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (act, by) = (AuditedAction::of("audit.verify", &request), access::of(&request).clone());
+    let act = AuditedAction::of("audit.verify", &request);
+    let by = access::of(&request).clone();
     let wanted: VerifyRequest = json_body::read(&app, request).await?;
     let act = act.with("log", &wanted.log);
     let begun = act.end(&app, app.backend.verifier().verify(wanted, by).await.map_err(Failure::Cluster)).await?;

@@ -175,7 +175,8 @@ impl Run {
         let _ = stream.set_nodelay(true);
         let local = stream.local_addr().map_or(IpAddr::from([0, 0, 0, 0]), |local| local.ip());
         let connection = Connection { remote, local };
-        let (acceptor, places) = (self.acceptor.clone(), Arc::clone(&self.places));
+        let acceptor = self.acceptor.clone();
+        let places = Arc::clone(&self.places);
         let watcher = self.graceful.watcher();
         self.connections.spawn(async move {
             let busy = Busy::new();

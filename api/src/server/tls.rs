@@ -90,7 +90,8 @@ impl Tls {
         match options {
             TlsOptions::Files { cert, key } => Tls::of_files(cert, key, sso),
             TlsOptions::Generated { directory, names } => {
-                let (cert, key) = (directory.join(GENERATED_CERTIFICATE), directory.join(GENERATED_KEY));
+                let cert = directory.join(GENERATED_CERTIFICATE);
+                let key = directory.join(GENERATED_KEY);
                 // The key is written first, so a certificate without a key was placed there manually.
                 let made = cert.try_exists().map_err(|error| unreadable(&cert, &error.to_string()))?;
                 if !made {

@@ -109,7 +109,9 @@ fn wanted<'r>(app: &App, request: &'r Request) -> Option<&'r str> {
 async fn find(app: &App, name: &str) -> Option<Asset> {
     let prefix = app.options.public.as_ref().map_or("", PublicUrl::prefix);
     if let Assets::Directory(directory) = &app.options.assets {
-        let (path, name, prefix) = (directory.join(name), name.to_owned(), prefix.to_owned());
+        let path = directory.join(name);
+        let name = name.to_owned();
+        let prefix = prefix.to_owned();
         let read = move || Some(Asset::new(&name, std::fs::read(path).ok()?.into(), &prefix));
         return tokio::task::spawn_blocking(read).await.ok()?;
     }

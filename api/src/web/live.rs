@@ -53,7 +53,8 @@ struct Subscription {
 /// `GET /v1/live`
 pub(super) async fn stream(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
-    let (visible, now) = (visible(access::of(&request)), Instant::now());
+    let visible = visible(access::of(&request));
+    let now = Instant::now();
     let subscription = Subscription {
         _place: app.live_place()?,
         backend: Arc::downgrade(&app.backend),
@@ -76,7 +77,8 @@ pub(super) async fn stream(State(app): State<Arc<App>>, request: Request) -> Res
 
 /// The topics whose routes the caller may read.
 fn visible(access: &Access) -> BTreeSet<Topic> {
-    let (incidents, unlimited) = (access::sees_all(access).is_ok(), !access.is_limited());
+    let incidents = access::sees_all(access).is_ok();
+    let unlimited = !access.is_limited();
     let operator = Need::Operate.admits(access);
     let topics = [
         (Topic::Incidents, incidents),
@@ -126,7 +128,8 @@ impl Subscription {
     }
 
     fn peers_changed(&mut self) -> Option<bool> {
-        let (now, (before, sent)) = (self.backend.upgrade()?.membership().peers(), &self.peers);
+        let now = self.backend.upgrade()?.membership().peers();
+        let (before, sent) = &self.peers;
         let with_lag = sent.elapsed() >= LAG_EVERY;
         let differs = |(a, b): (&PeerStatus, &PeerStatus)| {
             let is_linked =

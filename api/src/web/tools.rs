@@ -40,8 +40,8 @@ pub(super) async fn backtest(State(app): State<Arc<App>>, request: Request) -> R
     if limit > BACKTEST_ROWS_MAX {
         return Err(Failure::parameter("limit", format!("must be at most {BACKTEST_ROWS_MAX}")));
     }
-    let (running, time_limit) =
-        (backend(&app)?.backtest(BacktestOrder { text, from, limit, permission }), app.options.query_timeout);
+    let running = backend(&app)?.backtest(BacktestOrder { text, from, limit, permission });
+    let time_limit = app.options.query_timeout;
     let results = tokio::time::timeout(time_limit, running).await.map_err(|_| Failure::QueryTimeout(time_limit))??;
     Ok(reply::json(StatusCode::OK, &json!({ "results": results })))
 }

@@ -24,9 +24,11 @@ async fn so_many_peers_have_it() {
 async fn fewer_peers_have_it_when_the_time_is_over() {
     let node = Node::new(Script::default());
     node.fake.others(|others| others.copies = 1);
-    let (short, plain) = (ingest(&node, "replicas=2").await, ingest(&node, "").await);
+    let short = ingest(&node, "replicas=2").await;
+    let plain = ingest(&node, "").await;
     assert_eq!((short.status.as_u16(), plain.status.as_u16()), (202, 200));
-    let (short, plain) = (short.json(), plain.json());
+    let short = short.json();
+    let plain = plain.json();
     assert_eq!(short["accepted"], 2);
     let durable = &short["receipt"]["durable"];
     assert_eq!(durable, &json!({"asked": 1, "reached": 1, "peers_asked": 2, "peers_reached": 1}));

@@ -9,7 +9,8 @@ use crate::client::{Answer, Node};
 use crate::fake::{LOG, NOW, Script};
 
 fn of_host(host: &str) -> Records {
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     builder.push("host", Value::Str(host));
     records.push(&mut builder, NOW, false).expect("small");
     records
@@ -32,7 +33,8 @@ async fn what_may_not_be_seen_may_not_be_proved() {
     let own = ask(&node, "GET", &format!("/v1/audit/proof/{}?blocks=7", named(0)), "narrow").await;
     assert_eq!((own.status.as_u16(), own.json()["blocks"].as_u64()), (200, Some(7)));
     assert_eq!(own.header("content-type"), Some("application/json"));
-    let (hidden, nowhere) = (named(1), named(9));
+    let hidden = named(1);
+    let nowhere = named(9);
     let refused = ask(&node, "GET", &format!("/v1/audit/proof/{hidden}"), "narrow").await;
     let unknown = ask(&node, "GET", &format!("/v1/audit/proof/{nowhere}"), "narrow").await;
     assert_eq!(refused.code(), (404, "no_such_event".to_owned()));

@@ -74,7 +74,8 @@ async fn what_was_broken_off_goes_on_where_it_ended() {
 async fn going_on_begins_in_the_middle_of_a_chunk_if_need_be() {
     let node = Node::new(Script::default());
     assert_eq!(send(&node, "k", lines(3_000)).await.status, 200);
-    let (records, parts) = (3_000, node.fake.submitted());
+    let records = 3_000;
+    let parts = node.fake.submitted();
     assert_eq!(parts.iter().map(|(count, _)| count).sum::<usize>(), records);
     let keyed = |n: usize| parts[n].1.idempotent.clone().expect("keyed");
     assert_eq!(

@@ -73,7 +73,8 @@ fn event() -> impl Strategy<Value = Event> {
 
 impl Event {
     fn records(&self) -> Records {
-        let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+        let mut records = Records::new();
+        let mut builder = RecordBuilder::new();
         builder.push("host", Value::Str(self.host));
         if let Some(level) = self.level {
             builder.push("level", Value::Str(level));
@@ -121,7 +122,8 @@ fn nameless(rows: &Json) -> Vec<Json> {
 
 /// Fetches all rows, page by page.
 async fn pages(node: &Node, question: &str, class: Class) -> Vec<Json> {
-    let (mut rows, mut more) = (Vec::new(), String::new());
+    let mut rows = Vec::new();
+    let mut more = String::new();
     loop {
         let answer = ask(node, question, class, &format!("&limit=1{more}")).await.json();
         rows.extend(nameless(&answer["rows"]));
@@ -152,7 +154,8 @@ async fn check(events: &[Event], allowed: ClassSet, filter: &str, question: &str
     let scope = Scope { classes: allowed, named: true, filter: filter.to_owned(), ..Scope::default() };
     let permission = Permission::new(allowed, filter, NOW).expect("VQL");
     let inside: Vec<Event> = events.iter().filter(|event| event.is_inside(&permission)).cloned().collect();
-    let (limited, smaller) = (node(events, scope.clone()), node(&inside, classes(ClassSet::ALL)));
+    let limited = node(events, scope.clone());
+    let smaller = node(&inside, classes(ClassSet::ALL));
     for class in [Class::Logs, Class::Audit, Class::Findings] {
         let answer = ask(&limited, question, class, "").await;
         // A tail buffers four batches until it is read.

@@ -49,7 +49,8 @@ async fn examples_are_shaped_like_answers() {
 async fn examples_of_peers_and_tokens_are_shaped_like_answers() {
     let node = Node::new(Script::default());
     let document = document(&node).await;
-    let (found, lag) = (node.get("/v1/peers").await.json(), node.get("/v1/peers/site-c/lag").await.json());
+    let found = node.get("/v1/peers").await.json();
+    let lag = node.get("/v1/peers/site-c/lag").await.json();
     assert_eq!(shape(&found), shape(example(&document, "/paths/~1v1~1peers/get/responses/200")));
     assert_eq!(shape(&found["peers"][0]), shape(example(&document, "/components/responses/Peer")));
     assert_eq!(shape(&lag), shape(example(&document, "/paths/~1v1~1peers~1{peer}~1lag/get/responses/200")));

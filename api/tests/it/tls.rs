@@ -138,7 +138,8 @@ async fn http_2_is_spoken_where_it_is_agreed_on() {
 
 /// Returns the status of a request over HTTP/2.
 async fn http2(stream: TlsStream<TcpStream>) -> u16 {
-    let (executor, io) = (hyper_util::rt::TokioExecutor::new(), hyper_util::rt::TokioIo::new(stream));
+    let executor = hyper_util::rt::TokioExecutor::new();
+    let io = hyper_util::rt::TokioIo::new(stream);
     let (mut sender, connection) = hyper::client::conn::http2::handshake(executor, io).await.expect("a handshake");
     tokio::spawn(connection);
     let request = hyper::Request::get("https://localhost/v1/status").body(axum::body::Body::empty());
@@ -191,12 +192,14 @@ fn a_fingerprint_is_sha_256_in_pairs() {
 
 #[test]
 fn files_that_will_not_do_are_named() {
-    let (directory, other) = (Directory::new("files"), Directory::new("other"));
+    let directory = Directory::new("files");
+    let other = Directory::new("other");
     directory.generated(&[]).expect("made");
     other.generated(&[]).expect("made");
     let open =
         |cert: PathBuf, key: PathBuf| Tls::open(&TlsOptions::Files { cert, key }).expect_err("refused").to_string();
-    let (cert, key) = (directory.0.join(GENERATED_CERTIFICATE), directory.0.join(GENERATED_KEY));
+    let cert = directory.0.join(GENERATED_CERTIFICATE);
+    let key = directory.0.join(GENERATED_KEY);
     assert!(Tls::open(&TlsOptions::Files { cert: cert.clone(), key: key.clone() }).is_ok());
     let missing = open(directory.0.join("none.crt"), key.clone());
     assert!(missing.contains("none.crt") && missing.ends_with("it should hold a certificate in PEM"), "{missing}");

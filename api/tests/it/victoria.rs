@@ -72,7 +72,8 @@ async fn a_node_has_no_tenants_and_slashes_too_many_do_not_matter() {
         assert_eq!(found.0, expected, "{path}");
         assert!(expected == 404 || found.1 == "[]\n", "{path}");
     }
-    let (one, two) = ("/select/logsql/query?query=*", "//select/logsql//query?query=*");
+    let one = "/select/logsql/query?query=*";
+    let two = "//select/logsql//query?query=*";
     assert_eq!(node.get(two).await.text(), node.get(one).await.text());
     node.fake.add_named("secret", Role::Writer, Scope::default());
     for path in [one, two, "//select/tenant_ids"] {

@@ -78,7 +78,8 @@ type Mistakes = Vec<(usize, Mistake)>;
 /// Returns the assignments in order, or every mistake.
 fn parse(text: &str) -> Result<Vec<(String, String)>, Mistakes> {
     let mut lines = (1..).zip(text.trim_start_matches('\u{feff}').lines());
-    let (mut assignments, mut mistakes) = (Vec::new(), Vec::new());
+    let mut assignments = Vec::new();
+    let mut mistakes = Vec::new();
     while let Some((number, line)) = lines.next() {
         let line = line.trim_start();
         if line.is_empty() || line.starts_with(['#', ';']) {

@@ -77,7 +77,8 @@ fn show(context: &Context, answer: &[u8]) -> Result<Exit, Failure> {
     if context.style.json {
         return print_json(answer).map(|()| Exit::Ok);
     }
-    let (factors, mut out) = (read_json::<Value>(answer)?, stdout());
+    let factors = read_json::<Value>(answer)?;
+    let mut out = stdout();
     writeln!(out, "totp            {}", if factors["totp"] == true { "on" } else { "off" })?;
     for passkey in factors["passkeys"].as_array().into_iter().flatten() {
         let [id, host, label] =

@@ -64,9 +64,11 @@ fn status(context: &Context) -> Result<Exit, Failure> {
         let mut out = stdout();
         let to = if status.to.is_empty() { "nowhere (archive.to is not set here)" } else { &status.to };
         writeln!(out, "archive    {to}")?;
-        let (objects, events) = (count_text(status.objects), count_text(status.events));
+        let objects = count_text(status.objects);
+        let events = count_text(status.events);
         writeln!(out, "holds      {events} events in {objects} objects, {}", size_round(status.bytes))?;
-        let (up, down) = (size_round(status.uploaded), size_round(status.fetched));
+        let up = size_round(status.uploaded);
+        let down = size_round(status.fetched);
         writeln!(out, "moved      {up} uploaded, {down} downloaded since this node started")?;
         let problem = if status.problem.is_empty() { "ok" } else { &status.problem };
         writeln!(out, "state      {problem}")?;
@@ -110,8 +112,10 @@ fn verify(context: &Context, wanted: &[String]) -> Result<Exit, Failure> {
     if known.len() < wanted.len() {
         return Err(Failure::new(Exit::No, "no such object is listed").hint("see: vigil archive list"));
     }
-    let (total, mut done) = (known.iter().map(|object| object.bytes).sum(), 0);
-    let (mut bar, mut bad) = (BytesBar::new(&context.style), 0);
+    let total = known.iter().map(|object| object.bytes).sum();
+    let mut done = 0;
+    let mut bar = BytesBar::new(&context.style);
+    let mut bad = 0;
     for object in &known {
         let request = VerifyObject { object: object.name.clone() };
         if let Err(failure) = client.post_json("/v1/archive/verify", &[], &request) {

@@ -82,7 +82,8 @@ pub(crate) fn run(context: &Context, args: &ImportArgs) -> Result<Exit, Failure>
         print_json(&reply)?;
         return Ok(exit);
     }
-    let (new, all) = (count_text(done.new_blocks), count_text(done.blocks));
+    let new = count_text(done.new_blocks);
+    let all = count_text(done.blocks);
     context.style.note(&format!(
         "{new} of {all} blocks were new, with {}; every one was verified",
         events_text(done.new_events)
@@ -109,7 +110,8 @@ pub(super) fn read(
     take: &mut dyn FnMut(&BlockFrame) -> Result<(), Failure>,
 ) -> Result<VerifiedArchive, Failure> {
     let mut file = ProgressReader::open(context, path)?;
-    let (mut decoder, mut piece) = (Decoder::default(), vec![0; PIECE_BYTES]);
+    let mut decoder = Decoder::default();
+    let mut piece = vec![0; PIECE_BYTES];
     let mut following: Option<(Manifest, Verifier)> = None;
     let mut totals = Totals::default();
     loop {
@@ -137,7 +139,8 @@ pub(super) fn read(
 }
 
 fn print_check_result(context: &Context, path: &Path, seen: &VerifiedArchive) -> Result<(), Failure> {
-    let (manifest, totals) = (&seen.manifest, &seen.totals);
+    let manifest = &seen.manifest;
+    let totals = &seen.totals;
     if context.style.json {
         let object = json!({
             "sound": true, "cluster": manifest.cluster.to_string(), "node": manifest.node.to_string(),
@@ -146,7 +149,8 @@ fn print_check_result(context: &Context, path: &Path, seen: &VerifiedArchive) ->
         });
         return print_json(object.to_string().as_bytes());
     }
-    let (blocks, logs) = (count_text(totals.blocks), manifest.logs.len());
+    let blocks = count_text(totals.blocks);
+    let logs = manifest.logs.len();
     let text = format!("{}: sound, {} in {blocks} blocks of {logs} logs", path.display(), events_text(totals.records));
     context.style.note(&text);
     Ok(())

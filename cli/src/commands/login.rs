@@ -49,7 +49,8 @@ pub(crate) fn run(context: &Context, args: LoginArgs) -> Result<Exit, Failure> {
     let client = context.client_without_session()?.anonymous();
     warn_if_plain(context, &client);
     if args.invitation {
-        let (invitation, password) = (prompt::secret("Invitation")?, prompt::new_password()?);
+        let invitation = prompt::secret("Invitation")?;
+        let password = prompt::new_password()?;
         let accepted =
             client.post_json("/v1/auth/accept", &[], &json!({"invitation": invitation, "password": password}))?;
         let name = read_json::<Value>(&accepted)?["name"].as_str().unwrap_or_default().to_owned();

@@ -98,7 +98,9 @@ fn of_running(context: &Context, args: &RebuildArgs) -> Result<RebuildStatus, Fa
 
 /// Polls the node until the rebuild ends, or stops making progress.
 fn follow(context: &Context, client: &Client) -> Result<RebuildStatus, Failure> {
-    let (mut last, mut changed, mut noted) = (String::new(), Instant::now(), Instant::now());
+    let mut last = String::new();
+    let mut changed = Instant::now();
+    let mut noted = Instant::now();
     loop {
         std::thread::sleep(POLL_INTERVAL);
         let answer: Result<RebuildStatus, Failure> = client.fetch_json(PATH, &[]);
@@ -109,7 +111,8 @@ fn follow(context: &Context, client: &Client) -> Result<RebuildStatus, Failure> 
             Err(failure) => failure.message.clone(),
         };
         if now != last {
-            (last, changed) = (now, Instant::now());
+            last = now;
+            changed = Instant::now();
             if noted.elapsed() >= NOTE_EVERY {
                 noted = Instant::now();
                 context.style.note(&last);
@@ -164,7 +167,8 @@ fn loss_summary(status: &RebuildStatus) -> String {
     if status.saved == 0 {
         return text;
     }
-    let (saved, dir) = (events_text(status.saved), &status.saved_to);
+    let saved = events_text(status.saved);
+    let dir = &status.saved_to;
     format!(
         "{text}\nsaved {saved} of those blocks in {dir}, one file for each class\nstart the node, run \
         `vigil ingest {dir}/logs.ndjson`, then delete the files: they are not encrypted, and erasures do not reach them"

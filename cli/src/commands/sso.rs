@@ -78,7 +78,8 @@ pub(super) fn device(client: &Client) -> Result<Vec<u8>, Failure> {
     let device: Device = read_json(&client.post_json("/v1/sso/oidc/device", &[], &json!({}))?)?;
     let url = device.verification_uri_complete.unwrap_or(device.verification_uri);
     print_stderr(&format!("open {} and confirm the code {}", one_line(&url), one_line(&device.user_code)));
-    let (begun, mut interval_s) = (Instant::now(), device.interval.unwrap_or(INTERVAL_S).max(1));
+    let begun = Instant::now();
+    let mut interval_s = device.interval.unwrap_or(INTERVAL_S).max(1);
     while begun.elapsed().as_secs().saturating_add(interval_s) < device.expires_in {
         std::thread::sleep(Duration::from_secs(interval_s));
         let answer =

@@ -152,7 +152,8 @@ fn events(status: &Status) -> String {
 }
 
 fn store(used: &ResourceStatus) -> String {
-    let (files, control) = (count_text(used.store_files), count_text(used.control_records));
+    let files = count_text(used.store_files);
+    let control = count_text(used.control_records);
     let erasures = match used.pending_erasures {
         0 => String::new(),
         1 => "; 1 erasure pending".to_owned(),
@@ -175,7 +176,8 @@ fn lags(status: &Status) -> bool {
 }
 
 fn index(status: &Status) -> String {
-    let (partitions, lag) = (status.index.partitions, status.index.lag_bytes);
+    let partitions = status.index.partitions;
+    let lag = status.index.lag_bytes;
     let behind = if lag == 0 { "up to date".into() } else { format!("{} behind, scanned by queries", size_round(lag)) };
     let rebuilds = match status.index.rebuilds {
         0 => String::new(),
@@ -186,21 +188,26 @@ fn index(status: &Status) -> String {
 }
 
 fn process(used: &ResourceStatus) -> String {
-    let (memory, written) = (size_round(used.memory_bytes), size_round(used.written_bytes));
-    let (open, limit) = (count_text(used.open_files), count_text(used.open_files_limit));
+    let memory = size_round(used.memory_bytes);
+    let written = size_round(used.written_bytes);
+    let open = count_text(used.open_files);
+    let limit = count_text(used.open_files_limit);
     let cpu = span_round(Duration::from_millis(used.cpu_ms));
     format!("{memory} of memory, {open} of {limit} files open; since start {cpu} of CPU, {written} written")
 }
 
 fn rules(used: &ResourceStatus) -> String {
-    let (counts, limit) = (size_round(used.window_bytes), size_round(used.window_bytes_limit));
-    let (findings, incidents) = (count_text(used.findings), count_text(used.incidents));
+    let counts = size_round(used.window_bytes);
+    let limit = size_round(used.window_bytes_limit);
+    let findings = count_text(used.findings);
+    let incidents = count_text(used.incidents);
     format!("in memory: {counts} of {limit} for windows, {findings} findings, {incidents} incidents")
 }
 
 fn ingest(status: &Status) -> String {
     let since = &status.ingest;
-    let (accepted, refused) = (events_text(since.accepted), count_text(since.refused));
+    let accepted = events_text(since.accepted);
+    let refused = count_text(since.refused);
     let pending = size_round(since.pending_bytes);
     format!("{accepted} since start, {refused} refused, {pending} on the way to disk")
 }

@@ -11,7 +11,8 @@ pub(crate) fn run(context: &Context) -> Result<Exit, Failure> {
     let version = env!("CARGO_PKG_VERSION");
     let mut out = stdout();
     if context.style.json {
-        let (os, arch) = (std::env::consts::OS, std::env::consts::ARCH);
+        let os = std::env::consts::OS;
+        let arch = std::env::consts::ARCH;
         writeln!(out, "{}", serde_json::json!({"name": "vigil", "version": version, "os": os, "arch": arch}))?;
     } else {
         writeln!(out, "vigil {version}")?;

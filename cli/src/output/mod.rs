@@ -61,7 +61,8 @@ pub(crate) enum Paint {
 impl OutputStyle {
     /// Detects the options for this process.
     pub(crate) fn detect(choice: ColorChoice, quiet: bool, json: bool) -> OutputStyle {
-        let (out, errors) = (io::stdout().is_terminal(), io::stderr().is_terminal());
+        let out = io::stdout().is_terminal();
+        let errors = io::stderr().is_terminal();
         let allowed = allows_color(std::env::var_os("NO_COLOR").as_deref(), std::env::var("TERM").ok().as_deref());
         let color = |terminal: bool| match choice {
             ColorChoice::Auto => terminal && allowed,
@@ -96,7 +97,8 @@ impl OutputStyle {
 
 /// Prints a line to stderr, masking secrets and escaping terminal control characters. Write errors are ignored.
 pub(crate) fn print_stderr(text: &str) {
-    let (mut errors, masked) = (io::stderr().lock(), mask_secrets(text));
+    let mut errors = io::stderr().lock();
+    let masked = mask_secrets(text);
     let _ = match errors.is_terminal() {
         true => writeln!(errors, "{}", escape_controls(&masked)),
         false => writeln!(errors, "{masked}"),
@@ -220,7 +222,8 @@ pub(crate) fn cut(text: &str, width: usize) -> String {
     if width_of(text) <= width {
         return text.to_owned();
     }
-    let (mut out, mut used) = (String::new(), 1);
+    let mut out = String::new();
+    let mut used = 1;
     for c in text.chars() {
         let columns = unicode_width::UnicodeWidthChar::width(c).unwrap_or(0);
         if used + columns > width {

@@ -54,7 +54,8 @@ fn records() -> impl Strategy<Value = Records> {
     let times = prop_oneof![Just((0, 1_000_000)), Just((i64::MAX - 9, 1)), (any::<i64>(), any::<i64>())];
     (prop::collection::vec((row, 0..9_i64, any::<bool>()), 0..70), times).prop_map(|(rows, (mut time, step))| {
         let names: Vec<&str> = fields().into_iter().map(|(name, _)| name).collect();
-        let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+        let mut records = Records::new();
+        let mut builder = RecordBuilder::new();
         for (values, steps, assumed) in rows {
             builder.clear();
             for (name, value) in names.iter().zip(&values).filter_map(|(name, value)| Some((name, value.as_ref()?))) {
@@ -79,7 +80,8 @@ fn read_all(blocks: Vec<Vec<u8>>) -> Result<Records, ColumnError> {
 }
 
 fn build(count: usize, mut fill: impl FnMut(usize, &mut RecordBuilder)) -> Records {
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     for n in 0..count {
         builder.clear();
         fill(n, &mut builder);

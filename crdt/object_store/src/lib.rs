@@ -158,7 +158,8 @@ fn remove_staged(directory: &FilePath) -> std::io::Result<()> {
     };
     for entry in entries {
         let entry = entry?;
-        let (name, path) = (entry.file_name(), entry.path());
+        let name = entry.file_name();
+        let path = entry.path();
         let suffix = name.to_str().and_then(|name| name.rsplit_once('#'));
         if entry.file_type()?.is_dir() {
             remove_staged(&path)?;

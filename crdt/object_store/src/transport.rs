@@ -48,7 +48,8 @@ impl HttpService for TransportAdapter {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let (parts, body) = request.into_parts();
         let body = body.collect().await?.to_bytes();
-        let (carrier, request) = (self.0.clone(), http::Request::from_parts(parts, body));
+        let carrier = self.0.clone();
+        let request = http::Request::from_parts(parts, body);
         let carried = tokio::task::spawn_blocking(move || carrier.carry(request)).await;
         let answer = carried.map_err(|error| HttpError::new(HttpErrorKind::Unknown, error))?;
         let answer = answer.map_err(|error| HttpError::new(kind(&error), error))?;

@@ -10,9 +10,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         bench::append(dir.as_ref(), events.parse()?)?;
     }
     let store = RocksStore::open_apart(&dir, &Options::default())?;
-    let (mut round, before) = (Round::begin(&store, None), bench::cpu_time());
+    let mut round = Round::begin(&store, None);
+    let before = bench::cpu_time();
     while round.step(&store, &Serial)? {}
-    let (report, used) = (round.report(), bench::cpu_time() - before);
+    let report = round.report();
+    let used = bench::cpu_time() - before;
     let rate = report.tally.events as f64 / used.as_secs_f64();
     let damaged = report.damaged;
     print_line(&format!("{:?} in {used:?} of CPU: {rate:.0} events per CPU-second, {damaged} damaged", report.tally));

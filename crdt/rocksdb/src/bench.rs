@@ -47,15 +47,18 @@ pub fn append(dir: &Path, events: u64) -> Result<Appended, StoreError> {
     let store = RocksStore::open(dir, &Options::default())?;
     let bodies = (0..16).map(body_of_records).collect::<Vec<_>>();
     let mut writer = Writer::new(&store);
-    let (started, cpu) = (Instant::now(), cpu_time());
-    let (mut appended, mut raw_bytes) = (0, 0);
+    let started = Instant::now();
+    let cpu = cpu_time();
+    let mut appended = 0;
+    let mut raw_bytes = 0;
     while appended < events {
         let records = &bodies[writer.local_seq as usize % bodies.len()];
         writer.append(records)?;
         appended += records.len() as u64;
         raw_bytes += records.bytes().len() as u64;
     }
-    let (elapsed, cpu) = (started.elapsed(), cpu_time() - cpu);
+    let elapsed = started.elapsed();
+    let cpu = cpu_time() - cpu;
     let disk_bytes = store.stats().disk_bytes;
     Ok(Appended { events: appended, raw_bytes, blocks: writer.local_seq, elapsed, cpu, disk_bytes })
 }
@@ -105,7 +108,8 @@ pub fn accept(events: u64) -> Result<Accepted, BlockError> {
 }
 
 fn sent_body(number: u64) -> (BodyDigest, EncodedBody) {
-    let (records, seed) = (body_of_records(number), SaltSeed([9; 32]));
+    let records = body_of_records(number);
+    let seed = SaltSeed([9; 32]);
     let digest = body::digest(Class::Logs, &records, &seed);
     (digest, stored::encode(Class::Logs, &records, &seed.into(), Layout::Any, &ZstdCodec))
 }
@@ -116,10 +120,12 @@ pub fn receive(dir: &Path, events: u64) -> Result<Appended, StoreError> {
     let store = RocksStore::open(dir, &Options::default())?;
     let bodies: Vec<_> = (0..16).map(sent_body).collect();
     let headers = sent_headers(&bodies, events);
-    let (started, cpu) = (Instant::now(), cpu_time());
+    let started = Instant::now();
+    let cpu = cpu_time();
     receive_headers(&store, &headers)?;
     let raw_bytes = receive_bodies(&store, &headers, &bodies)?;
-    let (elapsed, cpu) = (started.elapsed(), cpu_time() - cpu);
+    let elapsed = started.elapsed();
+    let cpu = cpu_time() - cpu;
     let stats = store.stats();
     Ok(Appended { events: stats.records, raw_bytes, blocks: stats.blocks, elapsed, cpu, disk_bytes: stats.disk_bytes })
 }
@@ -169,7 +175,8 @@ fn receive_bodies(
     for (group, local_seq) in headers.chunks(GROUP).zip(local_seqs) {
         let mut backfills = Vec::with_capacity(GROUP);
         for (header, local_seq) in group.iter().zip(local_seq..) {
-            let (log, seq) = (header.header.log, header.header.seq);
+            let log = header.header.log;
+            let seq = header.header.seq;
             let (digest, packed) = &bodies[seq as usize % bodies.len()];
             let (salts, records) = store.decode(Class::Logs, &packed.0).map_err(failed)?;
             body::verify(digest, &records, &salts).map_err(failed)?;

@@ -82,7 +82,8 @@ mod tests {
     /// This happens in a checkpoint taken during a flush, and after a crash during one.
     #[test]
     fn checksums_are_verified_while_the_manifest_tracks_a_write_ahead_log() {
-        let (dir, names) = (tempfile::tempdir().expect("a place for tests"), Table::ALL.map(Table::name));
+        let dir = tempfile::tempdir().expect("a place for tests");
+        let names = Table::ALL.map(Table::name);
         let mut options = rocksdb::Options::default();
         options.create_if_missing(true);
         options.create_missing_column_families(true);

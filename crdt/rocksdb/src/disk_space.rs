@@ -62,7 +62,9 @@ impl DiskSpace {
         if free >= kept.saturating_add(new) {
             return Ok(());
         }
-        let (dir, free, kept) = (self.dir.display(), mib(free), mib(kept));
+        let dir = self.dir.display();
+        let free = mib(free);
+        let kept = mib(kept);
         Err(CommitError::Full(format!("{free} MiB are free at {dir}, and {kept} MiB are kept free; delete something")))
     }
 
@@ -73,7 +75,8 @@ impl DiskSpace {
             *used = Used { measured: disk_bytes(&self.dir), since: 0 };
         }
         if used.measured + used.since + new > max {
-            let (used, max) = (mib(used.measured), mib(max));
+            let used = mib(used.measured);
+            let max = mib(max);
             return Err(CommitError::Full(format!("the log uses {used} MiB of {max} MiB; raise storage.max_disk")));
         }
         used.since += new;

@@ -183,7 +183,8 @@ impl RocksEngine {
     /// the header table.
     pub(crate) fn encrypt_some(&self, table: Table, from: &[u8]) -> Result<EncryptionBatch, CommitError> {
         self.disk_space.check_free(ENCRYPT_BATCH_BYTES as u64)?;
-        let (mut progress, mut batch) = (EncryptionBatch::default(), WriteBatch::default());
+        let mut progress = EncryptionBatch::default();
+        let mut batch = WriteBatch::default();
         let read = self.reading(|database| {
             let bodies = family(database, table);
             let mut headers = database.raw_iterator_cf(family(database, Table::Headers));

@@ -61,7 +61,8 @@ impl ShadowDir {
             entries.flatten().filter(|entry| entry.path().is_file()).flat_map(|entry| entry.file_name().into_string());
         let metadata = names.filter(|name| name == "CURRENT" || name == format::FILE || name.starts_with("MANIFEST-"));
         for name in metadata.chain(files::names(&of, ".log")) {
-            let (from, to) = (of.join(&name), self.dir.join(&name));
+            let from = of.join(&name);
+            let to = self.dir.join(&name);
             // Not `fs::copy`: the copy of a write-protected file must be writable.
             let copied = File::open(&from).and_then(|mut file| std::io::copy(&mut file, &mut File::create(&to)?));
             copied.map_err(|error| {

@@ -42,7 +42,8 @@ impl Reclaimer {
         keys: std::ops::Range<&[u8]>,
         at_once: bool,
     ) -> Result<(), Error> {
-        let (from, until) = (keys.start, keys.end);
+        let from = keys.start;
+        let until = keys.end;
         let family = family(database, table);
         // RocksDB treats the end as inclusive, and a file may end with the first row that is retained.
         let Some(last) = before(until).filter(|last| from <= last.as_slice()) else { return Ok(()) };

@@ -59,7 +59,8 @@ impl Wreck {
         fs::create_dir(scratch).map_err(|error| io(scratch, &error))?;
         let scratch = Scratch(scratch.to_owned());
         let open = |dir: &Path| RocksEngine::open_with(dir, options, Setup::lenient(options));
-        let (all_dir, rest_dir) = (scratch.0.join("all"), scratch.0.join("rest"));
+        let all_dir = scratch.0.join("all");
+        let rest_dir = scratch.0.join("rest");
         link_copy(dir, &all_dir).map_err(|error| io(dir, &error))?;
         let mut damaged_tables = BTreeSet::new();
         let all = match open(&all_dir) {

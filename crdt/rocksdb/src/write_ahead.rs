@@ -52,7 +52,8 @@ pub(crate) fn prepare_recovery(dir: &Path) -> io::Result<Option<String>> {
 
 /// Returns the first damaged record of each block, in order. RocksDB reports files that cannot be read.
 fn find(dir: &Path) -> Vec<Damage> {
-    let (mut found, mut may_be_unfinished) = (Vec::new(), true);
+    let mut found = Vec::new();
+    let mut may_be_unfinished = true;
     for file in files::names(dir, ".log").into_iter().rev() {
         let bytes = fs::read(dir.join(&file)).unwrap_or_default();
         // After a power failure, the newest file with rows may end in zeros, and newer files may be all zeros.

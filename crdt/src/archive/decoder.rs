@@ -41,7 +41,8 @@ pub struct Decoder {
 
 impl Default for Decoder {
     fn default() -> Decoder {
-        let (hasher, totals) = (blake3::Hasher::new(), Totals::default());
+        let hasher = blake3::Hasher::new();
+        let totals = Totals::default();
         Decoder { buffer: Vec::new(), read: 0, hasher, stage: Stage::Magic, totals }
     }
 }

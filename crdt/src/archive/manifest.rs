@@ -103,8 +103,10 @@ impl Manifest {
 }
 
 fn head(reader: &mut Reader<'_>) -> Option<(Manifest, usize)> {
-    let (cluster, node) = (ClusterId(reader.array()?), NodeId(reader.array()?));
-    let (made, classes) = (Timestamp(reader.i64()?), ClassSet(reader.u8()?));
+    let cluster = ClusterId(reader.array()?);
+    let node = NodeId(reader.array()?);
+    let made = Timestamp(reader.i64()?);
+    let classes = ClassSet(reader.u8()?);
     let logs = reader.u32()? as usize;
     Some((Manifest { cluster, node, made, classes, logs: Vec::new() }, logs))
 }

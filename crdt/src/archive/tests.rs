@@ -27,9 +27,11 @@ fn frame(block: &TestBlock, classes: ClassSet) -> BlockFrame {
 fn archive(blocks: &[TestBlock], first: u64, classes: ClassSet) -> Vec<u8> {
     let mut logs: Vec<Stretch> = Vec::new();
     for block in blocks {
-        let (header, hash) = (&block.header.header, block.header.hash);
+        let header = &block.header.header;
+        let hash = block.header.hash;
         let at = logs.iter().position(|it| it.log == header.log).unwrap_or_else(|| {
-            let (previous, before) = (Hash::ZERO, Peaks::default());
+            let previous = Hash::ZERO;
+            let before = Peaks::default();
             logs.push(Stretch { log: header.log, cluster: CLUSTER, previous, before, until: 0 });
             logs.len() - 1
         });
@@ -52,8 +54,10 @@ fn archive(blocks: &[TestBlock], first: u64, classes: ClassSet) -> Vec<u8> {
 
 /// Decodes and verifies an archive that is fed in chunks of `piece` bytes.
 fn read(bytes: &[u8], piece: usize) -> Result<(Vec<BlockFrame>, Totals), String> {
-    let (mut decoder, mut verifier) = (Decoder::default(), None);
-    let (mut frames, mut totals) = (Vec::new(), None);
+    let mut decoder = Decoder::default();
+    let mut verifier = None;
+    let mut frames = Vec::new();
+    let mut totals = None;
     for piece in bytes.chunks(piece) {
         decoder.push(piece);
         while let Some(item) = decoder.next_item().map_err(|error| error.to_string())? {

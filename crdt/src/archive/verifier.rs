@@ -36,7 +36,8 @@ impl Verifier {
 
     /// Checks the header's link, signature and cluster, and each included body against its root.
     pub fn check(&mut self, frame: &BlockFrame) -> Result<(), BlockError> {
-        let (log, seq) = (frame.log, frame.seq);
+        let log = frame.log;
+        let seq = frame.seq;
         let broken = |why| BlockError::Chain { log, seq, why };
         let header = frame.header.as_ref().ok_or(broken("its header is missing"))?;
         let following = self.logs.get_mut(&log).ok_or(broken("the manifest does not name its log"))?;

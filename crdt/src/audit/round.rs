@@ -138,7 +138,8 @@ impl Round {
     }
 
     fn step_log(&mut self, mut walk: Walk, store: &dyn LogStore, checker: &dyn Checker) -> Result<(), StoreError> {
-        let (mut claims, mut unlinked) = (Vec::new(), Vec::new());
+        let mut claims = Vec::new();
+        let mut unlinked = Vec::new();
         while claims.len() + unlinked.len() < AUDIT_CLAIMS_MAX {
             match walk.advance(store)? {
                 None => break,

@@ -124,7 +124,8 @@ impl Causality {
     /// Returns the direct successors of a record: the next one in its log, and records of other logs for which it was
     /// the last seen of its log.
     fn next_after(&self, key: &Key) -> impl Iterator<Item = Key> {
-        let (log, seq) = (key.0.log, key.0.seq);
+        let log = key.0.log;
+        let seq = key.0.seq;
         let next = self.depths.range((Bound::Excluded(*key), Bound::Unbounded)).next().map(|(next, _)| *next);
         let next: Option<Key> = next.filter(|(place, _)| place.log == log);
         let until = next.map_or(u64::MAX, |(place, _)| place.seq);

@@ -130,7 +130,12 @@ fn unpack_object(reader: &mut Reader<'_>) -> Option<ColdObject> {
     let log = LogId { node: NodeId(reader.array()?), epoch: Epoch(reader.array()?) };
     let class = Class::from_number(reader.u8()?)?;
     let mut number = || reader.varint();
-    let (from, until, records, erased, bytes) = (number()?, number()?, number()?, number()?, number()?);
-    let (first, last) = (Timestamp(reader.i64()?), Timestamp(reader.i64()?));
+    let from = number()?;
+    let until = number()?;
+    let records = number()?;
+    let erased = number()?;
+    let bytes = number()?;
+    let first = Timestamp(reader.i64()?);
+    let last = Timestamp(reader.i64()?);
     Some(ColdObject { log, class, from, until, records, erased, first, last, bytes, hash: Hash(reader.array()?) })
 }

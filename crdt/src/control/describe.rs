@@ -77,7 +77,8 @@ impl Latest {
 
     /// Applies a record. Returns whether it is the latest of its kind or the founder's first.
     fn apply(&mut self, control: &Control, key: &Key, record: &StoredRecord) -> bool {
-        let (order, author) = (self.causality.order(key), key.0.log.node);
+        let order = self.causality.order(key);
+        let author = key.0.log.node;
         let is_first = control.founder == Some(author) && self.begun.is_none_or(|(first, _)| order < first);
         if is_first {
             self.begun = Some((order, record.at));

@@ -217,7 +217,8 @@ impl Control {
 impl Op {
     /// Splits the changes into as many records as needed, preserving their order.
     pub fn change(kind: &str, changes: impl IntoIterator<Item = Change>) -> Vec<Op> {
-        let (mut records, mut bytes): (Vec<Vec<Change>>, usize) = (Vec::new(), 0);
+        let mut records: Vec<Vec<Change>> = Vec::new();
+        let mut bytes: usize = 0;
         for change in changes {
             bytes += change.bytes.len();
             let fits = |last: &&mut Vec<Change>| last.len() < DOCUMENTS_MAX && bytes <= DOCUMENTS_BYTES_MAX;

@@ -87,7 +87,8 @@ impl Request {
 
     /// Whether it names events of these blocks in one of these classes.
     pub fn touches(&self, log: &LogId, seqs: Range<u64>, classes: ClassSet) -> bool {
-        let (first, end) = ((*log, seqs.start, Class::Control), (*log, seqs.end.max(seqs.start), Class::Control));
+        let first = (*log, seqs.start, Class::Control);
+        let end = (*log, seqs.end.max(seqs.start), Class::Control);
         self.bodies.range(first..end).any(|((_, _, class), _)| classes.has(*class))
     }
 }
@@ -229,7 +230,8 @@ impl Request {
 
     fn join(&mut self, key: &Key, at: Timestamp, reason: &str, targets: &[Target]) {
         if *key < self.first {
-            let (bodies, seen) = (std::mem::take(&mut self.bodies), std::mem::take(&mut self.seen));
+            let bodies = std::mem::take(&mut self.bodies);
+            let seen = std::mem::take(&mut self.seen);
             *self = Request { bodies, seen, events: self.events, ..Request::new(key, at, reason) };
         }
         for target in targets {

@@ -20,7 +20,8 @@ pub fn load(store: &dyn LogStore) -> Result<Vec<LoadedBlock>, StoreError> {
 
 /// Like [`load`], but returns the damage alongside the intact blocks, for callers that start anyway.
 pub fn load_sound(store: &dyn LogStore) -> Result<(Vec<LoadedBlock>, Vec<StoreError>), StoreError> {
-    let (mut blocks, mut damaged) = (Vec::new(), Vec::new());
+    let mut blocks = Vec::new();
+    let mut damaged = Vec::new();
     for head in store.log_heads() {
         for seq in sequences(store, &head)? {
             match store.body(BlockRef { log: head.number, seq }, Class::Control) {
@@ -77,7 +78,8 @@ mod tests {
     fn every_control_record_that_is_here_is_found() {
         let store = MemoryStore::open(MemoryDisk::new()).expect("empty");
         let mut author = Author::new(1, 1);
-        let (first, second) = (renames(&["a", "b"]), renames(&["c"]));
+        let first = renames(&["a", "b"]);
+        let second = renames(&["c"]);
         let blocks = [
             author.seal(Class::Control, &first.1),
             author.seal(Class::Logs, &records(0..5)),

@@ -147,7 +147,8 @@ fn are_named(fields: &Fields<'_, '_>, classes: ClassSet) -> bool {
 
 fn read_fork(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
     let header = |name| SignedHeader::decode(fields.bytes(name)?).map_err(|_| ReadError::Malformed);
-    let (lower, upper) = (header("control.lower")?, header("control.upper")?);
+    let lower = header("control.lower")?;
+    let upper = header("control.upper")?;
     ForkProof::new(lower.clone(), upper.clone()).map_err(|_| ReadError::Malformed)?;
     Ok(Op::Fork { lower: Box::new(lower), upper: Box::new(upper) })
 }

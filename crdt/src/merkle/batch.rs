@@ -43,7 +43,9 @@ fn hash_group<const N: usize>(messages: &[&[u8]], indexes: &[usize], hashes: &mu
     let mut states = vec![[0; OUT_LEN]; indexes.len()];
     platform.hash_many(&fronts, &IV, 0, IncrementCounter::No, 0, CHUNK_START, 0, states.as_flattened_mut());
     for (n, state) in indexes.iter().zip(&states) {
-        let (mut state, mut block, last) = (words_from_le_bytes_32(state), [0; BLOCK_LEN], &messages[*n][N..]);
+        let mut state = words_from_le_bytes_32(state);
+        let mut block = [0; BLOCK_LEN];
+        let last = &messages[*n][N..];
         block[..last.len()].copy_from_slice(last);
         platform.compress_in_place(&mut state, &block, last.len() as u8, 0, CHUNK_END | ROOT);
         hashes[*n] = Hash(le_bytes_from_words_32(&state));

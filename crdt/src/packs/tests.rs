@@ -160,7 +160,8 @@ fn merging_keeps_every_read_of_interleaved_logs_and_saves_space() {
 #[test]
 fn a_pack_ends_at_its_limit_of_blocks_records_or_bytes() {
     for (body, members) in [(records(0..1), 256), (records(0..1_024), 16), (secret_records(0..900), 8)] {
-        let (store, mut author) = (open(&MemoryDisk::new()), Author::new(1, 1));
+        let store = open(&MemoryDisk::new());
+        let mut author = Author::new(1, 1);
         (0..=members).for_each(|_| commit(&store, &author.seal(Class::Logs, &body), ClassSet::ALL));
         merge_all(&store);
         let pack = |seq| pack_members(&store, BodyRef { block: at(seq), class: Class::Logs });
@@ -202,7 +203,9 @@ fn progress_survives_reopening_and_starts_over_if_it_is_damaged() {
 
 #[test]
 fn a_quiet_log_does_not_hold_back_the_progress() {
-    let (store, mut quiet, mut busy) = (open(&MemoryDisk::new()), Author::new(1, 1), Author::new(2, 2));
+    let store = open(&MemoryDisk::new());
+    let mut quiet = Author::new(1, 1);
+    let mut busy = Author::new(2, 2);
     commit(&store, &quiet.seal(Class::Logs, &records(0..1)), ClassSet::ALL);
     (0..3 * OPEN_ENTRIES_MAX).for_each(|_| commit(&store, &busy.seal(Class::Logs, &records(0..1)), ClassSet::ALL));
     let mut steps = std::iter::repeat_with(|| store.merge_bodies(store.last_local_seq()).expect("healthy"));
@@ -223,7 +226,8 @@ fn a_merge_that_failed_is_repeated() {
 #[test]
 fn the_frames_of_an_older_release_are_rewritten() {
     for count in [1, 3] {
-        let (stores, mut author) = (Stores::with(&[]), Author::new(1, 1));
+        let stores = Stores::with(&[]);
+        let mut author = Author::new(1, 1);
         for seq in 0..count {
             let block = author.seal(Class::Logs, &records(seq * 100..(seq + 1) * 100));
             commit(&stores.reference, &block, ClassSet::ALL);
@@ -343,7 +347,8 @@ fn a_damaged_pack_is_reported_for_every_member_and_repaired_by_backfills() {
 
 #[test]
 fn a_pack_with_a_damaged_version_is_removed_by_the_first_repair() {
-    let (blocks, lost) = (sealed(5), [2, 4, 0, 1, 3]);
+    let blocks = sealed(5);
+    let lost = [2, 4, 0, 1, 3];
     repair_and_erase(damaged(&blocks, 0, |_| 0, 1, &lost), &blocks, &lost);
 }
 

@@ -205,7 +205,8 @@ fn a_store_of_format_1_is_carried_over() {
         let commit = Commit { blocks: vec![block.pack(&store, local_seq)], ..Commit::default() };
         store.commit(&commit, true).expect("healthy");
     }
-    let (before, entries) = (store.log_heads(), store.local_seqs(1, 9).expect("sound"));
+    let before = store.log_heads();
+    let entries = store.local_seqs(1, 9).expect("sound");
     crate::testing::make_format_1(store.engine());
     for _ in 0..2 {
         let store = open(&disk);

@@ -169,7 +169,8 @@ fn a_write_that_was_made_though_it_failed_leaves_the_receipt_of_the_one_before()
 
 #[test]
 fn a_recovery_whose_write_fails_is_repeated_once_the_engine_has_reopened() {
-    let (request, disk) = (Request::of(&mut Author::new(1, 1), None), MemoryDisk::new());
+    let request = Request::of(&mut Author::new(1, 1), None);
+    let disk = MemoryDisk::new();
     let mark = Op::put(Table::Meta, rows::COMMITTED, rows::put_committed(1));
     let store = request.stored(&disk);
     store.engine().write(&[mark], true).expect("healthy");

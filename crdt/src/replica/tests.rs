@@ -171,7 +171,8 @@ fn entry(facts: &[Fact]) -> FrontierEntry {
 #[test]
 fn a_bound_shows_once_the_blocks_before_it_are_known() {
     let block = |branch, seq| Fact::Block { node: 0, branch, seq };
-    let (end, fork) = (|blocks| Fact::End { node: 0, blocks }, |seq| Fact::Fork { node: 0, seq });
+    let end = |blocks| Fact::End { node: 0, blocks };
+    let fork = |seq| Fact::Fork { node: 0, seq };
     let head = |seq: usize| FrontierEntry::Head { seq: seq as u64, hash: BRANCHES[0][0][seq].hash };
     assert_eq!(entry(&[block(0, 1), end(3)]), head(1));
     assert_eq!(entry(&[block(0, 2), end(3)]), FrontierEntry::Ended { blocks: 3 });

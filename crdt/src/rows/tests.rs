@@ -71,7 +71,8 @@ fn format_1_rows_are_distinguished_from_current_rows() {
     assert_eq!(get_header(&key, &row), Ok(HeaderRow { local_seq: 7, brought, signed: block.header.clone() }));
 
     let (number, log) = a_log();
-    let (key, row) = (log_key(number), put_log(number, &log));
+    let key = log_key(number);
+    let row = put_log(number, &log);
     let older = &row[8..8 + 152 + 32 * log.chain.next_seq().count_ones() as usize];
     let expected =
         LogRow { missing: Missing::default(), cluster: ClusterId::default(), previous_epoch: None, ..log.clone() };
@@ -82,7 +83,8 @@ fn format_1_rows_are_distinguished_from_current_rows() {
 fn rows_are_read_as_written_and_only_under_their_key() {
     let mut author = Author::new(1, 1);
     let block = author.seal(Class::Logs, &records(0..5));
-    let (key, other) = (block_key(BlockRef { log: LogNumber(0), seq: 0 }), [1; 12]);
+    let key = block_key(BlockRef { log: LogNumber(0), seq: 0 });
+    let other = [1; 12];
     let signed = block.header.clone();
     for brought in [ClassSet::one(Class::Logs), ClassSet::NONE] {
         let row = put_header(&key, 7, brought, &signed);

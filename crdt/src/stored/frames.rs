@@ -50,7 +50,8 @@ pub(super) fn put(head: Vec<u8>, records: &Records, codec: &dyn Codec) -> Vec<u8
 /// Splits a body into frames. Erased records count with their former length. Older releases accept no other split.
 fn bounds(records: &Records) -> Vec<Range<usize>> {
     let mut bounds = Vec::with_capacity(records.len() / FRAME_RECORDS_MAX + 1);
-    let (mut start, mut bytes) = (0, 0);
+    let mut start = 0;
+    let mut bytes = 0;
     let mut holes = records.holes().iter().peekable();
     for (n, raw) in records.iter_raw().enumerate() {
         let hole = holes.next_if(|hole| hole.offset as usize == n);
@@ -72,7 +73,8 @@ pub(super) fn records(
     holes: Vec<Hole>,
     codec: &dyn Codec,
 ) -> Result<Option<Records>, BlockError> {
-    let (mut bytes, mut ends) = (Vec::new(), Vec::new());
+    let mut bytes = Vec::new();
+    let mut ends = Vec::new();
     for (n, row) in parts.rows.iter().enumerate() {
         let plain = parts.plain(n, codec).map_err(BlockError::Damaged)?;
         split(&plain, row.records, &mut bytes, &mut ends)

@@ -76,7 +76,8 @@ pub(super) fn put(
     codec: &dyn Codec,
 ) -> Vec<u8> {
     out.extend_from_slice(&u16::try_from(parts.len()).expect("parts are large or shared").to_le_bytes());
-    let (table, table_end) = (out.len(), out.len() + ROW_BYTES * parts.len());
+    let table = out.len();
+    let table_end = out.len() + ROW_BYTES * parts.len();
     out.resize(table_end + 8, 0);
     for (n, (records, plain)) in parts.enumerate() {
         let row = put_part(&mut out, n as u16, records, plain.as_ref(), codec);
@@ -127,7 +128,9 @@ impl<'a> Parts<&'a [u8]> {
     pub(crate) fn parse(whole: &'a [u8], mut reader: Reader<'a>) -> Result<Parts<&'a [u8]>, BlockError> {
         let mut end = 0;
         let mut row = |reader: &mut Reader<'_>| {
-            let (records, plain_len, stored_len) = (reader.u16()?, reader.u32()?, reader.u32()?);
+            let records = reader.u16()?;
+            let plain_len = reader.u32()?;
+            let stored_len = reader.u32()?;
             let start = end;
             end += stored_len as usize;
             Some(Row { records, plain_len, start, stored_len, codec: reader.u8()?, checksum: reader.array()? })
@@ -175,7 +178,9 @@ impl<B: AsRef<[u8]>> Parts<B> {
 
     /// Checks and decompresses part `n`.
     pub(super) fn plain(&self, n: usize, codec: &dyn Codec) -> Result<Vec<u8>, String> {
-        let (row, stored, mut plain) = (&self.rows[n], self.stored(n)?, Vec::new());
+        let row = &self.rows[n];
+        let stored = self.stored(n)?;
+        let mut plain = Vec::new();
         let damaged = |why: String| format!("part {n}: {why}");
         match row.codec {
             RAW => plain.extend_from_slice(stored),

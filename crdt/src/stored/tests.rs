@@ -227,7 +227,9 @@ fn every_cut_is_noticed() {
 
 #[test]
 fn claims_that_are_excessive_or_false_are_refused() {
-    let (count, raw_len, plain_len) = (3, 7, HEAD_BYTES + 2);
+    let count = 3;
+    let raw_len = 7;
+    let plain_len = HEAD_BYTES + 2;
     let [frames, _, columns, _] = every_version();
     let claiming = |sound: &[u8], at: usize, value: u32| {
         refusal(&with_head(sound, |head| head[at..at + 4].copy_from_slice(&value.to_le_bytes())))
@@ -264,7 +266,8 @@ fn claims_that_are_excessive_or_false_are_refused() {
 #[test]
 fn holes_must_fit_their_records() {
     let body = without(&records(0..42), [2]);
-    let (bits, length) = (11, 11 + 6 + 41 * 16 + 32);
+    let bits = 11;
+    let length = 11 + 6 + 41 * 16 + 32;
     for layout in LAYOUTS {
         let sound = encoded(&body, layout, &RawCodec);
         let changed = |change: &dyn Fn(&mut [u8])| refusal(&with_head(&sound, change));

@@ -21,7 +21,8 @@ fn frames() -> [BlockFrame; 3] {
     let packed = |(class, records, seed): &(Class, Records, Salts)| {
         (*class, WireBody::Encoded(encode(*class, records, seed, Layout::Any, &RawCodec).0))
     };
-    let (log, seq) = (block.header.header.log, block.header.header.seq);
+    let log = block.header.header.log;
+    let seq = block.header.header.seq;
     [
         BlockFrame::block(block.header.clone(), vec![plain(&block.bodies[0]), packed(&block.bodies[1])]),
         BlockFrame::block(block.header.clone(), Vec::new()),

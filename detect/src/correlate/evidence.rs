@@ -18,7 +18,8 @@ impl Evidence<'_> {
     /// Builds the episode. `begin` is the start of the aligned interval, if there is one. Previously reported episodes
     /// in `reported` avoid recomputing aliases.
     pub(super) fn episode(&self, begin: Timestamp, reported: &[ReportedEpisode]) -> Episode {
-        let (first, last) = (&self.seen[0], &self.seen[self.seen.len() - 1]);
+        let first = &self.seen[0];
+        let last = &self.seen[self.seen.len() - 1];
         let evidence: Vec<EventId> = self.events().map(|sighting| sighting.event).collect();
         let (anchor, aliases) = match &self.plan.kind {
             Kind::Aligned(_) => (begin, Vec::new()),

@@ -87,7 +87,9 @@ impl Group {
     /// Removes matching sightings. Returns whether there were any.
     pub(super) fn remove(&mut self, goes: impl Fn(&Sighting) -> bool) -> bool {
         let before = self.seen.len();
-        let (mut place, mut settled, touched) = (0, self.settled, &mut self.touched);
+        let mut place = 0;
+        let mut settled = self.settled;
+        let touched = &mut self.touched;
         self.seen.retain(|sighting| {
             let goes = goes(sighting);
             if goes {
@@ -126,7 +128,8 @@ impl Group {
         if self.seen.len() - first <= most {
             return;
         }
-        let (mut at, mut held) = (None, 0);
+        let mut at = None;
+        let mut held = 0;
         let touched = self.seen.split_off(first);
         self.seen.extend(touched.into_iter().filter(|sighting| {
             let own = own(sighting.time);
@@ -142,7 +145,8 @@ impl Group {
     /// Returns the time from which aligned intervals may have changed, and those intervals.
     fn aligned(&self, stretch: i64, touched: Timestamp) -> (Timestamp, Vec<Run>) {
         let begin = |time: Timestamp| time.0.div_euclid(stretch).saturating_mul(stretch);
-        let (from, mut runs) = (begin(touched), Vec::new());
+        let from = begin(touched);
+        let mut runs = Vec::new();
         let mut rest = &self.seen[self.seen.partition_point(|sighting| sighting.time.0 < from)..];
         while let Some(first) = rest.first() {
             let run = Run {

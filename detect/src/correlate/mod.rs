@@ -191,7 +191,8 @@ impl Correlator {
     fn hand_on(&mut self, from: Key, given: Vec<Sighting>) {
         for sighting in given {
             for onward in sighting.onward().iter().filter(|onward| onward.from == from.plan) {
-                let (rules, measure) = (1 << onward.place, onward.facts.measure);
+                let rules = 1 << onward.place;
+                let measure = onward.facts.measure;
                 let key = Key { plan: onward.plan, late: from.late, group: onward.facts.group };
                 self.put(key, Sighting { rules, measure, ..sighting.clone() });
             }
@@ -244,7 +245,8 @@ impl Correlator {
     fn forget(&mut self, end: impl Fn(&Plan, Timestamp) -> Timestamp) {
         let Correlator { plans, groups, late, held, horizon, .. } = self;
         groups.retain(|key, group| {
-            let (before, plan) = (group.len(), &plans.plans[key.plan]);
+            let before = group.len();
+            let plan = &plans.plans[key.plan];
             let line = line(plan, key, *horizon);
             let stays = if key.late {
                 late.contains_key(key)

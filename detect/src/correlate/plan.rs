@@ -104,7 +104,8 @@ impl Plans {
     pub(super) fn new(rules: &[Rule]) -> (Plans, Vec<(String, CorrelateError)>) {
         let by_id: BTreeMap<&str, &Rule> = rules.iter().map(|rule| (rule.id.as_str(), rule)).collect();
         let aspects = Aspects::new(rules);
-        let (mut plans, mut refused) = (Plans::default(), Vec::new());
+        let mut plans = Plans::default();
+        let mut refused = Vec::new();
         let mut placed: BTreeMap<&str, usize> = BTreeMap::new();
         for rule in by_id.values().filter(|rule| matches!(&rule.kind, RuleKind::Match(found) if found.alone)) {
             plans.add_alone(rule);
@@ -158,13 +159,15 @@ impl Plans {
             }
         }
         let outer = correlation.rules.iter().any(|through| placed.contains_key(through.as_str()));
-        let (test, rules) = (correlation.test.clone(), correlation.rules.len());
+        let test = correlation.test.clone();
+        let rules = correlation.rules.len();
         self.add(rule, Kind::Sliding(Sliding { test, rules, span: correlation.span, watched: false, outer }));
         plan
     }
 
     fn add(&mut self, rule: &Rule, kind: Kind) {
-        let (id, title) = (rule.id.clone(), rule.title.clone());
+        let id = rule.id.clone();
+        let title = rule.title.clone();
         self.plans.push(Plan { rule: id, title, severity: rule.severity, kind });
     }
 
@@ -279,7 +282,8 @@ fn asks_for_more_than_is_held(test: &Correlate) -> bool {
 
 /// Whether the correlation `from` depends on `to`, directly or indirectly.
 fn reaches(from: &str, to: &str, by_id: &BTreeMap<&str, &Rule>) -> bool {
-    let (mut met, mut open) = (BTreeSet::new(), vec![from]);
+    let mut met = BTreeSet::new();
+    let mut open = vec![from];
     while let Some(id) = open.pop() {
         if id == to {
             return true;

@@ -65,7 +65,8 @@ pub(super) fn revise(
     mut now: Vec<ReportedEpisode>,
     late: bool,
 ) -> Vec<Revision> {
-    let (mut revisions, mut same) = (Vec::new(), vec![false; now.len()]);
+    let mut revisions = Vec::new();
+    let mut same = vec![false; now.len()];
     for old in reported.drain(stable..) {
         let named = now.iter().position(|new| new.goes_by(&old.episode.id));
         match named.or_else(|| now.iter().position(|new| new.overlaps(&old))) {

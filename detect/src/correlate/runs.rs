@@ -32,7 +32,9 @@ pub(super) fn windows(sliding: &Sliding, seen: &[Sighting], from: Timestamp) -> 
     // End of the previous window. A window that ends no later is contained in it.
     let mut reach = before.last().map(|last| last.time.0.saturating_add(sliding.span));
     let instants: Vec<&[Sighting]> = seen.chunk_by(|a, b| a.time == b.time).collect();
-    let (mut test, mut windows, mut entered) = (Test::new(sliding, seen), Vec::new(), 0);
+    let mut test = Test::new(sliding, seen);
+    let mut windows = Vec::new();
+    let mut entered = 0;
     for instant in &instants {
         let from = instant[0].time;
         let within = |next: &&&[Sighting]| next[0].time.0.saturating_sub(from.0) <= sliding.span;
@@ -62,7 +64,8 @@ pub(super) fn runs(sliding: &Sliding, windows: &[Run]) -> Vec<Run> {
 
 /// Splits a run at each multiple of `lasts` by which it has lasted at least that long.
 fn cut(run: &Run, lasts: i64) -> Vec<Run> {
-    let (mut pieces, mut rest) = (Vec::new(), *run);
+    let mut pieces = Vec::new();
+    let mut rest = *run;
     let whole = rest.from.0.div_euclid(lasts) + i64::from(rest.from.0.rem_euclid(lasts) > 0);
     let mut next = whole.saturating_add(1).checked_mul(lasts);
     while let Some(end) = next.filter(|end| *end <= rest.to.0) {
@@ -77,7 +80,9 @@ fn cut(run: &Run, lasts: i64) -> Vec<Run> {
 /// Returns the times at which the findings of the preceding span satisfy the test. This is what outer correlations see.
 pub(super) fn moments(sliding: &Sliding, seen: &[Sighting]) -> Vec<Timestamp> {
     let instants: Vec<&[Sighting]> = seen.chunk_by(|a, b| a.time == b.time).collect();
-    let (mut test, mut moments, mut left) = (Test::new(sliding, seen), Vec::new(), 0);
+    let mut test = Test::new(sliding, seen);
+    let mut moments = Vec::new();
+    let mut left = 0;
     for instant in &instants {
         let now = instant[0].time;
         test.tally.enter(instant);

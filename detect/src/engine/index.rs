@@ -93,7 +93,9 @@ impl Index {
 impl Texts {
     fn new(witnesses: &[(&Witness, &[u32])]) -> Option<Texts> {
         let is_short = |text: &str| text.len() < GRAM_BYTES;
-        let (mut patterns, mut witnessed, mut longest) = (Vec::new(), Vec::new(), 0);
+        let mut patterns = Vec::new();
+        let mut witnessed = Vec::new();
+        let mut longest = 0;
         for short in [false, true] {
             for (witness, numbers) in witnesses {
                 let WitnessTest::Text { text, begins, ends } = &witness.test else { continue };
@@ -101,7 +103,9 @@ impl Texts {
                     continue;
                 }
                 witnessed.extend_from_slice(numbers);
-                let (text, begins, ends): (Box<str>, _, _) = (text.as_str().into(), *begins, *ends);
+                let text: Box<str> = text.as_str().into();
+                let begins = *begins;
+                let ends = *ends;
                 // Case folding can change a character's length, which is at most four bytes.
                 longest = longest.max(if begins && ends { 4 * text.len() } else { usize::MAX });
                 patterns.push(Pattern { text, begins, ends, end: witnessed.len() as u32 });
@@ -109,8 +113,10 @@ impl Texts {
         }
         let texts: Vec<&str> = patterns.iter().map(|pattern: &Pattern| &*pattern.text).collect();
         let (long, short) = texts.split_at(texts.partition_point(|text| !is_short(text)));
-        let (long, short) = (Grams::new(long), (!short.is_empty()).then(|| automaton(short)));
-        let (patterns, witnessed) = (Box::<[Pattern]>::from(patterns), witnessed.into());
+        let long = Grams::new(long);
+        let short = (!short.is_empty()).then(|| automaton(short));
+        let patterns = Box::<[Pattern]>::from(patterns);
+        let witnessed = witnessed.into();
         (!patterns.is_empty()).then_some(Texts { long, short, patterns, witnessed, longest })
     }
 

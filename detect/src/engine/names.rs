@@ -65,7 +65,8 @@ impl Names {
     }
 
     fn add(&mut self, name: &str, lookups: Vec<Lookup>) -> u32 {
-        let (number, mut expressions) = (self.len() as u32, Vec::new());
+        let number = self.len() as u32;
+        let mut expressions = Vec::new();
         for (rank, lookup) in (0..).zip(&lookups) {
             match lookup {
                 Lookup::Stored(stored) => self.stored.entry(stored.as_bytes().into()).or_default().push((number, rank)),
@@ -139,7 +140,8 @@ mod tests {
 
     #[test]
     fn a_code_is_its_number() {
-        let (mut names, source) = (Names::default(), LogSource::default());
+        let mut names = Names::default();
+        let source = LogSource::default();
         for number in [0, 1, 127, 128, 16_384, (1 << 21) - 1] {
             assert_eq!(decoded(&coded(number)), number);
         }

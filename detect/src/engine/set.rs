@@ -166,7 +166,8 @@ impl CompiledRules {
     fn prefiltered(self: &Arc<CompiledRules>, sightings: &[Sightings]) -> RuleSet {
         let prefilters = self.groups.iter().zip(sightings).map(|((_, rules), sightings)| {
             let clues = self.clues_of(rules);
-            let (mut witnessed, mut open) = (WitnessRules::new(), Vec::new());
+            let mut witnessed = WitnessRules::new();
+            let mut open = Vec::new();
             for (rule, clue) in &clues {
                 match prefilter(clue, sightings) {
                     Some(witnesses) => {

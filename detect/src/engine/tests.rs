@@ -151,7 +151,8 @@ fn of(source: LogSource, filter: Filter) -> Rule {
 #[test]
 fn one_scratch_serves_several_sets() {
     let like = |text| of(LogSource::default(), Filter::field("Image", FieldTest::Like(Glob::new(text), Case::Folded)));
-    let (one, two) = (RuleSet::new(vec![like("a*")]), RuleSet::new(vec![like("b"), like("*B")]));
+    let one = RuleSet::new(vec![like("a*")]);
+    let two = RuleSet::new(vec![like("b"), like("*B")]);
     let mut builder = RecordBuilder::new();
     builder.push("event_data.Image", Value::Str("AB"));
     let mut bytes = Vec::new();

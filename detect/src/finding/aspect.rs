@@ -150,7 +150,9 @@ impl Aspects {
 /// Returns the single-event rules that feed `rule`: the rule itself, or those it references through any number of
 /// correlations.
 pub(crate) fn underlying_matches<'a>(rule: &'a str, by_id: &BTreeMap<&'a str, &'a Rule>) -> BTreeSet<&'a str> {
-    let (mut found, mut met, mut open) = (BTreeSet::new(), BTreeSet::new(), vec![rule]);
+    let mut found = BTreeSet::new();
+    let mut met = BTreeSet::new();
+    let mut open = vec![rule];
     while let Some(id) = open.pop() {
         match by_id.get(id).map(|rule| &rule.kind) {
             Some(RuleKind::Match(_)) => {

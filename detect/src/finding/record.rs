@@ -129,7 +129,8 @@ fn encode(facts: &BTreeMap<AspectKey, Facts>) -> Vec<u8> {
 }
 
 fn decode(bytes: &[u8]) -> Option<BTreeMap<AspectKey, Facts>> {
-    let (mut reader, mut facts) = (Reader(bytes), BTreeMap::new());
+    let mut reader = Reader(bytes);
+    let mut facts = BTreeMap::new();
     while !reader.is_empty() {
         let key = AspectKey(reader.array()?);
         let rises = facts.last_key_value().is_none_or(|(last, _)| *last < key);

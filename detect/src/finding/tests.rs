@@ -67,13 +67,15 @@ fn login() -> Finding {
         ("bytes", Value::Str("512")),
         ("hostname", Value::Str("web-1")),
     ];
-    let (bytes, rules) = (record(&fields, 1_234_567_890_123_456_789), rules());
+    let bytes = record(&fields, 1_234_567_890_123_456_789);
+    let rules = rules();
     let event = Record::view(&bytes).expect("a record");
     Finding::of(&rules[0], &event, event_id(5), &Aspects::new(&rules)).expect("it has a time")
 }
 
 fn written(write: impl Fn(&mut RecordBuilder), time: Timestamp) -> Vec<u8> {
-    let (mut builder, mut bytes) = (RecordBuilder::new(), Vec::new());
+    let mut builder = RecordBuilder::new();
+    let mut bytes = Vec::new();
     write(&mut builder);
     builder.finish(time, false, &mut bytes).expect("small");
     bytes
@@ -116,7 +118,8 @@ fn the_form_stays() {
 
 #[test]
 fn correlations_ignore_an_event_without_any_group_field() {
-    let (bytes, rules) = (record(&[("bytes", Value::Int(1))], 0), rules());
+    let bytes = record(&[("bytes", Value::Int(1))], 0);
+    let rules = rules();
     let event = Record::view(&bytes).expect("a record");
     let finding = Finding::of(&rules[0], &event, event_id(0), &Aspects::new(&rules)).expect("a finding nevertheless");
     assert!(finding.facts.is_empty());

@@ -23,9 +23,12 @@ pub(super) struct Correlated {
 impl Correlated {
     pub(super) fn of(section: &Node, document: &[Entry]) -> Result<Correlated> {
         let entries = map(section, "`correlation`")?;
-        let (rules, span) = (need(entries, "rules", section.at)?, need(entries, "timespan", section.at)?);
+        let rules = need(entries, "rules", section.at)?;
+        let span = need(entries, "timespan", section.at)?;
         let generate = get(entries, "generate").or_else(|| get(document, "generate"));
-        let (named, test, nanos) = (named(rules)?, test_of(section, entries)?, timespan(span)?);
+        let named = named(rules)?;
+        let test = test_of(section, entries)?;
+        let nanos = timespan(span)?;
         // A correlation that cannot be evaluated must not silence its rules.
         bounded(named.len(), nanos, &test).or_else(|error| {
             let at = if error == CorrelateError::Span { span.at } else { section.at };

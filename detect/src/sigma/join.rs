@@ -160,7 +160,8 @@ impl Joining {
 
     /// Returns the rules that only feed correlations.
     fn quiet(&self) -> BTreeSet<String> {
-        let (mut quiet, mut loud) = (BTreeSet::new(), BTreeSet::new());
+        let mut quiet = BTreeSet::new();
+        let mut loud = BTreeSet::new();
         for part in &self.parts {
             if let Kind::Correlation(parsed) = &part.kind {
                 let rules = parsed.rules.iter().filter_map(|(called, at)| self.find(called, *at).ok());

@@ -57,11 +57,13 @@ fn in_weeks(name: &str, condition: &Condition) -> Option<Filter> {
 fn weeks() -> impl Iterator<Item = (i64, i64)> {
     let is_leap = |year: i64| year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
     // 1970 began with a Thursday.
-    let (mut year, mut first) = (1970, 0);
+    let mut year = 1970;
+    let mut first = 0;
     (0..).step_by(7).map_while(move |thursday: i64| {
         let days = 365 + i64::from(is_leap(year));
         if thursday >= first + days {
-            (year, first) = (year + 1, first + days);
+            year = year + 1;
+            first = first + days;
         }
         (year <= LAST_YEAR).then_some((thursday - 3, (thursday - first) / 7 + 1))
     })

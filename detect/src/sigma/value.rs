@@ -77,7 +77,8 @@ fn one_text(field: &Field, modifiers: &Modifiers, text: &str, node: &Node) -> Re
             Ok(if flag(node, "`exists`")? { there } else { there.negated() })
         }
         Test::FieldRef => {
-            let (left, right) = (named()?.to_owned(), text.to_owned());
+            let left = named()?.to_owned();
+            let right = text.to_owned();
             Ok(Filter::Fields { left, relation: Relation::Equal, right })
         }
         Test::Cidr => {

@@ -88,7 +88,8 @@ fn stored_names(scope: Scope<'_>, name: &str) -> Vec<String> {
 
 /// Returns a filter that matches every event whose field is computed, or `None` if it never is.
 fn may_be_computed(scope: Scope<'_>, name: &str) -> Option<Filter> {
-    let (mut nothing_better, mut found) = (Filter::All, None::<Filter>);
+    let mut nothing_better = Filter::All;
+    let mut found = None::<Filter>;
     for lookup in lookups(scope, name) {
         match lookup {
             Lookup::Stored(name) => nothing_better = nothing_better.and(Filter::field(&name, FieldTest::Empty)),

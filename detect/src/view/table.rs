@@ -37,7 +37,8 @@ pub(super) struct FieldLine {
 
 impl Table {
     fn read(text: &str) -> Table {
-        let (mut table, mut sources) = (Table::default(), Vec::new());
+        let mut table = Table::default();
+        let mut sources = Vec::new();
         let mut abbreviations: Vec<(&str, String)> = Vec::new();
         for line in text.lines().filter(|line| !line.is_empty() && !line.trim_start().starts_with('#')) {
             let expanded =
@@ -62,7 +63,9 @@ impl Table {
         let mut words = || -> Option<Vec<Option<String>>> {
             Some(parts.next()?.split(',').map(|word| (word != "-").then(|| word.to_owned())).collect())
         };
-        let (products, services, categories) = (words()?, words()?, words()?);
+        let products = words()?;
+        let services = words()?;
+        let categories = words()?;
         let mut sources = Vec::new();
         for product in &products {
             for service in &services {

@@ -97,7 +97,8 @@ fn robust(mut figures: Vec<f64>) -> BaselineStats {
 /// Exponentially weighted mean and standard deviation: the last third weighs about as much as the rest.
 fn weighted(figures: &[f64]) -> BaselineStats {
     let weight = 2.0 / (figures.len() as f64 + 1.0);
-    let (mut mean, mut variance) = (figures[0], 0.0);
+    let mut mean = figures[0];
+    let mut variance = 0.0;
     for figure in &figures[1..] {
         let off = figure - mean;
         mean += weight * off;

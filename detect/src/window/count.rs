@@ -138,7 +138,8 @@ impl Counts {
     /// the window ends, and every ten minutes before that, so that little is recounted after a crash.
     pub fn take(&mut self, now: Timestamp) -> Vec<Partial> {
         let too_many = self.counters.len().saturating_sub(WINDOW_COUNTERS_MAX);
-        let (next, log) = (self.next, self.log);
+        let next = self.next;
+        let log = self.log;
         let rules: BTreeMap<usize, (&String, &Counted)> =
             self.rules.iter().map(|(id, rule)| (rule.number, (id, rule))).collect();
         let mut partials = Vec::new();

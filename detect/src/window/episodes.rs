@@ -87,9 +87,11 @@ impl ReportedEpisode {
 
     /// Takes over what an earlier version knew about the windows that have been evicted since.
     fn begin_as(&mut self, old: &ReportedEpisode) {
-        let (episode, earlier) = (&mut self.episode, &old.episode);
+        let episode = &mut self.episode;
+        let earlier = &old.episode;
         self.evicted = old.evicted;
-        (episode.from, episode.count) = (earlier.from, episode.count.saturating_add(old.evicted));
+        episode.from = earlier.from;
+        episode.count = episode.count.saturating_add(old.evicted);
         episode.evidence.retain(|event| !earlier.evidence.contains(event));
         episode.evidence.splice(0..0, earlier.evidence.iter().copied());
         episode.evidence.truncate(EPISODE_EVIDENCE_MAX);
@@ -154,7 +156,8 @@ impl Series {
         let changed = self.reported.range_mut(floor + 1..).filter_map(|(_, reported)| {
             let unheard = plan.unheard(reported.last, last_seen);
             let is_changed = std::mem::take(&mut reported.is_pending) || unheard != reported.episode.unheard;
-            (reported.episode.unheard, reported.is_known) = (unheard, true);
+            reported.episode.unheard = unheard;
+            reported.is_known = true;
             is_changed.then(|| reported.with_aliases(plan, &reported.former))
         });
         changed.collect()

@@ -105,7 +105,8 @@ impl Windows {
     /// have evicted windows that the current one is compared with. The others miss only very late events.
     pub fn impaired(&self) -> impl Iterator<Item = &str> {
         self.rules.iter().filter_map(|(rule, judged)| {
-            let (plan, whole) = (&judged.plan, judged.floor.max(judged.cut.0.saturating_add(1)));
+            let plan = &judged.plan;
+            let whole = judged.floor.max(judged.cut.0.saturating_add(1));
             let looks_back = plan.detects_absence || !matches!(plan.window.test, WindowTest::Figure(..));
             let reach = if looks_back { plan.reach() } else { 1 };
             (whole > plan.floor(self.now).max(plan.complete(self.now) - reach)).then_some(rule.as_str())
@@ -178,7 +179,8 @@ impl RuleState {
             self.floor = self.floor.max(self.plan.floor(now));
             self.forget(self.plan.judged_from(now));
         }
-        let (judged_from, reported_from) = (self.plan.judged_from(now), self.plan.reported_from(now));
+        let judged_from = self.plan.judged_from(now);
+        let reported_from = self.plan.reported_from(now);
         let mut changed = std::mem::take(&mut self.withdrawn);
         for (group, series) in &mut self.groups {
             let visits = self.stale.contains(group) || (is_over && !self.plan.only_grows);
@@ -199,7 +201,8 @@ impl RuleState {
     /// Evaluates windows before any are evicted, so that a node that reads the log at startup finds the same beginning
     /// of an episode as one that kept running. The next [`RuleState::judge`] reports the changes.
     fn revise_upto(&mut self, upto: i64, now: Timestamp) {
-        let (complete, judged_from) = (self.plan.complete(now), self.plan.judged_from(now));
+        let complete = self.plan.complete(now);
+        let judged_from = self.plan.judged_from(now);
         let floor = self.plan.reported_from(now);
         for (group, series) in &mut self.groups {
             if let Some(changed) = series.judge(&self.plan, complete, judged_from, upto) {
@@ -224,7 +227,8 @@ impl RuleState {
     fn make_room(&mut self) {
         let room = self.bytes_max / 4 * 3;
         loop {
-            let (windows, mut left) = (self.windows(), room);
+            let windows = self.windows();
+            let mut left = room;
             self.bytes = windows.values().map(|(bytes, _)| bytes).sum();
             let too_much = windows.iter().rev().find(|(_, (bytes, _))| {
                 let fits = *bytes <= left;

@@ -136,7 +136,8 @@ impl<'n> Reader<'n> {
             let fits = (GRACE_MIN..=DAY).contains(&grace);
             fits.then_some(grace).ok_or_else(|| KeyError::GraceOutOfRange(text.to_owned()))
         });
-        let (span, when) = (span?, when?);
+        let span = span?;
+        let when = when?;
         let remember = self.remember(span, &when);
         let test = self.test(span, remember, when)?;
         Some(Window { source: source?, filter: filter?, group_by, span, test, grace: grace.unwrap_or(GRACE), remember })

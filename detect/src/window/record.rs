@@ -132,8 +132,10 @@ fn put_timed_event(out: &mut Vec<u8>, timed_event: &TimedEvent) {
 }
 
 fn timed_event(reader: &mut Reader<'_>, log: LogId) -> Option<TimedEvent> {
-    let (time, seq) = (Timestamp(reader.i64()?), reader.varint()?);
-    let (class, offset) = (Class::from_number(reader.u8()?)?, u32::try_from(reader.varint()?).ok()?);
+    let time = Timestamp(reader.i64()?);
+    let seq = reader.varint()?;
+    let class = Class::from_number(reader.u8()?)?;
+    let offset = u32::try_from(reader.varint()?).ok()?;
     Some(TimedEvent { time, event: EventId { log, seq, class, offset } })
 }
 
@@ -200,7 +202,8 @@ impl Gathered {
 }
 
 fn numbers(reader: &mut Reader<'_>) -> Option<Numbers> {
-    let (count, sum) = (reader.varint()?, i128::from_le_bytes(reader.array()?));
+    let count = reader.varint()?;
+    let sum = i128::from_le_bytes(reader.array()?);
     let ends = (f64::from_le_bytes(reader.array()?), f64::from_le_bytes(reader.array()?));
     let sound = ends.0.is_finite() && ends.1.is_finite() && ends.0 <= ends.1;
     sound.then_some(Numbers { count, sum, ends })

@@ -124,7 +124,8 @@ impl Series {
         let holding = numbers.into_iter().filter_map(|number| Some((number, self.holds(plan, number, &past)?)));
         let holding: Vec<_> = holding.collect();
         self.held.extend(holding);
-        (self.next, self.evaluated) = (to + 1, self.evaluated.max(to));
+        self.next = to + 1;
+        self.evaluated = self.evaluated.max(to);
         Some(from)
     }
 

@@ -50,7 +50,8 @@ impl<'r> Trial<'r> {
 
     /// Counts an event that passes the rule's query.
     pub fn count(&mut self, record: Record<'_>) {
-        let (view, fields) = (View::of(self.rule, record), &self.window.group_by);
+        let view = View::of(self.rule, record);
+        let fields = &self.window.group_by;
         let value = |field: &String| view.value(field).map(|value| value.to_string()).unwrap_or_default();
         self.groups.entry(group_of(fields, &view)).or_insert_with(|| fields.iter().map(value).collect());
         let id = EventId { log: LOG, seq: self.events, class: Class::Logs, offset: 0 };
@@ -68,7 +69,8 @@ impl<'r> Trial<'r> {
         let mut partials = self.counts.finish().into_iter().peekable();
         let Some(mut now) = partials.peek().map(|first| first.start) else { return TrialOutcome::default() };
         let mut windows = Windows::new(std::slice::from_ref(self.rule), now);
-        let (mut episodes, mut overflowing) = (BTreeMap::<IncidentId, Episode>::new(), false);
+        let mut episodes = BTreeMap::<IncidentId, Episode>::new();
+        let mut overflowing = false;
         while now < end {
             now = Timestamp(now.0.saturating_add(STEP)).min(end);
             while let Some(partial) = partials.next_if(|partial| partial.start <= now) {

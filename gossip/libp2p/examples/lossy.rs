@@ -19,7 +19,8 @@ const FRAME: usize = 256 * 1024;
 #[tokio::main]
 async fn main() {
     let figures: Vec<u32> = std::env::args().skip(1).map(|text| text.parse().expect("a number")).collect();
-    let (round_trip, lost) = (figures.first().copied().unwrap_or(50), figures.get(1).copied().unwrap_or(1_000));
+    let round_trip = figures.first().copied().unwrap_or(50);
+    let lost = figures.get(1).copied().unwrap_or(1_000);
     let megabytes = figures.get(2).copied().unwrap_or(200) as usize;
     let badness = proxy::Impairment { delay: Duration::from_millis(u64::from(round_trip)) / 2, lost_per_million: lost };
     for (name, lane, megabytes) in [

@@ -78,7 +78,9 @@ impl Bulk {
         server.transport_config(transport.clone());
         let endpoint =
             Endpoint::new(quinn::EndpointConfig::default(), Some(server), socket, Arc::new(quinn::TokioRuntime))?;
-        let (keys, connections, shared) = (keys.clone(), Mutex::default(), OnceLock::new());
+        let keys = keys.clone();
+        let connections = Mutex::default();
+        let shared = OnceLock::new();
         Ok(Bulk { endpoint, keys, alpn, transport, members, connections, shared })
     }
 

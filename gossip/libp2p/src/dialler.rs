@@ -163,7 +163,8 @@ mod tests {
     fn a_dead_member_is_dialled_for_ever_but_ever_more_slowly() {
         let mut dialler = Dialler::default();
         dialler.set(&members(&["a:1"]), 0);
-        let (mut now, mut waits) = (0, Vec::new());
+        let mut now = 0;
+        let mut waits = Vec::new();
         for round in 0..200 {
             assert_eq!(dialler.due(now), [(PEER, vec!["a:1".into()])]);
             assert!(dialler.due(now).is_empty(), "not twice at once");

@@ -92,7 +92,8 @@ impl FrameReader {
     /// Returns the next frame, or `None` at the end of the stream. Fails with `InvalidData` on an invalid frame.
     pub(crate) async fn next(&mut self) -> io::Result<Option<Vec<u8>>> {
         let Some(head) = self.varint().await? else { return Ok(None) };
-        let (length, coded) = ((head >> 1) as usize, head & 1 == 1);
+        let length = (head >> 1) as usize;
+        let coded = head & 1 == 1;
         if length > self.max {
             return Err(invalid(format!("a frame of {length} bytes; the limit is {}", self.max)));
         }

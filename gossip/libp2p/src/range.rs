@@ -53,7 +53,8 @@ impl RangeReader {
         request: &[u8],
     ) -> Result<RangeReader, StreamError> {
         let (lane, (read, write)) = shared.open_range(&link).await?;
-        let (reader, mut writer) = (FrameReader::new(read, WIRE_FRAME_BYTES_MAX), FrameWriter::new(write));
+        let reader = FrameReader::new(read, WIRE_FRAME_BYTES_MAX);
+        let mut writer = FrameWriter::new(write);
         writer.add(request);
         within(writer.flush()).await?;
         Ok(RangeReader { link, shared, reader, _writer: writer, lane, bytes: 0, waited: Duration::ZERO })

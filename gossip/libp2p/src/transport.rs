@@ -78,7 +78,8 @@ impl Transport {
             ),
             None => None,
         };
-        let (start, lane) = (Instant::now(), config.lane);
+        let start = Instant::now();
+        let lane = config.lane;
         let shared =
             Arc::new(Shared { me, protocols, registry, limiter, start, lane, bulk, bulk_port, commands, events });
         let (wanted, wants) = watch::channel(MemberMap::new());

@@ -127,9 +127,11 @@ impl World {
     }
 
     pub(crate) fn connect(&mut self, a: usize, b: usize) {
-        let (link_a, link_b) = (Link(self.links + 1), Link(self.links + 2));
+        let link_a = Link(self.links + 1);
+        let link_b = Link(self.links + 2);
         self.links += 2;
-        let (node_a, node_b) = (self.machines[a].me, self.machines[b].me);
+        let node_a = self.machines[a].me;
+        let node_b = self.machines[b].me;
         self.machines[a].links.insert(link_a, (b, link_b));
         self.machines[b].links.insert(link_b, (a, link_a));
         self.feed(a, Event::Connected { link: link_a, peer: node_b });

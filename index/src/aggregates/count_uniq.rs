@@ -114,7 +114,8 @@ fn estimate(registers: &[u8; REGISTERS]) -> u64 {
 }
 
 fn sigma(mut x: f64) -> f64 {
-    let (mut y, mut z) = (1.0, x);
+    let mut y = 1.0;
+    let mut z = x;
     if x >= 1.0 {
         return f64::INFINITY;
     }
@@ -133,7 +134,8 @@ fn tau(mut x: f64) -> f64 {
     if x <= 0.0 || x >= 1.0 {
         return 0.0;
     }
-    let (mut y, mut z) = (1.0, 1.0 - x);
+    let mut y = 1.0;
+    let mut z = 1.0 - x;
     loop {
         x = x.sqrt();
         y *= 0.5;
@@ -151,7 +153,8 @@ mod tests {
     use crate::groups::lookup::strong_hash_of;
 
     fn count(numbers: impl Iterator<Item = u64>) -> (u64, usize) {
-        let (mut uniq, mut budget) = (CountUniq::default(), Budget::new(usize::MAX));
+        let mut uniq = CountUniq::default();
+        let mut budget = Budget::new(usize::MAX);
         numbers.for_each(|number| uniq.add(strong_hash_of(&number.to_le_bytes()), &mut budget));
         assert_eq!(budget.held(), uniq.bytes());
         (uniq.count(), budget.held())
@@ -173,12 +176,14 @@ mod tests {
         let most = COUNT_UNIQ_EXACT_MAX as u64;
         for (a, b) in [(0..10, 5..20), (0..most, 1..most + 1), (0..3 * most, 0..7), (0..most * 2, most..most * 4)] {
             let make = |numbers: &mut dyn Iterator<Item = u64>| {
-                let (mut uniq, mut budget) = (CountUniq::default(), Budget::new(usize::MAX));
+                let mut uniq = CountUniq::default();
+                let mut budget = Budget::new(usize::MAX);
                 numbers.for_each(|number| uniq.add(strong_hash_of(&number.to_le_bytes()), &mut budget));
                 (uniq, budget)
             };
             let whole = make(&mut a.clone().chain(b.clone())).0;
-            let ((mut ab, mut budget), (mut ba, mut other)) = (make(&mut a.clone()), make(&mut b.clone()));
+            let (mut ab, mut budget) = make(&mut a.clone());
+            let (mut ba, mut other) = make(&mut b.clone());
             ab.merge(make(&mut b.clone()).0, &mut budget);
             ba.merge(make(&mut a.clone()).0, &mut other);
             assert_eq!((ab.count(), ba.count()), (whole.count(), whole.count()));

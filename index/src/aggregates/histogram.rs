@@ -108,7 +108,8 @@ mod tests {
     use proptest::prelude::*;
 
     fn histogram(values: &[f64]) -> String {
-        let (mut histogram, mut budget) = (Histogram::default(), Budget::new(usize::MAX));
+        let mut histogram = Histogram::default();
+        let mut budget = Budget::new(usize::MAX);
         values.iter().for_each(|value| histogram.add(*value, 1, &mut budget));
         assert_eq!(budget.held(), histogram.bytes());
         histogram.value().to_string()

@@ -52,7 +52,8 @@ impl Moments {
         let sum = self.sum.total();
         let large = !self.squares.total().to_f64().is_finite() || !sum.times(sum).to_f64().is_finite();
         let power = if large { LARGE_UNIT } else { 0 };
-        let (sum, squares) = (self.sum.total_by(-power), self.squares.total_by(-2 * power));
+        let sum = self.sum.total_by(-power);
+        let squares = self.squares.total_by(-2 * power);
         let count = self.count as f64;
         // Σx² − (Σx)²/n, in double-double precision.
         let spread = squares.minus(sum.times(sum).over(count)).to_f64();
@@ -123,7 +124,8 @@ mod tests {
             "their squares fit, that of the sum does not"
         );
         assert_eq!(variance([Number::Float(1e300), Number::Float(3e300)]), OwnedValue::Float(f64::INFINITY));
-        let (mut moments, mut budget) = (Moments::default(), Budget::new(usize::MAX));
+        let mut moments = Moments::default();
+        let mut budget = Budget::new(usize::MAX);
         [1e300, 3e300].into_iter().for_each(|value| moments.add(Number::Float(value), 1, &mut budget));
         let OwnedValue::Float(deviation) = moments.deviation() else { panic!("there are numbers") };
         assert!((deviation / 1e300 - 1.0).abs() < 1e-12, "{deviation}");

@@ -190,7 +190,8 @@ mod tests {
     use proptest::prelude::*;
 
     fn gathered(values: &[f64]) -> Quantile {
-        let (mut quantile, mut budget) = (Quantile::default(), Budget::new(usize::MAX));
+        let mut quantile = Quantile::default();
+        let mut budget = Budget::new(usize::MAX);
         values.iter().for_each(|value| quantile.add(*value, 1, &mut budget));
         assert_eq!(budget.held(), quantile.bytes());
         quantile

@@ -83,7 +83,8 @@ impl Texts {
         if self.text_bytes <= VALUES_BYTES_MAX && self.count <= rule.max() {
             return;
         }
-        let (mut bytes, mut count) = (0, 0_u64);
+        let mut bytes = 0;
+        let mut count = 0_u64;
         let mut sorted: Vec<SortKey> = self.texts.keys().map(|text| place_of(text)).collect();
         sorted.sort_unstable();
         let fits = |place: &SortKey| {

@@ -37,7 +37,8 @@ pub(crate) fn add_columns(
     let ColumnBatch { columns, supervisor } = *batch;
     // A query may have thousands of keys and functions, and each gets its own copy of a field.
     let mut memory = supervisor.reserve(0);
-    let (mut keys, mut inputs) = (Vec::new(), Vec::new());
+    let mut keys = Vec::new();
+    let mut inputs = Vec::new();
     for key in plan.by.iter().take_while(|_| !supervisor.is_stopped()) {
         let key = Key::read(key, columns)?;
         if let Key::Field(field) = &key {
@@ -65,7 +66,8 @@ pub(crate) fn add_columns(
         Key::Time(times, buckets) => grouped.split_by_time(times, *buckets),
     });
     let rows_by_group = if plan.only_counts() { Vec::new() } else { grouped.rows_by_group() };
-    let (mut cells, mut start) = (Vec::with_capacity(keys.len()), 0);
+    let mut cells = Vec::with_capacity(keys.len());
+    let mut start = 0;
     for (sample, size) in grouped.samples().iter().zip(grouped.sizes()) {
         if supervisor.is_stopped() {
             break;
@@ -97,7 +99,8 @@ impl<'a> Field<'a> {
     fn read(name: &'a str, columns: &'a Columns) -> Result<Field<'a>, ColumnError> {
         let mut field = Field { codes: vec![0; columns.rows()], values: vec![None] };
         for column in columns.named(name) {
-            let (first, list) = (field.values.len() as u16, column.list()?);
+            let first = field.values.len() as u16;
+            let list = column.list()?;
             column
                 .rows()?
                 .iter()

@@ -93,7 +93,9 @@ impl<'a> Grouped<'a> {
     pub(super) fn split_by_time(self, times: &[i64], buckets: TimeBuckets) -> Grouped<'a> {
         let mut known = BTreeMap::new();
         // Adjacent rows are usually in the same bucket.
-        let (mut first, mut last, mut code) = (i64::MAX, i64::MIN, 0);
+        let mut first = i64::MAX;
+        let mut last = i64::MIN;
+        let mut code = 0;
         let code_of = |row: &u16| {
             let time = times[usize::from(*row)];
             if time < first || time > last {

@@ -123,7 +123,8 @@ impl Search<'_> {
         let Some(required) = self.required.filter(|required| required.len() <= SEARCHES_MAX) else {
             return RowSet::all(texts.len());
         };
-        let (joined, mut candidates) = (texts.joined().as_bytes(), RowSet::none(texts.len()));
+        let joined = texts.joined().as_bytes();
+        let mut candidates = RowSet::none(texts.len());
         for text in required {
             let mut from = 0;
             while let Some(at) = text.first_candidate(&joined[from..]) {

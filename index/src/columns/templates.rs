@@ -37,9 +37,11 @@ pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError>
         true => Ok(RowSet::none(search.column.entries())),
         false => templates.codes().map(|codes| which.look_up(codes)),
     };
-    let (mut matching, unsure) = (entries_of(&sure)?, search.wanted(entries_of(&unsure)?)?);
+    let mut matching = entries_of(&sure)?;
+    let unsure = search.wanted(entries_of(&unsure)?)?;
     if !unsure.is_empty() {
-        let (mut builder, mut text) = (templates.builder()?, Vec::new());
+        let mut builder = templates.builder()?;
+        let mut text = Vec::new();
         matching.unite(&unsure.filtered(|n| {
             text.clear();
             builder.append(n, &mut text);

@@ -54,7 +54,8 @@ impl Evaluator {
             if posting.rows as usize == member.rows.len() && self.plan.time.covers(posting.first, posting.last) {
                 rows.insert_range(wanted);
             } else {
-                let (range, times) = (self.plan.time.intersect(&posting.clip), columns.times()?);
+                let range = self.plan.time.intersect(&posting.clip);
+                let times = columns.times()?;
                 wanted.for_each(|row| rows.insert_if(row, range.contains(Timestamp(times[row]))));
             }
         }

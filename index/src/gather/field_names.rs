@@ -48,7 +48,8 @@ impl FieldNames {
 
     /// Returns the columns `name` and `hits`, most frequent first.
     pub(crate) fn into_rows(self) -> (Vec<Row>, Option<String>) {
-        let (name_column, hits_column): (Arc<str>, Arc<str>) = ("name".into(), "hits".into());
+        let name_column: Arc<str> = "name".into();
+        let hits_column: Arc<str> = "hits".into();
         let row = |(name, count): (&str, u64)| {
             let name = OwnedValue::Str(name.to_owned());
             Row::new([(name_column.clone(), name), (hits_column.clone(), hits(count))])

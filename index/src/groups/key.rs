@@ -133,7 +133,8 @@ fn bucket_of<'a>(bucket: &Bucket, cell: &'a Cell<'_>, buffer: &'a mut String) ->
 
 /// Returns the start of the bucket that contains `time`, clamped to the range of timestamps.
 fn time_bucket(time: Timestamp, width: i64, offset: i64) -> Timestamp {
-    let (width, offset) = (i128::from(width.max(1)), i128::from(offset));
+    let width = i128::from(width.max(1));
+    let offset = i128::from(offset);
     let start = (i128::from(time.0) - offset).div_euclid(width) * width + offset;
     Timestamp(i64::try_from(start).unwrap_or(if start < 0 { i64::MIN } else { i64::MAX }))
 }
@@ -141,7 +142,8 @@ fn time_bucket(time: Timestamp, width: i64, offset: i64) -> Timestamp {
 /// Returns the start of the bucket that contains `number`, or `None` if it is not representable.
 fn number_bucket(number: Number, width: f64, offset: f64) -> Option<Number> {
     if let (Number::Int(value), Some(width), Some(offset)) = (number, whole(width), whole(offset)) {
-        let (width, offset) = (i128::from(width.max(1)), i128::from(offset));
+        let width = i128::from(width.max(1));
+        let offset = i128::from(offset);
         let start = (i128::from(value) - offset).div_euclid(width) * width + offset;
         return i64::try_from(start).ok().map(Number::Int);
     }

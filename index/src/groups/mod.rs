@@ -238,7 +238,8 @@ impl Groups {
 
     /// Returns one row per group, sorted by key, and the reason if the result is partial.
     pub(crate) fn into_rows(self) -> (Vec<Row>, Option<String>) {
-        let (shape, supervisor) = (self.shape.clone(), self.supervisor.clone());
+        let shape = self.shape.clone();
+        let supervisor = self.supervisor.clone();
         let (table, reason) = self.into_table();
         let row = |values: Vec<OwnedValue>| Row::new(shape.names.iter().cloned().zip(values));
         (table.into_iter().take_while(|_| !supervisor.is_stopped()).map(row).collect(), reason)

@@ -18,7 +18,8 @@ const PIECE_CHARS_MIN: usize = 2;
 /// the left and, unless `at_end`, the last one to the right. `of_whole` selects bodies with a complete word.
 pub(super) fn of_inside(text: &str, at_end: bool, of_whole: &dyn Fn(&[u8]) -> Prune) -> Prune {
     Prune::and(word_spans(text).map(|span| {
-        let (open_left, open_right) = (span.start == 0, span.end == text.len() && !at_end);
+        let open_left = span.start == 0;
+        let open_right = span.end == text.len() && !at_end;
         of_piece(&text[span], open_left, open_right, of_whole)
     }))
 }

@@ -86,7 +86,8 @@ fn json_text<'a>(view: &View<'a>, cell: Cell<'a>) -> &'a str {
 
 /// Numbers the rows from 1, separately for each combination of the values of `by`.
 pub(crate) fn rank(rows: &mut [Row], by: &[String], into: &str, supervisor: &crate::Supervisor) {
-    let (into, mut counts): (Arc<str>, BTreeMap<Vec<String>, i64>) = (into.into(), BTreeMap::new());
+    let into: Arc<str> = into.into();
+    let mut counts: BTreeMap<Vec<String>, i64> = BTreeMap::new();
     for row in rows.iter_mut().take_while(|_| !supervisor.is_stopped()) {
         let key = by.iter().map(|name| row.get(name).map(OwnedValue::to_string).unwrap_or_default()).collect();
         let count = counts.entry(key).or_default();

@@ -66,7 +66,8 @@ fn binary(left: Number, operator: MathOperator, right: Number) -> Option<Number>
     {
         return Some(Number::Int(whole));
     }
-    let (left, right) = (left.to_f64(), right.to_f64());
+    let left = left.to_f64();
+    let right = right.to_f64();
     number_from(match operator {
         MathOperator::Default => left,
         MathOperator::Add => left + right,
@@ -115,7 +116,8 @@ fn call(function: MathFunction, mut arguments: impl Iterator<Item = Option<Numbe
 /// Rounds to the nearest multiple of `step`, with ties away from zero.
 fn round(number: Number, step: Number) -> Option<Number> {
     if let (Number::Int(number), Number::Int(step)) = (number, step) {
-        let (number, step) = (i128::from(number), i128::from(step).abs());
+        let number = i128::from(number);
+        let step = i128::from(step).abs();
         let down = number - number.checked_rem_euclid(step)?;
         let above = 2 * (number - down);
         let up = above > step || (above == step && number > 0);

@@ -31,7 +31,8 @@ pub(crate) struct PackLogfmt(pub(crate) Pack);
 
 impl Step for PackLogfmt {
     fn change<'a>(&'a self, view: &mut View<'a>) -> bool {
-        let (mut out, mut buffer) = (String::new(), String::new());
+        let mut out = String::new();
+        let mut buffer = String::new();
         for (name, cell) in chosen(&self.0, view) {
             if !out.is_empty() {
                 out.push(' ');

@@ -76,11 +76,14 @@ pub(super) fn edit(view: &mut View<'_>, at: Option<&str>, edit: impl FnOnce(&str
 
 /// Replaces each of the ordered ranges in `places` with its own replacement, or with `new` if it has none.
 fn splice(text: &str, places: impl Iterator<Item = (usize, usize, Option<String>)>, new: &str) -> Edited {
-    let (mut out, mut done, mut found) = (String::new(), 0, false);
+    let mut out = String::new();
+    let mut done = 0;
+    let mut found = false;
     for (start, end, own) in places {
         out.push_str(&text[done..start]);
         out.push_str(own.as_deref().unwrap_or(new));
-        (done, found) = (end, true);
+        done = end;
+        found = true;
         if out.len() > STEP_BYTES_MAX / 2 {
             return Edited::TooLong;
         }

@@ -30,8 +30,11 @@ pub(crate) fn json(row: &Row) -> String {
 
 /// Runs the pipes over one row that is given as a JSON object.
 pub(crate) fn rows(pipes: &[Pipe], text: &str) -> Vec<String> {
-    let (scratch, steps, row) = (Scratch::default(), Steps::of(pipes), row(text));
-    let (mut names, mut rows) = (Names::default(), Vec::new());
+    let scratch = Scratch::default();
+    let steps = Steps::of(pipes);
+    let row = row(text);
+    let mut names = Names::default();
+    let mut rows = Vec::new();
     steps.run(View::row(&scratch, &row), &mut |view| rows.push(json(&view.to_row(&mut names))));
     rows
 }

@@ -44,7 +44,10 @@ fn with_long_numbers_quoted(text: &str) -> Cow<'_, str> {
     if !(LONG - 1..bytes.len()).step_by(LONG).any(|at| bytes[at].is_ascii_digit() && before(at) + digits(at) >= LONG) {
         return text.into();
     }
-    let (mut out, mut done, mut at, mut is_text) = (String::new(), 0, 0, false);
+    let mut out = String::new();
+    let mut done = 0;
+    let mut at = 0;
+    let mut is_text = false;
     while at < bytes.len() {
         let start = at;
         match bytes[at] {

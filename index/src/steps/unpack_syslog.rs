@@ -103,7 +103,8 @@ fn element<'a>(text: &'a str, scratch: &'a Scratch) -> Option<(Parts<'a>, &'a st
         }
         let (name, after) = rest.split_once("=\"")?;
         let end = quoted::end(after)?;
-        let (value, after) = (&after[..end], &after[end + 1..]);
+        let value = &after[..end];
+        let after = &after[end + 1..];
         if scratch.is_full() || name.contains([' ', ']', '"']) {
             return None;
         }

@@ -14,7 +14,8 @@ pub(crate) struct Windows(pub(crate) vigil_query::Windows);
 impl Windows {
     /// Returns the indexes of the windows that contain this time: those with `time <= first + n * step < time + range`.
     fn holding(&self, time: i64) -> std::ops::Range<i128> {
-        let (step, range) = (i128::from(self.0.step.max(1)), i128::from(self.0.range.max(0)));
+        let step = i128::from(self.0.step.max(1));
+        let range = i128::from(self.0.range.max(0));
         let after = i128::from(time) - i128::from(self.0.first);
         let at_or_after = |distance: i128| -(-distance).div_euclid(step);
         let last = i128::from(self.0.count);

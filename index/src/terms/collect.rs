@@ -136,7 +136,8 @@ impl TermCollector {
             self.hashes.iter().for_each(|hash| self.terms.push(&bucket_term(*hash)));
         }
         self.forget();
-        let (bytes, ends) = (Vec::with_capacity(self.terms.bytes.len()), Vec::with_capacity(self.terms.ends.len()));
+        let bytes = Vec::with_capacity(self.terms.bytes.len());
+        let ends = Vec::with_capacity(self.terms.ends.len());
         std::mem::replace(&mut self.terms, BodyTerms { bytes, ends, filter: Vec::new() })
     }
 
@@ -188,7 +189,8 @@ impl TermCollector {
             self.add_short(ShortTerm::long(field));
         }
         // Whether a word is new is unpredictable, so the new ones are gathered without a branch.
-        let (mut new, mut count) = (std::mem::take(&mut self.new_words), 0);
+        let mut new = std::mem::take(&mut self.new_words);
+        let mut count = 0;
         new.resize(new.len().max(tokens.len()), 0);
         let mut run = NumberRun::default();
         for n in 0..tokens.len() {

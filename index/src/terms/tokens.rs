@@ -52,7 +52,8 @@ impl Tokens {
     /// different words have different keys.
     #[inline]
     pub(crate) fn key(&self, n: usize) -> Option<u128> {
-        let (start, len) = (self.edges[2 * n] as usize, self.edges[2 * n + 1] - self.edges[2 * n]);
+        let start = self.edges[2 * n] as usize;
+        let len = self.edges[2 * n + 1] - self.edges[2 * n];
         let bytes = self.folded.as_bytes()[start..].first_chunk().expect("padding follows");
         (len < 16).then(|| u128::from_le_bytes(*bytes) & ((1 << (8 * len)) - 1))
     }
@@ -86,7 +87,9 @@ impl Tokens {
         if self.edges.len() <= text.len() {
             self.edges.resize(text.len() + 1, 0);
         }
-        let (edges, mut count, mut in_word) = (&mut self.edges[..], 0, false);
+        let edges = &mut self.edges[..];
+        let mut count = 0;
+        let mut in_word = false;
         for (at, byte) in text.bytes().enumerate() {
             let is_word = WORD[usize::from(byte & 0x7f)];
             edges[count] = at as u32;

@@ -108,7 +108,8 @@ impl Dictionary<'_> {
     }
 
     fn with_every(&self, parts: &[Prune], with_filter: &Documents) -> io::Result<Found> {
-        let (mut found, mut conditions) = (Documents::all(self.count), Vec::new());
+        let mut found = Documents::all(self.count);
+        let mut conditions = Vec::new();
         for part in parts {
             if found.is_empty() {
                 break;
@@ -125,8 +126,9 @@ impl Dictionary<'_> {
     }
 
     fn with_some(&self, parts: &[Prune], with_filter: &Documents) -> io::Result<Found> {
-        let (mut found, mut listed, mut conditions) =
-            (Documents::none(self.count), Documents::none(self.count), Vec::new());
+        let mut found = Documents::none(self.count);
+        let mut listed = Documents::none(self.count);
+        let mut conditions = Vec::new();
         for part in parts {
             let (documents, condition) = self.find(part, with_filter)?;
             found.unite(&documents);

@@ -85,7 +85,8 @@ impl Pager {
     ) -> io::Result<OwnedBytes> {
         // Cache whole pages: a merge reads a few bytes per term, and an entry's weight must reflect the memory it
         // occupies.
-        let (start, end) = (range.start / PAGE * PAGE, range.end.next_multiple_of(PAGE).min(pages.length));
+        let start = range.start / PAGE * PAGE;
+        let end = range.end.next_multiple_of(PAGE).min(pages.length);
         let decrypt = || pages.read(start..end, rests).map(|plain| OwnedBytes::new(plain.into_boxed_slice()));
         let whole = self.read.get_or_insert_with(&(pages.note, start, end), decrypt)?;
         Ok(whole.slice(range.start - start..range.end - start))
@@ -126,7 +127,8 @@ impl Pages {
         if range.is_empty() {
             return Ok(Vec::new());
         }
-        let (first, last) = (range.start / PAGE, (range.end - 1) / PAGE);
+        let first = range.start / PAGE;
+        let last = (range.end - 1) / PAGE;
         let final_page = self.length.saturating_sub(1) / PAGE;
         let end = ((last + 1) * PAGE).min(self.length);
         let resting = rests(NOTE_BYTES + first * RESTING_PAGE..NOTE_BYTES + end + (last + 1) * TAG_BYTES)?;

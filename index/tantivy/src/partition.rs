@@ -44,7 +44,8 @@ impl PartitionName {
     /// day of the ten-year range, plus `odd`.
     pub fn within(first: Timestamp, last: Timestamp, sealed: Timestamp) -> BTreeSet<PartitionName> {
         let today = sealed.day();
-        let (from, to) = (first.day().max(today - YEARS_BACK * 365), last.day().min(today + DAYS_AHEAD));
+        let from = first.day().max(today - YEARS_BACK * 365);
+        let to = last.day().min(today + DAYS_AHEAD);
         let mut names: BTreeSet<PartitionName> =
             [PartitionName::of(first, sealed), PartitionName::of(last, sealed)].into();
         names.extend((from..=to).map(|day| PartitionName(PartitionId::Day(day))));
@@ -74,7 +75,8 @@ pub(crate) struct Place {
 impl Place {
     /// Depends only on the event and its block, so that a replay gives the same result.
     pub(crate) fn of(time: Timestamp, sealed: Timestamp) -> Place {
-        let (day, today) = (time.day(), sealed.day());
+        let day = time.day();
+        let today = sealed.day();
         if day > today + DAYS_AHEAD {
             Place { partition: PartitionId::Odd, late: true }
         } else if day < today - YEARS_BACK * 365 {

@@ -134,7 +134,8 @@ mod tests {
 
     #[test]
     fn only_new_and_changed_segments_are_opened_after_a_commit() {
-        let (root, id) = (tempfile::tempdir().expect("a temporary directory"), PartitionId::Odd);
+        let root = tempfile::tempdir().expect("a temporary directory");
+        let id = PartitionId::Odd;
         let index = partition::create(id, root.path(), None).expect("the disk is sound");
         let mut writer: IndexWriter = index.writer_with_num_threads(1, 15 << 20).expect("memory");
         let readers = Readers::new(BTreeMap::new());
@@ -158,9 +159,11 @@ mod tests {
 
     #[test]
     fn a_partition_is_closed_when_idle() {
-        let (root, id) = (tempfile::tempdir().expect("a temporary directory"), PartitionId::Odd);
+        let root = tempfile::tempdir().expect("a temporary directory");
+        let id = PartitionId::Odd;
         let index = partition::create(id, root.path(), None).expect("the disk is sound");
-        let (readers, before) = (Readers::new(BTreeMap::from([(id, index)])), Instant::now());
+        let readers = Readers::new(BTreeMap::from([(id, index)]));
+        let before = Instant::now();
         let segments = Arc::downgrade(&readers.segments(id).expect("readable"));
         readers.close_idle(before + IDLE_MAX / 2);
         assert_eq!(segments.strong_count(), 1);

@@ -26,7 +26,8 @@ impl Replacement {
         writer.set_merge_policy(Box::new(NoMergePolicy));
         let bodies = Arc::new(bodies);
         let of_bodies = FunctionPredicate::from(move |segment: &SegmentReader| {
-            let (columns, bodies) = (Columns::open(segment)?, bodies.clone());
+            let columns = Columns::open(segment)?;
+            let bodies = bodies.clone();
             Ok(move |document: DocId| {
                 columns.posting(document).is_ok_and(|it| bodies.contains(&(it.at.block, it.at.class)))
             })

@@ -74,7 +74,8 @@ pub(crate) fn posting(columns: [u64; column::ALL.len()]) -> Option<Posting> {
     let [log, seq, packed, first, last, local_seq] = columns;
     let (class, rows) = unpack(packed)?;
     let block = BlockRef { log: LogNumber(u32::try_from(log).ok()?), seq };
-    let (first, last) = (time(first), time(last));
+    let first = time(first);
+    let last = time(last);
     // Partitions are time ranges, so a document covers all rows of the body between its first and last time.
     let clip = TimeRange { from: first, to: Timestamp(last.0.saturating_add(1)) };
     Some(Posting { at: BodyRef { block, class }, clip, first, last, rows, local_seq })
@@ -180,7 +181,8 @@ mod tests {
         let block = BlockRef { log: LogNumber(u32::MAX), seq: u64::MAX };
         let at = BodyRef { block, class: Class::Traces };
         for (first, last) in [(i64::MIN, i64::MAX), (-1, 0), (5, 5)] {
-            let (first, last) = (Timestamp(first), Timestamp(last));
+            let first = Timestamp(first);
+            let last = Timestamp(last);
             let clip = TimeRange { from: first, to: Timestamp(last.0.saturating_add(1)) };
             let written = Posting { at, clip, first, last, rows: 64, local_seq: 7 };
             let document = BodyDocument::new(&written, BodyTerms::default(), &Arc::default());

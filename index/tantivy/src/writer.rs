@@ -63,7 +63,8 @@ impl Writers {
         document: BodyDocument,
     ) -> Result<(), IndexError> {
         self.clock += 1;
-        let (clock, bytes) = (self.clock, self.bytes);
+        let clock = self.clock;
+        let bytes = self.bytes;
         if !self.open.contains_key(&partition) {
             assert!(self.open.len() < WRITERS_MAX, "room was made before");
             let index = match index {

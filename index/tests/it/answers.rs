@@ -37,7 +37,8 @@ fn world() -> World {
             ("id", Value::Int(9_007_199_254_740_993)),
         ],
     ];
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     for (n, fields) in events.into_iter().enumerate() {
         builder.clear();
         fields.iter().for_each(|(name, value)| builder.push(name, *value));
@@ -104,7 +105,8 @@ fn filters_find_what_they_say() {
 
 /// One event for each text of the field `v`, numbered from 0 in `n`.
 fn texts(values: &[&str]) -> World {
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     for (n, text) in (0..).zip(values) {
         builder.clear();
         builder.push("n", Value::Int(n));
@@ -202,7 +204,8 @@ fn an_event_that_is_named_is_read_alone() {
 }
 
 fn one_event() -> Records {
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     builder.push("n", Value::Int(9));
     records.push(&mut builder, Timestamp(NOW.0 - 9 * HOUR), false).expect("small");
     records

@@ -68,7 +68,8 @@ fn id(n: u32) -> String {
 
 /// Returns a record for each word.
 fn with_words(words: impl Iterator<Item = String>) -> Records {
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     for word in words {
         builder.clear();
         builder.push("word", Value::Str(&word));
@@ -225,7 +226,8 @@ fn a_body_with_too_many_trigrams_may_contain_any() {
 
 #[test]
 fn a_collector_starts_each_body_afresh() {
-    let (mut collector, records) = (TermCollector::default(), with_words((0..3).map(id).chain(["web 7".to_owned()])));
+    let mut collector = TermCollector::default();
+    let records = with_words((0..3).map(id).chain(["web 7".to_owned()]));
     let mut take = |records: &Records| {
         records.iter().flatten().for_each(|record| collector.add(&record));
         collector.take()

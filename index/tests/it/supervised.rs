@@ -17,10 +17,12 @@ const EVENTS: u64 = 2_000;
 const WINDOWS: &str = "windows range 1d step 1s from 1970-01-01T01:00:00Z count 1000";
 
 fn events() -> (MemoryLog, Vec<Posting>) {
-    let (mut log, mut postings) = (MemoryLog::default(), Vec::new());
+    let mut log = MemoryLog::default();
+    let mut postings = Vec::new();
     log.name(LogNumber(1), LogId { node: NodeId([1; 32]), epoch: Epoch([2; 16]) });
     for seq in 0..EVENTS / 500 {
-        let (mut records, mut fields) = (Records::new(), RecordBuilder::new());
+        let mut records = Records::new();
+        let mut fields = RecordBuilder::new();
         for i in seq * 500..(seq + 1) * 500 {
             fields.clear();
             fields.push("i", Value::Int(i as i64));
@@ -43,7 +45,8 @@ fn run(text: &str, memory: &Arc<QueryMemory>) -> (Answer, Result<(), QueryError>
     let supervisor = memory.supervise();
     let execution = Execution::new(&permitted, &options, Sources { index: &NoPostings, tail: &postings, bodies: &log });
     let execution = execution.expect("no cursor").supervised(&supervisor);
-    let (mut partial, mut work) = (execution.evaluator.partial(), execution.work());
+    let mut partial = execution.evaluator.partial();
+    let mut work = execution.work();
     while let Some(slice) = work.take(&execution) {
         work.put_back(execution.run_slice(&slice, &log, &mut partial, &|| false));
     }

@@ -195,7 +195,8 @@ fn counted_as(format: Defined, lines: &[String], decoder_config: &DecoderConfig,
 
 /// Tries a mix of formats, each recognizable from a single line.
 fn mixed(lines: &[String], now: Timestamp, enough: usize) -> Option<Decision> {
-    let (mut parser, mut fields) = (Mixed::default(), Fields::default());
+    let mut parser = Mixed::default();
+    let mut fields = Fields::default();
     let mut is_certain = |line: &&String| parser.certain(line, &mut Draft::new(&mut fields, now, &TimeZone::UTC));
     let read = lines.iter().filter(&mut is_certain).count();
     let why = || format!("{read} of {} lines, of several formats", lines.len());
@@ -281,7 +282,8 @@ impl Heuristic {
                 return None;
             }
         }
-        let (read, all) = (lines.len() - misses, lines.len());
+        let read = lines.len() - misses;
+        let all = lines.len();
         Some(Decision::new(self.format, format!("{read} of {all} line{}", if all == 1 { "" } else { "s" })))
     }
 
@@ -301,7 +303,8 @@ impl Heuristic {
 /// Joins multiline events.
 fn joined(lines: &[String], decoder_config: &DecoderConfig) -> Vec<String> {
     let Some(multiline) = Multiline::detected(decoder_config) else { return lines.to_vec() };
-    let (mut joiner, mut events) = (Joiner::new(multiline), Vec::new());
+    let mut joiner = Joiner::new(multiline);
+    let mut events = Vec::new();
     let mut each = |_, event: &[u8]| events.push(String::from_utf8_lossy(event).into_owned());
     for (line, number) in lines.iter().zip(1..) {
         joiner.line(number, line.as_bytes(), &mut each);
@@ -325,7 +328,8 @@ fn is_syslog(line: &str, fields: &Fields, lines: &[String]) -> bool {
         Some(Value::Str(text)) => Some(text.to_owned()),
         _ => None,
     };
-    let (program, host) = (text("process.name"), text("host.name"));
+    let program = text("process.name");
+    let host = text("host.name");
     let level = |word: &str| Severity::of_word(word).is_some();
     let old = line.chars().take(3).all(char::is_alphabetic);
     let is_host = |host: &str| host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_:".contains(&byte));

@@ -50,7 +50,8 @@ impl EventWriter {
         let draft = Draft::new(&mut self.fields, self.decoder_config.reference_time(now), &self.decoder_config.zone);
         let mut draft = Draft { time, parser, ..draft };
         let done = request_options.apply(&mut draft);
-        let (time, parser) = (draft.time, draft.parser.take());
+        let time = draft.time;
+        let parser = draft.parser.take();
         if parses {
             self.parser = parser;
         }

@@ -216,7 +216,8 @@ impl Roles {
             && draft.time.is_none()
             && let Some((rank, name)) = time_name(draft)
         {
-            (self.time, self.sure) = (Some(name), rank < TIMES.len());
+            self.time = Some(name);
+            self.sure = rank < TIMES.len();
         }
         if !has(&roles::MESSAGE) {
             let is_text = |name: &&str| matches!(draft.fields.value(name), Some(Value::Str(_)));

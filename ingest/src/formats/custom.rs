@@ -29,7 +29,8 @@ struct Custom {
 
 /// Creates a line parser for a pattern.
 pub(crate) fn parser(pattern: &Arc<Pattern>, time_field: Option<&str>) -> Box<dyn LineParser> {
-    let (room, time_field) = (pattern.room(), time_field.map(str::to_owned));
+    let room = pattern.room();
+    let time_field = time_field.map(str::to_owned);
     Box::new(Custom { pattern: Arc::clone(pattern), room, time_field, names: Names::default() })
 }
 

@@ -10,7 +10,9 @@ const KEY_BYTES_MAX: usize = 64;
 /// Returns the pairs if the whole line consists of them.
 pub(super) fn pairs(line: &str) -> Option<Vec<(&str, &str)>> {
     let (sign, delimiter) = marks(line)?;
-    let (mut pairs, mut spaced, mut rest) = (Vec::new(), 0, line.trim_ascii_end());
+    let mut pairs = Vec::new();
+    let mut spaced = 0;
+    let mut rest = line.trim_ascii_end();
     while let Some((name, text)) = key(rest, sign) {
         let (value, after) = quoted(text, delimiter).unwrap_or_else(|| {
             let (value, after) = plain(text, sign, delimiter);

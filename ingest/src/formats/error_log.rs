@@ -149,7 +149,8 @@ fn nginx(line: &str, draft: &mut Draft<'_>) -> Option<Result<(), Refusal>> {
     let level = level(word)?;
     let (process, text) = after.split_once(": ")?;
     let (process, thread) = process.split_once('#')?;
-    let (process, thread) = (process.parse().ok()?, thread.parse().ok()?);
+    let process = process.parse().ok()?;
+    let thread = thread.parse().ok()?;
     draft.time = Some(time);
     let put = put_level(word, level, draft)
         .and_then(|()| draft.number("process.pid", process))

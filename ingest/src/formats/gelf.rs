@@ -26,7 +26,9 @@ pub(super) struct Gelf;
 impl LineParser for Gelf {
     fn parse(&mut self, line: &str, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
         let watch = &mut draft.fields.watch;
-        let (level, version, time) = (watch.add(LEVEL), watch.add(VERSION), watch.add(TIME));
+        let level = watch.add(LEVEL);
+        let version = watch.add(VERSION);
+        let time = watch.add(TIME);
         json::read_renamed(&json::repaired(line), draft.fields, rename).map_err(unlike)?;
         let watch = &mut draft.fields.watch;
         let severity = watch.value(level).and_then(severity);

@@ -69,7 +69,8 @@ pub(crate) fn is_certain(line: &str) -> bool {
 
 fn is_spaced(line: &str) -> bool {
     let mut rest = line;
-    let (mut pieces, mut pairs) = (0_usize, 0_usize);
+    let mut pieces = 0_usize;
+    let mut pairs = 0_usize;
     while let Some((piece, after)) = next(rest) {
         let is_pair = !matches!(piece.value, Written::Flag) && is_name(piece.key);
         if pieces == 0 && !is_pair {
@@ -90,10 +91,13 @@ pub(super) fn is_throughout(message: &str) -> bool {
     if !is_spaced(message) {
         return false;
     }
-    let (mut pairs, mut flags, mut rest) = (0_usize, 0_usize, message);
+    let mut pairs = 0_usize;
+    let mut flags = 0_usize;
+    let mut rest = message;
     while let Some((piece, after)) = next(rest) {
         let is_flag = matches!(piece.value, Written::Flag);
-        (pairs, flags) = (pairs + usize::from(!is_flag), flags + usize::from(is_flag));
+        pairs = pairs + usize::from(!is_flag);
+        flags = flags + usize::from(is_flag);
         rest = after;
     }
     flags * 8 <= pairs

@@ -105,7 +105,8 @@ fn place(name: &str) -> (usize, u64) {
     const MIX: u64 = 0x9e37_79b9_7f4a_7c15;
     let bytes = name.as_bytes();
     let word = |chunk: Option<&[u8; 8]>| chunk.map_or_else(|| short(bytes), |chunk| u64::from_le_bytes(*chunk));
-    let (first, last) = (word(bytes.first_chunk()), word(bytes.last_chunk()));
+    let first = word(bytes.first_chunk());
+    let last = word(bytes.last_chunk());
     let mixed = (first ^ bytes.len() as u64).wrapping_mul(MIX) ^ last.rotate_left(29).wrapping_mul(MIX.rotate_left(17));
     let bit = (mixed.wrapping_mul(MIX) >> 52) as usize;
     (bit / 64, 1 << (bit % 64))

@@ -80,7 +80,8 @@ impl Objects {
             let used = list.step(bytes, sink);
             list.offset += used as u64;
             if matches!(list.place, Place::Closed) {
-                (self.count, self.list) = (list.count, None);
+                self.count = list.count;
+                self.list = None;
             }
             return used;
         }
@@ -199,7 +200,8 @@ impl Objects {
         };
         let mut scanner = Scanner::default();
         scanner.advance(&document[..start]);
-        let (count, offset) = (self.count - 1, self.offset - self.carry.bytes().len() as u64 + start as u64);
+        let count = self.count - 1;
+        let offset = self.offset - self.carry.bytes().len() as u64 + start as u64;
         self.list = Some(Box::new(Objects { nested: true, count, offset, ..Objects::array(self.lenient) }));
         self.place = Place::Tail(scanner);
         self.carry.clear();
@@ -215,7 +217,8 @@ impl Objects {
     }
 
     fn end_element(&mut self, tail: &[u8], sink: &mut Sink<'_>) {
-        (self.place, self.listless) = (self.after_element(), false);
+        self.place = self.after_element();
+        self.listless = false;
         match self.carry.complete(tail) {
             Ok(element) => sink.json(self.count, element.trim_ascii_end()),
             Err(overlong) => sink.overlong(self.count, &overlong),

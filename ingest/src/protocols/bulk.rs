@@ -123,7 +123,8 @@ pub fn document(
     out: &mut Batch,
 ) -> Item {
     writer.count_bytes(document.len());
-    let (index, id) = (Some(Arc::from(index)), id.map(str::to_owned));
+    let index = Some(Arc::from(index));
+    let id = id.map(str::to_owned);
     BulkAction { line: 1, verb: Verb::Create, index, id, document: Some(document) }.done(writer, now, out)
 }
 

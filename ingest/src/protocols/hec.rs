@@ -281,7 +281,8 @@ mod tests {
     fn decode(body: &[u8]) -> Result<String, Fault> {
         let decoder_config =
             DecoderConfig { source: Some("hec".to_owned()), pipeline: Pipeline::none(), ..DecoderConfig::default() };
-        let (mut writer, mut batch) = (Writer::new(decoder_config), Batch::new(Class::Logs));
+        let mut writer = Writer::new(decoder_config);
+        let mut batch = Batch::new(Class::Logs);
         let mut events = Events::new(body);
         while events.next(&mut writer, Timestamp(1_000_000_000), &mut batch)?.is_some() {}
         let chunks = batch.take_rest();
@@ -293,7 +294,8 @@ mod tests {
     fn the_time_in_the_text_counts_where_that_is_asked_for() {
         let time_of = |event: &str, finds: bool| {
             let decoder_config = DecoderConfig { pipeline: Pipeline::none(), ..DecoderConfig::default() };
-            let (mut writer, mut batch) = (Writer::new(decoder_config), Batch::new(Class::Logs));
+            let mut writer = Writer::new(decoder_config);
+            let mut batch = Batch::new(Class::Logs);
             let mut events = Events::new(event.as_bytes()).finding_time(finds);
             while events.next(&mut writer, Timestamp(1_769_860_900_000_000_000), &mut batch).expect("good").is_some() {}
             let records = batch.take_rest();

@@ -90,7 +90,8 @@ fn source(entry: &Entry, usual: &Usual<'_>, making: &mut StageContext<'_>) -> Op
 
 /// Returns the input from the `input` key, formerly `door`, or else from the source's name if that is an input's name.
 fn input_kind(name: &str, options: &mut Options<'_, '_>) -> Option<InputKind> {
-    let (input, former) = (options.text("input"), options.former_text("door"));
+    let input = options.text("input");
+    let former = options.former_text("door");
     if let (Some(_), Some((at, _))) = (input, former) {
         options.fault(at, format_args!("`door` is the former name of `input`; remove it"));
     }
@@ -213,7 +214,8 @@ fn listen(text: &str) -> Result<Listen, OptionError> {
 }
 
 fn certificate(options: &mut Options<'_, '_>) -> Option<(String, String)> {
-    let (cert, key) = (options.text("tls_cert"), options.text("tls_key"));
+    let cert = options.text("tls_cert");
+    let key = options.text("tls_key");
     match (cert, key) {
         (Some((_, cert)), Some((_, key))) => Some((cert.to_owned(), key.to_owned())),
         (None, None) => None,

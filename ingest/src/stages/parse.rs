@@ -124,7 +124,8 @@ impl Stage for Parse {
                 if let Some(time) = time
                     && event.time_assumed
                 {
-                    (event.time, event.time_assumed) = (time, false);
+                    event.time = time;
+                    event.time_assumed = false;
                 }
             }
             Err(Mismatch::Form(why)) => self.set_error(&why, event),

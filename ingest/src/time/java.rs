@@ -22,7 +22,8 @@ pub(crate) fn read(form: &str, text: &str, now: Timestamp, usual: &TimeZone) -> 
     if form.len() > TIME_TEXT_BYTES_MAX || text.len() > TIME_TEXT_BYTES_MAX {
         return None;
     }
-    let (mut form, mut text) = (form.trim_ascii(), text.trim_ascii());
+    let mut form = form.trim_ascii();
+    let mut text = text.trim_ascii();
     let mut found = Found::default();
     while let Some(first) = form.chars().next() {
         let length = if first.is_ascii_alphabetic() {

@@ -124,7 +124,9 @@ fn rfc3339(text: &[u8], zone: &TimeZone) -> Option<Timestamp> {
         return None;
     }
     let days = days(two(head, 0)? * 100 + two(head, 2)?, two(head, 5)?, two(head, 8)?)?;
-    let (hour, minute, second) = (two(head, 11)?, two(head, 14)?, two(head, 17)?);
+    let hour = two(head, 11)?;
+    let minute = two(head, 14)?;
+    let second = two(head, 17)?;
     if hour > 23 || minute > 59 || second > 59 {
         return None;
     }
@@ -151,7 +153,8 @@ fn local_offset(local: i64, zone: &TimeZone) -> Option<i64> {
 
 /// Parses the two digits at `at`.
 pub(crate) fn two(text: &[u8], at: usize) -> Option<i64> {
-    let (tens, ones) = (text.get(at)?.wrapping_sub(b'0'), text.get(at + 1)?.wrapping_sub(b'0'));
+    let tens = text.get(at)?.wrapping_sub(b'0');
+    let ones = text.get(at + 1)?.wrapping_sub(b'0');
     (tens < 10 && ones < 10).then_some(i64::from(tens) * 10 + i64::from(ones))
 }
 

@@ -85,7 +85,9 @@ impl Clock<'_> {
         [1, 0, -1].into_iter().find_map(|later| {
             let day = jiff::Timestamp::from_second(self.now.0.div_euclid(NANOS) + later * 86_400).ok()?;
             let day = self.zone.to_datetime(day).date();
-            let (year, month, day) = (i64::from(day.year()), i64::from(day.month()), i64::from(day.day()));
+            let year = i64::from(day.year());
+            let month = i64::from(day.month());
+            let day = i64::from(day.day());
             Civil { year, month, day, ..*clock }.in_zone(self.zone).filter(|time| time.0 <= ahead)
         })
     }
@@ -154,9 +156,13 @@ impl DateOrder {
             let times = texts
                 .clone()
                 .filter_map(|text| clock.read(text).map(|(time, _)| time).or_else(|| clock.read_whole(text)));
-            let (mut count, mut first, mut last) = (0_usize, i64::MAX, 0);
+            let mut count = 0_usize;
+            let mut first = i64::MAX;
+            let mut last = 0;
             for time in times {
-                (count, first, last) = (count + 1, first.min(time.0), last.max(time.0));
+                count = count + 1;
+                first = first.min(time.0);
+                last = last.max(time.0);
             }
             let future = last > now.0.saturating_add(2 * 86_400 * NANOS);
             let points =
@@ -191,7 +197,8 @@ fn has_seconds(text: &str) -> bool {
 /// `most` digits.
 fn number(text: &str, most: usize) -> Option<(i64, usize, &str)> {
     let bytes = text.as_bytes();
-    let (mut value, mut count) = (0_i64, 0);
+    let mut value = 0_i64;
+    let mut count = 0;
     while let Some(digit) = bytes.get(count).map(|byte| byte.wrapping_sub(b'0')).filter(|digit| *digit < 10) {
         if count == most {
             return None;
@@ -400,7 +407,8 @@ fn named_month_first(text: &str, weekday: bool) -> Option<(TimestampParts, &str)
     let after = rest.strip_prefix(' ').and_then(|rest| number(rest, 4)).filter(|(_, digits, _)| *digits == 4);
     match after {
         Some((year, _, rest)) if weekday && !found.has_year => {
-            (found.civil.year, found.has_year) = (year, true);
+            found.civil.year = year;
+            found.has_year = true;
             let (zone, rest) = if found.zone.is_some() { (found.zone.take(), rest) } else { zone(rest) };
             Some((TimestampParts { zone, ..found }, rest))
         }

@@ -38,7 +38,8 @@ fn a_late_line_proves_the_order_of_day_and_month() {
         check(format, &(early.clone() + &late), &[vec!["2026-04-12"; 300], vec!["2026-04-13", "2026-05-01"]].concat());
 
         // A live stream does not wait for an unambiguous date, and switches order when one arrives.
-        let (mut decoder, mut batch) = (Decoder::new(decoder_config(format)), Batch::new(Class::Logs));
+        let mut decoder = Decoder::new(decoder_config(format));
+        let mut batch = Batch::new(Class::Logs);
         decoder.feed(early.as_bytes(), NOW, &mut batch);
         decoder.feed(line("12/04").as_bytes(), Timestamp(NOW.0 + 3_000_000_000), &mut batch);
         assert!(batch.accepted() >= 300);

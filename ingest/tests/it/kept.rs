@@ -20,7 +20,8 @@ fn length(outcome: &Outcome, name: &str) -> Option<usize> {
 
 #[test]
 fn a_large_event_keeps_its_fields_and_says_how_long_it_was() {
-    let (request, response) = ("a".repeat(900_000), "b".repeat(200_000));
+    let request = "a".repeat(900_000);
+    let response = "b".repeat(200_000);
     let event =
         json!({"verb": "update", "requestObject": {"data": request}, "responseObject": {"data": response}, "n": 5});
     let line = event.to_string();

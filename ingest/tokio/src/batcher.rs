@@ -83,11 +83,9 @@ impl Batcher {
             blocked_ms = self.waited.as_millis(),
             "submitting events"
         );
-        let (submitted, counts, intake) = (
-            self.intake.submit(self.batch.class(), records.clone()),
-            Arc::clone(&self.counts),
-            Arc::clone(&self.intake),
-        );
+        let submitted = self.intake.submit(self.batch.class(), records.clone());
+        let counts = Arc::clone(&self.counts);
+        let intake = Arc::clone(&self.intake);
         self.under_way.push(Box::pin(async move {
             let kept = submitted.await;
             if let Err(why) = &kept {

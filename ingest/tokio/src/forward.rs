@@ -92,7 +92,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Link<S> {
             {
                 return Ok(Some(length));
             }
-            let (due, room) = (self.gather.due().unwrap_or(silent), self.gather.has_room());
+            let due = self.gather.due().unwrap_or(silent);
+            let room = self.gather.has_room();
             self.bytes.drain(..std::mem::take(&mut self.at));
             if self.bytes.is_empty() {
                 // The next message may be smaller and may not come soon.

@@ -49,7 +49,8 @@ impl Flow {
         let records_sender = matches!(job.source().spec.input_kind, InputKind::Syslog | InputKind::Socket);
         let peer = if records_sender { peer } else { None };
         let gelf = (job.source().spec.input_kind == InputKind::Gelf).then(Messages::default);
-        let (decoder, gather) = (Decoder::new(decoder_config(&job, peer)), Batcher::new(&job));
+        let decoder = Decoder::new(decoder_config(&job, peer));
+        let gather = Batcher::new(&job);
         let unfinished = Unfinished::new(&job);
         Flow { job, peer, decoder, gelf, gather, unfinished, last_read: Instant::now(), ask: None }
     }
@@ -57,7 +58,8 @@ impl Flow {
     /// Reads the next bytes. Returns `None` at the end of the stream, after the idle timeout, or when the job stops.
     async fn next<S: AsyncRead + Unpin>(&mut self, stream: &mut S, buffer: &mut [u8]) -> Option<usize> {
         loop {
-            let (due, room) = (self.due(), self.gather.has_room());
+            let due = self.due();
+            let room = self.gather.has_room();
             tokio::select! {
                 biased;
                 () = self.job.stopping() => return None,

@@ -10,7 +10,8 @@ pub(crate) fn sealed_before(
     blocks: u64,
     time: Timestamp,
 ) -> Result<u64, StoreError> {
-    let (mut low, mut high) = (0, blocks);
+    let mut low = 0;
+    let mut high = blocks;
     while low < high {
         let middle = low + (high - low) / 2;
         let sealed = held(store, log, middle)?.header.sealed.millis();

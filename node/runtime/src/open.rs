@@ -80,7 +80,8 @@ pub(super) fn open(settings: &Settings) -> Result<Opened, RunError> {
             again from a peer");
     }
     let membership = fold(&identity, &control);
-    let (writer_bytes, log_local_seq) = (settings.index.memory as usize, recovered.local_seq);
+    let writer_bytes = settings.index.memory as usize;
+    let log_local_seq = recovered.local_seq;
     // Verification and rebuilds run while the node serves requests: see the follower.
     let marks = Marks::new(dir);
     let options = PartitionOptions {

@@ -232,7 +232,8 @@ fn channels(stale: Arc<PurgeQueue>) -> (Workers, Queues) {
     let (follow_in, follow_out) = bounded(1);
     // The state machine has at most one space check, one drop and one retirement pending.
     let (space_in, space_out) = bounded(3);
-    let ((erase_in, erase_out), (purge_in, purge_out)) = (bounded(ERASE_QUEUE), bounded(1));
+    let (erase_in, erase_out) = bounded(ERASE_QUEUE);
+    let (purge_in, purge_out) = bounded(1);
     (
         Workers {
             hashers: hash_in,
@@ -270,7 +271,8 @@ fn config(settings: &Settings, interest: Interest) -> vigil_node::Config {
 
 fn machine_identity(identity: &Identity) -> vigil_node::Identity {
     let home = &identity.home;
-    let (cluster, founder) = (home.cluster, Some(home.founder));
+    let cluster = home.cluster;
+    let founder = Some(home.founder);
     vigil_node::Identity { cluster, log: identity.log, founder, instance: identity.instance }
 }
 
@@ -295,18 +297,22 @@ fn spawn_all(
 ) -> Result<Vec<JoinHandle<()>>, RunError> {
     let mut threads = vec![spawn_vital("vigil-core", move || core.run(&messages))?];
     for _ in 0..hasher_count() {
-        let (jobs, store, core) = (queues.hashers.clone(), common.store.clone(), common.core.clone());
+        let jobs = queues.hashers.clone();
+        let store = common.store.clone();
+        let core = common.core.clone();
         threads.push(spawn_vital("vigil-hash", move || hasher::work(&jobs, &*store, &core))?);
     }
     let writer = writer(common);
     threads.push(spawn_vital("vigil-write", move || writer.work(&queues.writer))?);
     threads.push(spawn("vigil-index", move || follower.work(&queues.follower))?);
-    let (space, core) = (space(common), common.core.clone());
+    let space = space(common);
+    let core = common.core.clone();
     threads.push(spawn("vigil-space", move || space.work(&queues.space, &core))?);
     let interval = Duration::from_millis(common.settings.storage.merge_ms);
     let merger = Merger { store: common.store.clone(), shared: common.shared.clone(), interval };
     threads.push(spawn("vigil-merge", move || merger.work())?);
-    let (erasing, shared) = (common.erasing.clone(), common.shared.clone());
+    let erasing = common.erasing.clone();
+    let shared = common.shared.clone();
     threads.push(spawn("vigil-erase", move || destroyer.work(&queues.eraser))?);
     let purger = Purger {
         erasing,

@@ -221,7 +221,8 @@ fn misnamed(name: &str) -> Option<Problem> {
 /// Parses values, each given with its path and origin.
 fn read_all(given: Vec<(&str, Origin, &str)>) -> (Values, Vec<Problem>) {
     let origin_of = |path: &str| given.iter().find(|(of, ..)| *of == path).map(|(_, origin, _)| origin.clone());
-    let (mut values, mut problems) = (Values::new(), check_renamed(origin_of));
+    let mut values = Values::new();
+    let mut problems = check_renamed(origin_of);
     for (path, origin, text) in given {
         let Some(setting) = find(path) else { continue };
         match setting.kind.read(text) {
@@ -235,7 +236,8 @@ fn read_all(given: Vec<(&str, Origin, &str)>) -> (Values, Vec<Problem>) {
 /// Reports each setting that one layer (a file, the environment or the flags) sets by its former and its current name.
 fn check_renamed(origin_of: impl Fn(&str) -> Option<Origin>) -> Vec<Problem> {
     let conflict = |&(former, current): &(&str, &str)| {
-        let (origin, other) = (origin_of(former)?, origin_of(current)?);
+        let origin = origin_of(former)?;
+        let other = origin_of(current)?;
         let message = format!("`{former}` was renamed to `{current}`, which is also set ({other}); remove one of them");
         Some(Problem::error(origin, message))
     };

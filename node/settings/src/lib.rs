@@ -239,7 +239,9 @@ fn check_exposure(values: &Values) -> Option<Problem> {
 }
 
 fn check_tls(values: &Values) -> Option<Problem> {
-    let (own, cert, key) = (values.get("tls")?, values.get("tls_cert")?, values.get("tls_key")?);
+    let own = values.get("tls")?;
+    let cert = values.get("tls_cert")?;
+    let key = values.get("tls_key")?;
     match (&cert.value, &key.value) {
         (Value::None, Value::None) => None,
         (Value::None, _) => Some(Problem::error(key.origin.clone(), "`tls_key` also needs `tls_cert`")),
@@ -253,7 +255,8 @@ fn check_tls(values: &Values) -> Option<Problem> {
 }
 
 fn check_when_full(values: &Values) -> Option<Problem> {
-    let (when_full, max) = (values.get("storage.when_full")?, values.get("storage.max_disk")?);
+    let when_full = values.get("storage.when_full")?;
+    let max = values.get("storage.max_disk")?;
     let idle = when_full.value.to_string() != "refuse" && max.value == Value::None;
     let message = "`storage.when_full: drop_replicated` needs storage.max_disk to set the size limit";
     idle.then(|| Problem::error(when_full.origin.clone(), message))
@@ -261,7 +264,9 @@ fn check_when_full(values: &Values) -> Option<Problem> {
 
 /// Validates the cold storage settings. A class that moves to cold storage must not also have a retention rule.
 fn check_cold_storage(values: &Values, rules: &Rules) -> Option<Problem> {
-    let (to, classes, keep) = (values.get("archive.to")?, values.get("archive.classes")?, values.get("archive.keep")?);
+    let to = values.get("archive.to")?;
+    let classes = values.get("archive.classes")?;
+    let keep = values.get("archive.keep")?;
     let location = to.value.to_string();
     let location = location.trim_matches('"');
     if location.is_empty() {
@@ -282,8 +287,8 @@ fn check_cold_storage(values: &Values, rules: &Rules) -> Option<Problem> {
         );
         return Some(Problem::error(to.origin.clone(), message));
     }
-    let (keep_ms, ages) =
-        (millis(keep), ["archive.after", "archive.keep_local"].map(|path| values.get(path).map_or(0, millis)));
+    let keep_ms = millis(keep);
+    let ages = ["archive.after", "archive.keep_local"].map(|path| values.get(path).map_or(0, millis));
     let early = keep_ms > 0 && ages.into_iter().any(|age| keep_ms <= age);
     let message = "`archive.keep` must be longer than archive.after and archive.keep_local";
     early.then(|| Problem::error(keep.origin.clone(), message))
@@ -294,7 +299,8 @@ fn millis(found: &Found) -> u128 {
 }
 
 fn check_interval(values: &Values) -> Option<Problem> {
-    let (sync, interval) = (values.get("storage.sync")?, values.get("storage.sync_interval")?);
+    let sync = values.get("storage.sync")?;
+    let interval = values.get("storage.sync_interval")?;
     let idle = sync.value.to_string() == "always" && interval.origin != Origin::Default;
     let message = "`storage.sync_interval` has no effect while storage.sync is always";
     idle.then(|| Problem::warning(interval.origin.clone(), message))

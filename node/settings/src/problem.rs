@@ -69,7 +69,8 @@ impl Problem {
             Origin::Default | Origin::Profile(_) | Origin::Variable(_) | Origin::Flag(_) => (None, None),
         };
         let origin = self.origin.to_string();
-        let (line, column) = (place.map(|at| at.line), place.map(|at| at.column));
+        let line = place.map(|at| at.line);
+        let column = place.map(|at| at.column);
         let view = ProblemJson { severity: self.severity, origin, file, line, column, message: &self.message };
         serde_json::to_value(view).expect("plain fields have a JSON form")
     }

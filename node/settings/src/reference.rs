@@ -9,14 +9,16 @@ const HEAD: &str = include_str!("reference_head.txt");
 const DAY_MS: u64 = 86_400_000;
 
 fn render() -> String {
-    let (mut out, mut current) = (format!("{HEAD}\n"), "");
+    let mut out = format!("{HEAD}\n");
+    let mut current = "";
     for setting in SETTINGS {
         let section = setting.path.split_once('.').map_or("", |(section, _)| section);
         if section != current {
             out.push_str(&format!("\n## `{section}`\n\n"));
             current = section;
         }
-        let (path, help) = (setting.path, setting.help);
+        let path = setting.path;
+        let help = setting.help;
         out.push_str(&format!("- **`{path}`** ({}; {}): {help}\n", default(setting), allowed(setting.kind)));
     }
     out

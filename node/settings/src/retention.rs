@@ -115,7 +115,9 @@ impl Reader {
     }
 
     fn keep(&mut self, n: usize, item: &Node) -> Option<KeepRule> {
-        let (mut filter, mut age_of, mut name) = (None, None, format!("keep {n}"));
+        let mut filter = None;
+        let mut age_of = None;
+        let mut name = format!("keep {n}");
         for part in self.entries(item, "`where` and `age`") {
             let Some(text) = self.text(&part) else { continue };
             match part.key.as_str() {

@@ -46,7 +46,8 @@ pub type Sections = BTreeMap<&'static str, Section>;
 impl Section {
     /// Substitutes variables in every scalar. Also returns the substitutions that failed.
     pub(super) fn new(file: &str, node: &Node, variables: Variables<'_>) -> (Section, Vec<(Place, SubstitutionError)>) {
-        let (mut node, mut faults) = (node.clone(), Vec::new());
+        let mut node = node.clone();
+        let mut faults = Vec::new();
         substitute_all(&mut node, variables, &mut faults);
         (Section { file: file.to_owned(), node }, faults)
     }
@@ -101,7 +102,8 @@ pub fn inputs(sections: &Sections, resolver: Arc<dyn Resolver>) -> InputConfig {
     let dir = Path::new(&file).parent().unwrap_or(Path::new("")).to_owned();
     let files = RelativeFiles { dir, requested: Default::default() };
     let node = |name: &str| sections.get(name).map(|section| &section.node);
-    let (mut faults, warnings) = (Vec::new(), Vec::new());
+    let mut faults = Vec::new();
+    let warnings = Vec::new();
     let formats = vigil_ingest::read_formats(node("formats"), &mut faults);
     let mut context = StageContext { files: &files, resolver, host: host_facts(), formats, faults, warnings };
     let sources = vigil_ingest::read_sources(node("sources"), node("pipeline"), &mut context);
@@ -132,7 +134,8 @@ pub struct Alerts {
 pub fn alerts(sections: &Sections) -> Alerts {
     let Some(Section { file, node }) = sections.get(ALERTS) else { return Alerts::default() };
     let dir = Path::new(file).parent().unwrap_or(Path::new("")).to_owned();
-    let (files, mut faults) = (RelativeFiles { dir, requested: Default::default() }, Vec::new());
+    let files = RelativeFiles { dir, requested: Default::default() };
+    let mut faults = Vec::new();
     let text = |path: &str| {
         let bytes = files.read(path).map_err(|error| error.to_string())?;
         String::from_utf8(bytes.to_vec()).map_err(|_| format!("{path} is not valid UTF-8 text"))
@@ -151,7 +154,8 @@ pub fn alerts(sections: &Sections) -> Alerts {
 /// Parses the `sso` section and returns its problems. `has_tls` says whether the node itself serves HTTPS.
 pub(super) fn sso(sections: &Sections, has_tls: bool) -> (Sso, Vec<Problem>) {
     let Some(Section { file, node }) = sections.get(SSO) else { return Default::default() };
-    let (dir, mut faults) = (Path::new(file).parent().unwrap_or(Path::new("")).to_owned(), Vec::new());
+    let dir = Path::new(file).parent().unwrap_or(Path::new("")).to_owned();
+    let mut faults = Vec::new();
     let sso = Sso::read(node, &SettingsDirectory(dir), &mut faults);
     let error = |at, message| Problem::error(Origin::File(file.clone(), at), message);
     let mut problems: Vec<Problem> = faults.into_iter().map(|fault| error(fault.at, fault.message)).collect();

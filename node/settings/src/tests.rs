@@ -104,7 +104,8 @@ fn a_valid_file_has_no_problems_and_variables_are_substituted() {
 #[test]
 fn upper_layers_win_one_by_one() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (near, far) = (dir.path().join("near.yaml"), dir.path().join("far.yaml"));
+    let near = dir.path().join("near.yaml");
+    let far = dir.path().join("far.yaml");
     std::fs::write(&near, "name: near\nlisten: 127.0.0.1:1\n").expect("written");
     std::fs::write(&far, "name: far\nhttp: 127.0.0.1:2\nquery: {concurrency: 9}\n").expect("written");
     let sources = Layers {

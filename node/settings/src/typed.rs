@@ -245,7 +245,8 @@ pub struct QuerySettings {
 
 impl Default for Peers {
     fn default() -> Peers {
-        let (discovery, pull_transport) = (Discovery::default(), LaneChoice::default());
+        let discovery = Discovery::default();
+        let pull_transport = LaneChoice::default();
         Peers { discovery, bandwidth: None, pull_transport, classes: ClassSet::ALL, nodes: None, advertise: None }
     }
 }

@@ -141,9 +141,11 @@ mod tests {
 
     #[test]
     fn halving_failed_rounds_isolates_the_failing_request() {
-        let (mut postponed, bad) = (Postponed::default(), id(5));
+        let mut postponed = Postponed::default();
+        let bad = id(5);
         let mut now = at(0);
-        let (mut done, mut rounds) = (Vec::new(), 0);
+        let mut done = Vec::new();
+        let mut rounds = 0;
         let mut round = postponed.choose((0..16).map(id).collect(), now);
         while done.len() < 15 {
             rounds += 1;

@@ -32,7 +32,8 @@ fn member(has_uploaded: bool) -> Node {
 
 #[test]
 fn an_upload_drains_bodies_only_if_its_record_will_count() {
-    let (before, after) = (member(false), member(true));
+    let before = member(false);
+    let after = member(true);
     let has_events = |trusted| after.undrained(&node('a'), trusted).bodies.iter().any(|body| body.1 == Class::Logs);
     assert!(has_events(before.control()));
     assert!(!has_events(after.control()));

@@ -88,7 +88,9 @@ impl ErasureFixture {
     pub(super) fn begin(&mut self, op: Op) -> Ticket {
         self.submissions += 1;
         let id = SubmissionId(self.submissions);
-        let (class, seal_now, idempotent) = (Class::Control, true, None);
+        let class = Class::Control;
+        let seal_now = true;
+        let idempotent = None;
         let submission = Submission { id, class, records: 1, bytes: 100, seal_now, idempotent };
         let mut effects = self.feed(Input::Submitted(submission));
         self.millis += 2_000;
@@ -98,7 +100,8 @@ impl ErasureFixture {
             _ => None,
         });
         let ticket = hash.expect("it is sealed");
-        let (root, time) = (Hash::of("test root", &[self.submissions as u8]), Timestamp(0));
+        let root = Hash::of("test root", &[self.submissions as u8]);
+        let time = Timestamp(0);
         let digest = BodyDigest { class, count: 1, raw_len: 100, root, first: time, last: time };
         let mut control = entry(op);
         control[0].record.seen.clone_from(&self.seen);
@@ -111,7 +114,10 @@ impl ErasureFixture {
         let header = Some(self.peer.blocks[seq].0.hash);
         self.offers += 1;
         let classes = ClassSet::one(Class::Logs);
-        let (id, link, pull, log) = (OfferId(self.offers), LINK, None, self.log());
+        let id = OfferId(self.offers);
+        let link = LINK;
+        let pull = None;
+        let log = self.log();
         let peer = node('b');
         let offer = Offer {
             id,
@@ -221,8 +227,12 @@ pub(super) fn b(seq: u64, offsets: &[u32]) -> (char, u64, Vec<u32>) {
 }
 
 fn hold(id: u8) -> Op {
-    let (name, classes) = ("case".to_owned(), ClassSet::ALL);
-    let (from, to, filter, reason) = (None, None, String::new(), String::new());
+    let name = "case".to_owned();
+    let classes = ClassSet::ALL;
+    let from = None;
+    let to = None;
+    let filter = String::new();
+    let reason = String::new();
     Op::Hold { id: HoldId([id; 16]), name, from, to, classes, filter, reason }
 }
 
@@ -244,8 +254,9 @@ fn a_receipt_follows_when_the_bytes_are_gone() {
 #[test]
 fn several_requests_are_purged_once() {
     let mut harness = ErasureFixture::new(5);
-    let (first, second, third) =
-        (harness.erase(1, &[(4, 0)]), harness.erase(2, &[(1, 0)]), harness.erase(3, &[(9, 0)]));
+    let first = harness.erase(1, &[(4, 0)]);
+    let second = harness.erase(2, &[(1, 0)]);
+    let third = harness.erase(3, &[(9, 0)]);
     assert_eq!(harness.write(first), [ErasureEffect::Erase(1, vec![b(4, &[0])])]);
     assert_eq!(harness.write(second), []);
     assert_eq!(harness.write(third), []);
@@ -346,7 +357,8 @@ fn a_block_with_the_writer_is_waited_for() {
 #[test]
 fn a_request_that_grows_is_worked_on_again() {
     let mut harness = ErasureFixture::new(5);
-    let (one, more) = (harness.erase(1, &[(2, 7)]), harness.erase(1, &[(3, 0)]));
+    let one = harness.erase(1, &[(2, 7)]);
+    let more = harness.erase(1, &[(3, 0)]);
     harness.write(one);
     assert_eq!(harness.write(more), []);
     assert_eq!(harness.erased(1, 1, 0), [ErasureEffect::Erase(1, vec![b(3, &[0])])]);
@@ -381,7 +393,8 @@ fn a_clock_set_back_does_not_repeat_a_receipt_forever() {
 fn when_a_hold_is_released_what_it_kept_is_tried_again() {
     let mut harness = ErasureFixture::new(5);
     assert_eq!(harness.write(hold(1)), []);
-    let (kept, done) = (harness.erase(1, &[(2, 7)]), harness.erase(2, &[(3, 0)]));
+    let kept = harness.erase(1, &[(2, 7)]);
+    let done = harness.erase(2, &[(3, 0)]);
     harness.write(kept);
     harness.erased(1, 0, 1);
     assert_eq!(harness.purged(), [ErasureEffect::Receipt(1, [0, 0, 1])]);
@@ -471,7 +484,8 @@ fn events_that_were_named_before_they_were_written_go_too() {
     let mut effects = harness.feed(Input::Submitted(submission));
     harness.millis += 2_000;
     effects.extend(harness.feed(Input::Wake));
-    let (root, time) = (Hash::ZERO, Timestamp(0));
+    let root = Hash::ZERO;
+    let time = Timestamp(0);
     let digest = BodyDigest { class: Class::Audit, count: 1, raw_len: 100, root, first: time, last: time };
     harness.feed(Input::Hashed { ticket: Ticket(2), bodies: vec![digest], control: Vec::new() });
     assert_eq!(
@@ -529,9 +543,14 @@ fn bodies_with_events_to_erase_are_not_served() {
 #[test]
 fn held_events_only_in_cold_storage_are_counted_after_an_upgrade() {
     let mut harness = ErasureFixture::new(5);
-    let (log, class, request) = (harness.founding.chain.log(), Class::Logs, RequestId([1; 16]));
-    let (first, last, hash) = (Timestamp(0), Timestamp(1), vigil_model::Hash::ZERO);
-    let (from, until) = (100, 101);
+    let log = harness.founding.chain.log();
+    let class = Class::Logs;
+    let request = RequestId([1; 16]);
+    let first = Timestamp(0);
+    let last = Timestamp(1);
+    let hash = vigil_model::Hash::ZERO;
+    let from = 100;
+    let until = 101;
     let object = vigil_crdt::control::ColdObject {
         log,
         class,

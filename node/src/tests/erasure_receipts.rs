@@ -51,7 +51,8 @@ fn a_correction_that_is_stale_when_written_is_not_final() {
 #[test]
 fn a_request_that_fails_holds_up_no_other() {
     let mut harness = ErasureFixture::new(5);
-    let (bad, sound) = (harness.erase(1, &[(2, 7)]), harness.erase(2, &[(3, 0)]));
+    let bad = harness.erase(1, &[(2, 7)]);
+    let sound = harness.erase(2, &[(3, 0)]);
     harness.restart(&[bad, sound]);
     let step = ErasureEffect::Erase(1, vec![b(2, &[7])]);
     assert_eq!(harness.wait(0), std::slice::from_ref(&step));
@@ -75,7 +76,8 @@ fn a_request_that_fails_holds_up_no_other() {
 fn a_request_goes_on_when_its_damaged_body_comes_again() {
     let mut harness = ErasureFixture::new(5);
     assert_eq!(harness.take(5), []);
-    let (log, ask) = (harness.log(), harness.erase(1, &[(5, 7)]));
+    let log = harness.log();
+    let ask = harness.erase(1, &[(5, 7)]);
     harness.step(Input::Damaged { log, seq: 5, class: Class::Logs });
     harness.write(ask);
     assert_eq!(harness.purged(), [], "nobody knows what the damaged body holds");
@@ -120,7 +122,9 @@ fn an_early_request_still_waits_for_blocks_that_are_being_written() {
 #[test]
 fn a_request_that_failed_and_was_asked_for_again_is_counted_once() {
     let mut harness = ErasureFixture::new(5);
-    let (ask, more, other) = (harness.erase(1, &[(2, 7)]), harness.erase(1, &[(3, 0)]), harness.erase(2, &[(4, 0)]));
+    let ask = harness.erase(1, &[(2, 7)]);
+    let more = harness.erase(1, &[(3, 0)]);
+    let other = harness.erase(2, &[(4, 0)]);
     harness.restart(&[ask, other]);
     harness.wait(0);
     harness.write(more);
@@ -139,7 +143,8 @@ fn a_request_that_failed_and_was_asked_for_again_is_counted_once() {
 #[test]
 fn a_damaged_body_holds_back_the_receipts_of_its_own_requests_alone() {
     let mut harness = ErasureFixture::new(5);
-    let (damaged, sound) = (harness.erase(1, &[(2, 7)]), harness.erase(2, &[(3, 0)]));
+    let damaged = harness.erase(1, &[(2, 7)]);
+    let sound = harness.erase(2, &[(3, 0)]);
     let log = harness.log();
     harness.restart(&[damaged, sound]);
     harness.step(Input::Damaged { log, seq: 2, class: Class::Logs });

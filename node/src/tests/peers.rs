@@ -212,7 +212,8 @@ impl Stage {
             let (name, seq) = self.place(words[at]);
             Box::new(self.authors[&name].blocks[seq].0.clone())
         };
-        let (ours, theirs) = (header(1), header(2));
+        let ours = header(1);
+        let theirs = header(2);
         self.effect(GossipEffect::Forked { link: Link(1), ours, theirs });
     }
 
@@ -279,7 +280,9 @@ impl Stage {
             "pulled" => self.offer(words, Some(number(2)), words[3], 4),
             "checked" => self.checked(words, Ticket(number(1))),
             "ended" => {
-                let (link, pull, next) = (Link(1), PullId(number(1)), number(2));
+                let link = Link(1);
+                let pull = PullId(number(1));
+                let next = number(2);
                 Input::Gossip(Event::PullEnded { link, pull, next, end: End::Done })
             }
             "found" => {
@@ -289,7 +292,8 @@ impl Stage {
                 Input::Gossip(Event::Found { log: self.authors[&name].chain.log(), seq: seq as u64, header })
             }
             "submit" => {
-                let (id, class) = (SubmissionId(number(1)), words[2].parse().expect("a class"));
+                let id = SubmissionId(number(1));
+                let class = words[2].parse().expect("a class");
                 let records = number(3) as u32;
                 self.submissions.insert(id, (class, records));
                 let bytes = 100 * records;
@@ -335,7 +339,8 @@ impl Stage {
             *sums.entry(class).or_default() += records;
         }
         let root = Hash::of("test root", &[9]);
-        let (first, last) = (Timestamp(0), Timestamp(0));
+        let first = Timestamp(0);
+        let last = Timestamp(0);
         let digest = |(class, count)| BodyDigest { class, count, raw_len: 100 * count, root, first, last };
         sums.into_iter().map(digest).collect()
     }

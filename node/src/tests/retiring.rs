@@ -13,7 +13,8 @@ use crate::{Config, Effect, Effects, Input, Node, RetireWhy};
 /// Returns node `a` with a ten-block log of its own and one of `b`.
 fn two_logs() -> (Node, [LogId; 2]) {
     let cluster = Control::cluster_of(&node('a'));
-    let (mut first, mut second) = (Author::new('a', 1, cluster), Author::new('b', 2, cluster));
+    let mut first = Author::new('a', 1, cluster);
+    let mut second = Author::new('b', 2, cluster);
     first.seal(ClassSet::one(Class::Control), 1, entry(admit('b', Vec::new())));
     (0..9).for_each(|n| first.seal(ClassSet::one(Class::Logs), 10 + n, Vec::new()));
     (0..9).for_each(|n| second.seal(ClassSet::one(Class::Logs), 10 + n, Vec::new()));

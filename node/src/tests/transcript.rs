@@ -41,7 +41,8 @@ impl Stage {
             Effect::Persist { ticket, local_seq, header, .. } => {
                 let named = |before: PreviousEpoch| format!(", epoch before ends at {}", before.seq);
                 let before = header.previous_epoch.map_or(String::new(), named);
-                let (seq, sealed) = (header.seq, header.sealed);
+                let seq = header.seq;
+                let sealed = header.sealed;
                 format!("persist {} as own/{seq}, local seq {local_seq}, sealed {sealed:?}{before}", ticket.0)
             }
             Effect::Check { ticket, offer } => {

@@ -20,7 +20,8 @@ pub(super) fn relate<F: Fields>(event: &F, left: &str, relation: Relation, right
     match (relation, &left, &right) {
         (Relation::Equal, Value::List(_), _) | (Relation::Equal, _, Value::List(_)) => share_item(&left, &right),
         (_, Value::List(_), _) | (_, _, Value::List(_)) => {
-            let (least, greatest) = (extremes(left, Ordering::Less), extremes(right, Ordering::Greater));
+            let least = extremes(left, Ordering::Less);
+            let greatest = extremes(right, Ordering::Greater);
             least.iter().any(|left| greatest.iter().any(|right| holds(left, relation, right)))
         }
         _ => holds(&left, relation, &right),

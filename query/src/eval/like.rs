@@ -162,7 +162,8 @@ impl Parts {
                     if from.next().is_none() {
                         return false;
                     }
-                    (at, rest) = (*after, from.clone());
+                    at = *after;
+                    rest = from.clone();
                     continue;
                 }
             }

@@ -42,7 +42,8 @@ pub(super) fn best_literals(pattern: &Pattern) -> Vec<String> {
 /// because it also matches `ſ`.
 fn common_part(texts: &[String]) -> String {
     let first = texts[0].as_str();
-    let (mut start, mut longest) = (0, "");
+    let mut start = 0;
+    let mut longest = "";
     for end in first.char_indices().map(|(at, last)| at + last.len_utf8()) {
         while !texts.iter().all(|text| text.contains(&first[start..end])) {
             start += first[start..].chars().next().map_or(0, char::len_utf8);
@@ -205,7 +206,8 @@ fn alternated(parts: &[Hir]) -> Found {
 }
 
 fn joined(all: Option<Vec<String>>, more: Option<&Vec<String>>, max: usize) -> Option<Vec<String>> {
-    let (mut all, more) = (all?, more?);
+    let mut all = all?;
+    let more = more?;
     all.extend(more.iter().cloned());
     all.sort();
     all.dedup();

@@ -147,7 +147,8 @@ impl Node {
 
 /// Merges the phrases of an OR that test the same field into one test, which scans each value once.
 fn join_phrases(parts: &[Filter]) -> Vec<Filter> {
-    let (mut phrases, mut others) = (BTreeMap::<&Field, Vec<String>>::new(), Vec::new());
+    let mut phrases = BTreeMap::<&Field, Vec<String>>::new();
+    let mut others = Vec::new();
     for part in parts {
         match part {
             Filter::Field { field, test: FieldTest::Phrase(text) } if !text.is_empty() => {

@@ -36,7 +36,8 @@ fn field_of<'r>(record: &Record<'r>, name: &str) -> Option<Value<'r>> {
 }
 
 fn relate(left: &Value<'_>, relation: Relation, right: &Value<'_>) -> bool {
-    let (left_text, right_text) = (left.to_string(), right.to_string());
+    let left_text = left.to_string();
+    let right_text = right.to_string();
     if left_text.is_empty() || right_text.is_empty() {
         return false;
     }
@@ -153,7 +154,8 @@ const ANYWHERE: Cuts = (true, true);
 
 /// Whether the text of a value contains `phrase`. A number is a single word, including its sign and decimal point.
 fn contains_text(item: &Value<'_>, phrase: &str, case: Case, cuts: Cuts) -> bool {
-    let (text, folded) = (chars(&item.to_string(), case), chars(phrase, case));
+    let text = chars(&item.to_string(), case);
+    let folded = chars(phrase, case);
     match item {
         _ if phrase.is_empty() => true,
         Value::Int(_) | Value::Float(_) if cuts == WHOLE => text == folded,
@@ -173,7 +175,8 @@ fn is_decimal(text: &str) -> bool {
 /// Whether `text` contains `phrase`, subject to `case`, at the word boundaries that `cuts` requires.
 fn contains(text: &str, phrase: &str, case: Case, cuts: Cuts) -> bool {
     let cuts = (cuts.0 || !starts_word(phrase), cuts.1 || !ends_word(phrase));
-    let (text, phrase) = (chars(text, case), chars(phrase, case));
+    let text = chars(text, case);
+    let phrase = chars(phrase, case);
     (0..=text.len()).any(|start| stands_at(&text, start, &phrase, cuts))
 }
 

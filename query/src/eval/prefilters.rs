@@ -20,7 +20,9 @@ impl Prefilters {
     /// Builds a prefilter. For each test, `tests` gives literals of which at least one occurs, ignoring ASCII case,
     /// whenever the test matches, or `None` if none are known. Returns `None` if a prefilter would not pay off.
     pub(super) fn new<'t>(tests: impl Iterator<Item = Option<Vec<&'t str>>>) -> Option<Prefilters> {
-        let (mut texts, mut of, mut others) = (Vec::new(), Vec::new(), Vec::new());
+        let mut texts = Vec::new();
+        let mut of = Vec::new();
+        let mut others = Vec::new();
         for (test, needed) in tests.enumerate() {
             match needed {
                 Some(needed) => {

@@ -92,7 +92,8 @@ pub(super) fn of_text_bound(field: &Field, test: &FieldTest) -> Option<String> {
 
 /// `sent:"2026-12-20"`, `sent:=2026-12-20`: only an unquoted date is also matched as a time.
 pub(super) fn of_date_as_text(filter: &Filter) -> Option<String> {
-    let (mut hint, mut has_times) = (None, false);
+    let mut hint = None;
+    let mut has_times = false;
     each_test(filter, &mut |field, test| {
         let Field::Named(name) = field else { return };
         let text = match test {

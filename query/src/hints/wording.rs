@@ -36,7 +36,8 @@ pub(super) fn hints(text: &str, filters: &[&Filter], found: bool) -> Vec<String>
 /// Splits the first filter and each `where` into words and punctuation.
 fn tokens(text: &str) -> Vec<&str> {
     let mut parser = Parser::new(text, Timestamp(0));
-    let (mut tokens, mut in_filter) = (Vec::new(), true);
+    let mut tokens = Vec::new();
+    let mut in_filter = true;
     loop {
         parser.skip_space();
         let start = parser.at;

@@ -62,7 +62,8 @@ fn of_field(node: &Node<'_>) -> Result<Filter> {
 
 fn relation(node: &Node<'_>) -> Result<Filter> {
     let object = node.object(&["left", "relation", "right"])?;
-    let (left, right) = (object.need("left")?.text()?, object.need("right")?.text()?);
+    let left = object.need("left")?.text()?;
+    let right = object.need("right")?.text()?;
     let kind = object.need("relation")?;
     let text = kind.text()?;
     match RELATIONS.iter().find(|(name, _)| *name == text) {

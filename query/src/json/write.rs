@@ -73,7 +73,8 @@ fn pipe(pipe: &Pipe) -> Value {
         Pipe::Sample(count) => json!({"sample": count}),
         Pipe::Top(top) => json!({"top": {"limit": top.limit, "by": top.by, "hits": top.hits}}),
         Pipe::Uniq(uniq) => {
-            let (hits, limit) = (json!(uniq.hits), json!(uniq.limit));
+            let hits = json!(uniq.hits);
+            let limit = json!(uniq.limit);
             json!({"uniq": object([("by", json!(uniq.by)), ("hits", hits), ("limit", limit)])})
         }
         Pipe::Fields(names) => json!({"fields": names}),

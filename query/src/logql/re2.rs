@@ -11,7 +11,9 @@ pub(super) fn compile(text: &str) -> Result<Pattern, BadPattern> {
 }
 
 fn escape_literals(text: &str) -> String {
-    let (mut out, mut rest, mut in_class) = (String::new(), text, false);
+    let mut out = String::new();
+    let mut rest = text;
+    let mut in_class = false;
     while let Some(c) = rest.chars().next() {
         if let Some(quoted) = rest.strip_prefix(r"\Q") {
             let literal;

@@ -125,7 +125,8 @@ impl Parser<'_> {
     fn slashed(&mut self) -> Result<Option<Pattern>> {
         let rest = self.rest();
         let Some(len) = slashed_len(&rest[1..]) else { return Ok(None) };
-        let (text, after) = (&rest[1..1 + len], &rest[2 + len..]);
+        let text = &rest[1..1 + len];
+        let after = &rest[2 + len..];
         let any_case = after.starts_with('i');
         if len == 0 || !ends_slashed(after.strip_prefix('i').unwrap_or(after)) {
             return Ok(None);
@@ -148,7 +149,9 @@ impl RegexSource {
 
 /// Returns the length of an unquoted regex, including any parentheses and brackets that it opens.
 fn plain_len(rest: &str) -> usize {
-    let (mut depth, mut in_class, mut escaped) = (0_usize, false, false);
+    let mut depth = 0_usize;
+    let mut in_class = false;
+    let mut escaped = false;
     for (at, c) in rest.char_indices() {
         match c {
             _ if c.is_whitespace() => return at,

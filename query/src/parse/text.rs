@@ -101,7 +101,8 @@ impl Parser<'_> {
             _ => return Ok(None),
         };
         let mut after = self.rest()[1..].chars();
-        let (next, second) = (after.next(), after.next());
+        let next = after.next();
+        let second = after.next();
         // A single quote after a letter may be an apostrophe, as in `i'm`.
         let quoted = |c: char| is_quote(c) && c != '\'';
         if !(next.is_some_and(quoted) || next == Some('*') && second.is_some_and(quoted)) {

@@ -67,6 +67,8 @@ fn time(parser: &mut Parser<'_>) -> Result<i64> {
 }
 
 pub(super) fn write(windows: Windows, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    let (range, step, from) = (Duration(windows.range), Duration(windows.step), Timestamp(windows.first));
+    let range = Duration(windows.range);
+    let step = Duration(windows.step);
+    let from = Timestamp(windows.first);
     write!(f, "windows range {range} step {step} from {from} count {}", windows.count)
 }

@@ -91,7 +91,8 @@ struct TimeOfDay(i64);
 impl fmt::Display for TimeOfDay {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let nanos = self.0.clamp(0, Timestamp::DAY);
-        let (seconds, fraction) = (nanos / 1_000_000_000, nanos % 1_000_000_000);
+        let seconds = nanos / 1_000_000_000;
+        let fraction = nanos % 1_000_000_000;
         write!(f, "{:02}:{:02}", seconds / 3_600, seconds / 60 % 60)?;
         match (seconds % 60, fraction) {
             (0, 0) => Ok(()),

@@ -20,7 +20,8 @@ const FAR: i64 = i64::MAX / 2;
 impl Steps {
     /// Creates the steps of a range query, at most [`STEPS_MAX`]. Extreme times are clamped.
     pub fn range(start: i64, end: i64, step: i64) -> Result<Steps, SeriesError> {
-        let (start, end) = (start.clamp(-FAR, FAR), end.clamp(-FAR, FAR));
+        let start = start.clamp(-FAR, FAR);
+        let end = end.clamp(-FAR, FAR);
         if end < start || step <= 0 {
             return Err(SeriesError::InvalidTimes);
         }
@@ -35,7 +36,8 @@ impl Steps {
     pub fn aligned(self) -> Steps {
         let step = self.step.min(FAR / 2);
         let edge = FAR / step * step;
-        let (start, end) = (self.start - self.start.rem_euclid(step), self.end + (-self.end).rem_euclid(step));
+        let start = self.start - self.start.rem_euclid(step);
+        let end = self.end + (-self.end).rem_euclid(step);
         Steps { start: start.clamp(-edge, edge), end: end.clamp(-edge, edge), step }
     }
 

@@ -13,7 +13,8 @@ impl Action {
     pub fn read(record: &Record<'_>) -> Result<Option<Action>, ActionError> {
         let fields = Fields(record);
         let Some(kind) = read_kind(&fields)? else { return Ok(None) };
-        let (by, note) = (fields.text_or_empty("action.by")?, fields.text_or_empty("action.note")?);
+        let by = fields.text_or_empty("action.by")?;
+        let note = fields.text_or_empty("action.note")?;
         let action = Action { at: record.time(), by, note, kind };
         action.check()?;
         Ok(Some(action))

@@ -15,7 +15,8 @@ const NEVER: &str = "0001-01-01T00:00:00Z";
 /// Builds version 4 of the format, with one alert per incident.
 pub(super) fn body(outgoing: &Outgoing<'_>) -> Value {
     let notice = outgoing.notice;
-    let (labels, annotations) = (labels(outgoing), annotations(outgoing));
+    let labels = labels(outgoing);
+    let annotations = annotations(outgoing);
     let alert = |incident| alert(incident, outgoing, &labels, &annotations);
     json!({
         "version": "4",

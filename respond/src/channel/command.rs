@@ -27,7 +27,8 @@ fn make(settings: &mut Settings<'_, '_>) -> Option<Box<dyn Channel>> {
 impl Channel for Program {
     /// Passes no part of the notification as an argument, where a program might take it for an option.
     fn send(&self, outgoing: &Outgoing<'_>) -> Delivery {
-        let (notice, rendered) = (outgoing.notice, &outgoing.rendered);
+        let notice = outgoing.notice;
+        let rendered = &outgoing.rendered;
         let environment = vec![
             ("VIGIL_ID", notice.id.clone()),
             ("VIGIL_THREAD", notice.thread.clone()),

@@ -33,7 +33,8 @@ fn make(settings: &mut Settings<'_, '_>) -> Option<Box<dyn Channel>> {
     let known = written.len();
     let to: Vec<String> = written.into_iter().filter_map(|(at, to)| address(at, "to", to, settings)).collect();
     let whole = !to.is_empty() && to.len() == known;
-    let (relay, from) = (relay?, from?);
+    let relay = relay?;
+    let from = from?;
     let hello = hello?.unwrap_or_else(|| domain(&from).to_owned());
     Some(Box::new(Email { relay: Relay { hello, ..relay }, from, to: whole.then_some(to)? }))
 }

@@ -52,7 +52,8 @@ impl Header {
 
 /// Splits the text into RFC 2047 encoded words at character boundaries.
 fn words(text: &str) -> Vec<String> {
-    let (mut words, mut rest) = (Vec::new(), text);
+    let mut words = Vec::new();
+    let mut rest = text;
     while !rest.is_empty() {
         let ends = (0..=rest.len().min(WORD_BYTES)).rev().find(|at| rest.is_char_boundary(*at));
         let (word, after) = rest.split_at(ends.expect("no character is longer than a word"));
@@ -81,7 +82,8 @@ impl Message {
 
 /// Encodes one line as quoted-printable. A leading `-` or `.` is encoded too, since it could end a part or the message.
 fn quoted(line: &str, out: &mut String) {
-    let (mut length, last) = (0, line.len().wrapping_sub(1));
+    let mut length = 0;
+    let last = line.len().wrapping_sub(1);
     for (at, byte) in line.bytes().enumerate() {
         let ends = at == last;
         let plain = match byte {
@@ -111,7 +113,8 @@ mod tests {
     /// Decodes quoted-printable.
     fn unquoted(text: &str) -> Vec<u8> {
         let text = text.replace("=\r\n", "");
-        let (mut bytes, mut out) = (text.bytes(), Vec::new());
+        let mut bytes = text.bytes();
+        let mut out = Vec::new();
         while let Some(byte) = bytes.next() {
             let mut digit = || char::from(bytes.next().expect("two digits")).to_digit(16).expect("a digit") as u8;
             out.push(if byte == b'=' { digit() * 16 + digit() } else { byte });

@@ -68,7 +68,8 @@ impl Settings<'_, '_> {
 
     /// Like [`Settings::secret`], and also returns its position.
     pub(super) fn secret_at(&mut self, (key, file): SecretKeys) -> Option<(Place, Secret)> {
-        let (given, path) = (self.options.text(key), self.options.text(file));
+        let given = self.options.text(key);
+        let path = self.options.text(file);
         let (at, text) = match (given, path) {
             (None, None) => return None,
             (Some((at, _)), Some(_)) => {

@@ -50,7 +50,8 @@ impl Channel for Slack {
 
     /// The API reports errors in the body, an incoming webhook by its status code.
     fn outcome(&self, answer: &Answer<'_>) -> Outcome {
-        let (response, by_status) = (answer.json(), answer.outcome());
+        let response = answer.json();
+        let by_status = answer.outcome();
         match (self, &by_status, response["error"].as_str()) {
             (Slack::App { .. }, Outcome::Delivered(_), None) => {
                 Outcome::Delivered(handle(&response).unwrap_or_default())

@@ -14,9 +14,12 @@ pub(crate) fn clip(text: &str, most: usize) -> String {
 /// sequence.
 pub(crate) fn clip_escaped(text: &str, most: usize, escape: impl Fn(char) -> Option<&'static str>) -> String {
     assert!(most > 0, "there is room for the mark");
-    let (mut out, mut length, mut fits) = (String::with_capacity(text.len()), 0, 0);
+    let mut out = String::with_capacity(text.len());
+    let mut length = 0;
+    let mut fits = 0;
     for c in text.chars() {
-        let (before, escaped) = (out.len(), escape(c));
+        let before = out.len();
+        let escaped = escape(c);
         match escaped {
             Some(escaped) => out.push_str(escaped),
             None => out.push(c),

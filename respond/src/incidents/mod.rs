@@ -85,7 +85,8 @@ pub struct LastNotified {
 impl Incidents {
     /// Adds a new or changed episode with its labels.
     pub fn see(&mut self, case: Case) {
-        let (id, case) = (case.episode.id, Arc::new(case));
+        let id = case.episode.id;
+        let case = Arc::new(case);
         if case.late && self.cases.get(&id).is_some_and(|known| !known.late) {
             return;
         }
@@ -186,7 +187,8 @@ impl Incidents {
     /// Whether `case` is a known one with the same or later evidence, and no other change that a decision depends on.
     pub(crate) fn only_goes_on(&self, case: &Case) -> bool {
         self.cases.get(&case.episode.id).is_some_and(|known| {
-            let (old, new) = (&known.episode, &case.episode);
+            let old = &known.episode;
+            let new = &case.episode;
             (&known.labels, known.late) == (&case.labels, case.late)
                 && (&old.aliases, old.from, old.severity) == (&new.aliases, new.from, new.severity)
                 && old.withdrawn == new.withdrawn

@@ -93,7 +93,8 @@ mod tests {
 
     /// Adds cases that share a name with those found so far, until there are no more.
     fn by_search(model: &BTreeMap<IncidentId, Vec<IncidentId>>, name: IncidentId) -> BTreeSet<IncidentId> {
-        let (mut cases, mut names) = (BTreeSet::new(), BTreeSet::from([name]));
+        let mut cases = BTreeSet::new();
+        let mut names = BTreeSet::from([name]);
         while let Some((case, own)) =
             model.iter().find(|(case, own)| !cases.contains(*case) && own.iter().any(|name| names.contains(name)))
         {

@@ -179,7 +179,8 @@ impl Incidents {
         let decided = Decided::of(self.decisions(&names, now), to, terms.resolve_after, now);
         let fresh = decided.woke.map_or(to, |woke| woke.max(to));
         let changed = decided.changed.map_or(to, |changed| changed.max(to));
-        let (assigned, taken_by) = (decided.assigned.clone(), decided.taken_by.clone());
+        let assigned = decided.assigned.clone();
+        let taken_by = decided.taken_by.clone();
         let mut state = if case.episode.withdrawn {
             State::Withdrawn
         } else {

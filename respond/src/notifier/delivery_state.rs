@@ -111,7 +111,8 @@ impl DeliveryState {
             ActionKind::Failed(failure) => (&failure.via, failure.tries, i64::from(failure.goes_on_ms).min(STALE)),
             _ => return,
         };
-        let (author, made_at) = (recorded.author(), recorded.action.at);
+        let author = recorded.author();
+        let made_at = recorded.action.at;
         if self.claims.get(&author).is_none_or(|known| known.made_at <= made_at) {
             let claim = DeliveryClaim { via: via.clone(), tries, until: now.plus_millis(span), made_at };
             self.claims.insert(author, claim);

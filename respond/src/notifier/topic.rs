@@ -106,7 +106,8 @@ impl Topic {
         now: Timestamp,
     ) {
         let route = &settings.routes[self.route];
-        let (within, last_at) = (settings.page_within, self.last_at);
+        let within = settings.page_within;
+        let last_at = self.last_at;
         let had_to_wait = |fresh: Timestamp| {
             last_at.is_some_and(|last| {
                 last.plus_millis(-IN_TRANSIT) <= fresh && now <= last.plus_millis(route.interval.saturating_add(within))

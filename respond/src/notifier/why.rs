@@ -100,7 +100,9 @@ impl Notifier {
     }
 
     fn sent(&self, recorded: &Recorded, notice_record: &NoticeRecord) -> String {
-        let (at, by, place) = (recorded.action.at, self.node(&recorded.author()), ordinal(notice_record.rank as usize));
+        let at = recorded.action.at;
+        let by = self.node(&recorded.author());
+        let place = ordinal(notice_record.rank as usize);
         let instead = if notice_record.via == notice_record.receiver {
             String::new()
         } else {
@@ -142,7 +144,8 @@ impl Notifier {
     }
 
     fn due(&self, topic: &Topic, survey: &Survey, now: Timestamp) -> String {
-        let (receiver, usual) = (&topic.receiver, DeliveryState::default());
+        let receiver = &topic.receiver;
+        let usual = DeliveryState::default();
         let delivery = self.deliveries.get(&topic.id).unwrap_or(&usual);
         if let Some(flight) = &delivery.flight {
             return format!("This node has been trying to notify {receiver} since {}.", flight.since);

@@ -141,7 +141,8 @@ fn period(name: &str, node: &Node, faults: &mut Vec<Fault>) -> Period {
 
 fn inhibition(node: &Node, faults: &mut Vec<Fault>) -> Inhibition {
     let mut options = Options::of(node, "inhibit", faults);
-    let (source, target) = (tests(&mut options, "source"), tests(&mut options, "target"));
+    let source = tests(&mut options, "source");
+    let target = tests(&mut options, "target");
     let equal = options.texts("equal").into_iter().map(|(_, label)| label.to_owned()).collect();
     if source.is_empty() || target.is_empty() {
         let at = options.at();

@@ -45,7 +45,8 @@ impl Period {
 pub(super) fn parse_minute(text: &str) -> Result<u16, String> {
     let wrong = || format!("`{text}` is not a time of day such as 22:00");
     let (hour, minute) = text.split_once(':').ok_or_else(wrong)?;
-    let (hour, minute): (u16, u16) = (hour.parse().map_err(|_| wrong())?, minute.parse().map_err(|_| wrong())?);
+    let hour: u16 = hour.parse().map_err(|_| wrong())?;
+    let minute: u16 = minute.parse().map_err(|_| wrong())?;
     let fits = minute < 60 && (hour < 24 || (hour, minute) == (24, 0));
     if fits { Ok(hour * 60 + minute) } else { Err(wrong()) }
 }
@@ -53,7 +54,8 @@ pub(super) fn parse_minute(text: &str) -> Result<u16, String> {
 /// Parses `sat` or `mon-fri` and sets those days in `days`.
 pub(super) fn parse_days(text: &str, days: &mut [bool; 7]) -> Result<(), String> {
     let (first, last) = text.split_once('-').unwrap_or((text, text));
-    let (first, last) = (parse_day(first)?, parse_day(last)?);
+    let first = parse_day(first)?;
+    let last = parse_day(last)?;
     let mut day = first;
     loop {
         days[day] = true;

@@ -60,7 +60,8 @@ fn facts(notice: &Notice) -> String {
 
 /// Formats a time span: `2026-01-31 10:02:11 to 10:04:00 UTC`.
 fn span(from: Timestamp, to: Timestamp) -> String {
-    let ((day, from), (last_day, to)) = (day_and_time(from), day_and_time(to));
+    let (day, from) = day_and_time(from);
+    let (last_day, to) = day_and_time(to);
     match (day == last_day, from == to) {
         (true, true) => format!("{day} {from} UTC"),
         (true, false) => format!("{day} {from} to {to} UTC"),

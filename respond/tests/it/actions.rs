@@ -69,7 +69,8 @@ fn action(kind: ActionKind) -> Action {
 }
 
 fn written(action: &Action) -> Vec<u8> {
-    let (mut fields, mut bytes) = (RecordBuilder::new(), Vec::new());
+    let mut fields = RecordBuilder::new();
+    let mut bytes = Vec::new();
     action.write(&mut fields).expect("a sound action");
     fields.finish(action.at, false, &mut bytes).expect("it fits a record");
     bytes
@@ -108,7 +109,8 @@ fn actions_are_displayed() {
 
 /// Writes an action, modifies its fields, and parses the record.
 fn read_after(kind: ActionKind, change: impl Fn(&mut RecordBuilder)) -> Result<Option<Action>, ActionError> {
-    let (mut fields, mut bytes) = (RecordBuilder::new(), Vec::new());
+    let mut fields = RecordBuilder::new();
+    let mut bytes = Vec::new();
     action(kind).write(&mut fields).expect("a sound action");
     change(&mut fields);
     fields.finish(START, false, &mut bytes).expect("it fits a record");

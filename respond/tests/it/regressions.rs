@@ -28,7 +28,8 @@ impl Machine {
 
     /// Feeds an input, and the notifier's own records back to it. Returns the notifications to send.
     fn feed(&mut self, input: Input, now: Timestamp) -> Vec<Notice> {
-        let (mut effects, mut sent) = (Vec::new(), Vec::new());
+        let mut effects = Vec::new();
+        let mut sent = Vec::new();
         self.notifier.handle(input, now, &mut effects);
         for effect in effects {
             match effect {
@@ -215,7 +216,8 @@ fn grafana_125705_all_may_think_that_they_are_first() {
         machine.feed(Input::PeerView(peer_view(3, alone)), START);
         machine.feed(Input::Case(case.clone()), START);
     }
-    let (mut senders, mut written) = (0, 0);
+    let mut senders = 0;
+    let mut written = 0;
     // Records still arrive, a tenth of a second late.
     let mut on_their_way: Vec<(Timestamp, Recorded)> = Vec::new();
     for tick in 0..600 {
@@ -283,7 +285,8 @@ fn a_receiver_that_refuses_is_replaced_and_reported() {
     let mut machine = Machine::new(1, 1);
     machine.notifier.set_settings(settings(text), START);
     machine.feed(Input::Case(case("disk", "db1", START, START)), START);
-    let (mut effects, mut notified) = (Vec::new(), Vec::new());
+    let mut effects = Vec::new();
+    let mut notified = Vec::new();
     while let Some(at) = machine.notifier.wake_at().filter(|at| *at <= after(60)) {
         machine.notifier.handle(Input::Wake, at, &mut effects);
         while let Some(effect) = effects.pop() {
@@ -378,7 +381,8 @@ fn an_incident_that_was_over_by_a_clock_that_ran_ahead_is_notified_when_the_cloc
 #[test]
 fn a_busy_topic_records_each_incident_once_per_reminder() {
     let mut machine = Machine::new(1, 1);
-    let (mut ids, count) = (BTreeSet::new(), 120);
+    let mut ids = BTreeSet::new();
+    let count = 120;
     for number in 0..count {
         let now = after(number * 300);
         machine.feed(Input::Case(case("disk", &format!("db{number}"), now, now)), now);
@@ -403,7 +407,8 @@ fn a_thread_keeps_counting_after_its_newest_incidents_have_ended() {
     machine.feed(Input::Case(case("disk", "db0", START, START)), START);
     let mut repeats: Vec<u32> = machine.delivered(after(599)).iter().map(|notice| notice.repeat).collect();
     for number in 1..4 {
-        let (now, later) = (after(number * 600), after(number * 600 + 100));
+        let now = after(number * 600);
+        let later = after(number * 600 + 100);
         let mut short = case("disk", &format!("db{number}"), now, now);
         machine.feed(Input::Case(short.clone()), now);
         repeats.extend(machine.delivered(later).iter().map(|notice| notice.repeat));

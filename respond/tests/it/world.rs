@@ -32,7 +32,9 @@ pub(crate) struct Plan {
 impl Plan {
     pub(crate) fn new(nodes: usize, settings: Settings) -> Plan {
         let answer = |_| Outcome::Delivered(String::new());
-        let (dies_after_sending, lost_answers, behind) = (false, None, false);
+        let dies_after_sending = false;
+        let lost_answers = None;
+        let behind = false;
         Plan { nodes, settings, gossip: 150.0, answer, dies_after_sending, skew: 0, lost_answers, behind }
     }
 }
@@ -200,7 +202,8 @@ impl World {
     }
 
     fn are_connected(&self, a: usize, b: usize) -> bool {
-        let (a, b) = (&self.nodes[a], &self.nodes[b]);
+        let a = &self.nodes[a];
+        let b = &self.nodes[b];
         a.side == b.side && a.machine.is_some() && b.machine.is_some()
     }
 
@@ -285,7 +288,8 @@ impl World {
         let Some(machine) = &mut node.machine else { return };
         let mut effects = Vec::new();
         machine.handle(input, now, &mut effects);
-        let (wakes, life) = (machine.wake_at(), node.life);
+        let wakes = machine.wake_at();
+        let life = node.life;
         if let Some(at) = wakes.filter(|at| node.wakes.is_none_or(|planned| *at < planned)) {
             node.wakes = Some(at);
             self.push((at.0 - now.0 + 999_999) / 1_000_000, Event::Wake(place));
@@ -320,7 +324,8 @@ impl World {
     /// Sends `to` what it lacks and `from` has had for a while.
     fn catch_up(&mut self, to: usize, from: usize) {
         let old = self.now.plus_millis(-2_000 - (self.plan.gossip * 4.0) as i64);
-        let (ours, theirs) = (&self.nodes[to], &self.nodes[from]);
+        let ours = &self.nodes[to];
+        let theirs = &self.nodes[from];
         let records = theirs.records.iter().filter(|(id, (at, _))| *at <= old && !ours.records.contains_key(id));
         let records: Vec<Recorded> = records.map(|(_, (_, recorded))| recorded.clone()).collect();
         let lacks = |id: &IncidentId, case: &Case| {

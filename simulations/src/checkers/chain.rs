@@ -69,7 +69,8 @@ impl Chain {
     }
 
     fn check_bodies(&self, signed: &SignedHeader, block: &Block, known: bool) -> CheckResult {
-        let (log, seq) = (signed.header.log, signed.header.seq);
+        let log = signed.header.log;
+        let seq = signed.header.seq;
         for class in Class::ALL {
             match (signed.header.body(class), &block.bodies[&class]) {
                 (Some(_), Ok(Some(_))) if known => {}

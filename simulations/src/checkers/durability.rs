@@ -67,7 +67,8 @@ impl Durability {
     }
 
     pub(crate) fn followed(&mut self, local_seq: u64) -> CheckResult {
-        let (before, synced) = (self.followed, self.local_seq_synced);
+        let before = self.followed;
+        let synced = self.local_seq_synced;
         ensure(local_seq > before && local_seq <= synced, "nothing is followed before it is synced", || {
             format!("local seq {local_seq} after {before}, the disk has synced up to {synced}")
         })?;
@@ -111,7 +112,8 @@ impl Durability {
 
     /// Checks that the records of a receipt are at its position. Returns false if they are lost and that is allowed.
     fn still_there(&self, survey: &Survey, known: &Acknowledged, always: bool, power: bool) -> Result<bool, Violation> {
-        let (log, placed) = (known.receipt.log, known.receipt.placed);
+        let log = known.receipt.log;
+        let placed = known.receipt.placed;
         let unsynced = !always && power && self.may_cut(&log, placed.seq);
         let Some(block) = survey.block(&log, placed.seq) else {
             let cut = self.flips > 0 && survey.was_cut(&log, placed.seq);
@@ -122,7 +124,8 @@ impl Durability {
         }
         match block.bodies.get(&placed.class) {
             Some(Ok(Some((_, records)))) => {
-                let (first, count) = (placed.first as usize, placed.count as usize);
+                let first = placed.first as usize;
+                let count = placed.count as usize;
                 let held = (first..first + count).map(|n| records.raw(n));
                 let sent = sample_records::records(known.numbers.clone());
                 let equal = held.eq(sent.iter_raw().map(Some));

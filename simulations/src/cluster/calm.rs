@@ -98,7 +98,8 @@ impl Cluster<'_> {
     /// Whether all nodes were in sync and the idle period is still running. Clients have stopped submitting, so nodes
     /// that keep writing, in response to each other or in a loop, would fill their disks.
     fn is_quiet(&mut self) -> Result<bool, Violation> {
-        let (now_ms, writes) = (self.now_ns / MS, self.stats.blocks);
+        let now_ms = self.now_ns / MS;
+        let writes = self.stats.blocks;
         let Some(rest) = &mut self.rest else { return Ok(false) };
         if rest.writes != writes {
             rest.since_ms = now_ms;

@@ -46,7 +46,8 @@ pub(crate) fn stored(store: &MemoryStore, target: &Target) -> Option<(BlockRef, 
 
 impl Process {
     fn destroy(&mut self, targets: &[Target], mutant: Option<Mutant>) -> Result<Destroyed, CommitError> {
-        let (mut destroyed, mut held) = (0, 0);
+        let mut destroyed = 0;
+        let mut held = 0;
         self.hide_batch();
         for target in targets {
             let Some((block, before)) = stored(&self.store, target) else { continue };
@@ -94,7 +95,8 @@ impl Cluster<'_> {
     /// directory or an earlier release may have written them.
     pub(crate) fn recheck_receipts(&mut self, who: ProcessId) -> CheckResult {
         let process = self.alive(who);
-        let (erasures, me) = (process.node.control().erasures().clone(), process.node.log().node);
+        let erasures = process.node.control().erasures().clone();
+        let me = process.node.log().node;
         let left = |id: &RequestId, receipt: &Receipt| {
             let here: usize = targets(process, id).iter().map(|target| live(process, target).len()).sum();
             (here as u64).saturating_sub(receipt.held)
@@ -173,7 +175,9 @@ impl Cluster<'_> {
             let from = self.random.below(self.numbers + 1);
             let to = from + self.random.within(HOLD_MS);
             let [from, to] = [from, to].map(|millis| Some(Timestamp::from_millis(millis as i64)));
-            let (name, filter, reason) = ("case".to_owned(), String::new(), String::new());
+            let name = "case".to_owned();
+            let filter = String::new();
+            let reason = String::new();
             Op::Hold { id: HoldId(self.random.bytes()), name, from, to, classes: ClassSet::ALL, filter, reason }
         };
         if self.author(who, op)?.is_ok() {

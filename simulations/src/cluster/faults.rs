@@ -217,10 +217,17 @@ impl Cluster<'_> {
 
     /// Copies the key, disk and data directory of `original` to `copy`.
     pub(crate) fn copy_site(&mut self, original: usize, copy: usize, trust: Trust) {
-        let (first, disk) = (&self.sites[original], self.sites[original].disk.copy());
-        let (key, node, cluster, friends) = (first.key.clone(), first.node, first.cluster, first.friends.clone());
-        let (founder, interest, edge) = (first.founder, first.interest, first.edge);
-        let (retention, bodies_max) = (first.retention, first.bodies_max);
+        let first = &self.sites[original];
+        let disk = self.sites[original].disk.copy();
+        let key = first.key.clone();
+        let node = first.node;
+        let cluster = first.cluster;
+        let friends = first.friends.clone();
+        let founder = first.founder;
+        let interest = first.interest;
+        let edge = first.edge;
+        let retention = first.retention;
+        let bodies_max = first.bodies_max;
         let it = &mut self.sites[copy];
         it.key = key;
         it.node = node;
@@ -332,7 +339,8 @@ impl Cluster<'_> {
     }
 
     pub(crate) fn check_steps(&self) -> CheckResult {
-        let (steps, now_ms) = (self.stats.steps, self.now_ns / MS);
+        let steps = self.stats.steps;
+        let now_ms = self.now_ns / MS;
         ensure(steps < STEPS_MAX, "the machines do not spin", || format!("{steps} steps in {now_ms} ms"))
     }
 }

@@ -167,7 +167,8 @@ impl Cluster<'_> {
     /// Restarts an admitted site in the cluster of its inviter.
     pub(crate) fn enter(&mut self, site: usize, inviter: usize) -> CheckResult {
         self.die(site, Crash::Lost { keep: usize::MAX });
-        let (cluster, friend) = (self.sites[inviter].cluster, self.sites[inviter].node);
+        let cluster = self.sites[inviter].cluster;
+        let friend = self.sites[inviter].node;
         let founder = self.sites[inviter].founder.or(Some(friend));
         let it = &mut self.sites[site];
         it.cluster = cluster;

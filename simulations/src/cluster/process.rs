@@ -253,7 +253,8 @@ impl Process {
                 Work::Store { log, seq, backfill } => {
                     let ready = self.ready.get(&job.ticket).expect("a block is stored after it was checked");
                     assert_eq!((ready.header.header.log, ready.header.header.seq), (*log, *seq), "as it was offered");
-                    let (local_seq, bodies) = (job.local_seq, ready.bodies.clone());
+                    let local_seq = job.local_seq;
+                    let bodies = ready.bodies.clone();
                     match backfill {
                         true if lossy => {}
                         true => commit.backfills.push(CommitBackfill { local_seq, log: *log, seq: *seq, bodies }),

@@ -69,7 +69,8 @@ impl Cluster<'_> {
     }
 
     fn set_timer(&mut self, who: ProcessId) -> CheckResult {
-        let (wall, now_ns) = (self.wall(who.site), self.now_ns);
+        let wall = self.wall(who.site);
+        let now_ns = self.now_ns;
         let Some(process) = self.process(who) else { return Ok(()) };
         let Some((at, why)) = process.node.wake_at() else { return Ok(()) };
         process.spins = if at > wall { 0 } else { process.spins + 1 };
@@ -300,7 +301,8 @@ impl Cluster<'_> {
 
     pub(crate) fn space(&mut self, who: ProcessId) -> CheckResult {
         if self.has(Mutant::Chatter) && who.site == 0 && self.runs(who) {
-            let (node, name) = (self.sites[0].node, self.name(who));
+            let node = self.sites[0].node;
+            let name = self.name(who);
             self.author(who, Op::Rename { node, name })?.ok();
         }
         let site = &self.sites[who.site];

@@ -76,7 +76,8 @@ struct Log<'a>(&'a LogId);
 
 impl fmt::Display for Log<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (node, epoch) = (&self.0.node.0, &self.0.epoch.0);
+        let node = &self.0.node.0;
+        let epoch = &self.0.epoch.0;
         write!(f, "{:02x}{:02x}.{:02x}{:02x}", node[0], node[1], epoch[0], epoch[1])
     }
 }
@@ -136,7 +137,9 @@ impl fmt::Display for Short<'_, GossipEffect> {
                 write!(f, "announce {} seq {seq} {eager:?} to {} links", Log(log), links.len())
             }
             GossipEffect::Pull { link, pull, request: it } => {
-                let (from, until, part) = (it.from, it.until, it.part);
+                let from = it.from;
+                let until = it.until;
+                let part = it.part;
                 write!(f, "pull {} from link {}: {} {from}..{until} {part:?}", pull.0, link.0, Log(&it.log))?;
                 write!(f, " {:?} {}b", it.classes, it.bytes)
             }

@@ -79,7 +79,8 @@ impl Cluster<'_> {
     ) -> Result<SubmissionId, Violation> {
         self.submissions += 1;
         let id = SubmissionId(self.submissions);
-        let (count, bytes) = (records.len() as u32, records.bytes().len() as u32);
+        let count = records.len() as u32;
+        let bytes = records.bytes().len() as u32;
         let submission = Submission { id, class, records: count, bytes, seal_now, idempotent: None };
         self.alive(who).hold(id, class, records.clone());
         self.flights.insert(id, Flight { site: who.site, class, records, errand });

@@ -364,7 +364,8 @@ impl Field {
     }
 
     fn serve(&mut self, n: usize, link: Link, serve: ServeId, request: &Pull) {
-        let (header, body) = (self.scenario.header_bytes, self.scenario.body_bytes);
+        let header = self.scenario.header_bytes;
+        let body = self.scenario.body_bytes;
         let held = &self.machines[n].logs[self.numbers[&request.log]];
         let (next, bytes, end) = held.answer(request, header, body);
         let Some((_, _, pull)) = self.machines[n].requests.remove(&serve) else { return };

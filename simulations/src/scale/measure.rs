@@ -54,7 +54,8 @@ fn rest(field: &mut Field, figures: &mut Figures) {
 
 /// Measures how blocks written on all nodes spread to every node.
 fn work(field: &mut Field, figures: &mut Figures) -> Result<(), String> {
-    let (rate, work_ms) = (field.scenario.blocks_per_second, field.scenario.work_ms);
+    let rate = field.scenario.blocks_per_second;
+    let work_ms = field.scenario.work_ms;
     let blocks = rate * work_ms / 1_000;
     field.delays.clear();
     for n in 0..blocks {

@@ -91,7 +91,8 @@ impl Scenario {
             pairs.insert((a.min((a + 1) % self.nodes), a.max((a + 1) % self.nodes)));
         }
         while pairs.len() < self.nodes * self.links / 2 {
-            let (a, b) = (random.below(self.nodes as u64) as usize, random.below(self.nodes as u64) as usize);
+            let a = random.below(self.nodes as u64) as usize;
+            let b = random.below(self.nodes as u64) as usize;
             if a != b {
                 pairs.insert((a.min(b), a.max(b)));
             }

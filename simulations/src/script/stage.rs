@@ -234,7 +234,8 @@ impl<'a> Stage<'a> {
     }
 
     fn remove(&mut self, name: &str, by: &str) -> StepResult {
-        let (target, by) = (self.site(name)?, self.site(by)?);
+        let target = self.site(name)?;
+        let by = self.site(by)?;
         let Some(who) = self.cluster.sites[by].who() else { return Err("it does not run".to_owned()) };
         let written = self.sound(|cluster| cluster.remove(who, target))?;
         match written {

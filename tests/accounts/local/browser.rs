@@ -41,7 +41,8 @@ fn only_pages_of_the_public_address_can_use_the_cookie() {
     let answer = login(&node, ORIGIN);
     let pairs: Vec<&str> = cookies(&answer).iter().filter_map(|cookie| cookie.split(';').next()).collect();
     let csrf = pairs.iter().find_map(|pair| pair.strip_prefix("__Host-vigil-csrf=")).expect("a CSRF cookie");
-    let (client, jar) = (node.process.client(), pairs.join("; "));
+    let client = node.process.client();
+    let jar = pairs.join("; ");
     let get = |more: &[(&str, &str)]| {
         client.get_with("/vigil/v1/me", &[], &[&[("cookie", jar.as_str())], more].concat()).expect("reachable")
     };
@@ -68,7 +69,8 @@ fn only_pages_of_the_public_address_can_use_the_cookie() {
 #[test]
 fn links_and_headers_follow_the_public_address_and_not_the_request() {
     let node = node();
-    let (client, admin) = (node.process.client(), node.admin());
+    let client = node.process.client();
+    let admin = node.admin();
     node.invite(&admin, "bob");
     assert_eq!(text(&node.post("/v1/users/bob/invitation", &admin, &json!({})), "url"), "https://logs.example/vigil");
     refused(&client.get_with("/healthz", &[], &[("host", "other.example")]).expect("reachable"), "foreign_host");

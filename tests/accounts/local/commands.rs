@@ -46,7 +46,8 @@ impl User<'_> {
 #[test]
 fn from_the_first_administrator_to_a_colleague_who_signs_out() {
     let node = Node::empty(&[]);
-    let (ada, bob) = (User(&node, "ada"), User(&node, "bob"));
+    let ada = User(&node, "ada");
+    let bob = User(&node, "bob");
     ada.run("user setup ada", &[PASSWORD], 0);
     let invitation = ada.run("user invite bob --role reader", &[], 0);
     bob.run("query *", &[], 5);
@@ -59,7 +60,8 @@ fn from_the_first_administrator_to_a_colleague_who_signs_out() {
     let mut enrolling = bob.spawn("account totp", &[OTHER_PASSWORD]);
     let mut output_text = BufReader::new(enrolling.stderr.take().expect("piped")).lines();
     let offer = output_text.next().expect("a line").expect("text");
-    let (secret, now) = (offer.rsplit(' ').next().expect("the key"), step());
+    let secret = offer.rsplit(' ').next().expect("the key");
+    let now = step();
     writeln!(enrolling.stdin.as_ref().expect("piped"), "{}", totp(secret, now)).expect("it reads");
     let recovery = enrolling.wait_with_output().expect("it ends").stdout;
     assert_eq!(recovery.lines().count(), 10);

@@ -21,7 +21,8 @@ fn enrol(node: &Node, session: &str, step: u64) -> (String, Vec<String>) {
 #[test]
 fn each_code_works_once_and_never_without_the_password() {
     let node = Node::start(&[]);
-    let (session, now) = (node.admin(), step());
+    let session = node.admin();
+    let now = step();
     let (secret, recovery) = enrol(&node, &session, now);
     let next = totp(&secret, now + 1);
     refused(&node.login("ada", PASSWORD, ""), "second_factor_needed");
@@ -99,7 +100,8 @@ fn credential(key: &KeyPair, kind: &str, options: &Value) -> Value {
 #[test]
 fn a_passkey_answers_each_challenge_once_and_is_never_the_only_way_in() {
     let node = Node::start(&[("VIGIL_WEB__PUBLIC_URL", "https://logs.example")]);
-    let (session, key) = (node.admin(), KeyPair::generate().expect("a key"));
+    let session = node.admin();
+    let key = KeyPair::generate().expect("a key");
     let options = ok(&node.post("/v1/account/passkeys/options", &session, &json!({"password": PASSWORD})));
     let created = json!({"credential": credential(&key, "webauthn.create", &options), "label": "laptop"});
     let recovery = codes(&ok(&node.post("/v1/account/passkeys", &session, &created)));

@@ -60,7 +60,8 @@ fn an_invitation_works_once_and_a_reset_voids_all_before_it() {
     let node = Node::start(&[]);
     let admin = node.admin();
     let invite = |order| text(&node.post("/v1/users/bob/invitation", &admin, &order), "invitation");
-    let (replaced, invitation) = (node.invite(&admin, "bob"), invite(json!({})));
+    let replaced = node.invite(&admin, "bob");
+    let invitation = invite(json!({}));
     for wrong in [&replaced, &invitation[..invitation.len() - 1], "vigil_invite_ü"] {
         refused(&node.accept(wrong, PASSWORD), "wrong_invitation");
     }
@@ -81,7 +82,8 @@ fn an_invitation_works_once_and_a_reset_voids_all_before_it() {
 #[test]
 fn a_new_password_needs_the_old_one_and_ends_all_sessions() {
     let node = Node::start(&[]);
-    let (session, other) = (node.admin(), node.admin());
+    let session = node.admin();
+    let other = node.admin();
     let change = |old, new| node.post("/v1/account/password", &session, &json!({"password": old, "new_password": new}));
     refused(&change("a wrong guess", OTHER_PASSWORD), "sign_in_failed");
     refused(&change(PASSWORD, "123456789012"), "weak_password");
@@ -111,7 +113,8 @@ fn a_guesser_is_stopped_and_the_owner_is_not() {
 #[test]
 fn a_reset_wins_over_a_later_change_on_a_node_that_was_cut_off() {
     let mut cluster = Cluster::start(2);
-    let (a, b) = (cluster.sites[0].client(), cluster.sites[1].client());
+    let a = cluster.sites[0].client();
+    let b = cluster.sites[1].client();
     let login = |client, password| post(client, "/v1/auth/login", "", &json!({"name": "ada", "password": password}));
     ok(&post(&a, "/v1/auth/setup", "", &json!({"name": "ada", "password": PASSWORD})));
     let session = text(&login(&a, PASSWORD), "session");

@@ -16,14 +16,16 @@ fn revocation_wins_when_a_partition_heals() {
         site.start();
         proxies.push(proxy);
     }
-    let (a, b) = (cluster.sites[0].node(), cluster.sites[1].node());
+    let a = cluster.sites[0].node();
+    let b = cluster.sites[1].node();
     a.client().ingest(TEAMS);
     let ticket = cluster.sites[0].invite();
     // The accounts predate the second member, so it has to be given their key.
     let ada = Caller::first_admin(a);
     let [ben, cy, dee] = ["ben", "cy", "dee"].map(|name| ada.colleague(&json!({"name": name, "role": "reader"})));
     Caller::anonymous(b).ok("POST", "/v1/join", &json!({"target": ticket}));
-    let (ada_b, bearer) = (ada.at(b), format!("Bearer {}", ada.secret));
+    let ada_b = ada.at(b);
+    let bearer = format!("Bearer {}", ada.secret);
     wait("the second node has it all", || {
         let count = b.client().get_with("/v1/query", &[("q", "team:*")], &[("authorization", &bearer)]);
         count.is_ok_and(|answer| answer.text.contains("green")) && dee.at(b).is_signed_in()
@@ -33,7 +35,8 @@ fn revocation_wins_when_a_partition_heals() {
     proxies.iter().for_each(|proxy| proxy.cut(true));
     wait("the cut is noticed", || ada_b.get("/v1/status")["sessions"]["unheard"] == json!(["site-a"]));
     assert_eq!(ada_b.get("/v1/status")["sessions"]["exposure_s"], 12 * 3600);
-    let (ben_a, ben_b) = (ada.sign_in("ben").expect("on a"), ada_b.sign_in("ben").expect("on b"));
+    let ben_a = ada.sign_in("ben").expect("on a");
+    let ben_b = ada_b.sign_in("ben").expect("on b");
     assert!(ben_a.at(b).is_signed_in() && ben_b.at(a).is_signed_in(), "each accepts what the other signed");
     ada.post("/v1/users/ben/disable");
     ada.ok("POST", "/v1/users/cy/role", &json!({"role": "reader", "filter": "team:=blue"}));

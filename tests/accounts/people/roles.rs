@@ -34,7 +34,8 @@ fn sessions_are_renewed_and_end_for_good() {
     let (node, _place) = node("");
     let ada = Caller::first_admin(&node);
     let ben = ada.colleague(&json!({"name": "ben", "role": "reader"}));
-    let (renewed, other) = (ben.with(&ben.post("/v1/auth/renew")["session"]), ben.sign_in("ben").expect("enabled"));
+    let renewed = ben.with(&ben.post("/v1/auth/renew")["session"]);
+    let other = ben.sign_in("ben").expect("enabled");
     assert_eq!(renewed.get("/v1/me")["ends"], ben.get("/v1/me")["ends"]);
     renewed.post("/v1/auth/logout");
     assert_eq!([&ben, &renewed, &other].map(Caller::is_signed_in), [false, false, true]);

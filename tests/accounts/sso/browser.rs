@@ -28,7 +28,8 @@ impl Browser {
     /// Opens `url` and signs in at the provider as `login`. Returns the final URL: the node's callback, which is not
     /// opened yet, or the provider's last page.
     pub(super) fn approve(&mut self, url: &str, login: &str) -> String {
-        let (mut url, mut form) = (url.to_owned(), None);
+        let mut url = url.to_owned();
+        let mut form = None;
         for _ in 0..STEPS_MAX {
             if url.contains("/v1/sso/oidc/callback?") {
                 return url;

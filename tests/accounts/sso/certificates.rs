@@ -21,7 +21,8 @@ fn grace() -> CertificateParams {
 }
 
 fn revocation_list(authority: &Authority, serial: u64, until_year: i32) -> String {
-    let (this_update, next_update) = (date_time_ymd(2020, 1, 1), date_time_ymd(until_year, 1, 1));
+    let this_update = date_time_ymd(2020, 1, 1);
+    let next_update = date_time_ymd(until_year, 1, 1);
     let revoked = RevokedCertParams {
         serial_number: serial.into(),
         revocation_time: this_update,

@@ -15,7 +15,8 @@ const PASSWORD: &str = "harbour lantern moth";
 
 /// Returns a directory server and a node that is not started yet.
 fn office(starttls: bool) -> (Office, Server, u16) {
-    let (office, port) = (Office::new(), free_port());
+    let office = Office::new();
+    let port = free_port();
     Authority::new(office.place(), "ca").with_server();
     office.write("ldap.secret", "service password\n");
     let directory = Server::ldap(office.place(), port, ENTRIES, starttls);
@@ -117,7 +118,8 @@ fn the_last_known_groups_serve_until_their_maximum_age() {
 
     let directory = Server::ldap(office.place(), port, ENTRIES, true);
     office.start(&settings(port, ", offline_sign_in: true, max_age: 2s"));
-    let (signed_in, begun) = (login(&office, GRACE, PASSWORD), Instant::now());
+    let signed_in = login(&office, GRACE, PASSWORD);
+    let begun = Instant::now();
     drop(directory);
     while query(&office, &signed_in).status != 401 {
         assert!(begun.elapsed() < Duration::from_secs(120), "the session outlives `max_age`");

@@ -14,7 +14,8 @@ const CALLBACK: &str = "/v1/sso/oidc/callback";
 
 /// Returns a running node, its provider and the provider's port.
 pub(super) fn start() -> (Office, Server, u16) {
-    let (mut office, port) = (Office::new(), free_port());
+    let mut office = Office::new();
+    let port = free_port();
     let provider = Server::oidc(office.place(), port, &office.url(CALLBACK), false);
     office.write("oidc.secret", &format!("{CLIENT_SECRET}\n"));
     office.start(&settings(&office, &format!("http://127.0.0.1:{port}"), ""));
@@ -36,7 +37,9 @@ pub(super) fn sign_in(office: &Office, browser: &mut Browser, login: &str) -> An
 fn only_the_browser_that_began_a_sign_in_finishes_it_and_only_once() {
     let (mut office, _provider, port) = start();
     office.furnish("blue-team");
-    let (mut grace, mut other, start) = (Browser::new(), Browser::new(), office.url("/v1/sso/oidc/start"));
+    let mut grace = Browser::new();
+    let mut other = Browser::new();
+    let start = office.url("/v1/sso/oidc/start");
     let callback = grace.approve(&start, "id-grace");
     assert_eq!(refusal(&other.get(&callback)), "401 sso_refused", "without the cookie");
     let own = other.approve(&start, "id-namesake");
@@ -105,7 +108,8 @@ fn the_command_line_signs_in_by_device_flow_and_outlives_the_provider() {
 
 #[test]
 fn the_test_command_says_what_is_wrong_with_a_provider() {
-    let (mut office, port) = (Office::new(), free_port());
+    let mut office = Office::new();
+    let port = free_port();
     Authority::new(office.place(), "ca").with_server();
     Authority::new(office.place(), "other");
     let _provider = Server::oidc(office.place(), port, &office.url(CALLBACK), true);

@@ -41,7 +41,8 @@ impl Server {
     /// nothing unencrypted. Like Active Directory, it treats a bind with an empty password as a successful anonymous
     /// bind.
     pub(super) fn ldap(place: &Path, port: u16, ldif: &str, starttls: bool) -> Server {
-        let (root, data) = (fetched().join("root"), tempfile::tempdir_in(place).expect("a directory").keep());
+        let root = fetched().join("root");
+        let data = tempfile::tempdir_in(place).expect("a directory").keep();
         let include = |schema| format!("include \"{}/etc/ldap/schema/{schema}.schema\"\n", root.display());
         let mut settings = ["core", "cosine", "inetorgperson"].map(include).concat();
         settings +=

@@ -33,7 +33,8 @@ impl Machine {
     }
 
     fn start(&self) -> NodeProcess {
-        let (root, account) = (self.place.path().display(), self.api.account.display());
+        let root = self.place.path().display();
+        let account = self.api.account.display();
         let source =
             format!("input: file, paths: ['{root}/pods/*/*/*.log'], kubernetes: {{service_account: '{account}'}}");
         let settings = self.place.path().join("vigil.yaml");

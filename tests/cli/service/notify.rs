@@ -41,7 +41,8 @@ fn reload(node: &NodeProcess) {
 #[test]
 fn start_reload_and_stop_are_reported() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (socket, settings) = (place.path().join("notify"), place.path().join("vigil.yaml"));
+    let socket = place.path().join("notify");
+    let settings = place.path().join("vigil.yaml");
     std::fs::write(&settings, "").expect("writable");
     let manager = Manager(UnixDatagram::bind(&socket).expect("a socket can be made"));
     let options = notifying(&socket.to_string_lossy(), &["--config", &settings.to_string_lossy()]);
@@ -91,7 +92,8 @@ fn a_node_that_joins_is_ready_again_in_its_new_cluster() {
 #[test]
 fn a_node_with_a_ticket_in_its_variables_is_ready_only_after_joining() {
     let place = tempfile::tempdir().expect("a place for tests");
-    let (socket, variables) = (place.path().join("notify"), place.path().join("vigil.env"));
+    let socket = place.path().join("notify");
+    let variables = place.path().join("vigil.env");
     let cluster = Cluster::start(1);
     std::fs::write(&variables, format!("VIGIL_JOIN_TICKET={}\n", cluster.sites[0].invite())).expect("writable");
     let manager = Manager(UnixDatagram::bind(&socket).expect("a socket can be made"));

@@ -19,7 +19,8 @@ fn shown(node: &NodeProcess) -> Value {
 #[test]
 fn an_edit_must_have_seen_the_latest_version() {
     let (node, _place) = node("", &[]);
-    let (new, nothing) = (titled("First", &json!([])), Value::Null);
+    let new = titled("First", &json!([]));
+    let nothing = Value::Null;
     let first = ok(&node, SAVE, &new);
     assert_eq!((&first["dashboard"], &first["by"]), (&new["dashboard"], &json!("test")));
     assert_eq!(refusal(&node, SAVE, &new), "edit_conflict");

@@ -33,7 +33,8 @@ impl Stream {
 #[test]
 fn changes_on_one_site_are_named_on_another() {
     let mut cluster = Cluster::start(2);
-    let (there, mut stream) = (cluster.sites[0].node(), Stream::open(cluster.sites[1].node(), &[]));
+    let there = cluster.sites[0].node();
+    let mut stream = Stream::open(cluster.sites[1].node(), &[]);
     let all = ["incidents", "silences", "rules", "dashboards", "peers", "accounts", "privacy", "documents"];
     assert_eq!(stream.message().expect("the first"), all);
 
@@ -62,7 +63,8 @@ fn a_stream_has_the_rights_of_its_token_and_ends_with_it() {
         let order = json!({"name": name, "role": "reader", "filter": filter});
         Stream::open(&node, &[("authorization", &bearer(call(&node, "POST /v1/tokens", &as_admin, &order).json()))])
     };
-    let (mut of_reader, mut of_team) = (reader("reader", ""), reader("team", "team:blue"));
+    let mut of_reader = reader("reader", "");
+    let mut of_team = reader("team", "team:blue");
     of_admin.until("accounts", "rules");
     assert_eq!(of_reader.message().expect("the first"), ["incidents", "silences", "rules", "dashboards", "documents"]);
 

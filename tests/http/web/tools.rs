@@ -87,7 +87,8 @@ fn provenance_names_author_and_replicas() {
 fn a_receiver_is_tested_by_name_and_a_timeline_shows_its_failure() {
     let receiver = Receiver::start();
     let (_place, cluster) = receiver.watched(1, &[RULE]);
-    let (site, node) = (&cluster.sites[0], cluster.sites[0].node());
+    let site = &cluster.sites[0];
+    let node = cluster.sites[0].node();
     let listed = get(node, "/v1/receivers");
     let name = listed["receivers"][0].as_str().expect("a receiver");
     assert_eq!(listed["channels"][name], json!(["webhook"]));

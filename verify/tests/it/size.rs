@@ -16,7 +16,8 @@ const BYTES_MAX: usize = 4 * 1024;
 fn an_ordinary_bundle_is_short() {
     let mut made = Made::new(0, 0);
     made.push(&ordinary(64));
-    let (mut second, mut third) = (Author::new(2, 1), Author::new(3, 1));
+    let mut second = Author::new(2, 1);
+    let mut third = Author::new(3, 1);
     let mut bundle = made.vouched(0, 17, &mut [Author::new(2, 1), Author::new(3, 1)]);
     bundle.event.header = lived(&made.author, &bundle.event.header, 1);
     let vouchers = bundle.vouched.as_mut().expect("vouched");
@@ -43,7 +44,8 @@ fn lived(author: &Author, header: &SignedHeader, salt: u8) -> SignedHeader {
 }
 
 fn ordinary(count: i64) -> Records {
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     for n in 0..count {
         builder.clear();
         builder.push("host.name", Value::Str("web-3.example.org"));

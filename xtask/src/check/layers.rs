@@ -34,7 +34,8 @@ fn wrong_imports(workspace: &Workspace, member: &Member) -> Vec<String> {
 }
 
 fn wrong_import(member: &Member, import: &Member) -> Option<String> {
-    let (from, to) = (member.layer?, import.layer?);
+    let from = member.layer?;
+    let to = import.layer?;
     if to < from {
         return None;
     }

@@ -65,7 +65,8 @@ fn complaints_of(package: &Package, rules: &Rules) -> Vec<String> {
 /// Reads `allow = […]` below `[licenses]` and each `crate = "…"` of `deny = […]` below `[bans]`.
 fn rules(text: &str) -> Rules {
     let mut rules = Rules { licences: BTreeSet::new(), banned: BTreeSet::new() };
-    let (mut section, mut key) = ("", "");
+    let mut section = "";
+    let mut key = "";
     for line in text.lines().map(|line| line.split('#').next().unwrap_or_default().trim()) {
         if line.starts_with('[') && line.ends_with(']') && !line.contains('"') {
             section = line;

@@ -48,7 +48,8 @@ fn crates() -> Result<Vec<Component>, Error> {
     let metadata = metadata(&[])?;
     let mut components = Vec::new();
     for package in metadata["packages"].as_array().into_iter().flatten() {
-        let (name, version) = (text(package, "name")?, text(package, "version")?);
+        let name = text(package, "name")?;
+        let version = text(package, "version")?;
         let is_ours = package["source"].is_null();
         if is_ours || !linked.contains([name.as_str(), &format!("v{version}")].as_slice()) {
             continue;
@@ -71,7 +72,8 @@ fn npm_packages() -> Result<Vec<Component>, Error> {
         if package.is_null() {
             return Err(Error::Unfit(format!("{WEB_LICENCES} has `{name}`, which is not in {WEB_LOCK}")));
         }
-        let (version, licence) = (text(package, "version")?, text(package, "license")?);
+        let version = text(package, "version")?;
+        let licence = text(package, "license")?;
         let directory = Path::new(WEB_LICENCES).join(&name);
         components.push(Component { ecosystem: "npm", name, version, licence, directory });
     }

@@ -53,7 +53,9 @@ fn arrange_documents(release: &Release, root: &Path) -> Result<(), Error> {
     let copyright = documents.join("copyright");
     files::write(&copyright, &format!("{}\n{}", files::read(&copyright)?, files::read(Path::new("LICENSE-MIT"))?))?;
 
-    let (version, maintainer, date) = (package_version(&release.version), &release.maintainer, release.date("-R")?);
+    let version = package_version(&release.version);
+    let maintainer = &release.maintainer;
+    let date = release.date("-R")?;
     let entry = format!("vigil ({version}) stable; urgency=medium\n\n  * See NEWS.gz.\n\n -- {maintainer}  {date}\n");
     files::write(&documents.join("changelog"), &entry)?;
     files::rename(&documents.join("CHANGELOG.md"), &documents.join("NEWS"))?;

@@ -53,7 +53,9 @@ fn media_type(kind: &str) -> String {
 }
 
 pub(super) fn make(release: &Release) -> Result<String, Error> {
-    let (root, layer, layout) = (release.scratch("root"), release.scratch("layer.tar"), release.scratch("layout"));
+    let root = release.scratch("root");
+    let layer = release.scratch("layer.tar");
+    let layout = release.scratch("layout");
     fill_root(release, &root)?;
     archive_root(release, &root, &layer)?;
     let uncompressed_sha256 = files::sha256(&layer)?;

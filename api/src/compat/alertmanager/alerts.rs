@@ -67,14 +67,16 @@ struct AlertFilter {
 
 /// `GET /api/v2/alerts`
 pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (alerts, wanted) = (open(&app, &request)?, AlertFilter::read(&request)?);
+    let alerts = open(&app, &request)?;
+    let wanted = AlertFilter::read(&request)?;
     let alerts: Vec<Alert> = wanted.of(&*alerts).await?.into_iter().map(Alert::of).collect();
     Ok(reply::json(StatusCode::OK, &alerts))
 }
 
 /// `GET /api/v2/alerts/groups`: alerts grouped by receiver and name.
 pub(super) async fn groups(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (alerts, wanted) = (open(&app, &request)?, AlertFilter::read(&request)?);
+    let alerts = open(&app, &request)?;
+    let wanted = AlertFilter::read(&request)?;
     let mut groups: BTreeMap<(String, String), Vec<Alert>> = BTreeMap::new();
     for incident in wanted.of(&*alerts).await? {
         let name = incident.labels.get(NAME).cloned().unwrap_or_default();
@@ -98,7 +100,9 @@ impl AlertFilter {
     fn read(request: &Request) -> Result<AlertFilter, Failure> {
         let mut params = Params::of_uri(request.uri());
         let mut flag = |name: &str| Ok::<bool, Failure>(params.read(name)?.unwrap_or(true));
-        let (active, silenced, inhibited) = (flag("active")?, flag("silenced")?, flag("inhibited")?);
+        let active = flag("active")?;
+        let silenced = flag("silenced")?;
+        let inhibited = flag("inhibited")?;
         Ok(AlertFilter {
             tests: params.take_all("filter"),
             active,
@@ -120,7 +124,8 @@ impl AlertFilter {
     }
 
     fn has(&self, incident: &IncidentStatus) -> bool {
-        let (silenced, inhibited) = (is_silenced(incident), !incident.inhibited_by.is_empty());
+        let silenced = is_silenced(incident);
+        let inhibited = !incident.inhibited_by.is_empty();
         let state = match silenced || inhibited {
             true => (self.silenced || !silenced) && (self.inhibited || !inhibited),
             false => self.active,

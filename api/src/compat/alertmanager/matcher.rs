@@ -44,7 +44,8 @@ impl Matcher {
 }
 
 fn unescaped(text: &str) -> String {
-    let (mut out, mut letters) = (String::with_capacity(text.len()), text.chars());
+    let mut out = String::with_capacity(text.len());
+    let mut letters = text.chars();
     while let Some(letter) = letters.next() {
         let escaped = if letter == '\\' { letters.next() } else { None };
         out.push(match escaped {

@@ -65,7 +65,8 @@ struct Saved {
 pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let mut params = Params::of_uri(request.uri());
-    let (tests, expired) = (params.take_all("filter"), params.read::<bool>("expired")?.unwrap_or(true));
+    let tests = params.take_all("filter");
+    let expired = params.read::<bool>("expired")?.unwrap_or(true);
     let silences = alerts.silences(tests).await.map_err(Failure::Cluster)?;
     let silences = silences.into_iter().filter(|silence| expired || silence.state != SilenceState::Expired);
     let silences: Vec<Silence> = silences.map(Silence::of).collect();
@@ -90,7 +91,8 @@ async fn known(alerts: &dyn AlertBackend, id: &str) -> Result<SilenceStatus, Clu
 /// `POST /api/v2/silences`
 pub(super) async fn save(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
-    let (act, access) = (AuditedAction::of("silence.create", &request), access::of(&request).clone());
+    let act = AuditedAction::of("silence.create", &request);
+    let access = access::of(&request).clone();
     let wanted: PostedSilence = json_body::read(&app, request).await?;
     let by = person(&access, Some(&wanted.created_by));
     let saved = replace(&*alerts, wanted, by, app.backend.now()).await;
@@ -123,7 +125,8 @@ pub(super) async fn expire(
     request: Request,
 ) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
-    let (act, by) = (AuditedAction::of("silence.expire", &request), person(access::of(&request), None));
+    let act = AuditedAction::of("silence.expire", &request);
+    let by = person(access::of(&request), None);
     let expired = alerts.expire(id.clone(), by).await.map_err(Failure::Cluster);
     act.with("silence.id", id).end(&app, expired).await?;
     Ok(Response::default())
@@ -134,7 +137,8 @@ impl PostedSilence {
         let time = |text: &str| {
             text.parse::<Timestamp>().map_err(|_| bad_alert_request("bad_time", format!("`{text}` is no time")))
         };
-        let (from, until) = (time(&self.starts_at)?, time(&self.ends_at)?);
+        let from = time(&self.starts_at)?;
+        let until = time(&self.ends_at)?;
         if until <= now {
             return Err(bad_alert_request("bad_time", "the end of the silence is in the past"));
         }

@@ -35,9 +35,12 @@ pub(super) async fn respond(
     let plan = logql::plan(metric, steps, &labels, args.now.0).map_err(metric_failure)?;
     let supervisor = args.app.backend.search().supervise_query();
     let _cancel = supervisor.stop_on_drop();
-    let (mut leaves, mut reservations, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
+    let mut leaves = Vec::new();
+    let mut reservations = Vec::new();
+    let mut warnings = Vec::new();
     for leaf in &plan.leaves {
-        let (mut gather, mut next) = (leaf.gather(), Some(&leaf.query));
+        let mut gather = leaf.gather();
+        let mut next = Some(&leaf.query);
         let mut memory = supervisor.reserve(0);
         while let Some(query) = next {
             let answered = args.whole(query.clone()).await?;

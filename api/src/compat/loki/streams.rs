@@ -46,7 +46,9 @@ pub(super) async fn read(
     }
     query.pipes.push(plan.lines);
     let mut pager = Pager::new(args.permitted(query)?, args.now, rows);
-    let (mut lines, mut notes, mut seen) = (Vec::<LogLine>::new(), Vec::new(), 0);
+    let mut lines = Vec::<LogLine>::new();
+    let mut notes = Vec::new();
+    let mut seen = 0;
     while lines.len() < wanted.limit && seen < ROWS_HELD_MAX {
         let Some(answer) = pager.next(&args.app, args.deadline).await? else { return Ok((lines, notes)) };
         seen += answer.answer.rows.len();

@@ -41,7 +41,8 @@ impl Args {
         let gaps = Gaps::of(&request);
         let mut params = query::params(&app, request).await?;
         let allows_partial = matches!(params.take("allow_partial_response")?.as_deref(), Some("1" | "true"));
-        let (start, end) = (time::moment(&mut params, "start", now)?, time::moment(&mut params, "end", now)?);
+        let start = time::moment(&mut params, "start", now)?;
+        let end = time::moment(&mut params, "end", now)?;
         // `_time:5m` counts back from here.
         let reference_time = time::moment(&mut params, "time", now)?.or(end).unwrap_or(now);
         let text = params.take("query")?.filter(|text| !text.trim().is_empty());

@@ -31,7 +31,8 @@ impl Deflate {
             let from_head = !self.head.is_empty();
             let input = if from_head { &self.head[..] } else { self.feed.fill_buf()? };
             let is_over = input.is_empty();
-            let (read, written) = (state.total_in(), state.total_out());
+            let read = state.total_in();
+            let written = state.total_out();
             let status = state.decompress(input, out, FlushDecompress::None).map_err(io::Error::from)?;
             let read = (state.total_in() - read) as usize;
             let written = (state.total_out() - written) as usize;

@@ -128,9 +128,12 @@ fn read(
     bytes: &[u8],
     finds_time: bool,
 ) -> Result<Result<Held, Fault>, Failure> {
-    let (mut writer, mut batch) = (Writer::new(decoder_config), Batch::new(Class::Logs));
+    let mut writer = Writer::new(decoder_config);
+    let mut batch = Batch::new(Class::Logs);
     writer.count_bytes(bytes.len());
-    let (mut events, mut room, mut held) = (Events::new(bytes).finding_time(finds_time), Vec::new(), bytes.len());
+    let mut events = Events::new(bytes).finding_time(finds_time);
+    let mut room = Vec::new();
+    let mut held = bytes.len();
     loop {
         match events.next(&mut writer, app.backend.now(), &mut batch) {
             Ok(None) => return Ok(Ok((batch, events.channel().map(str::to_owned), room))),

@@ -90,7 +90,8 @@ impl Reading {
         let mut export = Export::open(encoding, body).map_err(|error| Failure::Body(error.to_string()))?;
         let mut writer = Writer::new(self.decoder_config);
         writer.count_bytes(body.len());
-        let (mut done, mut bytes) = (0, 0);
+        let mut done = 0;
+        let mut bytes = 0;
         'records: while bytes <= REQUEST_BYTES_MAX && export.next(&mut writer, self.backend.now(), &mut batch).is_some()
         {
             done += 1;

@@ -74,7 +74,8 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Answe
 
 /// `PUT /v1/groups/{group}`
 pub(super) async fn set(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
-    let (act, accounts) = (AuditedAction::of("group.set", &request), app.accounts()?);
+    let act = AuditedAction::of("group.set", &request);
+    let accounts = app.accounts()?;
     let GroupRequest { role, classes, filter, external } = json_body::read(&app, request).await?;
     Credentials::of(&*app.backend).refuse(&name)?;
     check(&name, &external)?;
@@ -112,7 +113,8 @@ fn check(name: &str, external: &[String]) -> Result<(), Failure> {
 
 /// `DELETE /v1/groups/{group}`
 pub(super) async fn delete(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
-    let (act, accounts) = (AuditedAction::of("group.delete", &request), app.accounts()?);
+    let act = AuditedAction::of("group.delete", &request);
+    let accounts = app.accounts()?;
     let directory = accounts.directory();
     let group = find(&directory, &name)?;
     let done = accounts.edit(|_| Ok(vec![Edit::Group(group.id, None)])).await;
@@ -126,7 +128,8 @@ pub(super) async fn member(
     Path((name, user)): Path<(String, String)>,
     request: Request,
 ) -> Answer {
-    let (directory, is_member) = (app.accounts()?.directory(), request.method() == Method::PUT);
+    let directory = app.accounts()?.directory();
+    let is_member = request.method() == Method::PUT;
     let group = find(&directory, &name)?;
     let act = AuditedAction::of(if is_member { "group.add" } else { "group.remove" }, &request);
     let act = act.with("group.name", &group.settings.name);

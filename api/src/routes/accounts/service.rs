@@ -109,7 +109,8 @@ impl Accounts {
         if self.backend.token_store().tokens().is_empty() {
             // Earlier releases have no users and require credentials only once a token has existed. This token's secret
             // is discarded.
-            let (name, role) = ("ends-free-access".to_owned(), Role::Writer.name().to_owned());
+            let name = "ends-free-access".to_owned();
+            let role = Role::Writer.name().to_owned();
             let token = TokenRequest { name, role, for_s: Some(1), classes: None, filter: String::new() };
             if let Err(failure) = self.backend.token_store().create_token(token, access::local()).await {
                 tracing::warn!(
@@ -125,7 +126,8 @@ impl Accounts {
     /// e-mail address, since anyone who can choose those at the provider could take over another account.
     pub(crate) async fn provision(&self, profile: Profile) -> Result<PersonId, Failure> {
         let _writing = self.writing.lock().await;
-        let (profile, directory) = (profile.cleaned(), self.directory());
+        let profile = profile.cleaned();
+        let directory = self.directory();
         if let Some(known) = profile.external.as_ref().and_then(|external| directory.external(external)) {
             if !known.disabled {
                 self.write(known.id, PROFILE_TOPIC, &profile).await?;
@@ -200,7 +202,8 @@ impl Accounts {
     }
 
     async fn apply(&self, edits: Vec<Edit>) -> Result<(), Failure> {
-        let (before, mut changes) = (self.directory(), Vec::new());
+        let before = self.directory();
+        let mut changes = Vec::new();
         for edit in &edits {
             // 48 bits, which every JSON parser represents exactly.
             changes.push(before.change(edit, u64::from_le_bytes(random()?) >> 16));
@@ -225,7 +228,8 @@ impl Accounts {
 
     /// Disables a person and erases their personal data on every member. Returns the erasure requests.
     pub(crate) async fn erase(&self, person: &Person, reason: &str) -> Result<Vec<RequestId>, Failure> {
-        let (ids, mut requests) = (self.directory().duplicates(person), Vec::new());
+        let ids = self.directory().duplicates(person);
+        let mut requests = Vec::new();
         self.edit(|_| Ok(ids.iter().map(|id| Edit::Disabled(*id, true)).collect())).await?;
         for id in ids {
             requests.extend(self.store.erase(id, reason.to_owned()).await?);

@@ -59,7 +59,8 @@ pub(crate) fn session_of(request: &Request) -> &Session {
 
 /// `POST /v1/auth/renew`
 pub(super) async fn renew(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (accounts, session) = (app.accounts()?, session_of(&request));
+    let accounts = app.accounts()?;
+    let session = session_of(&request);
     let renewed = accounts.issue(&session.renewed(&accounts.find(&session.person.to_string())?, app.backend.now()));
     let jar = Jar::of(&app, &request);
     // A page's script must not be able to exchange the cookie for a secret that it can read.
@@ -74,9 +75,11 @@ struct SignedOut {
 
 /// `POST /v1/auth/logout`
 pub(super) async fn logout(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (act, jar, session) =
-        (AuditedAction::of("user.logout", &request), Jar::of(&app, &request), session_of(&request).clone());
-    let (accounts, everywhere) = (app.accounts()?, Params::of_uri(request.uri()).read("all")?.unwrap_or(false));
+    let act = AuditedAction::of("user.logout", &request);
+    let jar = Jar::of(&app, &request);
+    let session = session_of(&request).clone();
+    let accounts = app.accounts()?;
+    let everywhere = Params::of_uri(request.uri()).read("all")?.unwrap_or(false);
     let ended =
         if everywhere { accounts.end_sessions(session.person).await } else { accounts.end_session(&session).await };
     act.with("session.scope", if everywhere { "all" } else { "" }).end(&app, ended).await?;

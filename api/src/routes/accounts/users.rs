@@ -37,8 +37,11 @@ struct Me {
 
 /// `GET /v1/me`
 pub(super) async fn me(State(app): State<Arc<App>>, request: Request) -> Answer {
-    let (accounts, session, now) = (app.accounts()?, session_of(&request), app.backend.now());
-    let (person, directory) = (accounts.find(&session.person.to_string())?, accounts.directory());
+    let accounts = app.accounts()?;
+    let session = session_of(&request);
+    let now = app.backend.now();
+    let person = accounts.find(&session.person.to_string())?;
+    let directory = accounts.directory();
     let groups = directory.groups_of(&person, &session.groups);
     let grants = directory.grants(&person, &session.groups);
     let me = Me {
@@ -61,7 +64,8 @@ struct Users {
 /// `GET /v1/users`
 pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Answer {
     Params::of_uri(request.uri()).finish(&[])?;
-    let (directory, now) = (app.accounts()?.directory(), app.backend.now());
+    let directory = app.accounts()?.directory();
+    let now = app.backend.now();
     let mut people: Vec<_> = directory.people().collect();
     people.sort_by_key(|person| person.created);
     let users: Vec<_> = people.into_iter().map(|person| UserStatus::of(person, &directory, now)).collect();
@@ -76,7 +80,8 @@ pub(super) async fn show(State(app): State<Arc<App>>, Path(user): Path<String>) 
 
 /// `POST /v1/users`
 pub(super) async fn create(State(app): State<Arc<App>>, request: Request) -> Answer {
-    let (act, accounts) = (AuditedAction::of("user.create", &request), app.accounts()?);
+    let act = AuditedAction::of("user.create", &request);
+    let accounts = app.accounts()?;
     let UserRequest { name, full_name, email, role, classes, filter, groups } = json_body::read(&app, request).await?;
     let grant = grant(role.as_deref(), classes, filter, app.backend.now())?;
     let directory = accounts.directory();
@@ -129,7 +134,8 @@ pub(super) async fn edit(app: &App, act: AuditedAction, user: &str, edits: impl 
 
 /// `POST /v1/users/{user}/profile`
 pub(super) async fn profile(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
-    let (act, accounts) = (AuditedAction::of("user.profile", &request), app.accounts()?);
+    let act = AuditedAction::of("user.profile", &request);
+    let accounts = app.accounts()?;
     let wanted: ProfileRequest = json_body::read(&app, request).await?;
     let person = accounts.find(&user)?;
     let Some(old) = person.profile.filter(|profile| profile.external.is_none()) else {
@@ -156,7 +162,8 @@ struct ErasedUser {
 
 /// `DELETE /v1/users/{user}`
 pub(super) async fn erase(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
-    let (act, accounts) = (AuditedAction::of("user.erase", &request), app.accounts()?);
+    let act = AuditedAction::of("user.erase", &request);
+    let accounts = app.accounts()?;
     let person = accounts.find(&user)?;
     let erased = accounts.erase(&person, &format!("the account of user {}", person.id)).await;
     let requests: Vec<String> = act.about(person.id).end(&app, erased).await?.iter().map(ToString::to_string).collect();

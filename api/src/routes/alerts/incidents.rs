@@ -80,7 +80,8 @@ pub(super) async fn decide(
     request: Request,
 ) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
-    let (act, access) = (AuditedAction::of("incident.decide", &request), access::of(&request).clone());
+    let act = AuditedAction::of("incident.decide", &request);
+    let access = access::of(&request).clone();
     let wanted: DecisionRequest = json_body::read(&app, request).await?;
     let act = act.with("incident.id", &id).with("incident.decision", &wanted.decision);
     let by = person(&access, wanted.by.as_deref());

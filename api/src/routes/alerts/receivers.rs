@@ -54,7 +54,8 @@ pub(super) async fn test(State(app): State<Arc<App>>, request: Request) -> Resul
 
 /// `POST /v1/receivers/test`
 pub(super) async fn send(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (alerts, mut params) = (open(&app, &request)?, Params::of_uri(request.uri()));
+    let alerts = open(&app, &request)?;
+    let mut params = Params::of_uri(request.uri());
     let receiver = params.take("receiver")?;
     let labels = labels(params, &["label", "receiver"])?;
     let act = AuditedAction::of("receiver.test", &request).with("receiver.name", receiver.clone().unwrap_or_default());

@@ -35,7 +35,8 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
 /// `POST /v1/silences`
 pub(super) async fn create(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
-    let (act, access) = (AuditedAction::of("silence.create", &request), access::of(&request).clone());
+    let act = AuditedAction::of("silence.create", &request);
+    let access = access::of(&request).clone();
     let wanted: SilenceRequest = json_body::read(&app, request).await?;
     let by = person(&access, wanted.by.as_deref());
     let made = match wanted.read(by, app.backend.now()) {

@@ -40,7 +40,8 @@ struct Overview {
 impl Overview {
     /// Parses the parameters that all discovery requests share. Without `q`, all events are selected.
     async fn read(app: Arc<App>, request: Request) -> Result<Overview, Failure> {
-        let (began, now) = (Instant::now(), app.backend.now());
+        let began = Instant::now();
+        let now = app.backend.now();
         let access = access::of(&request).clone();
         let permission = access::permission(&access, now)?;
         let mut params = query::params(&app, request).await?;

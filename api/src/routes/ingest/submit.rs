@@ -121,7 +121,9 @@ impl Submitter {
 
     fn send(&mut self, part: Part) {
         let submitted = self.backend.ingest().submit(part.records, part.options.clone());
-        let (first, count, options) = (part.first, part.count, part.options);
+        let first = part.first;
+        let count = part.count;
+        let options = part.options;
         self.under_way.push(Box::pin(async move {
             match submitted.await {
                 Ok(receipt) => (Part { first, count, records: Records::new(), options }, Ok(receipt)),

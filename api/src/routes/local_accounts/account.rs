@@ -38,7 +38,8 @@ impl OwnAccountRequest {
         action: &'static str,
         request: Request,
     ) -> Result<(OwnAccountRequest, T), Failure> {
-        let (caller, id) = (Caller::of(app, action, &request), session_of(&request).person);
+        let caller = Caller::of(app, action, &request);
+        let id = session_of(&request).person;
         let order = body(app, request).await?;
         Ok((OwnAccountRequest { caller, id, name: load(app, id)?.name }, order))
     }

@@ -127,7 +127,8 @@ pub(super) async fn invite(
     Path(user): Path<String>,
     request: Request,
 ) -> Result<Response, Failure> {
-    let (act, url) = (AuditedAction::of("user.invite", &request), public_url::link(&app, &request, ""));
+    let act = AuditedAction::of("user.invite", &request);
+    let url = public_url::link(&app, &request, "");
     let by = access::of(&request).session.as_ref().map(|session| session.person);
     let order: Invite = body(&app, request).await?;
     let valid_s = order.for_s.unwrap_or(VALID_USUAL_S);
@@ -165,7 +166,8 @@ async fn reset(accounts: &Accounts, id: PersonId, remove_factors: bool, expires:
     if let Some(before) = &before {
         accounts.spend(id, &reset_mark(&before.generation)).await?;
     }
-    let (generation, text) = (new_id()?, format!("{PREFIX}{id}{}", new_id()?));
+    let generation = new_id()?;
+    let text = format!("{PREFIX}{id}{}", new_id()?);
     let kept = before.filter(|_| !remove_factors).unwrap_or_default();
     accounts.write(id, FACTORS, &Factors { generation: generation.clone(), ..kept }).await?;
     accounts.end_sessions(id).await?;
@@ -192,7 +194,8 @@ struct AcceptedInvitation {
 pub(super) async fn accept(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let caller = Caller::of(&app, "user.invitation.accept", &request);
     let order: Accept = body(&app, request).await?;
-    let (accounts, text) = (app.accounts()?, order.invitation.trim());
+    let accounts = app.accounts()?;
+    let text = order.invitation.trim();
     // Invitations cannot be guessed, so valid ones are never rate-limited; the limit bounds the audit events for
     // invalid ones.
     let Some((id, name, invitation)) = valid(accounts, text, app.backend.now())? else {

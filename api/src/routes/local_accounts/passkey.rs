@@ -124,10 +124,12 @@ impl Ceremony<'_> {
 
     /// Returns the bytes that the authenticator signs, if the response belongs to this ceremony.
     fn signed_bytes(&self, answer: &Answer, kind: &str) -> Option<Vec<u8>> {
-        let (client_bytes, data) = (decode(&answer.client_data)?, decode(&answer.authenticator_data)?);
+        let client_bytes = decode(&answer.client_data)?;
+        let data = decode(&answer.authenticator_data)?;
         let client: ClientData = serde_json::from_slice(&client_bytes).ok()?;
         // Layout: host hash, flags, four-byte counter.
-        let (host_hash, flags) = (data.get(..32)?, data.get(32..37)?[0]);
+        let host_hash = data.get(..32)?;
+        let flags = data.get(32..37)?[0];
         let belongs = client.r#type == kind
             && is_same(&client.challenge, self.challenge)
             && client.origin == self.origin

@@ -82,7 +82,8 @@ impl Default for Hasher {
 impl Hasher {
     /// Returns the hash in PHC format. Only authenticated callers get here, so the queue limit does not apply.
     pub(crate) async fn hash(&self, password: &str) -> Result<String, Failure> {
-        let (password, salt) = (password.to_owned(), random::<16>()?);
+        let password = password.to_owned();
+        let salt = random::<16>()?;
         self.run(move || hash(&password, &salt)).await?.ok_or_else(failed)
     }
 
@@ -93,7 +94,8 @@ impl Hasher {
         if place.is_err() && !is_known {
             return Err(Failure::QueryBusy("too many people are signing in at once".to_owned()));
         }
-        let (password, stored) = (password.to_owned(), stored.map(str::to_owned));
+        let password = password.to_owned();
+        let stored = stored.map(str::to_owned);
         self.run(move || match stored {
             Some(stored) => argon2().verify_password(password.as_bytes(), stored.as_str()).is_ok(),
             None => {

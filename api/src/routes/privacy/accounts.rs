@@ -25,7 +25,8 @@ pub(super) fn to_erase(app: &App, search: &Search, by: &Access) -> Vec<Person> {
     let Some(permitted) = search.queries.first() else { return Vec::new() };
     let matcher = Matcher::new(&permitted.query().filter);
     let matches = |person: &Person, prefix: &str| {
-        let (mut fields, mut records) = (RecordBuilder::new(), Records::new());
+        let mut fields = RecordBuilder::new();
+        let mut records = Records::new();
         for (name, value) in ["id", "name", "full_name", "email"].iter().zip(values(person)) {
             fields.push(&format!("{prefix}.{name}"), Value::Str(&value));
         }

@@ -33,7 +33,8 @@ const TIME_LIMIT: Duration = Duration::from_secs(600);
 
 /// Erases the events, or only counts them in a dry run.
 pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (act, by) = (AuditedAction::of("privacy.erase", &request), access::of(&request).clone());
+    let act = AuditedAction::of("privacy.erase", &request);
+    let by = access::of(&request).clone();
     let permission = access::permission(&by, app.backend.now())?;
     let wanted: ErasureRequest = json_body::read_within(&app, request, ERASURE_REQUEST_BYTES_MAX).await?;
     Credentials::of(&*app.backend).refuse(&wanted.reason)?;

@@ -35,7 +35,10 @@ pub(super) async fn report(State(app): State<Arc<App>>, request: Request) -> Res
     let permission = access::permission(&access, app.backend.now())?;
     let mut params = Params::of_uri(request.uri());
     let mut take = |name: &str| Ok::<String, Failure>(params.take(name)?.unwrap_or_default());
-    let (subject, from, to, class) = (take("subject")?, take("from")?, take("to")?, take("class")?);
+    let subject = take("subject")?;
+    let from = take("from")?;
+    let to = take("to")?;
+    let class = take("class")?;
     let export = params.read::<bool>("export")?.unwrap_or(false);
     params.finish(&["subject", "from", "to", "class", "export"])?;
     if subject.trim().is_empty() {

@@ -64,7 +64,8 @@ fn add(whole: &mut QueryAnswer, page: QueryAnswer) {
     if whole.missing.is_empty() {
         whole.missing = page.missing;
     }
-    let (whole, page) = (&mut whole.answer, page.answer);
+    let whole = &mut whole.answer;
+    let page = page.answer;
     whole.rows.extend(page.rows);
     whole.complete &= page.complete;
     whole.partial_reason = whole.partial_reason.take().or(page.partial_reason);

@@ -39,7 +39,8 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
 
 /// `POST /v1/privacy/holds`
 pub(super) async fn place(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (act, by) = (AuditedAction::of("hold.place", &request), access::of(&request).clone());
+    let act = AuditedAction::of("hold.place", &request);
+    let by = access::of(&request).clone();
     let wanted: HoldRequest = json_body::read(&app, request).await?;
     // The filter is not audited: it may name a person, and the audit log outlasts the hold.
     let act = act.with("hold.name", &wanted.name).with("reason", &wanted.reason);

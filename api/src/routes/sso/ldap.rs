@@ -140,7 +140,8 @@ impl Directory<'_> {
                 }
             }
         };
-        let (provider, email) = (PROVIDER.to_owned(), text("mail"));
+        let provider = PROVIDER.to_owned();
+        let email = text("mail");
         let identity = Identity { provider, subject, name: Some(login), email, groups, not_after: None };
         Ok(Some(Entry { dn: entry.dn, identity }))
     }

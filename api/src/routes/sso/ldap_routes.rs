@@ -57,7 +57,8 @@ struct LastKnown {
 /// `POST /v1/sso/ldap`
 pub(super) async fn sign_in(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let ldap = app.options.sso.ldap.as_ref().ok_or_else(|| not_set_up("ldap"))?;
-    let (mut sign_in, jar) = (SignIn::begin(&app, &request, Method::Ldap)?, Jar::of(&app, &request));
+    let mut sign_in = SignIn::begin(&app, &request, Method::Ldap)?;
+    let jar = Jar::of(&app, &request);
     let address = public_url::client(&request);
     // The parser's error message may quote the password.
     let login = json_body::read_within::<Login>(&app, request, CLUSTER_REQUEST_BYTES_MAX).await.ok();
@@ -137,7 +138,8 @@ impl Check<'_> {
             return Err(sign_in_failed());
         };
         attempt.into_iter().for_each(Attempt::succeeded);
-        let (person, now_s) = (account(self.app, &identity).await?, now_s(self.app));
+        let person = account(self.app, &identity).await?;
+        let now_s = now_s(self.app);
         let is_active = self.app.accounts()?.directory().person(&person).is_some_and(|person| person.is_active());
         match self.ldap.offline_sign_in && is_active {
             true => self.remember(person, &identity, now_s).await?,
@@ -148,7 +150,8 @@ impl Check<'_> {
 
     /// Returns the user last seen under this name, if the password matches and the cached data has not expired.
     async fn offline(&self) -> Result<Option<(PersonId, Identity)>, Failure> {
-        let (accounts, mut known) = (self.app.accounts()?, Vec::new());
+        let accounts = self.app.accounts()?;
+        let mut known = Vec::new();
         for person in self.namesakes()? {
             known.extend(accounts.read::<LastKnown>(person, GROUPS)?.map(|last| (person, last)));
         }
@@ -177,7 +180,8 @@ impl Check<'_> {
     }
 
     async fn remember(&self, person: PersonId, identity: &Identity, now_s: i64) -> Result<(), Failure> {
-        let (accounts, hasher) = (self.app.accounts()?, &self.app.local.hasher);
+        let accounts = self.app.accounts()?;
+        let hasher = &self.app.local.hasher;
         let step = (self.max_age_s() / CONFIRMATIONS).max(1);
         // Store only groups that grant something: a user may be in thousands.
         let directory = accounts.directory();

@@ -149,7 +149,8 @@ struct CertificateRequest {
 /// `POST /v1/sso/certificate`
 async fn by_certificate(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let certificates = app.options.sso.certificates.as_ref().ok_or_else(|| not_set_up("certificates"))?;
-    let (sign_in, jar) = (SignIn::begin(&app, &request, Method::Certificate)?, Jar::of(&app, &request));
+    let sign_in = SignIn::begin(&app, &request, Method::Certificate)?;
+    let jar = Jar::of(&app, &request);
     let identity = certificates.identity(request.extensions().get(), now_s(&app));
     let wanted: CertificateRequest = json_body::read(&app, request).await?;
     Ok(jar.answer(sign_in.finish(identity.map_err(Failure::from)).await?, wanted.cookie))
@@ -246,10 +247,11 @@ struct TestRequest {
 
 /// `POST /v1/sso/test`
 async fn test(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let (act, redirect_uri) =
-        (AuditedAction::of("sso.test", &request), public_url::link(&app, &request, oidc_routes::CALLBACK));
+    let act = AuditedAction::of("sso.test", &request);
+    let redirect_uri = public_url::link(&app, &request, oidc_routes::CALLBACK);
     let wanted: TestRequest = json_body::read(&app, request).await?;
-    let (sso, mut results) = (&app.options.sso, Vec::new());
+    let sso = &app.options.sso;
+    let mut results = Vec::new();
     if sso.oidc.is_some() {
         results.push((Method::Oidc, oidc_routes::call(&app, move |oidc| Ok(oidc.test(&redirect_uri))).await?));
     }

@@ -126,7 +126,8 @@ impl Oidc {
 
     /// Exchanges the authorization code for an identity.
     pub(super) fn redeem(&self, flow: &Flow, code: &str, redirect_uri: &str, now_s: i64) -> Result<Identity, SsoError> {
-        let (provider, verifier) = (self.provider()?, flow.derive("verifier"));
+        let provider = self.provider()?;
+        let verifier = flow.derive("verifier");
         let form = [
             ("grant_type", "authorization_code"),
             ("code", code),
@@ -141,7 +142,8 @@ impl Oidc {
 
     /// Starts a device flow.
     pub(super) fn begin_device(&self, flow: &Flow) -> Result<Device, SsoError> {
-        let (provider, challenge) = (self.provider()?, flow.challenge());
+        let provider = self.provider()?;
+        let challenge = flow.challenge();
         let endpoint = provider.metadata.device_authorization_endpoint.as_ref();
         let endpoint = endpoint.ok_or_else(|| SsoError::refused("the identity provider has no device flow"))?;
         // A provider that requires PKCE of a client may require it here too; others ignore it.
@@ -154,7 +156,8 @@ impl Oidc {
     /// Polls once for the user's approval. `device_code` comes from [`Oidc::begin_device`].
     pub(super) fn poll_device(&self, device_code: &str, now_s: i64) -> Result<Polled, SsoError> {
         let (secret, code) = device_code.split_once('.').ok_or_else(|| rejected("invalid_grant"))?;
-        let (provider, verifier) = (self.provider()?, Flow(secret.to_owned()).derive("verifier"));
+        let provider = self.provider()?;
+        let verifier = Flow(secret.to_owned()).derive("verifier");
         let form = [("grant_type", DEVICE_GRANT), ("device_code", code), ("code_verifier", &verifier)];
         match self.post(&provider, &provider.metadata.token_endpoint, &form)? {
             Ok(tokens) => self.identity(&provider, &tokens, None, now_s).map(Polled::Approved),
@@ -173,7 +176,8 @@ impl Oidc {
             Err(error) => return Err(error),
         }
         let has_device_flow = self.device_flow && provider.metadata.device_authorization_endpoint.is_some();
-        let (keys, device) = (provider.keys.keys.len(), if has_device_flow { "on" } else { "off" });
+        let keys = provider.keys.keys.len();
+        let device = if has_device_flow { "on" } else { "off" };
         Ok(format!("keys: {keys}; device flow: {device}; redirect URI: {redirect_uri}"))
     }
 

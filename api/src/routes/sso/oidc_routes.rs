@@ -63,7 +63,9 @@ async fn begin(app: Arc<App>, request: Request) -> Result<Response, Failure> {
     if !is_own_path(&return_to) {
         return Err(Failure::parameter("return_to", "must be a path of this node, such as /v1/me"));
     }
-    let (jar, redirect_uri, flow) = (Jar::of(&app, &request), public_url::link(&app, &request, CALLBACK), Flow::new());
+    let jar = Jar::of(&app, &request);
+    let redirect_uri = public_url::link(&app, &request, CALLBACK);
+    let flow = Flow::new();
     let cookie = format!("{}.{}", flow.0, BASE64URL_NOPAD.encode(return_to.as_bytes()));
     let mut response = redirect(&call(&app, move |oidc| oidc.authorization_url(&flow, &redirect_uri)).await?)?;
     jar.set(&mut response, COOKIE, &cookie, FLOW_TIME);
@@ -73,14 +75,16 @@ async fn begin(app: Arc<App>, request: Request) -> Result<Response, Failure> {
 /// Providers add parameters of their own, so unknown ones are ignored.
 async fn finish(app: Arc<App>, request: Request) -> Result<Response, Failure> {
     let issuer = &provider(&app)?.issuer;
-    let (sign_in, jar) = (SignIn::begin(&app, &request, Method::Oidc)?, Jar::of(&app, &request));
+    let sign_in = SignIn::begin(&app, &request, Method::Oidc)?;
+    let jar = Jar::of(&app, &request);
     let mut params = Params::of_uri(request.uri());
     let state = params.take("state")?.unwrap_or_default();
     let is_from_issuer = params.take("iss")?.is_none_or(|named| named == *issuer);
     let begun = jar.get(COOKIE).and_then(|cookie| read_cookie(&cookie));
     let begun = begun.filter(|(flow, _)| flow.has_state(&state) && is_from_issuer);
     let destination = public_url::link(&app, &request, begun.as_ref().map_or("/", |(_, path)| path));
-    let (redirect_uri, now_s) = (public_url::link(&app, &request, CALLBACK), now_s(&app));
+    let redirect_uri = public_url::link(&app, &request, CALLBACK);
+    let now_s = now_s(&app);
     let identity = match (begun, params.take("code")?) {
         (Some((flow, _)), Some(code)) => call(&app, move |oidc| oidc.redeem(&flow, &code, &redirect_uri, now_s)).await,
         // Anyone can send this, so it is never treated as a provider error, which would be logged.

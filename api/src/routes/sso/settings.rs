@@ -67,7 +67,10 @@ fn oidc(options: &mut Options, environment: &dyn SsoEnvironment) -> Option<Oidc>
     let device_flow = options.flag("device_flow", true);
     let is_https = issuer.as_ref().is_some_and(|issuer| issuer.starts_with("https:"));
     let agent = environment.agent(tls(options, is_https, environment));
-    let (issuer, client_id, scopes, cache) = (issuer?, client_id?, scopes.join(" "), Default::default());
+    let issuer = issuer?;
+    let client_id = client_id?;
+    let scopes = scopes.join(" ");
+    let cache = Default::default();
     Some(Oidc { issuer, client_id, client_secret, scopes, groups_claim, device_flow, agent, cache })
 }
 
@@ -77,8 +80,8 @@ fn ldap(options: &mut Options, environment: &dyn SsoEnvironment) -> Option<Ldap>
     let is_tls = url.as_ref().is_some_and(|url| starttls || url.starts_with("ldaps:"));
     let tls = tls(options, is_tls, environment).map(Arc::new);
     let known = options.faults().len();
-    let (bind_dn, password) =
-        (options.text("bind_dn"), secret(options, ["bind_password", "bind_password_file"], environment));
+    let bind_dn = options.text("bind_dn");
+    let password = secret(options, ["bind_password", "bind_password_file"], environment);
     if bind_dn.is_some() != password.is_some() && options.faults().len() == known {
         options.fault(options.at(), "`bind_dn` and `bind_password_file` go together");
     }
@@ -93,7 +96,8 @@ fn ldap(options: &mut Options, environment: &dyn SsoEnvironment) -> Option<Ldap>
     }
     let offline_sign_in = options.flag("offline_sign_in", false);
     let service = bind_dn.map(|(_, dn)| dn.to_owned()).zip(password);
-    let (url, user_base) = (url?, user_base?);
+    let url = url?;
+    let user_base = user_base?;
     Some(Ldap { url, tls, service, user_base, user_filter, id_attribute, group_search, max_age, offline_sign_in })
 }
 
@@ -110,7 +114,8 @@ fn check_ldap_url(url: &str, starttls: bool) -> Result<(), &'static str> {
 }
 
 fn certificates(options: &mut Options, environment: &dyn SsoEnvironment) -> Option<Certificates> {
-    let (ca, crl) = (options.required("ca"), options.text("crl").map(|(_, path)| environment.path(path)));
+    let ca = options.required("ca");
+    let crl = options.text("crl").map(|(_, path)| environment.path(path));
     let (at, ca) = ca?;
     let certificates = Certificates { ca: environment.path(ca), crl };
     certificates.verifier().map_err(|why| options.fault(at, why)).ok().map(|_| certificates)

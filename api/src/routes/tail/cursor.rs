@@ -68,7 +68,9 @@ impl fmt::Display for TailCursor {
 
 fn read(text: &str) -> Option<(&str, TailCursor)> {
     let mut parts = text.split('.');
-    let (node, local_seq, seen) = (parts.next()?, parts.next()?, parts.next());
+    let node = parts.next()?;
+    let local_seq = parts.next()?;
+    let seen = parts.next();
     let seen = seen.map(str::parse).transpose().ok()?;
     let fits = text.len() <= CURSOR_BYTES_MAX && parts.next().is_none();
     fits.then_some((node, TailCursor { local_seq: local_seq.parse().ok()?, seen }))

@@ -112,7 +112,8 @@ impl Follower {
             self.writer.rows(std::slice::from_ref(row), cursor, &mut out);
         }
         self.writer.batch_end(passed, &mut out);
-        (self.passed, self.behind) = (passed, true);
+        self.passed = passed;
+        self.behind = true;
         self.first = Some(Bytes::from(out)).filter(|first| !first.is_empty());
         Ok(())
     }
@@ -142,7 +143,8 @@ impl Follower {
             return None;
         }
         let backend = self.backend.upgrade()?;
-        (self.receiver, self.expected) = (backend.search().tail(), None);
+        self.receiver = backend.search().tail();
+        self.expected = None;
         let requested = backend.search().batches_after(self.passed.floor(), TAIL_CATCH_UP_BYTES);
         drop(backend);
         let batches = tokio::select! {

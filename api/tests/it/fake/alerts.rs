@@ -46,7 +46,8 @@ fn incident() -> IncidentStatus {
 
 impl Default for Alerts {
     fn default() -> Alerts {
-        let (silences, requests) = (Mutex::default(), Mutex::default());
+        let silences = Mutex::default();
+        let requests = Mutex::default();
         Alerts { incident: Mutex::new(incident()), silences, requests, changes: broadcast::channel(4).0 }
     }
 }

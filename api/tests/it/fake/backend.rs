@@ -22,7 +22,8 @@ use super::{Handle, LOG, NOW, UnderWay, cluster};
 impl Backend for Handle {
     fn status(&self) -> Status {
         let storage = StorageStatus { local_seq: self.0.state().blocks.len() as u64, ..StorageStatus::default() };
-        let (name, mode) = ("fake".to_owned(), "ok".to_owned());
+        let name = "fake".to_owned();
+        let mode = "ok".to_owned();
         Status { name, node: "fake".to_owned(), log: LOG.to_string(), mode, storage, ..Status::default() }
     }
 

@@ -28,13 +28,15 @@ impl RetentionBackend for Handle {
             protected: vec![Protected::default()],
             ..ClassRetention::default()
         };
-        let (classes, keep) = (vec![class], vec![KeepStatus::default()]);
+        let classes = vec![class];
+        let keep = vec![KeepStatus::default()];
         let status = RetentionStatus { classes, keep, free_disk: Some("5%".into()), ..RetentionStatus::default() };
         Box::pin(async move { Ok(status) })
     }
 }
 
 fn held(name: &str, active: bool) -> HoldStatus {
-    let (from, classes) = (Some(NOW.to_string()), vec!["logs".to_owned()]);
+    let from = Some(NOW.to_string());
+    let classes = vec!["logs".to_owned()];
     HoldStatus { name: name.to_owned(), from, classes, active, ..HoldStatus::default() }
 }

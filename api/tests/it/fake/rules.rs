@@ -46,7 +46,8 @@ fn stored(texts: &[RuleText], outcome: &str) -> RulesStored {
     let (refused, taken): (Vec<&RuleText>, Vec<&RuleText>) =
         texts.iter().partition(|text| text.text.contains("refuse"));
     let stored = |text: &RuleText| {
-        let (id, name) = (text.name.clone(), text.name.clone());
+        let id = text.name.clone();
+        let name = text.name.clone();
         RuleStored { id, name, outcome: outcome.into(), ..Default::default() }
     };
     let fault = |text: &RuleText| RuleFault { name: text.name.clone(), line: 1, column: 1, ..Default::default() };

@@ -52,7 +52,9 @@ impl Fake {
     /// Returns at least one block, and more as long as they fit.
     pub(super) fn batches_after(&self, local_seq: u64, bytes: usize) -> Vec<TailBatch> {
         let state = self.state();
-        let (mut batches, mut taken, mut before) = (Vec::new(), 0, 0);
+        let mut batches = Vec::new();
+        let mut taken = 0;
+        let mut before = 0;
         for (seq, (class, records)) in state.blocks.iter().enumerate() {
             let seq = seq as u64;
             if seq + 1 > local_seq && (taken == 0 || taken < bytes) {

@@ -57,7 +57,8 @@ async fn call(sender: &mut SendRequest<Body>, path: &str, headers: &[(&str, &str
     }
     let answer = sender.send_request(request.body(Body::from(body)).expect("a request")).await.expect("an answer");
     let (parts, mut body) = answer.into_parts();
-    let (mut messages, mut trailers) = (Vec::new(), HeaderMap::new());
+    let mut messages = Vec::new();
+    let mut trailers = HeaderMap::new();
     while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await {
         match frame.expect("a whole answer").into_data() {
             Ok(data) => messages.extend_from_slice(&data),

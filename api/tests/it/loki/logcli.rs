@@ -24,7 +24,8 @@ async fn page_after_page_forward() {
             "/loki/api/v1/query_range?query={{service_name=%22shop%22}}&start={start}&end=1769860800000000000&limit=2&direction=FORWARD"
         )
     };
-    let (mut start, mut seen) = ("1769860740000000000".to_owned(), 0);
+    let mut start = "1769860740000000000".to_owned();
+    let mut seen = 0;
     loop {
         let answer = node.get(&page(start.clone())).await.json();
         let streams = answer["data"]["result"].as_array().expect("streams").iter();

@@ -36,7 +36,8 @@ pub(super) fn run(context: &Context, args: &CheckpointsArgs) -> Result<Exit, Fai
         let kept = checkpoint_file::latest(&all, cluster, vigil_runtime::now())?;
         let cannot = |error| Failure::new(Exit::No, format!("cannot write {}: {error}", path.display()));
         std::fs::write(path, kept.write()).map_err(cannot)?;
-        let (logs, path) = (kept.logs.len(), path.display());
+        let logs = kept.logs.len();
+        let path = path.display();
         print_stderr(&format!(
             "{logs} logs; compare a stopped node with: vigil audit verify --data-dir DIR --checkpoint {path}"
         ));

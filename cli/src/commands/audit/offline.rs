@@ -134,7 +134,8 @@ struct Offline<'a> {
 impl Offline<'_> {
     fn walk(&self, mut round: Round) -> Result<WalkStatus, Failure> {
         let progress = Progress::new(self.context.style);
-        let (stop, stopped) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));
+        let stop = Arc::new(AtomicBool::new(false));
+        let stopped = Arc::new(AtomicBool::new(false));
         on_interrupt(&progress, &stop, &stopped);
         let threads = Threads(std::thread::available_parallelism().map_or(1, usize::from));
         let mut saved = Instant::now();
@@ -165,7 +166,9 @@ impl Offline<'_> {
 
 /// Makes Ctrl-C wait until the progress is saved.
 fn on_interrupt(progress: &Progress, stop: &Arc<AtomicBool>, stopped: &Arc<AtomicBool>) {
-    let (stop, stopped, on_interrupt) = (Arc::clone(stop), Arc::clone(stopped), progress.interrupt_handler());
+    let stop = Arc::clone(stop);
+    let stopped = Arc::clone(stopped);
+    let on_interrupt = progress.interrupt_handler();
     interrupt::watch(move || {
         stop.store(true, Ordering::Relaxed);
         let until = Instant::now() + LAST_NOTE;

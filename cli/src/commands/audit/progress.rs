@@ -47,7 +47,8 @@ impl Progress {
 
     /// Returns a closure that clears the bar and prints the Ctrl-C message.
     pub(super) fn interrupt_handler(&self) -> impl FnOnce() + Send + use<> {
-        let (bar, quiet) = (self.bar.clone(), self.style.quiet);
+        let bar = self.bar.clone();
+        let quiet = self.style.quiet;
         move || {
             bar.finish_and_clear();
             if !quiet {

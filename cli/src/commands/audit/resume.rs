@@ -30,7 +30,8 @@ pub(super) fn file(dir: &Path) -> PathBuf {
 impl Saved {
     /// Captures the progress of a round.
     pub(super) fn of(round: &Round, only: Option<&LogId>) -> Saved {
-        let (place, report) = (round.place(), round.report());
+        let place = round.place();
+        let report = round.report();
         let Tally { blocks, events, bytes, absent, local_seqs } = report.tally;
         Saved {
             only: text(only),

@@ -82,7 +82,8 @@ fn ask(context: &Context, args: &VerifyArgs) -> Result<Exit, Failure> {
 
 /// Stops the verification on the node when the command is interrupted.
 fn stop_on_interrupt(client: &Arc<Client>, progress: &Progress) {
-    let (client, on_interrupt) = (Arc::clone(client), progress.interrupt_handler());
+    let client = Arc::clone(client);
+    let on_interrupt = progress.interrupt_handler();
     interrupt::watch(move || {
         let _ = client.delete(PATH, &[]);
         on_interrupt();
@@ -131,7 +132,8 @@ fn place(damage: &DamageStatus) -> String {
 
 fn print(walk: &WalkStatus) -> Result<(), Failure> {
     let mut out = stdout();
-    let (blocks, bytes) = (count_text(walk.blocks), size_round(walk.bytes));
+    let blocks = count_text(walk.blocks);
+    let bytes = size_round(walk.bytes);
     let events = events_text(walk.events);
     let absent = match walk.absent {
         0 => String::new(),

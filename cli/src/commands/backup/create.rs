@@ -53,7 +53,8 @@ pub(super) fn run(context: &Context, args: &MakeArgs) -> Result<Exit, Failure> {
 /// Runs `work` while a second thread shows the backup's progress.
 fn watched<T: Send>(context: &Context, client: &Client, work: impl FnOnce() -> T + Send) -> T {
     let (done, over) = bounded::<()>(0);
-    let (style, watcher) = (context.style, client.clone().with_timeout(Duration::from_secs(5)));
+    let style = context.style;
+    let watcher = client.clone().with_timeout(Duration::from_secs(5));
     std::thread::scope(|scope| {
         scope.spawn(move || {
             let mut bar = BytesBar::new(&style);

@@ -16,8 +16,10 @@ use crate::output::{print_json, stdout};
 pub(super) fn run(context: &Context, dir: &Path) -> Result<Exit, Failure> {
     let backups = found(dir)?;
     let total = backups.iter().filter_map(|backup| Some(backup.manifest.as_ref().ok()?.bytes())).sum();
-    let (mut bar, mut done) = (BytesBar::new(&context.style), 0);
-    let (mut verifier, mut rows) = (Verifier::default(), Vec::new());
+    let mut bar = BytesBar::new(&context.style);
+    let mut done = 0;
+    let mut verifier = Verifier::default();
+    let mut rows = Vec::new();
     for backup in &backups {
         let damaged = damaged(&mut verifier, backup, |bytes| {
             done += bytes;
@@ -56,7 +58,8 @@ fn print_results(context: &Context, rows: &[(&Backup, Vec<Damage>)]) -> Result<(
         let path = backup.path.display();
         match (&backup.manifest, damaged.as_slice()) {
             (Ok(manifest), []) => {
-                let (files, bytes) = (count_text(manifest.files.len() as u64), size_round(manifest.bytes()));
+                let files = count_text(manifest.files.len() as u64);
+                let bytes = size_round(manifest.bytes());
                 std::io::Write::write_fmt(&mut out, format_args!("{path}: sound, {files} files, {bytes}\n"))?;
             }
             (_, damaged) => {

@@ -84,7 +84,8 @@ fn read_rules(folder: Option<&Path>) -> Result<(Vec<Rule>, usize), Failure> {
 
 /// Lists all `.yml` and `.yaml` files in a folder, recursively.
 fn rule_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
-    let (mut files, mut folders) = (Vec::new(), vec![folder.to_owned()]);
+    let mut files = Vec::new();
+    let mut folders = vec![folder.to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder)? {
             let (path, kind) = entry.and_then(|entry| Ok((entry.path(), entry.file_type()?)))?;

@@ -57,8 +57,12 @@ fn clock(n: u64) -> (u64, u64, u64) {
 /// JSON events of 270 bytes.
 pub(super) fn json(n: u64, out: &mut String) {
     let (h, m, s) = clock(n);
-    let (level, service, words) = (pick(&LEVELS, n), pick(&SERVICES, n + 1), pick(&WORDS, n + 2));
-    let (host, took, trace) = (mixed(n) % 40, mixed(n + 3) % 900, mixed(n + 4));
+    let level = pick(&LEVELS, n);
+    let service = pick(&SERVICES, n + 1);
+    let words = pick(&WORDS, n + 2);
+    let host = mixed(n) % 40;
+    let took = mixed(n + 3) % 900;
+    let trace = mixed(n + 4);
     let _ = write!(
         out,
         "{{\"@timestamp\":\"2026-08-01T{h:02}:{m:02}:{s:02}.{:03}Z\",\"level\":\"{level}\",\"service\":\"{service}\",\
@@ -72,8 +76,11 @@ pub(super) fn json(n: u64, out: &mut String) {
 /// Plain text, as most programs write it.
 pub(super) fn plain(n: u64, out: &mut String) {
     let (h, m, s) = clock(n);
-    let (level, service, words) = (pick(&LEVELS, n), pick(&SERVICES, n + 1), pick(&WORDS, n + 2));
-    let (took, peer) = (mixed(n + 3) % 900, mixed(n + 5));
+    let level = pick(&LEVELS, n);
+    let service = pick(&SERVICES, n + 1);
+    let words = pick(&WORDS, n + 2);
+    let took = mixed(n + 3) % 900;
+    let peer = mixed(n + 5);
     let _ = write!(
         out,
         "2026-08-01 {h:02}:{m:02}:{s:02},{:03} {level} [{service}-worker-{}] org.example.{service}.Handler: {words} \
@@ -91,7 +98,9 @@ pub(super) fn plain(n: u64, out: &mut String) {
 /// Lines in log4j style: timestamp, level, thread and logger.
 pub(super) fn log(n: u64, out: &mut String) {
     let (h, m, s) = clock(n);
-    let (level, service, words) = (pick(&LEVELS, n).to_uppercase(), pick(&SERVICES, n + 1), pick(&WORDS, n + 2));
+    let level = pick(&LEVELS, n).to_uppercase();
+    let service = pick(&SERVICES, n + 1);
+    let words = pick(&WORDS, n + 2);
     let _ = write!(
         out,
         "2026-08-01 {h:02}:{m:02}:{s:02},{:03} {level:5} [worker-{}] org.example.{service}.Handler - {words} after {} ms",
@@ -104,7 +113,9 @@ pub(super) fn log(n: u64, out: &mut String) {
 /// PostgreSQL lines, an example of a format parsed by a pattern.
 pub(super) fn postgresql(n: u64, out: &mut String) {
     let (h, m, s) = clock(n);
-    let (service, words, pid) = (pick(&SERVICES, n + 1), pick(&WORDS, n + 2), mixed(n) % 30_000);
+    let service = pick(&SERVICES, n + 1);
+    let words = pick(&WORDS, n + 2);
+    let pid = mixed(n) % 30_000;
     let _ = write!(
         out,
         "2026-08-01 {h:02}:{m:02}:{s:02}.{:03} UTC [{pid}] {service}@shop LOG:  {words} after {} ms",
@@ -116,8 +127,11 @@ pub(super) fn postgresql(n: u64, out: &mut String) {
 /// RFC 3164 and RFC 5424, half of each.
 pub(super) fn syslog(n: u64, out: &mut String) {
     let (h, m, s) = clock(n);
-    let (service, words, host) = (pick(&SERVICES, n + 1), pick(&WORDS, n + 2), mixed(n) % 40);
-    let (priority, pid) = (8 * (mixed(n + 6) % 20) + mixed(n + 7) % 8, mixed(n + 8) % 30_000);
+    let service = pick(&SERVICES, n + 1);
+    let words = pick(&WORDS, n + 2);
+    let host = mixed(n) % 40;
+    let priority = 8 * (mixed(n + 6) % 20) + mixed(n + 7) % 8;
+    let pid = mixed(n + 8) % 30_000;
     let _ = match n % 2 {
         0 => write!(
             out,
@@ -138,7 +152,8 @@ pub(super) fn syslog(n: u64, out: &mut String) {
 
 /// Firewall events in ArcSight's CEF, about 400 bytes each.
 pub(super) fn cef(n: u64, out: &mut String) {
-    let (words, peer) = (pick(&WORDS, n + 2), mixed(n + 5));
+    let words = pick(&WORDS, n + 2);
+    let peer = mixed(n + 5);
     let _ = write!(
         out,
         "CEF:0|Example|Gateway|7.1|{}|{words}|{}|rt={} src=10.{}.{}.{} spt={} dst=192.0.2.{} dpt=443 proto=TCP \
@@ -160,7 +175,8 @@ pub(super) fn cef(n: u64, out: &mut String) {
 
 /// Firewall events in QRadar's LEEF.
 pub(super) fn leef(n: u64, out: &mut String) {
-    let (words, peer) = (pick(&WORDS, n + 2), mixed(n + 5));
+    let words = pick(&WORDS, n + 2);
+    let peer = mixed(n + 5);
     let _ = write!(
         out,
         "LEEF:1.0|Example|Gateway|7.1|{}|devTime={}\tsrc=10.{}.{}.{}\tdst=192.0.2.{}\tsrcPort={}\tdstPort=443\t\
@@ -182,7 +198,9 @@ pub(super) fn leef(n: u64, out: &mut String) {
 /// Logfmt lines, as Go programs write them.
 pub(super) fn logfmt(n: u64, out: &mut String) {
     let (h, m, s) = clock(n);
-    let (level, service, words) = (pick(&LEVELS, n), pick(&SERVICES, n + 1), pick(&WORDS, n + 2));
+    let level = pick(&LEVELS, n);
+    let service = pick(&SERVICES, n + 1);
+    let words = pick(&WORDS, n + 2);
     let _ = write!(
         out,
         "ts=2026-08-01T{h:02}:{m:02}:{s:02}.{:03}Z level={level} caller=handler.go:{} component={service} \
@@ -197,7 +215,8 @@ pub(super) fn logfmt(n: u64, out: &mut String) {
 
 /// Access log lines in nginx's combined format.
 pub(super) fn access(n: u64, out: &mut String) {
-    let ((h, m, s), peer) = (clock(n), mixed(n + 5));
+    let (h, m, s) = clock(n);
+    let peer = mixed(n + 5);
     let _ = write!(
         out,
         "10.{}.{}.{} - - [01/Aug/2026:{h:02}:{m:02}:{s:02} +0000] \"GET /items/{n}?page={} HTTP/1.1\" {} {} \
@@ -216,7 +235,9 @@ const PROGRAMS: [&str; 8] = ["svchost", "powershell", "cmd", "rundll32", "chrome
 /// Sysmon process creation events.
 pub(super) fn windows(n: u64, out: &mut String) {
     let (h, m, s) = clock(n);
-    let (program, parent, words) = (pick(&PROGRAMS, n), pick(&PROGRAMS, n + 1), pick(&WORDS, n + 2));
+    let program = pick(&PROGRAMS, n);
+    let parent = pick(&PROGRAMS, n + 1);
+    let words = pick(&WORDS, n + 2);
     let number = mixed(n);
     write!(
         out,
@@ -231,7 +252,8 @@ pub(super) fn windows(n: u64, out: &mut String) {
 
 /// Generates rule `n` for those events: a program, words of its command line, and an exception.
 pub(super) fn rule(n: u64) -> String {
-    let (program, parent) = (pick(&PROGRAMS, n), pick(&PROGRAMS, n + 3));
+    let program = pick(&PROGRAMS, n);
+    let parent = pick(&PROGRAMS, n + 3);
     let number = mixed(n) % 0x10000;
     format!(
         "id: made-{n}

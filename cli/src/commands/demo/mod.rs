@@ -70,7 +70,8 @@ pub(crate) fn run(context: &Context, args: &DemoArgs) -> Result<Exit, Failure> {
         context.style.note("starting three nodes");
         let (mut processes, starting) = Processes::spawn(args.port)?;
         let (report, performed) = oneshot::channel();
-        let (history, style) = (args.history, context.style);
+        let history = args.history;
+        let style = context.style;
         let perform = move || drop(report.send(perform(starting, history, style)));
         std::thread::Builder::new().name("demo".into()).spawn(perform).map_err(cannot_start)?;
         let outcome = tokio::select! {

@@ -11,7 +11,8 @@ pub(super) fn check(client: &Client) -> Vec<Finding> {
     let cluster = client.fetch_json("/v1/cluster", &[]);
     match (cluster, fetch(client)) {
         (Ok(cluster), Ok(peers)) => {
-            let (mut found, mut reported) = (findings(&cluster, &peers), incidents(client));
+            let mut found = findings(&cluster, &peers);
+            let mut reported = incidents(client);
             // A node whose own clock is ahead only learns of it from its peers.
             reported.retain(|finding| finding.check != "clock" || found.iter().all(|known| known.check != "clock"));
             found.retain(|finding| reported.is_empty() || finding.fix.is_some());

@@ -37,7 +37,8 @@ pub(super) fn read(
 ) -> Result<Vec<String>, Failure> {
     let choice = EventSelection::of(question)?;
     // The same block may occur in several files.
-    let (mut seen, mut refused) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    let mut refused = Vec::new();
     for path in files(paths)? {
         // A file is accepted or rejected as a whole.
         if let Err(failure) = import::verify(context, &path) {
@@ -51,7 +52,8 @@ pub(super) fn read(
 
 impl EventSelection {
     fn of(question: &QuerySelection) -> Result<EventSelection, Failure> {
-        let (now, text) = (relative_time::now(), question.text());
+        let now = relative_time::now();
+        let text = question.text();
         let query = parse(&text, now).map_err(|error| Failure::new(Exit::Usage, error.render(&text)))?;
         let wrong = |why: String| Failure::new(Exit::Usage, why);
         let time = |text: &Option<String>| {
@@ -101,7 +103,8 @@ fn unread(error: impl std::fmt::Display) -> Failure {
 
 /// Expands `paths` to the given files and all archives under the given directories.
 fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
-    let (mut found, mut open) = (Vec::new(), paths.to_vec());
+    let mut found = Vec::new();
+    let mut open = paths.to_vec();
     while let Some(path) = open.pop() {
         if !path.is_dir() {
             found.push(path);

@@ -30,7 +30,8 @@ pub(super) fn write(context: &Context, args: &ExportArgs, part: &Path) -> Result
     let totals = copy(&mut stream, &mut file, part, &mut Progress::new(&context.style))?;
     file.sync_all().map_err(|error| cannot(part, &error))?;
     std::fs::rename(part, &args.file).map_err(|error| cannot(&args.file, &error))?;
-    let (blocks, events) = (count_text(totals.blocks), events_text(totals.records));
+    let blocks = count_text(totals.blocks);
+    let events = events_text(totals.records);
     context.style.note(&format!("{blocks} blocks with {events} in {}", args.file.display()));
     if totals.left_out == 0 {
         return Ok(Exit::Ok);
@@ -51,8 +52,10 @@ fn parameters(args: &ExportArgs) -> Vec<(&'static str, String)> {
 
 /// Copies the archive to its end. Fails if it is truncated.
 fn copy(from: &mut impl Read, to: &mut File, path: &Path, progress: &mut Progress) -> Result<Totals, Failure> {
-    let (mut decoder, mut piece) = (Decoder::default(), vec![0; PIECE_BYTES]);
-    let (mut events, mut totals) = (0, None);
+    let mut decoder = Decoder::default();
+    let mut piece = vec![0; PIECE_BYTES];
+    let mut events = 0;
+    let mut totals = None;
     loop {
         let read = from.read(&mut piece).map_err(|error| broken(&error))?;
         if read == 0 {

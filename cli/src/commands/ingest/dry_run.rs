@@ -34,7 +34,8 @@ pub(super) fn run(context: &Context, args: &IngestArgs, inputs: Vec<Input>) -> R
         if let Some(decision) = decision {
             context.style.note(&read_as(&name, &decision));
         }
-        let (events, bytes) = (events_text(totals.accepted), size_round(totals.bytes));
+        let events = events_text(totals.accepted);
+        let bytes = size_round(totals.bytes);
         let refused = count_text(totals.rejected);
         context.style.note(&format!("{}: would send {events}, {bytes}; {refused} rejected", one_line(&name)));
     }
@@ -46,7 +47,8 @@ fn count(
     input: Input,
     args: &IngestArgs,
 ) -> Result<(Totals, Option<vigil_ingest::Decision>), Failure> {
-    let (mut totals, mut decision) = (Totals::default(), None);
+    let mut totals = Totals::default();
+    let mut decision = None;
     for batch in batches(input, args)? {
         let batch = batch?;
         if !context.style.json {

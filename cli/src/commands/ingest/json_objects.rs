@@ -145,7 +145,8 @@ mod tests {
     use expect_test::expect;
 
     fn elements(text: &str, piece: usize) -> Vec<(u64, String)> {
-        let (mut found, mut elements) = (Vec::new(), Elements::new());
+        let mut found = Vec::new();
+        let mut elements = Elements::new();
         let mut give = |element: Element| {
             let bytes = element.bytes.unwrap_or_else(|| b"too long".to_vec());
             found.push((element.line, String::from_utf8(bytes).expect("text")));

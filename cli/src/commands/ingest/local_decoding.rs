@@ -190,7 +190,8 @@ impl Decoding {
         let all = self.batch.rejects();
         let named = all.named().iter().map(|reject| (reject.line, reject.reason.clone()));
         let unnamed = std::iter::repeat((0, "as the lines before".to_owned()));
-        let (from, to) = (self.rejected as usize, all.count() as usize);
+        let from = self.rejected as usize;
+        let to = all.count() as usize;
         self.rejected = all.count();
         named.chain(unnamed).take(to).skip(from).collect()
     }

@@ -246,7 +246,9 @@ fn report(totals: &Totals, took: Duration, style: &OutputStyle, whole: bool) -> 
     let rate = totals.accepted as f64 / seconds.max(0.001);
     if style.json {
         let mut out = stdout();
-        let (accepted, rejected, bytes) = (totals.accepted, totals.rejected, totals.bytes);
+        let accepted = totals.accepted;
+        let rejected = totals.rejected;
+        let bytes = totals.bytes;
         let summary = json!({
             "accepted": accepted, "rejected": rejected, "time_assumed": totals.time_assumed, "bytes": bytes,
             "seconds": seconds, "events_per_s": rate, "whole": whole, "rejects": totals.rejects,
@@ -259,7 +261,8 @@ fn report(totals: &Totals, took: Duration, style: &OutputStyle, whole: bool) -> 
 }
 
 fn summary(totals: &Totals, took: Duration, rate: u64, style: &OutputStyle, whole: bool) -> String {
-    let (accepted, rejected) = (events_text(totals.accepted), count_text(totals.rejected));
+    let accepted = events_text(totals.accepted);
+    let rejected = count_text(totals.rejected);
     let rejected = style
         .paint_error(if totals.rejected > 0 { Paint::Yellow } else { Paint::Plain }, &format!("{rejected} rejected"));
     let head = if whole { "" } else { "stopped before the end: " };

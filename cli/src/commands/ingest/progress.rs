@@ -38,7 +38,9 @@ impl Progress {
 
     /// Returns the Ctrl-C handler that prints the final message. `resume` says how to continue.
     pub(super) fn interrupt_handler(&self, resume: Option<String>) -> impl FnOnce() + Send + use<> {
-        let (bar, accepted, quiet) = (self.bar.clone(), Arc::clone(&self.accepted), self.style.quiet);
+        let bar = self.bar.clone();
+        let accepted = Arc::clone(&self.accepted);
+        let quiet = self.style.quiet;
         move || {
             bar.finish_and_clear();
             if !quiet {
@@ -107,7 +109,8 @@ impl Progress {
         let amount = self.amount(totals);
         match left(read, self.total, self.began.elapsed()) {
             Some(left) => {
-                let (read, total) = (size_round(read), size_round(self.total));
+                let read = size_round(read);
+                let total = size_round(self.total);
                 format!("{read} of {total}, {amount}, about {} left", seconds_text(left))
             }
             None => format!("{}, {amount}", size_round(totals.bytes)),

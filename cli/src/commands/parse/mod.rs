@@ -66,7 +66,9 @@ pub(crate) fn run(context: &Context, args: &ParseArgs) -> Result<Exit, Failure> 
         in_zone(decoder_config(&args.config, args.source.as_deref(), args.format.as_deref())?, args.zone.as_deref())?;
     let mut exit = Exit::Ok;
     for input in open_all(&args.files, args.format.is_none())? {
-        let (name, format, mut head) = (input.name.clone(), input.format, Vec::new());
+        let name = input.name.clone();
+        let format = input.format;
+        let mut head = Vec::new();
         let mut shown = Shown { args, style: &context.style, left: args.limit, events: 0 };
         let mut chunks = input.into_chunks();
         let traces = Traces::default();

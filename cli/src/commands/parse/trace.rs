@@ -62,7 +62,8 @@ impl Tracer {
         match shown {
             Shown::Parsed { format, line } => {
                 self.hand_on();
-                let (format, parsed) = (format.to_owned(), fields(event));
+                let format = format.to_owned();
+                let parsed = fields(event);
                 self.current = Some(Trace { line, format, parsed, stages: Vec::new() });
             }
             Shown::Stage(name, outcome) => {
@@ -157,7 +158,9 @@ fn changes<'a>(before: &'a Fields, after: &'a Fields) -> impl Iterator<Item = Ch
 }
 
 fn stage_json(before: &Fields, stage: &Stage) -> Json {
-    let (mut added, mut changed, mut removed) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+    let mut added = BTreeMap::new();
+    let mut changed = BTreeMap::new();
+    let mut removed = Vec::new();
     for change in changes(before, &stage.after) {
         match change {
             Change::Added(name, value) => drop(added.insert(name, value)),

@@ -123,7 +123,8 @@ mod tests {
     use expect_test::expect;
 
     fn peer(name: &str, state: &str) -> PeerStatus {
-        let (name, state) = (name.into(), state.into());
+        let name = name.into();
+        let state = state.into();
         PeerStatus { name, state, node: "k3x".into(), version: "0.1.0".into(), ..PeerStatus::default() }
     }
 

@@ -119,7 +119,8 @@ pub(super) fn outcome(member: &MemberErasure) -> String {
 /// Explains that a legal hold keeps a request from completing.
 fn kept(erasure: &ErasureStatus) -> Option<String> {
     let most = erasure.members.iter().max_by_key(|member| member.held).filter(|member| member.held > 0)?;
-    let (request, outcome) = (&erasure.request, outcome(most));
+    let request = &erasure.request;
+    let outcome = outcome(most);
     Some(format!("{request}: {outcome} ({}); the rest is destroyed when the hold is released", most.node))
 }
 

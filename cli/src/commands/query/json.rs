@@ -57,7 +57,8 @@ mod tests {
             r#"{"rows":[],"cursor":"b","complete":false,"partial_reason":"why"}"#,
             r#"{"rows":[{"n":2},{"n":3}],"cursor":null,"complete":true}"#,
         ];
-        let (mut joined, mut out) = (Joined::default(), Vec::new());
+        let mut joined = Joined::default();
+        let mut out = Vec::new();
         for (n, page) in pages.iter().enumerate() {
             joined.page(page.as_bytes(), n == 2, &mut out).expect("JSON");
         }

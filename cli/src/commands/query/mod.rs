@@ -132,7 +132,9 @@ pub(crate) fn run(context: &Context, args: &QueryArgs) -> Result<Exit, Failure> 
         }
         Some(Format::Json) => whole(&client, args, wanted)?,
         format => {
-            let (style, ids, no_formulas) = (context.style, args.ids, args.no_formulas);
+            let style = context.style;
+            let ids = args.ids;
+            let no_formulas = args.no_formulas;
             paged(&client, args, wanted, Printer { style, format, ids, csv: None, no_formulas })?
         }
     };
@@ -159,8 +161,10 @@ struct Shown {
 
 /// Writes all pages as one JSON response.
 fn whole(client: &Client, args: &QueryArgs, wanted: usize) -> Result<Shown, Failure> {
-    let (mut shown, mut pages) = (Shown::before(args), args.pages(client, wanted));
-    let (mut joined, mut out) = (Joined::default(), stdout());
+    let mut shown = Shown::before(args);
+    let mut pages = args.pages(client, wanted);
+    let mut joined = Joined::default();
+    let mut out = stdout();
     while let Some((answer, bytes)) = pages.next_with_bytes()? {
         joined.page(&bytes, pages.is_done(), &mut out)?;
         shown.add(&answer);
@@ -171,7 +175,8 @@ fn whole(client: &Client, args: &QueryArgs, wanted: usize) -> Result<Shown, Fail
 
 /// Fetches page by page and prints each as it arrives.
 fn paged(client: &Client, args: &QueryArgs, wanted: usize, mut printer: Printer) -> Result<Shown, Failure> {
-    let (mut shown, mut pages) = (Shown::before(args), args.pages(client, wanted));
+    let mut shown = Shown::before(args);
+    let mut pages = args.pages(client, wanted);
     let mut explain = None;
     while let Some(answer) = pages.next()? {
         shown.notes.extend(printer.page(&answer.rows, &mut stdout())?);

@@ -58,7 +58,9 @@ pub(crate) fn run(context: &Context, args: &RestoreArgs) -> Result<Exit, Failure
         return Err(failure.hint("add --key FILE"));
     }
     // Read once to verify, and once to copy.
-    let (mut bar, mut done, total) = (BytesBar::new(&context.style), 0, 2 * manifest.bytes());
+    let mut bar = BytesBar::new(&context.style);
+    let mut done = 0;
+    let total = 2 * manifest.bytes();
     let restored = restore(&path, &manifest, &args.data_dir, args.key.as_deref(), |bytes| {
         done += bytes;
         bar.at(done, total);
@@ -102,7 +104,8 @@ fn print_summary(
     manifest: &Manifest,
     restored: &Restored,
 ) -> Result<(), Failure> {
-    let (style, dir) = (&context.style, args.data_dir.display());
+    let style = &context.style;
+    let dir = args.data_dir.display();
     if style.json {
         let object = json!({
             "data_dir": dir.to_string(), "node": manifest.node, "made": manifest.made, "events": manifest.events,

@@ -165,7 +165,8 @@ pub(super) fn run(context: &Context, args: &CoverageArgs) -> Result<Exit, Failur
 /// Returns the active rules, and the enabled ones that cannot be parsed.
 fn enabled(client: &Client) -> Result<(Vec<Rule>, Vec<Gap>), Failure> {
     let list: RuleList = read_json(&client.fetch("/v1/rules", &[])?)?;
-    let (mut reader, mut broken) = (RuleReader::default(), Vec::new());
+    let mut reader = RuleReader::default();
+    let mut broken = Vec::new();
     for status in list.rules {
         let Some(active) = &status.active_version else { continue };
         let versions = load::fetch(client, &status.id)?.versions;
@@ -187,7 +188,8 @@ struct Survey<'a> {
 impl Survey<'_> {
     /// Samples the events of `source`, to which all `rules` must belong.
     fn of(&mut self, source: &LogSource, rules: &[&Rule]) -> Result<SourceCoverage, Failure> {
-        let (mut delivered, mut events) = (SourceCoverage::nothing(rules), 0);
+        let mut delivered = SourceCoverage::nothing(rules);
+        let mut events = 0;
         let of_source = as_query(source, &Filter::All);
         self.complete &= stored_events::each(self.client, &of_source, self.from, SAMPLE_EVENTS, &mut |record, _| {
             delivered.add(&View::of(rules[0], record));
@@ -217,7 +219,9 @@ impl Survey<'_> {
         if open.is_empty() {
             return Ok(true);
         }
-        let (set, mut scratch, mut lines) = (RuleSet::new(rules), Scratch::default(), 0);
+        let set = RuleSet::new(rules);
+        let mut scratch = Scratch::default();
+        let mut lines = 0;
         self.complete &=
             stored_events::each(self.client, &forwarded::unread(), self.from, UNREAD_LINES, &mut |record, _| {
                 lines += 1;

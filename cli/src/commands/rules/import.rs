@@ -47,7 +47,8 @@ pub(super) fn run(context: &Context, args: &ImportArgs) -> Result<Exit, Failure>
 
 /// Keeps only the first text of each id and rejects the others, which would otherwise count as edits.
 fn apart(texts: Vec<RuleText>) -> (Vec<RuleText>, Vec<RuleFault>) {
-    let (mut ids, mut refused) = (BTreeMap::new(), Vec::new());
+    let mut ids = BTreeMap::new();
+    let mut refused = Vec::new();
     let first = |text: &RuleText| {
         let Some(id) = Heading::of(&text.text).id else { return true };
         let Some(known) = ids.insert(id.clone(), text.name.clone()) else { return true };

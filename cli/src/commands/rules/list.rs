@@ -156,7 +156,8 @@ mod tests {
     use super::*;
 
     fn status(id: &str, state: &str, latest: usize) -> RuleStatus {
-        let (title, level) = ("Somebody tries passwords".to_owned(), "high".to_owned());
+        let title = "Somebody tries passwords".to_owned();
+        let level = "high".to_owned();
         RuleStatus { id: id.into(), title, level, state: state.into(), latest, ..RuleStatus::default() }
     }
 

@@ -19,7 +19,8 @@ pub(super) fn each(
 ) -> Result<bool, Failure> {
     let question =
         QuerySelection { query: vec![filter.to_string()], from: from.map(str::to_owned), ..QuerySelection::default() };
-    let (mut pages, mut complete) = (Pages::new(client, &question, limit, None), true);
+    let mut pages = Pages::new(client, &question, limit, None);
+    let mut complete = true;
     while let Some(page) = pages.next()? {
         complete &= page.complete;
         for row in page.rows {

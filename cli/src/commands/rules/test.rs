@@ -76,8 +76,10 @@ pub(super) fn run(context: &Context, args: &TestArgs) -> Result<Exit, Failure> {
     }
     for rule in &rules {
         let Some(trial) = test.trials.remove(rule.id.as_str()) else { continue };
-        let (events, end) = (trial.events(), trial.complete_at(test.latest));
-        let (outcome, mut out) = (trial.judge(end), stdout());
+        let events = trial.events();
+        let end = trial.complete_at(test.latest);
+        let outcome = trial.judge(end);
+        let mut out = stdout();
         for incident in backtest::incidents(rule, &outcome) {
             test.found += 1;
             writeln!(out, "{}", json!({ "rules": [rule.id], "incident": incident }))?;

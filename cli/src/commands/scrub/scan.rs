@@ -83,9 +83,12 @@ pub(super) fn run(context: &Context, args: ScanArgs) -> Result<Exit, Failure> {
 }
 
 fn scan(context: &Context, args: &ScanArgs) -> Result<Outcome, Failure> {
-    let (rules, client) = (args.rules.load()?, context.client()?);
+    let rules = args.rules.load()?;
+    let client = context.client()?;
     let mut pages = Pages::new(&client, &args.question, usize::MAX, None).archived(args.archive);
-    let (mut outcome, mut doubts, mut out) = (Outcome::default(), BTreeSet::new(), stdout());
+    let mut outcome = Outcome::default();
+    let mut doubts = BTreeSet::new();
+    let mut out = stdout();
     while let Some(answer) = pages.next()? {
         outcome.incomplete |= !answer.complete;
         doubts.extend(answer.doubts());

@@ -118,7 +118,8 @@ mod tests {
 
     #[test]
     fn what_is_held_has_a_maximum() {
-        let (mut progress, row) = (Progress::default(), vec![b' '; HELD_BYTES_MAX / 2]);
+        let mut progress = Progress::default();
+        let row = vec![b' '; HELD_BYTES_MAX / 2];
         assert_eq!(progress.read(&row).rows.len(), 0);
         assert_eq!(progress.read(&row).rows.len(), 2 * (row.len() + 1));
         assert_eq!(progress.read(&row).rows.len(), 0);

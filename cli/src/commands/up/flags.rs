@@ -96,7 +96,8 @@ struct PeerFlags {
 impl UpArgs {
     /// Returns the path and value of each setting that a flag sets.
     pub(super) fn flags(&self) -> Vec<(&'static str, String)> {
-        let (tls, peers) = (&self.tls, &self.peers);
+        let tls = &self.tls;
+        let peers = &self.peers;
         let texts = [
             ("data_dir", &self.data_dir),
             ("http", &self.http),

@@ -144,7 +144,8 @@ fn web_interface(started: &Started) -> String {
 /// Returns suggested next commands. Local clients need no TLS, and `--url` is only included if the node is not at the
 /// default address.
 fn next_commands(started: &Started) -> String {
-    let (ip, port) = (started.http.ip(), started.http.port());
+    let ip = started.http.ip();
+    let port = started.http.port();
     let here = ip.is_loopback() || ip.is_unspecified();
     let local = if ip.is_unspecified() { format!("127.0.0.1:{port}") } else { started.http.to_string() };
     let base = if here { format!("http://{local}") } else { url(started) };

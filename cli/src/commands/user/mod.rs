@@ -139,8 +139,9 @@ pub(super) struct AddArgs {
 /// Creates the account.
 pub(super) fn add(client: &Client, args: AddArgs) -> Result<UserStatus, Failure> {
     let AddArgs { name, full_name, email, role, scope, groups } = args;
-    let ((classes, filter), full_name, email) =
-        (scope.parts(), full_name.unwrap_or_default(), email.unwrap_or_default());
+    let (classes, filter) = scope.parts();
+    let full_name = full_name.unwrap_or_default();
+    let email = email.unwrap_or_default();
     read_json(&client.post_json(
         "/v1/users",
         &[],
@@ -214,7 +215,8 @@ fn show(context: &Context, which: &Which) -> Result<Exit, Failure> {
 
 /// Renders an account with one line per stored item.
 pub(super) fn report(account: &AccountReport, style: &OutputStyle) -> String {
-    let (user, mut table) = (&account.user, Table::default());
+    let user = &account.user;
+    let mut table = Table::default();
     let mut line =
         |name: &str, text: &str| table.push(vec![Cell::text(name).paint(Paint::Dim), Cell::text(or_dash(text))]);
     line("account", &user.id);

@@ -14,7 +14,8 @@ fn checkpoints_under_writes_hold_what_was_written_before_and_nothing_torn() {
     let written = AtomicU64::new(0);
     let (blocks, seen) = std::thread::scope(|scope| {
         let writer = scope.spawn(|| {
-            let (mut author, mut blocks) = (Author::new(1, 1), Vec::new());
+            let mut author = Author::new(1, 1);
+            let mut blocks = Vec::new();
             for local_seq in 1..=60 {
                 blocks.extend(fill(&store, &mut author, local_seq, 1, 40));
                 written.store(local_seq, Ordering::SeqCst);

@@ -136,12 +136,14 @@ fn every_flipped_bit_in_a_record_header_of_an_older_write_ahead_log_is_reported_
     let dir = directory();
     let blocks = filled(dir.path(), false);
     let [file] = &files(dir.path(), "log")[..] else { panic!("one write-ahead log") };
-    let (name, bytes) = (file.file_name().expect("a file"), fs::read(file).expect("readable"));
+    let name = file.file_name().expect("a file");
+    let bytes = fs::read(file).expect("readable");
     let second = 7 + usize::from(u16::from_le_bytes([bytes[4], bytes[5]]));
     // The high byte of the length, and the type.
     for (record, at, bit) in [0, second].into_iter().flat_map(|record| (0..16).map(move |n| (record, 5 + n / 8, n % 8)))
     {
-        let (copy, mut changed) = (directory(), bytes.clone());
+        let copy = directory();
+        let mut changed = bytes.clone();
         copy_all(dir.path(), copy.path());
         changed[record + at] ^= 1 << bit;
         fs::write(copy.path().join(name), changed).expect("writable");
@@ -156,7 +158,8 @@ fn every_flipped_bit_in_a_record_header_of_an_older_write_ahead_log_is_reported_
 #[test]
 fn zeros_at_the_end_of_a_write_ahead_log_are_damage_if_a_newer_one_has_rows() {
     let dir = directory();
-    let (store, mut author) = (open(dir.path()), Author::new(1, 1));
+    let store = open(dir.path());
+    let mut author = Author::new(1, 1);
     let [file] = &files(dir.path(), "log")[..] else { panic!("one write-ahead log") };
     let [first_end, second_end, _] = [1, 2, 3].map(|local_seq| {
         fill(&store, &mut author, local_seq, 1, 1);
@@ -183,7 +186,8 @@ fn zeros_at_the_end_of_a_write_ahead_log_are_damage_if_a_newer_one_has_rows() {
 fn other_files_in_the_directory_are_left_alone() {
     let dir = directory();
     let blocks = filled(dir.path(), false);
-    let (file, text) = (dir.path().join("vigil.log"), "the node has started\n".repeat(10));
+    let file = dir.path().join("vigil.log");
+    let text = "the node has started\n".repeat(10);
     fs::write(&file, &text).expect("writable");
     fs::write(dir.path().join("old.sst"), &text).expect("writable");
     let store = open(dir.path());
@@ -212,7 +216,8 @@ fn is_about_rows(error: &StoreError) -> bool {
 fn changed(dir: &Path, of: &Path, places: usize) -> impl Iterator<Item = (TempDir, usize)> {
     let bytes = fs::read(of).expect("readable");
     (0..places).map(move |n| n * bytes.len() / places).map({
-        let (dir, of) = (dir.to_owned(), of.to_owned());
+        let dir = dir.to_owned();
+        let of = of.to_owned();
         move |at| {
             let copy = directory();
             copy_all(&dir, copy.path());
@@ -231,7 +236,8 @@ fn a_changed_byte_in_any_table_is_found_by_an_audit_and_repaired_by_backfills() 
     let blocks = fill(&store, &mut Author::new(1, 1), 1, 120, 30);
     store.engine().flush().expect("room enough");
     drop(store);
-    let (mut opened, mut healed) = (0, 0);
+    let mut opened = 0;
+    let mut healed = 0;
     for file in files(dir.path(), "sst") {
         for (copy, at) in changed(dir.path(), &file, 12) {
             let store = match RocksStore::open(copy.path(), &options()) {
@@ -350,7 +356,8 @@ fn a_damaged_file_that_is_merged_does_not_end_writing() {
 
 #[test]
 fn a_damaged_file_of_superseded_rows_is_found_and_never_keeps_the_store_from_opening() {
-    let (dir, mut author) = (directory(), Author::new(1, 1));
+    let dir = directory();
+    let mut author = Author::new(1, 1);
     let store = open(dir.path());
     let mut blocks = fill(&store, &mut author, 1, 2, 3);
     store.engine().flush().expect("room enough");

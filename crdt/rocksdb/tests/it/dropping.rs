@@ -30,7 +30,8 @@ fn sorted_files(dir: &Path) -> BTreeMap<String, u64> {
 #[test]
 fn dropping_does_not_rewrite_the_remaining_bodies() {
     let dir = directory();
-    let (store, mut author) = (open(dir.path()), Author::new(1, 1));
+    let store = open(dir.path());
+    let mut author = Author::new(1, 1);
     let mut written = 0;
     for step in 0..8 {
         for local_seq in step * 10 + 1..=step * 10 + 10 {
@@ -54,7 +55,8 @@ fn dropping_does_not_rewrite_the_remaining_bodies() {
 #[test]
 fn frequent_cuts_leave_few_files() {
     let dir = directory();
-    let (store, mut author) = (open(dir.path()), Author::new(1, 1));
+    let store = open(dir.path());
+    let mut author = Author::new(1, 1);
     for cut in 1..=150 {
         crate::fill(&store, &mut author, cut, 1, 5);
         store.drop_bodies(&author.log(), Class::Logs, cut / 2, u64::MAX).expect("dropped");
@@ -70,7 +72,8 @@ fn frequent_cuts_leave_few_files() {
 #[test]
 fn one_call_merges_the_tiny_files_of_several_logs() {
     let dir = directory();
-    let (store, mut authors) = (open(dir.path()), [1, 2, 3].map(|node| Author::new(node, 1)));
+    let store = open(dir.path());
+    let mut authors = [1, 2, 3].map(|node| Author::new(node, 1));
     let every_key = [Vec::new()..vec![u8::MAX]];
     for author in [0, 1, 2, 0, 1, 2] {
         crate::fill(&store, &mut authors[author], store.last_local_seq() + 1, 1, 1);
@@ -91,7 +94,8 @@ fn one_call_merges_the_tiny_files_of_several_logs() {
 fn small_cuts_of_several_logs_do_not_each_rewrite_the_table() {
     const CUTS: u64 = 30;
     let dir = directory();
-    let (store, mut authors) = (open(dir.path()), [1, 2, 3].map(|n| Author::new(n, n)));
+    let store = open(dir.path());
+    let mut authors = [1, 2, 3].map(|n| Author::new(n, n));
     let logs = authors.each_ref().map(Author::log);
     let mut local_seq = 0;
     let mut append = |events: usize| {
@@ -123,7 +127,8 @@ fn small_cuts_of_several_logs_do_not_each_rewrite_the_table() {
 #[test]
 fn purging_the_ends_of_several_logs_does_not_rewrite_their_older_rows() {
     let dir = directory();
-    let (store, mut authors) = (open(dir.path()), [1, 2].map(|node| Author::new(node, 1)));
+    let store = open(dir.path());
+    let mut authors = [1, 2].map(|node| Author::new(node, 1));
     let mut append = |blocks: u64| {
         for n in 0..2 * blocks {
             let local_seq = store.last_local_seq() + 1;
@@ -139,7 +144,8 @@ fn purging_the_ends_of_several_logs_does_not_rewrite_their_older_rows() {
         sorted_files(dir.path())
     };
     // A purge also covers the blocks that a pack could have begun with.
-    let (before, after) = (append(1_500), append(1));
+    let before = append(1_500);
+    let after = append(1);
     let written: u64 = after.iter().filter(|(name, _)| !before.contains_key(*name)).map(|(_, bytes)| bytes).sum();
     assert!(written < before.values().sum::<u64>() * 2 / 3, "{before:?} became {after:?}");
 }
@@ -147,7 +153,8 @@ fn purging_the_ends_of_several_logs_does_not_rewrite_their_older_rows() {
 #[test]
 fn a_body_that_is_dropped_during_a_read_is_not_damaged() {
     let dir = directory();
-    let (store, mut author) = (open(dir.path()), Author::new(1, 1));
+    let store = open(dir.path());
+    let mut author = Author::new(1, 1);
     crate::fill(&store, &mut author, 1, 10, 5);
     for seq in 0..10 {
         std::thread::scope(|scope| {

@@ -31,7 +31,9 @@ fn has_plaintext(dir: &Path) -> bool {
 
 /// Encrypts all existing bodies. Returns the number of blocks processed and the number of damaged bodies.
 fn encrypt(store: &RocksStore) -> (u64, u64) {
-    let (mut passed, mut damaged, mut from) = (0, 0, Some(Vec::new()));
+    let mut passed = 0;
+    let mut damaged = 0;
+    let mut from = Some(Vec::new());
     while let Some(key) = from {
         let progress = store.encrypt_some(Class::Logs, &key).expect("room enough");
         passed += progress.passed;

@@ -182,7 +182,8 @@ fn no_file_holds_what_was_erased_from_a_pack() {
     let at = |seq| BlockRef { log: LogNumber(0), seq };
     for seq in [0, 3, 5] {
         let dir = directory();
-        let (store, mut author) = (open(dir.path()), Author::new(1, 1));
+        let store = open(dir.path());
+        let mut author = Author::new(1, 1);
         fill_with(&store, &mut author, 1..7, RECORDS, secret_records);
         let needles = secret_needles(RECORDS..7 * RECORDS);
         merge_all(&store);

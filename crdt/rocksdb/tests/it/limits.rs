@@ -169,7 +169,8 @@ fn more_files_than_may_be_open_are_written_read_and_opened_again() {
     const OPEN: u32 = 128;
     let dir = directory();
     let options = Options { open_files: Some(OPEN), compact: false, ..options() };
-    let (store, mut author) = (RocksStore::open(dir.path(), &options).expect("a sound store"), Author::new(1, 1));
+    let store = RocksStore::open(dir.path(), &options).expect("a sound store");
+    let mut author = Author::new(1, 1);
     let files = || fs::read_dir(dir.path()).expect("readable").count();
     let mut blocks = Vec::new();
     while files() < 420 {

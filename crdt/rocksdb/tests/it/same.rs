@@ -30,7 +30,8 @@ proptest! {
 
 #[test]
 fn a_copy_of_the_files_of_a_running_store_holds_every_commit() {
-    let (live, copy) = (directory(), directory());
+    let live = directory();
+    let copy = directory();
     let store = open(live.path());
     let blocks = fill(&store, &mut Author::new(1, 1), 1, 60, 500);
     // Simulates a killed process: the files as they are, without a clean shutdown.
@@ -45,7 +46,8 @@ fn a_copy_of_the_files_of_a_running_store_holds_every_commit() {
 #[test]
 fn a_file_that_ends_with_the_first_body_that_stays_is_not_removed() {
     let dir = directory();
-    let (store, mut author) = (open(dir.path()), Author::new(1, 1));
+    let store = open(dir.path());
+    let mut author = Author::new(1, 1);
     let blocks = fill(&store, &mut author, 1, 3, 500);
     // The first pass writes the remaining data to a separate file.
     for until in [1, 2] {

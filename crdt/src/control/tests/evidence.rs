@@ -45,7 +45,9 @@ fn hold(id: u8, name: &str) -> Op {
 }
 
 fn cold_objects(n: u8, from: u64, until: u64, erased: u64) -> ColdObject {
-    let (first, last, hash) = (Timestamp(-5), Timestamp(7), Hash([erased as u8; 32]));
+    let first = Timestamp(-5);
+    let last = Timestamp(7);
+    let hash = Hash([erased as u8; 32]);
     ColdObject {
         log: log(n, 0),
         class: Class::Logs,
@@ -310,7 +312,8 @@ fn an_erasure_beyond_the_end_of_its_log_does_not_count() {
 #[test]
 fn a_request_uses_its_first_record_and_a_receipt_its_latest() {
     let at = |at: i64, op: Op| ControlRecord { at: Timestamp(at), ..record(op) };
-    let (first, second) = (erase(1, vec![target(0, 4, &[1, 2])]), erase(1, vec![target(0, 4, &[2, 9])]));
+    let first = erase(1, vec![target(0, 4, &[1, 2])]);
+    let second = erase(1, vec![target(0, 4, &[2, 9])]);
     let mut control = history(&[(0, admit(1))]);
     control.insert(place(0, 0, 5), at(50, second));
     control.erasures();

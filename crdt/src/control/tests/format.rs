@@ -139,7 +139,8 @@ fn what_breaks_the_format_is_malformed() {
 #[test]
 fn a_token_with_an_invalid_expiry_or_id_is_rejected() {
     let Op::CreateToken { id, hash, .. } = token(1, Role::Reader) else { panic!("a token") };
-    let (id, hash) = (id.to_string(), hash.to_hex());
+    let id = id.to_string();
+    let hash = hash.to_hex();
     let token = |id: &str, classes, expires| {
         malformed(&[
             ("control.kind", Value::Str("token.create")),

@@ -248,7 +248,8 @@ fn long_history(count: u64) -> Control {
     let mut control = Control::new(cluster());
     control.insert(place(0, 0, 0), record(admit(1)));
     for seq in 1..count {
-        let (author, other) = ((seq % 2) as u8, (seq % 2) as u8 ^ 1);
+        let author = (seq % 2) as u8;
+        let other = (seq % 2) as u8 ^ 1;
         let op = Op::Addresses { addresses: vec![format!("host:{seq}")] };
         let seen = vec![(log(other, 0), seq)];
         assert!(control.insert(place(author, 0, seq), ControlRecord { seen, at: Timestamp(-(seq as i64)), op }));

@@ -39,7 +39,8 @@ impl Found {
         builder.push("host", Value::Str("web-1"));
         let mut bytes = Vec::new();
         builder.finish(Timestamp(self.at), false, &mut bytes).expect("small");
-        let (record, aspects) = (Record::view(&bytes).expect("a record"), Aspects::new(rules));
+        let record = Record::view(&bytes).expect("a record");
+        let aspects = Aspects::new(rules);
         let matched = rules.iter().filter(|rule| self.by.split(' ').any(|by| by == rule.id));
         matched.filter_map(|rule| Finding::of(rule, &record, self.id(), &aspects)).collect()
     }

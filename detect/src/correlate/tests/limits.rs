@@ -21,7 +21,8 @@ fn add(correlator: &mut Correlator, rules: &[Rule], events: impl IntoIterator<It
 
 #[test]
 fn findings_beyond_the_look_back_form_their_own_episode() {
-    let (rules, mut correlator) = (pairs(), Correlator::new(&pairs()));
+    let rules = pairs();
+    let mut correlator = Correlator::new(&pairs());
     add(&mut correlator, &rules, [found("a", 0, 1), found("a", SECOND, 2)]);
     assert!(!correlator.settle(Timestamp(0))[0].late, "before the first look at the clock nothing is late");
     assert!(correlator.settle(Timestamp(30 * HOUR)).is_empty(), "to let go is not to withdraw");
@@ -42,7 +43,9 @@ fn numbered(finding: &Finding, number: i64, time: i64) -> Finding {
 
 #[test]
 fn an_episode_that_goes_on_is_taken_over_by_the_next_and_that_needs_no_long_memory() {
-    let (rules, mut whole, mut moving) = (pairs(), Correlator::new(&pairs()), Correlator::new(&pairs()));
+    let rules = pairs();
+    let mut whole = Correlator::new(&pairs());
+    let mut moving = Correlator::new(&pairs());
     let one = found("a", 0, 0).findings(&rules).remove(0);
     // Every eight seconds for six days, starting at five o'clock.
     let findings: Vec<Finding> =
@@ -57,7 +60,8 @@ fn an_episode_that_goes_on_is_taken_over_by_the_next_and_that_needs_no_long_memo
     let now = findings[findings.len() - 1].time;
     whole.settle(NOW);
     moving.settle(now);
-    let (all, recent) = (episodes(&whole), episodes(&moving));
+    let all = episodes(&whole);
+    let recent = episodes(&moving);
     assert_eq!(all.iter().map(|episode| episode.from.0 / HOUR).collect::<Vec<_>>(), [5, 48, 72, 96, 120, 144]);
     assert_eq!(recent, all[4..]);
     assert!(moving.held < whole.held);
@@ -71,9 +75,11 @@ fn an_episode_that_goes_on_is_taken_over_by_the_next_and_that_needs_no_long_memo
 
 #[test]
 fn of_too_many_the_earliest_are_held_and_the_count_says_so() {
-    let (rules, count) = (pairs(), CORRELATED_STRETCH_MAX as i64 + 50);
+    let rules = pairs();
+    let count = CORRELATED_STRETCH_MAX as i64 + 50;
     let one = found("a", 0, 0).findings(&rules).remove(0);
-    let (mut rising, mut falling) = (Correlator::new(&rules), Correlator::new(&rules));
+    let mut rising = Correlator::new(&rules);
+    let mut falling = Correlator::new(&rules);
     for n in 0..count {
         rising.add(&numbered(&one, n, n));
         falling.add(&numbered(&one, count - 1 - n, count - 1 - n));
@@ -89,7 +95,8 @@ fn of_too_many_the_earliest_are_held_and_the_count_says_so() {
 
 #[test]
 fn more_findings_than_can_be_held_shorten_the_look_back() {
-    let (rules, mut correlator) = (pairs(), Correlator::new(&pairs()));
+    let rules = pairs();
+    let mut correlator = Correlator::new(&pairs());
     let one = found("a", 0, 0).findings(&rules).remove(0);
     let mut names = BTreeSet::new();
     for n in 0..CORRELATED_MAX as i64 + 100_000 {
@@ -112,9 +119,11 @@ fn more_findings_than_can_be_held_shorten_the_look_back() {
 
 #[test]
 fn a_log_with_more_findings_than_fit_is_replayed_up_to_the_newest() {
-    let (rules, mut correlator) = (pairs(), Correlator::new(&pairs()));
+    let rules = pairs();
+    let mut correlator = Correlator::new(&pairs());
     let one = found("a", 0, 0).findings(&rules).remove(0);
-    let (count, step) = (CORRELATED_MAX as i64 + 10_000, 5 * SECOND);
+    let count = CORRELATED_MAX as i64 + 10_000;
+    let step = 5 * SECOND;
     let now = Timestamp(count * step);
     let mut revisions = Vec::new();
     for n in 0..count {

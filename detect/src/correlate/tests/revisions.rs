@@ -28,7 +28,8 @@ fn at(second: i64) -> Found {
 
 #[test]
 fn an_episode_is_reported_only_when_it_changes() {
-    let (rules, mut correlator) = (pairs(), Correlator::new(&pairs()));
+    let rules = pairs();
+    let mut correlator = Correlator::new(&pairs());
     let new = revisions_after(&mut correlator, &rules, &[at(10), at(12)]);
     assert_eq!((new.len(), new[0].episode.id, new[0].episode.count), (1, id(10), 2));
     assert!(revisions_after(&mut correlator, &rules, &[at(10)]).is_empty(), "a duplicate changes nothing");
@@ -39,7 +40,8 @@ fn an_episode_is_reported_only_when_it_changes() {
 
 #[test]
 fn an_anchor_that_moves_leaves_an_alias() {
-    let (rules, mut correlator) = (pairs(), Correlator::new(&pairs()));
+    let rules = pairs();
+    let mut correlator = Correlator::new(&pairs());
     revisions_after(&mut correlator, &rules, &[at(10), at(12)]);
     let moved = revisions_after(&mut correlator, &rules, &[at(5)]);
     assert_eq!((moved.len(), moved[0].episode.id), (1, id(5)));
@@ -48,7 +50,8 @@ fn an_anchor_that_moves_leaves_an_alias() {
 
 #[test]
 fn two_episodes_become_one() {
-    let (rules, mut correlator) = (pairs(), Correlator::new(&pairs()));
+    let rules = pairs();
+    let mut correlator = Correlator::new(&pairs());
     assert_eq!(revisions_after(&mut correlator, &rules, &[at(10), at(12), at(30), at(31)]).len(), 2);
     let one = revisions_after(&mut correlator, &rules, &[at(21)]);
     assert_eq!((one.len(), one[0].episode.id, one[0].episode.count), (1, id(10), 5));
@@ -57,7 +60,8 @@ fn two_episodes_become_one() {
 
 #[test]
 fn an_erasure_withdraws_or_renames() {
-    let (rules, mut correlator) = (pairs(), Correlator::new(&pairs()));
+    let rules = pairs();
+    let mut correlator = Correlator::new(&pairs());
     revisions_after(&mut correlator, &rules, &[at(10), at(12), at(13)]);
     correlator.remove(&ids(&[at(10)]));
     let renamed = correlator.settle(NOW);

@@ -117,6 +117,7 @@ fn single_events_are_one_episode_for_each_host_and_hour() {
     let hour = 3_600;
     let events = series(&[("a", 10), ("a", hour - 1), ("a", hour), ("b", 20)]);
     assert_eq!(evidence(&rules, &events), [vec![1, 2], vec![3]]);
-    let (host, anchor) = (GroupKey::of(["web-1"]), Timestamp(hour * SECOND));
+    let host = GroupKey::of(["web-1"]);
+    let anchor = Timestamp(hour * SECOND);
     assert_eq!(at_once(&rules, &events)[1].id, IncidentId::of("a", &host, anchor));
 }

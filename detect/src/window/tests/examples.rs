@@ -43,7 +43,9 @@ fn scenes() -> Vec<(&'static str, Vec<Event>, Vec<Event>, i64)> {
     let starts = |count: i64| -> Vec<Event> { (0..count).map(|n| event(n, &[("Image", &n.to_string())])).collect() };
     let beat = [("message", "heartbeat"), ("host", "a")];
     let backup = [("job", "backup"), ("state", "done")];
-    let (order, gateway, error) = ([("action", "order")], [("service", "gateway")], [("level", "error")]);
+    let order = [("action", "order")];
+    let gateway = [("service", "gateway")];
+    let error = [("level", "error")];
     let login = |after, country| {
         event(after, &[("action", "login"), ("outcome", "success"), ("user", "ann"), ("country", country)])
     };
@@ -78,7 +80,8 @@ fn scenes() -> Vec<(&'static str, Vec<Event>, Vec<Event>, i64)> {
 
 #[test]
 fn every_rule_of_the_guide_finds_what_it_is_about() {
-    let (examples, scenes) = (examples(), scenes());
+    let examples = examples();
+    let scenes = scenes();
     let shown: Vec<&String> = examples.keys().collect();
     assert_eq!(shown.len(), scenes.len(), "each example has a scene: {shown:?}");
     for (id, bad, everyday, after) in scenes {

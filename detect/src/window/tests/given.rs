@@ -104,7 +104,8 @@ pub(super) fn short(episodes: &[Episode], groups: &[&str]) -> Vec<String> {
     let name = |key: &GroupKey| groups.iter().find(|group| GroupKey::of([**group]) == *key).copied().unwrap_or("-");
     let minutes = |time: Timestamp| (time.0 - BEGIN) as f64 / MINUTE as f64;
     let line = |episode: &Episode| {
-        let (from, to) = (minutes(episode.from), minutes(episode.to));
+        let from = minutes(episode.from);
+        let to = minutes(episode.to);
         format!("{} {from:.1}..{to:.1} {}", name(&episode.group), episode.count)
     };
     episodes.iter().map(line).collect()

@@ -172,7 +172,8 @@ fn conditions_that_held_only_during_replay_are_not_reported() {
     let now = Timestamp(BEGIN + 20 * HOUR + 5 * MINUTE);
     let mut windows = Windows::with_memory(&rules, now, 48 << 10);
     // The partials of the second node lag by ten windows.
-    let (first, second) = (of_node(&rules, 1, 0..120), of_node(&rules, 2, 0..120));
+    let first = of_node(&rules, 1, 0..120);
+    let second = of_node(&rules, 2, 0..120);
     for (first, second) in first.chunks(10).zip(second.chunks(10)) {
         first.iter().chain(second).for_each(|partial| windows.add(partial));
     }

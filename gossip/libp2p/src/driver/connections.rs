@@ -55,7 +55,8 @@ impl Driver {
         let Inbound { peer, connection, protocol, stream } = inbound;
         let Some(known) = self.state.connections.get(&connection) else { return };
         let Some(node) = node_of(&peer) else { return };
-        let (member, address) = (known.member, known.address.clone());
+        let member = known.member;
+        let address = known.address.clone();
         let shared = self.shared.clone();
         if protocol == shared.protocols.join {
             self.spawn(join_request(shared, node, show(&address), stream));

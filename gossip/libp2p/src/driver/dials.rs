@@ -147,7 +147,8 @@ pub(super) fn jitter() -> u64 {
 }
 
 async fn look_up(shared: &Shared, node: NodeId, texts: Vec<String>) {
-    let (mut addresses, mut failures) = (BTreeMap::new(), Vec::new());
+    let mut addresses = BTreeMap::new();
+    let mut failures = Vec::new();
     for text in texts {
         match resolve(&text).await {
             Ok(found) => addresses.extend(found.into_iter().map(|address| (address, ()))),

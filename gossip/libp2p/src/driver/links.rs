@@ -55,7 +55,8 @@ impl Driver {
     }
 
     fn open_link(&mut self, proposal: Proposal, hello: &Hello, before: Option<oneshot::Receiver<()>>) -> Admission {
-        let (node, connection) = (proposal.node, proposal.connection);
+        let node = proposal.node;
+        let connection = proposal.connection;
         let now = self.now();
         let link = self.shared.registry.next();
         let open = Arc::new(OpenLink::new(link, proposal, hello));

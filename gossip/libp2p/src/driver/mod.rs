@@ -225,7 +225,8 @@ impl Driver {
             return;
         }
         self.state.listening = Some(socket);
-        let (shared, bulk) = (self.shared.clone(), self.state.bulk);
+        let shared = self.shared.clone();
+        let bulk = self.state.bulk;
         self.spawn(async move { shared.emit(TransportEvent::Listening { address: socket, bulk }).await });
     }
 

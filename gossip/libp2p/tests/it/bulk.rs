@@ -38,9 +38,12 @@ async fn pull_all(node: &Node, link: vigil_gossip::Link) {
 async fn pulls_go_over_the_bulk_lane_both_ways() {
     let (a, from_a, b, from_b) = pair_of(with(LaneChoice::Bulk, 1), with(LaneChoice::Bulk, 2)).await;
     assert!(a.bulk && b.bulk, "both listen");
-    let (puller, other) = (a.transport.clone(), b.transport.clone());
-    let (back, forth) = (Node { transport: puller, ..a }, Node { transport: other, ..b });
-    let (a, b) = (back.transport.clone(), forth.transport.clone());
+    let puller = a.transport.clone();
+    let other = b.transport.clone();
+    let back = Node { transport: puller, ..a };
+    let forth = Node { transport: other, ..b };
+    let a = back.transport.clone();
+    let b = forth.transport.clone();
     tokio::spawn(answer_all(back));
     tokio::spawn(answer_all(forth));
     for (transport, link) in [(&a, from_a), (&b, from_b)] {
@@ -59,7 +62,8 @@ async fn pulls_go_over_the_bulk_lane_both_ways() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_starved_link_finds_the_bulk_lane_by_itself() {
-    let (server, mut client) = (start(with(LaneChoice::Auto, 1)).await, start(with(LaneChoice::Auto, 2)).await);
+    let server = start(with(LaneChoice::Auto, 1)).await;
+    let mut client = start(with(LaneChoice::Auto, 2)).await;
     let bad = Impairment { delay: Duration::from_millis(25), lost_per_million: 2_000 };
     let proxy = Proxy::start(server.address, bad);
     server.transport.set_members(BTreeMap::from([(client.id(), vec![])]));

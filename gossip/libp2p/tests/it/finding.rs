@@ -12,7 +12,9 @@ async fn node(seed: u8, discovery: Discovery) -> Node {
 
 /// a and c know each other's keys but not addresses. b knows no addresses, but both know b's.
 async fn strung(discovery: Discovery) -> (Node, Node, Node) {
-    let (a, b, c) = (node(1, discovery).await, node(2, discovery).await, node(3, discovery).await);
+    let a = node(1, discovery).await;
+    let b = node(2, discovery).await;
+    let c = node(3, discovery).await;
     let there = vec![b.address.to_string()];
     b.transport.set_members(BTreeMap::from([(a.id(), vec![]), (c.id(), vec![])]));
     a.transport.set_members(BTreeMap::from([(b.id(), there.clone()), (c.id(), vec![])]));

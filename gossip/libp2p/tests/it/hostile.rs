@@ -58,7 +58,8 @@ async fn a_peer_that_takes_nothing_loses_the_link_at_the_limit() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_non_member_is_refused_with_the_reason() {
-    let (a, mut b) = (start(config(1)).await, start(config(2)).await);
+    let a = start(config(1)).await;
+    let mut b = start(config(2)).await;
     b.knows(&[&a]);
     let failed = |event| if let TransportEvent::DialFailed { failures, .. } = event { Some(failures) } else { None };
     let failures = b.wait("refusal", failed).await;
@@ -70,10 +71,9 @@ async fn a_non_member_is_refused_with_the_reason() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn another_cluster_does_not_understand() {
-    let (a, mut b) = (
-        start(config(1)).await,
-        start(vigil_gossip_libp2p::TransportConfig { cluster: vigil_model::ClusterId([9; 32]), ..config(2) }).await,
-    );
+    let a = start(config(1)).await;
+    let mut b =
+        start(vigil_gossip_libp2p::TransportConfig { cluster: vigil_model::ClusterId([9; 32]), ..config(2) }).await;
     b.knows(&[&a]);
     let failed = |event| if let TransportEvent::DialFailed { failures, .. } = event { Some(failures) } else { None };
     let failures = b.wait("refusal", failed).await;
@@ -95,16 +95,19 @@ async fn a_removed_member_is_notified_and_disconnected() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_that_dial_at_once_have_one_link() {
     for round in 0..4 {
-        let (mut a, mut b) = (start(config(10 + round)).await, start(config(20 + round)).await);
+        let mut a = start(config(10 + round)).await;
+        let mut b = start(config(20 + round)).await;
         a.knows(&[&b]);
         b.knows(&[&a]);
-        let (mut ours, mut theirs) = (a.connected().await.link, b.connected().await.link);
+        let mut ours = a.connected().await.link;
+        let mut theirs = b.connected().await.link;
         // A link that is replaced immediately is reported as closed and then as open; frames show which one remains.
         let both = async {
             loop {
                 a.transport.send(ours, 1, b"are you there", 0);
                 b.transport.send(theirs, 1, b"are you there", 0);
-                let (mut received_a, mut received_b) = (false, false);
+                let mut received_a = false;
+                let mut received_b = false;
                 while !(received_a && received_b) {
                     tokio::select! {
                         Some(event) = a.events.recv() => match event {
@@ -153,7 +156,8 @@ async fn a_flood_of_strangers_leaves_members_alone() {
 async fn a_link_that_is_cut_ends_by_silence_and_comes_back() {
     let silence = Duration::from_millis(1_500);
     let quick = |seed| vigil_gossip_libp2p::TransportConfig { silence, ..config(seed) };
-    let (mut a, mut b) = (start(quick(1)).await, start(quick(2)).await);
+    let mut a = start(quick(1)).await;
+    let mut b = start(quick(2)).await;
     let proxy = Proxy::start(a.address, Impairment { delay: Duration::from_millis(5), lost_per_million: 20_000 });
     a.transport.set_members(BTreeMap::from([(b.id(), vec![])]));
     b.transport.set_members(BTreeMap::from([(a.id(), vec![proxy.address.to_string()])]));

@@ -7,9 +7,11 @@ use crate::support::{config, start};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_join_request_from_a_non_member_is_answered() {
-    let (mut host, guest) = (start(config(1)).await, start(config(2)).await);
+    let mut host = start(config(1)).await;
+    let guest = start(config(2)).await;
     let addresses = ["127.0.0.1:1".to_string(), host.address.to_string()];
-    let (expected, known) = (host.id(), guest.id());
+    let expected = host.id();
+    let known = guest.id();
     let joining = tokio::spawn(async move { guest.transport.join(&addresses, Some(expected), b"let me in").await });
     let join_request = |event| match event {
         TransportEvent::JoinRequest { peer, request, answer, .. } => Some((peer, request, answer)),
@@ -24,7 +26,8 @@ async fn a_join_request_from_a_non_member_is_answered() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_failure_has_its_own_message() {
-    let (mut host, guest) = (start(config(1)).await, start(config(2)).await);
+    let mut host = start(config(1)).await;
+    let guest = start(config(2)).await;
     let there = host.address.to_string();
     let other = NodeId([7; 32]);
     let wrong = guest.transport.join(std::slice::from_ref(&there), Some(start(config(3)).await.id()), b"x").await;

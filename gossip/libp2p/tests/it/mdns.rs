@@ -25,8 +25,8 @@ async fn members_without_addresses_find_each_other() {
     if std::env::var_os(INSIDE).is_none() {
         return run_in_namespace("mdns::members_without_addresses_find_each_other");
     }
-    let (listen, discovery) =
-        ("0.0.0.0:0".parse().expect("an address"), Discovery { mdns: true, ..Discovery::default() });
+    let listen = "0.0.0.0:0".parse().expect("an address");
+    let discovery = Discovery { mdns: true, ..Discovery::default() };
     let mut a = start(TransportConfig { listen, discovery, ..config(1) }).await;
     let b = start(TransportConfig { listen, discovery, ..config(2) }).await;
     a.transport.set_members(BTreeMap::from([(b.id(), vec![])]));

@@ -51,7 +51,8 @@ struct Direction {
 impl Proxy {
     /// Listens on two adjacent ports and forwards them to `target` and the port after it.
     pub(crate) fn start(target: SocketAddr, badness: Impairment) -> Proxy {
-        let (stopped, cut) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));
+        let stopped = Arc::new(AtomicBool::new(false));
+        let cut = Arc::new(AtomicBool::new(false));
         let (first, second) = neighbours();
         let address = first.local_addr().expect("bound");
         for (number, socket) in [first, second].into_iter().enumerate() {
@@ -63,7 +64,8 @@ impl Proxy {
                 cut: cut.clone(),
                 queue: deliverer(),
             };
-            let (there, back) = (direction(1), direction(2));
+            let there = direction(1);
+            let back = direction(2);
             thread::spawn(move || forward(socket, target, &there, &back));
         }
         Proxy { address, stopped, cut }
@@ -113,7 +115,9 @@ fn forward(socket: UdpSocket, target: SocketAddr, there: &Direction, back: &Dire
         let upstream = clients.entry(client).or_insert_with(|| {
             let upstream = Arc::new(bound("127.0.0.1:0".parse().expect("an address")).expect("a socket"));
             upstream.connect(target).expect("an address");
-            let (reading, socket, back) = (upstream.clone(), socket.clone(), back.clone());
+            let reading = upstream.clone();
+            let socket = socket.clone();
+            let back = back.clone();
             thread::spawn(move || answer(&reading, &socket, client, &back));
             upstream
         });

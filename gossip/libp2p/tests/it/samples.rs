@@ -152,7 +152,8 @@ fn login(dice: &mut Dice, builder: &mut RecordBuilder, address: &str) {
 }
 
 fn trace(dice: &mut Dice, builder: &mut RecordBuilder) {
-    let (trace, span) = (Hash(dice.bytes()).to_hex(), Hash(dice.bytes()).to_hex());
+    let trace = Hash(dice.bytes()).to_hex();
+    let span = Hash(dice.bytes()).to_hex();
     builder.push("service.name", Value::Str(dice.of(&SERVICES)));
     builder.push("service.version", Value::Str(dice.of(&["1.4.2", "2.0.0", "2024.11"])));
     builder.push("trace.id", Value::Str(&trace[..32]));

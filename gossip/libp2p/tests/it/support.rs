@@ -91,10 +91,12 @@ pub(crate) async fn pair() -> (Node, Link, Node, Link) {
 }
 
 pub(crate) async fn pair_of(one: TransportConfig, other: TransportConfig) -> (Node, Link, Node, Link) {
-    let (mut a, mut b) = (start(one).await, start(other).await);
+    let mut a = start(one).await;
+    let mut b = start(other).await;
     b.knows(&[&a]);
     a.knows(&[&b]);
-    let (ours, theirs) = (a.connected().await, b.connected().await);
+    let ours = a.connected().await;
+    let theirs = b.connected().await;
     assert_eq!((ours.peer, theirs.peer), (b.id(), a.id()));
     (a, ours.link, b, theirs.link)
 }

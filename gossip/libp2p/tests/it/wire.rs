@@ -16,7 +16,8 @@ async fn announcements_shrink_by_the_dictionary() {
         let (_, tag, bytes) = b.frame().await;
         assert_eq!((tag, &bytes[..]), (frame[0], &frame[1..]));
     }
-    let (raw, sent) = (raw.into_inner(), a.transport.stats(from_a).expect("open").sent);
+    let raw = raw.into_inner();
+    let sent = a.transport.stats(from_a).expect("open").sent;
     // About half of a frame is hashes and signatures, which do not shrink.
     assert!(sent * 10 < raw * 7, "{sent} of {raw} bytes");
 }

@@ -37,7 +37,8 @@ impl World {
             GossipEffect::Forked { ours, theirs, .. } => {
                 assert_eq!((ours.header.log, ours.header.seq), (theirs.header.log, theirs.header.seq));
                 assert_ne!(ours.hash, theirs.hash);
-                let (log, seq) = (ours.header.log, ours.header.seq);
+                let log = ours.header.log;
+                let seq = ours.header.seq;
                 self.machines[at].forks.push((log, seq));
                 if self.spread_forks {
                     self.after(2 * self.latency, Due::Frozen { log, seq });
@@ -63,7 +64,9 @@ impl World {
         if let Some(lie) = self.machines[at].lie {
             return self.lie(at, link, pull, request, lie);
         }
-        let (mut sent, mut next, mut end) = (0, request.from, End::Done);
+        let mut sent = 0;
+        let mut next = request.from;
+        let mut end = End::Done;
         while next < request.until {
             let Some(block) = self.machines[at].store.get(&request.log, next).cloned() else {
                 end = End::NotHeld;
@@ -98,7 +101,8 @@ impl World {
     pub(crate) fn restart(&mut self, at: usize) {
         self.isolate(at);
         self.due.retain(|_, due| !due.is_of(at));
-        let (me, interest) = (self.machines[at].me, self.machines[at].interest.clone());
+        let me = self.machines[at].me;
+        let interest = self.machines[at].interest.clone();
         self.links += 1;
         let log = LogId { node: me, epoch: epoch(self.links + 10) };
         let config = Config { interest, ..Config::new(self.links, log) };
@@ -153,7 +157,9 @@ impl World {
                 let follows = self.machines[to].interest.follows(&self.machines[to].me, &block.header.log.node);
                 let whole = classes(&block).common(follows).without(came).is_empty();
                 let taken = whole && self.machines[to].next(&block);
-                let (log, seq, hash) = (block.header.log, block.header.seq, block.hash);
+                let log = block.header.log;
+                let seq = block.header.seq;
+                let hash = block.hash;
                 self.feed(to, Event::Announced { link, log, seq, hash, taken });
                 if taken {
                     self.commit(to, link, block, came, Part::Blocks);
@@ -166,7 +172,8 @@ impl World {
     /// Checks and writes a received block, as a node would.
     fn commit(&mut self, at: usize, link: Link, block: Block, came: ClassSet, part: Part) {
         let from = self.machines[self.machines[at].links[&link].0].me;
-        let (log, seq) = (block.header.log, block.header.seq);
+        let log = block.header.log;
+        let seq = block.header.seq;
         if part == Part::Bodies {
             return self.write_down(at, block, came, from, true);
         }

@@ -32,7 +32,8 @@ pub struct IndexCost {
 
 /// Indexes blocks into an empty directory: terms, Tantivy, commits and merges.
 pub fn index_blocks(root: &Path, blocks: &[Records]) -> Result<IndexCost, IndexError> {
-    let (began, cpu_began) = (Instant::now(), cpu_seconds());
+    let began = Instant::now();
+    let cpu_began = cpu_seconds();
     let options = PartitionOptions {
         writer_bytes: 64 << 20,
         log_local_seq: u64::MAX,
@@ -41,7 +42,9 @@ pub fn index_blocks(root: &Path, blocks: &[Records]) -> Result<IndexCost, IndexE
         cipher: None,
     };
     let mut partitions = Partitions::open(root, &options)?;
-    let (mut events, mut record_bytes, mut waiting) = (0, 0, 0);
+    let mut events = 0;
+    let mut record_bytes = 0;
+    let mut waiting = 0;
     for (n, records) in blocks.iter().enumerate() {
         let block = BlockRef { log: LOG, seq: n as u64 };
         let sealed = records.time_span().map_or(Timestamp::default(), |(_, last)| last);
@@ -55,7 +58,8 @@ pub fn index_blocks(root: &Path, blocks: &[Records]) -> Result<IndexCost, IndexE
         }
     }
     partitions.close()?;
-    let (wall_s, cpu_s) = (began.elapsed().as_secs_f64(), cpu_seconds() - cpu_began);
+    let wall_s = began.elapsed().as_secs_f64();
+    let cpu_s = cpu_seconds() - cpu_began;
     Ok(IndexCost { events, record_bytes, wall_s, cpu_s, index_bytes: bytes_under(root) })
 }
 

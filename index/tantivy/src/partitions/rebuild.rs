@@ -55,7 +55,8 @@ impl Partitions {
     /// Restarts the replay at the first block. Partitions must be removed before this is persisted: a crash in between
     /// then leaves them missing, and never mistaken for partly rebuilt.
     pub(super) fn start_over(&mut self) -> Result<(), IndexError> {
-        (self.added, self.committed) = (0, 0);
+        self.added = 0;
+        self.committed = 0;
         self.progress().write(&self.root)
     }
 }

@@ -32,7 +32,8 @@ fn team(body: u64) -> String {
 
 /// Builds a body of today with an id in each record.
 pub(crate) fn ids(body: u64, count: u64) -> Records {
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     for n in 0..count {
         builder.clear();
         builder.push("team", Value::Str(&team(body)));
@@ -69,10 +70,12 @@ fn world(is_encrypted: bool) -> World {
 
 /// Asserts that index and scan agree, and that few bodies are read in vain.
 fn check(world: &World, partitions: &Partitions) {
-    let (mut searches, mut in_vain) = (0, 0);
+    let mut searches = 0;
+    let mut in_vain = 0;
     for (x, y) in (0..BODIES).flat_map(|body| [1, 2].map(|step| (body, (body + step) % BODIES))) {
         let [a, b, absent] = [id(x, y), id(y, x), id(x, LARGE + y)].map(|id| format!("\"{id}\""));
-        let (of_a, of_b) = (team(x), team(y));
+        let of_a = team(x);
+        let of_b = team(y);
         for (text, bodies) in [
             (a.clone(), 1),
             (format!("trace:{a}"), 1),
@@ -91,7 +94,8 @@ fn check(world: &World, partitions: &Partitions) {
             world.check(partitions, &query);
             let answer = world.by_index(partitions, &query);
             assert_eq!(answer.rows.len() as u64, bodies, "{text}");
-            (searches, in_vain) = (searches + 1, in_vain + answer.stats.bodies_read - bodies);
+            searches = searches + 1;
+            in_vain = in_vain + answer.stats.bodies_read - bodies;
         }
     }
     // Six filters with 1 % of false positives each. Without them, most searches would read five bodies in vain.
@@ -101,7 +105,8 @@ fn check(world: &World, partitions: &Partitions) {
 #[test]
 fn an_id_is_found_in_few_bodies_before_and_after_a_merge() {
     for is_encrypted in [false, true] {
-        let (dir, world) = (tempfile::tempdir().expect("a temporary directory"), world(is_encrypted));
+        let dir = tempfile::tempdir().expect("a temporary directory");
+        let world = world(is_encrypted);
         let mut partitions = world.open(dir.path());
         for local_seq in 1..=BODIES {
             world.index(&mut partitions, local_seq);
@@ -119,7 +124,8 @@ fn an_id_is_found_in_few_bodies_before_and_after_a_merge() {
 fn a_purge_removes_erased_ids_from_a_filter() {
     // The body keeps a filter, or becomes small enough for buckets.
     for (is_encrypted, left) in [(false, 300), (false, SMALL), (true, 300)] {
-        let (dir, mut world) = (tempfile::tempdir().expect("a temporary directory"), world(is_encrypted));
+        let dir = tempfile::tempdir().expect("a temporary directory");
+        let mut world = world(is_encrypted);
         let mut partitions = world.open(dir.path());
         world.catch_up(&mut partitions);
         let old_filter = filter_part(&world.blocks[PLACE].1);

@@ -48,7 +48,8 @@ fn stale() -> BTreeSet<PartitionName> {
 fn check(world: &World, partitions: &Partitions) {
     for text in [SECRET, "*", "* | stats count() by host", "* | stats count()", "host:web-01 | stats count() as n"] {
         let query = parse(text);
-        let (found, all) = (world.by_reach(partitions, &query), world.by_scan(&query));
+        let found = world.by_reach(partitions, &query);
+        let all = world.by_scan(&query);
         assert_eq!(texts(&found.rows), texts(&all.rows), "{text}");
         assert!(found.complete);
     }
@@ -155,7 +156,8 @@ fn a_purge_reads_only_the_bodies_with_erased_events() {
 
 #[test]
 fn a_partition_without_its_list_of_files_is_rebuilt() {
-    let (dir, world) = (tempfile::tempdir().expect("a temporary directory"), world());
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let world = world();
     let mut partitions = world.open(dir.path());
     world.catch_up(&mut partitions);
     partitions.close().expect("the disk is sound");
@@ -167,7 +169,8 @@ fn a_partition_without_its_list_of_files_is_rebuilt() {
 
 #[test]
 fn a_partition_that_cannot_be_read_for_a_while_is_kept() {
-    let (dir, world) = (tempfile::tempdir().expect("a temporary directory"), world());
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let world = world();
     let mut partitions = world.open(dir.path());
     world.catch_up(&mut partitions);
     partitions.close().expect("the disk is sound");

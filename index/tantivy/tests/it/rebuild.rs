@@ -38,7 +38,8 @@ fn world(blocks: i64, odd: bool) -> World {
 fn check(world: &World, partitions: &Partitions) {
     for text in ["*", "request 17", "host:web-01 | stats count() as n", "* | stats count()"] {
         let query = parse(text);
-        let (found, all) = (world.by_reach(partitions, &query), world.by_scan(&query));
+        let found = world.by_reach(partitions, &query);
+        let all = world.by_scan(&query);
         assert_eq!(texts(&found.rows), texts(&all.rows), "{text}");
         assert!(found.complete);
     }

@@ -21,7 +21,8 @@ fn open(root: &Path, verify: Verify) -> Partitions {
 }
 
 fn records(days_ago: i64, rows: i64, word: &str) -> Records {
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     for n in 0..rows {
         builder.clear();
         builder.push("message", Value::Str(word));
@@ -33,7 +34,8 @@ fn records(days_ago: i64, rows: i64, word: &str) -> Records {
 /// Adds and commits a block, whose seq is its local sequence number.
 fn add(partitions: &mut Partitions, class: Class, records: &Records) {
     let seq = partitions.resume();
-    let (block, sealed) = (BlockRef { log: LogNumber(0), seq }, Timestamp(TODAY * Timestamp::DAY));
+    let block = BlockRef { log: LogNumber(0), seq };
+    let sealed = Timestamp(TODAY * Timestamp::DAY);
     partitions.add(block, seq, sealed, &[Body { class, records: Some(records) }]).expect("in order");
     partitions.commit().expect("the disk is sound");
 }
@@ -130,7 +132,8 @@ fn a_failed_rewrite_keeps_the_partition_and_is_repeated() {
     add(&mut partitions, Class::Logs, &records(0, 1, "zanzibar"));
     add(&mut partitions, Class::Control, &records(0, 1, "checkpoint"));
     partitions.close().expect("the disk is sound");
-    let (mut partitions, day) = (open(root.path(), Verify::AtOnce), root.path().join("2026-11-21"));
+    let mut partitions = open(root.path(), Verify::AtOnce);
+    let day = root.path().join("2026-11-21");
     // No writer can be opened while its lock is a directory.
     let lock = day.join(".tantivy-writer.lock");
     fs::remove_file(&lock).and_then(|()| fs::create_dir(&lock)).expect("writable");

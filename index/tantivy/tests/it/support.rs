@@ -61,7 +61,8 @@ impl World {
 
     /// Opens the index, removing the `stale` partitions.
     pub(crate) fn open_without(&self, root: &Path, verify: Verify, stale: BTreeSet<PartitionName>) -> Partitions {
-        let (log_local_seq, cipher) = (self.local_seq(), self.cipher.clone());
+        let log_local_seq = self.local_seq();
+        let cipher = self.cipher.clone();
         let options = PartitionOptions { writer_bytes: 48 << 20, log_local_seq, verify, stale, cipher };
         Partitions::open(root, &options).expect("the directory can be written")
     }
@@ -108,7 +109,8 @@ impl World {
 
     /// Asserts that index and scan agree.
     pub(crate) fn check(&self, partitions: &Partitions, query: &Query) {
-        let (index, scan) = (self.by_index(partitions, query), self.by_scan(query));
+        let index = self.by_index(partitions, query);
+        let scan = self.by_scan(query);
         assert_eq!(texts(&index.rows), texts(&scan.rows), "{query:?}");
         assert!(index.complete, "{:?}", index.problems);
     }

@@ -30,7 +30,8 @@ pub(super) static CORPUS: LazyLock<Layouts> = LazyLock::new(|| {
 
 /// Builds random records, and adds fields that look like those of real logs.
 fn body(numbers: std::ops::Range<u64>, runner: &mut TestRunner) -> Records {
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     let parts = (world::records(2), world::text());
     for n in numbers {
         let (random, text) = parts.new_tree(runner).expect("nothing is rejected").current();

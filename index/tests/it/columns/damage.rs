@@ -107,7 +107,8 @@ fn whichever_block_is_damaged_the_answer_comes_from_the_records() {
 
 #[test]
 fn only_the_body_whose_records_are_lost_too_is_reported() {
-    let (mut log, mut rows) = (Damaged::new(), CORPUS.rows.clone());
+    let mut log = Damaged::new();
+    let mut rows = CORPUS.rows.clone();
     rows.log.lose(rows.postings[2].at);
     log.rows = rows.log.clone();
     // The step makes the query rebuild every column.

@@ -27,7 +27,8 @@ const PARTS: [&str; 44] = [
 fn stored(texts: &[String], repeats: usize) -> Layouts {
     // Templates need this many bytes in all.
     let filler = "~".repeat(4 * 1024);
-    let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
     for text in texts.iter().chain([&filler]).cycle().take(repeats * (texts.len() + 1)) {
         builder.clear();
         builder.push("message", Value::Str(text));

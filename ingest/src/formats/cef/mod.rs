@@ -82,13 +82,15 @@ impl LineParser for Cef {
 /// Splits at the first seven unescaped `|`. The last may be missing.
 fn split(text: &str) -> Result<Parts<'_>, Mismatch> {
     let mut header = [""; HEADER];
-    let (mut field, mut start) = (0, 0);
+    let mut field = 0;
+    let mut start = 0;
     for at in memchr::memchr_iter(b'|', text.as_bytes()) {
         if is_escaped(text, at) {
             continue;
         }
         header[field] = &text[start..at];
-        (field, start) = (field + 1, at + 1);
+        field = field + 1;
+        start = at + 1;
         if field == HEADER {
             return Ok(Parts { header, extension: &text[start..] });
         }
@@ -147,7 +149,8 @@ impl Cef {
 
     /// Adds the `n`th pair, under its ECS name or the vendor's.
     fn pair(&mut self, whole: &str, pairs: &[Pair], n: usize, draft: &mut Draft<'_>) -> Result<(), Refusal> {
-        let (key, written) = (pairs[n].key(whole), pairs[n].value(whole));
+        let key = pairs[n].key(whole);
+        let written = pairs[n].value(whole);
         let value = extension::unescape(written, self.escapes, &mut self.scratch.1);
         self.names.put_mapped(draft, key, value, self.mapping.of(key), || is_repeated(whole, pairs, n))
     }

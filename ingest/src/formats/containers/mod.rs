@@ -252,7 +252,8 @@ impl Stream {
             put_joined(name, joined[0], first, text, sink);
         });
         if begins {
-            (*first, *joined) = (head, numbers);
+            *first = head;
+            *joined = numbers;
         } else {
             first.damaged |= head.damaged;
             joined.extend(numbers);

@@ -90,7 +90,8 @@ impl Defined {
 
     /// Returns a format that parses some of these messages of a log, if any.
     pub(super) fn of_messages(messages: &[&str], now: Timestamp) -> Option<Defined> {
-        let (mut fields, zone) = (Fields::default(), TimeZone::UTC);
+        let mut fields = Fields::default();
+        let zone = TimeZone::UTC;
         Defined::all().filter(|format| format.definition().own_file).find(|format| {
             let mut parser = None;
             messages.iter().filter(|message| format.may_have(message)).any(|message| {
@@ -245,7 +246,8 @@ impl Bodies {
         let format = Defined::of_body(program, message);
         let object = message.strip_prefix("@cee:").unwrap_or(message).trim();
         if format.is_none() && is_object(object) {
-            let (object, message) = (object.to_owned(), message.to_owned());
+            let object = object.to_owned();
+            let message = message.to_owned();
             return self.object(&object, &message, draft);
         }
         if format.is_none() && memchr::memchr(b'"', message.as_bytes()).is_some() && message.contains("] \"") {
@@ -358,7 +360,8 @@ mod tests {
 
     #[test]
     fn every_definition_reads_its_samples() {
-        let (now, zone) = ("2026-11-21T12:00:00Z".parse().expect("a time"), TimeZone::UTC);
+        let now = "2026-11-21T12:00:00Z".parse().expect("a time");
+        let zone = TimeZone::UTC;
         for n in 0..ALL {
             let format = Defined(n as u8);
             let definition = format.definition();

@@ -35,7 +35,8 @@ pub struct UserFormat {
 impl UserFormat {
     /// Creates a parser for this format.
     pub(crate) fn parser(&self) -> Box<dyn LineParser> {
-        let (labels, aliases) = (self.logsource.clone(), self.fields.clone());
+        let labels = self.logsource.clone();
+        let aliases = self.fields.clone();
         Box::new(Parser { labels, aliases, ..Parser::new(&self.pattern, self.levels.clone()) })
     }
 }

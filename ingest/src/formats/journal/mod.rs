@@ -85,7 +85,8 @@ impl Journal {
         self.begin_entry();
         match memchr::memchr(b'=', &self.held) {
             Some(at) if is_name(&self.held[..at]) => {
-                let (name, text) = (&self.held[..at], &self.held[at + 1..]);
+                let name = &self.held[..at];
+                let text = &self.held[at + 1..];
                 self.entry.add(name, text, self.length - at as u64 - 1);
             }
             None if is_name(&self.held) => {

@@ -139,7 +139,8 @@ impl Leef {
         let mut consumed =
             [("devTime", time.is_some()), ("devTimeFormat", time.is_some()), ("sev", severity.is_some())];
         for (n, pair) in found.iter().enumerate() {
-            let (key, value) = (pair.key(whole), pair.value(whole));
+            let key = pair.key(whole);
+            let value = pair.value(whole);
             match consumed.iter_mut().find(|(name, consumed)| *consumed && *name == key) {
                 Some((_, consumed)) => *consumed = false,
                 None => {
@@ -189,9 +190,11 @@ fn are_piped(whole: &str) -> bool {
 
 fn separated<'t>(whole: &'t str, separator: char, found: &mut Vec<Pair>) -> &'t str {
     found.clear();
-    let (mut front, mut start) = (0, 0);
+    let mut front = 0;
+    let mut start = 0;
     for piece in whole.split(separator) {
-        let (piece_start, piece_end) = (start, start + piece.len());
+        let piece_start = start;
+        let piece_end = start + piece.len();
         start = piece_end + separator.len_utf8();
         match (piece.split_once('=').map(|(key, _)| key).filter(|key| !key.trim_ascii().is_empty()), found.last_mut()) {
             (Some(key), _) => found.push(Pair::of(whole, piece_start, piece_start + key.len(), piece_end)),

@@ -93,7 +93,8 @@ impl<'t> Scan<'t> {
             }
             Lead::Level => {
                 let (level, rest) = level_with_mark(text, clock)?;
-                (scan.head.level, scan.rest) = (level, rest);
+                scan.head.level = level;
+                scan.rest = rest;
                 scan.level_grouped = text.starts_with('[');
                 let before = scan.rest;
                 scan.separators();
@@ -114,9 +115,11 @@ impl<'t> Scan<'t> {
                 let within = scan.level_grouped && group(text).is_none_or(|(inner, _)| !is_level(inner, true));
                 scan.open |= timed && within;
                 if !timed && let Some((_, rest)) = group(before).filter(|(seconds, _)| number(seconds).is_some()) {
-                    (scan.rest, scan.head.thread) = (rest, "");
+                    scan.rest = rest;
+                    scan.head.thread = "";
                 } else if !timed {
-                    (scan.rest, scan.head.thread) = (before, "");
+                    scan.rest = before;
+                    scan.head.thread = "";
                     // `WARNING:root:message`, Python's default format.
                     let named = before.strip_prefix(':').and_then(|rest| rest.split_once(':'));
                     match named.filter(|(name, _)| is_name(name)) {
@@ -158,7 +161,8 @@ impl<'t> Scan<'t> {
     pub(super) fn finish(mut self, layout: &Layout, clock: &Clock<'_>) -> Head<'t> {
         let (line, below) = self.rest.split_once('\n').unwrap_or((self.rest, ""));
         let whole = self.rest;
-        (self.rest, self.tabular) = (line, line.starts_with([',', ';']));
+        self.rest = line;
+        self.tabular = line.starts_with([',', ';']);
         self.separators();
         if self.head.level.is_empty() {
             self.find_level(layout, clock);
@@ -168,7 +172,9 @@ impl<'t> Scan<'t> {
             && let Some((file, line @ Some(_))) = file_and_line(word)
         {
             // `main.go:12: message`
-            (self.head.file, self.head.line, self.rest) = (file, line, after);
+            self.head.file = file;
+            self.head.line = line;
+            self.rest = after;
         }
         if !self.head.level.is_empty() {
             self.colons_after_level();
@@ -191,7 +197,9 @@ impl<'t> Scan<'t> {
         let (level, message) = found_below.unwrap_or(("", ""));
         if !level.is_empty() && is_place(first) {
             // `java.util.logging` puts the source location on the first line, and level and message on the next.
-            (self.head.logger, self.head.level, self.head.message) = (first, level, message);
+            self.head.logger = first;
+            self.head.level = level;
+            self.head.message = message;
         } else if first.is_empty() {
             self.head.message = below.trim_ascii();
         } else {
@@ -237,14 +245,17 @@ impl<'t> Scan<'t> {
         if let Some(words) = layout.level_after {
             return self.level_after(words);
         }
-        let (rest, open) = (self.rest, self.open);
+        let rest = self.rest;
+        let open = self.open;
         let inner = opened(rest);
         let second = if self.head.time.is_some() { clock.read(inner) } else { None };
         if let Some((_, after)) = second {
-            (self.rest, self.open) = (after, inner.len() < rest.len());
+            self.rest = after;
+            self.open = inner.len() < rest.len();
             self.before_level();
             if self.head.level.is_empty() {
-                (self.rest, self.open) = (rest, open);
+                self.rest = rest;
+                self.open = open;
             }
             return;
         }
@@ -270,7 +281,8 @@ impl<'t> Scan<'t> {
         match any_level(self.rest, self.open) {
             Some((level, after)) => {
                 self.level_grouped = self.rest.starts_with('[');
-                (self.head.level, self.rest) = (level, after);
+                self.head.level = level;
+                self.rest = after;
             }
             None => (self.head, self.rest, self.open) = before,
         }
@@ -287,13 +299,16 @@ impl<'t> Scan<'t> {
         if let Some((name, rest)) =
             named.filter(|(name, _)| self.head.logger.is_empty() && file_and_line(name).is_none())
         {
-            (self.head.logger, self.rest) = (name, rest);
+            self.head.logger = name;
+            self.rest = rest;
         }
     }
 
     /// Parses up to the level. The elements before it count only if there is one.
     fn before_level(&mut self) {
-        let (head, rest, open) = (self.head.clone(), self.rest, self.open);
+        let head = self.head.clone();
+        let rest = self.rest;
+        let open = self.open;
         // `2026-08-01 12:00:00,123:INFO:main:started`
         let marked = rest.trim_start_matches(':');
         if marked.len() < rest.len() && level(marked, open).is_some_and(|(_, after)| after.starts_with(':')) {
@@ -303,7 +318,8 @@ impl<'t> Scan<'t> {
             self.separators();
             if let Some((level, after)) = level(self.rest, self.open) {
                 self.level_grouped = self.rest.starts_with('[');
-                (self.head.level, self.rest) = (level, after);
+                self.head.level = level;
+                self.rest = after;
                 self.number_after_level();
                 return;
             }
@@ -316,11 +332,14 @@ impl<'t> Scan<'t> {
             }
         }
         let pid = self.head.pid;
-        (self.head, self.rest, self.open) = (head, rest, open);
+        self.head = head;
+        self.rest = rest;
+        self.open = open;
         // `[9001] message`: a bracketed number next to the time is a process id.
         if let Some((group, after)) = group(self.rest).filter(|(group, _)| pid.is_some() && number(group) == pid) {
             debug_assert!(!group.is_empty());
-            (self.head.pid, self.rest) = (pid, after);
+            self.head.pid = pid;
+            self.rest = after;
         }
     }
 
@@ -336,7 +355,9 @@ impl<'t> Scan<'t> {
         }
         if let Some((inner, after)) = group(self.rest) {
             if let Some((thread, level)) = inner.rsplit_once('/').filter(|(_, level)| is_level(level, true)) {
-                (self.head.thread, self.head.level, self.rest) = (thread, level, after);
+                self.head.thread = thread;
+                self.head.level = level;
+                self.rest = after;
                 return true;
             }
             let placed = inner.rsplit_once(':').and_then(|(name, line)| Some((name.trim_ascii(), number(line)?)));
@@ -368,7 +389,8 @@ impl<'t> Scan<'t> {
         let marked = next.starts_with("- ") || next.starts_with(['|', '[', ':']) || self.open || in_front;
         let program = plain.strip_suffix(']').and_then(|plain| plain.split_once('['));
         if let Some((name, pid)) = program.filter(|(name, _)| is_name(name)) {
-            (self.head.logger, self.head.pid) = (name, number(pid.split(':').next().unwrap_or_default()));
+            self.head.logger = name;
+            self.head.pid = number(pid.split(':').next().unwrap_or_default());
         } else if let Some(pid) = number(plain.trim_start_matches('#'))
             && self.head.pid.is_none()
         {
@@ -394,11 +416,13 @@ impl<'t> Scan<'t> {
             && let Some(pid) = number(inner)
             && self.head.pid.is_none()
         {
-            (self.head.pid, self.rest) = (Some(pid), after);
+            self.head.pid = Some(pid);
+            self.rest = after;
             if let Some((tag, after)) = group(self.rest)
                 && self.rest.starts_with('[')
             {
-                (self.head.tag, self.rest) = (tag, after);
+                self.head.tag = tag;
+                self.rest = after;
             }
         }
     }
@@ -423,11 +447,14 @@ impl<'t> Scan<'t> {
         if let Some((file, line)) = file_and_line(word)
             && self.head.file.is_empty()
         {
-            (self.head.file, self.head.line, self.rest) = (file, line, after);
+            self.head.file = file;
+            self.head.line = line;
+            self.rest = after;
             return true;
         }
         if self.head.pid.is_none() && next.starts_with("--- ") && number(word).is_some() {
-            (self.head.pid, self.rest) = (number(word), after);
+            self.head.pid = number(word);
+            self.rest = after;
             return true;
         }
         if !self.head.logger.is_empty() || !self.head.file.is_empty() {
@@ -438,7 +465,8 @@ impl<'t> Scan<'t> {
         if word == "in"
             && let Some((name, after)) = module()
         {
-            (self.head.logger, self.rest) = (name, after);
+            self.head.logger = name;
+            self.rest = after;
             return true;
         }
         if named
@@ -458,7 +486,8 @@ impl<'t> Scan<'t> {
             || is_qualified(name) && next.starts_with('[');
         // In the brackets of Rust's `env_logger`, `main` is a module.
         if marked && is_thread(name) && self.head.thread.is_empty() && (!self.open || self.level_grouped) {
-            (self.head.thread, self.rest) = (name, after);
+            self.head.thread = name;
+            self.rest = after;
             return true;
         }
         let is_logger = fits && is_name(name);
@@ -477,7 +506,9 @@ impl<'t> Scan<'t> {
         if let Some((file, line @ Some(_))) = place
             && self.head.file.is_empty()
         {
-            (self.head.file, self.head.line, self.rest) = (file, line, after);
+            self.head.file = file;
+            self.head.line = line;
+            self.rest = after;
             return true;
         }
         let styled = element || self.level_grouped || !self.head.thread.is_empty();
@@ -489,7 +520,9 @@ impl<'t> Scan<'t> {
     fn logger_group(&mut self, inner: &'t str, after: &'t str) -> bool {
         let is_logger = is_name(inner) && !is_thread(inner) && self.head.logger.is_empty();
         if is_logger {
-            (self.head.logger, self.grouped, self.rest) = (inner, true, after);
+            self.head.logger = inner;
+            self.grouped = true;
+            self.rest = after;
         }
         is_logger
     }
@@ -502,7 +535,8 @@ impl<'t> Scan<'t> {
             // `[org.jboss.as] (main) message`. Other brackets after a logger are part of the message.
             let is_thread = self.grouped && self.rest.starts_with('(') && self.head.thread.is_empty();
             if is_thread {
-                (self.head.thread, self.rest) = (inner, after);
+                self.head.thread = inner;
+                self.rest = after;
             }
             return is_thread;
         }
@@ -522,7 +556,8 @@ impl<'t> Scan<'t> {
             return false;
         }
         if is_package(inner) && self.head.logger.is_empty() {
-            (self.head.logger, self.grouped) = (inner, true);
+            self.head.logger = inner;
+            self.grouped = true;
         } else if self.head.tag.is_empty() && (inner.contains(": ") || inner.contains('=')) {
             self.head.tag = inner;
         } else if self.head.thread.is_empty() {

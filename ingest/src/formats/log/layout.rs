@@ -177,7 +177,8 @@ fn learn(lead: Lead, lines: &[String], now: Timestamp, enough: fn(&Counted) -> b
     let layout = Layout { lead, order, ..Layout::default() };
     let clock = Clock { now, zone: &TimeZone::UTC, order };
     let is_levelled = |line: &&String| layout.head(line, &clock).is_some_and(|head| !head.level.is_empty());
-    let (mut heads, mut traces) = (Vec::new(), Traces::default());
+    let mut heads = Vec::new();
+    let mut traces = Traces::default();
     let levelled = lines.first().filter(|line| layout.begins(line)).is_some_and(|line| is_levelled(&line));
     let mut counted = Counted { lead, heads: 0, before: 0, after: 0, levelled, bare: 0 };
     for line in lines {

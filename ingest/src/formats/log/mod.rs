@@ -52,7 +52,8 @@ impl LineParser for Log {
             let other = swapped.head(text, &Clock { order: swapped.order, ..clock });
             if other.as_ref().is_some_and(|head| head.time.is_some()) {
                 // This line proves the other order of day and month, which also applies to later lines.
-                (self.layout, head) = (swapped, other);
+                self.layout = swapped;
+                head = other;
             }
         }
         let Some(head) = head else {

@@ -48,7 +48,8 @@ const HEADER_BYTES_MAX: usize = 80;
 pub(super) fn relayed(text: &str) -> Option<(Option<&str>, &str)> {
     let front = &text.as_bytes()[..text.len().min(HEADER_BYTES_MAX)];
     let at = front.windows(3).position(|mark| mark == b": %")?;
-    let (header, message) = (&text[..at], &text[at + 2..]);
+    let header = &text[..at];
+    let message = &text[at + 2..];
     Mnemonic::of(message)?;
     let is_device = |text: &str| text.starts_with(|first: char| first.is_ascii_digit() || matches!(first, '*' | '.'));
     match header.split_once(' ') {

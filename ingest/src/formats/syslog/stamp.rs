@@ -56,7 +56,9 @@ impl Clock<'_> {
         if !marks || !matches!(bytes.get(10)?, b'T' | b't' | b' ') {
             return None;
         }
-        let (year, month, day) = (two(bytes, 0)? * 100 + two(bytes, 2)?, two(bytes, 5)?, two(bytes, 8)?);
+        let year = two(bytes, 0)? * 100 + two(bytes, 2)?;
+        let month = two(bytes, 5)?;
+        let day = two(bytes, 8)?;
         let (clock, rest) = time_of_day(&text[11..])?;
         let (zone, rest) = self.zone(rest);
         Some((Civil { year, month, day, ..clock }.at(zone.as_ref(), self.zone)?, rest))
@@ -155,7 +157,9 @@ fn year_after(rest: &str) -> Option<(i64, &str)> {
 /// `22:14:15.003`
 fn time_of_day(text: &str) -> Option<(Civil, &str)> {
     let bytes = text.as_bytes();
-    let (hour, minute, second) = (two(bytes, 0)?, two(bytes, 3)?, two(bytes, 6)?);
+    let hour = two(bytes, 0)?;
+    let minute = two(bytes, 3)?;
+    let second = two(bytes, 6)?;
     if (bytes[2], bytes[5]) != (b':', b':') {
         return None;
     }

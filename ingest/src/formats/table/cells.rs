@@ -46,7 +46,8 @@ fn until(text: &str, separator: u8) -> (&str, Option<&str>) {
 
 /// Parses a cell after its opening quote, and returns it with the text after its separator.
 fn quoted(text: &str, separator: u8) -> (Cell<'_>, Option<&str>) {
-    let (mut plain, mut rest) = (Cow::Borrowed(""), text);
+    let mut plain = Cow::Borrowed("");
+    let mut rest = text;
     loop {
         let end = memchr::memchr(b'"', rest.as_bytes()).unwrap_or(rest.len());
         plain += &rest[..end];

@@ -104,7 +104,8 @@ impl Flattener {
 
     /// Closes the innermost open element.
     pub(super) fn close(&mut self, draft: &mut Draft<'_>) -> Result<(), Refusal> {
-        let (section, depth) = (self.section(), self.open.len());
+        let section = self.section();
+        let depth = self.open.len();
         let Some(element) = self.open.pop() else { return Ok(()) };
         let data = section == Section::EventData && depth > 2 && !element.has_elements;
         if depth < 2 || (element.text.trim_ascii().is_empty() && !data) {
@@ -125,7 +126,8 @@ impl Flattener {
     /// Closes the innermost element and opens a sibling with the same name.
     fn again(&mut self, draft: &mut Draft<'_>) -> Result<(), Refusal> {
         let Some(element) = self.open.last() else { return Ok(()) };
-        let (name, label) = (element.name.clone(), element.label.clone());
+        let name = element.name.clone();
+        let label = element.label.clone();
         self.close(draft)?;
         self.open.push(Element { name, label, ..Element::default() });
         Ok(())

@@ -72,7 +72,8 @@ impl Framing for Events {
             let end = from + at + 1;
             if self.ends(rest, end) {
                 self.end(&rest[..end], sink);
-                (rest, from) = (&rest[end..], 0);
+                rest = &rest[end..];
+                from = 0;
             } else {
                 from = end;
             }
@@ -125,7 +126,8 @@ impl LineParser for WindowsXml {
 /// Returns the fields and time of an XML event embedded in another event. For malformed XML, returns what was parsed
 /// before the error.
 pub(crate) fn fields_of_xml(xml: &str) -> (RecordBuilder, Option<Timestamp>) {
-    let (mut fields, zone) = (Fields::default(), TimeZone::UTC);
+    let mut fields = Fields::default();
+    let zone = TimeZone::UTC;
     let mut draft = Draft::new(&mut fields, Timestamp(0), &zone);
     let _partly = WindowsXml::default().read(xml, &mut draft);
     let time = draft.time;

@@ -118,7 +118,8 @@ impl<'a> Message<'a> {
 
     /// Writes the next step's events, and returns whether there are more.
     pub fn events(&mut self, writer: &mut Writer, now: Timestamp, out: &mut Batch) -> bool {
-        let (before, start) = (out.waiting_bytes(), self.at);
+        let before = out.waiting_bytes();
+        let start = self.at;
         while self.at < self.entries.len() && out.waiting_bytes() - before < STEP_BYTES {
             self.number += 1;
             self.entry(writer, now, out);

@@ -24,7 +24,8 @@ pub(super) fn parts(mut entry: Reader<'_>, bare: bool) -> Option<Entry<'_>> {
     if !bare && entry.list()? < 2 {
         return None;
     }
-    let (mut head, record) = (entry.value()?, entry.value()?);
+    let mut head = entry.value()?;
+    let record = entry.value()?;
     Reader(record.0).map()?;
     let mut metadata = None;
     if let Some(Head::List(count)) = Reader(head.0).head() {
@@ -93,7 +94,8 @@ impl Entry<'_> {
         let mut record = self.record;
         let mut line = None;
         for _ in 0..record.map()? {
-            let (mut name, value) = (record.value()?, record.value()?);
+            let mut name = record.value()?;
+            let value = record.value()?;
             match name.text()? {
                 b"message" if text_of(value).is_some() => return Some("message"),
                 b"log" if text_of(value).is_some() => line = Some("log"),

@@ -78,7 +78,8 @@ impl<'b> Objects<'b> {
     /// Skips to the next likely object start, after a syntax error at `at`.
     fn skip(&mut self, at: usize) {
         let (broken, rest) = self.rest.split_at(next(self.rest, at).unwrap_or(self.rest.len()));
-        (self.broken, self.rest) = (broken.trim_ascii_end(), rest);
+        self.broken = broken.trim_ascii_end();
+        self.rest = rest;
     }
 }
 

@@ -149,7 +149,8 @@ impl<'w> Push<'w> {
             return;
         }
         let outcome = self.writer.event(self.now, self.out, |draft| {
-            let (labels, metadata) = (&stream.labels, &entry.metadata);
+            let labels = &stream.labels;
+            let metadata = &entry.metadata;
             if let Some((text, why)) = &stream.broken {
                 draft.text("labels", text)?;
                 draft.text(PARSE_ERROR, &format!("labels of loki: {why}"))?;

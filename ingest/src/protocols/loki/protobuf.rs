@@ -75,7 +75,8 @@ fn read_entry(message: &[u8], stream: &Stream<'_>, push: &mut Push<'_>) {
 
 /// Decodes a `google.protobuf.Timestamp`.
 fn time(message: &[u8]) -> Option<Timestamp> {
-    let (mut seconds, mut nanos) = (0, 0);
+    let mut seconds = 0;
+    let mut nanos = 0;
     for (number, value) in fields(message) {
         match (number, value) {
             (1, Wire::Varint(value)) => seconds = value as i64,

@@ -116,7 +116,8 @@ fn own(raw: Option<&RawValue>) -> &[u8] {
 /// Splits either protobuf message; both use the same field numbers. If the resource or scope is repeated, the last
 /// wins.
 fn walk(bytes: &[u8]) -> Result<Walked<'_>, Malformed> {
-    let (mut rest, mut own) = (bytes, &bytes[..0]);
+    let mut rest = bytes;
+    let mut own = &bytes[..0];
     while let Some(found) = next_field(&mut rest, OWN)? {
         own = found;
     }

@@ -48,7 +48,8 @@ fn decode(encoding: Encoding, body: &[u8]) -> Result<String, Malformed> {
 
 fn decode_by(decoder_config: DecoderConfig, encoding: Encoding, body: &[u8]) -> Result<String, Malformed> {
     let mut export = Export::open(encoding, body)?;
-    let (mut writer, mut batch) = (Writer::new(decoder_config), Batch::new(Class::Logs));
+    let mut writer = Writer::new(decoder_config);
+    let mut batch = Batch::new(Class::Logs);
     let mut outcomes = 0;
     while export.next(&mut writer, NOW, &mut batch).is_some() {
         outcomes += 1;

@@ -65,7 +65,8 @@ impl Groups {
     pub(super) fn repeats(&mut self, key: &Hash, time: Timestamp) -> bool {
         let Some(group) = self.open.get_mut(key) else { return false };
         group.repeated += 1;
-        (group.first, group.last) = (group.first.min(time), group.last.max(time));
+        group.first = group.first.min(time);
+        group.last = group.last.max(time);
         true
     }
 

@@ -34,7 +34,8 @@ pub(super) struct Buckets {
 
 impl Buckets {
     pub(super) fn new(rate: Rate) -> Buckets {
-        let (keyed, dropped) = (BTreeMap::new(), BTreeMap::new());
+        let keyed = BTreeMap::new();
+        let dropped = BTreeMap::new();
         Buckets { rate, keyed, others: None, dropped, dropped_others: 0, reported_at: None, swept: None }
     }
 

@@ -167,7 +167,8 @@ fn from_header<'b>(bytes: &'b [u8], key: &str) -> (u64, &'b [u8]) {
         let line = String::from_utf8_lossy(line);
         line.split([',', ';', '\t', '|']).any(|name| name.trim().trim_matches('"') == key)
     };
-    let (mut found, mut at) = ((0, bytes), 0);
+    let mut found = (0, bytes);
+    let mut at = 0;
     for (line, above) in bytes.split_inclusive(|byte| *byte == b'\n').zip(0..) {
         match line.strip_prefix(b"#") {
             Some(comment) if names_key(comment) => found = (above, bytes[at + 1..].trim_ascii_start()),

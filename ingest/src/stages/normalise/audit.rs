@@ -70,7 +70,8 @@ pub(super) fn from_text(event: &mut Event<'_>, n: usize) {
 
 /// Parses `[node=NAME ]type=TYPE [msg=]audit(TIME:SEQUENCE): PAIRS`, or the journal's `TYPE PAIRS`.
 fn read(text: &str) -> Option<(RecordBuilder, Option<Timestamp>)> {
-    let (mut found, mut time) = (RecordBuilder::new(), None);
+    let mut found = RecordBuilder::new();
+    let mut time = None;
     let (kind, pairs) = match header(text) {
         Some((node, kind, rest)) => {
             let (stamp, pairs) = rest.split_once(')')?;
@@ -168,7 +169,8 @@ fn name_call(found: &mut RecordBuilder) {
 /// Unpacks an Auditbeat event, which merges all records of one system call, or a single record from Filebeat's module.
 #[cold]
 pub(super) fn from_beat(event: &mut Event<'_>) {
-    let (sent, mut found) = (&*event.fields, RecordBuilder::new());
+    let sent = &*event.fields;
+    let mut found = RecordBuilder::new();
     let inner = |name| ["auditd.data.", "auditd.log."].iter().find_map(|prefix| str::strip_prefix(name, prefix));
     let data = sent.iter().filter_map(|(name, value)| Some((inner(name)?, value)));
     let moved = MOVED.iter().filter_map(|(name, ecs)| Some((*name, sent.get(ecs)?)));

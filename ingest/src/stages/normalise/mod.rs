@@ -76,10 +76,12 @@ impl Normalise {
         }
         let mut kept = RecordBuilder::new();
         event.fields.iter().filter(|(name, _)| self.is_kept(name)).for_each(|(name, value)| kept.push(name, value));
-        let (sent, markers) = (kept.len(), FieldMarkers::of(&kept));
+        let sent = kept.len();
+        let markers = FieldMarkers::of(&kept);
         let mut copy = Event { fields: &mut kept, time: event.time, time_assumed: event.time_assumed, now: event.now };
         unpack(&markers, &mut copy);
-        (event.time, event.time_assumed) = (copy.time, copy.time_assumed);
+        event.time = copy.time;
+        event.time_assumed = copy.time_assumed;
         for (name, value) in kept.iter().skip(sent) {
             event.add(name, value);
         }
@@ -164,7 +166,8 @@ fn add_all(event: &mut Event<'_>, found: &RecordBuilder) {
 /// because its sender queries by that.
 fn take_time(event: &mut Event<'_>, time: Option<Timestamp>) {
     if let Some(time) = time.filter(|time| PLAUSIBLE_NANOS.contains(&time.0) && !event.fields.contains(STREAM_FIELDS)) {
-        (event.time, event.time_assumed) = (time, false);
+        event.time = time;
+        event.time_assumed = false;
     }
 }
 

@@ -174,7 +174,8 @@ pub(super) fn from_line(event: &mut Event<'_>, n: usize) {
 pub(super) fn from_agent(event: &mut Event<'_>) {
     let Some(sent) = AgentFields::of(event.fields) else { return };
     let time = if event.time_assumed { sent.first(TIME) } else { None };
-    let (found, time) = (sent.fields(), time.and_then(|time| time::read(time, false, &jiff::tz::TimeZone::UTC)));
+    let found = sent.fields();
+    let time = time.and_then(|time| time::read(time, false, &jiff::tz::TimeZone::UTC));
     take_time(event, time);
     add_all(event, &found);
 }

@@ -71,13 +71,16 @@ impl<T: Copy + PartialEq> Automaton<T> {
         if text.len() >= BLOCK_MIN {
             return false;
         }
-        let (mut state, mut seen) = (self.step(0, b' '), 0);
+        let mut state = self.step(0, b' ');
+        let mut seen = 0;
         if text.len() > BLOCK_MIN / 2 {
             // Scan two overlapping halves in parallel.
-            let (half, mut first) = ((text.len() + PATTERN_MAX) / 2, state);
+            let half = (text.len() + PATTERN_MAX) / 2;
+            let mut first = state;
             state = 0;
             for (a, b) in text[..half].iter().zip(&text[text.len() - half..]) {
-                (first, state) = (self.step(first, *a), self.step(state, *b));
+                first = self.step(first, *a);
+                state = self.step(state, *b);
                 seen |= first | state;
             }
         } else {
@@ -97,7 +100,9 @@ impl<T: Copy + PartialEq> Automaton<T> {
             let matches = self.matches[state - self.first_match].iter();
             matches.fold(0, |_, (value, len)| report(*value, end.saturating_sub(*len)..end.min(text.len())))
         };
-        let (mut state, mut at, mut wanted) = (self.step(0, b' '), 0, 0);
+        let mut state = self.step(0, b' ');
+        let mut at = 0;
+        let mut wanted = 0;
         while text.len() - at >= BLOCK_MIN {
             let stride = ((text.len() - at).min(BLOCK) - OVERLAP) / LANES;
             let mut states = [[0; STEPS_MAX]; LANES];
@@ -114,7 +119,8 @@ impl<T: Copy + PartialEq> Automaton<T> {
             }
             at += LANES * stride + OVERLAP;
             if wanted > at + PATTERN_MAX {
-                (state, at) = (0, wanted - PATTERN_MAX);
+                state = 0;
+                at = wanted - PATTERN_MAX;
             }
         }
         for at in at..text.len() + 1 {
@@ -132,7 +138,8 @@ impl<T: Copy + PartialEq> Automaton<T> {
         let steps = (stride + OVERLAP).min(STEPS_MAX);
         let lane = |n: usize| &text[n * stride..][..steps];
         let lanes = [lane(0), lane(1), lane(2), lane(3)];
-        let (mut current, mut matched) = ([*state, 0, 0, 0], 0);
+        let mut current = [*state, 0, 0, 0];
+        let mut matched = 0;
         for step in 0..steps {
             let mut any = 0;
             for n in 0..LANES {

@@ -81,7 +81,8 @@ pub(crate) struct ByteSet([bool; 256]);
 
 impl ByteSet {
     pub(crate) const fn of(bytes: &[u8]) -> ByteSet {
-        let (mut set, mut n) = ([false; 256], 0);
+        let mut set = [false; 256];
+        let mut n = 0;
         while n < bytes.len() {
             set[bytes[n] as usize] = true;
             n += 1;

@@ -90,7 +90,8 @@ static LENGTHS: LazyLock<Vec<u8>> = LazyLock::new(|| {
 /// Recognises a card number without separators whose last 13 digits start at `at`.
 pub(crate) fn digits(text: &[u8], at: usize) -> Option<Cut> {
     let span = run_start(text, at, 7, |byte| byte.is_ascii_digit())..at + DIGITS.start();
-    let (number, label) = (&text[span.clone()], &text[span.start.saturating_sub(24)..span.start]);
+    let number = &text[span.clone()];
+    let label = &text[span.start.saturating_sub(24)..span.start];
     let known = is_issued(number) || (number[0] == b'4' && built_in(label) == NameClass::Card);
     (known && is_valid(number) && is_delimited(text, span.clone())).then(|| cut(span, number))
 }
@@ -109,10 +110,14 @@ pub(crate) fn groups(text: &[u8], at: usize) -> Option<Cut> {
     if text[..start].strip_suffix(separator).is_some_and(|before| is_group(&before[before.len().saturating_sub(4)..])) {
         return None;
     }
-    let (mut lengths, mut count, mut from) = ([0; 5], 0, start);
+    let mut lengths = [0; 5];
+    let mut count = 0;
+    let mut from = start;
     while count < lengths.len() {
         let end = run_end(text, from, 9, |byte| byte.is_ascii_digit());
-        (lengths[count], count, from) = (end - from, count + 1, end + separator.len());
+        lengths[count] = end - from;
+        count = count + 1;
+        from = end + separator.len();
         if ahead(text, end, separator.len()) != separator {
             break;
         }
@@ -143,7 +148,8 @@ fn is_delimited(text: &[u8], span: Range<usize>) -> bool {
     let is_joint = |byte: u8| matches!(byte, b'.' | b'_' | b'-');
     let left = run_start(text, span.start, 3, is_joint);
     let right = run_end(text, span.end, 1, is_joint);
-    let (prefix, suffix) = (word_before(text, left), word_at(text, right));
+    let prefix = word_before(text, left);
+    let suffix = word_at(text, right);
     let negative = byte_before(text, span.start) == b'-' && (prefix.is_empty() || span.start - left > 1);
     // Up to two more digits after a separator are cents or a counter.
     let tail = run_end(text, right + suffix.len(), 3, |byte| byte.is_ascii_alphanumeric()) - right - suffix.len();

@@ -115,7 +115,8 @@ impl Command {
             && self.operands <= 2
             && let Some((.., takes)) = candidates.find(|(_, subcommand, _)| is_one_of(word, &[subcommand]))
         {
-            (self.takes, self.operands) = (takes, 0);
+            self.takes = takes;
+            self.operands = 0;
         } else if is_one_of(word, REMOTE_SHELLS) {
             *self = Command::default();
         } else if let Some(command) = Command::of(word) {

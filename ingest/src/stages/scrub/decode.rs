@@ -39,7 +39,9 @@ pub(crate) struct Decoded {
 
 impl Decoded {
     pub(crate) fn of(original: &[u8]) -> Decoded {
-        let (mut text, mut escapes, mut at) = (Vec::with_capacity(original.len()), Vec::new(), 0);
+        let mut text = Vec::with_capacity(original.len());
+        let mut escapes = Vec::new();
+        let mut at = 0;
         while at < original.len() {
             if let Some((byte, end)) = escape(original, at) {
                 text.extend(byte);

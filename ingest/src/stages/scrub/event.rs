@@ -48,13 +48,16 @@ impl Scrubber {
     }
 
     pub(super) fn event(&self, fields: &mut RecordBuilder, mut report: impl FnMut(&[u8], &[Cut])) {
-        let (mut edits, mut clues, mut renamed) = (Edits::new(), Vec::new(), Vec::new());
+        let mut edits = Edits::new();
+        let mut clues = Vec::new();
+        let mut renamed = Vec::new();
         let by_name = self.switches.wants(&Kind::Named);
         for (n, name) in fields.names().enumerate() {
             if self.names.keeps(name) {
                 continue;
             }
-            let ((field, suspect), text) = (self.read_name(name, by_name), fields.nth_text(n));
+            let (field, suspect) = self.read_name(name, by_name);
+            let text = fields.nth_text(n);
             let edit = match text {
                 Some(text) if !field.is_sensitive() && self.rules_out(text) => None,
                 Some(text) if !field.is_sensitive() => Edit::of_cuts(self.search(name, text)),

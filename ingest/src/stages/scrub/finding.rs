@@ -125,7 +125,8 @@ pub(crate) fn merged(text: &[u8], mut cuts: Vec<Cut>) -> Vec<Cut> {
     cuts.dedup_by(|cut, last| {
         let overlaps = cut.start < last.end;
         if overlaps && cut.end > last.end {
-            (last.end, last.with) = (cut.end, REDACTED.into());
+            last.end = cut.end;
+            last.with = REDACTED.into();
         }
         overlaps
     });

@@ -42,7 +42,8 @@ fn length(country: &[u8]) -> Option<usize> {
 
 /// Reads `len` letters and digits, allowing a space between groups of four. Returns them and their end offset.
 fn letters(text: &[u8], start: usize, len: usize) -> Option<(Vec<u8>, usize)> {
-    let (mut number, mut at) = (Vec::with_capacity(len), start);
+    let mut number = Vec::with_capacity(len);
+    let mut at = start;
     while number.len() < len {
         let group = number.len() % 4 == 0 && !number.is_empty();
         at += usize::from(group && text.get(at) == Some(&b' '));

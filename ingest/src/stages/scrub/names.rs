@@ -174,8 +174,10 @@ pub(crate) fn qualified(stem: &[u8], name: &[u8]) -> NameClass {
 /// Returns the class and start of the longest known suffix.
 #[inline]
 fn longest_ending(name: &[u8]) -> (Option<NameClass>, usize) {
-    let (trie, name) = (&*ENDINGS, up_to_last_letter(name));
-    let (mut node, mut found) = (0, (Some(NameClass::Nothing), 0));
+    let trie = &*ENDINGS;
+    let name = up_to_last_letter(name);
+    let mut node = 0;
+    let mut found = (Some(NameClass::Nothing), 0);
     for at in (0..name.len()).rev() {
         if is_between(char::from(name[at])) {
             continue;

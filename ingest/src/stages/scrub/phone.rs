@@ -22,7 +22,8 @@ static NORTH_AMERICAN: LazyLock<Regex> = LazyLock::new(|| {
 
 pub(crate) fn find(field: &[u8], text: &[u8], cuts: &mut Vec<Cut>) {
     for found in CANDIDATE.find_iter(text) {
-        let (number, before) = (found.as_bytes(), byte_before(text, found.start()));
+        let number = found.as_bytes();
+        let before = byte_before(text, found.start());
         if before.is_ascii_alphanumeric()
             || b"-._*".contains(&before)
             || byte_at(text, found.end()) == b':' && number[0] != b'+'

@@ -59,7 +59,8 @@ impl Repeats {
     pub(crate) fn find(&self, text: &[u8], cuts: &mut Vec<Cut>) {
         for finder in &self.0 {
             let known = cuts.len();
-            let (value, mut next) = (finder.needle(), 0);
+            let value = finder.needle();
+            let mut next = 0;
             let word = is_plain_word(value);
             // A field that equals a plain word is a user, service or environment of the same name.
             if word && text == value {

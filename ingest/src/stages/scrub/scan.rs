@@ -56,7 +56,8 @@ impl<'a> Scan<'a> {
     /// Returns the secret at or directly after the match. Secrets further away go straight to `cuts`.
     fn recognise(&mut self, trigger: Trigger, hit: Range<usize>) -> Option<Cut> {
         let Scan { scrubber, text, cuts, read, .. } = self;
-        let (names, start) = (&scrubber.names, hit.start);
+        let names = &scrubber.names;
+        let start = hit.start;
         match trigger {
             Trigger::Name => return named::find(text, hit, names, &mut read.named, cuts),
             Trigger::Login if matches!(text[..hit.end], [.., b'"' | b'\'' | b'\\']) && start >= read.call => {

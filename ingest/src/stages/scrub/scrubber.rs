@@ -93,7 +93,8 @@ impl Scrubber {
         let mut cuts = Vec::new();
         if self.scan(text, &mut cuts) {
             // Both passes are needed: decoding reveals names, but also turns parts of a value into separators.
-            let (decoded, mut found) = (Decoded::of(text), Vec::new());
+            let decoded = Decoded::of(text);
+            let mut found = Vec::new();
             self.scan(decoded.text(), &mut found);
             cuts.extend(found.into_iter().map(|cut| decoded.to_original(cut)));
         }
@@ -125,7 +126,8 @@ impl Scrubber {
             self.triggers
                 .find(text, |trigger, hit| scan.get_or_insert_with(|| Scan::new(self, text)).trigger(trigger, hit));
             if let Some(scan) = scan {
-                (*cuts, escaped) = (scan.cuts, scan.escaped);
+                *cuts = scan.cuts;
+                escaped = scan.escaped;
             }
         }
         if let Some(added) = &self.added {

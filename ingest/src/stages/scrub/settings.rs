@@ -85,7 +85,8 @@ pub(crate) fn read(node: &Node, faults: &mut Vec<Fault>) -> Option<Settings> {
         options.read(kind.name(), read).unwrap_or(usual || strict)
     });
     let national_ids = national_ids(strict, &mut options);
-    let (fields, keep) = (names("fields", &mut options), names("keep", &mut options));
+    let fields = names("fields", &mut options);
+    let keep = names("keep", &mut options);
     let patterns = list("patterns", "`name`, `regex` and optionally `with`", pattern, &mut options);
     let shapes = list("token_shapes", "`name` and `prefix`", shape, &mut options);
     options.finish();
@@ -153,7 +154,8 @@ fn list<T>(
 
 fn shape(item: &Node, faults: &mut Vec<Fault>) -> Option<Shape> {
     let mut options = Options::of(item, "token shape of scrub", faults);
-    let (name, mut prefix) = (options.required("name"), options.required("prefix"));
+    let name = options.required("name");
+    let mut prefix = options.required("prefix");
     let is_valid = |prefix: &str| {
         prefix.len() >= 2 && prefix.bytes().all(|byte| byte.is_ascii_graphic()) && prefix.contains(char::is_alphabetic)
     };
@@ -168,7 +170,8 @@ fn shape(item: &Node, faults: &mut Vec<Fault>) -> Option<Shape> {
 
 fn pattern(item: &Node, faults: &mut Vec<Fault>) -> Option<Custom> {
     let mut options = Options::of(item, "pattern of scrub", faults);
-    let (name, regex) = (options.required("name"), options.required("regex"));
+    let name = options.required("name");
+    let regex = options.required("regex");
     let with = options.text("with").map_or(REDACTED, |(_, with)| with);
     let made = name.zip(regex).and_then(|((_, name), (at, regex))| match Custom::new(name, regex, with) {
         Ok(custom) => Some(custom),

@@ -73,7 +73,8 @@ pub(crate) fn built_in() -> impl Iterator<Item = Shape> {
 impl Shape {
     /// Creates a shape from the settings.
     pub(crate) fn custom(name: &str, prefix: &str, alphabet: Alphabet, min_length: usize) -> Shape {
-        let (kind, prefix) = (Kind::Custom(name.to_owned()), prefix.to_owned());
+        let kind = Kind::Custom(name.to_owned());
+        let prefix = prefix.to_owned();
         Shape { kind, vendor: "", prefix, alphabet, min_length, check: Check::Start }
     }
 

@@ -6,7 +6,8 @@ pub(crate) const CLASSES: usize = 64;
 const BOUNDARY: usize = 0;
 
 static CLASS_OF: [u8; 256] = {
-    let (mut table, mut n) = ([0; 256], 0);
+    let mut table = [0; 256];
+    let mut n = 0;
     while n < table.len() {
         table[n] = match n as u8 {
             letter @ (b'a'..=b'z' | b'A'..=b'Z') => letter & 31,

@@ -62,7 +62,9 @@ fn stix(indicator: &Value, pattern: &str, found: &mut Vec<String>) {
     if revoked || foreign {
         return;
     }
-    let (mut values, mut outside, mut after_key) = (Vec::new(), String::new(), false);
+    let mut values = Vec::new();
+    let mut outside = String::new();
+    let mut after_key = false;
     let mut rest = pattern;
     while let Some((before, after)) = rest.split_once('\'') {
         let Some((value, after_value)) = quoted(after) else { return };

@@ -29,7 +29,8 @@ fn is_entry(line: &str) -> bool {
 
 /// Returns the first column that has indicators in most lines; publishers put dates and numbers before them.
 fn column<'t>(lines: impl Iterator<Item = &'t str>, is: impl Fn(&str) -> bool) -> usize {
-    let (mut counts, mut all) = ([0_usize; COLUMNS_MAX], 0);
+    let mut counts = [0_usize; COLUMNS_MAX];
+    let mut all = 0;
     for line in lines {
         all += 1;
         if first(line).is_some_and(|text| is(&text)) {

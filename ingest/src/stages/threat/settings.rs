@@ -84,7 +84,9 @@ enum ListError {
 /// Adds a file's indicators to the table. Returns a warning if some entries are not indicators.
 fn add_all(table: &mut Table, number: usize, spec: &Spec<'_>, bytes: &[u8]) -> Result<Option<String>, ListError> {
     let text = std::str::from_utf8(bytes)?;
-    let (mut found, mut unread, mut first) = (0_usize, 0_usize, String::new());
+    let mut found = 0_usize;
+    let mut unread = 0_usize;
+    let mut first = String::new();
     let mut add = |line: usize, text: &str| {
         let read = indicators(text, spec.kind);
         if read.is_empty() {

@@ -167,7 +167,8 @@ fn no_field_is_better_than_a_wrong_one() {
 #[test]
 fn text_among_the_first_lines_does_not_hide_a_log() {
     let events = "2026-08-01 12:00:00 started\n".repeat(100);
-    let (modules, query) = ("Loading a module\n".repeat(16), "SELECT a FROM b\n".repeat(40));
+    let modules = "Loading a module\n".repeat(16);
+    let query = "SELECT a FROM b\n".repeat(40);
     for (log, events) in [
         (format!("{modules}{events}"), 101),
         (format!("{modules}{modules}{modules}{events}"), 101),

@@ -97,7 +97,8 @@ fn headers() {
 fn secrets_that_show_themselves() {
     let pem = "-----BEGIN RSA PRIVATE KEY-----\nMIIE\nabc=\n-----END RSA PRIVATE KEY-----";
     let escaped = pem.replace('\n', "\\n");
-    let (pem, escaped) = (format!("a {pem} b"), format!("{{\"k\":\"{escaped}\"}}"));
+    let pem = format!("a {pem} b");
+    let escaped = format!("{{\"k\":\"{escaped}\"}}");
     let texts = [
         "postgres://app:p@ss:w0rd@db:5432/x and redis://:x@cache",
         "https://9aF3kLm0QzX7bN2cV5tR@github.com/a/b.git",

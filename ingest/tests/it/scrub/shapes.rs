@@ -142,7 +142,8 @@ fn urls_and_links() {
 
 #[test]
 fn tokens() {
-    let (mixed, hex) = ("q7RtZ2mKx9".repeat(4), "0a1b2c3d".repeat(4));
+    let mixed = "q7RtZ2mKx9".repeat(4);
+    let hex = "0a1b2c3d".repeat(4);
     check(&format!(
         "«hf_{mixed}» «glrt-{mixed}» «dop_v1_{hex}{hex}» «{hex}-us4»
         «AKIAQ7RTZ2MKX9Q7RTZ2» / «{mixed}»

@@ -28,7 +28,8 @@ pub(super) struct FoundFile {
 /// Returns the matching files by id, so that a file with several names is read once, and the errors for inaccessible
 /// paths.
 pub(super) fn files(globs: &[String]) -> (BTreeMap<FileId, FoundFile>, Vec<String>) {
-    let (mut found, mut problems) = (BTreeMap::new(), Vec::new());
+    let mut found = BTreeMap::new();
+    let mut problems = Vec::new();
     for pattern in globs {
         let paths = glob::glob_with(pattern, options()).expect("the globs were checked before");
         for path in paths {
@@ -44,7 +45,8 @@ pub(super) fn files(globs: &[String]) -> (BTreeMap<FileId, FoundFile>, Vec<Strin
 /// Returns the files in a directory that are wanted by name or inode. The others, which may be very many, are not
 /// inspected.
 pub(super) fn within(directory: &str, is_wanted: impl Fn(&str, u64) -> bool) -> BTreeMap<FileId, FoundFile> {
-    let (mut found, mut problems) = (BTreeMap::new(), Vec::new());
+    let mut found = BTreeMap::new();
+    let mut problems = Vec::new();
     // Ignore errors: no glob asked for these files.
     for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
         if entry.file_name().to_str().is_some_and(|name| is_wanted(name, entry.ino())) {
@@ -78,7 +80,8 @@ fn add(path: &Path, found: &mut BTreeMap<FileId, FoundFile>, problems: &mut Vec<
             problems.push(format!("more than {FILES_KNOWN_MAX} files are found; `{name}` is not read"));
         }
         Ok(metadata) => {
-            let (size, written) = (metadata.len(), written(&metadata));
+            let size = metadata.len();
+            let written = written(&metadata);
             let entry = found.entry(FileId::of(&metadata));
             entry.or_insert_with(|| FoundFile { path: name.to_owned(), size, written, log: None, outside: false });
         }

@@ -222,7 +222,8 @@ impl Follow {
     pub(super) fn take_over(&mut self, reading: Reading, job: &Job, now: Instant) {
         assert!(!self.reading.is_unfinished(), "a file goes on with another one before it is read itself");
         self.reading = reading.into_next_file(self.origin.decoder_config(job), self.reading.fed());
-        (self.last_read, self.ask) = (now, Some(now + continuation()));
+        self.last_read = now;
+        self.ask = Some(now + continuation());
     }
 
     /// Records how far the file was read before it was truncated, so that a copy is read from there.
@@ -243,7 +244,9 @@ impl Follow {
         let before = std::mem::replace(&mut self.reading, fresh);
         self.take_over(before, job, now);
         self.input = Input::open(&self.file, &self.path, 0)?;
-        (self.kept, self.truncated, self.orphan) = (None, false, true);
+        self.kept = None;
+        self.truncated = false;
+        self.orphan = true;
         Ok(())
     }
 
@@ -316,7 +319,8 @@ impl Follow {
 
     /// Notes that another file will take over once this one is read to its end. It may have grown in the meantime.
     pub(super) fn expect_next(&mut self) {
-        (self.at_end, self.is_awaited) = (false, true);
+        self.at_end = false;
+        self.is_awaited = true;
     }
 
     /// Returns the offset read so far.

@@ -87,7 +87,8 @@ impl Input {
         match self {
             Input::Plain { recent, written, blank } => {
                 let metadata = file.metadata()?;
-                let (size, now) = (metadata.len(), metadata.modified().ok());
+                let size = metadata.len();
+                let now = metadata.modified().ok();
                 if size == at && *written == now {
                     return Ok(Next::Nothing);
                 }

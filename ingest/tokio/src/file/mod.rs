@@ -159,7 +159,8 @@ impl Watcher {
 
     /// Reads chunks from each file in turn for one round. Returns whether there may be more data.
     fn read(&mut self) -> bool {
-        let (mut busy, end) = (false, self.now() + ROUND);
+        let mut busy = false;
+        let end = self.now() + ROUND;
         let mut turns: Vec<FileId> = self.open.keys().copied().collect();
         let next = turns.partition_point(|id| Some(*id) <= self.last);
         turns.rotate_left(next);
@@ -247,7 +248,8 @@ impl Watcher {
     /// Closes files from which no more data is expected. Their events are already stored.
     fn close(&mut self) {
         let now = self.gather.clock();
-        let (job, gather) = (&self.job, &mut self.gather);
+        let job = &self.job;
+        let gather = &mut self.gather;
         let mut over = false;
         self.open.retain(|_, follow| {
             let silent = |time| follow.is_silent(time, now);

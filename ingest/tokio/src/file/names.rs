@@ -22,7 +22,8 @@ pub(super) fn is_rotated(path: &str, original: &str) -> bool {
 pub(super) fn is_rotated_log(path: &str, log: &str) -> bool {
     let (name, _) = unpacked(file_name(path));
     let mut wanted = words(log).peekable();
-    let (mut within, mut after) = (Vec::new(), Vec::new());
+    let mut within = Vec::new();
+    let mut after = Vec::new();
     for word in words(name) {
         match wanted.peek() {
             Some(next) if *next == word => drop(wanted.next()),

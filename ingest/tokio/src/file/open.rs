@@ -67,7 +67,8 @@ impl Start {
 
     /// Resumes at `mark` in a file that still has the content that was read.
     pub(super) fn after(mark: &Mark, file: File) -> Start {
-        let (again, log) = (mark.waiting.clone(), mark.path.clone());
+        let again = mark.waiting.clone();
+        let log = mark.path.clone();
         Start { file, id: mark.id, at: mark.at, again, log, known: true, original: None }
     }
 }

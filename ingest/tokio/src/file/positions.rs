@@ -68,7 +68,8 @@ impl Positions {
         };
         let logs = saved.logs.take().unwrap_or_else(|| saved.logs());
         let known = saved.files.into_iter().map(|mark| (mark.id, mark)).collect();
-        let (truncated, held_back) = (saved.truncated, BTreeMap::new());
+        let truncated = saved.truncated;
+        let held_back = BTreeMap::new();
         Ok(Positions { path, known, truncated, logs, held_back, globs: saved.globs, dirty: false })
     }
 
@@ -147,7 +148,9 @@ impl Positions {
     /// Updates a truncated file's mark to offset `at`, preceded by `tail`, so that a copy is read from there.
     pub(super) fn truncated_after(&mut self, id: FileId, at: u64, tail: Print) {
         if let Some(mark) = self.truncated.iter_mut().rfind(|mark| mark.id == id) {
-            (mark.at, mark.tail, self.dirty) = (at, tail, true);
+            mark.at = at;
+            mark.tail = tail;
+            self.dirty = true;
             // The pending lines move with the decoder state.
             mark.waiting.clear();
         }

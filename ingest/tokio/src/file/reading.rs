@@ -72,7 +72,8 @@ impl Reading {
         let multiline = decoder_config.multiline.is_some();
         let cut = ResumePoint::of(decoder_config.format, multiline);
         let decoder = Decoder::new(decoder_config);
-        let (waiting, begun_before) = (Vec::new(), false);
+        let waiting = Vec::new();
+        let begun_before = false;
         Reading { decoder, cut, multiline, fed: at, line: at, safe: at, lines: 0, waiting, begun_before, half: None }
     }
 
@@ -179,7 +180,9 @@ impl Reading {
     }
 
     fn take(&mut self, bytes: &[u8], gather: &mut Batcher, counts: &Counts) {
-        let (line, before, now) = (self.line, progress(gather, counts), gather.now());
+        let line = self.line;
+        let before = progress(gather, counts);
+        let now = gather.now();
         self.decoder.feed(bytes, now, &mut gather.batch);
         let ends = self.line_ends(self.fed, bytes);
         if self.cut == ResumePoint::Events {
@@ -205,7 +208,8 @@ impl Reading {
             self.half = if odd { bytes.last().copied().or(self.half) } else { None };
             return memchr::memchr_iter(b'\n', bytes).map(|end| at + end as u64 + 1).collect();
         };
-        let (feed, mut ends) = (utf16.bytes(u16::from(b'\n')), Vec::new());
+        let feed = utf16.bytes(u16::from(b'\n'));
+        let mut ends = Vec::new();
         for (&byte, end) in bytes.iter().zip(at + 1..) {
             match self.half.take() {
                 Some(first) => ends.extend(([first, byte] == feed).then_some(end)),
@@ -241,7 +245,8 @@ impl Reading {
             self.feed(wide.as_ref().map_or(&b"\n"[..], |wide| &wide[..]), gather, counts);
         }
         let all_safe = self.safe == self.fed;
-        (self.fed, self.line) = (to, to);
+        self.fed = to;
+        self.line = to;
         if all_safe {
             self.safe = to;
         }

@@ -121,7 +121,8 @@ impl Watcher {
 
     /// Returns files that no glob matches but that rotation may have left unread.
     fn beside(&self, found: &Files) -> Files {
-        let (mut beside, inodes) = (Files::new(), self.positions.inodes());
+        let mut beside = Files::new();
+        let inodes = self.positions.inodes();
         for (directory, logs) in self.positions.logs().by_directory() {
             let is_wanted = |name: &str, inode| inodes.contains(&inode) || logs.may_have(name);
             let others = find::within(directory, is_wanted).into_iter().filter(|(id, _)| !found.contains_key(id));
@@ -206,7 +207,9 @@ impl Watcher {
     }
 
     fn follow(&mut self, start: Start, file: &FoundFile) -> std::io::Result<()> {
-        let (id, original, begins) = (start.id, start.original.clone(), start.at == 0);
+        let id = start.id;
+        let original = start.original.clone();
+        let begins = start.at == 0;
         tracing::debug!(source = self.job.source().spec.name, path = file.path, offset = start.at, "following a file");
         let mut follow = Follow::new(start, &file.path, &self.job, &mut self.gather)?;
         follow.found = !file.outside;
@@ -297,9 +300,11 @@ impl Watcher {
     }
 
     fn remember(&mut self, found: Files) {
-        let (mut before, now) = (std::mem::take(&mut self.seen), self.now());
+        let mut before = std::mem::take(&mut self.seen);
+        let now = self.now();
         for (id, file) in found {
-            let (size, written) = (file.size, file.written);
+            let size = file.size;
+            let written = file.written;
             let seen = match before.remove(&id) {
                 Some(seen) if (seen.size, seen.written) == (size, written) => seen,
                 Some(seen) if seen.size == size => Seen { written, failed: false, ..seen },

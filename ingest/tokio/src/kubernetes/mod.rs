@@ -48,7 +48,8 @@ impl Container {
     /// Parses `…/NAMESPACE_POD_UID/CONTAINER/FILE`. None of the names can contain an underscore.
     pub(crate) fn of_path(path: &str) -> Option<Container> {
         let mut directories = Path::new(path).parent()?.iter().rev().map(|directory| directory.to_str());
-        let (name, pod) = (directories.next()??, directories.next()??);
+        let name = directories.next()??;
+        let pod = directories.next()??;
         let [namespace, pod_name, uid] = pod.split('_').collect::<Vec<_>>()[..] else { return None };
         if ![namespace, pod_name, uid, name].into_iter().all(is_name) {
             return None;

@@ -38,7 +38,8 @@ impl Reading {
     /// Decodes one datagram into events.
     pub(super) fn take(&mut self, datagram: Datagram, gather: &mut Batcher) {
         let now = gather.now();
-        let (peer, bytes) = (datagram.peer.ip(), datagram.bytes.as_slice());
+        let peer = datagram.peer.ip();
+        let bytes = datagram.bytes.as_slice();
         match &mut self.kind {
             Kind::Text(datagrams) => {
                 if self.peer != Some(peer) {

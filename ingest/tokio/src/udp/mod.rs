@@ -110,7 +110,8 @@ async fn decode(mut receiver: mpsc::Receiver<Datagram>, bytes: Arc<AtomicUsize>,
     let mut stop = job.clone();
     let mut datagrams = Vec::with_capacity(TURN);
     loop {
-        let (due, room) = (gather.due(), gather.has_room());
+        let due = gather.due();
+        let room = gather.has_room();
         let far = Instant::now() + DROPS_EVERY;
         tokio::select! {
             biased;

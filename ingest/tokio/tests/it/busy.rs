@@ -12,7 +12,8 @@ use crate::{RecordingIntake, TestSource, lines, until};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_the_node_refuses_is_read_again_also_of_a_deleted_file() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     files.append("app.log", &lines(0..10));
     let at = files.start("*.log", &kept).await;
     kept.until(10).await;
@@ -30,7 +31,8 @@ async fn what_the_node_refuses_is_read_again_also_of_a_deleted_file() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_deleted_file_is_read_to_its_end_however_long_the_node_is_busy() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     // More than is read from one file in a single turn.
     let count = 400_000;
     files.append("app.log", &lines(0..count));
@@ -53,7 +55,8 @@ async fn a_deleted_file_is_read_to_its_end_however_long_the_node_is_busy() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_writer_that_stays_on_its_renamed_file_is_read_whenever_it_writes() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let mut writer = OpenOptions::new().append(true).create(true).open(files.path("app.log")).expect("ours");
     let mut write = |range| writer.write_all(lines(range).as_bytes()).expect("there is room");
     write(0..1);
@@ -96,7 +99,8 @@ async fn from_the_end_holds_for_more_files_than_are_read_at_once() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_packed_file_that_is_cut_off_is_unpacked_again_only_when_it_changed() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     files.append("app", &lines(0..10_000));
     gzip(&files.path("app"), &files.path("whole"));
     let whole = fs::read(files.path("whole")).expect("just written");

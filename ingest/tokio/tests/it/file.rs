@@ -48,10 +48,12 @@ pub(crate) fn gzip(from: &Path, to: &Path) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ten_thousand_lines_through_renames_and_restarts() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let mut at = files.start("app.log*", &kept).await;
     for part in 0..10 {
-        let (from, to) = (part * EVENTS / 10, (part + 1) * EVENTS / 10);
+        let from = part * EVENTS / 10;
+        let to = (part + 1) * EVENTS / 10;
         // The middle line is split and completed later, in some cases after a restart.
         let text = lines(from..to);
         let (first, second) = text.split_at(text.len() / 2);
@@ -77,10 +79,12 @@ async fn ten_thousand_lines_through_renames_and_restarts() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ten_thousand_lines_through_copies_and_truncation() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let mut at = files.start("app.log*", &kept).await;
     for part in 0..10 {
-        let (from, to) = (part * EVENTS / 10, (part + 1) * EVENTS / 10);
+        let from = part * EVENTS / 10;
+        let to = (part + 1) * EVENTS / 10;
         files.append("app.log", &lines(from..to));
         // Data truncated before it was read is in the copy.
         if part % 2 == 0 {
@@ -105,7 +109,8 @@ async fn ten_thousand_lines_through_copies_and_truncation() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_packed_file_is_read_and_one_that_was_read_before_is_not() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     files.append("app.log", &lines(0..500));
     let at = files.start("app.log*", &kept).await;
     kept.until(500).await;
@@ -167,7 +172,8 @@ async fn lines_without_end_wait_and_several_names_are_one_file() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn events_that_were_not_kept_are_read_again() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     files.append("app.log", &lines(0..3_000));
     let at = files.start("app.log", &kept).await;
     kept.until(3_000).await;
@@ -189,7 +195,8 @@ async fn events_that_were_not_kept_are_read_again() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_last_position_of_lines_that_belong_together_is_behind_what_is_kept() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let multiline = Some(Multiline { rule: Rule::Indent, lines: 100 });
     let grouped = || {
         let source = files.source("app.log", false);
@@ -240,7 +247,8 @@ async fn what_cannot_be_opened_is_reported_and_tried_again() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn utf16_is_read_to_its_last_line_and_through_restarts() {
     for encode in [u16::to_le_bytes, u16::to_be_bytes] {
-        let (files, kept) = (Files::new(), RecordingIntake::new());
+        let files = Files::new();
+        let kept = RecordingIntake::new();
         let mut file = File::create(files.path("app.log")).expect("a directory of ours");
         // One byte of `上` equals a line feed.
         for (n, line) in ["first\r\n", "上海\r\n"].into_iter().enumerate() {

@@ -31,7 +31,8 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 /// Encodes `[tag, entries, {"chunk": name}]`, with the entries in one of four encodings.
 fn message(range: std::ops::Range<usize>, way: usize, chunk: &str) -> Vec<u8> {
     let count = (range.len() as u16).to_be_bytes();
-    let (first, second) = (range.start..range.start + range.len() / 2, range.start + range.len() / 2..range.end);
+    let first = range.start..range.start + range.len() / 2;
+    let second = range.start + range.len() / 2..range.end;
     let plain = |range: std::ops::Range<usize>| range.flat_map(entry).collect::<Vec<u8>>();
     let entries = match way {
         0 => [&[0xdc][..], &count, &plain(range)].concat(),

@@ -123,7 +123,9 @@ impl RecordingIntake {
 impl Intake for RecordingIntake {
     fn submit(&self, class: vigil_model::Class, records: Records) -> Submitted {
         assert_eq!(class, vigil_model::Class::Logs, "sockets and files carry logs");
-        let (kept, waiting, mut held) = (Arc::clone(&self.records), Arc::clone(&self.waiting), self.held.subscribe());
+        let kept = Arc::clone(&self.records);
+        let waiting = Arc::clone(&self.waiting);
+        let mut held = self.held.subscribe();
         let refuses = Arc::clone(&self.refuses);
         Box::pin(async move {
             waiting.fetch_add(1, Ordering::Relaxed);

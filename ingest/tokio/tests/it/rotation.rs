@@ -37,7 +37,8 @@ pub(crate) fn rename(files: &Files, from: &str, to: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_writer_that_keeps_its_offset_leaves_nuls_that_are_no_text() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     files.append("app.log", "");
     let writer = File::options().write(true).open(files.path("app.log")).expect("ours");
     let at = files.start("app.log*", &kept).await;
@@ -59,7 +60,8 @@ async fn a_writer_that_keeps_its_offset_leaves_nuls_that_are_no_text() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn text_in_room_that_was_reserved_is_read_when_it_comes() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     files.append("app.log", "one\n");
     let writer = File::options().write(true).open(files.path("app.log")).expect("ours");
     writer.set_len(1 << 30).expect("ours");
@@ -76,7 +78,8 @@ async fn text_in_room_that_was_reserved_is_read_when_it_comes() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_short_log_that_is_copied_and_truncated_comes_once() {
     let with = |glob| async move {
-        let (files, kept) = (Files::new(), RecordingIntake::new());
+        let files = Files::new();
+        let kept = RecordingIntake::new();
         let mut at = files.start(glob, &kept).await;
         for part in 1..=4 {
             // The second line is the same each time.
@@ -113,7 +116,8 @@ fn docker(stream: &str, tag: &str, text: &str) -> String {
 }
 
 async fn one_line_in_two_files(format: Format, line: fn(&str, &str, &str) -> String, restart: bool) {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let source = || with(&files, "0.log", format, false);
     let mut at = TestSource::with(source(), &files.state(), Arc::clone(&kept)).await;
     files.append("0.log", &(line("stdout", "P", "one ") + &line("stderr", "F", "other")));
@@ -155,7 +159,8 @@ async fn parts_of_a_line_come_together_across_files_and_a_restart() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_part_whose_rest_never_comes_is_an_event_after_a_while() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let at = TestSource::with(with(&files, "0.log", Format::Cri, false), &files.state(), Arc::clone(&kept)).await;
     files.append("0.log", "2026-08-01T12:00:00Z stdout P alone\n");
     let begun = kept.instant();
@@ -169,7 +174,8 @@ async fn a_part_whose_rest_never_comes_is_an_event_after_a_while() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lines_that_belong_together_and_lines_that_are_cut_go_on_behind_a_rotation() {
     let with = |(glob, copied)| async move {
-        let (files, kept) = (Files::new(), RecordingIntake::new());
+        let files = Files::new();
+        let kept = RecordingIntake::new();
         let at = TestSource::with(with(&files, glob, Format::Lines, true), &files.state(), Arc::clone(&kept)).await;
         files.append("app.log", "first\nfailed\n  at a\n");
         kept.until(1).await;
@@ -192,7 +198,8 @@ async fn lines_that_belong_together_and_lines_that_are_cut_go_on_behind_a_rotati
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unread_lines_are_found_in_the_rotated_file() {
     let with = |copied| async move {
-        let (files, kept) = (Files::new(), RecordingIntake::new());
+        let files = Files::new();
+        let kept = RecordingIntake::new();
         let at = files.start("app.log", &kept).await;
         files.append("app.log", &lines(0..100));
         kept.until(100).await;
@@ -216,7 +223,8 @@ async fn unread_lines_are_found_in_the_rotated_file() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_last_line_without_end_comes_once_when_its_file_was_rotated_and_packed() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let at = files.start("app.log*", &kept).await;
     files.append("app.log", "one\ntwo");
     kept.until(1).await;
@@ -233,7 +241,8 @@ async fn a_last_line_without_end_comes_once_when_its_file_was_rotated_and_packed
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_regrown_file_and_files_with_one_header_are_distinguished() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let header = format!("{}\n", "=".repeat(700));
     let at = files.start("*.log", &kept).await;
     files.append("a.log", &(header.clone() + &lines(0..10)));
@@ -258,7 +267,8 @@ async fn a_regrown_file_and_files_with_one_header_are_distinguished() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rewritten_report_is_not_a_copy_of_the_previous_one() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let report = |failures| format!("{}\nfailures: {failures}\n{}\n", "=".repeat(300), "-".repeat(100));
     files.append("report.log", &report(111));
     let at = files.start("report.log", &kept).await;
@@ -285,7 +295,8 @@ async fn a_rewritten_report_is_not_a_copy_of_the_previous_one() {
 /// A report that is rewritten while the node is down has the same start and end.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_report_rewritten_while_the_node_is_down_is_read() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let report = |failures| format!("{}\nfailures: {failures}\n{}\n", "=".repeat(300), "-".repeat(100));
     for (n, failures) in [(1, 111), (2, 222)] {
         fs::write(files.path("report.log"), report(failures)).expect("ours");
@@ -298,7 +309,8 @@ async fn a_report_rewritten_while_the_node_is_down_is_read() {
 /// Uses positions in the format of version 0.1.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn positions_of_an_earlier_version_are_understood() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let mut marks = Vec::new();
     for (name, range) in [("short.log", 0..2), ("long.log", 10..50)] {
         let text = lines(range);

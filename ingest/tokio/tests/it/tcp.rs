@@ -223,7 +223,8 @@ async fn nothing_changes_when_something_cannot_be_opened() {
     let mut at = start(plain()).await;
     let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("a port is free");
     let mut other = spec(InputKind::Socket, Some(Transport::Tcp));
-    (other.name, other.listen[0].address) = ("other".to_owned(), taken.local_addr().expect("bound"));
+    other.name = "other".to_owned();
+    other.listen[0].address = taken.local_addr().expect("bound");
     let secure = Spec { name: "secure".to_owned(), ..spec(InputKind::Syslog, Some(Transport::Tls)) };
     let sources = [other, secure].map(|spec| source(spec, Format::Lines));
     let errors = at.running.replace(&Sources::of(sources.into())).await.expect_err("neither can be");

@@ -69,7 +69,8 @@ fn secure(authority: &Authority, directory: &Path) -> Spec {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ten_thousand_lines_arrive() {
-    let (authority, directory) = (Authority::new(), tempfile::tempdir().expect("a directory"));
+    let authority = Authority::new();
+    let directory = tempfile::tempdir().expect("a directory");
     let at = TestSource::start(source(secure(&authority, directory.path()), Format::Lines), directory.path()).await;
     let mut stream = connect(&at, client(&authority, None)).await.expect("a handshake");
     stream.write_all(lines(0..EVENTS).as_bytes()).await.expect("it reads");
@@ -85,7 +86,8 @@ async fn ten_thousand_lines_arrive() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_must_show_a_certificate_and_has_none_is_turned_away() {
-    let (authority, directory) = (Authority::new(), tempfile::tempdir().expect("a directory"));
+    let authority = Authority::new();
+    let directory = tempfile::tempdir().expect("a directory");
     let ca = directory.path().join("ca.pem");
     std::fs::write(&ca, authority.0.pem()).expect("a directory of ours");
     let client_ca = Some(ca.to_str().expect("utf-8").to_owned());

@@ -76,7 +76,8 @@ fn forget_logs(files: &Files) {
 }
 
 async fn rotated_three_times(glob: &str, rotate: Rotate, node: Node) {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     if !glob.ends_with('*') {
         made_long_ago(&files, "app.log.7", "this is older than the source\n");
         made_long_ago(&files, "app.log-20200913", "this, too\n");
@@ -124,7 +125,8 @@ async fn files_that_were_rotated_before_anybody_saw_them_are_read_once() {
 /// Container logs are symlinks to files that are rotated elsewhere.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rotated_files_are_looked_for_where_a_link_leads() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     fs::create_dir(files.path("pod")).expect("ours");
     files.append("pod/0.log", &lines(0..100));
     std::os::unix::fs::symlink(files.path("pod/0.log"), files.path("app.log")).expect("ours");
@@ -143,7 +145,8 @@ async fn rotated_files_are_looked_for_where_a_link_leads() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn parts_of_a_line_are_joined_across_unseen_files() {
     let with = |(glob, down)| async move {
-        let (files, kept) = (Files::new(), RecordingIntake::new());
+        let files = Files::new();
+        let kept = RecordingIntake::new();
         let source = || with(&files, glob, Format::Cri, false);
         let mut at = Some(TestSource::with(source(), &files.state(), Arc::clone(&kept)).await);
         files.append("0.log", &(cri("stdout", "F", "zero") + &cri("stdout", "P", "one ")));
@@ -174,7 +177,8 @@ async fn parts_of_a_line_are_joined_across_unseen_files() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_copy_that_is_written_over_an_older_one_has_what_was_not_read() {
     let with = |glob| async move {
-        let (files, kept) = (Files::new(), RecordingIntake::new());
+        let files = Files::new();
+        let kept = RecordingIntake::new();
         let at = files.start(glob, &kept).await;
         for n in 0..5 {
             files.append("app.log", &lines(n * 100..n * 100 + 60));
@@ -192,7 +196,8 @@ async fn a_copy_that_is_written_over_an_older_one_has_what_was_not_read() {
 
 /// Starts a source that has read `app.log`, its older copy `app.log.1` and the first hundred lines after that rotation.
 async fn with_an_older_copy(glob: &str) -> (Files, Arc<RecordingIntake>, TestSource) {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     let at = files.start(glob, &kept).await;
     files.append("app.log", &lines(0..100));
     kept.soon(100).await;
@@ -241,7 +246,8 @@ async fn half_a_line_goes_on_in_a_copy_that_is_written_over_an_older_one() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_log_that_is_truncated_while_its_events_are_stored_is_read_on_in_the_copy() {
     let with = |glob| async move {
-        let (files, kept) = (Files::new(), RecordingIntake::new());
+        let files = Files::new();
+        let kept = RecordingIntake::new();
         files.append("app.log", &lines(0..50));
         let at = files.start(glob, &kept).await;
         kept.until(50).await;
@@ -263,7 +269,8 @@ async fn a_log_that_is_truncated_while_its_events_are_stored_is_read_on_in_the_c
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_copy_that_has_less_than_what_was_read_brings_nothing() {
     let with = |(glob, packed)| async move {
-        let (files, kept) = (Files::new(), RecordingIntake::new());
+        let files = Files::new();
+        let kept = RecordingIntake::new();
         let at = files.start(glob, &kept).await;
         files.append("app.log", &lines(0..90));
         fs::copy(files.path("app.log"), files.path("copy")).expect("it is there");
@@ -288,7 +295,8 @@ async fn a_copy_that_has_less_than_what_was_read_brings_nothing() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn copies_that_were_made_by_hand_and_other_logs_are_not_read() {
-    let (files, kept) = (Files::new(), RecordingIntake::new());
+    let files = Files::new();
+    let kept = RecordingIntake::new();
     files.append("app.log", &lines(0..100));
     let at = files.start("app.log", &kept).await;
     kept.until(100).await;

@@ -124,7 +124,9 @@ async fn create_admin(
 }
 
 async fn create_token(WantedToken { order, secret }: WantedToken, service: &Tokens) -> Result<(), String> {
-    let (hash, name, role) = (token_hash(&secret), order.name.clone(), order.role.name());
+    let hash = token_hash(&secret);
+    let name = order.name.clone();
+    let role = order.role.name();
     let is_known = || service.members.snapshot().token_by_hash(&hash).is_some();
     if is_known() {
         return Ok(());

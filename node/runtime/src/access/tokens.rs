@@ -42,7 +42,8 @@ impl Tokens {
         let op = Op::CreateToken { id, hash, name: name.clone(), role, scope: scope.clone(), expires };
         self.admin.change(op).await?;
         // Built from the request, because the record may be applied a moment later.
-        let (by, created) = (self.members.me(), clock::now());
+        let by = self.members.me();
+        let created = clock::now();
         let made = Token { id, hash, name, role, scope, created, by, expires, revoked: false };
         Ok(TokenStatus { secret: Some(secret), ..self.status(&made) })
     }
@@ -108,7 +109,8 @@ impl Tokens {
 
     /// Returns the access that a secret currently grants.
     pub(crate) fn access(&self, secret: &str) -> Option<Access> {
-        let (snapshot, now) = (self.members.snapshot(), clock::now());
+        let snapshot = self.members.snapshot();
+        let now = clock::now();
         let token = snapshot.token_by_hash(&token_hash(secret)).filter(|token| token.good_at(now))?;
         self.used.lock().insert(token.id, now);
         let scope = Scope { classes: token.scope.visible(), ..token.scope.clone() };

@@ -48,7 +48,8 @@ impl Found {
 /// Tests one rule and keeps `limit` of its events; `None` for a correlation, which looks at no events.
 pub fn run<E: Events>(events: &E, rule: &Rule, limit: usize) -> Result<Option<Found>, E::Error> {
     let Some((source, filter)) = rule.source_and_filter() else { return Ok(None) };
-    let (mut wide, mut has_unparsed) = (candidates(source, filter), false);
+    let mut wide = candidates(source, filter);
+    let mut has_unparsed = false;
     if forwarded::names_source(rule) {
         events.each(&forwarded::unread(), 1, &mut |_, _| has_unparsed = true)?;
     }
@@ -64,7 +65,8 @@ pub fn run<E: Events>(events: &E, rule: &Rule, limit: usize) -> Result<Option<Fo
 
 /// The node counts, and only the events that are shown are fetched.
 fn counted<E: Events>(events: &E, query: &Filter, limit: usize) -> Result<Found, E::Error> {
-    let ((count, complete), mut rows) = (events.count(&format!("({query}) | stats count() as n"))?, Vec::new());
+    let (count, complete) = events.count(&format!("({query}) | stats count() as n"))?;
+    let mut rows = Vec::new();
     if count > 0 {
         events.each(query, limit, &mut |_, row| rows.push(row))?;
     }
@@ -73,8 +75,10 @@ fn counted<E: Events>(events: &E, query: &Filter, limit: usize) -> Result<Found,
 
 /// Fetches every event that the rule may find, and evaluates it here up to now.
 fn replayed<E: Events>(events: &E, rule: &Rule, query: &Filter, limit: usize) -> Result<Found, E::Error> {
-    let (mut evaluator, mut trial) = (RuleEvaluator::new(RuleSet::new([rule.clone()])), Trial::of(rule));
-    let (now, mut found) = (crate::now(), Found::default());
+    let mut evaluator = RuleEvaluator::new(RuleSet::new([rule.clone()]));
+    let mut trial = Trial::of(rule);
+    let now = crate::now();
+    let mut found = Found::default();
     let is_complete = events.each(query, usize::MAX, &mut |record, row| {
         evaluator.each(record, |_, record| {
             found.events += 1;

@@ -73,8 +73,10 @@ mod tests {
 
     #[test]
     fn each_fork_is_reported_once() {
-        let (mut one, mut other) = (Author::new(1, 1), Author::new(1, 1));
-        let (lower, upper) = (one.seal(Class::Logs, &records(0..1)), other.seal(Class::Logs, &records(1..2)));
+        let mut one = Author::new(1, 1);
+        let mut other = Author::new(1, 1);
+        let lower = one.seal(Class::Logs, &records(0..1));
+        let upper = other.seal(Class::Logs, &records(1..2));
         let mut control = Control::new(Control::cluster_of(&one.log().node));
         control.introduce(&one.log().node);
         let mut alerts = ForkAlerts::new(&control);

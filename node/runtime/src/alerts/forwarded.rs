@@ -88,7 +88,8 @@ impl Parser {
         if self.windows_only && !EVENT_IDS.iter().any(|name| line.contains(name)) {
             return None;
         }
-        let (Parser { batch, fields, .. }, time) = (self, stored.time());
+        let Parser { batch, fields, .. } = self;
+        let time = stored.time();
         let mut decoder = Decoder::new(DecoderConfig { pipeline: Arc::clone(&NORMALISE), ..DecoderConfig::default() });
         decoder.feed(line.as_bytes(), time, batch);
         decoder.settle(time, batch);
@@ -99,7 +100,8 @@ impl Parser {
             return None;
         }
         decoder.finish(time, batch);
-        let (chunks, mut events) = (batch.take_rest(), Records::new());
+        let chunks = batch.take_rest();
+        let mut events = Records::new();
         for parsed in chunks.iter().flat_map(|records| records.iter().flatten()).take(EVENTS_MAX) {
             fields.clear();
             // Text inside an event must not choose its log source or replace a stored field. Of two fields with one
@@ -202,7 +204,9 @@ mod tests {
         let text = format!("title: t\nid: t\nlogsource: {{{source}}}\ndetection: {{{detection}}}\n");
         let (rules, refused) = vigil_detect::read("t.yml", &text);
         assert!(refused.is_empty(), "{text}");
-        let (mut fields, mut stored, mut found) = (RecordBuilder::new(), Records::new(), Vec::new());
+        let mut fields = RecordBuilder::new();
+        let mut stored = Records::new();
+        let mut found = Vec::new();
         fields.push(MESSAGE, Value::Str(line));
         stored.push(&mut fields, Timestamp(1_800_000_000_000_000_000), true).expect("a record");
         RuleEvaluator::new(RuleSet::new(rules)).each(stored.get(0).expect("a record"), |_, record| {

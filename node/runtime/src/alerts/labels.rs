@@ -43,7 +43,8 @@ pub(super) fn labels(episode: &Episode, rule: Option<&Rule>, source: &Source, er
 fn matched<'e>(events: &'e Records, rule: Option<&Rule>) -> Vec<Record<'e>> {
     let all: Vec<Record<'_>> = events.iter().flatten().collect();
     let Some(rule) = rule.filter(|rule| all.len() > 1 && forwarded::names_source(rule)) else { return all };
-    let (set, mut scratch) = (RuleSet::new([rule.clone()]), Scratch::default());
+    let set = RuleSet::new([rule.clone()]);
+    let mut scratch = Scratch::default();
     let first = all.iter().copied().find(|event| !set.matches(event, &mut scratch).is_empty());
     first.map_or(all, |event| vec![event])
 }
@@ -76,7 +77,8 @@ mod tests {
     #[test]
     fn the_matching_element_of_a_list_is_chosen() {
         let text = "title: t\nid: t\nlogsource: {product: python}\ndetection: {k: {user: bob}, condition: k}\n";
-        let (rule, mut events) = (vigil_detect::read("t.yml", text).0.remove(0), Records::new());
+        let rule = vigil_detect::read("t.yml", text).0.remove(0);
+        let mut events = Records::new();
         for user in ["ana", "bob"] {
             let mut fields = RecordBuilder::new();
             fields.push("logsource.product", Value::Str("python"));

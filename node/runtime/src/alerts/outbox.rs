@@ -34,7 +34,8 @@ pub(super) struct Outbox {
 
 impl Outbox {
     pub(super) fn new(core: Sender<CoreMessage>) -> Outbox {
-        let (waiting, fields) = (VecDeque::new(), RecordBuilder::new());
+        let waiting = VecDeque::new();
+        let fields = RecordBuilder::new();
         Outbox { core, waiting, flight: None, not_before: Timestamp::MIN, fields }
     }
 

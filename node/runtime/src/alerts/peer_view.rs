@@ -19,8 +19,11 @@ pub(super) type PeerWatermarks = BTreeMap<NodeId, Timestamp>;
 /// Returns the members in the form that `vigil_respond` needs. Members that are complete now are recorded in
 /// `watermarks` as of `upto`.
 pub(super) fn build(rows: &PeerRows, upto: Timestamp, watermarks: &mut PeerWatermarks) -> PeerView {
-    let (me, snapshot, members) = (rows.members.me(), rows.shared.peers.snapshot(), rows.members.snapshot());
-    let (mut peer_view, before) = (PeerView { in_step: true, ..PeerView::default() }, std::mem::take(watermarks));
+    let me = rows.members.me();
+    let snapshot = rows.shared.peers.snapshot();
+    let members = rows.members.snapshot();
+    let mut peer_view = PeerView { in_step: true, ..PeerView::default() };
+    let before = std::mem::take(watermarks);
     for node in members.active_members() {
         let peer = snapshot.peers.get(node);
         let reachable = *node == me || peer.is_some_and(|peer| peer.view.link.is_some());

@@ -56,7 +56,8 @@ pub(crate) fn progress(service: &BackupService) -> BackupProgress {
 
 /// Returns all erasure requests known to this node.
 fn erasures(service: &BackupService) -> Vec<KnownErasure> {
-    let (snapshot, me) = (service.members.snapshot(), service.identity.log.node);
+    let snapshot = service.members.snapshot();
+    let me = service.identity.log.node;
     let erasures = snapshot.erasures();
     let known = |(id, request): (&RequestId, &Request)| {
         let done = erasures.receipts(id).get(&me).is_some_and(|it| it.held == 0 && it.covers(request));
@@ -171,7 +172,8 @@ impl BackupRun<'_> {
     }
 
     fn manifest(&self, identity: bool) -> Manifest {
-        let (node_identity, store) = (&self.service.identity, &self.service.store);
+        let node_identity = &self.service.identity;
+        let store = &self.service.store;
         Manifest {
             node: node_identity.log.node.to_string(),
             name: node_identity.name.clone(),

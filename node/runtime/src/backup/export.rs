@@ -65,7 +65,8 @@ impl Selection {
         choice: &ArchiveSelection,
         nodes: &[NodeId],
     ) -> Result<Selection, ClusterFailure> {
-        let (mut logs, mut stretches) = (Vec::new(), BTreeMap::new());
+        let mut logs = Vec::new();
+        let mut stretches = BTreeMap::new();
         let named = |head: &LogHead| choice.logs.is_empty() || choice.logs.contains(&head.log);
         let meant = |head: &LogHead| nodes.is_empty() || nodes.contains(&head.log.node);
         let mut heads = store.log_heads();
@@ -148,7 +149,8 @@ impl Selection {
     fn frame(&self, at: BlockRef) -> Result<Option<(BlockFrame, u64)>, StoreError> {
         let Some(header) = self.store.header(at)? else { return Ok(None) };
         let listed: ClassSet = header.header.bodies.iter().map(|body| body.class).collect();
-        let (mut bodies, mut left_out) = (Vec::new(), 0);
+        let mut bodies = Vec::new();
+        let mut left_out = 0;
         for class in listed.common(self.manifest.classes).iter() {
             match self.store.encoded(at, class, Layout::Frames) {
                 Ok(Some(body)) => bodies.push((class, WireBody::Encoded(body.0))),
@@ -171,7 +173,8 @@ fn stretch(store: &dyn LogStore, head: &LogHead, choice: &ArchiveSelection) -> R
     if first >= until {
         return Ok(None);
     }
-    let (mut before, mut previous) = (Peaks::default(), Hash::ZERO);
+    let mut before = Peaks::default();
+    let mut previous = Hash::ZERO;
     for seq in 0..first {
         previous = held(store, head.number, seq)?.hash;
         before.append(merkle::leaf(&previous.0));

@@ -82,7 +82,9 @@ impl Importer {
         self.count(&window);
         let mut moved = Instant::now();
         while let Some((first, _)) = window.first() {
-            let (log, seq, before) = (first.log, first.seq, window.len());
+            let log = first.log;
+            let seq = first.seq;
+            let before = window.len();
             for (frame, missing_part) in &window {
                 self.offer(frame, *missing_part).await;
             }

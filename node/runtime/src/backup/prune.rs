@@ -36,7 +36,8 @@ pub(crate) fn prune(
     let readable = list(dir)?.into_iter().filter_map(|backup| Some((backup.path, backup.manifest.ok()?)));
     let others: Vec<_> = readable.filter(|(path, other)| other.node == manifest.node && path != made).collect();
     let (surplus, kept) = others.split_at((others.len() + 1).saturating_sub(keep).min(others.len()));
-    let (mut pruned, mut spared) = (Pruned::default(), Vec::new());
+    let mut pruned = Pruned::default();
+    let mut spared = Vec::new();
     // The new backup was just read back. The others are read only if it does not suffice.
     let all_sound = LazyCell::new(|| sound(kept).into_iter().chain([manifest]).collect::<Vec<_>>());
     let needs_identity = || !manifest.identity && !all_sound.iter().any(|kept| kept.identity);

@@ -42,7 +42,9 @@ pub(crate) async fn report(service: BackupService) -> Result<Redundancy, Cluster
 
 /// Returns the bodies that full members report holding. A new member has headers long before it has the bodies.
 fn held_by_members(node: &Node) -> Copies {
-    let (control, gossip, me) = (node.control(), node.gossip(), node.log().node);
+    let control = node.control();
+    let gossip = node.gossip();
+    let me = node.log().node;
     let full = |of: &&vigil_model::NodeId| control.member(of).is_some_and(|member| member.profile == Profile::Full);
     let mut copies = Copies::new();
     for peer in control.active_members().filter(|of| **of != me).filter(full) {
@@ -61,7 +63,8 @@ fn data_classes() -> ClassSet {
 }
 
 fn count(service: &BackupService, members: &Copies) -> Redundancy {
-    let (store, (objects, broken)) = (&*service.store, service.cold_storage.reachable_objects());
+    let store = &*service.store;
+    let (objects, broken) = service.cold_storage.reachable_objects();
     let (mut report, backup) = last_backup(&service.data_dir);
     let cold_dir = service.cold_storage.location().strip_prefix("file://").map(Path::new);
     if cold_dir.is_some_and(|cold_dir| is_same_disk(&service.data_dir, cold_dir)) {

@@ -120,8 +120,9 @@ impl BackupBackend for BackupService {
         let service = self.clone();
         Box::pin(async move {
             let nodes = service.nodes(&choice.nodes)?;
-            let (store, cluster, node) =
-                (service.store.clone(), service.identity.home.cluster, service.identity.log.node);
+            let store = service.store.clone();
+            let cluster = service.identity.home.cluster;
+            let node = service.identity.log.node;
             let chosen = blocking(move || Selection::choose(store, cluster, node, &choice, &nodes)).await;
             Ok(flat(chosen)?.stream())
         })

@@ -100,7 +100,8 @@ impl ColdStorage {
         let Some(erased) = erased.filter(|erased| *erased > listed.erased) else { return Ok(()) };
         let bytes = object::write(&manifest, &frames);
         let records = (listed.records + listed.erased).saturating_sub(erased);
-        let (length, hash) = (bytes.len() as u64, object::hash(&bytes));
+        let length = bytes.len() as u64;
+        let hash = object::hash(&bytes);
         self.upload(ColdObject { records, erased, bytes: length, hash, ..*listed }, bytes)?;
         self.remove(&name(listed))
     }

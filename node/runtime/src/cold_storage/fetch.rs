@@ -43,7 +43,8 @@ struct Place {
 
 impl Fetched {
     fn keep(opened: &Opened, class: Class, mut file: File) -> std::io::Result<Fetched> {
-        let (mut places, mut bytes) = (BTreeMap::new(), 0);
+        let mut places = BTreeMap::new();
+        let mut bytes = 0;
         for (seq, digest, packed) in opened.bodies(class) {
             file.write_all(packed)?;
             places.insert(seq, Place { at: bytes, length: packed.len(), times: (digest.first, digest.last) });
@@ -55,7 +56,8 @@ impl Fetched {
     /// Reads the body of a block, if it is in the object.
     fn read(&self, seq: u64) -> std::io::Result<Option<Vec<u8>>> {
         let Some(place) = self.places.get(&seq) else { return Ok(None) };
-        let (mut packed, mut file) = (vec![0; place.length], self.file.lock());
+        let mut packed = vec![0; place.length];
+        let mut file = self.file.lock();
         file.seek(SeekFrom::Start(place.at))?;
         file.read_exact(&mut packed)?;
         Ok(Some(packed))

@@ -116,7 +116,9 @@ impl ColdStorage {
     /// Returns the object store if it has the marker or may be initialized: an unmounted directory would look as if
     /// every object were lost.
     fn objects(&self) -> Result<Objects, ColdStorageError> {
-        let (objects, control, me) = (self.opened()?, self.members.snapshot(), self.members.me());
+        let objects = self.opened()?;
+        let control = self.members.snapshot();
+        let me = self.members.me();
         let is_new = !control.cold_objects().any(|object| object.log.node == me);
         if self.wait(objects.is_marked(is_new))? {
             return Ok(objects);
@@ -167,7 +169,8 @@ impl ColdStorage {
     /// Fetches an object and verifies it against local data. An object that fails is not used, and is reported in the
     /// status.
     fn fetch(&self, listed: &ColdObject) -> Result<Opened, ColdStorageError> {
-        let (objects, name) = (self.opened()?, name(listed));
+        let objects = self.opened()?;
+        let name = name(listed);
         let opened = match self.wait(objects.size(&name))? {
             None => Err(self.objects().err().unwrap_or_else(|| ColdStorageError::Gone { name: name.clone() })),
             Some(size) => {
@@ -223,7 +226,8 @@ impl ColdStorage {
         if self.admin.is_departing() {
             return Err(ColdStorageError::Departing);
         }
-        let (objects, name) = (self.objects()?, name(&listed));
+        let objects = self.objects()?;
+        let name = name(&listed);
         // Later checks compare hashes only, so nothing may be listed that a query would refuse.
         object::open(&*self.store, &listed, &bytes)
             .map_err(|source| ColdStorageError::NotWritten { name: name.clone(), source })?;

@@ -45,7 +45,8 @@ impl ObjectName {
         let [node, epoch, class, file] = parts[..] else { return None };
         let mut numbers = file.strip_suffix(".vigil")?.split('-');
         let mut number = || u64::from_str_radix(numbers.next()?, 16).ok();
-        let (from, until) = (number()?, number()?);
+        let from = number()?;
+        let until = number()?;
         let log = LogId { node: NodeId::parse(node)?, epoch: Epoch::parse(epoch)? };
         Some(ObjectName { log, class: class.parse().ok()?, from, until })
     }
@@ -97,7 +98,8 @@ pub(super) fn open(store: &dyn LogStore, listed: &ColdObject, bytes: &[u8]) -> R
 /// Verifies an unlisted object like a listed one, and returns its listing.
 pub(super) fn describe(store: &dyn LogStore, named: &ObjectName, bytes: &[u8]) -> Result<ColdObject, InvalidObject> {
     let opened = verified(bytes)?;
-    let (first, last) = (Timestamp::MAX, Timestamp::MIN);
+    let first = Timestamp::MAX;
+    let last = Timestamp::MIN;
     let (bytes, hash, ObjectName { log, class, from, until }) = (bytes.len() as u64, hash(bytes), *named);
     let mut listed = ColdObject { log, class, from, until, records: 0, erased: 0, first, last, bytes, hash };
     for (_, digest, packed) in opened.bodies(class) {
@@ -142,7 +144,8 @@ fn check(store: &dyn LogStore, listed: &ColdObject, opened: &Opened) -> Result<(
 
 /// Decodes an object and verifies every signature, link and root.
 fn verified(bytes: &[u8]) -> Result<Opened, InvalidObject> {
-    let (mut decoder, mut read) = (Decoder::default(), None);
+    let mut decoder = Decoder::default();
+    let mut read = None;
     decoder.push(bytes);
     while let Some(item) = decoder.next_item()? {
         match item {
@@ -171,7 +174,9 @@ mod tests {
     #[test]
     fn a_name_says_where_the_bodies_belong() {
         let log = LogId { node: NodeId([7; 32]), epoch: Epoch([9; 16]) };
-        let (first, last, hash) = (Timestamp(1), Timestamp(2), Hash([0xab; 32]));
+        let first = Timestamp(1);
+        let last = Timestamp(2);
+        let hash = Hash([0xab; 32]);
         let object = ColdObject {
             log,
             class: Class::Logs,

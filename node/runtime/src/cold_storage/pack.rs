@@ -73,7 +73,9 @@ impl Packer {
         if !waited && old().map(|body| body.bytes).sum::<u64>() < limits.bytes {
             return Ok(None);
         }
-        let (mut frames, mut gathered, mut full) = (Vec::new(), Gathered::default(), false);
+        let mut frames = Vec::new();
+        let mut gathered = Gathered::default();
+        let mut full = false;
         for body in old() {
             let next = frames.last().map_or(first.seq, |frame: &BlockFrame| frame.seq + 1);
             // Each block without a body of this class costs a header; after a long run of them, start a new object.
@@ -110,9 +112,11 @@ impl Packer {
         while first < listed.until && held(store, head.number, first)?.header.body(class).is_none() {
             first += 1;
         }
-        let (mut frames, mut gathered) = (Vec::new(), Gathered::default());
+        let mut frames = Vec::new();
+        let mut gathered = Gathered::default();
         for seq in first..listed.until {
-            let (at, header) = (BlockRef { log: head.number, seq }, held(store, head.number, seq)?);
+            let at = BlockRef { log: head.number, seq };
+            let header = held(store, head.number, seq)?;
             frames.push(gathered.frame(store, (at, head.log, class), (header, imported.get(&seq)), erasure_filter)?);
         }
         let stretch = self.stretch(store, head, class, (first, listed.until))?;
@@ -131,7 +135,8 @@ impl Packer {
         of: &Gathered,
         later: i64,
     ) -> Packed {
-        let (log, until) = (stretch.log, stretch.until);
+        let log = stretch.log;
+        let until = stretch.until;
         let sealed =
             frames.last().and_then(|frame| frame.header.as_ref()).map_or(0, |header| header.header.sealed.millis());
         // Use the seal time rather than the current time, so that the same blocks give the same object.
@@ -139,8 +144,12 @@ impl Packer {
         let classes = ClassSet::one(class);
         let manifest = Manifest { cluster: self.cluster, node: self.node, made, classes, logs: vec![stretch.clone()] };
         let bytes = object::write(&manifest, frames);
-        let (records, erased, first, last) = (of.records, of.erased, of.first, of.last);
-        let (length, hash) = (bytes.len() as u64, object::hash(&bytes));
+        let records = of.records;
+        let erased = of.erased;
+        let first = of.first;
+        let last = of.last;
+        let length = bytes.len() as u64;
+        let hash = object::hash(&bytes);
         let listed = ColdObject { log, class, from, until, records, erased, first, last, bytes: length, hash };
         Packed { listed, bytes }
     }
@@ -249,7 +258,8 @@ pub(super) fn erase_all(
     frames: &mut [BlockFrame],
     erasure_filter: &ErasureFilter<'_>,
 ) -> Result<Option<u64>, BlockError> {
-    let (mut erased, mut changed) = (0, false);
+    let mut erased = 0;
+    let mut changed = false;
     for frame in frames {
         for (class, body) in &mut frame.bodies {
             let WireBody::Encoded(packed) = body else { continue };

@@ -36,7 +36,8 @@ impl ColdStorage {
         listed: &ColdObject,
         imported: &Bodies,
     ) -> Result<(), ColdStorageError> {
-        let (control, old) = (self.members.snapshot(), name(listed));
+        let control = self.members.snapshot();
+        let old = name(listed);
         if !control.cold_objects_of(&listed.log, listed.class).any(|object| object == listed) {
             // An erasure has replaced it in the meantime.
             return Ok(());
@@ -106,7 +107,8 @@ impl Repairs {
     /// Returns a blocking job that writes the due objects, with an outcome for each. Their headers must be in the store
     /// when it runs.
     pub(crate) fn job(&mut self) -> Option<impl FnOnce() -> Vec<Result<(), ColdStorageError>> + use<>> {
-        let (cold_storage, due) = (self.cold_storage.clone(), std::mem::take(&mut self.due));
+        let cold_storage = self.cold_storage.clone();
+        let due = std::mem::take(&mut self.due);
         (!due.is_empty()).then_some(move || {
             let repair = |(object, bodies): &(ColdObject, Bodies)| {
                 cold_storage.write_again(&mut cold_storage.busy.lock(), object, bodies)

@@ -32,7 +32,8 @@ pub(super) struct ColdStorageTracker {
 impl ColdStorageTracker {
     /// Describes the current problem; empty if there is none.
     fn describe(&self) -> String {
-        let (problem, broken) = (self.problem.lock().clone(), self.broken.lock());
+        let problem = self.problem.lock().clone();
+        let broken = self.broken.lock();
         let broken = broken.names();
         match broken.first() {
             Some(first) if problem.is_empty() => {
@@ -66,20 +67,23 @@ impl ColdStorage {
 
     /// Returns the listed objects, except those found damaged or missing.
     pub(crate) fn sound_objects(&self) -> Vec<ColdObject> {
-        let (control, broken) = (self.members.snapshot(), self.tracker.broken.lock());
+        let control = self.members.snapshot();
+        let broken = self.tracker.broken.lock();
         control.cold_objects().filter(|object| !broken.names().contains(&name(object))).copied().collect()
     }
 
     /// Returns the listed objects found damaged or missing.
     pub(super) fn broken_objects(&self) -> Vec<ColdObject> {
-        let (control, broken) = (self.members.snapshot(), self.tracker.broken.lock());
+        let control = self.members.snapshot();
+        let broken = self.tracker.broken.lock();
         let listed = control.cold_objects().take_while(|_| !broken.names().is_empty());
         listed.filter(|object| broken.names().contains(&name(object))).copied().collect()
     }
 
     /// Returns the listed objects that some member can read, split into intact ones and those found damaged or missing.
     pub(crate) fn reachable_objects(&self) -> (Vec<ColdObject>, Vec<ColdObject>) {
-        let (control, broken) = (self.members.snapshot(), self.tracker.broken.lock());
+        let control = self.members.snapshot();
+        let broken = self.tracker.broken.lock();
         let reachable = control.cold_objects().filter(|object| self.is_on() || control.active(&object.log.node));
         reachable.copied().partition(|object| !broken.names().contains(&name(object)))
     }

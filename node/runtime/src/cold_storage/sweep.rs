@@ -13,7 +13,8 @@ impl ColdStorage {
     /// its blocks.
     pub(super) fn sweep(&self) -> Result<(), ColdStorageError> {
         let _alone = self.busy.lock();
-        let (objects, control) = (self.objects()?, self.members.snapshot());
+        let objects = self.objects()?;
+        let control = self.members.snapshot();
         let ours = self.members.me().to_string();
         self.wait(objects.remove_unfinished(&ours))?;
         // Nearly all objects are listed, and `is_over` would search the list for each.

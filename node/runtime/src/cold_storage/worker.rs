@@ -73,7 +73,9 @@ impl ColdStorageWorker {
 
     /// Runs passes until the node stops.
     pub(crate) fn work(mut self) {
-        let (mut next, mut backoff, mut lost_checked) = (Instant::now(), RETRY, Instant::now());
+        let mut next = Instant::now();
+        let mut backoff = RETRY;
+        let mut lost_checked = Instant::now();
         let mut orphans = Orphans::default();
         let mut orphans_checked = Instant::now();
         while !self.cold_storage.is_stopping() {
@@ -121,7 +123,8 @@ impl ColdStorageWorker {
     }
 
     fn run_pass(&mut self) -> Result<(), ColdStorageError> {
-        let (heads, now) = (self.cold_storage.store.log_heads(), clock::now());
+        let heads = self.cold_storage.store.log_heads();
+        let now = clock::now();
         let me = self.me;
         let _span = tracing::debug_span!("cold_storage_pass").entered();
         // Check reachability once, not for each log.
@@ -258,7 +261,8 @@ impl ColdStorageWorker {
         let floor = floor(head, class);
         let control = self.cold_storage.members.snapshot();
         let dropped = head.dropped_seqs(class);
-        let (mut due, mut end) = (Vec::new(), floor);
+        let mut due = Vec::new();
+        let mut end = floor;
         for object in control.cold_objects_of(&head.log, class).filter(|object| object.until > floor) {
             let next = ranges::containing(&dropped, end).map_or(end, |range| range.end);
             if object.from > next || self.aged_from(object) >= before {
@@ -271,7 +275,8 @@ impl ColdStorageWorker {
         {
             return Ok(());
         }
-        let (mut until, mut all_sound) = (floor, true);
+        let mut until = floor;
+        let mut all_sound = true;
         let checked = due.into_iter().try_for_each(|object| {
             // Other nodes may use their own object stores.
             let is_ours = head.log.node == self.me;
@@ -318,7 +323,8 @@ impl ColdStorageWorker {
     /// Stops requesting bodies that only exist in cold storage. A node that joined late would otherwise request them
     /// forever.
     fn give_up_lost(&mut self) {
-        let (control, rows) = (self.cold_storage.members.snapshot(), &self.cold_storage.rows);
+        let control = self.cold_storage.members.snapshot();
+        let rows = &self.cold_storage.rows;
         // A peer that is disconnected or still has data in flight may hold them.
         let is_in_sync = rows.connected() > 0 && rows.missing(None).is_empty();
         if control.cold_objects().next().is_none() || !is_in_sync {

@@ -46,7 +46,8 @@ impl BodyEncryptor {
 
     /// Makes one attempt, to completion or until the node stops.
     fn run(&self, shared: &Shared, progress: &EncryptionProgress) -> Result<(), String> {
-        let (mut passed, mut damaged) = (0, 0);
+        let mut passed = 0;
+        let mut damaged = 0;
         let mut sound = Vec::new();
         for class in Class::ALL {
             let found = self.class(class, &mut passed, shared, progress).map_err(|error| error.to_string())?;
@@ -83,11 +84,14 @@ impl BodyEncryptor {
         shared: &Shared,
         progress: &EncryptionProgress,
     ) -> Result<u64, CommitError> {
-        let (mut from, mut damaged) = (Some(Vec::new()), 0);
+        let mut from = Some(Vec::new());
+        let mut damaged = 0;
         while let Some(key) = from.filter(|_| !shared.is_stopping()) {
             let began = Instant::now();
             let step = self.store.encrypt_some(class, &key)?;
-            (*passed, damaged, from) = (*passed + step.passed, damaged + step.damaged, step.next);
+            *passed = *passed + step.passed;
+            damaged = damaged + step.damaged;
+            from = step.next;
             // Every block is visited once per class.
             let all = self.store.stats().blocks.max(1) * Class::ALL.len() as u64;
             progress.set(format!("on, {} % of what was there before", (*passed * 100 / all).min(99)));

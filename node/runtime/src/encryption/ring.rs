@@ -79,7 +79,8 @@ impl KeyRing {
     pub fn load(dir: &Path, master: &MasterKey) -> Result<KeyRing, RunError> {
         let written = read(dir)?;
         if written.master != master.fingerprint() {
-            let (needed, given) = (written.master, master.fingerprint());
+            let needed = written.master;
+            let given = master.fingerprint();
             return Err(EncryptionError::Wrong { dir: dir.to_owned(), needed, given }.into());
         }
         let damaged = || EncryptionError::Ring(dir.join(FILE), "a key cannot be unwrapped".to_owned());

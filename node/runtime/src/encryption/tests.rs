@@ -30,7 +30,8 @@ fn a_key_is_read_in_every_usual_form() {
 #[test]
 fn a_value_opens_in_its_place_alone() {
     let cipher = KeyRing::fresh(false).expect("randomness").cipher();
-    let (logs, plain) = (EncryptionDomain::Bodies(Class::Logs), b"ada@example.org".as_slice());
+    let logs = EncryptionDomain::Bodies(Class::Logs);
+    let plain = b"ada@example.org".as_slice();
     let mut value = Vec::new();
     encrypt(&*cipher, logs, b"7", plain, &mut value);
     assert!(!value.windows(3).any(|bytes| bytes == b"ada"));

@@ -229,7 +229,8 @@ impl Core {
     }
 
     fn hashed(&mut self, ticket: Ticket, prepared: Prepared) -> Input {
-        let (bodies, control) = (prepared.digests.clone(), prepared.control.clone());
+        let bodies = prepared.digests.clone();
+        let control = prepared.control.clone();
         self.blocks.insert(ticket, InFlight { prepared: Arc::new(prepared), offer: None, placed: None });
         Input::Hashed { ticket, bodies, control }
     }
@@ -399,7 +400,8 @@ impl Core {
     fn check(&mut self, ticket: Ticket, offer: OfferId) {
         let Held { frame, permit } = self.offers.take(offer).expect("the machine checks what it was offered");
         self.checking.insert(offer, ticket);
-        let (erasures, legal_holds) = (self.node.control().erasures().clone(), self.legal_holds.clone());
+        let erasures = self.node.control().erasures().clone();
+        let legal_holds = self.legal_holds.clone();
         self.dispatch(Job::Check(Box::new(CheckJob { ticket, offer, frame, permit, erasures, legal_holds })));
     }
 

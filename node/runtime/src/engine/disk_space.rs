@@ -185,7 +185,8 @@ mod tests {
         std::fs::write(dir.path().join("log/file"), [0; 1000]).expect("writable");
         let store: Arc<dyn LogStore> = Arc::new(MemoryStore::open(MemoryDisk::new()).expect("an empty store"));
         let space = |max_disk, min_free| {
-            let (dir, store) = (dir.path().to_owned(), store.clone());
+            let dir = dir.path().to_owned();
+            let store = store.clone();
             Space {
                 configuration_records: Box::new(|| 0),
                 dir,

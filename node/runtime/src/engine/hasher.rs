@@ -56,7 +56,8 @@ pub(crate) fn work(jobs: &Receiver<Job>, store: &dyn LogStore, core: &Sender<Cor
         let message = match job {
             Job::Hash(job) => CoreMessage::Hashed { ticket: job.ticket, prepared: Box::new(prepare(&job, store)) },
             Job::Check(job) => {
-                let (ticket, offer) = (job.ticket, job.offer);
+                let ticket = job.ticket;
+                let offer = job.offer;
                 CoreMessage::Checked { ticket, offer, outcome: checker::check(job, store) }
             }
         };

@@ -203,7 +203,8 @@ impl Group {
         self.first.get_or_insert(job.ticket);
         self.last = Some(job.ticket);
         self.bytes += job.prepared.bytes;
-        let (local_seq, bodies) = (job.local_seq, job.prepared.encoded.clone());
+        let local_seq = job.local_seq;
+        let bodies = job.prepared.encoded.clone();
         match job.what {
             Written::Own(header) => {
                 self.commit.blocks.push(CommitBlock { local_seq, header: header.sign(key), bodies })

@@ -58,9 +58,11 @@ pub(super) async fn apply(node: &ErasureSubsystem) -> Result<(), RunError> {
 
 /// Returns the archive's creation time if all of it was imported.
 async fn import(node: &ErasureSubsystem, mut file: File) -> Result<Option<Timestamp>, ImportError> {
-    let (mut decoder, mut piece) = (Decoder::default(), vec![0; PIECE_BYTES]);
+    let mut decoder = Decoder::default();
+    let mut piece = vec![0; PIECE_BYTES];
     let mut intake = Importer::new(node.store.clone(), node.core.clone(), node.identity.log.node);
-    let (mut made, mut whole) = (None, true);
+    let mut made = None;
+    let mut whole = true;
     loop {
         let read = file.read(&mut piece)?;
         if read == 0 {

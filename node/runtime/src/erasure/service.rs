@@ -81,7 +81,8 @@ impl Subsystem for ErasureSubsystem {
 
 impl ErasureBackend for ErasureSubsystem {
     fn held(&self, ids: Vec<EventId>) -> Boxed<'static, Result<u64, QueryFailure>> {
-        let (privacy, source) = (self.privacy.clone(), self.queries.source());
+        let privacy = self.privacy.clone();
+        let source = self.queries.source();
         Box::pin(async move {
             let held = blocking(move || privacy.held(&source, &ids)).await.map_err(QueryFailure::Failed)?;
             held.map_err(|error| QueryFailure::Failed(error.to_string()))

@@ -42,7 +42,8 @@ pub(crate) async fn release_when_synced(
     rows: Arc<PeerRows>,
     erasure_mask: Arc<ErasureMask>,
 ) {
-    let (begun, known) = (Instant::now(), requests(&members.snapshot()));
+    let begun = Instant::now();
+    let known = requests(&members.snapshot());
     while !rows.has_control_of_a_peer() || !is_hidden(&requests(&members.snapshot()), &known, &erasure_mask) {
         let time_limit = if rows.connected() > 0 { RECORDS_TIMEOUT } else { CONNECT_TIMEOUT };
         if begun.elapsed() > time_limit {

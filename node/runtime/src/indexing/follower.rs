@@ -260,7 +260,8 @@ impl Follower {
             self.shared.rebuilds.fetch_add(1, Ordering::Relaxed);
         }
         let begun = Instant::now();
-        let (mut logged, mut is_slow) = (begun, false);
+        let mut logged = begun;
+        let mut is_slow = false;
         catch_up(&mut partitions, &*self.store, to, &mut |done, _| {
             let percent = (before + done) * 100 / to.max(1);
             // A short replay after a crash is no reason for a warning in the status.
@@ -268,7 +269,8 @@ impl Follower {
                 self.shared.rebuilt.store(percent.min(99), Ordering::Relaxed);
             }
             if logged.elapsed() >= PROGRESS_EVERY && !self.has_retired {
-                (logged, is_slow) = (Instant::now(), true);
+                logged = Instant::now();
+                is_slow = true;
                 tracing::warn!("index: rebuilding, {percent} %");
             }
             self.shorten_buffer();
@@ -320,7 +322,8 @@ impl Follower {
     /// Removes dropped bodies from the index for a short time, because indexing and shutdown wait. Returns `false` if
     /// there is nothing to do.
     fn retire_dropped(&mut self) -> Result<bool, IndexError> {
-        let (begun, has_retired) = (Instant::now(), self.retire_next()?);
+        let begun = Instant::now();
+        let has_retired = self.retire_next()?;
         while has_retired && begun.elapsed() < RETIRE_FOR && self.retire_next()? {}
         Ok(has_retired)
     }
@@ -390,7 +393,8 @@ impl Follower {
             *problem = why.to_owned();
         }
         drop(problem);
-        (*dirty, self.has_retired) = (None, false);
+        *dirty = None;
+        self.has_retired = false;
         let partitions = self.partitions.take();
         if catch_unwind(AssertUnwindSafe(|| drop(partitions))).is_err() {
             tracing::error!("closing the failed index panicked");

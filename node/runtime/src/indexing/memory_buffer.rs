@@ -52,7 +52,8 @@ impl BufferedBlock {
 
     fn posting(&self, class: Class) -> Option<Posting> {
         let body = self.body(class)?;
-        let (at, (first, last)) = (BodyRef { block: self.block, class }, body.times?);
+        let at = BodyRef { block: self.block, class };
+        let (first, last) = body.times?;
         Some(Posting {
             at,
             clip: TimeRange::ALL,

@@ -52,7 +52,8 @@ impl Certificates {
     pub(super) fn refresh(&mut self, sockets: &ExtraSockets, listeners: &Running, health: &Health, state: &InputState) {
         let holders = holders(sockets, listeners);
         self.loaded.retain(|name, _| holders.contains_key(name));
-        let (mut rows, mut problems) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut problems = Vec::new();
         for (name, holder) in &holders {
             let file = holder.files[0].display().to_string();
             if let Err(why) = self.reload_if_changed(name, holder, listeners) {

@@ -111,7 +111,8 @@ impl Inputs {
         *state.config_file.lock() = loaded.files.first().and_then(|file| std::path::absolute(file).ok());
         let mut sockets = ExtraSockets::new(server.clone(), tls, settings.insecure_http);
         let plan = sockets.plan(&read.sources, SpareSockets::new()).await.map_err(|errors| listed(&errors))?;
-        let (shared, backend) = (Arc::clone(shared), Arc::clone(backend));
+        let shared = Arc::clone(shared);
+        let backend = Arc::clone(backend);
         let node_intake = Arc::new(NodeIntake(Arc::clone(&backend)));
         let positions = settings.data_dir.join(POSITIONS);
         let listeners = vigil_ingest_tokio::start(&read.sources, node_intake, &positions)
@@ -139,7 +140,8 @@ impl Inputs {
 
     /// Watches the settings and collects summaries until `stop` fires, then writes the final summaries.
     pub(super) async fn follow(mut self, mut stop: watch::Receiver<bool>) {
-        let (mut second, mut poll) = (tokio::time::interval(SUMMARISE_EVERY), tokio::time::interval(POLL_INTERVAL));
+        let mut second = tokio::time::interval(SUMMARISE_EVERY);
+        let mut poll = tokio::time::interval(POLL_INTERVAL);
         loop {
             tokio::select! {
                 _ = second.tick() => self.summarise(false).await,

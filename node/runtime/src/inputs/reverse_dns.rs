@@ -47,7 +47,8 @@ impl Names {
         let (requests, queue) = bounded(NAME_LOOKUPS_QUEUED_MAX);
         let cache = Arc::new(Mutex::new(NameCache::default()));
         for _ in 0..THREADS {
-            let (queue, cache) = (queue.clone(), Arc::clone(&cache));
+            let queue = queue.clone();
+            let cache = Arc::clone(&cache);
             let spawned = Builder::new().name("vigil-names".to_owned()).spawn(move || resolve_all(&queue, &cache));
             if let Err(error) = spawned {
                 tracing::warn!(%error, "names of addresses are not looked up");

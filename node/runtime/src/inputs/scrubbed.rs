@@ -13,7 +13,8 @@ pub struct Scrubbed {
 
 impl Scrubbed {
     pub fn text<'s>(scrubbers: impl Iterator<Item = &'s Scrubber>, input: &str) -> Scrubbed {
-        let (mut text, mut findings) = (input.to_owned(), Vec::new());
+        let mut text = input.to_owned();
+        let mut findings = Vec::new();
         for scrubber in scrubbers {
             findings.extend(scrubber.explain(&text).into_iter().map(|finding| (None, finding)));
             text = scrubber.text(&text).into_owned();
@@ -32,7 +33,8 @@ impl Scrubbed {
 
     pub fn json(&self) -> Value {
         let row = |(field, finding): &(Option<String>, Finding)| {
-            let (Finding { kind, span, with, .. }, rule) = (finding, rule_name(finding));
+            let Finding { kind, span, with, .. } = finding;
+            let rule = rule_name(finding);
             json!({"kind": kind.name(), "rule": rule, "field": field, "from": span.start, "to": span.end, "with": with})
         };
         json!({"text": self.text, "findings": self.findings.iter().map(row).collect::<Vec<_>>()})

@@ -43,7 +43,8 @@ impl Admin {
     /// Writes the audit event of a change that no HTTP request has asked for. The change itself is in the control log,
     /// so a failure is only logged.
     pub(crate) async fn audit(&self, action: &str, details: &[(&str, &str)]) {
-        let (mut fields, mut records) = (RecordBuilder::new(), Records::new());
+        let mut fields = RecordBuilder::new();
+        let mut records = Records::new();
         for (name, value) in [("event.action", action), ("event.outcome", "success")].iter().chain(details) {
             fields.push(name, Value::Str(value));
         }

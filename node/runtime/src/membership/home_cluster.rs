@@ -111,7 +111,8 @@ mod tests {
     #[test]
     fn what_is_saved_is_read_again() {
         let dir = tempfile::tempdir().expect("a place for tests");
-        let (me, founder) = (NodeId([1; 32]), NodeId([2; 32]));
+        let me = NodeId([1; 32]);
+        let founder = NodeId([2; 32]);
         assert_eq!(Home::load(dir.path(), me).expect("no file"), Home::founded(me));
         let contacts = vec![Contact { node: NodeId([3; 32]), addresses: vec!["site-a:7701".to_owned()] }];
         let home = Home { contacts, ..Home::founded(founder) };

@@ -56,10 +56,12 @@ fn tighten(dir: &Path, is_ours: impl Fn(&str) -> bool) {
 /// users, keeps its own mode. Files that are not the node's are never changed.
 fn tighten_entries(dir: &Path, is_ours: impl Fn(&str) -> bool) -> io::Result<bool> {
     let top = fs::metadata(dir)?;
-    let (mut is_shared, mut changed) = (top.mode() & STICKY != 0, Ok(false));
+    let mut is_shared = top.mode() & STICKY != 0;
+    let mut changed = Ok(false);
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
-        let (name, path) = (entry.file_name(), entry.path());
+        let name = entry.file_name();
+        let path = entry.path();
         // The log or the index may be a link to another disk.
         let path = if (name == "log" || name == "index") && path.is_dir() { path.canonicalize()? } else { path };
         let Ok(found) = fs::symlink_metadata(&path) else { continue };

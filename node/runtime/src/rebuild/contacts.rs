@@ -36,7 +36,8 @@ pub(super) async fn remember_contacts(members: Arc<Members>, data_dir: PathBuf) 
     if is_recovering(dir).unwrap_or(true) {
         return;
     }
-    let (mut changes, mut written) = (members.changes(), load(dir));
+    let mut changes = members.changes();
+    let mut written = load(dir);
     loop {
         let contacts = members.contacts();
         let listed: Listed = contacts.into_iter().map(|(node, addresses)| (node.to_string(), addresses)).collect();

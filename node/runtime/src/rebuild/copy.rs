@@ -39,7 +39,8 @@ pub fn rebuild_store(settings: &Settings, on_progress: impl FnMut(u64, u64)) -> 
     let dir = &settings.data_dir;
     crate::open::ownership::check(dir)?;
     finish_swap(dir)?;
-    let (log, new) = (dir.join(LOG_DIR), dir.join(NEW_DIR));
+    let log = dir.join(LOG_DIR);
+    let new = dir.join(NEW_DIR);
     if !log.is_dir() {
         return Err(RunError::Rebuild(format!("{} holds no store", dir.display())));
     }
@@ -103,7 +104,8 @@ fn swap(dir: &Path, keeps_remains: bool) -> Result<(), RunError> {
 
 /// Completes a swap that has begun, and removes the leftovers of an interrupted rebuild: erasures do not reach them.
 pub(crate) fn finish_swap(dir: &Path) -> Result<(), RunError> {
-    let (log, new) = (dir.join(LOG_DIR), dir.join(NEW_DIR));
+    let log = dir.join(LOG_DIR);
+    let new = dir.join(NEW_DIR);
     let leftovers = [NEW_DIR, OLD_DIR, SCRATCH_DIR, DRAFT_DIR].map(|name| dir.join(name));
     if !leftovers.iter().any(|path| path.is_dir()) {
         return Ok(());

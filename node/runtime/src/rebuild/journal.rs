@@ -120,7 +120,8 @@ impl Journal {
 
     fn add_bodies(&mut self, lost_bodies: &[LostBody]) {
         for body in lost_bodies {
-            let (log, class) = (body.log.to_string(), body.class.to_string());
+            let log = body.log.to_string();
+            let class = body.class.to_string();
             self.bodies.push(WantedBody { log, seq: body.seq, class, records: body.records });
         }
         self.bodies.sort_by(|a, b| (&a.log, a.seq, &a.class).cmp(&(&b.log, b.seq, &b.class)));

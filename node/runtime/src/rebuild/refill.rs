@@ -207,7 +207,8 @@ impl Refill {
 }
 
 fn problem(status: &RebuildStatus) -> Problem {
-    let (events, blocks) = (events_text(status.missing), count_text(status.missing_blocks));
+    let events = events_text(status.missing);
+    let blocks = count_text(status.missing_blocks);
     let detail = format!("{events} and the headers of {blocks} blocks that a rebuild could not read are not back");
     let fix =
         "connect a peer that has them, or `vigil import` an archive; if they are lost, `vigil rebuild --accept-loss`";

@@ -84,7 +84,8 @@ impl Rescue<'_> {
     fn write(&self, dir: &Path) -> io::Result<Rescued> {
         let erased = self.erased().map_err(io::Error::other)?;
         let mut files = ClassFiles::create(dir)?;
-        let (mut rescued, permission) = (Rescued::default(), Permission::everything());
+        let mut rescued = Rescued::default();
+        let permission = Permission::everything();
         for (end, log, seq) in self.blocks() {
             let block = end.read(seq, &self.remains, self.store).map_err(io::Error::other)?;
             let lost = block.lost_bodies.iter().filter(|body| self.lacks(&log, seq, body.class));

@@ -30,7 +30,8 @@ impl BlockRate {
 
     /// Returns the recent rate; 0 before the first measurement.
     pub(crate) fn blocks_per_second(&self) -> f64 {
-        let (now, blocks) = (Instant::now(), self.blocks.load(Ordering::Relaxed));
+        let now = Instant::now();
+        let blocks = self.blocks.load(Ordering::Relaxed);
         let mut measured = self.measured.lock();
         let Some(before) = *measured else {
             *measured = Some(Measured { at: now, blocks, per_second: 0.0 });

@@ -82,7 +82,8 @@ mod tests {
     async fn copies_are_counted_by_log_block_and_class() {
         let log = LogId { node: NodeId([1; 32]), epoch: Epoch([2; 16]) };
         let copies = Copies::new(log);
-        let (one, two) = (NodeId([3; 32]), NodeId([4; 32]));
+        let one = NodeId([3; 32]);
+        let two = NodeId([4; 32]);
         copies.held(one, log, 8, ClassSet::ALL);
         copies.held(one, log, 5, ClassSet::ALL);
         copies.held(two, log, 8, ClassSet::ALWAYS);

@@ -52,7 +52,9 @@ mod tests {
 
     #[test]
     fn a_name_counts_more_than_the_front_of_a_key() {
-        let (zeros, ones, last) = (NodeId([0; 32]), NodeId([1; 32]), NodeId([255; 32]));
+        let zeros = NodeId([0; 32]);
+        let ones = NodeId([1; 32]);
+        let last = NodeId([255; 32]);
         let members = [(zeros, "x"), (ones, "y"), (last, "a")];
         assert_eq!(named(members.into_iter(), "a"), [last]);
         assert_eq!(named(members.into_iter(), "ae"), [ones]);

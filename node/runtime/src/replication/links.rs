@@ -34,7 +34,8 @@ impl Links {
     async fn take(&self, event: TransportEvent) {
         match event {
             TransportEvent::Connected(info) => {
-                let (link, peer) = (info.link, info.peer);
+                let link = info.link;
+                let peer = info.peer;
                 self.tracker.connected(info);
                 self.gossip(Event::Connected { link, peer }).await;
             }

@@ -39,7 +39,8 @@ pub(crate) struct PeerProgress {
 impl PeerProgress {
     /// Updates the progress of a peer that lacks `ahead` out of the local `blocks`.
     fn note(before: Option<PeerProgress>, blocks: u64, ahead: Lag, now: Timestamp) -> PeerProgress {
-        let (blocks, lacks) = (blocks.saturating_sub(ahead.blocks), ahead.bodies);
+        let blocks = blocks.saturating_sub(ahead.blocks);
+        let lacks = ahead.bodies;
         let stalled = before.filter(|before| blocks <= before.blocks && lacks >= before.lacks);
         PeerProgress { blocks, lacks, at: stalled.map_or(now, |before| before.at) }
     }

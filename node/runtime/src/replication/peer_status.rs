@@ -143,7 +143,9 @@ impl PeerRows {
 
     /// Returns the problems of members as seen from this node.
     pub(crate) fn member_problems(&self) -> Vec<(NodeId, MemberProblem)> {
-        let (members, snapshot, now) = (self.members.snapshot(), self.shared.peers.snapshot(), clock::now());
+        let members = self.members.snapshot();
+        let snapshot = self.shared.peers.snapshot();
+        let now = clock::now();
         let me = self.identity.log.node;
         let others = members.active_members().filter(|node| **node != me);
         // During ingest a peer always lacks something.
@@ -172,7 +174,9 @@ impl PeerRows {
     /// Returns the members whose clocks are off, with the milliseconds by which they are ahead of this node. A slow
     /// clock is detected on its own node, which sees most others as ahead and reports itself.
     fn clocks_off(&self) -> BTreeMap<NodeId, i64> {
-        let (now, members, me) = (clock::now(), self.members.snapshot(), self.identity.log.node);
+        let now = clock::now();
+        let members = self.members.snapshot();
+        let me = self.identity.log.node;
         let mut ahead: BTreeMap<NodeId, i64> = BTreeMap::new();
         for head in self.store.log_heads().iter().filter(|head| members.active(&head.log.node)) {
             let by = sealed(head).millis().saturating_sub(now.millis());
@@ -214,7 +218,8 @@ impl PeerRows {
 
     fn peer_row(&self, member: &Member, base: PeerStatus) -> PeerStatus {
         let snapshot = self.shared.peers.snapshot();
-        let (peer, seen) = (snapshot.peers.get(&member.node), self.tracker.seen(&member.node));
+        let peer = snapshot.peers.get(&member.node);
+        let seen = self.tracker.seen(&member.node);
         let PeerSyncState { state, reason, .. } = self.sync_state(&member.node, &snapshot);
         let last_heard = self.last_heard(&member.node, peer);
         let moved = peer.and_then(|peer| self.transport.stats(peer.view.link?)).unwrap_or_default();
@@ -231,7 +236,8 @@ impl PeerRows {
             ..base
         };
         let Some(peer) = peer else { return PeerStatus { behind_exact: false, ..linked } };
-        let (behind, ahead) = (peer.view.behind, peer.view.ahead);
+        let behind = peer.view.behind;
+        let ahead = peer.view.ahead;
         PeerStatus {
             behind_events: Some(self.events(behind)),
             behind_blocks: Some(behind.blocks + behind.bodies),
@@ -311,7 +317,8 @@ impl PeerRows {
         let coverage = snapshot.freshness.coverage(&members, class, clock::now());
         let mut missing: Vec<Missing> = coverage.missing.iter().map(|node| self.describe(node, &snapshot)).collect();
         let not_followed = members.members().values().filter(|member| {
-            let (me, other) = (&self.identity.log.node, &member.node);
+            let me = &self.identity.log.node;
+            let other = &member.node;
             me != other && !self.interest.follows(me, other).has(class)
         });
         missing.extend(not_followed.map(|member| Missing {

@@ -80,7 +80,8 @@ impl Replicator {
     /// Registers a peer's pull stream and returns the event on which the state machine decides.
     pub(crate) fn register_pull(&mut self, pull: Pull, serving: Box<Serving>) -> Event {
         self.last_serve += 1;
-        let (link, serve) = (serving.link(), ServeId(self.last_serve));
+        let link = serving.link();
+        let serve = ServeId(self.last_serve);
         self.pending_pulls.insert(serve, serving);
         Event::PullRequest { link, serve, pull }
     }
@@ -142,7 +143,9 @@ impl Replicator {
     fn pull(&self, link: Link, pull: PullId, request: &Pull) {
         let Some(peer) = self.tracker.peer(link) else { return };
         let bytes = postcard::to_stdvec(request).expect("a pull is plain data");
-        let (capacity, core, transport) = (self.capacity.clone(), self.core.clone(), self.transport.clone());
+        let capacity = self.capacity.clone();
+        let core = self.core.clone();
+        let transport = self.transport.clone();
         let reading = PullReader { link, peer, pull, from: request.from, capacity, core };
         let Pull { log, from, until, part, .. } = request;
         let span = tracing::debug_span!("pull", %peer, %log, from, until, ?part);

@@ -32,7 +32,9 @@ impl Answer {
     /// Sends the requested blocks that are stored locally, then the end marker.
     pub(crate) async fn send(self, mut serving: Serving) {
         let (frames, mut read) = mpsc::channel(READ_AHEAD);
-        let (store, request, layout) = (self.store.clone(), self.request.clone(), self.layout);
+        let store = self.store.clone();
+        let request = self.request.clone();
+        let layout = self.layout;
         let reading =
             tokio::task::spawn_blocking(move || Range { store: &*store, request: &request, layout }.read(&frames));
         let mut bytes = 0;
@@ -93,7 +95,8 @@ struct Range<'a> {
 impl Range<'_> {
     /// Sends the frames to `frames`, and returns the final one, which says where the range ended.
     fn read(&self, frames: &mpsc::Sender<Vec<u8>>) -> Vec<u8> {
-        let (mut next, mut credit) = (self.request.from, u64::from(self.request.bytes));
+        let mut next = self.request.from;
+        let mut credit = u64::from(self.request.bytes);
         let Some(number) = self.store.log_number(&self.request.log) else { return wire::end(next, End::NotHeld) };
         let dropped = DroppedBodies::of(self.store);
         let mut first_dropped = None;

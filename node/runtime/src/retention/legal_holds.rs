@@ -45,7 +45,8 @@ impl LegalHolds {
 
     /// Returns whether a hold protects this record.
     pub(crate) fn keep(&self, class: Class, record: &Record<'_>) -> bool {
-        let (time, admits) = (record.time(), |filter: &Permission| filter.admits(class, record));
+        let time = record.time();
+        let admits = |filter: &Permission| filter.admits(class, record);
         let keeps = |legal_hold: &&LegalHold| legal_hold.overlaps(class, time, time);
         self.0.iter().filter(keeps).any(|legal_hold| legal_hold.filter.as_ref().is_none_or(admits))
     }
@@ -76,7 +77,8 @@ mod tests {
 
     /// Records with times 0, 1, 2, …, alternating between two hosts.
     fn records(count: i64) -> Records {
-        let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+        let mut records = Records::new();
+        let mut builder = RecordBuilder::new();
         for n in 0..count {
             builder.clear();
             builder.push("host", Value::Str(["a", "b"][n as usize % 2]));
@@ -93,7 +95,8 @@ mod tests {
 
     #[test]
     fn a_hold_keeps_its_times_its_classes_and_what_matches() {
-        let (records, all) = (records(6), [0, 1, 2, 3, 4, 5]);
+        let records = records(6);
+        let all = [0, 1, 2, 3, 4, 5];
         let free = |legal_holds: &LegalHolds, class| legal_holds.free(class, &all, &records);
         assert_eq!(free(&LegalHolds::default(), Class::Logs), all);
         assert!(free(&legal_hold(None, None, ""), Class::Logs).is_empty());

@@ -218,7 +218,8 @@ impl RetentionWorker {
 
     /// Returns a stall that counts if the same bodies are still there in later passes.
     fn propose_plan(&self, plan: &LogPlan<'_>, holds: &Holds) -> Option<Stall> {
-        let (log, class) = (plan.log.head.log, plan.log.class);
+        let log = plan.log.head.log;
+        let class = plan.log.class;
         let tracker = &self.shared.retention;
         let selections = [
             (RetireWhy::Age, &plan.expired, &tracker.retired),

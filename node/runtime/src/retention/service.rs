@@ -132,7 +132,8 @@ impl RetentionBackend for Retention {
     }
 
     fn report(&self) -> Boxed<'static, Result<RetentionStatus, ClusterFailure>> {
-        let (store, shared) = (self.store.clone(), self.shared.clone());
+        let store = self.store.clone();
+        let shared = self.shared.clone();
         let core = self.admin.core.clone();
         Box::pin(async move {
             let report = blocking(move || {

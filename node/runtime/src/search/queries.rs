@@ -110,7 +110,8 @@ impl Queries {
     }
 
     fn timed(&self, request: &QueryRequest, supervisor: &Supervisor) -> Result<QueryAnswer, QueryFailure> {
-        let (begun, used) = (Instant::now(), cpu::of_this_thread());
+        let begun = Instant::now();
+        let used = cpu::of_this_thread();
         let mut answer = self.run(request, supervisor);
         let mut took = QueryTime { wall: begun.elapsed(), cpu: cpu::of_this_thread().saturating_sub(used) };
         if let Ok(QueryAnswer { answer, .. }) = &mut answer {
@@ -142,7 +143,8 @@ impl Queries {
     /// Snapshots the data and runs the query. The in-memory buffer is taken before the index, so that no block can
     /// leave the buffer before it is visible in the index.
     fn run(&self, request: &QueryRequest, supervisor: &Supervisor) -> Result<QueryAnswer, QueryFailure> {
-        let (class, time) = (request.permitted.class(), request.permitted.query().time);
+        let class = request.permitted.class();
+        let time = request.permitted.query().time;
         // Taken before the data, which can only grow meanwhile. A privacy search has no `as_of` that could excuse a lag.
         let rows = &self.rows;
         let coverage = if request.sensitive { rows.strict_coverage(class) } else { rows.coverage(class) };
@@ -150,8 +152,10 @@ impl Queries {
         let cold = Arc::new(self.cold_storage.fetch_for_query(request.cold_storage, class, &time, &stop));
         // Taken before the index: events that are no longer hidden are no longer in it.
         let source = Arc::new(Source { cold: Some(cold.clone()), ..self.source() });
-        let (snapshot, buffer_after) = (self.index.snapshot(), source.buffer.after);
-        let (unindexed, hidden) = (&self.unindexed, &*source.hidden);
+        let snapshot = self.index.snapshot();
+        let buffer_after = source.buffer.after;
+        let unindexed = &self.unindexed;
+        let hidden = &*source.hidden;
         let index =
             IndexView { snapshot, unindexed, store: &*self.store, buffer_after, hidden, cold: &cold, supervisor };
         let frontier = self.shared.machine.lock().frontier;

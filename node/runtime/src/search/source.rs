@@ -121,7 +121,9 @@ impl Source {
     /// Returns the bodies after local sequence number `local_seq`, in order: about `bytes` at most, but at least one
     /// block. Unreadable bodies are logged and skipped.
     pub(crate) fn batches_after(&self, local_seq: u64, bytes: usize) -> Result<Vec<TailBatch>, SourceError> {
-        let (mut batches, mut next, mut left) = (Vec::new(), local_seq.saturating_add(1), bytes as u64);
+        let mut batches = Vec::new();
+        let mut next = local_seq.saturating_add(1);
+        let mut left = bytes as u64;
         while next <= self.buffer.after && left > 0 {
             let entries = self.store.local_seqs(next, READ_BLOCKS).map_err(source_error)?;
             let Some(last) = entries.last() else { break };
@@ -148,7 +150,8 @@ impl Source {
         let Some(log) = self.store.log_id(entry.block.log) else { return Vec::new() };
         let batch = |class| match self.store.body(entry.block, class) {
             Ok(Some((_, records))) => {
-                let (seq, local_seq) = (entry.block.seq, entry.local_seq);
+                let seq = entry.block.seq;
+                let local_seq = entry.local_seq;
                 let records = masked(&self.hidden, BodyRef { block: entry.block, class }, Arc::new(records));
                 Some(TailBatch { log, seq, class, local_seq, before: 0, records })
             }

@@ -61,7 +61,8 @@ impl Local {
         if rules.len() > RULES_MAX {
             return Err(untestable(&format!("the text has {} rules; test at most {RULES_MAX} at once", rules.len())));
         }
-        let (mut results, limit) = (Vec::new(), self.order.limit.div_ceil(rules.len().max(1)));
+        let mut results = Vec::new();
+        let limit = self.order.limit.div_ceil(rules.len().max(1));
         for rule in &rules {
             let found = backtest::run(self, rule, limit)?;
             if let Some((found, filter)) = found.zip(backtest::search_filter(rule)) {
@@ -119,7 +120,10 @@ impl Events for Local {
         limit: usize,
         take: &mut dyn FnMut(Record<'_>, Row),
     ) -> Result<bool, ClusterFailure> {
-        let (text, mut left, mut cursor, mut complete) = (filter.to_string(), limit.min(REPLAYED_MAX), None, true);
+        let text = filter.to_string();
+        let mut left = limit.min(REPLAYED_MAX);
+        let mut cursor = None;
+        let mut complete = true;
         while left > 0 {
             let page = self.run_query(&text, left.min(ANSWER_ROWS_MAX), cursor)?;
             complete &= is_complete(&page);

@@ -27,7 +27,8 @@ pub(super) fn watcher(members: Arc<Members>, alerts: Arc<AlertState>) -> Watcher
 
 fn differences(before: &Control, now: &Control) -> Vec<Topic> {
     let differ = |kind| {
-        let (before, now) = (before.documents().of_kind(kind), now.documents().of_kind(kind));
+        let before = before.documents().of_kind(kind);
+        let now = now.documents().of_kind(kind);
         !(Arc::ptr_eq(&before, &now) || (before.is_empty() && now.is_empty()))
     };
     let topics = [

@@ -73,7 +73,8 @@ pub(super) struct Context<'a> {
 
 impl Leaf {
     pub(super) fn new(range: &RangeAggregation, series: Series, context: Context<'_>) -> Result<Leaf, MetricError> {
-        let (log, steps) = (&range.range, &context.steps);
+        let log = &range.range;
+        let steps = &context.steps;
         let merge = merge_of(range);
         let cut = match merge {
             Merge::Counter => Cut::by_event(steps, log.length, log.offset),

@@ -97,7 +97,8 @@ impl Planner<'_> {
         let mut named = named.clone();
         named.extend(vector.grouping.iter().flat_map(|grouping| grouping.labels.iter().cloned()));
         let inner = Box::new(self.node(&vector.inner, &named)?);
-        let (function, grouping) = (vector.function, vector.grouping.clone());
+        let function = vector.function;
+        let grouping = vector.grouping.clone();
         Ok(Node::Aggregate { function, count: vector.count.unwrap_or(0), grouping, inner })
     }
 

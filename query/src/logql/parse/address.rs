@@ -27,7 +27,8 @@ impl Reader<'_> {
 
 fn read(text: &str) -> Option<IpRange> {
     if let Some((first, last)) = text.split_once('-') {
-        let (first, last) = (address(first)?, address(last)?);
+        let first = address(first)?;
+        let last = address(last)?;
         return (first <= last && is_v4(first) == is_v4(last)).then_some(IpRange { first, last });
     }
     let Some((network, bits)) = text.split_once('/') else {
@@ -135,7 +136,8 @@ mod tests {
 
     #[test]
     fn a_range_is_the_addresses_between_its_ends() {
-        let (low, high) = (u32::from(Ipv4Addr::new(9, 250, 3, 7)), u32::from(Ipv4Addr::new(12, 1, 0, 255)));
+        let low = u32::from(Ipv4Addr::new(9, 250, 3, 7));
+        let high = u32::from(Ipv4Addr::new(12, 1, 0, 255));
         let text = "9.250.3.7-12.1.0.255";
         let address = in_line(text.to_owned(), 0..0, read(text).expect("good")).expect("finds");
         for step in 0..20_000_u32 {

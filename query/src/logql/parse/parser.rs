@@ -10,7 +10,8 @@ impl Reader<'_> {
     }
 
     pub(super) fn logfmt(&mut self) -> Result<StageKind> {
-        let (mut strict, mut keep_empty) = (false, false);
+        let mut strict = false;
+        let mut keep_empty = false;
         while self.eat("--") {
             let start = self.at - 2;
             match self.eat_word("strict") {
@@ -114,7 +115,9 @@ enum PatternError {
 
 /// Splits a pattern such as `<ip> - <_>` into parts.
 fn pattern_parts(text: &str) -> std::result::Result<Vec<PatternPart>, PatternError> {
-    let (mut parts, mut names, mut rest) = (Vec::new(), std::collections::BTreeSet::new(), text);
+    let mut parts = Vec::new();
+    let mut names = std::collections::BTreeSet::new();
+    let mut rest = text;
     while !rest.is_empty() {
         if let Some((name, after)) = capture(rest) {
             if matches!(parts.last(), Some(PatternPart::Capture(_))) {

@@ -77,7 +77,8 @@ impl<'t> Parser<'_, '_, 't> {
             self.rest.split_once("{{").map_or((self.rest, None), |(text, after)| (text, Some(after)));
         self.rest = after.unwrap_or_default();
         if let Some(after) = self.rest.strip_prefix('-').filter(|after| after.starts_with(char::is_whitespace)) {
-            (text, self.rest) = (text.trim_end(), after);
+            text = text.trim_end();
+            self.rest = after;
         }
         if !text.is_empty() {
             nodes.push(Node::Text(text.to_owned()));
@@ -168,7 +169,8 @@ impl<'t> Parser<'_, '_, 't> {
 
     /// Parses an optional `$a :=`, `$a, $b :=` or `$a =`.
     fn assigned(&mut self) -> (Vec<String>, bool) {
-        let (start, mut names) = (self.rest, Vec::new());
+        let start = self.rest;
+        let mut names = Vec::new();
         while names.len() < 2 && self.eat("$") {
             names.push(self.name().to_owned());
             let declares = self.eat(":=");
@@ -220,7 +222,8 @@ impl<'t> Parser<'_, '_, 't> {
 
     /// Parses a term and its field accesses.
     fn chain(&mut self) -> Result<Term> {
-        let (mut term, depth) = (self.term()?, self.depth);
+        let mut term = self.term()?;
+        let depth = self.depth;
         while self.at_field() {
             self.descend()?;
             self.rest = &self.rest[1..];

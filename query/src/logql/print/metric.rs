@@ -88,7 +88,8 @@ impl fmt::Display for Binary {
 fn side(metric: &Metric, outer: BinaryOperator, left: bool, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     let loose = match metric {
         Metric::Binary(inner) => {
-            let (own, outer_binds) = (inner.operator.precedence(), outer.precedence());
+            let own = inner.operator.precedence();
+            let outer_binds = outer.precedence();
             let same_side = left != (outer == BinaryOperator::Power);
             own < outer_binds || (own == outer_binds && !same_side)
         }

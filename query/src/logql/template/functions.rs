@@ -143,7 +143,8 @@ impl Function {
     }
 
     pub(super) fn call<'a>(self, arguments: &[Value<'a>], run: &mut Run<'a>) -> Result<Value<'a>> {
-        let (name, (_, counts, body)) = (self.name, &FUNCTIONS[self.row]);
+        let name = self.name;
+        let (_, counts, body) = &FUNCTIONS[self.row];
         if !counts.contains(&arguments.len()) {
             return Err(TemplateError::ArgumentCount { function: name, count: arguments.len() });
         }

@@ -31,7 +31,8 @@ pub(super) fn multiply(a: f64, b: f64) -> Option<f64> {
 pub(super) fn divide(a: f64, b: f64) -> Option<f64> {
     // Scale to integers, so that the division rounds only once.
     let scale = 10_f64.powi(places(a).max(places(b)).min(QUOTIENT_PLACES) as i32);
-    let (whole_a, whole_b) = ((a * scale).round(), (b * scale).round());
+    let whole_a = (a * scale).round();
+    let whole_b = (b * scale).round();
     let quotient = if whole_a / scale == a && whole_b / scale == b { whole_a / whole_b } else { a / b };
     (b != 0.0).then(|| rounded(quotient, QUOTIENT_PLACES))
 }

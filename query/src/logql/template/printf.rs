@@ -28,7 +28,9 @@ struct Spec<'f> {
 }
 
 pub(super) fn printf(format: &str, values: &[Value<'_>]) -> Result<String> {
-    let (mut out, mut rest, mut values) = (String::new(), format, values.iter());
+    let mut out = String::new();
+    let mut rest = format;
+    let mut values = values.iter();
     while let Some((before, after)) = rest.split_once('%') {
         out.push_str(before);
         let (spec, after) = Spec::read(after);

@@ -70,7 +70,9 @@ pub(super) fn replace(text: &str, old: &str, new: &str, count: i64) -> Result<St
 /// Replaces every match. With `expand`, `$1` and `${name}` refer to its groups.
 pub(super) fn replace_regex(text: &str, regex: &regex::Regex, new: &str, expand: bool) -> Result<String> {
     let references = if expand { new.matches('$').count() } else { 0 };
-    let (mut out, mut done, mut work) = (String::new(), 0, 0_usize);
+    let mut out = String::new();
+    let mut done = 0;
+    let mut work = 0_usize;
     for groups in regex.captures_iter(text) {
         let found = groups.get_match();
         work = work.saturating_add(new.len()).saturating_add(references.saturating_mul(found.len()));

@@ -102,7 +102,8 @@ pub(super) fn parse<'a>(text: &str, layout: &str, zone: &str) -> Value<'a> {
 /// Converts a layout to a `strftime` format. If `zulu`, `Z07:00` means a literal `Z`. If `reading`, any fraction is
 /// accepted after the seconds.
 fn strftime(layout: &str, zulu: bool, reading: bool) -> String {
-    let (mut out, mut rest) = (String::new(), layout);
+    let mut out = String::new();
+    let mut rest = layout;
     while let Some(c) = rest.chars().next() {
         let mut len = c.len_utf8();
         if let Some(digits) = fraction(rest) {

@@ -36,7 +36,8 @@ fn day(parser: &mut Parser<'_>, call: &Call<'_>) -> Result<Filter> {
     let [low, high] = parser.ends(call)?;
     let from = time_of_day(call, &low)? + i64::from(!low.inside);
     let to = time_of_day(call, &high)? + i64::from(high.inside);
-    let (from, to) = (from.min(Timestamp::DAY) % Timestamp::DAY, to.min(Timestamp::DAY));
+    let from = from.min(Timestamp::DAY) % Timestamp::DAY;
+    let to = to.min(Timestamp::DAY);
     let test = |from, to| about(call.field(), FieldTest::DayRange { from, to, offset: 0 });
     if from == to {
         return call.fail(parser.since(call.start), "this range contains no time of day");
@@ -51,7 +52,8 @@ fn day(parser: &mut Parser<'_>, call: &Call<'_>) -> Result<Filter> {
 /// Parses `week_range`. A range that ends before it starts wraps past Saturday.
 fn week(parser: &mut Parser<'_>, call: &Call<'_>) -> Result<Filter> {
     let [low, high] = parser.ends(call)?;
-    let (first, last) = (day_of_week(call, &low)?, day_of_week(call, &high)?);
+    let first = day_of_week(call, &low)?;
+    let last = day_of_week(call, &high)?;
     let days = (last + 7 - first) % 7 + 1;
     let outside = u8::from(!low.inside) + u8::from(!high.inside);
     if days <= outside {

@@ -26,7 +26,8 @@ fn texts(parser: &mut Parser<'_>, call: &Call<'_>) -> Result<Filter> {
 
 fn lengths(parser: &mut Parser<'_>, call: &Call<'_>) -> Result<Filter> {
     let [low, high] = parser.two_arguments(call)?;
-    let (low, high) = (length(call, &low)?, length(call, &high)?);
+    let low = length(call, &low)?;
+    let high = length(call, &high)?;
     if low > high {
         return call.fail(parser.since(call.start), "this range ends before it begins");
     }

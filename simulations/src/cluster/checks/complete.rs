@@ -96,7 +96,8 @@ impl Cluster<'_> {
         };
         let deleted: Vec<_> = self.promises.acknowledged.iter().rev().filter(is_deleted).take(LOOKUPS).collect();
         for event in &deleted {
-            let (log, seq) = (event.receipt.log, event.receipt.placed.seq);
+            let log = event.receipt.log;
+            let seq = event.receipt.placed.seq;
             let age_ms = now.millis() - sealed(process, &log, seq).millis();
             let has_expired_on = |site: &Site| site.retention.is_some_and(|max_ms| age_ms >= max_ms.cast_signed());
             let is_marked = ranges::containing(&control.expired(&log, class), seq).is_some();

@@ -65,7 +65,8 @@ impl Cluster<'_> {
         }
         for (site, process) in counted {
             let peers: Vec<_> = process.node.peers().iter().map(|peer| self.describe_peer(peer)).collect();
-            let (frontier, members) = (process.node.frontier(), process.node.status().members);
+            let frontier = process.node.frontier();
+            let members = process.node.status().members;
             text.push_str(&format!("\n  {}: {frontier:?} {members} members, {}", site.name, peers.join("; ")));
             process
                 .node
@@ -160,7 +161,8 @@ impl Cluster<'_> {
 
     fn check_acknowledged(&self, counted: &[(&Site, &Process)]) -> CheckResult {
         for known in self.promises.acknowledged.iter().filter(|known| !known.excused) {
-            let (log, placed) = (known.receipt.log, known.receipt.placed);
+            let log = known.receipt.log;
+            let placed = known.receipt.placed;
             if self.promises.has_expired(&log, placed.class, placed.seq) {
                 continue;
             }
@@ -192,7 +194,8 @@ impl Cluster<'_> {
         let logs: BTreeSet<&LogId> = expected.keys().chain(found.keys()).collect();
         for log in logs {
             let empty = Vec::new();
-            let (ours, theirs) = (expected.get(log).unwrap_or(&empty), found.get(log).unwrap_or(&empty));
+            let ours = expected.get(log).unwrap_or(&empty);
+            let theirs = found.get(log).unwrap_or(&empty);
             ensure(ours.len() == theirs.len(), equal, || {
                 format!("{log:?}: {} of {}, {} of {}", ours.len(), one.name, theirs.len(), other.name)
             })?;

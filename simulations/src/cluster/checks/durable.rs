@@ -107,7 +107,8 @@ impl Cluster<'_> {
         if it.restored || it.trust == Trust::Equivocator {
             return Ok(());
         }
-        let (synced, name) = (it.synced.get(log).copied().unwrap_or_default(), self.name(who));
+        let synced = it.synced.get(log).copied().unwrap_or_default();
+        let name = self.name(who);
         let early = "nothing is reported to a peer before it is durable";
         ensure(synced >= blocks, early, || {
             format!("{name} heard that {} holds {blocks} blocks, synced are {synced}", it.name)

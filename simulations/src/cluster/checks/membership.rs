@@ -28,7 +28,8 @@ impl Cluster<'_> {
         let it = &self.sites[who.site];
         let alike = self.sites.iter().filter(|site| site.node == it.node).count();
         let removed = it.trust == Trust::Removed;
-        let (name, reason) = (it.name.clone(), why.to_owned());
+        let name = it.name.clone();
+        let reason = why.to_owned();
         ensure(alike > 1 || removed, "an honest node alone with its key is never fenced", || {
             format!("{name}: {reason}")
         })

@@ -95,7 +95,8 @@ fn the_disk_stays_bounded_while_a_peer_is_reachable() {
     play.send(100);
     play.act("start b");
     play.act("run 2s");
-    let (sent, refused) = (play.sent, play.stage.cluster.stats.refused);
+    let sent = play.sent;
+    let refused = play.stage.cluster.stats.refused;
     assert_eq!((refused, play.stage.cluster.flights.len()), (0, 0), "nothing was turned away");
     assert!(play.most < MAX, "{} bytes of {MAX}", play.most);
     assert!(play.stage.cluster.stats.dropped > 200, "{}", play.stage.cluster.stats);
@@ -157,7 +158,8 @@ fn a_member_holds_no_copy_once_its_log_is_known_to_be_forked() {
     }
     play.act("equivocate x for a | b c");
     play.send(100);
-    let (dropped, refused) = (play.stage.cluster.stats.dropped, play.stage.cluster.stats.refused);
+    let dropped = play.stage.cluster.stats.dropped;
+    let refused = play.stage.cluster.stats.refused;
     assert!(dropped > 20 && refused == 0, "nobody knows of the fork yet: {}", play.stage.cluster.stats);
     play.act("submit x \"one thing\"");
     play.act("submit x' \"another thing\"");

@@ -27,7 +27,8 @@ const WINDOW: &str =
 pub(crate) fn all() -> anyhow::Result<Value> {
     let receiver = Receiver::start();
     let (_place, cluster) = receiver.watched(3, &[SIGMA, WINDOW]);
-    let (stop, client) = (AtomicBool::new(false), cluster.sites[0].client());
+    let stop = AtomicBool::new(false);
+    let client = cluster.sites[0].client();
     let (background, [found, counted]) = std::thread::scope(|scope| {
         let background = scope.spawn(|| keep_sending(&client, &stop));
         let latencies = ["probe", "counted"].map(|kind| notification_latency(&cluster.sites[0], &receiver, kind));

@@ -21,7 +21,8 @@ pub(crate) fn visible() -> anyhow::Result<Value> {
     let node = NodeProcess::start(&place.path().join("data"));
     let stop = Arc::new(AtomicBool::new(false));
     let background = {
-        let (client, stop) = (node.client(), stop.clone());
+        let client = node.client();
+        let stop = stop.clone();
         std::thread::spawn(move || keep_sending(&client, &stop))
     };
     let client = node.client();

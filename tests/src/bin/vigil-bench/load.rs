@@ -48,7 +48,9 @@ pub(crate) const START_MS: u64 = 1_780_272_000_000;
 /// One short event, about 270 bytes with its line end.
 pub(crate) fn short_line(n: u64, random: &mut Random, out: &mut String) {
     let millis = START_MS + n * 20;
-    let (level, service, host) = (random.pick(&LEVELS), random.pick(&SERVICES), random.below(40));
+    let level = random.pick(&LEVELS);
+    let service = random.pick(&SERVICES);
+    let host = random.below(40);
     write!(
         out,
         r#"{{"ts":{millis},"level":"{level}","host":"node-{host:02}","service":"{service}","pid":{},"env":"production","region":"eu-central","trace_id":"{:016x}{:016x}","message":""#,
@@ -151,7 +153,9 @@ pub(crate) fn wide_line(n: u64, random: &mut Random, out: &mut String) {
 /// Formats a time in the days after the start as RFC 3339, using plain arithmetic.
 pub(crate) fn rfc3339(millis: u64) -> String {
     let since = millis - START_MS;
-    let (day, second, milli) = (since / 86_400_000, since / 1000 % 86_400, since % 1000);
+    let day = since / 86_400_000;
+    let second = since / 1000 % 86_400;
+    let milli = since % 1000;
     assert!(day < 30, "the load spans June");
     format!("2026-06-{:02}T{:02}:{:02}:{:02}.{milli:03}Z", day + 1, second / 3600, second / 60 % 60, second % 60)
 }

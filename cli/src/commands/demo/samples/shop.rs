@@ -52,7 +52,8 @@ struct Response {
 
 impl<'a> Request<'a> {
     fn new(site: &'a Site, second: Second, trouble: Option<Trouble>, dice: &'a mut Dice) -> Request<'a> {
-        let (time, trace_id) = (dice.time_in(second), format!("{:016x}{:016x}", dice.number(), dice.number()));
+        let time = dice.time_in(second);
+        let trace_id = format!("{:016x}{:016x}", dice.number(), dice.number());
         Request { site, trouble, dice, time, trace_id, events: Vec::new() }
     }
 
@@ -86,7 +87,8 @@ impl<'a> Request<'a> {
     }
 
     fn search(&mut self) -> Response {
-        let (words, hits) = (self.dice.pick(&PRODUCTS).replace('-', " "), self.dice.between(0, 40));
+        let words = self.dice.pick(&PRODUCTS).replace('-', " ");
+        let hits = self.dice.between(0, 40);
         let took_ms = self.query_database("search", 80);
         self.log("search", "info", &format!("found {hits} products for \"{words}\""), json!({"hits": hits}));
         Response { method: "GET", path: "/search".to_owned(), status: 200, took_ms }

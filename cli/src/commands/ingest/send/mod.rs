@@ -123,7 +123,9 @@ impl Sender {
     /// Retries until the node has the whole batch. On timeout, the part that it accepted is still counted.
     fn deliver(&mut self, batch: &Batch) -> Result<Answer, Failure> {
         let (body, packed) = self.packed(&batch.bytes)?;
-        let (began, mut pause, mut warned) = (Instant::now(), RETRY_FIRST, false);
+        let began = Instant::now();
+        let mut pause = RETRY_FIRST;
+        let mut warned = false;
         let mut taken = Answer::default();
         loop {
             let again = match self.attempt(batch, &body, packed) {
@@ -239,7 +241,8 @@ impl Answer {
     /// Merges the response to a later attempt. Each response also counts what earlier attempts made durable.
     fn grow(&mut self, later: &Answer) {
         if later.accepted > self.accepted {
-            (self.accepted, self.time_assumed) = (later.accepted, later.time_assumed);
+            self.accepted = later.accepted;
+            self.time_assumed = later.time_assumed;
         }
     }
 }

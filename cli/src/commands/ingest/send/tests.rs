@@ -90,7 +90,8 @@ fn one_request(listener: &TcpListener, (status, body): &(u16, String)) -> (Strin
 
 fn read_request(stream: &mut TcpStream) -> (String, String) {
     let mut reader = BufReader::new(stream);
-    let (mut key, mut length) = (String::new(), 0);
+    let mut key = String::new();
+    let mut length = 0;
     loop {
         let mut line = String::new();
         reader.read_line(&mut line).expect("a head");

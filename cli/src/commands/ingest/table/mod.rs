@@ -83,7 +83,8 @@ impl<I: Iterator<Item = Line>> Lines<I> {
     }
 
     fn fill(&mut self) {
-        (self.read, self.bytes) = (0, Vec::with_capacity(PIECE_BYTES));
+        self.read = 0;
+        self.bytes = Vec::with_capacity(PIECE_BYTES);
         while self.bytes.len() < PIECE_BYTES && self.failed.is_none() {
             match self.lines.next() {
                 Some(Ok(line)) => self.bytes.extend_from_slice(&line),

@@ -28,7 +28,8 @@ pub(super) fn rows(file: File, position: Arc<AtomicU64>) -> io::Result<impl Iter
     // The row reader does not support nanosecond timestamps and returns them as integers.
     let nanos: Vec<bool> = metadata.schema().get_fields().iter().map(|field| is_nanos(field)).collect();
     let mut rows = reader.into_iter();
-    let (mut count, mut over) = (0, false);
+    let mut count = 0;
+    let mut over = false;
     Ok(std::iter::from_fn(move || {
         if over {
             return None;

@@ -172,7 +172,8 @@ fn values<'c>(at: &mut Cursor<'c>) -> Result<Vec<Part<'c>>, Refusal> {
     at.take(count.checked_mul(4).ok_or_else(|| damaged("it has too many values"))?)?;
     let mut values = Vec::with_capacity(count);
     for _ in 0..count {
-        let (length, kind) = (heads.u16()?, heads.u8()?);
+        let length = heads.u16()?;
+        let kind = heads.u8()?;
         heads.u8()?;
         values.push(Part { kind, bytes: at.take(length.into())? });
     }

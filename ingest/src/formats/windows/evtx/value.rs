@@ -120,7 +120,8 @@ pub(super) fn file_time(time: u64) -> Option<Timestamp> {
 fn guid(bytes: &[u8]) -> String {
     let Some(b) = bytes.first_chunk::<16>() else { return hex(bytes) };
     let first = u32::from_le_bytes([b[0], b[1], b[2], b[3]]);
-    let (second, third) = (u16::from_le_bytes([b[4], b[5]]), u16::from_le_bytes([b[6], b[7]]));
+    let second = u16::from_le_bytes([b[4], b[5]]);
+    let third = u16::from_le_bytes([b[6], b[7]]);
     let mut out = format!("{{{first:08x}-{second:04x}-{third:04x}-{:02x}{:02x}-", b[8], b[9]);
     b[10..].iter().for_each(|byte| put(&mut out, format_args!("{byte:02x}")));
     out.push('}');
@@ -131,7 +132,9 @@ fn guid(bytes: &[u8]) -> String {
 fn system_time(bytes: &[u8]) -> String {
     let Some(b) = bytes.first_chunk::<16>() else { return hex(bytes) };
     let part = |n: usize| u16::from_le_bytes([b[2 * n], b[2 * n + 1]]);
-    let (year, month, day) = (part(0), part(1), part(3));
+    let year = part(0);
+    let month = part(1);
+    let day = part(3);
     format!("{year:04}-{month:02}-{day:02}T{:02}:{:02}:{:02}.{:03}Z", part(4), part(5), part(6), part(7))
 }
 

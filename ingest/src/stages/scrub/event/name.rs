@@ -34,7 +34,10 @@ impl Scrubber {
     /// Classifies a name and its parents, and returns whether the name itself may contain a secret.
     #[inline]
     pub(super) fn read_name<'n>(&self, name: &'n [u8], by_name: bool) -> (Field<'n>, bool) {
-        let (mut parent, mut part, mut stem, mut suspect) = (NameClass::Nothing, 0, 0, false);
+        let mut parent = NameClass::Nothing;
+        let mut part = 0;
+        let mut stem = 0;
+        let mut suspect = false;
         for (at, byte) in name.iter().enumerate() {
             match byte {
                 _ if byte.is_ascii_alphabetic() => {}

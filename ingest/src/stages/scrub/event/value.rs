@@ -42,7 +42,8 @@ impl Scrubber {
             Value::Bytes(bytes) => Edit::of_cuts(self.cuts(field.name, bytes)),
             Value::List(list) => self.list(field, list, depth),
             Value::Int(_) if self.personal => {
-                let (digits, mut cuts) = (text(value), Vec::new());
+                let digits = text(value);
+                let mut cuts = Vec::new();
                 self.personal_data(field.name, &digits, &mut cuts);
                 Edit::of_cuts(merged(&digits, cuts))
             }
@@ -84,7 +85,8 @@ impl Scrubber {
         if depth >= NESTING_MAX {
             return Edit::whole(&text(&Value::List(*list)), Kind::Named, "nested too deeply");
         }
-        let (mut edits, mut sequence) = (BTreeMap::new(), Sequence::default());
+        let mut edits = BTreeMap::new();
+        let mut sequence = Sequence::default();
         for (n, item) in list.iter().enumerate() {
             let edit = self.value(field, &item, depth + 1);
             edits.extend(self.next_item(&mut sequence, &item, edit).map(|edit| (n, edit)));

@@ -28,7 +28,9 @@ pub(crate) const PATTERNS: &[&str] = &[
 /// Calls `each` with the index of the argument and the content of each string in the parentheses at `open`. Returns the
 /// offset after them.
 pub(super) fn strings(text: &[u8], open: usize, mut each: impl FnMut(usize, Range<usize>)) -> usize {
-    let (mut at, mut depth, mut argument) = (open + 1, 1, 0);
+    let mut at = open + 1;
+    let mut depth = 1;
+    let mut argument = 0;
     while at < text.len() && depth > 0 {
         let quote = Quote::at(text, at);
         match text[at] {

@@ -203,7 +203,8 @@ fn next_item(text: &[u8], name: Name, closed: usize) -> Option<Cut> {
         return Some(cut);
     }
     let name = if redis { Name { name_class: NameClass::Password, ..name } } else { name };
-    let (option, php) = (text[name.start] == b'-', has_at(text, closed, ";s:"));
+    let option = text[name.start] == b'-';
+    let php = has_at(text, closed, ";s:");
     let from = match byte_at(text, closed) {
         b';' if php => run_end(text, closed + 3, 8, |byte| byte.is_ascii_digit() || byte == b':'),
         b',' => unwrapped(text, whitespace(text, closed + 1)),

@@ -56,15 +56,16 @@ pub(super) fn wrap(key: &[u8; 32], member: &NodeId, seed: &[u8; 32]) -> Option<C
 }
 
 fn unwrap(bytes: &[u8], own: &SigningKey) -> Option<[u8; 32]> {
-    let ((ephemeral, encrypted), mut key) = (bytes.split_first_chunk()?, Vec::new());
+    let (ephemeral, encrypted) = bytes.split_first_chunk()?;
+    let mut key = Vec::new();
     agree(own, ephemeral, ephemeral)?.decrypt(0, own.verifying_key().as_bytes(), encrypted, &mut key).then_some(())?;
     key.try_into().ok()
 }
 
 /// Returns the keys that were shared with this node.
 pub(super) fn given(control: &Control, own: &SigningKey) -> Keys {
-    let (documents, suffix) =
-        (control.documents().of_kind(KIND), format!(".{}", NodeId(own.verifying_key().to_bytes())));
+    let documents = control.documents().of_kind(KIND);
+    let suffix = format!(".{}", NodeId(own.verifying_key().to_bytes()));
     let mine = documents.iter().filter(|(name, _)| name.ends_with(&suffix));
     let keys = mine.filter_map(|(_, written)| written.changes().find_map(|(_, bytes)| unwrap(bytes, own)));
     keys.map(|key| (id_of(&key), key)).collect()

@@ -36,7 +36,9 @@ const MOVE_AFTER: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
 /// Runs until the node stops.
 pub(super) async fn run(accounts: Weak<Accounts>) {
-    let (mut swept, mut pause, mut seen) = (Instant::now(), FIRST_SWEEP, Weak::new());
+    let mut swept = Instant::now();
+    let mut pause = FIRST_SWEEP;
+    let mut seen = Weak::new();
     loop {
         sleep(POLL_INTERVAL).await;
         let Some(accounts) = accounts.upgrade() else { return };
@@ -56,7 +58,8 @@ pub(super) async fn run(accounts: Weak<Accounts>) {
             }
         }
         if sweeps {
-            (swept, pause) = (Instant::now(), SWEEP_EVERY);
+            swept = Instant::now();
+            pause = SWEEP_EVERY;
         }
     }
 }
@@ -100,14 +103,16 @@ impl Store {
     /// voided a later version, because of which other nodes have already destroyed this one. The copy becomes current
     /// and has an active author, so each node makes at most one.
     async fn copy_forward(&self, control: &Control, me: &NodeId, sweeps: bool) -> Result<(), ClusterFailure> {
-        let (now, retention_age) = (clock::now(), self.retention_age().filter(|_| sweeps));
+        let now = clock::now();
+        let retention_age = self.retention_age().filter(|_| sweeps);
         let before = retention_age.map(|age| now.0.saturating_sub(i64::try_from(age.as_nanos()).unwrap_or(i64::MAX)));
         let is_due = |version: &Pointer| match control.active(&version.authorship.by) {
             true => version.authorship.by == *me && before.is_some_and(|before| version.authorship.at.0 < before),
             // A copy would not supersede a version from a clock that was ahead, and would be repeated endlessly.
             false => version.authorship.at < now,
         };
-        let (documents, mut changes) = (control.documents().of_kind(personal::KIND), Vec::new());
+        let documents = control.documents().of_kind(personal::KIND);
+        let mut changes = Vec::new();
         for topic in personal::topics(&documents).collect::<Vec<_>>() {
             if let Some(current) = topic.current().filter(is_due)
                 && let Some(value) = current.location.and_then(|at| self.decrypt(control, &topic, &at))

@@ -61,7 +61,8 @@ impl Cache {
 
     /// Rebuilds the cache. Only changed profiles are read from the log.
     fn next(&self, control: &Control, store: &Store) -> Cache {
-        let (facts, pointers) = (control.documents().of_kind(FACTS_KIND), control.documents().of_kind(personal::KIND));
+        let facts = control.documents().of_kind(FACTS_KIND);
+        let pointers = control.documents().of_kind(personal::KIND);
         let mut profiles = BTreeMap::new();
         let mut stored = |topic: Topic<'_>| {
             let location = topic.location().filter(|at| !control.erasures().contains(&at.event));

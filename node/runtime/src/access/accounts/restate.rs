@@ -36,15 +36,17 @@ pub(super) async fn follow(accounts: Weak<Accounts>, mut before: Arc<Control>, m
 
 async fn restate(store: &Store, before: &Control, now: &Control) -> Result<(), ClusterFailure> {
     for kind in [FACTS_KIND, MARKS_KIND, personal::KIND] {
-        let (known, counting, mut changes) =
-            (before.documents().of_kind(kind), now.documents().of_kind(kind), Vec::new());
+        let known = before.documents().of_kind(kind);
+        let counting = now.documents().of_kind(kind);
+        let mut changes = Vec::new();
         // From the personal data store, only erasure marks are restated; they have no topic.
         for (document, written) in known.iter().filter(|(name, _)| kind != personal::KIND || !name.contains('.')) {
             let left = counting.get(document);
             if left == Some(written) {
                 continue;
             }
-            let (was, is) = (bytes(written), left.map(|left| bytes(left)).unwrap_or_default());
+            let was = bytes(written);
+            let is = left.map(|left| bytes(left)).unwrap_or_default();
             let again = match kind {
                 FACTS_KIND => restated(document, &was, &is),
                 _ => was.into_iter().filter(|bytes| !is.contains(bytes)).map(<[u8]>::to_vec).collect(),

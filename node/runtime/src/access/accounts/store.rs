@@ -57,7 +57,8 @@ impl Store {
     }
 
     pub(super) fn keys(&self, control: &Control) -> Keys {
-        let (count, mut known) = (control.documents().of_kind(keys::KIND).len(), self.keys.lock());
+        let count = control.documents().of_kind(keys::KIND).len();
+        let mut known = self.keys.lock();
         if known.0 != count {
             known.0 = count;
             known.1.extend(keys::given(control, &self.identity.key));
@@ -79,7 +80,8 @@ impl Store {
         let block = BlockRef { log: self.logs.log_number(&at.event.log)?, seq: at.event.seq };
         let (_, records) = self.logs.body(block, Class::Audit).ok()??;
         let record = records.get(at.event.offset as usize)?;
-        let (encrypted, mut value) = (BASE64.decode(record.get(CIPHERTEXT)?.as_str()?.as_bytes()).ok()?, Vec::new());
+        let encrypted = BASE64.decode(record.get(CIPHERTEXT)?.as_str()?.as_bytes()).ok()?;
+        let mut value = Vec::new();
         let context = context(topic.owner, topic.name);
         keys::cipher(&key, &at.salt.0).decrypt(0, &context, &encrypted, &mut value).then_some(value)
     }
@@ -106,9 +108,12 @@ impl Store {
             let message = format!("the data of a user has more than {VALUE_BYTES_MAX} bytes for one topic");
             return Err(fail(FailureKind::Invalid, "too_large", &message, "nothing was changed"));
         }
-        let (key, salt, mut encrypted) = (self.key_to_write().await?, Hash(random()?), Vec::new());
+        let key = self.key_to_write().await?;
+        let salt = Hash(random()?);
+        let mut encrypted = Vec::new();
         keys::cipher(&key, &salt.0).encrypt(0, &context(owner, topic), value, &mut encrypted);
-        let (mut fields, mut records) = (RecordBuilder::new(), Records::new());
+        let mut fields = RecordBuilder::new();
+        let mut records = Records::new();
         fields.push("event.action", Value::Str("personal.store"));
         fields.push(CIPHERTEXT, Value::Str(&BASE64.encode(&encrypted)));
         records.push(&mut fields, clock::now(), false).expect("a value is far shorter than a record may be");

@@ -41,8 +41,11 @@ pub(super) struct LogEvaluator {
 impl LogEvaluator {
     /// Evaluates the rules on `log`, starting at block `next`.
     pub(super) fn new(active: ActiveRules, rules: RuleSet, log: LogId, next: u64) -> LogEvaluator {
-        let (aspects, counts) = (Aspects::new(&active.rules), Counts::new(log, next, &active.rules));
-        let (rule_evaluator, cursor_written, counted) = (RuleEvaluator::new(rules), Timestamp::MIN, Timestamp::MIN);
+        let aspects = Aspects::new(&active.rules);
+        let counts = Counts::new(log, next, &active.rules);
+        let rule_evaluator = RuleEvaluator::new(rules);
+        let cursor_written = Timestamp::MIN;
+        let counted = Timestamp::MIN;
         LogEvaluator {
             active,
             rule_evaluator,
@@ -59,8 +62,11 @@ impl LogEvaluator {
 
     /// Switches to another log with the same rules. The counts of the previous log must have been written.
     pub(super) fn switch_log(&mut self, log: LogId, counts: Counts, next: u64) {
-        (self.log, self.counts, self.from, self.fresh, self.cursor_written) =
-            (log, counts, next, false, Timestamp::MIN);
+        self.log = log;
+        self.counts = counts;
+        self.from = next;
+        self.fresh = false;
+        self.cursor_written = Timestamp::MIN;
     }
 
     pub(super) fn active(&self) -> &ActiveRules {
@@ -145,7 +151,9 @@ impl LogEvaluator {
             let cursor = Cursor { log: self.log, from: self.from, to, rules: self.active.set };
             outbox.push(now, |fields| cursor.write(fields));
             // The interval starts only now: the next process does not revisit a log that has no cursor.
-            (self.from, self.fresh, self.cursor_written) = (to, false, now);
+            self.from = to;
+            self.fresh = false;
+            self.cursor_written = now;
         }
     }
 }

@@ -149,7 +149,8 @@ impl Detector {
         let mut episode_builder = EpisodeBuilder::new(active.clone(), now, self.context.window_bytes);
         self.read_findings(&mut episode_builder, now)?;
         self.evaluator.finish(now, &mut self.outbox);
-        let (log, next) = (self.context.log, self.evaluator.next());
+        let log = self.context.log;
+        let next = self.evaluator.next();
         tracing::info!(rules = active.rules.len(), "these rules are in force");
         self.evaluator = LogEvaluator::new(active.clone(), RuleSet::new(active.rules.clone()), log, next);
         self.episode_builder = episode_builder;
@@ -168,7 +169,8 @@ impl Detector {
             Err(error) => return tracing::error!(%error, "detection cannot read the log; retrying"),
         };
         let held: Vec<&TailBatch> = batches.iter().take_while(|batch| batch.local_seq <= durable).collect();
-        let (store, own) = (self.context.store.clone(), self.context.log);
+        let store = self.context.store.clone();
+        let own = self.context.log;
         let number = store.log_number(&own);
         for batch in &held {
             if let Some(log) = number.filter(|_| batch.log == own) {

@@ -46,7 +46,8 @@ mod tests {
     /// Returns the partial of one event in block `seq`.
     fn partial(log: LogId, seq: u64) -> Partial {
         let (rules, _) = vigil_detect::read("t.yml", "title: t\nid: t\nquery: '*'\nwindow: 1m\nwhen: count > 0\n");
-        let (mut counts, mut records) = (Counts::new(log, seq, &rules), Records::new());
+        let mut counts = Counts::new(log, seq, &rules);
+        let mut records = Records::new();
         records.push(&mut RecordBuilder::new(), Timestamp(0), false).expect("small");
         let event = records.iter().flatten().next().expect("one record");
         counts.count("t", &event, EventId { log, seq, class: Class::Logs, offset: 0 }, Timestamp(0));

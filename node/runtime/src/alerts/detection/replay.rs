@@ -60,7 +60,8 @@ impl Detector {
 
     /// Events ingested just before the previous process ended may not have been evaluated.
     fn finish_earlier_logs(&mut self, own: &OwnProgress, now: Timestamp) -> Result<(), StoreError> {
-        let (store, current) = (self.context.store.clone(), self.context.log);
+        let store = self.context.store.clone();
+        let current = self.context.log;
         for head in store.log_heads().into_iter().filter(|head| head.log.node == current.node && head.log != current) {
             let next = own.next(&head.log);
             // No cursor means that no rules were enabled then, and rules never apply retroactively.
@@ -81,7 +82,9 @@ impl Detector {
                     }
                     Err(error) => return Err(error),
                 };
-                let (log, class, records) = (head.log, Class::Logs, records.into());
+                let log = head.log;
+                let class = Class::Logs;
+                let records = records.into();
                 let batch = TailBatch { log, seq, class, local_seq: 0, before: 0, records };
                 self.evaluator.take(&batch, received(&*store, at, now), &mut self.outbox);
             }

@@ -59,7 +59,8 @@ impl IncidentService {
 
     /// Appends an action to this node's log; resolves when it is durable and in effect locally.
     async fn act(&self, action: Action) -> Answer<()> {
-        let (mut fields, mut records) = (RecordBuilder::new(), Records::new());
+        let mut fields = RecordBuilder::new();
+        let mut records = Records::new();
         let written = action.write(&mut fields).map_err(|error| error.to_string());
         let written = written.and_then(|()| records.push(&mut fields, action.at, false).map_err(|e| e.to_string()));
         written.map_err(|why| fail(FailureKind::Invalid, "bad_action", &why, "nothing was changed"))?;

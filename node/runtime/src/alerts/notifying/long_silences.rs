@@ -123,10 +123,12 @@ mod tests {
 
     /// Returns a store with one block for each action, all written on day 0.
     fn store(kinds: Vec<ActionKind>) -> MemoryStore {
-        let (store, mut author) = (MemoryStore::open(MemoryDisk::new()).expect("an empty disk"), Author::new(1, 1));
+        let store = MemoryStore::open(MemoryDisk::new()).expect("an empty disk");
+        let mut author = Author::new(1, 1);
         author.set_clock(day(0));
         for (local_seq, kind) in (1..).zip(kinds) {
-            let (mut fields, mut records) = (RecordBuilder::new(), Records::new());
+            let mut fields = RecordBuilder::new();
+            let mut records = Records::new();
             let action = Action { at: day(0), by: "operator".to_owned(), note: "repair".to_owned(), kind };
             action.write(&mut fields).expect("valid");
             records.push(&mut fields, day(0), false).expect("small");
@@ -138,7 +140,8 @@ mod tests {
 
     /// Starts a process that has read the log up to `upto`, and returns the ends of the silences in effect.
     fn start(dir: &Path, store: &MemoryStore, upto: u64, today: i64) -> Vec<Timestamp> {
-        let (mut file, mut incidents) = (LongSilences::new(dir), Incidents::default());
+        let mut file = LongSilences::new(dir);
+        let mut incidents = Incidents::default();
         file.load(store, upto, day(today)).expect("readable").into_iter().for_each(|action| incidents.act(action));
         file.write_if_due(incidents.silences(), upto, day(today));
         let mut ends: Vec<_> = incidents.silences().active(day(today)).iter().map(|(_, until, _)| *until).collect();

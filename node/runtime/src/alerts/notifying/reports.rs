@@ -9,8 +9,9 @@ impl Responder {
     /// Reports persistent problems of members, unless another node already has.
     pub(super) fn report_member_problems(&mut self, now: Timestamp) {
         let context = &self.context;
-        let (mut found, members, open) =
-            (context.rows.member_problems(), context.members.snapshot(), self.open_member_problems(now));
+        let mut found = context.rows.member_problems();
+        let members = context.members.snapshot();
+        let open = self.open_member_problems(now);
         let of: Vec<_> = open.iter().map(|(_, problem)| *problem).collect();
         let me = context.log.node;
         let health = &context.shared.health;

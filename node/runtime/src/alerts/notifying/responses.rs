@@ -68,7 +68,8 @@ pub(super) fn with_timeline(
 }
 
 fn status(notifier: &Notifier, incident: &Incident, by: Option<IncidentId>, now: Timestamp) -> IncidentStatus {
-    let (episode, labels) = (&incident.case.episode, &incident.case.labels);
+    let episode = &incident.case.episode;
+    let labels = &incident.case.labels;
     let until = match &incident.state {
         State::Acknowledged(taken) => taken.until,
         State::Silenced { until, .. } => Some(*until),

@@ -17,7 +17,9 @@ pub(super) async fn send(
     labels: Labels,
     receiver: Option<String>,
 ) -> Result<Vec<DeliveryStatus>, ClusterFailure> {
-    let ((_, settings), receivers, now) = (alerting.settings(), alerting.receivers(), clock::now());
+    let (_, settings) = alerting.settings();
+    let receivers = alerting.receivers();
+    let now = clock::now();
     let destinations = settings.destinations(&labels, now).into_iter().filter(|to| to.muted_by.is_none());
     let unknown = || {
         fail(FailureKind::NotFound, "unknown_receiver", "there is no receiver of this name", "/v1/receivers lists them")
@@ -30,7 +32,9 @@ pub(super) async fn send(
     let id = IncidentId(random().map_err(|error| internal(error.to_string()))?);
     let notice = notice(id, labels, settings.url.clone(), now);
     let start = |channel: &String| {
-        let (receivers, notice, name) = (receivers.clone(), notice.clone(), channel.clone());
+        let receivers = receivers.clone();
+        let notice = notice.clone();
+        let name = channel.clone();
         (channel.clone(), tokio::task::spawn_blocking(move || attempt(&receivers, &name, &notice, None)))
     };
     let attempts: Vec<_> = channels.into_iter().map(start).collect();

@@ -31,7 +31,8 @@ pub(super) fn copy(from: &Path, to: &Path) -> Result<(Hash, u64), BackupError> {
 fn copy_into(from: &Path, out: &mut impl Write, to: &Path) -> Result<(Hash, u64), BackupError> {
     let unreadable = |error: std::io::Error| BackupError::file("read", from, &error);
     let mut file = File::open(from).map_err(unreadable)?;
-    let (mut hasher, mut length) = (blake3::Hasher::new(), 0);
+    let mut hasher = blake3::Hasher::new();
+    let mut length = 0;
     let mut piece = vec![0; PIECE_BYTES];
     loop {
         let read = file.read(&mut piece).map_err(unreadable)?;

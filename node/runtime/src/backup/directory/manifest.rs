@@ -88,7 +88,8 @@ impl LogEnd {
 
     /// Returns the blocks whose bodies of a class are in the backup.
     pub(crate) fn bodies(&self, class: Class) -> Vec<Range<u64>> {
-        let (mut whole, mut from) = (Vec::new(), self.floors.get(&class.to_string()).copied().unwrap_or(0));
+        let mut whole = Vec::new();
+        let mut from = self.floors.get(&class.to_string()).copied().unwrap_or(0);
         for gap in self.missing.get(&class.to_string()).into_iter().flatten() {
             whole.push(from..gap.start);
             from = from.max(gap.end);

@@ -31,7 +31,8 @@ fn log(dir: &Path) -> (RocksStore, Author) {
 }
 
 fn pack(store: &RocksStore, packer: &mut Packer, from: u64, limits: &Limits) -> Option<Packed> {
-    let (erasures, legal_holds) = (Erasures::default(), LegalHolds::default());
+    let erasures = Erasures::default();
+    let legal_holds = LegalHolds::default();
     let head = &store.log_heads()[0];
     let erasure_filter = ErasureFilter { erasures: &erasures, legal_holds: &legal_holds };
     packer.next(store, (head, Class::Logs, from), limits, &erasure_filter).expect("a sound log")
@@ -54,11 +55,14 @@ fn unpacked(store: &RocksStore, opened: &Opened) -> Vec<Records> {
 fn objects_follow_one_another_and_hold_all_that_is_old() {
     let dir = tempfile::tempdir().expect("a place for tests");
     let (store, author) = log(dir.path());
-    let (mut first, mut again) = (packer(&author), packer(&author));
+    let mut first = packer(&author);
+    let mut again = packer(&author);
     // The last block is not old yet.
     let before = Timestamp::from_millis(((BLOCKS - 1) * RECORDS * 1_000) as i64);
     let limits = Limits { before, waited: Timestamp::MAX, bytes: 6_000 };
-    let (mut from, mut objects, mut found) = (0, 0, Vec::new());
+    let mut from = 0;
+    let mut objects = 0;
+    let mut found = Vec::new();
     while let Some(Packed { listed, bytes }) = pack(&store, &mut first, from, &limits) {
         let same = pack(&store, &mut again, from, &limits).expect("the same");
         assert_eq!((same.listed, &same.bytes), (listed, &bytes), "the same blocks are the same object");
@@ -85,7 +89,8 @@ fn what_takes_the_place_of_a_damaged_object_is_listed() {
     let (store, author) = log(dir.path());
     let limits = Limits { before: Timestamp::MAX, waited: Timestamp::MAX, bytes: 1 << 20 };
     let Packed { listed, bytes } = pack(&store, &mut packer(&author), 0, &limits).expect("all of it");
-    let (erasures, legal_holds) = (Erasures::default(), LegalHolds::default());
+    let erasures = Erasures::default();
+    let legal_holds = LegalHolds::default();
     let erasure_filter = ErasureFilter { erasures: &erasures, legal_holds: &legal_holds };
     let again = |cluster| {
         let mut packer = Packer { cluster, ..packer(&author) };
@@ -105,7 +110,8 @@ fn an_object_is_not_written_again_from_a_part_of_its_bodies() {
     let (store, author) = log(dir.path());
     let limits = Limits { before: Timestamp::MAX, waited: Timestamp::MAX, bytes: 1 << 20 };
     let Packed { listed, bytes } = pack(&store, &mut packer(&author), 0, &limits).expect("all of it");
-    let (erasures, legal_holds) = (Erasures::default(), LegalHolds::default());
+    let erasures = Erasures::default();
+    let legal_holds = LegalHolds::default();
     let erasure_filter = ErasureFilter { erasures: &erasures, legal_holds: &legal_holds };
     let again =
         |imported: &Bodies| packer(&author).again(&store, (&store.log_heads()[0], &listed), imported, &erasure_filter);
@@ -177,7 +183,8 @@ fn what_was_erased_before_counts_though_its_request_does_not_any_more() {
     let Packed { listed, bytes } = pack(&store, &mut packer(&author), 0, &limits).expect("all of it");
     let mut frames = open(&store, &listed, &bytes).expect("what was packed").frames;
     let mut erase_now = |seq, offsets: &[u32]| {
-        let (erasures, legal_holds) = (requested_erasures(&author, seq, offsets), LegalHolds::default());
+        let erasures = requested_erasures(&author, seq, offsets);
+        let legal_holds = LegalHolds::default();
         let erasure_filter = ErasureFilter { erasures: &erasures, legal_holds: &legal_holds };
         erase_all(&store, &listed.log, &mut frames, &erasure_filter).expect("sound bodies")
     };

@@ -26,7 +26,8 @@ impl Core {
             return;
         }
         let requests = fresh.iter().map(|(id, _)| *id).collect();
-        let (erasures, holds) = (control.erasures().clone(), control.holds().clone());
+        let erasures = control.erasures().clone();
+        let holds = control.holds().clone();
         let known = EraserMessage::Known(Box::new(Known { requests, erasures, holds }));
         match self.workers.eraser.try_send(known) {
             Ok(()) => self.hidden.extend(fresh),

@@ -32,7 +32,8 @@ impl Core {
         let store = &self.store;
         let number = self.numbers.entry(place.log);
         let number = *number.or_insert_with(|| store.log_number(&place.log).expect("the log was just written"));
-        let (bytes, backfill) = (prepared.bytes, foreign && prepared.header.is_none());
+        let bytes = prepared.bytes;
+        let backfill = foreign && prepared.header.is_none();
         // The writer dropped its reference before it reported, so this moves and does not copy.
         let bodies = match Arc::try_unwrap(prepared) {
             Ok(prepared) => prepared.bodies,

@@ -149,10 +149,11 @@ pub(crate) async fn watch_late_events(privacy: Weak<Privacy>) {
 impl Privacy {
     /// Runs every due filter on the events that arrived since its last search.
     async fn search_due(&self, schedule: &mut Schedule) {
-        let (now, durable) = (clock::now(), self.queries.shared.durable.load(Ordering::Acquire));
+        let now = clock::now();
+        let durable = self.queries.shared.durable.load(Ordering::Acquire);
         let kept = all(&self.notes);
-        let (store, local_seqs) =
-            (self.queries.store.clone(), schedule.advance(durable, kept.iter().map(|(id, _)| *id)));
+        let store = self.queries.store.clone();
+        let local_seqs = schedule.advance(durable, kept.iter().map(|(id, _)| *id));
         let arrived = blocking(move || event_times(&*store, local_seqs)).await;
         schedule.arrived(arrived.unwrap_or(Some(TimeRange::ALL)));
         // Filters with the same range of event times can share a search.
@@ -240,7 +241,8 @@ mod tests {
     #[test]
     fn a_filter_is_kept_for_its_owner_alone_and_deleted() {
         let place = tempfile::tempdir().expect("a place for tests");
-        let (notes, request) = (Notes::new(place.path().join("privacy"), None), RequestId([7; 16]));
+        let notes = Notes::new(place.path().join("privacy"), None);
+        let request = RequestId([7; 16]);
         let order = LateOrder { filter: "user:anna".to_owned(), classes: vec![Class::Logs] };
         assert_eq!(LateFilter::new(order.clone(), "r", 0), None, "no window");
         let late = LateFilter::new(order, "r", 60_000).expect("a window");

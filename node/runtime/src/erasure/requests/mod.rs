@@ -76,7 +76,8 @@ impl Privacy {
         if legal_holds.is_empty() {
             return Ok(0);
         }
-        let (mut held, mut elsewhere) = (0, BTreeMap::<_, Vec<u32>>::new());
+        let mut held = 0;
+        let mut elsewhere = BTreeMap::<_, Vec<u32>>::new();
         let mut sorted = ids.to_vec();
         sorted.sort_unstable();
         for ids in sorted.chunks(BLOCK_RECORDS_MAX) {

@@ -131,7 +131,8 @@ mod tests {
 
     #[test]
     fn a_steady_stream_is_erased_in_few_batches_that_leave_nothing_out() {
-        let (mut schedule, start) = (Schedule::default(), Instant::now());
+        let mut schedule = Schedule::default();
+        let start = Instant::now();
         assert!(schedule.advance(9, [REQUEST].into_iter()).is_empty());
         schedule.searched(&REQUEST, Search::Incomplete, start);
         assert_eq!(schedule.due(&REQUEST, start), Some(TimeRange::ALL));
@@ -139,7 +140,8 @@ mod tests {
         assert_eq!(schedule.due(&REQUEST, start), None, "nothing arrived");
         assert_eq!(schedule.advance(12, [REQUEST].into_iter()), 10..13);
 
-        let (mut batches, mut covered) = (0, 0);
+        let mut batches = 0;
+        let mut covered = 0;
         for second in (0..86_400).step_by(5) {
             let now = start + Duration::from_secs(second);
             schedule.arrived(Some(times(second, second + 5)));

@@ -297,7 +297,9 @@ impl Privacy {
     ) -> Result<ColdMatches, SearchError> {
         let classes = search.classes;
         let matching = Permission::new(classes, &filter.filter, clock::now()).ok();
-        let (cold_storage, me, task) = (self.queries.cold_storage.clone(), self.members.me(), task.clone());
+        let cold_storage = self.queries.cold_storage.clone();
+        let me = self.members.me();
+        let task = task.clone();
         let is_searched = move |owner: &NodeId| *owner == me || task.holds_everything || task.removed.contains(owner);
         let mut cold = blocking(move || cold_storage.search(matching.as_ref(), classes, &time, &is_searched))
             .await

@@ -72,8 +72,10 @@ impl Destroyer {
 
     /// Hides the events of erasures that an earlier process left unfinished, before queries are served.
     pub(crate) fn begin(&self, node: &Node) {
-        let (requests, control) = (node.open_erasures().into_keys().collect(), node.control());
-        let (erasures, holds) = (control.erasures().clone(), control.holds().clone());
+        let requests = node.open_erasures().into_keys().collect();
+        let control = node.control();
+        let erasures = control.erasures().clone();
+        let holds = control.holds().clone();
         self.hide(&Known { requests, erasures, holds });
     }
 
@@ -203,7 +205,8 @@ impl ErasureContext {
         let Some(erased) = self.store.erased(block, class)? else { return Ok(None) };
         let Some(header) = self.store.header(block)?.map(|signed| signed.header) else { return Ok(None) };
         let Some(digest) = header.body(class) else { return Ok(None) };
-        let (first, last) = (digest.first, digest.last);
+        let first = digest.first;
+        let last = digest.last;
         let within = offsets.iter().copied().filter(|offset| *offset < digest.count);
         let (gone, here): (Vec<u32>, Vec<u32>) = within.partition(|offset| erased.binary_search(offset).is_ok());
         let (free, held) = self.split(block, class, here, (first, last), legal_holds)?;

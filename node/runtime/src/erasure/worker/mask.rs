@@ -106,7 +106,8 @@ mod tests {
     }
 
     fn events(seq: u64, offsets: &[u32]) -> BodyEvents {
-        let (first, last) = (Timestamp(seq as i64), Timestamp(seq as i64 + 9));
+        let first = Timestamp(seq as i64);
+        let last = Timestamp(seq as i64 + 9);
         BodyEvents { block: block(seq), class: Class::Logs, offsets: offsets.to_vec(), first, last }
     }
 
@@ -124,7 +125,8 @@ mod tests {
 
     #[test]
     fn a_body_is_shown_without_what_is_hidden() {
-        let (mut records, mut builder) = (Records::new(), RecordBuilder::new());
+        let mut records = Records::new();
+        let mut builder = RecordBuilder::new();
         for n in 0..4 {
             builder.clear();
             builder.push("n", Value::Int(n));

@@ -96,7 +96,8 @@ impl PurgeQueue {
     pub(crate) fn hand_over(&self, ranges: Vec<(LogId, Class, Range<u64>)>) -> (u64, Receiver<()>) {
         let mut waiting = self.0.lock();
         let (done, purged) = crossbeam_channel::bounded(1);
-        let (partitions, bodies) = (std::mem::take(&mut waiting.partitions), std::mem::take(&mut waiting.bodies));
+        let partitions = std::mem::take(&mut waiting.partitions);
+        let bodies = std::mem::take(&mut waiting.bodies);
         waiting.handed.push(Purge { partitions, bodies, ranges, done });
         (waiting.batch, purged)
     }

@@ -34,14 +34,16 @@ pub(crate) struct Recheck {
 impl Recheck {
     pub(crate) fn new(data_dir: &Path, node: &Node, erasing: &ErasureContext) -> Recheck {
         let control = node.control();
-        let (erasures, holds) = (control.erasures().clone(), control.holds().clone());
+        let erasures = control.erasures().clone();
+        let holds = control.holds().clone();
         Recheck { erasing: erasing.clone(), erasures, holds, me: node.log().node, path: data_dir.join(FILE) }
     }
 
     /// Checks the receipts that are newer than those checked at the last start.
     pub(crate) fn work(&self, shared: &Arc<Shared>, core: &Sender<CoreMessage>) {
         let since = self.checked();
-        let (mut newest, mut all_true) = (since, true);
+        let mut newest = since;
+        let mut all_true = true;
         for (id, request) in self.erasures.requests() {
             let receipt = self.erasures.receipts(id).get(&self.me);
             let Some(receipt) = receipt.filter(|it| it.at > since && it.covers(request)) else {
@@ -78,7 +80,9 @@ impl Recheck {
     /// Returns how many events of a request are in the log although its receipt says otherwise. Hides those under no
     /// legal hold.
     fn left(&self, request: &Request, receipt: &Receipt) -> Result<u64, StoreError> {
-        let (legal_holds, mut free, mut count) = (LegalHolds::read(&self.holds, &*self.erasing.store), Vec::new(), 0);
+        let legal_holds = LegalHolds::read(&self.holds, &*self.erasing.store);
+        let mut free = Vec::new();
+        let mut count = 0;
         for (log, seq, class, offsets) in request.bodies() {
             let Some(found) = self.erasing.find(log, seq, class, offsets, &legal_holds)? else { continue };
             count += (found.free.offsets.len() + found.held.len()) as u64;

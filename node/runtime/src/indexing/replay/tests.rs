@@ -79,7 +79,8 @@ fn an_index_built_from_a_damaged_log_loses_nothing_silently() {
     let places = (0..CASES).map(|n| if n % 2 == 0 { n * 97 } else { n * (bits / CASES) });
     for place in places {
         let (disk, store) = log();
-        let (before, after) = (tempfile::tempdir().expect("a place"), tempfile::tempdir().expect("a place"));
+        let before = tempfile::tempdir().expect("a place");
+        let after = tempfile::tempdir().expect("a place");
         drop(index(before.path(), &*store));
         let (table, _) = disk.flip_bit(place).expect("the disk is not empty");
         tables.insert(table);

@@ -52,7 +52,8 @@ impl HeaderFetcher {
 
     /// Returns the headers that the peer sends, unchecked.
     fn fetch(&self, link: Link, log: LogId, seqs: Range<u64>) -> Vec<SignedHeader> {
-        let (from, until) = (seqs.start, seqs.end);
+        let from = seqs.start;
+        let until = seqs.end;
         let request = Pull { log, from, until, part: Part::Blocks, classes: ClassSet::NONE, bytes: BYTES_MAX };
         let request = postcard::to_stdvec(&request).expect("a pull is plain data");
         let mut headers = Vec::new();

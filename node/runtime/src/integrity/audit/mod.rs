@@ -137,7 +137,8 @@ impl Auditor {
     /// Repairs damage until the node stops. This has normal priority: a busy machine must not postpone it, and writes
     /// wait for some of its steps.
     pub(crate) fn repair(&self) {
-        let (mut repairer, mut files) = (Repairer::default(), FileRepair::new());
+        let mut repairer = Repairer::default();
+        let mut files = FileRepair::new();
         while !self.shared.is_stopping() {
             let first = self.damage_reports.recv_timeout(POLL_INTERVAL).ok();
             repair::note(self, &self.new_reports(first));

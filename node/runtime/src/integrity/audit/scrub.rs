@@ -85,7 +85,8 @@ impl Scrub {
             self.began = clock::now();
             Round::begin(store, None)
         });
-        let (before, used) = (round.report().clone(), of_this_thread());
+        let before = round.report().clone();
+        let used = of_this_thread();
         let outcome = round.step(store, &Serial);
         let used = of_this_thread().saturating_sub(used);
         let report = round.report();
@@ -136,7 +137,8 @@ impl Scrub {
             open: tracker.open().iter().map(damage_status).collect(),
         };
         let bytes = serde_json::to_vec(&saved).expect("plain fields have a JSON form");
-        let (draft, file) = (data_dir.join("scrub.json.new"), data_dir.join(FILE));
+        let draft = data_dir.join("scrub.json.new");
+        let file = data_dir.join(FILE);
         if let Err(error) = std::fs::write(&draft, bytes).and_then(|()| std::fs::rename(&draft, &file)) {
             tracing::debug!(%error, "cannot save the progress of the scrub");
         }
@@ -169,7 +171,8 @@ mod tests {
 
     #[test]
     fn a_full_pass_takes_the_configured_time() {
-        let (before, after) = (report(0, 0, 1_000), report(10, 0, 1_000));
+        let before = report(0, 0, 1_000);
+        let after = report(10, 0, 1_000);
         let pause = |every, used| scrub(Duration::from_secs(every)).pause(&before, &after, Duration::from_millis(used));
         assert_eq!(pause(1_000, 0), Duration::from_secs(10), "a hundredth");
         assert_eq!(pause(1, 50), Duration::from_millis(950), "a twentieth of a core at the most");

@@ -34,7 +34,8 @@ impl VerifyBackend for Verifier {
     }
 
     fn verify(&self, request: VerifyRequest, _: Access) -> Boxed<'static, Result<VerifyStatus, ClusterFailure>> {
-        let (audit, store) = (self.auditor.tracker.clone(), self.auditor.store.clone());
+        let audit = self.auditor.tracker.clone();
+        let store = self.auditor.store.clone();
         if request.log.is_empty() && !request.resume {
             audit.request_file_scan();
         }

@@ -38,7 +38,8 @@ impl Job {
     }
 
     fn end(&mut self, state: WalkState) {
-        (self.state, self.finished) = (state, Some(clock::now()));
+        self.state = state;
+        self.finished = Some(clock::now());
     }
 }
 
@@ -55,7 +56,8 @@ impl Verification {
         match slot.as_mut() {
             Some(job) if job.state == WalkState::Running && wanted.resume => return Ok(()),
             Some(job) if job.state == WalkState::Running => {
-                let (done, total) = (job.round.report().done(), job.round.report().total);
+                let done = job.round.report().done();
+                let total = job.round.report().total;
                 let message = format!("a verification is under way: {done} of {total} blocks and rows");
                 return Err(fail(
                     FailureKind::Conflict,
@@ -67,7 +69,9 @@ impl Verification {
             Some(job)
                 if wanted.resume && matches!(job.state, WalkState::Stopped | WalkState::Failed) && job.only == only =>
             {
-                (job.state, job.finished, job.error) = (WalkState::Running, None, String::new());
+                job.state = WalkState::Running;
+                job.finished = None;
+                job.error = String::new();
             }
             _ => {
                 let round = Round::begin(store, only.as_ref());

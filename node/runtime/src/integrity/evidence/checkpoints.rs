@@ -54,7 +54,8 @@ pub(crate) async fn maintain(evidence: EvidenceService, every_ms: u64) {
 
 /// Writes checkpoints for this node's logs that grew since their last one. Returns the start time.
 pub(super) async fn write_checkpoints(evidence: &EvidenceService) -> Result<Timestamp, ClusterFailure> {
-    let (since, service) = (clock::now(), evidence.clone());
+    let since = clock::now();
+    let service = evidence.clone();
     let grown = blocking(move || grown(&*service.store, &summary(&service), &service.members.me())).await;
     for positions in grown.unwrap_or_default().chunks(CHECKPOINT_LOGS_MAX) {
         evidence.admin.change(Op::Checkpoint { positions: positions.to_vec() }).await?;
@@ -65,7 +66,8 @@ pub(super) async fn write_checkpoints(evidence: &EvidenceService) -> Result<Time
 /// Compares the latest checkpoint of each log of other nodes with local data. One that covers more blocks than are
 /// stored locally is retried later.
 fn compare_all(evidence: &EvidenceService) -> Compared {
-    let (store, tracker) = (&*evidence.store, &evidence.tracker);
+    let store = &*evidence.store;
+    let tracker = &evidence.tracker;
     let summary = summary(evidence);
     let mut compared = Compared::default();
     for checkpoint in &summary.unwitnessed {

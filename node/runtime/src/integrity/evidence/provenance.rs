@@ -31,7 +31,9 @@ pub(crate) async fn provenance(evidence: EvidenceService, id: EventId) -> Result
 }
 
 fn peer_states(node: &Node, id: &EventId) -> Vec<(NodeId, ReplicaState)> {
-    let (control, views, me) = (node.control(), node.peers(), node.log().node);
+    let control = node.control();
+    let views = node.peers();
+    let me = node.log().node;
     let state = |peer: &NodeId| {
         let view = views.iter().find(|view| view.peer == *peer);
         let is_edge = control.member(peer).is_some_and(|member| member.profile != Profile::Full);

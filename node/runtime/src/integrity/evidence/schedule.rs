@@ -30,7 +30,10 @@ pub(super) fn grown(store: &dyn LogStore, summary: &Summary, me: &NodeId) -> Vec
 /// Returns whether this node's last checkpoint (or, without one, its first block) is `every_ms` old and there is new
 /// data since.
 pub(super) fn is_due(evidence: &EvidenceService, every_ms: u64) -> bool {
-    let (store, summary, me, now) = (&*evidence.store, summary(evidence), evidence.members.me(), clock::now());
+    let store = &*evidence.store;
+    let summary = summary(evidence);
+    let me = evidence.members.me();
+    let now = clock::now();
     *evidence.tracker.ahead.lock() = summary.written.last().copied().filter(|last| is_ahead(*last, now));
     let elapsed = if summary.written.is_empty() {
         has_elapsed(first_sealed(store, &me).as_slice(), every_ms, now)

@@ -76,7 +76,8 @@ mod tests {
     fn a_control_state_is_summarized_once() {
         let me = NodeId([1; 32]);
         let snapshot = || Arc::new(Control::new(Control::cluster_of(&me)));
-        let (mut cache, control) = (SummaryCache::default(), snapshot());
+        let mut cache = SummaryCache::default();
+        let control = snapshot();
         let first = cache.get(&control, &me);
         assert!(Arc::ptr_eq(&first, &cache.get(&control, &me)));
         drop(control);

@@ -67,7 +67,8 @@ mod tests {
 
     #[test]
     fn the_root_is_what_the_author_signed_next() {
-        let (store, mut author) = (MemoryStore::open(MemoryDisk::new()).expect("empty"), Author::new(1, 1));
+        let store = MemoryStore::open(MemoryDisk::new()).expect("empty");
+        let mut author = Author::new(1, 1);
         let mut trees = Trees::default();
         let mut heads = Vec::new();
         for n in 0..600 {

@@ -53,10 +53,12 @@ impl Discovery {
     /// Asks all addresses at once.
     pub(super) async fn survey(&self) -> Survey {
         let asking = self.clients.iter().map(|client| {
-            let (client, secret) = (client.clone(), self.secret.clone());
+            let client = client.clone();
+            let secret = self.secret.clone();
             blocking(move || ask(&client, &secret))
         });
-        let (mut survey, mut offers) = (Survey::default(), Vec::new());
+        let mut survey = Survey::default();
+        let mut offers = Vec::new();
         for (client, response) in self.clients.iter().zip(futures::future::join_all(asking).await) {
             match response.unwrap_or_else(Response::Unclear) {
                 Response::Member(offer) => offers.push(offer),

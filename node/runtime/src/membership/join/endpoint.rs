@@ -127,7 +127,8 @@ impl JoinEndpoint {
                 "compare join.secret_file on both nodes",
             ));
         }
-        let (control, node) = (self.members.snapshot(), self.identity.log.node);
+        let control = self.members.snapshot();
+        let node = self.identity.log.node;
         if !control.active(&node) {
             let message = "this node was removed from its cluster, or has only just joined it";
             return Err(fail(FailureKind::Conflict, "not_member", message, "ask another member"));
@@ -225,8 +226,10 @@ impl JoinEndpoint {
     }
 
     async fn wait(&self, peer: NodeId, address: String, hello: Hello) -> Result<Answer, Refused> {
-        let (now, by) = (clock::now(), self.name());
-        let (cluster, me) = (self.home().cluster, self.identity.log.node);
+        let now = clock::now();
+        let by = self.name();
+        let cluster = self.home().cluster;
+        let me = self.identity.log.node;
         let known = self.pending.lock().get(&peer).map(|one| one.words.clone());
         let words = match known {
             Some(words) => words,
@@ -258,7 +261,8 @@ impl JoinEndpoint {
         };
         let one = pending.entry(peer).or_insert(fresh);
         // Keep the name from the first request: it is the one that operators were shown.
-        (one.last, one.address) = (now, address);
+        one.last = now;
+        one.address = address;
         match one.outcome {
             JoinDecision::Open => Ok(Answer::Pending { cluster, by }),
             JoinDecision::Approved => Ok(Answer::Approved { cluster, by }),

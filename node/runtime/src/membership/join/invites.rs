@@ -313,7 +313,9 @@ mod tests {
         let dir = tempfile::tempdir().expect("a place for tests");
         let mut invites = Invites::load(dir.path()).expect("none yet");
         invites.add(&SECRET, at(100), &InviteRequest::default(), at(0)).expect("room");
-        let (id, one, other) = (ticket_id(&SECRET), NodeId([1; 32]), NodeId([2; 32]));
+        let id = ticket_id(&SECRET);
+        let one = NodeId([1; 32]);
+        let other = NodeId([2; 32]);
         assert_eq!(code(invites.valid(&id, &one, at(99))), "");
         assert_eq!(code(invites.valid(&id, &one, at(100))), "ticket_expired");
         assert_eq!(code(invites.valid(&ticket_id(&[6; 16]), &one, at(0))), "ticket_unknown");

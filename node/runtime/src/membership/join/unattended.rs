@@ -109,7 +109,8 @@ impl Start<'_> {
         let (reason, shown_reason) = watch::channel("it has only just started".to_owned());
         let (stopper, stop) = Stop::pair();
         let options = HttpOptions { tls: self.tls.clone(), stop, ..HttpOptions::default() };
-        let (server, listener) = (Server::waiting_to_join(shown_reason, options), self.second_listener()?);
+        let server = Server::waiting_to_join(shown_reason, options);
+        let listener = self.second_listener()?;
         let refusing = self.runtime.spawn(async move { server.serve(listener, DRAIN).await });
         let outcome = self.wait(opened, &way, &mut Progress { reason, logged: None });
         stopper.stop();

@@ -11,7 +11,8 @@ const ROUNDS: usize = 1 << 19;
 /// Derives the words from two keys and the cluster that one of them joins: 44 bits of their hash, identical on both
 /// sides. Takes tens of milliseconds by design.
 pub(super) fn words(cluster: &ClusterId, one: &NodeId, other: &NodeId) -> String {
-    let (low, high) = (one.min(other), one.max(other));
+    let low = one.min(other);
+    let high = one.max(other);
     let first = Hash::of(DOMAIN, &[&cluster.0[..], &low.0, &high.0].concat());
     let hash = (0..ROUNDS).fold(first, |hash, _| Hash(*blake3::hash(&hash.0).as_bytes()));
     let front = u64::from_le_bytes(*hash.0.first_chunk().expect("a hash is longer than a number"));
@@ -26,7 +27,9 @@ mod tests {
 
     #[test]
     fn only_the_two_sides_derive_the_same_words() {
-        let (cluster, a, b) = (ClusterId([1; 32]), NodeId([2; 32]), NodeId([3; 32]));
+        let cluster = ClusterId([1; 32]);
+        let a = NodeId([2; 32]);
+        let b = NodeId([3; 32]);
         let seen = words(&cluster, &a, &b);
         assert_eq!(seen, words(&cluster, &b, &a));
         assert_eq!(seen.split(' ').count(), WORDS);

@@ -36,7 +36,8 @@ pub(crate) fn in_force(holds: &Holds, store: &dyn LogStore) -> Vec<Hold> {
     for hold in holds.active() {
         all.push(Hold { filter: read(hold, store).unwrap_or_else(|| hold.filter.clone()), ..hold.clone() });
         if Reference::parse(&hold.filter).is_some() {
-            let (filter, classes) = (format!("{}:=\"{}\"", FIELDS.owner, hold.id), ClassSet::one(Class::Audit));
+            let filter = format!("{}:=\"{}\"", FIELDS.owner, hold.id);
+            let classes = ClassSet::one(Class::Audit);
             all.push(Hold { filter, classes, from: None, to: None, ..hold.clone() });
         }
     }

@@ -37,7 +37,8 @@ fn stored(blocks: &[Block]) -> (MemoryStore, Timestamp) {
     let start = start.header.header.sealed.time();
     let mut author = Author::new(1, 1);
     let mut seal = |(block, local_seq): (&Block, u64)| {
-        let (mut records, mut fields) = (Records::new(), RecordBuilder::new());
+        let mut records = Records::new();
+        let mut fields = RecordBuilder::new();
         fields.push("keep", Value::Str(if block.is_kept { "yes" } else { "non" }));
         records.push(&mut fields, start.plus_millis(-block.age_s * 1_000), false).expect("small");
         author.seal_all(vec![(Class::Logs, records)]).pack(&store, local_seq)
@@ -65,7 +66,8 @@ fn delete(store: &MemoryStore, selection: &Selection) {
 }
 
 fn expire(store: &MemoryStore, survey: &mut Survey, cutoff: Cutoff, now: Timestamp) -> Selection {
-    let (guards, head) = (guards(store, now), head(store));
+    let guards = guards(store, now);
+    let head = head(store);
     let mut log = survey.open(store, &guards, &head, Class::Logs, None);
     let selection = expired(&mut log, cutoff, &[], GuardCheck::Full, &|| false);
     survey.close(log);

@@ -37,7 +37,8 @@ impl BodySource for Bodies {
 }
 
 fn world(blocks: u64) -> (Bodies, Vec<Posting>) {
-    let (mut log, mut postings) = (MemoryLog::default(), Vec::new());
+    let mut log = MemoryLog::default();
+    let mut postings = Vec::new();
     log.name(LogNumber(1), LogId { node: NodeId([1; 32]), epoch: Epoch([2; 16]) });
     for seq in 1..=blocks {
         let mut records = Records::new();
@@ -67,7 +68,9 @@ fn many_queries_at_once_are_answered_as_alone() {
     let pool = Pool::start(3).expect("threads");
     std::thread::scope(|scope| {
         for n in 0..12 {
-            let (pool, bodies, postings) = (&pool, &bodies, &postings);
+            let pool = &pool;
+            let bodies = &bodies;
+            let postings = &postings;
             scope.spawn(move || {
                 let execution = execution_of(&format!("n:{n} | stats count() as c"), bodies, postings);
                 let answer = pool.run(execution, bodies.clone()).expect("no panic");
@@ -120,7 +123,8 @@ fn a_query_that_is_stopped_reads_no_further() {
 fn a_query_is_answered_while_another_holds_up_every_worker() {
     let (slow, slow_postings) = world(1);
     let (quick, postings) = world(10);
-    let (slow, quick) = (Arc::new(slow), Arc::new(quick));
+    let slow = Arc::new(slow);
+    let quick = Arc::new(quick);
     let pool = Pool::start(1).expect("threads");
     std::thread::scope(|scope| {
         let _closed = slow.gate.lock();

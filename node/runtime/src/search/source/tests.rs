@@ -45,7 +45,8 @@ fn later_batches_come_in_local_sequence_order() {
 #[test]
 fn a_bound_ends_it_and_the_next_call_goes_on() {
     let source = source(40);
-    let (mut seen, mut after) = (Vec::new(), 0);
+    let mut seen = Vec::new();
+    let mut after = 0;
     loop {
         let found = local_seqs(&source, after, 1);
         let Some(last) = found.last() else { break };

@@ -81,7 +81,8 @@ fn diagnostics(cluster: &Cluster) -> String {
 }
 
 fn watch(cluster: &Cluster, raw_bytes: u64, events: u64) -> anyhow::Result<Join> {
-    let (founder, new) = (&cluster.sites[0], &cluster.sites[1]);
+    let founder = &cluster.sites[0];
+    let new = &cluster.sites[1];
     let ticket = founder.invite();
     let before = (founder.node().usage(), new.node().usage());
     let begun = Instant::now();
@@ -93,9 +94,11 @@ fn watch(cluster: &Cluster, raw_bytes: u64, events: u64) -> anyhow::Result<Join>
     if events == 0 {
         new.wait("they are in step", |site| site.peer("site-a").is_some_and(|peer| peer["state"] == "in step"));
     }
-    let (stored, receiver_cpu_stored) = (begun.elapsed(), new.node().usage().cpu_s - before.1.cpu_s);
+    let stored = begun.elapsed();
+    let receiver_cpu_stored = new.node().usage().cpu_s - before.1.cpu_s;
     let held = until(&client, |held| held.indexed >= held.local_seq)?;
-    let (indexed, after) = (begun.elapsed(), (founder.node().usage(), new.node().usage()));
+    let indexed = begun.elapsed();
+    let after = (founder.node().usage(), new.node().usage());
     let receiver = Usage { cpu_s: after.1.cpu_s - before.1.cpu_s, ..after.1 };
     let peer_bytes = new.peer("site-a").and_then(|peer| peer["received_bytes"].as_u64()).unwrap_or(0);
     let sender_cpu = after.0.cpu_s - before.0.cpu_s;
@@ -116,13 +119,15 @@ fn first_found(client: &Client, begun: Instant) -> anyhow::Result<Duration> {
 
 /// Waits until the condition holds. Fails only if progress stops.
 fn until(client: &Client, so: impl Fn(&Holding) -> bool) -> anyhow::Result<Holding> {
-    let (mut last, mut moved) = (Holding::of(client)?, Instant::now());
+    let mut last = Holding::of(client)?;
+    let mut moved = Instant::now();
     while !so(&last) {
         anyhow::ensure!(moved.elapsed() < STALLED, "nothing moves any more: {last:?}");
         std::thread::sleep(POLL_INTERVAL);
         let now = Holding::of(client)?;
         if now != last {
-            (last, moved) = (now, Instant::now());
+            last = now;
+            moved = Instant::now();
         }
     }
     Ok(last)
@@ -156,7 +161,8 @@ fn costs(spent: &[(u64, Vec<f64>)]) -> Value {
     let Some((0, empty)) = spent.first() else { return Value::Null };
     let empty_mean = mean(empty);
     let row = |(events, runs): &(u64, Vec<f64>)| {
-        let (millions, cpu) = (*events as f64 / 1e6, mean(runs));
+        let millions = *events as f64 / 1e6;
+        let cpu = mean(runs);
         json!({
             "events": events,
             "receiver_cpu_s": round(cpu),

@@ -32,7 +32,9 @@ pub(super) fn run() -> anyhow::Result<Value> {
     cluster.wait_in_step();
     let clients: Vec<Client> = cluster.sites.iter().map(vigil_tests::Site::client).collect();
     let cpu = || cluster.sites.iter().map(|site| site.node().usage().cpu_s).collect::<Vec<f64>>();
-    let (before, begun, ended) = (cpu(), Instant::now(), AtomicBool::new(false));
+    let before = cpu();
+    let begun = Instant::now();
+    let ended = AtomicBool::new(false);
     let (written, sent, found) = std::thread::scope(|scope| {
         let writers: Vec<_> =
             clients.iter().zip(1..).map(|(client, seed)| scope.spawn(move || write(client, seed, begun))).collect();
@@ -65,7 +67,8 @@ pub(super) fn run() -> anyhow::Result<Value> {
 
 /// Sends requests on schedule, and returns the number of acknowledged events.
 fn write(client: &Client, seed: u64, begun: Instant) -> u64 {
-    let (mut random, mut written) = (Random::new(seed), 0);
+    let mut random = Random::new(seed);
+    let mut written = 0;
     for request in 0.. {
         let due = REQUEST * request;
         if due >= TIME {
@@ -94,7 +97,8 @@ fn probe(client: &Client, begun: Instant) -> Moments {
 
 /// Polls for probes until the load has ended and all that were sent are found.
 fn find(client: &Client, ended: &AtomicBool) -> anyhow::Result<Moments> {
-    let (mut found, mut moved) = (Moments::new(), Instant::now());
+    let mut found = Moments::new();
+    let mut moved = Instant::now();
     loop {
         let over = ended.load(Ordering::Relaxed);
         let answer = client.get("/v1/query", &[("q", "replicationprobe"), ("limit", "100")])?;

@@ -57,7 +57,8 @@ pub(super) fn all() -> anyhow::Result<(Value, Value)> {
 
 impl Pair {
     fn start() -> Pair {
-        let (mut cluster, mut proxies) = (Cluster::apart(0, &[]), Vec::new());
+        let mut cluster = Cluster::apart(0, &[]);
+        let mut proxies = Vec::new();
         for name in ["site-a", "site-b"] {
             let site = cluster.add(name, &[]);
             let proxy = Proxy::start(site.listen().parse().expect("a site listens at an address"));

@@ -107,14 +107,16 @@ fn quoted(text: &str) -> String {
 
 /// Generates events of about 250 bytes. An event's number determines its time.
 fn generate(numbers: Range<u64>, lines: &[Line]) -> String {
-    let (mut random, mut out) = (Random::new(numbers.start), String::new());
+    let mut random = Random::new(numbers.start);
+    let mut out = String::new();
     for n in numbers {
         let time = rfc3339(START_MS + n * STEP_MS + random.below(STEP_MS));
         let Line { service, level, message } = match lines {
             [] => &generate_line(&time, &mut random),
             _ => &lines[random.below(lines.len() as u64) as usize],
         };
-        let (host, trace) = (random.below(HOSTS), random.next());
+        let host = random.below(HOSTS);
+        let trace = random.next();
         writeln!(
             out,
             r#"{{"ts":"{time}","host":"host-{host:03}","service":{service},"level":"{level}","trace_id":"{trace:016x}","message":{message}}}"#

@@ -134,7 +134,8 @@ fn time<'a>(
     question: &'static str,
     runs: impl Iterator<Item = &'a Request>,
 ) -> anyhow::Result<Timed> {
-    let (mut ms, mut rows) = (Vec::new(), Vec::new());
+    let mut ms = Vec::new();
+    let mut rows = Vec::new();
     for request in runs {
         let (answer, took) = request.send(system.client())?;
         ms.push(round(took.as_secs_f64() * 1000.0));

@@ -23,7 +23,8 @@ const AFTER_QUESTIONS: [Figure; 6] = [
 
 /// Renders what [`super::all`] returns.
 pub(crate) fn table(report: &Value) -> String {
-    let (ours, theirs) = (&report["vigil"], &report["victorialogs"]);
+    let ours = &report["vigil"];
+    let theirs = &report["victorialogs"];
     let figure = |(label, place, decimals): Figure| {
         let cell = |system: &Value| number(system.pointer(place).unwrap_or(&Value::Null), decimals);
         [label.to_owned(), cell(ours), cell(theirs), String::new()]
@@ -57,7 +58,8 @@ fn questions(system: &Value) -> impl Iterator<Item = &Value> {
 
 /// Describes the answer to a question.
 fn found(question: &Value) -> String {
-    let (count, rows) = (&question["count"], &question["rows"]);
+    let count = &question["count"];
+    let rows = &question["rows"];
     match (count.as_u64(), rows.as_u64()) {
         (None, _) => number(rows, 0),
         (_, Some(0 | 1)) => number(count, 0),

@@ -63,7 +63,8 @@ fn measure_program(program: &Path, data: &Data) -> anyhow::Result<Value> {
 
 /// Starts the program on a free loopback port and waits until it is ready.
 fn start(program: &Path, dir: &Path) -> anyhow::Result<(Process, VictoriaLogs)> {
-    let (address, log) = (format!("127.0.0.1:{}", free_port()), dir.with_extension("out"));
+    let address = format!("127.0.0.1:{}", free_port());
+    let log = dir.with_extension("out");
     let child = Command::new(program)
         .args([format!("-httpListenAddr={address}"), format!("-storageDataPath={}", dir.display())])
         // By default it drops events that are dated more than a week back or two days ahead.
@@ -73,7 +74,8 @@ fn start(program: &Path, dir: &Path) -> anyhow::Result<(Process, VictoriaLogs)> 
         .stderr(File::create(&log)?)
         .spawn();
     let mut process = Process(child.with_context(|| format!("{} cannot be started", program.display()))?);
-    let (victoria, begun) = (VictoriaLogs(Client::new(&format!("http://{address}"))), Instant::now());
+    let victoria = VictoriaLogs(Client::new(&format!("http://{address}")));
+    let begun = Instant::now();
     while victoria.get("/health").is_err() {
         let is_starting = process.0.try_wait()?.is_none() && begun.elapsed() < START_TIMEOUT;
         anyhow::ensure!(is_starting, "VictoriaLogs did not start: {}", fs::read_to_string(&log)?);

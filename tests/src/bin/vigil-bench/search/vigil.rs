@@ -47,7 +47,8 @@ pub(super) fn measure(data: &Data) -> anyhow::Result<(Loaded, Value)> {
 
 /// Stops a node and measures it.
 fn finish(node: NodeProcess) -> Phase {
-    let (usage, dir) = (node.usage(), node.dir.clone());
+    let usage = node.usage();
+    let dir = node.dir.clone();
     node.stop();
     // A stop leaves the write-ahead log, with rows that were replaced since. A start turns it into tables.
     NodeProcess::start(&dir).stop();
@@ -67,7 +68,8 @@ impl System for Vigil {
     }
 
     fn send(&self, events: &str) -> anyhow::Result<()> {
-        let (accepted, sent) = (send(&self.client, events)?, events.lines().count() as u64);
+        let accepted = send(&self.client, events)?;
+        let sent = events.lines().count() as u64;
         anyhow::ensure!(accepted == sent, "{accepted} of {sent} events were accepted");
         Ok(())
     }

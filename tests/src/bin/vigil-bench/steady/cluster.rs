@@ -41,7 +41,8 @@ pub(super) fn start(place: &Path, receiver: &Receiver) -> anyhow::Result<Cluster
     ];
     let mut cluster = Cluster::apart(0, &[]);
     for (name, profile, path, value) in nodes {
-        let (mut settings, file) = (shared_settings(receiver), place.join(format!("{name}.yaml")));
+        let mut settings = shared_settings(receiver);
+        let file = place.join(format!("{name}.yaml"));
         *path.iter().fold(&mut settings, |section, key| &mut section[key]) = value;
         // JSON is YAML.
         fs::write(&file, settings.to_string())?;

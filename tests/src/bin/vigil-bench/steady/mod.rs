@@ -27,7 +27,8 @@ const WARM_UP: Duration = Duration::from_secs(400);
 pub(crate) fn all() -> anyhow::Result<Value> {
     let minutes = std::env::var("VIGIL_BENCH_MINUTES").map_or(Ok(MINUTES), |minutes| minutes.parse());
     let minutes = minutes.context("--minutes takes a whole number")?;
-    let (place, receiver) = (tempfile::tempdir()?, Receiver::start());
+    let place = tempfile::tempdir()?;
+    let receiver = Receiver::start();
     let cluster = cluster::start(place.path(), &receiver)?;
     let edge = cluster.sites.last().expect("the edge node is started last");
     let mut workload = Workload::start(&cluster)?;
@@ -35,7 +36,8 @@ pub(crate) fn all() -> anyhow::Result<Value> {
     crate::print_stderr(&format!("warm-up\n{}", warm_up.describe()));
     let mut periods = Vec::new();
     for from in (0..minutes).step_by(PERIOD_MINUTES as usize) {
-        let (to, begun) = (minutes.min(from + PERIOD_MINUTES), Instant::now());
+        let to = minutes.min(from + PERIOD_MINUTES);
+        let begun = Instant::now();
         let period = measure(&cluster, &mut workload, WARM_UP + Duration::from_secs(to * 60))?;
         crate::print_stderr(&format!("minutes {from} to {to}\n{}", period.describe()));
         // Figures of a node that cannot do its work would mislead.

@@ -72,7 +72,8 @@ impl Period {
 }
 
 fn cost(samples: &[(u64, Status)]) -> Cost {
-    let ((before, first), (after, last)) = (&samples[0], &samples[samples.len() - 1]);
+    let (before, first) = &samples[0];
+    let (after, last) = &samples[samples.len() - 1];
     let median = |figure: fn(&Status) -> u64| {
         let mut values: Vec<u64> = samples.iter().map(|(_, status)| figure(status)).collect();
         values.sort_unstable();

@@ -96,7 +96,8 @@ impl Workload<'_> {
     }
 
     fn event(&mut self) -> anyhow::Result<Value> {
-        let (erased, random) = (self.erased(), &mut self.random);
+        let erased = self.erased();
+        let random = &mut self.random;
         if !self.given.is_empty() && random.below(GIVEN_EVERY) == 0 {
             let line = &self.given[random.below(self.given.len() as u64) as usize];
             return Ok(Value::Object(serde_json::from_str(line).context("--data must hold one JSON object per line")?));

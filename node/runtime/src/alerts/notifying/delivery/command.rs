@@ -33,7 +33,8 @@ pub(super) fn run(command: &vigil_respond::channel::Command) -> DeliveryResponse
 
 fn collect_output(mut child: Child, input: Vec<u8>) -> DeliveryResponse {
     let stdin = child.stdin.take();
-    let (stdout, stderr) = (reader(child.stdout.take()), reader(child.stderr.take()));
+    let stdout = reader(child.stdout.take());
+    let stderr = reader(child.stderr.take());
     std::thread::spawn(move || {
         // The program does not have to read its input.
         stdin.and_then(|mut stdin| stdin.write_all(&input).ok())

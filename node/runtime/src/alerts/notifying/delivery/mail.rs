@@ -93,7 +93,8 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
         let port = listener.local_addr().expect("bound").port();
         let server = std::thread::spawn(move || server(&listener));
-        let (host, hello) = ("127.0.0.1".to_owned(), "logs.example.com".to_owned());
+        let host = "127.0.0.1".to_owned();
+        let hello = "logs.example.com".to_owned();
         let relay = Relay { host, port, hello, security: Security::Plain, login: None };
         let to = vec!["bob@example.com".to_owned(), "ann@example.com".to_owned()];
         let mail = Mail { relay, from: "vigil@example.com".to_owned(), to, bytes: b"Subject: x\r\n\r\ny\r\n".to_vec() };
