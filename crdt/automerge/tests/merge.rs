@@ -88,6 +88,42 @@ fn overlapping_merges_of_three_sites_merge_again() {
     assert_eq!((panels(&merged.text).as_str(), merged.conflicts), ("a=1 b=8 n=5", Vec::new()));
 }
 
+#[test]
+fn a_replaced_range_contradicts_every_other_edit_inside_it() {
+    let merge = |left, right| merge_texts(Structure::Lines, "a\nb\nc", left, right).expect("lines");
+    for other in ["a\nc", "b\nc", "a\nn\nb\nc", "a\nb3\nc", "x\ny\nz\nc"] {
+        for [left, right] in [["b2\nc", other], [other, "b2\nc"]] {
+            let merged = merge(left, right);
+            assert_eq!(merged.text, left);
+            assert!(!merged.conflicts.is_empty(), "{left:?} and {right:?}");
+        }
+    }
+    for [right, text] in [["a\nb\nc2", "b2\nc2"], ["n\na\nb\nc", "n\nb2\nc"], ["b2\nc\nn", "b2\nc\nn"]] {
+        assert_eq!(merge("b2\nc", right), Merge { text: text.to_owned(), conflicts: Vec::new() });
+    }
+}
+
+#[test]
+fn an_item_that_both_sides_add_is_not_doubled() {
+    for right in ["a=1 n=0 m=0", "a=1 n=5", "n=0 a=1"] {
+        assert_eq!(merge("a=1", "a=1 n=0", right), ("a=1 n=0".to_owned(), vec!["panels[1]".to_owned()]), "{right}");
+    }
+    let lines = merge_texts(Structure::Lines, "a", "a\nn", "a\nn\nm");
+    assert_eq!(lines, Some(Merge { text: "a\nn".to_owned(), conflicts: vec!["line 2".to_owned()] }));
+}
+
+#[test]
+fn all_merges_of_a_merger_share_one_budget() {
+    let mut document = Document::default();
+    let base = add(&mut document, &[], "a\nb");
+    let sides = ["x\nb", "a\ny"].map(|text| add(&mut document, &[base], text));
+    let mut merge = document.merger(Structure::Lines);
+    assert_eq!((0..100).filter_map(|_| merge(&sides)).count(), 64);
+
+    let [base, left, right] = ["a", "b", "c"].map(|last| "\n".repeat(50_000) + last);
+    assert_eq!(merge_texts(Structure::Lines, &base, &left, &right), None);
+}
+
 fn any_value() -> impl Strategy<Value = Value> {
     (0..4).prop_map(Value::from).prop_recursive(3, 24, 5, |inner| {
         let fields = prop::collection::btree_map("id|name|x", inner.clone(), 0..3);

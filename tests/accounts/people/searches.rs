@@ -16,6 +16,8 @@ fn a_private_search_is_hidden_from_other_users_and_from_the_logs() {
     assert_eq!(ben.get(path)["content"]["query"], "user:zebra level:error");
     assert_eq!(ben.get(&format!("{path}/history"))["versions"].as_array().map(Vec::len), Some(2));
     assert_eq!(ada.get("/v1/documents/private-searches")["documents"], json!([]));
+    let report = ada.get("/v1/users/ben").to_string();
+    assert!(report.contains("private-search") && !report.contains("zebra"), "{report}");
     let token = ada.ok("POST", "/v1/tokens", &json!({"name": "control", "role": "reader", "classes": ["control"]}));
     let control = ada.with(&token["secret"]).rows("control");
     assert!(control.iter().all(|row| row["control.document_kind"] != "private-search"));

@@ -85,5 +85,14 @@ fn edits_on_separated_sites_are_merged_and_a_merged_rule_waits_for_activation() 
         let rule = shown(site.node(), ROOT);
         assert_eq!((&rule["state"], &rule["active_version"]), (&json!("pending"), &reviewed));
     }
-    assert_eq!(ok(cluster.sites[0].node(), &format!("POST {ROOT}/activate"), &json!({}))["state"], "active");
+    let node = cluster.sites[0].node();
+    let activate = format!("POST {ROOT}/activate");
+    let merge = shown(node, ROOT)["base"][0].clone();
+    for route in [activate.as_str(), "POST /v1/rules/root/enable"] {
+        let refused = call(node, route, &[], &json!({}));
+        assert_eq!(refused.status, 409, "{}", refused.text);
+        assert!(refused.text.contains(merge.as_str().expect("a version")), "{}", refused.text);
+    }
+    assert_eq!(ok(node, &activate, &json!({"version": merge}))["state"], "active");
+    assert_eq!(ok(node, &activate, &json!({}))["state"], "active");
 }

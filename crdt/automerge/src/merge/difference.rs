@@ -26,6 +26,11 @@ pub(super) enum Effect<'v> {
     Put(&'v Value),
     Remove,
     Insert(&'v [Value]),
+    /// Replaces `count` items with a different number of items. Nothing tells which became which, so it is one unit.
+    Replace {
+        count: usize,
+        items: &'v [Value],
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,13 +43,61 @@ impl Operation<'_> {
     /// Returns the path at which two concurrent operations contradict each other, if they do.
     pub(super) fn contradiction<'o>(&'o self, other: &'o Operation<'_>) -> Option<&'o [Step]> {
         match (&self.effect, &other.effect) {
-            (Effect::Remove, Effect::Remove) | (Effect::Insert(_), Effect::Insert(_)) => None,
+            (Effect::Remove, Effect::Remove) => None,
             _ if self == other => None,
+            _ if self.replaces_place_of(other) => Some(&self.path),
+            _ if other.replaces_place_of(self) => Some(&other.path),
+            _ if self.adds_same_item_as(other) => Some(&self.path),
+            (Effect::Insert(_), Effect::Insert(_)) => None,
             _ if other.path.starts_with(&self.path) => Some(&self.path),
             _ if self.path.starts_with(&other.path) => Some(&other.path),
             _ => None,
         }
     }
+
+    /// Returns whether this replaces a range of items, and `other` edits one of them or inserts after one.
+    fn replaces_place_of(&self, other: &Operation<'_>) -> bool {
+        let (Effect::Replace { .. }, Some(new)) = (&self.effect, self.new_items()) else { return false };
+        match other.path.strip_prefix(new.list) {
+            Some([Step::Item(index), ..]) => new.place.contains(index),
+            Some([Step::Gap(index)]) => new.place.start < *index && *index <= new.place.end,
+            _ => false,
+        }
+    }
+
+    /// Returns whether applying both operations would put one item into a list twice.
+    fn adds_same_item_as(&self, other: &Operation<'_>) -> bool {
+        let (Some(ours), Some(theirs)) = (self.new_items(), other.new_items()) else { return false };
+        // A plain value, such as an empty line, may well be added at two separate places.
+        let are_adjacent = ours.place.start <= theirs.place.end && theirs.place.start <= ours.place.end;
+        let mut candidates = ours.items.iter().filter(|item| are_adjacent || item.is_object());
+        ours.list == theirs.list && candidates.any(|own| theirs.items.iter().any(|item| is_same_item(own, item)))
+    }
+
+    fn new_items(&self) -> Option<NewItems<'_>> {
+        let (Step::Item(index) | Step::Gap(index), list) = self.path.split_last()? else { return None };
+        let (replaced, items) = match self.effect {
+            Effect::Put(item) => (1, std::slice::from_ref(item)),
+            Effect::Insert(items) => (0, items),
+            Effect::Replace { count, items } => (count, items),
+            Effect::Remove => return None,
+        };
+        Some(NewItems { list, place: *index..index + replaced, items })
+    }
+}
+
+/// The items that an operation puts into a list.
+struct NewItems<'o> {
+    list: &'o [Step],
+    /// The old items that they replace; empty for an insertion.
+    place: Range<usize>,
+    items: &'o [Value],
+}
+
+/// Compares two items by the best identifying field that both have, or else by content.
+fn is_same_item(one: &Value, other: &Value) -> bool {
+    let by_field = IDENTIFYING_FIELDS.into_iter().find_map(|field| Some(one.get(field)? == other.get(field)?));
+    by_field.unwrap_or_else(|| one == other)
 }
 
 /// Returns the operations that turn `before` into `after`. Those on a list run from its end to its start, so that each
@@ -89,25 +142,26 @@ impl<'v> Operations<'v> {
 
     fn compare_lists(&mut self, path: &[Step], old: &[Value], new: &'v [Value], alignment: &[Stretch]) {
         for Stretch { is_common, old: old_range, new: new_range } in alignment.iter().rev() {
-            // The first items of both sides take each other's place. The longer side has a remainder.
-            let paired = old_range.len().min(new_range.len());
-            let added = &new[new_range.start + paired..new_range.end];
-            if !added.is_empty() {
-                self.push(child(path, Step::Gap(old_range.end)), Effect::Insert(added));
-            }
-            for index in (old_range.start + paired..old_range.end).rev() {
-                self.push(child(path, Step::Item(index)), Effect::Remove);
-            }
-            for offset in (0..paired).rev() {
-                let before = &old[old_range.start + offset];
-                let after = &new[new_range.start + offset];
-                let item = child(path, Step::Item(old_range.start + offset));
-                if *is_common || differ_in_one_field(before, after) {
-                    self.compare(&item, before, after);
-                } else {
-                    // It may be another item altogether, into which nobody's edit of the old one may be merged.
-                    self.push(item, Effect::Put(after));
+            let count = old_range.len();
+            let items = &new[new_range.clone()];
+            if count == items.len() {
+                for (index, after) in old_range.clone().zip(items).rev() {
+                    let item = child(path, Step::Item(index));
+                    if *is_common || differ_in_one_field(&old[index], after) {
+                        self.compare(&item, &old[index], after);
+                    } else {
+                        // It may be another item altogether, into which nobody's edit of the old one may be merged.
+                        self.push(item, Effect::Put(after));
+                    }
                 }
+            } else if count == 0 {
+                self.push(child(path, Step::Gap(old_range.start)), Effect::Insert(items));
+            } else if items.is_empty() {
+                for index in old_range.clone().rev() {
+                    self.push(child(path, Step::Item(index)), Effect::Remove);
+                }
+            } else {
+                self.push(child(path, Step::Item(old_range.start)), Effect::Replace { count, items });
             }
         }
     }

@@ -20,6 +20,16 @@ use crate::Document;
 const SIDES_MAX: usize = 16;
 const OPERATIONS_MAX: usize = 2_000;
 const NESTED_MERGES_MAX: usize = 4;
+/// Limits on all merges of one [`Document::merger`] together, because those above multiply.
+const TWO_WAY_MERGES_MAX: usize = 64;
+const VALUES_MAX: usize = 150_000;
+
+/// The work that may still be done.
+struct Budget {
+    two_way_merges: usize,
+    /// Lines or JSON values, counted in the base and both sides of each two-way merge.
+    values: usize,
+}
 
 /// The parts of a text that can be edited independently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,12 +52,26 @@ pub struct Merge {
 impl Document {
     /// Merges concurrent versions. Returns `None` if only a person can, as when one of them deletes the document.
     pub fn merge(&self, versions: &[Hash], structure: Structure) -> Option<Merge> {
-        let (value, conflicts) = self.merge_values(versions, structure, 0)?;
-        let conflicts = conflicts.iter().map(|path| structure.describe(path)).collect();
-        Some(Merge { text: structure.write(&value)?, conflicts })
+        self.merger(structure)(versions)
     }
 
-    fn merge_values(&self, ids: &[Hash], structure: Structure, depth: usize) -> Option<(Value, BTreeSet<Vec<Step>>)> {
+    /// Returns a function like [`Document::merge`] whose calls share one budget. It returns `None` once that is spent.
+    pub fn merger(&self, structure: Structure) -> impl FnMut(&[Hash]) -> Option<Merge> {
+        let mut budget = Budget { two_way_merges: TWO_WAY_MERGES_MAX, values: VALUES_MAX };
+        move |versions: &[Hash]| {
+            let (value, conflicts) = self.merge_values(versions, structure, 0, &mut budget)?;
+            let conflicts = conflicts.iter().map(|path| structure.describe(path)).collect();
+            Some(Merge { text: structure.write(&value)?, conflicts })
+        }
+    }
+
+    fn merge_values(
+        &self,
+        ids: &[Hash],
+        structure: Structure,
+        depth: usize,
+        budget: &mut Budget,
+    ) -> Option<(Value, BTreeSet<Vec<Step>>)> {
         if ids.len() > SIDES_MAX || depth > NESTED_MERGES_MAX {
             return None;
         }
@@ -57,17 +81,20 @@ impl Document {
         let mut conflicts = BTreeSet::new();
         // One at a time, because two of three versions may share edits that the third has not seen.
         for (count, id) in others.iter().enumerate() {
+            budget.two_way_merges = budget.two_way_merges.checked_sub(1)?;
             let base = match &self.common_ancestors(&ids[..=count], id)[..] {
                 // Both sides created the document. Neither is an edit of the other.
                 [] => Value::Null,
                 [only] => parse(only).unwrap_or_default(),
                 // Both sides have merged before. What they agree on is the merge of these ancestors.
-                several => match self.merge_values(several, structure, depth + 1)? {
+                several => match self.merge_values(several, structure, depth + 1, budget)? {
                     (base, disputed) if disputed.is_empty() => base,
                     _ => Value::Null,
                 },
             };
-            merged = merge_two(&base, &merged, &parse(id)?, &mut conflicts)?;
+            let other = parse(id)?;
+            budget.values = budget.values.checked_sub(size(&base) + size(&merged) + size(&other))?;
+            merged = merge_two(&base, &merged, &other, &mut conflicts)?;
         }
         Some((merged, conflicts))
     }
@@ -90,6 +117,15 @@ impl Document {
             }
         }
         found
+    }
+}
+
+/// Counts a value and all values inside it.
+fn size(value: &Value) -> usize {
+    match value {
+        Value::Array(items) => 1 + items.iter().map(size).sum::<usize>(),
+        Value::Object(fields) => 1 + fields.values().map(size).sum::<usize>(),
+        _ => 1,
     }
 }
 
@@ -136,7 +172,7 @@ impl Structure {
     fn describe(self, path: &[Step]) -> String {
         match (self, path) {
             (_, []) => "the whole document".to_owned(),
-            (Structure::Lines, [Step::Item(index)]) => format!("line {}", index + 1),
+            (Structure::Lines, [Step::Item(index) | Step::Gap(index)]) => format!("line {}", index + 1),
             _ => {
                 let step = |step: &Step| match step {
                     Step::Key(key) => format!(".{key}"),

@@ -42,7 +42,12 @@ fn apply(document: &mut AutoCommit, operation: &Operation<'_>) -> Result<(), Aut
         (Effect::Put(value), place) => put(document, &parent, place, value),
         (Effect::Remove, place) => document.delete(&parent, place),
         (Effect::Insert(values), Prop::Seq(index)) => insert(document, &parent, index, values),
-        (Effect::Insert(_), Prop::Map(_)) => Err(AutomergeError::Fail),
+        (Effect::Replace { count, items }, Prop::Seq(index)) => {
+            // After the old items, so that a concurrent insertion before them stays in front.
+            insert(document, &parent, index + count, items)?;
+            (0..*count).try_for_each(|_| document.delete(&parent, index))
+        }
+        (Effect::Insert(_) | Effect::Replace { .. }, Prop::Map(_)) => Err(AutomergeError::Fail),
     }
 }
 

@@ -64,9 +64,10 @@ impl ControlLog {
                 match loader.history(written) {
                     Ok(history) => latest = latest_of(kind, &history),
                     Err(failure) => {
-                        // A damaged disk must not switch off a rule. The next call tries again.
+                        // A damaged disk must neither switch off a rule nor keep it on. The next call tries again.
                         tracing::error!(kind = kind.name, id, why = failure.message, "a document is not up to date");
                         Arc::make_mut(&mut records).remove(id);
+                        latest = latest.map(|known| known.with_choices(written.choices().map(|(_, version)| version)));
                     }
                 }
             }

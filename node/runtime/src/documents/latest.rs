@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use vigil_crdt::control::{Authorship, Change};
 use vigil_crdt_automerge::{Document, EditError, Structure, Version};
@@ -53,10 +54,22 @@ impl History {
             Err(error) => Err(error),
         }
     }
+
+    /// Returns whether a version is what a node writes when it merges the version's parents.
+    pub(super) fn is_automatic_merge(&self, kind: &Kind, version: &Version) -> bool {
+        let mut parents = version.parents.clone();
+        parents.sort_unstable();
+        let texts: BTreeSet<&str> = parents.iter().filter_map(|id| Some(&*self.document.version(id)?.text)).collect();
+        if texts.len() < 2 {
+            return false;
+        }
+        let merged = self.document.merge(&parents, structure(kind));
+        merged.is_some_and(|merged| merged.conflicts.is_empty() && merged.text == version.text)
+    }
 }
 
 /// The current state of a document, without superseded versions.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Latest {
     /// The versions without a successor, sorted by hash.
     pub(crate) heads: Vec<Version>,
@@ -99,6 +112,18 @@ impl Latest {
         Some(Latest { heads, candidates, conflicts, active, text_before_deletion, title, edited })
     }
 
+    /// Applies activations, oldest first, without reading the history. One of a version that is not in memory is
+    /// passed over, like one of a version that has not arrived.
+    pub(super) fn with_choices(self: Arc<Self>, choices: impl DoubleEndedIterator<Item = Option<Hash>>) -> Arc<Latest> {
+        let in_memory = |id: Hash| self.heads.iter().chain(&self.active).find(|version| version.id == id);
+        let mut since_deactivation = choices.rev().map_while(|choice| choice);
+        let active = since_deactivation.find_map(in_memory).cloned();
+        if active == self.active {
+            return self;
+        }
+        Arc::new(Latest { active, ..Latest::clone(&self) })
+    }
+
     /// Returns the version that is shown.
     pub(crate) fn shown(&self) -> &Version {
         self.candidates.first().expect("a document with a version has a head")
@@ -123,20 +148,24 @@ impl Latest {
     }
 }
 
+fn structure(kind: &Kind) -> Structure {
+    match kind.schema {
+        Schema::Object { .. } => Structure::Json,
+        Schema::Text { .. } => Structure::Lines,
+    }
+}
+
 /// Merges the other heads into the text of each candidate, and returns the conflicts.
 fn merge(kind: &Kind, document: &Document, candidates: &mut [Version]) -> Vec<String> {
     let whole_document = || vec!["the whole document".to_owned()];
-    let structure = match kind.schema {
-        Schema::Object { .. } => Structure::Json,
-        Schema::Text { .. } => Structure::Lines,
-    };
     // Two different merges of the same versions, as by two releases, could be merged back and forth forever.
     let merges: Vec<&Vec<Hash>> = candidates.iter().map(|it| &it.parents).filter(|it| it.len() > 1).collect();
     if merges.iter().collect::<BTreeSet<_>>().len() < merges.len() {
         return whole_document();
     }
+    let mut merge = document.merger(structure(kind));
     // The heads are sorted by hash, so that every node writes the same merge.
-    let Some(merged) = document.merge(document.heads(), structure) else { return whole_document() };
+    let Some(merged) = merge(document.heads()) else { return whole_document() };
     if merged.conflicts.is_empty() {
         if kind.text_to_store(&kind.content(&merged.text)).is_err() {
             return whole_document();
@@ -147,9 +176,31 @@ fn merge(kind: &Kind, document: &Document, candidates: &mut [Version]) -> Vec<St
     for candidate in candidates {
         let mut order = document.heads().to_vec();
         order.sort_by_key(|id| *id != candidate.id);
-        if let Some(preferring) = document.merge(&order, structure) {
+        if let Some(preferring) = merge(&order) {
             candidate.text = preferring.text;
         }
     }
     merged.conflicts
+}
+
+#[cfg(test)]
+mod tests {
+    use vigil_documents::kinds::rules::KIND;
+    use vigil_model::{NodeId, Timestamp};
+
+    use super::*;
+
+    #[test]
+    fn activations_apply_without_the_history() {
+        let authorship = Authorship { at: Timestamp(0), by: NodeId([1; 32]) };
+        let mut history = History::default();
+        let old = history.document.add("d", &[], "title: old", authorship).expect("it has no parents");
+        let new = history.document.add("d", &[old], "title: new", authorship).expect("the parent is known");
+        history.active = Some(old);
+        let latest = Arc::new(Latest::of(&KIND, &history).expect("it has a version"));
+        let active = |choice| latest.clone().with_choices([Some(old), choice].into_iter()).active.clone();
+        assert_eq!(active(None), None);
+        assert_eq!(active(Some(new)).map(|version| version.id), Some(new));
+        assert_eq!(active(Some(Hash([7; 32]))).map(|version| version.id), Some(old));
+    }
 }

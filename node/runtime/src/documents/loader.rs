@@ -14,6 +14,9 @@ use super::{History, parts};
 /// Blocks that a loader keeps. One block can hold the versions of hundreds of imported rules.
 const BLOCKS_MAX: usize = 256;
 
+/// The code of the failure to read a version.
+pub(super) const UNREADABLE: &str = "document_unreadable";
+
 /// Loads the histories for one operation.
 pub(super) struct Loader<'a> {
     store: &'a dyn LogStore,
@@ -58,5 +61,5 @@ impl<'a> Loader<'a> {
 
 fn unreadable() -> ClusterFailure {
     let message = "a version of the document cannot be read from this node's log";
-    fail(FailureKind::Unavailable, "document_unreadable", message, "check and repair the log: vigil audit verify")
+    fail(FailureKind::Unavailable, UNREADABLE, message, "check and repair the log: vigil audit verify")
 }

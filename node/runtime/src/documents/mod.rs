@@ -64,7 +64,7 @@ impl Documents {
         runners: Vec<(&'static Kind, Arc<dyn Runner>)>,
     ) -> Arc<Documents> {
         Arc::new(Documents {
-            personal: Arc::new(PersonalStore::new(accounts, log.members.me())),
+            personal: Arc::new(PersonalStore::new(accounts, log.members.clone())),
             log,
             runners: Arc::new(runners.into_iter().map(|(kind, runner)| (kind.name, runner)).collect()),
             editing: Arc::new(kinds::ALL.iter().map(|kind| (kind.name, tokio::sync::Mutex::default())).collect()),
@@ -87,7 +87,7 @@ impl Documents {
     /// Returns the current state of all documents. It may block.
     fn listing(&self, collection: Collection) -> Result<Listing, ClusterFailure> {
         let Some(owner) = collection.owner else { return Ok(self.log.listing(collection.kind)) };
-        let histories = self.personal.histories(collection.kind, owner)?.into_iter();
+        let histories = self.personal.histories(collection.kind, owner).into_iter();
         let latest = histories.filter_map(|(id, history)| Some((id, Arc::new(Latest::of(collection.kind, &history)?))));
         Ok(Arc::new(latest.collect()))
     }
@@ -95,7 +95,7 @@ impl Documents {
     /// Reads the versions of these documents; there are none for an unknown id. It may block.
     fn histories(&self, collection: Collection, ids: &[&str]) -> Result<Vec<History>, ClusterFailure> {
         let Some(owner) = collection.owner else { return self.log.histories(collection.kind, ids) };
-        let mut all = self.personal.histories(collection.kind, owner)?;
+        let mut all = self.personal.histories(collection.kind, owner);
         Ok(ids.iter().map(|id| all.remove(*id).unwrap_or_default()).collect())
     }
 

@@ -1,14 +1,15 @@
 //! Reads and writes the documents that are kept in the erasable store of personal data.
 //!
-//! That store keeps the latest value of each topic. Each version is therefore a topic of its own, `KIND.RANDOM`, so that
-//! edits on disconnected sites do not replace each other. The control log shows the kind, but not the document's id.
+//! That store keeps the latest value of each topic. Each version is therefore a topic of its own, so that edits on
+//! disconnected sites do not replace each other. The topic is `secret-KIND.RANDOM`: the report on an account shows
+//! administrators the value of every topic without that prefix. The control log shows the kind, but not the id.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
-use vigil_accounts::PersonId;
+use vigil_accounts::{PersonId, personal};
 use vigil_backend::{AccountStore, ClusterFailure, FailureKind, fail};
 use vigil_crdt::control::Authorship;
 use vigil_documents::Kind;
@@ -16,10 +17,13 @@ use vigil_model::{Hash, NodeId, Timestamp};
 
 use super::{History, Revision};
 use crate::membership::identity;
+use crate::membership::members::Members;
 use crate::os::clock;
 
 /// Versions of one user's documents of one kind. Every request reads them all.
 const VERSIONS_MAX: usize = 2_000;
+/// Versions that one user may ever save of one kind. Each leaves a pointer in the control log, even when it is deleted.
+const SAVES_MAX: usize = 10_000;
 
 /// The value of a topic: one version.
 #[derive(Serialize, Deserialize)]
@@ -36,32 +40,43 @@ struct StoredVersion {
 /// The personal documents of all users.
 pub(super) struct PersonalStore {
     accounts: Arc<dyn AccountStore>,
-    me: NodeId,
+    members: Arc<Members>,
 }
 
 impl PersonalStore {
-    pub(super) fn new(accounts: Arc<dyn AccountStore>, me: NodeId) -> PersonalStore {
-        PersonalStore { accounts, me }
+    pub(super) fn new(accounts: Arc<dyn AccountStore>, members: Arc<Members>) -> PersonalStore {
+        PersonalStore { accounts, members }
     }
 
     /// Returns the topics of all versions.
     pub(super) fn topics(&self, kind: &Kind, owner: PersonId) -> Vec<String> {
-        let prefix = format!("{}.", kind.singular);
+        let prefix = topic_prefix(kind);
         self.accounts.topics(owner).into_iter().filter(|topic| topic.starts_with(&prefix)).collect()
     }
 
-    fn versions(&self, kind: &Kind, owner: PersonId) -> Result<Vec<(String, StoredVersion)>, ClusterFailure> {
+    /// Returns how many versions a user has ever saved, including deleted ones.
+    fn saves(&self, kind: &Kind, owner: PersonId) -> usize {
+        let prefix = topic_prefix(kind);
+        let pointers = self.members.snapshot().documents().of_kind(personal::KIND);
+        personal::topics(&pointers).filter(|topic| topic.owner == owner && topic.name.starts_with(&prefix)).count()
+    }
+
+    /// Returns the versions that this node can read, with their topics.
+    fn versions(&self, kind: &Kind, owner: PersonId) -> Vec<(String, StoredVersion)> {
         let mut versions = Vec::new();
         for topic in self.topics(kind, owner) {
-            let value = self.accounts.read(owner, &topic)?;
+            let value = self.accounts.read(owner, &topic).unwrap_or_else(|failure| {
+                tracing::warn!(topic, why = failure.message, "an unreadable version of a personal document is skipped");
+                None
+            });
             versions.extend(value.and_then(|json| serde_json::from_slice(&json).ok()).map(|it| (topic, it)));
         }
-        Ok(versions)
+        versions
     }
 
     /// Reads all documents of a user. It may block.
-    pub(super) fn histories(&self, kind: &Kind, owner: PersonId) -> Result<BTreeMap<String, History>, ClusterFailure> {
-        let mut waiting: Vec<StoredVersion> = self.versions(kind, owner)?.into_iter().map(|(_, it)| it).collect();
+    pub(super) fn histories(&self, kind: &Kind, owner: PersonId) -> BTreeMap<String, History> {
+        let mut waiting: Vec<StoredVersion> = self.versions(kind, owner).into_iter().map(|(_, it)| it).collect();
         waiting.sort_by_key(|version| version.at);
         let mut histories = BTreeMap::new();
         // With a wrong clock, a version sorts before its parent and needs another round.
@@ -78,7 +93,7 @@ impl PersonalStore {
                 add(&mut histories, version, Vec::new());
             }
         }
-        Ok(histories)
+        histories
     }
 
     pub(super) async fn write(
@@ -87,6 +102,7 @@ impl PersonalStore {
         owner: PersonId,
         revisions: Vec<Revision>,
     ) -> Result<(), ClusterFailure> {
+        check_saves(kind, self.saves(kind, owner), revisions.len())?;
         if self.topics(kind, owner).len() + revisions.len() > VERSIONS_MAX {
             let message = format!("your {} would have more than {VERSIONS_MAX} versions", kind.name);
             return Err(fail(FailureKind::Conflict, "too_many", &message, "delete one first"));
@@ -99,19 +115,19 @@ impl PersonalStore {
                 parents: revision.parents.iter().map(Hash::to_hex).collect(),
                 text: revision.text,
                 at: clock::now().0,
-                by: Hash(self.me.0).to_hex(),
+                by: Hash(self.members.me().0).to_hex(),
             };
             let random = identity::random::<12>().map_err(|error| internal(error.to_string()))?;
             let value = serde_json::to_vec(&version).map_err(|error| internal(error.to_string()))?;
-            entries.push((format!("{}.{}", kind.singular, HEXLOWER.encode(&random)), Some(value)));
+            entries.push((topic_prefix(kind) + &HEXLOWER.encode(&random), Some(value)));
         }
         self.accounts.write(owner, entries).await
     }
 
     /// Returns the topics that hold the versions of one document. It may block.
-    pub(super) fn topics_of(&self, kind: &Kind, owner: PersonId, id: &str) -> Result<Vec<String>, ClusterFailure> {
-        let versions = self.versions(kind, owner)?.into_iter();
-        Ok(versions.filter(|(_, version)| version.id == id).map(|(topic, _)| topic).collect())
+    pub(super) fn topics_of(&self, kind: &Kind, owner: PersonId, id: &str) -> Vec<String> {
+        let versions = self.versions(kind, owner).into_iter();
+        versions.filter(|(_, version)| version.id == id).map(|(topic, _)| topic).collect()
     }
 
     /// Removes versions. The store's next sweep erases their events.
@@ -124,6 +140,19 @@ impl StoredVersion {
     fn parents(&self) -> Vec<Hash> {
         self.parents.iter().filter_map(|parent| Hash::from_hex(parent)).collect()
     }
+}
+
+fn topic_prefix(kind: &Kind) -> String {
+    format!("secret-{}.", kind.singular)
+}
+
+/// Refuses `added` versions from a user who has `saved` too many.
+fn check_saves(kind: &Kind, saved: usize, added: usize) -> Result<(), ClusterFailure> {
+    if added == 0 || saved + added <= SAVES_MAX {
+        return Ok(());
+    }
+    let message = format!("an account may save {} at most {SAVES_MAX} times, including deleted ones", kind.name);
+    Err(fail(FailureKind::Conflict, "too_many", &message, "nothing was saved; you can still read and delete them"))
 }
 
 /// Adds a version to its document. Returns `None` if a parent is missing.

@@ -11,6 +11,7 @@ use vigil_crdt_automerge::Version;
 use vigil_documents::{Kind, Problem};
 use vigil_model::Hash;
 
+use super::loader::UNREADABLE;
 use super::{Documents, History, Latest, Revision, responses};
 use crate::backend::{flat, spawned};
 
@@ -239,12 +240,20 @@ impl Documents {
     ) -> Result<DocumentDetails, ClusterFailure> {
         let kind = collection.kind;
         let name = id.clone();
-        let history = self.read(move |service| service.load(collection, &name)).await?;
+        let history = match self.read(move |service| service.load(collection, &name)).await {
+            Err(failure) if failure.code == UNREADABLE && kind.needs_activation => {
+                return self.stop_unreadable(collection, id, switch, failure).await;
+            }
+            loaded => loaded?,
+        };
         let choice = |version| vec![Choice { document: id.clone(), version }];
         match switch {
             DocumentSwitch::Activate(prefix) => {
                 require_activation(kind)?;
                 let version = to_restore(kind, &id, &history, prefix.as_deref())?;
+                if prefix.is_none() {
+                    refuse_unseen_merge(kind, &id, &history, version)?;
+                }
                 self.choose(kind, choice(Some(version.id))).await?;
             }
             DocumentSwitch::Deactivate => {
@@ -270,6 +279,29 @@ impl Documents {
         self.read(move |service| service.find(collection, &id)).await
     }
 
+    /// Deactivates a document whose history is unreadable, if `switch` is to stop it. That needs no version, whereas
+    /// a deletion must name those that it replaces.
+    async fn stop_unreadable(
+        &self,
+        collection: Collection,
+        id: String,
+        switch: DocumentSwitch,
+        unreadable: ClusterFailure,
+    ) -> Result<DocumentDetails, ClusterFailure> {
+        let is_deletion = match switch {
+            DocumentSwitch::Deactivate => false,
+            DocumentSwitch::Delete { .. } => true,
+            DocumentSwitch::Activate(_) | DocumentSwitch::RollBack(_) => return Err(unreadable),
+        };
+        self.choose(collection.kind, vec![Choice { document: id.clone(), version: None }]).await?;
+        let outcome = if is_deletion { "is deactivated, but not deleted" } else { "is deactivated" };
+        let message = format!("`{id}` {outcome}; {}", unreadable.message);
+        match self.read(move |service| service.find(collection, &id)).await {
+            Ok(details) if !is_deletion => Ok(details),
+            _ => Err(ClusterFailure { message, ..unreadable }),
+        }
+    }
+
     /// Removes all versions of a personal document, so that they are erased.
     async fn delete_personal(
         &self,
@@ -284,7 +316,7 @@ impl Documents {
         let mut status = self.details(collection, &id, &latest).status;
         status.state = DocumentState::Deleted;
         status.base.clear();
-        let topics = self.read(move |service| service.personal.topics_of(kind, owner, &id)).await?;
+        let topics = self.read(move |service| Ok(service.personal.topics_of(kind, owner, &id))).await?;
         self.personal.remove(owner, topics).await?;
         Ok(DocumentDetails { status, content: serde_json::Value::Null, text: String::new(), alternatives: Vec::new() })
     }
@@ -332,6 +364,18 @@ fn to_restore<'h>(
             Err(fail(FailureKind::Conflict, "deleted", &format!("`{id}` is deleted"), &hint))
         }
     }
+}
+
+/// Refuses to activate the `latest` version unnamed if a node wrote it, because then nobody may have seen it.
+fn refuse_unseen_merge(kind: &Kind, id: &str, history: &History, latest: &Version) -> Result<(), ClusterFailure> {
+    let active = history.active.and_then(|active| history.document.version(&active));
+    let is_active = active.is_some_and(|active| active.text == latest.text);
+    if is_active || !history.is_automatic_merge(kind, latest) {
+        return Ok(());
+    }
+    let message = format!("several people edited `{id}` at once, and the latest version is an automatic merge");
+    let hint = format!("review it, then: vigil documents {} activate {id} {}", kind.name, latest.id.to_hex());
+    Err(fail(FailureKind::Conflict, "conflict", &message, &hint))
 }
 
 fn by_prefix<'h>(kind: &Kind, id: &str, history: &'h History, prefix: &str) -> Result<&'h Version, ClusterFailure> {
