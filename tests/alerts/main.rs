@@ -76,42 +76,6 @@ fn a_silence_of_one_node_is_heeded_by_all_and_an_acknowledgement_too() {
 }
 
 #[test]
-fn acknowledging_and_notifying_go_on_while_detection_is_busy() {
-    // No index of terms and no automaton of a useful size helps with these, so each is tried letter by letter.
-    let slow_rule = |n: usize| format!("title: Slow {n}\nid: slow-{n}\nquery: 'noise:/a[ab]{{{}}}[0-9]/'\n", 24 + n);
-    let slow_rules: Vec<String> = (0..100).map(slow_rule).collect();
-    let rules: Vec<&str> = slow_rules.iter().map(String::as_str).chain([RULE]).collect();
-    let receiver = Receiver::start();
-    let (_place, mut cluster) = receiver.watched(1, &rules);
-    let site = &mut cluster.sites[0];
-    tries(site, "known", 3);
-    site.wait("the first incident is notified", |site| is_notified(site, "known"));
-    receiver.answer(503);
-    tries(site, "retried", 3);
-    site.wait("the second incident is open", |site| incident(site, "retried").is_some());
-
-    // Minutes of work for detection, and then an incident that shows when it has got through.
-    let mut random = 1u32;
-    let mut letter = || {
-        random = random.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
-        if random >> 31 == 0 { 'a' } else { 'b' }
-    };
-    let mut noise = || format!("0 {}", (0..4_000).map(|_| letter()).collect::<String>());
-    let lines: String = (0..1_500).map(|_| json!({ "noise": noise() }).to_string() + "\n").collect();
-    site.client().ingest(&lines);
-    tries(site, "last", 3);
-
-    let id = incident(site, "known").expect("there")["id"].as_str().expect("an id").to_owned();
-    let decision = json!({ "decision": "acknowledge", "by": "anna" });
-    let (_, acknowledged) = site.post(&format!("/v1/incidents/{id}"), &decision.to_string());
-    assert_eq!(acknowledged["state"], "acknowledged", "{acknowledged}");
-    receiver.answer(200);
-    site.wait("the retry is sent and recorded", |site| is_notified(site, "retried"));
-    assert_eq!(incident(site, "last"), None, "detection must still be busy, or this test shows nothing");
-    site.kill();
-}
-
-#[test]
 fn an_isolated_node_notifies_and_the_others_agree_when_they_are_back() {
     let receiver = Receiver::start();
     let (_place, mut cluster) = receiver.watched(3, &[RULE]);

@@ -63,7 +63,8 @@
   <YamlEditor kind="rules" noun="rule" bind:value={() => text, edit} readonly={!canEdit || save.busy} />
   {#if outdated && !save.busy}
     <Notice tone="warn">
-      This rule was changed on {rule.by} while you were editing. If you save, both edits are merged, or kept as a conflict if they change the same line.
+      This rule was changed on {rule.by} while you were editing. If you save, both edits are merged, or kept as a conflict
+      if they change the same line.
     </Notice>
   {/if}
   <ErrorMessage error={save.error} />

@@ -146,7 +146,6 @@ impl EpisodeBuilder {
             let bodies = request.bodies().filter(|(_, _, class, _)| *class == Class::Logs);
             newly_erased.extend(bodies.flat_map(|(log, seq, class, offsets)| {
                 let log = *log;
-                let seq = seq;
                 offsets.iter().map(move |offset| EventId { log, seq, class, offset: *offset })
             }));
         }
