@@ -330,8 +330,8 @@ fn skip_variables(bytes: &[u8], mut at: usize, mut count: usize) -> Option<usize
         if found >= count {
             break;
         }
-        at = at + CHUNK;
-        count = count - found;
+        at += CHUNK;
+        count -= found;
     }
     while count > 0 {
         count -= usize::from(*bytes.get(at)? == SEPARATOR);

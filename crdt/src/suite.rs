@@ -122,10 +122,10 @@ fn next_step(model: &mut Model, authors: &mut [Author], step: &[u8]) -> Step {
         arrived.extend(model.to_backfill(usize::from(kind), usize::from(size) % 5, &arrived));
     }
     let receipts = match model.blocks.get(known) {
-        Some(first) if size % 4 == 0 => vec![receipt(size, first)],
+        Some(first) if size.is_multiple_of(4) => vec![receipt(size, first)],
         _ => Vec::new(),
     };
-    Step { arrived, receipts, sync: kind % 2 == 0 }
+    Step { arrived, receipts, sync: kind.is_multiple_of(2) }
 }
 
 /// One to three blocks by different authors, each with one or two bodies.

@@ -31,7 +31,7 @@ pub(crate) fn test(name: &str, filters: &[String]) -> Result<Vec<String>, Error>
     let vigil = if member.is_black_box() { Some(build_vigil(&workspace)?) } else { None };
     let mut command = quick_cargo("test", &workspace);
     let binaries = test_binaries::build(command.arg("--no-run").args(cargo::select_tests(&[member])))?;
-    Ok(Run { vigil: vigil.as_deref(), filters, ..Run::default() }.findings(&binaries))
+    Ok(Run { vigil: vigil.as_deref(), filters }.findings(&binaries))
 }
 
 fn build_vigil(workspace: &Workspace) -> Result<PathBuf, Error> {

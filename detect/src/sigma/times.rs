@@ -62,8 +62,8 @@ fn weeks() -> impl Iterator<Item = (i64, i64)> {
     (0..).step_by(7).map_while(move |thursday: i64| {
         let days = 365 + i64::from(is_leap(year));
         if thursday >= first + days {
-            year = year + 1;
-            first = first + days;
+            year += 1;
+            first += days;
         }
         (year <= LAST_YEAR).then_some((thursday - 3, (thursday - first) / 7 + 1))
     })

@@ -96,8 +96,8 @@ pub(super) fn is_throughout(message: &str) -> bool {
     let mut rest = message;
     while let Some((piece, after)) = next(rest) {
         let is_flag = matches!(piece.value, Written::Flag);
-        pairs = pairs + usize::from(!is_flag);
-        flags = flags + usize::from(is_flag);
+        pairs += usize::from(!is_flag);
+        flags += usize::from(is_flag);
         rest = after;
     }
     flags * 8 <= pairs

@@ -160,7 +160,7 @@ impl DateOrder {
             let mut first = i64::MAX;
             let mut last = 0;
             for time in times {
-                count = count + 1;
+                count += 1;
                 first = first.min(time.0);
                 last = last.max(time.0);
             }

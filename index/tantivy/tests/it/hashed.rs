@@ -94,7 +94,7 @@ fn check(world: &World, partitions: &Partitions) {
             world.check(partitions, &query);
             let answer = world.by_index(partitions, &query);
             assert_eq!(answer.rows.len() as u64, bodies, "{text}");
-            searches = searches + 1;
+            searches += 1;
             in_vain = in_vain + answer.stats.bodies_read - bodies;
         }
     }

@@ -89,7 +89,7 @@ fn split(text: &str) -> Result<Parts<'_>, Mismatch> {
             continue;
         }
         header[field] = &text[start..at];
-        field = field + 1;
+        field += 1;
         start = at + 1;
         if field == HEADER {
             return Ok(Parts { header, extension: &text[start..] });

@@ -116,7 +116,7 @@ pub(crate) fn groups(text: &[u8], at: usize) -> Option<Cut> {
     while count < lengths.len() {
         let end = run_end(text, from, 9, |byte| byte.is_ascii_digit());
         lengths[count] = end - from;
-        count = count + 1;
+        count += 1;
         from = end + separator.len();
         if ahead(text, end, separator.len()) != separator {
             break;

@@ -89,8 +89,8 @@ impl BodyEncryptor {
         while let Some(key) = from.filter(|_| !shared.is_stopping()) {
             let began = Instant::now();
             let step = self.store.encrypt_some(class, &key)?;
-            *passed = *passed + step.passed;
-            damaged = damaged + step.damaged;
+            *passed += step.passed;
+            damaged += step.damaged;
             from = step.next;
             // Every block is visited once per class.
             let all = self.store.stats().blocks.max(1) * Class::ALL.len() as u64;
