@@ -7,12 +7,12 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use axum::routing::get;
-use vigil_backend::{Credentials, LogLevelRequest, LogModule, Logging};
+use vigil_backend::{Credentials, FailureKind, LogLevelRequest, LogModule, Logging};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
-use crate::http::failure::Failure;
+use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
 use crate::http::{json_body, reply};
 use crate::router::Route;
@@ -89,7 +89,7 @@ async fn recent_lines(State(app): State<Arc<App>>, request: Request) -> Result<R
 }
 
 fn logging(app: &App) -> Result<&dyn Logging, Failure> {
-    let missing = || Failure::Internal("this process has not set up its log".to_owned());
+    let missing = || refusal(FailureKind::NotFound, "no_logging", "this process has not set up its log", "");
     app.options.logging.as_deref().ok_or_else(missing)
 }
 
