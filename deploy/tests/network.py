@@ -1,14 +1,16 @@
 """A bridge with hosts on it. Each host is a network namespace with one address, and all share a hosts file."""
 
 import itertools
+import os
 import re
+import select
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from harness import DEPLOY, VIGIL, Node, Processes, attempt, eventually, run
+from harness import DEPLOY, PATIENCE_SECONDS, VIGIL, Node, Processes, attempt, eventually, run
 
 GATEWAY = "10.88.0.1"
 IMAGE_VARIABLES = dict(re.findall(r"^ENV (\w+)=(.*)", (DEPLOY.parent / "Containerfile").read_text(), re.MULTILINE))
@@ -79,9 +81,16 @@ class Container:
         self.process = network.processes.start(self.names[0], *self.sandbox(), "/usr/bin/vigil", *self.arguments)
 
     def kill(self) -> None:
+        # The node dies only after its sandbox, and holds the store's lock until then.
+        pid = self.process.pid
+        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+        handles = [os.pidfd_open(int(child)) for child in children]
         for process in (self.process, self.host.holder):
             process.kill()
             process.wait()
+        for handle in handles:
+            select.select([handle], [], [], PATIENCE_SECONDS)
+            os.close(handle)
 
     def succeeds(self, command: list[str]) -> bool:
         return attempt(*self.sandbox(), *command).returncode == 0
