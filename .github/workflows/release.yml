@@ -1,4 +1,4 @@
-# Builds and tests the packages for x86-64 and ARM64. A tag vVERSION also drafts a release with them.
+# Builds and tests the packages for x86-64 and ARM64. A tag vVERSION also drafts a release with them, if all tests pass.
 name: Release
 
 on:
@@ -10,6 +10,9 @@ permissions:
   contents: read
 
 jobs:
+  tests:
+    uses: ./.github/workflows/test.yml
+
   packages:
     strategy:
       matrix:
@@ -32,13 +35,13 @@ jobs:
       - run: VIGIL_PACKAGES=dist scripts/test-packages
       - uses: actions/upload-artifact@v4
         with:
-          name: ${{ matrix.runner }}
+          name: packages-${{ matrix.runner }}
           path: dist
           if-no-files-found: error
 
   release:
     if: github.ref_type == 'tag'
-    needs: packages
+    needs: [tests, packages]
     runs-on: ubuntu-24.04
     permissions:
       attestations: write
@@ -47,6 +50,8 @@ jobs:
     steps:
       - uses: actions/download-artifact@v4
         with:
+          # The tests upload their coverage reports in the same run.
+          pattern: packages-*
           path: built
       # Both architectures bring the wheel and install.sh. The check fails unless their copies are identical.
       - name: Merge the architectures

@@ -5,6 +5,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  # A release runs them first.
+  workflow_call:
   # Advisories also appear while nothing changes.
   schedule:
     - cron: "17 4 * * 1"

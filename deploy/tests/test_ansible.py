@@ -71,8 +71,12 @@ def test_installation_and_rolling_upgrade(machines: list[Machine], package: Path
     assert [machine.package_version().endswith("+next") for machine in machines] == [True, True, False]
     assert machines[2].process_id() == first_processes[2]
 
-    # The first host now reports the broken one, so that is repaired alone.
+    # While one host is down, no other is restarted, even for new settings. The broken one is repaired alone.
     del hosts["site-b"]["vigil_settings"], hosts["site-b"]["vigil_wait_seconds"]
+    hosts["site-a"] |= {"vigil_settings": {"storage": {"max_disk": "1GiB"}}}
+    healthy_process = machines[0].process_id()
+    assert "--limit=site-b" in play(upgrade).stdout
+    assert machines[0].process_id() == healthy_process
     assert play(upgrade, "--limit=site-b").returncode == 0
     assert play(upgrade).returncode == 0
     assert all(machine.package_version().endswith("+next") for machine in machines)

@@ -53,6 +53,19 @@ def test_wrong_values_are_refused(value: str, complaint: str) -> None:
     assert complaint in result.stderr
 
 
+def test_edge_nodes_link_to_the_ingress_in_their_notifications() -> None:
+    (config,) = [
+        each for each in render(*EVERYTHING) if (each["kind"], each["metadata"]["name"]) == ("ConfigMap", "vigil-edge")
+    ]
+    assert yaml.safe_load(config["data"]["vigil.yaml"])["web"] == {"public_url": "https://logs.example.com/vigil"}
+
+
+def test_all_pods_get_the_annotations() -> None:
+    objects = render("--set=podAnnotations.team=platform", *EVERYTHING)
+    pods = [each["spec"]["template"] for each in objects if each["kind"] in ("StatefulSet", "DaemonSet")]
+    assert [pod["metadata"]["annotations"]["team"] for pod in pods] == ["platform", "platform"]
+
+
 def test_an_existing_secret_replaces_the_generated_one() -> None:
     objects = render("--set=existingSecret=mine,serviceMonitor.enabled=true", *EVERYTHING)
     assert "Secret" not in [each["kind"] for each in objects]

@@ -93,7 +93,8 @@ listen_on_port_514() {
 # The second node runs from a copy of the unit, with directories and ports of its own.
 join_second_node() {
     mkdir "$root/etc/second"
-    sed -e 's#/etc/vigil#/etc/second#' -e 's/^StateDirectory=.*/StateDirectory=second/' \
+    touch "$root/etc/second/vigil.env"
+    sed -e 's#/etc/vigil#/etc/second#g' -e 's/^StateDirectory=.*/StateDirectory=second/' \
         "$root/lib/systemd/system/vigil.service" >"$root/etc/systemd/system/second.service"
     cat >"$root/etc/second/vigil.yaml" <<END
 data_dir: /var/lib/second

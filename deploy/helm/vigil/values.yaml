@@ -44,6 +44,9 @@ resources:
   limits: {memory: 2Gi}
 nodeSelector: {}
 tolerations: []
+priorityClassName: ""
+# For all pods, including edge nodes.
+podAnnotations: {}
 
 clusterDomain: cluster.local
 
@@ -81,8 +84,8 @@ edge:
   enabled: false
   # Holds each node's identity, its read positions and up to 3 GiB of events, in NAMESPACE/RELEASE below this path.
   hostPath: /var/lib/vigil-edge
-  # Edge nodes inherit formats, pipeline, retention and alerts from `settings`, and the extra variables and volumes.
-  # They do not inherit storage.encryption.
+  # Edge nodes inherit formats, pipeline, retention, alerts and web.public_url from `settings`, and the extra
+  # variables and volumes. They do not inherit storage.encryption.
   settings:
     sources:
       pods:

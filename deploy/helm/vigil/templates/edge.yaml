@@ -2,6 +2,9 @@
 {{- $name := printf "%s-edge" (include "vigil.name" .) }}
 {{- /* The node that ingests an event parses, scrubs and expires it, and any member may have to notify. */}}
 {{- $inherited := pick .Values.settings "formats" "pipeline" "retention" "alerts" | deepCopy }}
+{{- with include "vigil.settings" . | fromYaml | dig "web" "public_url" "" }}
+{{- $_ := set $inherited "web" (dict "public_url" .) }}
+{{- end }}
 {{- $settings := mergeOverwrite $inherited .Values.edge.settings | toYaml }}
 apiVersion: v1
 kind: ConfigMap
@@ -48,6 +51,7 @@ spec:
       labels: {{- include "vigil.edgeLabels" . | nindent 8 }}
       annotations:
         checksum/settings: {{ sha256sum $settings }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       enableServiceLinks: false
       serviceAccountName: {{ $name }}

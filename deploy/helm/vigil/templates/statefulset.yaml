@@ -17,6 +17,7 @@ spec:
       annotations:
         checksum/settings: {{ include "vigil.settings" . | sha256sum }}
         checksum/tokens: {{ toJson .Values.tokens | sha256sum }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       # Kubernetes would add variables such as VIGIL_PORT for a Service named vigil, which look like settings.
       enableServiceLinks: false
@@ -24,6 +25,9 @@ spec:
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532

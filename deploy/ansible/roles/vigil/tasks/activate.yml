@@ -26,10 +26,7 @@
     state: "{{ 'restarted' if vigil_fingerprint is changed else 'started' }}"
 
 - name: Check the node
-  environment:
-    # A node with HTTPS still accepts plain HTTP from its own machine.
-    VIGIL_URL: http://127.0.0.1:{{ vigil_http_port }}
-    VIGIL_TOKEN_FILE: /etc/vigil/secrets/ansible.token
+  environment: "{{ vigil_local_client }}"
   block:
     - name: Wait until the node is ready
       ansible.builtin.command: vigil health --wait {{ vigil_wait_seconds }}s

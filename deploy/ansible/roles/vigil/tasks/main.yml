@@ -8,6 +8,10 @@
       - vigil_ansible_token | default('') is match('(vigil_token_)?[A-Za-z0-9]{32,}$')
       - inventory_hostname in vigil_members
 
+- name: Check the cluster before anything changes
+  ansible.builtin.import_tasks: check_peers.yml
+  when: not ansible_check_mode
+
 - name: Install the package and the settings
   ansible.builtin.import_tasks: install.yml
 
