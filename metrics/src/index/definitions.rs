@@ -1,0 +1,198 @@
+//! The definitions of a head or segment, grouped by metric.
+//!
+//! ```text
+//! page:      for each series: sized key │ sized origin │ number
+//! directory: for each page: extent │ filter │ sized list of its sized metric names
+//! ```
+//! A page's filter is a Bloom filter of its labels. With the names, it lets a selector skip most pages.
+
+use std::collections::BTreeMap;
+
+use vigil_model::{Reader, put_varint};
+use vigil_promql::METRIC_NAME;
+
+use super::matching::Matching;
+use super::pages::{Extent, PageError, PageSink, PageSource};
+use crate::SeriesKey;
+use crate::format::{Definition, put_sized};
+
+const PAGE_SERIES: usize = 128;
+const PAGE_BYTES: usize = 64 * 1024;
+/// Two bytes for each series. About one page in twenty is then read in vain.
+const FILTER_BYTES: usize = 256;
+/// The memory of a metric's entry in the map, besides its name and definitions.
+const METRIC_OVERHEAD_BYTES: usize = 96;
+
+/// One definition.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct DefinedSeries<'a> {
+    pub(super) key: &'a [u8],
+    pub(super) origin: &'a [u8],
+    pub(super) number: u32,
+}
+
+impl<'a> DefinedSeries<'a> {
+    fn put(self, out: &mut Vec<u8>) {
+        put_sized(out, self.key);
+        put_sized(out, self.origin);
+        put_varint(out, self.number.into());
+    }
+
+    fn read_all(bytes: &'a [u8]) -> impl Iterator<Item = DefinedSeries<'a>> {
+        let mut reader = Reader(bytes);
+        std::iter::from_fn(move || {
+            Some(DefinedSeries { key: reader.sized()?, origin: reader.sized()?, number: reader.varint()? as u32 })
+        })
+    }
+}
+
+/// Definitions in memory: for each metric, one page of any size.
+#[derive(Default)]
+pub(super) struct HeadDefinitions {
+    metrics: BTreeMap<Vec<u8>, Vec<u8>>,
+    memory: usize,
+}
+
+impl HeadDefinitions {
+    pub(super) fn memory(&self) -> usize {
+        self.memory
+    }
+
+    pub(super) fn add(&mut self, definition: &Definition<'_>) {
+        let key = definition.key();
+        let metric = key.value(METRIC_NAME);
+        let page = self.metrics.entry(metric.to_vec()).or_default();
+        if page.is_empty() {
+            self.memory += metric.len() + METRIC_OVERHEAD_BYTES;
+        }
+        let capacity = page.capacity();
+        DefinedSeries { key: key.as_bytes(), origin: definition.origin.as_bytes(), number: definition.number }
+            .put(page);
+        self.memory += page.capacity() - capacity;
+    }
+
+    pub(super) fn search(&self, matching: &mut Matching<'_>, visit: &mut dyn FnMut(DefinedSeries<'_>)) {
+        for (metric, page) in &self.metrics {
+            if matching.admits_metric(metric) {
+                search_page(page, matching, visit);
+            }
+        }
+    }
+
+    pub(super) fn metrics(&self) -> impl Iterator<Item = &[u8]> {
+        self.metrics.keys().map(Vec::as_slice)
+    }
+
+    /// Writes the pages, and returns the place of their directory.
+    pub(super) fn write<S: PageSink>(&self, sink: &mut S) -> Result<Extent, S::Error> {
+        let mut directory = Vec::new();
+        let mut page = OpenPage::default();
+        for (metric, unsorted) in &self.metrics {
+            let mut all: Vec<DefinedSeries<'_>> = DefinedSeries::read_all(unsorted).collect();
+            all.sort_unstable();
+            all.dedup();
+            for series in all {
+                page.add(metric, series);
+                if page.series == PAGE_SERIES || page.bytes.len() >= PAGE_BYTES {
+                    std::mem::take(&mut page).close(sink, &mut directory)?;
+                }
+            }
+        }
+        page.close(sink, &mut directory)?;
+        sink.write(&directory)
+    }
+}
+
+#[derive(Default)]
+struct OpenPage<'a> {
+    bytes: Vec<u8>,
+    series: usize,
+    metrics: Vec<&'a [u8]>,
+    filter_bits: Vec<usize>,
+}
+
+impl<'a> OpenPage<'a> {
+    fn add(&mut self, metric: &'a [u8], series: DefinedSeries<'_>) {
+        series.put(&mut self.bytes);
+        self.series += 1;
+        if self.metrics.last() != Some(&metric) {
+            self.metrics.push(metric);
+        }
+        self.filter_bits.extend(SeriesKey(series.key).raw_labels().flat_map(filter_bits));
+    }
+
+    fn close<S: PageSink>(self, sink: &mut S, directory: &mut Vec<u8>) -> Result<(), S::Error> {
+        if self.series == 0 {
+            return Ok(());
+        }
+        sink.write(&self.bytes)?.put(directory);
+        let mut filter = [0_u8; FILTER_BYTES];
+        self.filter_bits.iter().for_each(|bit| filter[bit / 8] |= 1 << (bit % 8));
+        directory.extend_from_slice(&filter);
+        let mut metrics = Vec::new();
+        self.metrics.iter().for_each(|metric| put_sized(&mut metrics, metric));
+        put_sized(directory, &metrics);
+        Ok(())
+    }
+}
+
+/// Returns the two bits of a label. The hash is FNV-1a, because it is stored and must never change.
+fn filter_bits((name, value): (&[u8], &[u8])) -> [usize; 2] {
+    const PRIME: u64 = 0x0100_0000_01b3;
+    let bytes = name.iter().chain(b"=").chain(value).chain(b"  ");
+    let hash = bytes.fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(PRIME));
+    [hash >> 16, hash >> 40].map(|part| part as usize % (FILTER_BYTES * 8))
+}
+
+/// An entry of a directory.
+struct ListedPage<'a> {
+    extent: Extent,
+    filter: &'a [u8],
+    metrics: &'a [u8],
+}
+
+impl<'a> ListedPage<'a> {
+    fn read_all(directory: &'a [u8]) -> impl Iterator<Item = ListedPage<'a>> {
+        let mut reader = Reader(directory);
+        std::iter::from_fn(move || {
+            let extent = Extent::read(&mut reader)?;
+            Some(ListedPage { extent, filter: reader.take(FILTER_BYTES)?, metrics: reader.sized()? })
+        })
+    }
+
+    fn metrics(&self) -> impl Iterator<Item = &'a [u8]> {
+        let mut reader = Reader(self.metrics);
+        std::iter::from_fn(move || reader.sized())
+    }
+}
+
+/// Calls `visit` for each matching definition of a segment.
+pub(super) fn search(
+    pages: &dyn PageSource,
+    directory: Extent,
+    matching: &mut Matching<'_>,
+    visit: &mut dyn FnMut(DefinedSeries<'_>),
+) -> Result<(), PageError> {
+    let required: Vec<usize> = matching.required_labels().flat_map(filter_bits).collect();
+    for page in ListedPage::read_all(&pages.page(directory)?) {
+        let may_have_labels = required.iter().all(|bit| page.filter[bit / 8] & 1 << (bit % 8) != 0);
+        if may_have_labels && page.metrics().any(|metric| matching.admits_metric(metric)) {
+            search_page(&pages.page(page.extent)?, matching, visit);
+        }
+    }
+    Ok(())
+}
+
+/// Calls `visit` at least once for each metric of a segment, reading only its directory.
+pub(super) fn each_metric(
+    pages: &dyn PageSource,
+    directory: Extent,
+    visit: &mut dyn FnMut(&[u8]),
+) -> Result<(), PageError> {
+    ListedPage::read_all(&pages.page(directory)?).for_each(|page| page.metrics().for_each(&mut *visit));
+    Ok(())
+}
+
+fn search_page(page: &[u8], matching: &mut Matching<'_>, visit: &mut dyn FnMut(DefinedSeries<'_>)) {
+    DefinedSeries::read_all(page).filter(|series| matching.admits(SeriesKey(series.key))).for_each(visit);
+}

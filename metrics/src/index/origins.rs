@@ -1,0 +1,120 @@
+//! Makes one stream of the samples that several origins have of a series.
+//!
+//! Two scrapers see a counter a moment apart, and their clocks differ, so interleaved samples would look like resets.
+//! In each full hour, the origin with the most samples therefore leads, and the others only fill its gaps. Whole hours
+//! decide, whatever the range of a query, so neighbouring queries agree.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::join::{Sample, join};
+use super::summary::TimeSpan;
+use crate::limits::HOUR_MS;
+
+/// The interval of a series that has no two samples of one origin in an hour.
+const USUAL_INTERVAL_MS: i64 = 60_000;
+/// Samples that are further apart do not form one stream for a query, because of its lookback.
+const INTERVAL_MAX_MS: i64 = 300_000;
+
+/// Returns the whole hours that decide about the samples within `times`.
+pub(super) fn deciding_times(times: TimeSpan) -> TimeSpan {
+    let hour_of = |time: i64| time.saturating_sub(time.rem_euclid(HOUR_MS));
+    let first = hour_of(times.first.saturating_sub(INTERVAL_MAX_MS));
+    TimeSpan { first, last: hour_of(times.last).saturating_add(HOUR_MS - 1) }
+}
+
+#[derive(Clone, Copy)]
+struct Choice<'a> {
+    origin: usize,
+    sample: &'a Sample,
+}
+
+/// The origins are in the order of their names, and the samples of each are joined.
+pub(super) fn merge(origins: &[Vec<Sample>]) -> Vec<Sample> {
+    let mut hours: BTreeMap<i64, Vec<(usize, &[Sample])>> = BTreeMap::new();
+    for (origin, samples) in origins.iter().enumerate() {
+        for of_hour in samples.chunk_by(|a, b| hour(a) == hour(b)) {
+            hours.entry(hour(&of_hour[0])).or_default().push((origin, of_hour));
+        }
+    }
+    let mut chosen: Vec<Choice<'_>> = Vec::new();
+    let mut markers = Vec::new();
+    for streams in hours.values() {
+        let ranked = rank(streams);
+        let interval = ranked.iter().find_map(|stream| median_step(stream)).unwrap_or(USUAL_INTERVAL_MS);
+        for choice in fill_gaps(&ranked, interval) {
+            if !is_bad_seam(&chosen, choice, interval) {
+                chosen.push(choice);
+            }
+        }
+        // A stale marker ends only the stream of its own origin.
+        for (origin, samples) in streams {
+            let others = || origins.iter().enumerate().filter(|(other, _)| other != origin);
+            let ends_series = |marker: &&Sample| !others().any(|(_, other)| is_alive(other, marker.time, interval));
+            markers.extend(samples.iter().filter(|sample| sample.is_stale()).filter(ends_series));
+        }
+    }
+    let mut merged: Vec<Sample> = chosen.iter().map(|choice| choice.sample).chain(markers).cloned().collect();
+    join(&mut merged);
+    merged
+}
+
+fn hour(sample: &Sample) -> i64 {
+    sample.time.div_euclid(HOUR_MS)
+}
+
+/// Returns the streams of an hour without stale markers, the longest first.
+fn rank<'a>(streams: &[(usize, &'a [Sample])]) -> Vec<Vec<Choice<'a>>> {
+    let mut ranked: Vec<Vec<Choice<'a>>> = Vec::new();
+    for (origin, samples) in streams {
+        let live = samples.iter().filter(|sample| !sample.is_stale());
+        ranked.push(live.map(|sample| Choice { origin: *origin, sample }).collect());
+    }
+    // The sort is stable, so the lower origin wins a tie.
+    ranked.sort_by_key(|stream| Reverse(stream.len()));
+    ranked
+}
+
+fn median_step(stream: &[Choice<'_>]) -> Option<i64> {
+    let mut steps: Vec<i64> = stream.windows(2).map(|pair| pair[1].sample.time - pair[0].sample.time).collect();
+    let middle = steps.len().checked_sub(1)? / 2;
+    Some(INTERVAL_MAX_MS.min(*steps.select_nth_unstable(middle).1))
+}
+
+/// Takes from each stream the samples that are a whole interval away from those of all better streams.
+fn fill_gaps<'a>(ranked: &[Vec<Choice<'a>>], interval: i64) -> Vec<Choice<'a>> {
+    let mut taken: Vec<Choice<'a>> = Vec::new();
+    for stream in ranked {
+        let is_in_gap = |choice: &&Choice<'a>| {
+            let time = choice.sample.time;
+            let nearest = taken.partition_point(|other| other.sample.time <= time - interval);
+            taken.get(nearest).is_none_or(|other| other.sample.time >= time + interval)
+        };
+        let fillers: Vec<Choice<'a>> = stream.iter().filter(is_in_gap).copied().collect();
+        taken.extend(fillers);
+        taken.sort_by_key(|choice| choice.sample.time);
+    }
+    taken
+}
+
+/// Whether a sample of another origin follows too closely, or lies below the last one by less than a counter has just
+/// grown. That is skew between two clocks, and not a reset.
+fn is_bad_seam(chosen: &[Choice<'_>], next: Choice<'_>, interval: i64) -> bool {
+    let Some((last, earlier)) = chosen.split_last() else { return false };
+    let distance = next.sample.time - last.sample.time;
+    if last.origin == next.origin || distance > 3 * interval {
+        return false;
+    }
+    let value_before = earlier.last().and_then(|choice| choice.sample.float());
+    let is_skew = match (value_before, last.sample.float(), next.sample.float()) {
+        (Some(before), Some(last), Some(next)) => next < last && last - next < last - before,
+        _ => false,
+    };
+    distance < interval || is_skew
+}
+
+/// Whether a stream had a sample within two intervals before `time`, and has not ended since.
+fn is_alive(samples: &[Sample], time: i64, interval: i64) -> bool {
+    let until = samples.partition_point(|sample| sample.time <= time);
+    samples[..until].last().is_some_and(|last| !last.is_stale() && time - last.time <= 2 * interval)
+}

@@ -1,0 +1,121 @@
+//! One selection in the index: the numberings of its times, their definitions, and what is missing.
+
+use std::collections::BTreeSet;
+
+use vigil_model::{Timestamp, ranges};
+use vigil_promql::{LabelMatcher, StorageError};
+
+use super::definitions::{self, DefinedSeries};
+use super::matching::Matching;
+use super::reader::IndexReader;
+use super::summary::{Summary, TimeSpan};
+use super::{NumberingId, PageError};
+
+const REPLAYING: &str = "the series index is reading a part of these times from the log again, after an erasure, a \
+    deletion or damage; samples are missing until it is done";
+const REMOVED: &str = "samples were deleted or erased while the query ran, and others may be missing; run it again";
+
+/// A numbering that a search visits.
+#[derive(Clone, Copy)]
+pub(super) struct Candidate {
+    pub(super) id: NumberingId,
+    pub(super) sample_times: TimeSpan,
+}
+
+pub(super) struct Search<'a> {
+    reader: &'a IndexReader,
+    pub(super) matching: Matching<'a>,
+    /// The selected times.
+    pub(super) times: TimeSpan,
+    warnings: BTreeSet<String>,
+}
+
+impl<'a> Search<'a> {
+    pub(super) fn new(reader: &'a IndexReader, matchers: &'a [LabelMatcher], times: TimeSpan) -> Search<'a> {
+        let warnings = reader.warnings.iter().cloned().collect();
+        let mut search = Search { reader, matching: Matching::new(matchers), times, warnings };
+        search.check_replays();
+        search
+    }
+
+    /// Returns the warnings.
+    pub(super) fn finish(mut self) -> Vec<String> {
+        // The search is complete, so nothing remains to be stopped.
+        let _ = (self.reader.meter)(0);
+        self.check_replays();
+        self.warnings.into_iter().collect()
+    }
+
+    fn check_replays(&mut self) {
+        let index = self.reader.index.read();
+        if index.replays.iter().any(|replay| !replay.remaining().is_empty() && replay.times.overlaps(self.times)) {
+            self.warnings.insert(REPLAYING.to_owned());
+        }
+    }
+
+    /// Returns the numberings that have a wanted head or segment within `times`, by the time of their first sample.
+    pub(super) fn candidates(&self, times: TimeSpan, is_wanted: impl Fn(&Summary) -> bool) -> Vec<Candidate> {
+        let index = self.reader.index.read();
+        let mut candidates = Vec::new();
+        for (id, numbering) in &index.numberings {
+            let is_visible = self.reader.logs.as_ref().is_none_or(|logs| logs.contains(&id.log()));
+            if is_visible && numbering.times.overlaps(times) && numbering.summaries().any(&is_wanted) {
+                candidates.push(Candidate { id: *id, sample_times: numbering.sample_times() });
+            }
+        }
+        candidates.sort_by_key(|candidate| candidate.sample_times.first);
+        candidates
+    }
+
+    pub(super) fn reader(&self) -> &'a IndexReader {
+        self.reader
+    }
+
+    /// Calls `visit` for each matching definition of a numbering.
+    pub(super) fn definitions(
+        &mut self,
+        id: NumberingId,
+        visit: &mut dyn FnMut(DefinedSeries<'_>),
+    ) -> Result<(), StorageError> {
+        let mut head_summary = None;
+        let segments = self.reader.parts(id, |head| {
+            head.definitions.search(&mut self.matching, visit);
+            head_summary = Some(head.summary.clone());
+        });
+        for segment in segments.iter().filter(|segment| !segment.layout.summary.defined.is_empty()) {
+            let searched = definitions::search(&*segment.pages, segment.layout.definitions, &mut self.matching, visit);
+            self.tolerate_removal(searched)?;
+        }
+        let summaries = segments.iter().map(|segment| &segment.layout.summary).chain(&head_summary);
+        self.check_definitions(id, &summaries.collect::<Vec<_>>());
+        Ok(())
+    }
+
+    /// Warns of samples whose definitions are not on this node. Erased definitions need no warning.
+    fn check_definitions(&mut self, id: NumberingId, summaries: &[&Summary]) {
+        let selected = || summaries.iter().filter(|summary| summary.sample_times.overlaps(self.times));
+        let Some(numbers_end) = selected().map(|summary| summary.numbers_end).max() else { return };
+        let defined = ranges::normalise(summaries.iter().flat_map(|summary| summary.defined.clone()).collect());
+        if ranges::count(&ranges::clip(&defined, 0..numbers_end)) == numbers_end {
+            return;
+        }
+        let seqs_end = selected().map(|summary| summary.seqs.end).max().unwrap_or(0);
+        let Some(author) = (self.reader.author_if_absent)(id.log(), id.first_seq..seqs_end) else { return };
+        let times = selected().fold(TimeSpan::default(), |all, summary| all.union(summary.sample_times));
+        let first = Timestamp::from_millis(times.first.max(self.times.first));
+        let last = Timestamp::from_millis(times.last.min(self.times.last));
+        self.warnings.insert(format!(
+            "samples of {author} from {first} to {last} are left out, because the blocks with their labels are not on \
+            this node"
+        ));
+    }
+
+    /// Turns the removal of a segment into a warning.
+    pub(super) fn tolerate_removal(&mut self, outcome: Result<(), PageError>) -> Result<(), StorageError> {
+        if let Err(PageError::Removed) = outcome {
+            self.warnings.insert(REMOVED.to_owned());
+            return Ok(());
+        }
+        Ok(outcome?)
+    }
+}

@@ -1,0 +1,148 @@
+//! Adds a caller's scope to every read, and remembers which times were read.
+
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+
+use vigil_model::Timestamp;
+use vigil_promql::{LabelMatcher, LabelSet, Run, Selection, Storage, StorageError};
+
+use super::SeriesScope;
+use crate::{Cardinality, Listing, Metadata, SeriesExemplars, SeriesReader};
+
+/// The times from `start` to `end`, both inclusive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TimeSpan {
+    pub start: i64,
+    pub end: i64,
+}
+
+impl TimeSpan {
+    /// All times that a record can have.
+    pub const ALL: TimeSpan = TimeSpan { start: Timestamp::MIN.0 / 1_000_000, end: Timestamp::MAX.0 / 1_000_000 };
+}
+
+/// The series that pass any of some selectors and have samples in a span of time.
+#[derive(Clone, Debug)]
+pub struct SeriesSearch {
+    /// The matchers of each selector. A selector without matchers selects every series.
+    pub selectors: Vec<Vec<LabelMatcher>>,
+    pub times: TimeSpan,
+}
+
+/// The only way in which a request reads series. No method returns anything about a series outside of the scope.
+pub struct ScopedReader<'a> {
+    reader: &'a dyn SeriesReader,
+    scope: &'a SeriesScope,
+    times_read: Cell<Option<TimeSpan>>,
+}
+
+impl<'a> ScopedReader<'a> {
+    pub fn new(reader: &'a dyn SeriesReader, scope: &'a SeriesScope) -> ScopedReader<'a> {
+        ScopedReader { reader, scope, times_read: Cell::new(None) }
+    }
+
+    /// Returns the span that covers all reads so far, if there were any.
+    pub fn times_read(&self) -> Option<TimeSpan> {
+        self.times_read.get()
+    }
+
+    /// Returns the first `limit` series.
+    pub fn series(&self, search: &SeriesSearch, limit: usize) -> Result<Listing<LabelSet>, StorageError> {
+        let mut listing = self.union(search, |selection| self.reader.series(selection, limit))?;
+        listing.items.truncate(limit);
+        Ok(listing)
+    }
+
+    pub fn label_names(&self, search: &SeriesSearch) -> Result<Listing<String>, StorageError> {
+        self.union(search, |selection| self.reader.label_names(selection))
+    }
+
+    pub fn label_values(&self, name: &str, search: &SeriesSearch) -> Result<Listing<String>, StorageError> {
+        self.union(search, |selection| self.reader.label_values(name, selection))
+    }
+
+    pub fn metadata(&self, search: &SeriesSearch) -> Result<Listing<Metadata>, StorageError> {
+        self.union(search, |selection| self.reader.metadata(selection))
+    }
+
+    pub fn exemplars(&self, search: &SeriesSearch) -> Result<Listing<SeriesExemplars>, StorageError> {
+        let mut by_series = BTreeMap::new();
+        let warnings = self.each_listing(
+            search,
+            |selection| self.reader.exemplars(selection),
+            |found| {
+                by_series.insert(found.series, found.exemplars);
+            },
+        )?;
+        let items = by_series.into_iter().map(|(series, exemplars)| SeriesExemplars { series, exemplars }).collect();
+        Ok(Listing { items, warnings })
+    }
+
+    /// Counts the series that have samples in a span of time, with the `top` largest entries of each list.
+    pub fn cardinality(&self, times: TimeSpan, top: usize) -> Result<Cardinality, StorageError> {
+        let counted = self.read(&[], times, |selection| self.reader.cardinality(selection, top))?;
+        Ok(counted.unwrap_or_default())
+    }
+
+    fn union<T: Ord>(
+        &self,
+        search: &SeriesSearch,
+        list: impl Fn(&Selection<'_>) -> Result<Listing<T>, StorageError>,
+    ) -> Result<Listing<T>, StorageError> {
+        let mut items = BTreeSet::new();
+        let warnings = self.each_listing(search, list, |item| {
+            items.insert(item);
+        })?;
+        Ok(Listing { items: items.into_iter().collect(), warnings })
+    }
+
+    /// Passes the items of each selector to `add`, and returns the distinct warnings.
+    fn each_listing<T>(
+        &self,
+        search: &SeriesSearch,
+        list: impl Fn(&Selection<'_>) -> Result<Listing<T>, StorageError>,
+        mut add: impl FnMut(T),
+    ) -> Result<Vec<String>, StorageError> {
+        let mut warnings = BTreeSet::new();
+        for matchers in &search.selectors {
+            if let Some(listing) = self.read(matchers, search.times, &list)? {
+                listing.items.into_iter().for_each(&mut add);
+                warnings.extend(listing.warnings);
+            }
+        }
+        Ok(warnings.into_iter().collect())
+    }
+
+    /// Reads with the scope added to `matchers`. Returns `None` if no sample can have one of these times.
+    fn read<T>(
+        &self,
+        matchers: &[LabelMatcher],
+        times: TimeSpan,
+        read: impl FnOnce(&Selection<'_>) -> Result<T, StorageError>,
+    ) -> Result<Option<T>, StorageError> {
+        let start = times.start.max(TimeSpan::ALL.start);
+        let end = times.end.min(TimeSpan::ALL.end);
+        if start > end {
+            return Ok(None);
+        }
+        let earlier = self.times_read.get().unwrap_or(TimeSpan { start, end });
+        self.times_read.set(Some(TimeSpan { start: earlier.start.min(start), end: earlier.end.max(end) }));
+        if self.scope.is_unlimited() {
+            return read(&Selection { matchers, start, end }).map(Some);
+        }
+        read(&Selection { matchers: &[matchers, self.scope.matchers()].concat(), start, end }).map(Some)
+    }
+}
+
+impl Storage for ScopedReader<'_> {
+    fn select(
+        &self,
+        selection: &Selection<'_>,
+        visit: &mut dyn FnMut(Run<'_>) -> ControlFlow<()>,
+    ) -> Result<Vec<String>, StorageError> {
+        let times = TimeSpan { start: selection.start, end: selection.end };
+        let warnings = self.read(selection.matchers, times, |scoped| self.reader.select(scoped, visit))?;
+        Ok(warnings.unwrap_or_default())
+    }
+}
