@@ -9,6 +9,9 @@
 //! record breaks ties. A person exists once there is a document with the topic `profile`. If the author of a current
 //! value is no longer a member, a member that can read the value writes a copy with the same order.
 //!
+//! Values that belong to no user, such as shared searches, have the owner [`CLUSTER`] and documents of kind
+//! `shared-data`. Every release takes a document of kind `personal` as the sign that signing in is required.
+//!
 //! The event is of class audit, with `event.action` `personal.store`. Its field `personal.ciphertext` is the value
 //! (JSON, at most 32 KiB) encrypted with AES-256-GCM and encoded as Base64. The nonce is all zeros and the associated
 //! data is the person's id ‖ the topic. The key is *derive*(store key, 32-byte salt), where *derive*(k, s) is BLAKE3
@@ -22,6 +25,12 @@ use crate::PersonId;
 
 /// The kind of the documents that hold pointers.
 pub const KIND: &str = "personal";
+/// The kind of the documents that hold the pointers of [`CLUSTER`].
+pub const SHARED_KIND: &str = "shared-data";
+/// Both kinds.
+pub const KINDS: [&str; 2] = [KIND, SHARED_KIND];
+/// The owner of the values that belong to no user.
+pub const CLUSTER: PersonId = PersonId([0xff; 16]);
 /// Maximum size of a value.
 pub const VALUE_BYTES_MAX: usize = 32 * 1024;
 
@@ -98,6 +107,22 @@ impl Topic<'_> {
 /// Returns all topics of all users.
 pub fn topics(documents: &DocumentsOfKind) -> impl Iterator<Item = Topic<'_>> {
     documents.keys().filter_map(|document| named(documents, document))
+}
+
+/// Returns the topics of an owner whose names have this prefix, sorted.
+pub fn topics_starting_with<'a>(
+    documents: &'a DocumentsOfKind,
+    owner: PersonId,
+    prefix: &str,
+) -> impl Iterator<Item = Topic<'a>> + use<'a> {
+    let prefix = format!("{owner}.{prefix}");
+    let names = documents.range(prefix.clone()..).map(|(name, _)| name);
+    names.take_while(move |name| name.starts_with(&prefix)).filter_map(|name| named(documents, name))
+}
+
+/// Returns the kind of the documents that hold the pointers of an owner.
+pub fn kind_of(owner: PersonId) -> &'static str {
+    if owner == CLUSTER { SHARED_KIND } else { KIND }
 }
 
 /// Returns one topic of a user.

@@ -51,7 +51,7 @@ fn group(external: &[&str]) -> Edit {
 }
 
 #[test]
-fn of_concurrent_changes_the_one_that_allows_less_wins() {
+fn the_more_restrictive_of_concurrent_changes_wins() {
     let [disable, enable] = [true, false].map(|disabled| Edit::Disabled(BEN, disabled));
     let both = [disable.clone(), enable];
     assert!(!ben(&merged(&both, &[], &[])).disabled);
@@ -97,7 +97,7 @@ fn a_voided_change_is_restated_only_to_allow_less() {
 }
 
 #[test]
-fn what_cannot_be_read_grants_nothing() {
+fn unreadable_records_grant_nothing() {
     let past = [directory([]).change(&Edit::Role(BEN, Some(Grant::admin())), 1)];
     let later = r#"{"id":2,"replaces":[1],"value":{"role":"admin","classes":["logs"],"filter":"","limit":1}}"#;
     for bytes in [later, "?"] {
@@ -138,7 +138,7 @@ fn ending_all_sessions_reaches_those_that_began_concurrently() {
 }
 
 #[test]
-fn a_session_is_good_unchanged_in_its_cluster_and_in_its_time() {
+fn a_session_is_valid_only_unchanged_in_its_cluster_and_before_it_expires() {
     let key = SigningKey::from_bytes(&[4; 32]);
     let cluster = ClusterId([5; 32]);
     let session = session(&directory([]));

@@ -15,6 +15,8 @@ pub mod limits;
 mod middleware;
 mod router;
 mod routes;
+#[cfg(test)]
+mod schemas;
 mod server;
 mod web;
 

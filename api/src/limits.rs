@@ -24,6 +24,12 @@ pub const RATE_KEYS_MAX: usize = 4_096;
 pub const CLUSTER_REQUEST_BYTES_MAX: usize = 16 * 1024;
 /// Seconds that a request may wait for other nodes, for copies of events or until in sync.
 pub const WAIT_SECONDS_MAX: u64 = 600;
+/// Selectors for which one request lists series, labels or exemplars.
+pub const SERIES_SELECTORS_MAX: usize = 256;
+/// Series in one response of `/api/v1/series`.
+pub const LISTED_SERIES_MAX: usize = 200_000;
+/// Entries of each list in the report on cardinality.
+pub const CARDINALITY_ENTRIES_MAX: usize = 10_000;
 /// Bytes drained from a body that is refused early, so that the client sees the response.
 pub const DRAIN_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Streams of one HTTP/2 connection at once; further requests on it wait.

@@ -13,7 +13,7 @@ use vigil_backend::Backend;
 
 use crate::app::{App, HttpOptions};
 use crate::auth::need::Need;
-use crate::compat::{alertmanager, loki, victoria};
+use crate::compat::{alertmanager, loki, prometheus, victoria};
 use crate::http::failure::Failure;
 use crate::http::{body, public_url};
 use crate::inputs::{self, Dialect};
@@ -57,6 +57,7 @@ fn routes() -> Vec<Route> {
         web::routes(),
         victoria::routes(),
         loki::routes(),
+        prometheus::routes(),
         inputs::routes(),
     ];
     all.into_iter().flatten().collect()

@@ -50,7 +50,7 @@ pub fn verify(claimed: &BodyDigest, records: &Records, salts: &Salts) -> Result<
     }
     let is_none = |n: &usize| records.get(*n).is_none() && !records.is_erased(*n);
     if let Some(n) = (0..records.len()).find(is_none) {
-        return wrong(format!("offset {n} is no record"));
+        return wrong(format!("offset {n} is not a record"));
     }
     if root(records, salts) != claimed.root {
         return wrong("the records do not match the root".to_owned());
@@ -120,11 +120,11 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_are_no_record_are_refused() {
+    fn invalid_record_bytes_are_refused() {
         let digest = BodyDigest { count: 1, ..digest(Class::Logs, &testing::records(0..1), &SEED) };
         let noise = Records::from_parts(vec![9; 5], vec![5]).expect("one boundary");
         let error = verify(&digest, &noise, &SALTS).expect_err("noise");
-        assert_eq!(error.to_string(), "body logs: offset 0 is no record");
+        assert_eq!(error.to_string(), "body logs: offset 0 is not a record");
     }
 
     proptest! {

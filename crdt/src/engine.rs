@@ -103,7 +103,8 @@ impl<'a> Op<'a> {
 }
 
 /// A read error of an engine.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{why}")]
 pub struct EngineError {
     /// True if the engine detected corruption; false if it failed as a whole.
     pub damaged: bool,

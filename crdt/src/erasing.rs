@@ -84,7 +84,9 @@ impl<E: Engine> KeyedStore<E> {
 fn unreadable(error: StoreError) -> CommitError {
     match error {
         StoreError::Corrupt { .. } | StoreError::Damaged(_) => CommitError::Damaged(error.to_string()),
-        StoreError::Newer { .. } | StoreError::InUse(_) | StoreError::Io(_) => CommitError::Io(error.to_string()),
+        StoreError::Newer { .. } | StoreError::InUse(_) | StoreError::Full(_) | StoreError::Io(_) => {
+            CommitError::Io(error.to_string())
+        }
     }
 }
 

@@ -1,6 +1,9 @@
-//! Errors for invalid blocks, bodies, proofs and stored containers.
+//! Errors for invalid blocks, bodies, proofs, stored containers and rows.
 
-use vigil_model::{Class, HeaderError, LogId};
+use vigil_columns::ColumnError;
+use vigil_model::{Cause, Class, HeaderError, LogId};
+
+use crate::engine::EngineError;
 
 /// An error in a block or one of its parts, with its location.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -34,15 +37,49 @@ pub enum BlockError {
     /// Stored bytes do not match their checksum, or have an invalid layout.
     #[error("{0}")]
     Damaged(String),
+    /// One part of a stored body is unreadable.
+    #[error("part {number}: {source}")]
+    Part { number: usize, source: PartError },
+    /// The columns of a stored body are unreadable.
+    #[error(transparent)]
+    Columns(#[from] ColumnError),
     /// The two headers do not prove a fork.
     #[error("no fork: {0}")]
     NoFork(&'static str),
 }
 
-impl From<vigil_columns::ColumnError> for BlockError {
-    fn from(error: vigil_columns::ColumnError) -> BlockError {
-        BlockError::Damaged(error.to_string())
-    }
+/// Why a part of a stored body is unreadable.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum PartError {
+    #[error("the checksum does not match")]
+    Checksum,
+    #[error("codec {0} is not known here")]
+    UnknownCodec(u8),
+    /// The codec refused its bytes.
+    #[error(transparent)]
+    Codec(Cause),
+    #[error("its length is wrong")]
+    Length,
+    #[error("the record lengths do not fit")]
+    RecordLengths,
+}
+
+/// Why the row of a header is unreadable.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum HeaderRowError {
+    #[error("it is missing")]
+    Missing,
+    /// The engine found its own file damaged there.
+    #[error(transparent)]
+    Engine(EngineError),
+    #[error("the checksum does not match")]
+    Checksum,
+    #[error("it is cut off")]
+    CutOff,
+    #[error("layout {0} is not known here")]
+    UnknownLayout(u64),
+    #[error(transparent)]
+    Header(#[from] HeaderError),
 }
 
 impl BlockError {

@@ -39,7 +39,7 @@ pub mod testing;
 pub mod transfer;
 
 pub use dropped::{Deletion, Dropped};
-pub use error::BlockError;
+pub use error::{BlockError, PartError};
 pub use missing::Missing;
 pub use store::{
     BlockEntry, Cleared, Commit, CommitBackfill, CommitBlock, CommitError, EncodedBody, IdempotencyKey, IdempotencyRow,

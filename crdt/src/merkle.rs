@@ -216,7 +216,8 @@ mod tests {
         #[test]
         fn every_leaf_is_proved_and_nothing_else(size in 1usize..80, pick in 0usize..80, other in 0usize..80) {
             let all = leaves(size);
-            let (index, other) = (pick % size, other % size);
+            let index = pick % size;
+            let other = other % size;
             let path = inclusion_path(&all, index).expect("the leaf exists");
             let root = root(&all);
             let proves = |leaf: &Hash, index: usize, size: usize, path: &[Hash]| {

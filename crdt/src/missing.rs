@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_filled_is_no_longer_in_a_range() {
+    fn a_filled_seq_leaves_its_range() {
         let mut missing = Missing::default();
         (0..5).for_each(|seq| missing.append(seq, LOGS, ClassSet::NONE));
         missing.backfill(Class::Logs, 2, Some(3));

@@ -25,11 +25,12 @@ use vigil_model::{BlockRef, Class, Hash, LogId, LogNumber};
 
 use crate::dropped::Dropped;
 use crate::engine::{Engine, EngineError, Op, Table};
+use crate::error::HeaderRowError;
 use crate::plan::State;
 use crate::recovery::check::Found;
 use crate::recovery::cut::Backfills;
 use crate::rows::{self, HeaderRow};
-use crate::store::{BlockEntry, STORE_FORMAT, StoreError};
+use crate::store::{BlockEntry, CommitError, STORE_FORMAT, StoreError};
 use crate::stored::Codec;
 
 /// Number of rows read per page when scanning a table.
@@ -207,10 +208,10 @@ impl<E: Engine> Recovery<'_, E> {
         if entry.is_some() { Ok(entry) } else { find_local_seq(self.engine, local_seq) }
     }
 
-    fn header(&self, block: BlockRef) -> Result<Result<HeaderRow, String>, EngineError> {
+    fn header(&self, block: BlockRef) -> Result<Result<HeaderRow, HeaderRowError>, EngineError> {
         let key = rows::block_key(block);
         let read = self.engine.read(Table::Headers, &key, |value| rows::get_header(&key, value))?;
-        Ok(read.unwrap_or_else(|| Err("it is missing".to_owned())))
+        Ok(read.unwrap_or(Err(HeaderRowError::Missing)))
     }
 
     /// A receipt must list exactly the blocks that remain after truncation.
@@ -229,7 +230,7 @@ impl<E: Engine> Recovery<'_, E> {
             self.ops.push(Op::put(Table::Meta, key, rows::put_committed(self.state.local_seq)));
         }
         if !self.ops.is_empty() || !self.cut.is_empty() {
-            self.engine.write(&self.ops, true).map_err(|error| StoreError::Io(error.to_string()))?;
+            self.engine.write(&self.ops, true).map_err(write_failed)?;
         }
         Ok((self.state, self.cut))
     }
@@ -241,6 +242,13 @@ fn readable<T>(read: Result<T, EngineError>) -> Result<Option<T>, StoreError> {
         Ok(read) => Ok(Some(read)),
         Err(error) if error.damaged => Ok(None),
         Err(error) => Err(io(error)),
+    }
+}
+
+fn write_failed(error: CommitError) -> StoreError {
+    match error {
+        CommitError::Full(_) => StoreError::Full(error.to_string()),
+        CommitError::Io(_) | CommitError::Damaged(_) => StoreError::Io(error.to_string()),
     }
 }
 

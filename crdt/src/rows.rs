@@ -93,6 +93,7 @@ use vigil_model::{
 use crate::chain::ChainState;
 use crate::dropped::Dropped;
 use crate::engine::Table;
+use crate::error::HeaderRowError;
 use crate::merkle::Peaks;
 use crate::missing::Missing;
 use crate::store::{BlockEntry, IdempotencyRow, LogHead, PlacedBlock};
@@ -165,17 +166,16 @@ pub(crate) fn put_header(key: &[u8], local_seq: u64, brought: ClassSet, header: 
     seal(Table::Headers, key, &[&front[..], &[brought.0], header.bytes()].concat())
 }
 
-pub(crate) fn get_header(key: &[u8], value: &[u8]) -> Result<HeaderRow, String> {
-    let mut reader = open(Table::Headers, key, value).ok_or("the checksum does not match")?;
-    let cut = "it is cut off";
-    let front = reader.u64().ok_or(cut)?;
+pub(crate) fn get_header(key: &[u8], value: &[u8]) -> Result<HeaderRow, HeaderRowError> {
+    let mut reader = open(Table::Headers, key, value).ok_or(HeaderRowError::Checksum)?;
+    let front = reader.u64().ok_or(HeaderRowError::CutOff)?;
     let local_seq = front & ((1 << HEADER_LAYOUT_SHIFT) - 1);
     let brought = match front >> HEADER_LAYOUT_SHIFT {
         0 => ClassSet::ALL,
-        HEADER_LAYOUT => ClassSet(reader.u8().ok_or(cut)?),
-        layout => return Err(format!("layout {layout} is not known here")),
+        HEADER_LAYOUT => ClassSet(reader.u8().ok_or(HeaderRowError::CutOff)?),
+        layout => return Err(HeaderRowError::UnknownLayout(layout)),
     };
-    let signed = SignedHeader::decode(reader.0).map_err(|error| error.to_string())?;
+    let signed = SignedHeader::decode(reader.0)?;
     Ok(HeaderRow { local_seq, brought: brought.common(listed(&signed)), signed })
 }
 

@@ -65,6 +65,44 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         Arc::ptr_eq(&self.root, &other.root)
     }
 
+    /// Returns the entries that `other` lacks or has another value for, in ascending order. It skips the nodes that both
+    /// share, so comparing a map with a recent clone of it takes little time.
+    pub(crate) fn difference(&self, other: &SharedMap<K, V>) -> Vec<(&K, &V)>
+    where
+        V: PartialEq,
+    {
+        let mut found = Vec::new();
+        let mut waiting = vec![&self.root];
+        while let Some(node) = waiting.pop() {
+            if other.has_node(node) {
+                continue;
+            }
+            match &**node {
+                Node::Leaf(entries) => {
+                    let differing = entries.iter().filter(|(key, value)| other.get(key) != Some(value));
+                    found.extend(differing.map(|(key, value)| (key, value)));
+                }
+                Node::Inner(children) => waiting.extend(children.iter().rev().map(|(_, child)| child)),
+            }
+        }
+        found
+    }
+
+    /// Whether this very node is part of the map. If so, it lies on the path to each of its keys.
+    fn has_node(&self, wanted: &Arc<Node<K, V>>) -> bool {
+        // The last key, because that of a first child is no lower bound.
+        let key = match &**wanted {
+            Node::Leaf(entries) => entries.last().map(|(key, _)| key),
+            Node::Inner(children) => children.last().map(|(key, _)| key),
+        };
+        let mut node = &self.root;
+        while !Arc::ptr_eq(node, wanted) {
+            let (Node::Inner(children), Some(key)) = (&**node, key) else { return false };
+            node = &children[child(children, key)].1;
+        }
+        true
+    }
+
     /// Returns the value for the key, inserting one if there is none.
     pub(crate) fn get_or_insert_with(&mut self, key: K, make: impl FnOnce() -> V) -> &mut V {
         if !self.contains_key(&key) {
@@ -295,6 +333,8 @@ mod tests {
             prop_assert_eq!(before.last_below(&from), model.range(..from).next_back());
             let mut model = model;
             later.iter().for_each(|key| *model.entry(*key).or_insert(0) += 1);
+            let changed = Vec::from_iter(model.iter().filter(|(key, _)| later.contains(key)));
+            prop_assert_eq!(map.difference(&before), changed);
             prop_assert!(map.iter().eq(model.iter()));
         }
     }

@@ -236,6 +236,9 @@ pub enum StoreError {
     /// The engine's own files are damaged, in a place that belongs to no single block.
     #[error("a file of the store is damaged: {0}")]
     Damaged(String),
+    /// Opening the store needs to write, and the disk is full.
+    #[error("the store cannot be read: {0}")]
+    Full(String),
     /// The engine failed.
     #[error("the store cannot be read: {0}")]
     Io(String),

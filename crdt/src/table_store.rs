@@ -12,6 +12,7 @@ use crate::body::Salts;
 use crate::dropped::{Deletion, Dropped};
 use crate::engine::{Engine, EngineError, Op, Table};
 use crate::error::BlockError;
+use crate::error::HeaderRowError;
 use crate::packs::{Merger, PackCache};
 use crate::plan::{Plan, State, Stored};
 use crate::recovery;
@@ -193,7 +194,7 @@ impl<E: Engine> KeyedStore<E> {
             Ok(Some(Ok(row))) => Ok(Some(row)),
             Ok(Some(Err(why))) => Err(self.corrupt("header", block, why)),
             Ok(None) if self.state.read().logs.get(&block.log).is_some_and(|log| block.seq < log.chain.next_seq()) => {
-                Err(self.corrupt("header", block, "it is missing"))
+                Err(self.corrupt("header", block, HeaderRowError::Missing))
             }
             Ok(None) => Ok(None),
             Err(error) => Err(self.engine_error("header", block, error)),

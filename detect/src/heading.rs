@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use vigil_model::Severity;
 use vigil_model::tree::{Content, Node};
 
+use crate::metric_file;
 use crate::read::documents;
 
 /// The metadata of a rule text.
@@ -26,6 +27,9 @@ impl Heading {
     /// Extracts the metadata from a text of one or more documents.
     pub fn of(text: &str) -> Heading {
         let (documents, _) = documents(text);
+        if let Some(heading) = Heading::of_metric_rules(&documents) {
+            return heading;
+        }
         let first = |key: &str| documents.iter().find_map(|document| text_at(document, key));
         let ids = documents.iter().filter_map(|document| text_at(document, "id").or_else(|| text_at(document, "name")));
         Heading {
@@ -35,6 +39,23 @@ impl Heading {
             severity: first("level").and_then(|level| level.parse().ok()),
             tags: documents.iter().flat_map(tags).map(str::to_owned).collect(),
         }
+    }
+
+    /// Prometheus's files have no id, so the name of each group stands for one, unless the file adds the key `id`.
+    fn of_metric_rules(documents: &[Node]) -> Option<Heading> {
+        let names: Vec<&str> = documents.iter().filter_map(metric_file::rules_of).flat_map(group_names).collect();
+        let first = documents.iter().find_map(metric_file::rules_of)?;
+        let ids: Vec<String> = match text_at(first, "id") {
+            Some(id) => vec![id.to_owned()],
+            None => names.iter().map(|name| metric_file::id_of_group(name)).collect(),
+        };
+        Some(Heading {
+            id: ids.first().cloned(),
+            ids,
+            title: format!("Metric rules: {}", names.join(", ")),
+            severity: None,
+            tags: BTreeSet::from(["metrics".to_owned()]),
+        })
     }
 }
 
@@ -49,7 +70,14 @@ fn tags(document: &Node) -> Vec<&str> {
     }
 }
 
-fn member<'d>(document: &'d Node, key: &str) -> Option<&'d Node> {
+fn group_names(rules: &Node) -> Vec<&str> {
+    match member(rules, "groups").map(|groups| &groups.content) {
+        Some(Content::List(groups)) => groups.iter().filter_map(|group| text_at(group, "name")).collect(),
+        _ => Vec::new(),
+    }
+}
+
+pub(crate) fn member<'d>(document: &'d Node, key: &str) -> Option<&'d Node> {
     let Content::Map(entries) = &document.content else { return None };
     entries.iter().find(|entry| entry.key == key).map(|entry| &entry.value)
 }
@@ -61,6 +89,15 @@ fn scalar(node: &Node) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_file_of_metric_rules_is_named_after_its_first_group() {
+        let heading = Heading::of("groups:\n- name: Disk space\n- name: node.rules\n");
+        assert_eq!(heading.id.as_deref(), Some("metrics.Disk-space"));
+        assert_eq!(heading.ids, ["metrics.Disk-space", "metrics.node.rules"]);
+        assert_eq!(Heading::of("id: disks\ngroups:\n- name: a\n").ids, ["disks"]);
+        assert_eq!(Heading::of("kind: PrometheusRule\nspec: {groups: [{name: a}]}\n").ids, ["metrics.a"]);
+    }
 
     #[test]
     fn a_broken_rule_still_has_a_title() {

@@ -6,6 +6,7 @@
 mod engine;
 mod heading;
 pub mod limits;
+mod metric_file;
 mod missing_fields;
 mod path;
 mod read;
@@ -22,6 +23,7 @@ pub use correlate::Correlator;
 pub use engine::{EachRule, RuleNumber, RuleSet, Scratch};
 pub use finding::Finding;
 pub use heading::Heading;
+pub use metric_file::MetricFile;
 pub use missing_fields::{can_match, field_names};
 pub use path::Keys;
 pub use read::{RULE_TEXT_BYTES_MAX, Refused, RuleReader, read};

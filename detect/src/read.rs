@@ -8,7 +8,7 @@ use vigil_yaml::limits::FAULTS_MAX;
 
 use crate::limits::RULES_TESTS_MAX;
 use crate::sigma::{Document, joined, tests};
-use crate::{Rule, RuleKind, window};
+use crate::{MetricFile, Rule, RuleKind, metric_file, window};
 
 /// Maximum size of a rule text. A text too long for one control record is stored in several.
 pub const RULE_TEXT_BYTES_MAX: usize = 8 * DOCUMENT_BYTES_MAX;
@@ -21,6 +21,7 @@ pub struct RuleReader {
     documents: Vec<(String, Document)>,
     /// Rules in Vigil's native format, which need no resolution.
     own: Vec<(String, Place, Rule)>,
+    metric_files: Vec<MetricFile>,
     refused: Vec<Refused>,
     /// Number of errors in each text.
     faults: BTreeMap<String, usize>,
@@ -43,6 +44,9 @@ impl RuleReader {
     /// Parses one text. `name` identifies it in errors.
     pub fn read(&mut self, name: &str, text: &str) {
         let (documents, faults) = documents(text);
+        if documents.iter().any(|document| metric_file::rules_of(document).is_some()) {
+            return self.read_metric_file(name, &documents, faults);
+        }
         for (n, document) in documents.iter().enumerate() {
             let end = documents.get(n + 1).map(|next| next.at);
             // A malformed document may be missing a part, such as a rule's exceptions.
@@ -61,6 +65,27 @@ impl RuleReader {
             }
         }
         faults.into_iter().for_each(|fault| self.refuse(name, fault));
+    }
+
+    fn read_metric_file(&mut self, name: &str, documents: &[Node], mut faults: Vec<Fault>) {
+        let mut file = MetricFile { name: name.to_owned(), documents: Vec::new() };
+        for document in documents {
+            if let Some(rules) = metric_file::rules_of(document) {
+                file.documents.push(rules.clone());
+            } else {
+                let message = "a file with metric rules can hold nothing else: move this to another file".to_owned();
+                faults.push(Fault { at: document.at, message });
+            }
+        }
+        if faults.is_empty() {
+            self.metric_files.push(file);
+        }
+        faults.into_iter().for_each(|fault| self.refuse(name, fault));
+    }
+
+    /// Takes the texts in Prometheus's format, which [`RuleReader::finish`] would otherwise reject.
+    pub fn take_metric_files(&mut self) -> Vec<MetricFile> {
+        std::mem::take(&mut self.metric_files)
     }
 
     fn read_own(&mut self, name: &str, document: &Node) {
@@ -96,6 +121,10 @@ impl RuleReader {
 
     /// Returns the rules (Sigma rules first, each kind in input order) and the rejections.
     pub fn finish(mut self) -> (Vec<Rule>, Vec<Refused>) {
+        for file in self.take_metric_files() {
+            let message = "these are metric rules, which do not read events: try an expression with `vigil promql`";
+            self.refuse(&file.name, Fault { at: Place { line: 1, column: 1 }, message: message.to_owned() });
+        }
         let documents = std::mem::take(&mut self.documents);
         let mut rules = joined(documents, RULES_TESTS_MAX - self.tests, &mut |name, fault| self.refuse(name, fault));
         let mut ids: BTreeSet<String> = rules.iter().map(|rule| rule.id.clone()).collect();
@@ -124,7 +153,15 @@ pub(crate) fn documents(text: &str) -> (Vec<Node>, Vec<Fault>) {
         let message = format!("longer than {} KiB: split it into several files", RULE_TEXT_BYTES_MAX / 1024);
         return (Vec::new(), vec![Fault { at: Place { line: 1, column: 1 }, message }]);
     }
-    vigil_yaml::read_all(text)
+    let (documents, faults) = vigil_yaml::read_all(text);
+    // Prometheus's files often share labels through anchors, which no other rule may have.
+    if !faults.is_empty()
+        && let (Some(document), faults) = vigil_yaml::read_with_aliases(text)
+        && metric_file::rules_of(&document).is_some()
+    {
+        return (vec![document], faults);
+    }
+    (documents, faults)
 }
 
 fn refused(name: &str, fault: Fault) -> Refused {

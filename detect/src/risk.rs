@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn the_worst_counts_most_and_nothing_is_beyond_a_hundred() {
+    fn the_worst_episode_weighs_most_and_risk_is_capped_at_a_hundred() {
         assert_eq!(risk(&[]).score, 0.0);
         let critical = risk(&[(Severity::Critical, &[])]).score;
         assert!((38.2..38.4).contains(&critical), "{critical}");

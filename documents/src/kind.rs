@@ -17,7 +17,7 @@ pub struct Kind {
     pub readers: Role,
     /// The lowest role that may write.
     pub writers: Role,
-    /// A version has no effect until it is activated.
+    /// A version has no effect until it is activated. Only a kind in the control log can need that.
     pub needs_activation: bool,
     pub storage: Storage,
     /// How many documents there may be, without deleted ones; for each user if they are personal.
@@ -26,6 +26,9 @@ pub struct Kind {
     pub bytes_max: usize,
 }
 
+/// Checks the content of a document.
+type Check = fn(&Value) -> Result<(), Problem>;
+
 /// What a document contains.
 #[derive(Debug)]
 pub enum Schema {
@@ -33,7 +36,9 @@ pub enum Schema {
     Object {
         /// The field that lists show.
         title: &'static str,
-        check: fn(&Value) -> Result<(), Problem>,
+        check: Check,
+        /// A stricter check than released clients allow for saving. Validation and merging apply it.
+        usable: Option<Check>,
     },
     /// YAML that is stored as it was written and merged by lines. The subsystem that runs it checks it.
     Text { title: fn(&str) -> String },
@@ -44,7 +49,10 @@ pub enum Schema {
 pub enum Storage {
     /// In the control log, forever. Callers with a limited scope have no access, because it can describe any events.
     ControlLog,
-    /// Encrypted in the erasable store of personal data. Each user sees only their own documents.
+    /// Encrypted in the erasable store, for shared content that may name people. Access is as for the control log. A
+    /// deletion erases all versions.
+    Erasable,
+    /// Like [`Storage::Erasable`], but each user sees only their own documents.
     Personal,
 }
 
@@ -73,6 +81,14 @@ impl Kind {
             return Err(Problem::TooLarge { bytes: stored.len(), limit: self.bytes_max });
         }
         Ok(stored)
+    }
+
+    /// Checks that a text which may be stored can also be used.
+    pub fn check_usable(&self, stored: &str) -> Result<(), Problem> {
+        match self.schema {
+            Schema::Object { usable: Some(check), .. } => check(&self.content(stored)),
+            Schema::Object { .. } | Schema::Text { .. } => Ok(()),
+        }
     }
 
     /// Returns the content of a stored text: an object or a string. It is null for a deletion, and for a text that

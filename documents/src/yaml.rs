@@ -84,7 +84,7 @@ fn is_nested(value: &Value) -> bool {
 /// Returns whether a literal block holds exactly this text.
 fn fits_block(text: &str) -> bool {
     let Some(body) = text.strip_suffix('\n') else { return false };
-    let is_printable = body.chars().all(|character| character == '\n' || !character.is_control());
+    let is_printable = body.chars().all(|character| character == '\n' || !needs_escape(character));
     is_printable && !body.is_empty() && body.trim() == body
 }
 
@@ -97,7 +97,20 @@ fn string(text: &str) -> String {
         && !text.ends_with([' ', ':'])
         && !text.contains(": ")
         && !RESERVED.contains(&text.to_lowercase().as_str());
-    if is_plain { text.to_owned() } else { Value::from(text).to_string() }
+    if is_plain { text.to_owned() } else { quoted(text) }
+}
+
+/// Writes a JSON string, which is also YAML once the characters that only JSON allows are escaped.
+fn quoted(text: &str) -> String {
+    let escape = |character: char| {
+        if needs_escape(character) { format!("\\u{:04x}", u32::from(character)) } else { character.to_string() }
+    };
+    Value::from(text).to_string().chars().map(escape).collect()
+}
+
+/// Control characters, line separators, the byte order mark and two non-characters.
+fn needs_escape(character: char) -> bool {
+    character.is_control() || matches!(character, '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}')
 }
 
 #[cfg(test)]
@@ -114,7 +127,7 @@ mod tests {
     }
 
     fn any_value() -> impl Strategy<Value = Value> {
-        let text = "[a1 :#\n\t\"'|é-]{0,8}|true|null|\\PC{0,4}";
+        let text = "[a1 :#\n\t\"'|é\u{7f}\u{85}\u{2028}\u{feff}-]{0,8}|true|null|\\PC{0,4}";
         let scalar = prop_oneof![text.prop_map(Value::from), any::<i64>().prop_map(Value::from), Just(Value::Null)];
         scalar.prop_recursive(3, 16, 3, move |inner| {
             let fields = prop::collection::btree_map(text, inner.clone(), 0..3);

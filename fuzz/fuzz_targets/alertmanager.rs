@@ -8,6 +8,7 @@ use vigil_ingest::{Batch, DecoderConfig, Writer};
 use vigil_model::Class;
 
 fuzz_target!(|body: &[u8]| {
-    let (mut writer, mut batch) = (Writer::new(DecoderConfig::default()), Batch::new(Class::Logs));
+    let mut writer = Writer::new(DecoderConfig::default());
+    let mut batch = Batch::new(Class::Logs);
     let _ = alertmanager::alertmanager(body, &mut writer, NOW, &mut batch);
 });

@@ -6,7 +6,8 @@ use vigil_crdt::archive::{Decoder, Item, Verifier};
 use vigil_crdt::stored::RawCodec;
 
 fuzz_target!(|body: &[u8]| {
-    let (mut decoder, mut verifier) = (Decoder::default(), None);
+    let mut decoder = Decoder::default();
+    let mut verifier = None;
     for piece in body.chunks(1_000) {
         decoder.push(piece);
         while let Ok(Some(item)) = decoder.next_item() {

@@ -14,7 +14,8 @@ fuzz_target!(|text: &str| {
     let again = parse(&written, NOW).unwrap_or_else(|error| panic!("{}", error.render(&written)));
     assert_eq!(again.to_string(), written);
     let records = records();
-    let (fast, record) = (Matcher::new(&query.filter), records.get(0).expect("there is one"));
+    let fast = Matcher::new(&query.filter);
+    let record = records.get(0).expect("there is one");
     assert_eq!(fast.matches(&record), query.filter.matches(&record), "{written}");
 });
 

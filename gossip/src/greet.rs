@@ -124,7 +124,9 @@ impl Gossip {
         peer.interest = hello.interest;
         peer.version = hello.version;
         peer.log = Some(hello.log);
-        if let (Some(log), Some(link_state)) = (cloned_node, &mut peer.link_state) {
+        if let Some(log) = cloned_node
+            && let Some(link_state) = &mut peer.link_state
+        {
             Gossip::send(link_state, Message::ClonedNode { log }, effects);
         }
         if digest == hello.digest {

@@ -197,7 +197,8 @@ proptest! {
     fn no_event_breaks_a_bound(steps in proptest::collection::vec((any_event(), 0..3u8, 0..3_000u64), 0..120)) {
         let log = LogId { node: NodeId([0; 32]), epoch: Epoch([0; 16]) };
         let mut gossip = Gossip::new(Config::new(5, log), 0);
-        let (mut now, mut effects) = (0, Vec::new());
+        let mut now = 0;
+        let mut effects = Vec::new();
         gossip.handle(Event::Authors((0..3).map(|node| NodeId([node; 32])).collect()), now, &mut effects);
         for peer in 1..4 {
             gossip.handle(Event::Connected { link: Link(peer), peer: NodeId([peer as u8; 32]) }, now, &mut effects);

@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_count_makes_no_difference() {
+    fn ignored_logs_do_not_affect_the_digest() {
         let mut without = Logs::default();
         without.set(log(1), view(3, Bound::Open, true));
         let digest = without.refresh();

@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newer_greeting_may_say_more_and_nothing_else_may() {
+    fn only_a_newer_greeting_may_have_extra_bytes() {
         let more = |message: Message| Message::decode(&[message.encode(), vec![1, 2, 3]].concat());
         assert!(more(Message::Same).is_err());
         let hello = Hello {

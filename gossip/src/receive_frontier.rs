@@ -228,7 +228,10 @@ impl Gossip {
         }
         link_state.whole_at = Some(now);
         let peer = self.peers.get_mut(&node).expect("the message came from it");
-        peer.holdings.iter_mut().for_each(|holding| (holding.known, holding.sure) = (false, false));
+        peer.holdings.iter_mut().for_each(|holding| {
+            holding.known = false;
+            holding.sure = false;
+        });
         let link_state = peer.link_state.as_mut().expect("the message came on it");
         link_state.claims.clear();
         link_state.lacking.clear();

@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cursors_are_read_as_written_and_no_changed_letter_passes() {
+    fn cursors_round_trip_and_changed_ones_are_refused() {
         let after = Position::After { time: Timestamp(-5), log: LogNumber(3), seq: 4, offset: 5 };
         for position in [Position::Counted, Position::Upto(Timestamp(9)), after] {
             let cursor = Cursor {

@@ -24,7 +24,7 @@ use crate::table::sort_key;
 use crate::top_rows::TopRows;
 use crate::value::Cell;
 use crate::view::View;
-use crate::{Posting, Reservation, SourceError, Supervisor};
+use crate::{Posting, Reservation, SourceError, Supervisor, Unfolding};
 
 /// A compiled query, ready to be evaluated on bodies.
 pub struct Evaluator {
@@ -157,12 +157,37 @@ impl Evaluator {
             };
             let key = OrderKey { time: record.time(), log, seq, offset: n as u32 };
             if times.contains(key.time) {
-                partial.stats.rows_read += 1;
-                if self.may_count(&key, partial) && self.matcher.matches(&record) {
-                    partial.stats.rows_matched += 1;
-                    self.add_record(key, number, &record, partial);
-                }
+                self.eval_row(key, number, &record, partial);
             }
+        }
+    }
+
+    /// Like [`Evaluator::eval_rows`], for a body whose rows must be made first.
+    pub(crate) fn eval_unfolded(&self, posting: &Posting, log: LogId, rows: &dyn Unfolding, partial: &mut Partial) {
+        let block = posting.at.block;
+        let times = self.plan.time.intersect(&posting.clip);
+        let read = rows.each_row(posting.at, &times, &mut |offset, record| {
+            if !self.supervisor.is_stopped() {
+                self.eval_row(
+                    OrderKey { time: record.time(), log, seq: block.seq, offset },
+                    block.log,
+                    record,
+                    partial,
+                );
+            }
+        });
+        match read {
+            Ok(bytes) => self.count_read(1, bytes, posting.last, partial),
+            Err(error) => partial.problems.add(error.to_string()),
+        }
+    }
+
+    #[inline]
+    fn eval_row(&self, key: OrderKey, number: LogNumber, record: &Record<'_>, partial: &mut Partial) {
+        partial.stats.rows_read += 1;
+        if self.may_count(&key, partial) && self.matcher.matches(record) {
+            partial.stats.rows_matched += 1;
+            self.add_record(key, number, record, partial);
         }
     }
 
@@ -230,7 +255,8 @@ impl Evaluator {
 
     /// Counts without reading the body, if the query needs only the number of rows.
     fn add_count(&self, posting: &Posting, partial: &mut Partial) -> bool {
-        let (Some(plan), Gathered::Made(gatherer)) = (&self.columns, &mut partial.gathered) else { return false };
+        let Some(plan) = &self.columns else { return false };
+        let Gathered::Made(gatherer) = &mut partial.gathered else { return false };
         // The row count of an opaque posting is unknown without reading its body.
         let counts = self.takes_all
             && !posting.is_opaque()

@@ -1,6 +1,6 @@
 //! Evaluates a query against individual events.
 
-use vigil_model::{EventId, Record};
+use vigil_model::{Class, EventId, Record};
 use vigil_query::{Filter, Matcher, PermittedQuery, Pipe, Query};
 
 use crate::Row;
@@ -26,11 +26,17 @@ pub enum LensError {
     /// The query contains a subquery, which would have to run first.
     #[error("this query contains a subquery; list its values instead: `in(a, b)`")]
     AsksAnother,
+    /// The rows of this class are not its records.
+    #[error("samples cannot be read one record at a time; run a regular query instead")]
+    Samples,
 }
 
 impl Lens {
     /// Compiles a query. All its pipes must work row by row, and it must have no subqueries.
     pub fn new(permitted: &PermittedQuery) -> Result<Lens, LensError> {
+        if permitted.class() == Class::Metrics {
+            return Err(LensError::Samples);
+        }
         let query = permitted.query();
         if let Some(at) = Lens::needs_end(&query.pipes) {
             return Err(LensError::NeedsEnd(at));

@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_meet_their_partners() {
+    fn rows_are_joined_by_key() {
         check(
             false,
             "",

@@ -112,6 +112,9 @@ impl Execution {
         let Some(log) = bodies.log_id(posting.at.block.log) else {
             return partial.problems.add(format!("log number {} is not known here", posting.at.block.log.0));
         };
+        if let Some(unfolding) = bodies.unfolding() {
+            return evaluator.eval_unfolded(posting, log, unfolding, partial);
+        }
         let body = match bodies.data(posting.at) {
             Ok(Some(BodyData::Columns(body))) => body,
             Ok(Some(BodyData::Rows(records))) => return evaluator.eval_rows(posting, log, Ok(Some(records)), partial),

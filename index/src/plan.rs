@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_filter_that_leads_prunes() {
+    fn a_leading_filter_prunes() {
         let pipes =
             [passing("a"), passing("b"), passing("_id"), passing("c"), fields(&["a"]), Pipe::Limit(3), passing("a")];
         let plan = plan(&pipes);
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_decides_on_what_a_record_does_not_hold() {
+    fn filters_on_computed_fields_run_on_rows() {
         let name = Filter::field("_id", FieldTest::Exists);
         let level = Filter::field("level", FieldTest::Exists);
         let either = Filter::Or(vec![name.clone(), level.clone()]);

@@ -48,7 +48,8 @@ impl Resolved {
         &self.stats
     }
 
-    pub(crate) fn partial_reason(&self) -> Option<&String> {
+    /// Returns why the result of a subquery was partial, if one was.
+    pub fn partial_reason(&self) -> Option<&String> {
         self.partial_reason.as_ref()
     }
 }

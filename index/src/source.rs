@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use vigil_columns::BodyData;
-use vigil_model::{BodyRef, Class, LogId, LogNumber, Records, Timestamp};
+use vigil_model::{BodyRef, Class, LogId, LogNumber, Record, Records, Timestamp};
 use vigil_query::TimeRange;
 
 /// An error reading rows. The result is then reported as partial.
@@ -30,6 +30,23 @@ pub trait BodySource: Send + Sync {
     fn log_id(&self, number: LogNumber) -> Option<LogId>;
     /// Returns the local number of a log, if this node stores it.
     fn log_number(&self, log: LogId) -> Option<LogNumber>;
+    /// Returns the source of the rows, if they are not the records themselves.
+    fn unfolding(&self) -> Option<&dyn Unfolding> {
+        None
+    }
+}
+
+/// Makes the rows of bodies whose records stand for many rows each, such as batches of samples. The rows of one body
+/// may be too large to hold at once.
+pub trait Unfolding {
+    /// Calls `visit` for the rows of a body within `times`, each with the offset for its id. It may leave out rows that
+    /// cannot match. Returns the bytes of the body.
+    fn each_row(
+        &self,
+        at: BodyRef,
+        times: &TimeRange,
+        visit: &mut dyn FnMut(u32, &Record<'_>),
+    ) -> Result<usize, SourceError>;
 }
 
 /// A body that may contain matching rows.

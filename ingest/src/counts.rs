@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use vigil_model::Timestamp;
 
+use crate::DecoderConfig;
 use crate::front::front;
 use crate::limits::SAMPLE_BYTES_MAX;
 
@@ -31,6 +32,8 @@ pub struct Problem {
     pub reason: String,
     /// The start of the unparsable input, scrubbed.
     pub sample: String,
+    /// Whether the sample or the reason may quote input.
+    quotes_input: bool,
 }
 
 /// A snapshot of the counters.
@@ -70,15 +73,19 @@ impl Counts {
 
     /// Records an error that is not about an event, such as an unreadable file or a failed handshake.
     pub fn note(&self, reason: &str, sample: &str, at: Timestamp) {
+        self.set_problem(reason, sample, !sample.is_empty(), at);
+    }
+
+    fn set_problem(&self, reason: &str, sample: &str, quotes_input: bool, at: Timestamp) {
         let [reason, sample] = [reason, sample].map(|text| front(text, SAMPLE_BYTES_MAX).to_owned());
-        let problem = Problem { at, reason, sample };
+        let problem = Problem { at, reason, sample, quotes_input };
         *self.problem.lock().unwrap_or_else(PoisonError::into_inner) = Some(problem);
     }
 
-    /// Clears the last error if it has a sample, which may come from an erased event. The reason may quote one too.
+    /// Clears the last error if it quotes input, which may be that of an erased event or series.
     pub fn forget_sample(&self) {
         let mut problem = self.problem.lock().unwrap_or_else(PoisonError::into_inner);
-        if problem.as_ref().is_some_and(|problem| !problem.sample.is_empty()) {
+        if problem.as_ref().is_some_and(|problem| problem.quotes_input) {
             *problem = None;
         }
     }
@@ -117,6 +124,31 @@ impl Counts {
             lag_ms: self.lag_ms.load(Ordering::Relaxed),
             last: (last != 0).then_some(Timestamp(last)),
             problem: self.problem.lock().unwrap_or_else(PoisonError::into_inner).clone(),
+        }
+    }
+}
+
+impl DecoderConfig {
+    /// Adds received bytes, after decompression, to the source's counter.
+    pub fn count_bytes(&self, bytes: usize) {
+        self.counts.iter().for_each(|counts| counts.read(bytes));
+    }
+
+    /// Counts stored metric samples as events of the source.
+    pub fn count_samples(&self, samples: usize, now: Timestamp) {
+        if let Some(counts) = &self.counts
+            && samples > 0
+        {
+            counts.events.fetch_add(samples as u64, Ordering::Relaxed);
+            counts.last.store(now.0, Ordering::Relaxed);
+        }
+    }
+
+    /// Counts refused metric samples as rejects of the source. The reason may quote labels, so it is scrubbed.
+    pub fn count_refused_samples(&self, samples: usize, reason: &str, now: Timestamp) {
+        if let Some(counts) = &self.counts {
+            counts.rejected.fetch_add(samples as u64, Ordering::Relaxed);
+            counts.set_problem(&self.pipeline.scrubbed_text(reason, now), "", true, now);
         }
     }
 }

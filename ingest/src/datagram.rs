@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_datagram_is_one_message_unless_others_begin_as_it_does() {
+    fn a_datagram_is_split_only_at_lines_with_the_same_prefix() {
         let table: [(&str, &[&str]); 12] = [
             ("<13>failed\n\tat a\n\n  <b>\n", &["<13>failed\n\tat a\n\n  <b>"]),
             ("<13>one\r\nmore\r\n<191>two\0<0>three\n\0", &["<13>one\r\nmore", "<191>two", "<0>three"]),

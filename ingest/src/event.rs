@@ -5,7 +5,7 @@ mod options;
 mod roles;
 mod text;
 
-use vigil_model::{RecordBuilder, Timestamp, Value};
+use vigil_model::{Timestamp, Value};
 use vigil_query::decolorize;
 
 use crate::limits::SAMPLE_BYTES_MAX;
@@ -176,7 +176,7 @@ impl EventWriter {
 
     /// Counts received bytes, after decompression.
     pub(crate) fn count_bytes(&self, bytes: usize) {
-        self.decoder_config.counts.iter().for_each(|counts| counts.read(bytes));
+        self.decoder_config.count_bytes(bytes);
     }
 
     /// Writes one JSON object. With a lenient config, anything else is stored as plain text.
@@ -201,7 +201,9 @@ impl EventWriter {
         let zone = &self.decoder_config.zone;
         let mut draft = Draft::new(&mut self.fields, self.decoder_config.reference_time(now), zone);
         let mut parsed = parser.parse(text, &mut draft);
-        if let (Err(Mismatch::Form(_)), Some(others)) = (&parsed, &mut self.others) {
+        if let Err(Mismatch::Form(_)) = &parsed
+            && let Some(others) = &mut self.others
+        {
             draft.fields.clear();
             draft.time = None;
             if others.any(text, &mut draft) {
@@ -274,11 +276,7 @@ impl EventWriter {
 
     /// Scrubs a text as it would be scrubbed in an event of this source.
     fn scrubbed(&self, text: &str, now: Timestamp) -> String {
-        let mut fields = RecordBuilder::new();
-        fields.push(MESSAGE, Value::Str(text));
-        let mut event = Event { fields: &mut fields, time: now, time_assumed: true, now };
-        self.decoder_config.pipeline.scrub(&mut event);
-        event.text(MESSAGE).unwrap_or_default().to_owned()
+        self.decoder_config.pipeline.scrubbed_text(text, now)
     }
 
     /// Finds the time and message unless the parser did, and writes the event.
@@ -388,7 +386,8 @@ impl EventWriter {
         self.label();
         self.fields.put_held();
         self.fields.builder.settle();
-        let (time, time_assumed) = (time.unwrap_or(self.decoder_config.reference_time(now)), time.is_none());
+        let time_assumed = time.is_none();
+        let time = time.unwrap_or(self.decoder_config.reference_time(now));
         let mut event = Event { fields: &mut self.fields.builder, time, time_assumed, now };
         let outcome = match &mut self.explain {
             None => self.decoder_config.pipeline.run(&mut event, self.decoder_config.keyed),
@@ -401,7 +400,7 @@ impl EventWriter {
         let time = event.time;
         let assumed = event.time_assumed;
         let outcome = match &self.decoder_config.write_filter {
-            Some(filter) if outcome == StageOutcome::Keep && !filter.admits(&event) => {
+            Some(filter) if outcome == StageOutcome::Keep && !filter.admits(&event, now) => {
                 Err(self.refused(Refusal::OutsideFilter(filter.text().to_owned()), b"", now))
             }
             _ => self.put(outcome, time, assumed, now, out),

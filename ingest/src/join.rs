@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn by_start_and_by_continuation() {
+    fn lines_are_joined_by_start_or_continuation_pattern() {
         let start = Rule::Start(Regex::new("^[0-9]").expect("a pattern"));
         let lines = [(1, "lead"), (2, "1 a"), (3, "b"), (6, "c"), (7, "2 d")];
         assert_eq!(join(by(start), &lines), [event(1, "lead"), event(2, "1 a\nb\n\n\nc"), event(7, "2 d")]);
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn beyond_a_limit_an_event_begins() {
+    fn a_new_event_starts_at_the_limit() {
         let five = [(1, "a"), (2, " b"), (3, " c"), (4, " d"), (5, " e")];
         assert_eq!(join(by(Rule::Indent), &five), [event(1, "a\n b\n c\n d"), event(5, " e")]);
         let long = format!(" {}", "x".repeat(JOINED_BYTES_MAX - 3));

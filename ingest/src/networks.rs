@@ -166,7 +166,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn as_if_every_network_were_tried(
+        fn lookup_matches_a_linear_search_of_networks(
             networks in proptest::collection::btree_map((any::<u8>(), 0_u8..=32), any::<u16>(), 0..20), address in any::<[u8; 2]>(),
         ) {
             let mut held = Networks::default();

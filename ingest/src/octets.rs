@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn both_kinds_in_one_connection() {
+    fn both_framings_work_in_one_connection() {
         let body = b"5 <1>ab<2>line\n7 <3>a\nb\n\n8 <4>end\r\n2026-08-01T12:00:00Z iso\n<5>nul\x00<6>x\r\n\r\n10 cut";
         let whole = ["<1>ab", "<2>line", "<3>a\nb", "<4>end", "2026-08-01T12:00:00Z iso", "<5>nul", "<6>x", "cut"];
         assert_eq!(texts(true, body), whole);
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_length_that_no_message_has_is_text() {
+    fn an_implausible_length_is_text() {
         assert_eq!(texts(true, b"9999999 <1>one\n<2>two\n"), ["9999999 <1>one", "<2>two"]);
         assert_eq!(texts(true, b"99999999999999999999 x\n4 <3>a"), ["99999999999999999999 x", "<3>a"]);
         assert_eq!(texts(true, b"123456789012345678901 x\n"), ["123456789012345678901 x"]);
@@ -199,7 +199,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn cuts_do_not_matter(body in body(), octets: bool, size in 1..9usize) {
+        fn chunk_boundaries_do_not_matter(body in body(), octets: bool, size in 1..9usize) {
             let chunks: Vec<_> = body.chunks(size).collect();
             prop_assert_eq!(frames(octets, &chunks), frames(octets, &[&body]));
         }

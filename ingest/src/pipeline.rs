@@ -16,6 +16,7 @@ use std::sync::{Arc, OnceLock};
 use vigil_model::tree::{Content, Fault, Node};
 use vigil_model::{RecordBuilder, Timestamp, Value};
 
+use crate::event::MESSAGE;
 use crate::limits::STAGES_MAX;
 use crate::scrub::Scrubber;
 use crate::stage::{Event, Stage, StageContext, StageOutcome, Summary, SummaryValue};
@@ -116,6 +117,15 @@ impl Pipeline {
         for step in self.steps.iter().filter(|step| step.stage.scrubs()) {
             step.stage.apply(event);
         }
+    }
+
+    /// Scrubs a text as if it were the message of an event.
+    pub fn scrubbed_text(&self, text: &str, now: Timestamp) -> String {
+        let mut fields = RecordBuilder::new();
+        fields.push(MESSAGE, Value::Str(text));
+        let mut event = Event { fields: &mut fields, time: now, time_assumed: true, now };
+        self.scrub(&mut event);
+        event.text(MESSAGE).unwrap_or_default().to_owned()
     }
 
     /// Returns the scrubbers that an event passes, in order.

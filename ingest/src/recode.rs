@@ -150,7 +150,7 @@ mod tests {
         }
 
         #[test]
-        fn cuts_do_not_matter(bytes in prop::collection::vec(any::<u8>(), 0..40), piece in 1..9usize) {
+        fn chunk_boundaries_do_not_matter(bytes in prop::collection::vec(any::<u8>(), 0..40), piece in 1..9usize) {
             prop_assert_eq!(recoded(&bytes, piece), recoded(&bytes, 40));
         }
     }

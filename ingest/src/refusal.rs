@@ -61,7 +61,7 @@ pub enum Refusal {
         at: u64,
     },
     /// Unexpected input inside an entry. Parsing resumes after the entry.
-    #[error("expected {expected} at byte {at} of the body; the entry is lost, reading goes on after it")]
+    #[error("expected {expected} at byte {at} of the body; the entry is lost, reading continues after it")]
     Torn {
         /// What was expected.
         expected: &'static str,

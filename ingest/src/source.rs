@@ -32,6 +32,8 @@ pub enum InputKind {
     Datadog,
     /// Prometheus alerts, sent as to an Alertmanager.
     Alertmanager,
+    /// Prometheus's remote write, which carries metrics only.
+    RemoteWrite,
     /// VictoriaLogs' `/insert/jsonline`.
     Victoria,
     /// `systemd-journal-upload`.
@@ -50,7 +52,7 @@ pub enum InputKind {
     Stdin,
 }
 
-const INPUT_KINDS: [(&str, InputKind); 15] = [
+const INPUT_KINDS: [(&str, InputKind); 16] = [
     ("ingest", InputKind::Ingest),
     ("loki", InputKind::Loki),
     ("elastic", InputKind::Elastic),
@@ -58,6 +60,7 @@ const INPUT_KINDS: [(&str, InputKind); 15] = [
     ("hec", InputKind::Hec),
     ("datadog", InputKind::Datadog),
     ("alertmanager", InputKind::Alertmanager),
+    ("remote_write", InputKind::RemoteWrite),
     ("victoria", InputKind::Victoria),
     ("journald", InputKind::Journald),
     ("syslog", InputKind::Syslog),

@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_at_the_limit_passes_and_of_one_beyond_the_beginning_is_known() {
+    fn a_line_at_the_limit_passes_and_a_longer_one_keeps_its_start() {
         let fits = "x".repeat(LINE_BYTES_MAX);
         let long = "x".repeat(LINE_BYTES_MAX + 1);
         let body = format!("{fits}\n{long}\nshort\n{long}");

@@ -74,7 +74,7 @@ mod tests {
         }
 
         #[test]
-        fn no_text_is_a_panic(json in "[\\\\ud8cé\"]{0,24}") {
+        fn no_text_causes_a_panic(json in "[\\\\ud8cé\"]{0,24}") {
             let _ = replaced(&json);
         }
     }

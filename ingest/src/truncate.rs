@@ -128,7 +128,8 @@ mod tests {
         fn every_event_fits_and_keeps_its_names(values in prop::collection::vec(value(), 1..12)) {
             let mut fields = RecordBuilder::new();
             for (n, (kind, text, repeat)) in values.iter().enumerate() {
-                let (name, text) = (format!("field{n}"), text.repeat(*repeat / text.len()));
+                let name = format!("field{n}");
+                let text = text.repeat(*repeat / text.len());
                 let mut items = Vec::new();
                 (0..*kind).for_each(|_| Value::Str(&text).encode(&mut items));
                 match kind {

@@ -1,9 +1,7 @@
 //! The filter that limits which events a token may write.
 
 use vigil_model::Timestamp;
-use vigil_query::{Matcher, ParseError, TimeRange, parse_stored};
-
-use crate::stage::Event;
+use vigil_query::{Fields, Matcher, ParseError, TimeRange, parse_stored};
 
 /// A token's filter. It is tested after the stages, so it admits what a reader with the same filter would see.
 #[derive(Debug)]
@@ -22,15 +20,17 @@ impl WriteFilter {
         Ok(WriteFilter { text: text.to_owned(), matcher: Matcher::for_query(&query), tests_time })
     }
 
-    pub(crate) fn text(&self) -> &str {
+    /// Returns the filter as it was written.
+    pub fn text(&self) -> &str {
         &self.text
     }
 
-    pub(crate) fn admits(&self, event: &Event<'_>) -> bool {
+    /// Whether the token may write this event or sample.
+    pub fn admits(&self, event: &impl Fields, now: Timestamp) -> bool {
         if self.matcher.matches(event) {
             return true;
         }
         // A request may stream for hours, while "the last hour" moves on.
-        self.tests_time && WriteFilter::new(&self.text, event.now).is_ok_and(|later| later.matcher.matches(event))
+        self.tests_time && WriteFilter::new(&self.text, now).is_ok_and(|later| later.matcher.matches(event))
     }
 }

@@ -31,7 +31,7 @@ pub enum HeaderError {
     #[error("malformed header: {0}")]
     Malformed(&'static str),
     /// The node id is not a valid public key, or is a weak one.
-    #[error("the node's key is no valid Ed25519 key")]
+    #[error("the node's key is not a valid Ed25519 key")]
     Key,
     /// The signature is not the node's.
     #[error("the signature does not match the header")]

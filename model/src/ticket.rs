@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn every_mistyped_letter_is_called_mistyped() {
+    fn every_typo_is_reported_as_a_typo() {
         let text = ticket().to_string();
         for at in PREFIX.len()..text.len() {
             for other in ["a", "q", "7", "0", "!", "é"] {
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn every_cut_is_called_truncated() {
+    fn every_truncation_is_reported_as_truncated() {
         let text = ticket().to_string();
         for end in PREFIX.len()..text.len() {
             let error = text[..end].parse::<Ticket>();

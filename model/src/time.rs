@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_and_back() {
+    fn times_round_trip_through_text() {
         for text in ["2026-11-21T09:00:00Z", "1969-12-31T23:59:59.999999999Z", "2026-01-01T00:00:00.5Z"] {
             assert_eq!(text.parse::<Timestamp>().expect(text).to_string(), text);
         }

@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn for_people() {
+    fn values_are_formatted_for_people() {
         assert_eq!(count_text(1_204_000), "1 204 000");
         assert_eq!(count_text(12), "12");
         assert_eq!(size_round(1_230_000_000), "1.2 GB");

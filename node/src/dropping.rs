@@ -17,6 +17,7 @@ use vigil_gossip::Event;
 use vigil_model::{Class, ClassSet, LogId};
 
 use crate::effect::{Effect, Effects};
+use crate::input::NoRoom;
 use crate::limits::DROP_BYTES_MAX;
 use crate::node::Node;
 
@@ -65,7 +66,7 @@ impl Dropping {
 }
 
 impl Node {
-    pub(crate) fn space_checked(&mut self, room: Result<(), String>, used: u64, effects: &mut Effects) {
+    pub(crate) fn space_checked(&mut self, room: Result<(), NoRoom>, used: u64, effects: &mut Effects) {
         self.space.answered(room, self.clock.elapsed());
         let was_idle = self.dropping.wanted == 0;
         let must_drop = self.dropping.record_usage(used);

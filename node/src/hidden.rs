@@ -71,6 +71,11 @@ impl HiddenEvents {
         self.0.get(&(block, class))
     }
 
+    /// Returns the blocks whose body of this class has hidden events.
+    pub fn blocks(&self, class: Class) -> impl Iterator<Item = BlockRef> + '_ {
+        self.0.keys().filter(move |(_, own)| *own == class).map(|(block, _)| *block)
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -104,6 +104,15 @@ pub struct Checked {
     pub brought: ClassSet,
 }
 
+/// The limit on disk space that keeps the node from writing. The message gives the remedy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NoRoom {
+    #[error("{used} bytes are used, storage.max_disk is {max_disk}; raise it or free some space")]
+    MaxDisk { used: u64, max_disk: u64 },
+    #[error("{free} bytes are free on the disk, storage.min_free keeps {min_free}; free some space")]
+    MinFree { free: u64, min_free: u64 },
+}
+
 /// Why a write failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WriteFailure {
@@ -182,7 +191,7 @@ pub enum Input {
     /// The reply to [`crate::Effect::CheckSpace`].
     SpaceChecked {
         /// `Ok` if a write would be allowed now, otherwise the reason.
-        room: Result<(), String>,
+        room: Result<(), NoRoom>,
         /// Bytes of disk that the node uses.
         used: u64,
     },

@@ -47,7 +47,7 @@ pub use draining::Undrained;
 pub use effect::{Effect, Effects, Receipt, Refusal};
 pub use hidden::{HiddenBody, HiddenEvents};
 pub use input::{
-    Checked, Destroyed, Idempotent, Input, Now, Offer, OfferId, Submission, SubmissionId, Ticket, WriteFailure,
+    Checked, Destroyed, Idempotent, Input, NoRoom, Now, Offer, OfferId, Submission, SubmissionId, Ticket, WriteFailure,
 };
 pub use node::Node;
 pub use retiring::RetireWhy;

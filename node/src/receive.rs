@@ -58,7 +58,9 @@ impl Node {
     /// Admits a peer's block to the pipeline, or rejects it.
     pub(crate) fn offered(&mut self, offer: Offer, effects: &mut Effects) {
         let admission = self.admit_offer(&offer);
-        if let (true, Some(hash)) = (offer.is_announced(), offer.header) {
+        if offer.is_announced()
+            && let Some(hash) = offer.header
+        {
             let in_flight = admission == Admission::Known && offer.seq >= self.holdings.blocks(&offer.log);
             let taken = admission == Admission::Next || in_flight;
             self.queue_gossip(Event::Announced { link: offer.link, log: offer.log, seq: offer.seq, hash, taken });

@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_decides_when() {
+    fn the_oldest_record_sets_the_seal_time() {
         let limits = Limits::default();
         let mut block = OpenBlock::default();
         block.add(&submission(1, Class::Logs, 1, 20), &limits, Elapsed(1_000_000));

@@ -4,7 +4,7 @@ use vigil_model::Class;
 
 use crate::clock::Elapsed;
 use crate::effect::Refusal;
-use crate::input::WriteFailure;
+use crate::input::{NoRoom, WriteFailure};
 
 /// Milliseconds between checks while writes are refused.
 const CHECK_CLOSED_MS: u64 = 500;
@@ -176,19 +176,20 @@ impl Space {
         self.accepted = 0;
     }
 
-    pub(crate) fn answered(&mut self, state: Result<(), String>, now: Elapsed) {
+    pub(crate) fn answered(&mut self, room: Result<(), NoRoom>, now: Elapsed) {
         let counts = self.check_pending && !self.stale;
         self.check_pending = false;
         self.stale = false;
         self.checked_at = now;
-        if counts && state.is_ok() {
-            self.reserve = Reserve::of(self.reserve_bytes);
+        if !counts {
+            return;
         }
-        if counts {
-            self.state = match state {
-                Ok(()) => SpaceState::Open,
-                Err(why) => SpaceState::NoSpace(why),
-            };
+        match room {
+            Ok(()) => {
+                self.reserve = Reserve::of(self.reserve_bytes);
+                self.state = SpaceState::Open;
+            }
+            Err(limit) => self.state = SpaceState::NoSpace(limit.to_string()),
         }
     }
 
@@ -225,6 +226,8 @@ impl Space {
 mod tests {
     use super::*;
 
+    const FULL: Result<(), NoRoom> = Err(NoRoom::MaxDisk { used: 9, max_disk: 9 });
+
     #[test]
     fn an_idle_node_does_not_check_disk_space() {
         let mut space = Space::new(None, 0);
@@ -250,14 +253,13 @@ mod tests {
     #[test]
     fn a_limit_leaves_a_reserve_and_a_failed_write_does_not() {
         let mut space = Space::new(None, 0);
-        let full = || Err("storage.max_disk".to_owned());
         space.ask(Elapsed(1));
-        space.answered(full(), Elapsed(2));
+        space.answered(FULL, Elapsed(2));
         assert!(space.refusal().is_some() && space.has_reserve());
         space.failed(WriteFailure::Full("0 bytes free".to_owned()), Elapsed(3));
         assert!(!space.has_reserve());
         space.ask(Elapsed(3).plus_millis(NO_RESERVE_MS));
-        space.answered(full(), Elapsed(3).plus_millis(NO_RESERVE_MS));
+        space.answered(FULL, Elapsed(3).plus_millis(NO_RESERVE_MS));
         assert!(space.has_reserve(), "it is tried again");
     }
 
@@ -277,7 +279,7 @@ mod tests {
             space.ask(Elapsed(1));
             space.answered(room, Elapsed(1));
         };
-        check(&mut space, Err("storage.max_disk".to_owned()));
+        check(&mut space, FULL);
         assert!(space.has_reserve_for(Class::Audit) && !space.has_reserve_for(Class::Logs));
         space.accepted(50_000);
         assert!(!space.has_reserve_for(Class::Audit));

@@ -60,7 +60,7 @@ mod tests {
         query.narrow(&time);
         let inner = |query: &Query| match &query.pipes[0] {
             Pipe::Union(inner) => (**inner).clone(),
-            pipe => panic!("{pipe} is no union"),
+            pipe => panic!("{pipe} is not a union"),
         };
         let second = inner(&query);
         let third = inner(&inner(&query));

@@ -20,11 +20,14 @@ const LINE_CHARS_MAX: usize = 100;
 const QUOTE_CHARS_MAX: usize = 40;
 
 impl ParseError {
-    pub(crate) fn new(span: Range<usize>, message: impl Into<String>) -> ParseError {
+    /// Creates an error without a hint.
+    pub fn new(span: Range<usize>, message: impl Into<String>) -> ParseError {
         ParseError { span, message: message.into(), hint: None }
     }
 
-    pub(crate) fn hint(mut self, hint: impl Into<String>) -> ParseError {
+    /// Adds a suggestion for fixing the error.
+    #[must_use]
+    pub fn hint(mut self, hint: impl Into<String>) -> ParseError {
         self.hint = Some(hint.into());
         self
     }

@@ -63,7 +63,7 @@ impl Query {
                 hints.extend(if found { None } else { of_text(field, test) });
             });
         }
-        if let (Filter::And(parts), false) = (&self.filter, found) {
+        if !found && let Filter::And(parts) = &self.filter {
             hints.extend(of_times(parts).or_else(|| of_missing_bar(parts)));
         }
         hints

@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn letters_fall_into_their_parts_and_back() {
+    fn letters_decompose_and_recompose() {
         for (whole, parts) in [
             ("é", "e\u{301}"),
             ("ộ", "o\u{323}\u{302}"),

@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_time_is_as_long_as_it_is_coarse() {
+    fn a_period_is_as_long_as_its_precision() {
         for (text, start, end) in [
             ("2026", "2026-01-01T00:00:00Z", "2027-01-01T00:00:00Z"),
             ("2026-12Z", "2026-12-01T00:00:00Z", "2027-01-01T00:00:00Z"),

@@ -1,6 +1,7 @@
 //! Incident response: incidents, silences and notifications.
 
 mod action;
+pub mod alerts;
 pub mod channel;
 mod incidents;
 mod label_matcher;
@@ -15,11 +16,11 @@ pub use action::{
     Action, ActionError, ActionKey, ActionKind, Decision, Failure, NoticeRecord, NotifiedIncident, Recorded,
 };
 pub use incidents::{
-    Acknowledged, Case, Incident, IncidentTimeouts, Incidents, LastNotified, MemberProblem, OWN_LABELS, Resolved,
-    State, TimelineEntry,
+    Acknowledged, Case, Ending, Incident, IncidentTimeouts, Incidents, LastNotified, MemberProblem, OWN_LABELS,
+    Resolved, State, TimelineEntry,
 };
 pub use label_matcher::{LabelMatcher, LabelMatcherError, Labels};
 pub use notice::{Notice, Status};
-pub use notifier::{Effect, Input, Member, Notifier, Outcome, PeerView};
+pub use notifier::{Effect, Input, Member, Notifier, Outcome, PeerView, Withheld, WithheldReason};
 pub use settings::{Destination, GroupBy, Inhibition, Period, Receiver, Route, Settings, Times};
 pub use silence::{Signature, Silence, SilenceError, SilenceState, Silences};

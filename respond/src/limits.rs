@@ -19,6 +19,21 @@ pub const ACTION_NOTE_BYTES_MAX: usize = 4_096;
 /// Bytes of a name in an action: a person, a receiver.
 pub const ACTION_NAME_BYTES_MAX: usize = 256;
 
+/// Alerts whose reports are in memory; beyond this, those that have ended are evicted first.
+pub const ALERTS_MAX: usize = 50_000;
+/// Times that one alert began that are in memory; beyond this, the oldest are evicted.
+pub const ALERT_RUNS_MAX: usize = 64;
+/// Events that the incident of an alert lists as evidence: the first and the last ones.
+pub const ALERT_EVIDENCE_MAX: usize = 16;
+/// Bytes of the rule id of an alert's incidents; the rest is cut off.
+pub const ALERT_RULE_BYTES_MAX: usize = 512;
+/// Labels that an incident takes from an alert, and annotations.
+pub const ALERT_PAIRS_MAX: usize = 128;
+/// Bytes of the value of a label or annotation of an alert; the rest is cut off.
+pub const ALERT_TEXT_BYTES_MAX: usize = 4_096;
+/// Milliseconds for which a node waits for the labels of an alert before it notifies without them.
+pub const ALERT_LABELS_WAIT_MS_MAX: i64 = 10 * 60_000;
+
 /// Incidents in one notification; the rest follow in the next.
 pub const NOTICE_INCIDENTS_MAX: usize = 1_000;
 /// Receivers, and routes, in the settings.

@@ -9,6 +9,7 @@
 mod checkers;
 mod client;
 mod cluster;
+mod error;
 mod events;
 mod heap;
 mod lifecycle;
@@ -36,6 +37,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 pub use checkers::Violation;
 pub use cluster::stats::ClusterStats;
+pub use error::{SimError, number};
 pub use stats::Stats;
 
 use cluster::Cluster;
@@ -170,18 +172,18 @@ mod tests {
     fn the_same_seed_runs_the_same_way() {
         for world in World::ALL {
             for seed in [3, 11, 27] {
-                let once = run(world, seed, Tracing::Kept);
-                let again = run(world, seed, Tracing::Kept);
+                let once = run(world, seed, Tracing::Recorded);
+                let again = run(world, seed, Tracing::Recorded);
                 assert!(once.trace_lines > 100, "seed {seed} does something in the world {world}");
                 assert_eq!(once.trace_hash, again.trace_hash, "seed {seed} {world}");
                 assert_eq!(once.result, again.result, "seed {seed} {world}");
             }
-            assert_ne!(run(world, 3, Tracing::Kept).trace_hash, run(world, 11, Tracing::Kept).trace_hash);
+            assert_ne!(run(world, 3, Tracing::Recorded).trace_hash, run(world, 11, Tracing::Recorded).trace_hash);
         }
     }
 
     #[test]
-    fn a_few_seeds_meet_every_kind_of_trouble_in_a_cluster() {
+    fn a_few_seeds_cover_every_cluster_fault() {
         let mut sum = ClusterStats::default();
         for seed in 0..80 {
             match run(World::Cluster, seed, Tracing::Off).result.expect("the promises hold") {
@@ -197,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn a_few_seeds_meet_every_kind_of_trouble() {
+    fn a_few_seeds_cover_every_fault() {
         let mut sum = Stats::default();
         for seed in 1..=12 {
             match run(World::Alone, seed, Tracing::Off).result.expect("the promises hold") {

@@ -19,7 +19,7 @@ impl World<'_> {
         }
         match MemoryStore::open(self.disk.clone()) {
             Ok(store) => self.opened(store),
-            Err(StoreError::Io(_)) if self.is(Condition::Failing) => {
+            Err(StoreError::Io(_) | StoreError::Full(_)) if self.is(Condition::Failing) => {
                 self.after_ms(100, Event::Start);
                 Ok(())
             }

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use vigil_simulations::{mutants, print_line, scale, seeds, stories};
+use vigil_simulations::{SimError, mutants, number, print_line, scale, seeds, stories};
 
 /// The system allocator would take a quarter of a seed's run time.
 #[global_allocator]
@@ -27,7 +27,7 @@ fn main() -> ExitCode {
     }
 }
 
-fn run(mut words: Vec<String>) -> Result<bool, String> {
+fn run(mut words: Vec<String>) -> Result<bool, SimError> {
     let verb = match words.first() {
         Some(word) if !word.starts_with('-') => words.remove(0),
         _ => "seeds".to_owned(),
@@ -39,7 +39,7 @@ fn run(mut words: Vec<String>) -> Result<bool, String> {
         "stories" => stories::run_all(&options.words, options.bless),
         "mutants" => Ok(mutants::run_all(options.seeds.unwrap_or(400))),
         "scale" => scale::run_all(&options.words, options.bless),
-        other => Err(format!("unknown command `{other}`")),
+        other => Err(SimError::invalid(format!("unknown command `{other}`"))),
     }
 }
 
@@ -53,11 +53,11 @@ struct Options {
 }
 
 impl Options {
-    fn parse(words: Vec<String>) -> Result<Options, String> {
+    fn parse(words: Vec<String>) -> Result<Options, SimError> {
         let mut options = Options::default();
         let mut words = words.into_iter();
         while let Some(word) = words.next() {
-            let mut value = || words.next().ok_or_else(|| format!("{word} needs a value"));
+            let mut value = || words.next().ok_or_else(|| SimError::invalid(format!("{word} needs a value")));
             match word.as_str() {
                 "--seeds" => options.seeds = Some(number(&value()?)?),
                 "--from" => options.request.from = Some(number(&value()?)?),
@@ -66,18 +66,14 @@ impl Options {
                 "--keep-going" => options.request.keep_going = true,
                 "--verbose" => options.verbose = true,
                 "--bless" => options.bless = true,
-                _ if word.starts_with('-') => return Err(format!("unknown option `{word}`")),
+                _ if word.starts_with('-') => return Err(SimError::invalid(format!("unknown option `{word}`"))),
                 _ => options.words.push(word),
             }
         }
         Ok(options)
     }
 
-    fn seed(&self) -> Result<u64, String> {
-        number(self.words.first().ok_or("missing seed")?)
+    fn seed(&self) -> Result<u64, SimError> {
+        number(self.words.first().ok_or_else(|| SimError::invalid("missing seed"))?)
     }
-}
-
-fn number(word: &str) -> Result<u64, String> {
-    word.parse().map_err(|_| format!("`{word}` is not a number"))
 }

@@ -1,5 +1,6 @@
 //! The seeded random number generator behind every choice in a simulation.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// SplitMix64: small, fast, and good enough to draw faults with.
@@ -32,6 +33,17 @@ impl Random {
     /// Returns true with a probability of `percent` percent.
     pub(crate) fn chance(&mut self, percent: u64) -> bool {
         self.below(100) < percent
+    }
+
+    /// Takes each item with a chance of `percent`.
+    pub(crate) fn subset<T: Ord>(&mut self, items: impl Iterator<Item = T>, percent: u64) -> BTreeSet<T> {
+        let mut taken = BTreeSet::new();
+        for item in items {
+            if self.chance(percent) {
+                taken.insert(item);
+            }
+        }
+        taken
     }
 
     pub(crate) fn pick<T: Copy>(&mut self, choices: &[T]) -> T {

@@ -4,6 +4,7 @@ use std::hash::{BuildHasher, RandomState};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
+use crate::error::SimError;
 use crate::{Outcome, Sums, Tracing, Violation, World, print_line, run};
 
 /// Regression seeds, each with the reason why it once failed. They always run first.
@@ -29,7 +30,7 @@ pub struct Request {
 }
 
 /// Runs the regression seeds and then new ones. Returns whether all pass.
-pub fn run_all(request: &Request) -> Result<bool, String> {
+pub fn run_all(request: &Request) -> Result<bool, SimError> {
     let worlds = worlds(request.world.as_deref())?;
     let from = request.from.unwrap_or_else(|| RandomState::new().hash_one(0) % START_MAX);
     let mut jobs: Vec<(World, u64)> = regressions(REGRESSIONS).filter(|(world, _)| worlds.contains(world)).collect();
@@ -43,14 +44,14 @@ pub fn run_all(request: &Request) -> Result<bool, String> {
     let threads = request.jobs.unwrap_or_else(processors).max(1);
     let progress = Mutex::new(Progress::new(jobs.len(), request.keep_going));
     std::thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(|| work(&jobs, &progress)))));
-    let progress = progress.into_inner().map_err(|_| "a thread of the simulator panicked")?;
+    let progress = progress.into_inner().map_err(|_| SimError::Panicked)?;
     progress.conclude();
     Ok(progress.failed.is_empty())
 }
 
 /// Replays one seed. With `verbose`, prints its whole trace.
-pub fn replay(seed: u64, world: Option<&str>, verbose: bool) -> Result<bool, String> {
-    let tracing = if verbose { Tracing::Printed } else { Tracing::Kept };
+pub fn replay(seed: u64, world: Option<&str>, verbose: bool) -> Result<bool, SimError> {
+    let tracing = if verbose { Tracing::Printed } else { Tracing::Recorded };
     let mut passed = true;
     for world in worlds(world)? {
         let outcome = run(world, seed, tracing);
@@ -71,10 +72,12 @@ pub fn replay(seed: u64, world: Option<&str>, verbose: bool) -> Result<bool, Str
     Ok(passed)
 }
 
-fn worlds(name: Option<&str>) -> Result<Vec<World>, String> {
+fn worlds(name: Option<&str>) -> Result<Vec<World>, SimError> {
     let Some(name) = name else { return Ok(World::ALL.to_vec()) };
     let world = World::ALL.into_iter().find(|world| world.name() == name);
-    Ok(vec![world.ok_or_else(|| format!("there is no world `{name}`; the worlds are `alone` and `cluster`"))?])
+    Ok(vec![world.ok_or_else(|| {
+        SimError::invalid(format!("there is no world `{name}`; the worlds are `alone` and `cluster`"))
+    })?])
 }
 
 /// State shared by the threads.
@@ -149,7 +152,7 @@ fn work(jobs: &[(World, u64)], progress: &Mutex<Progress>) {
 
 /// Reruns a failed seed with tracing.
 fn traced(failure: Outcome) -> Outcome {
-    let mut again = run(failure.world, failure.seed, Tracing::Kept);
+    let mut again = run(failure.world, failure.seed, Tracing::Recorded);
     if again.result != failure.result {
         let what = format!("first {:?}, then {:?}", failure.result, again.result);
         again.result = Err(Violation { invariant: "a seed runs the same way each time", what });
@@ -206,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn kept_seeds_name_their_world() {
+    fn regression_seeds_name_their_world() {
         let kept: Vec<_> = regressions("# why\n269 torn\ncluster 15 lost\n\n").collect();
         assert_eq!(kept, [(World::Alone, 269), (World::Cluster, 15)]);
         assert!(worlds(Some("moon")).is_err() && worlds(None).is_ok_and(|worlds| worlds.len() == 2));

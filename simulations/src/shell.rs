@@ -2,13 +2,16 @@
 //! does.
 
 use vigil_crdt::{CommitError, LogStore};
-use vigil_node::{Effect, Input, Refusal, Status, SubmissionId, Ticket, WriteFailure};
+use vigil_node::{Effect, Input, NoRoom, Refusal, Status, SubmissionId, Ticket, WriteFailure};
 
 use crate::checkers::{CheckResult, ensure, limits};
 use crate::events::{Condition, Event};
 use crate::process::Process;
 use crate::world::{MS, World};
 use crate::writer::Job;
+
+/// What a check of the space reports while a simulated disk is full or fails.
+pub(crate) const NOTHING_FREE: NoRoom = NoRoom::MinFree { free: 0, min_free: 1 };
 
 impl World<'_> {
     /// Handles an event of a process, unless that process has ended.
@@ -270,12 +273,8 @@ impl World<'_> {
     }
 
     fn space(&mut self) -> CheckResult {
-        let full = self.is(Condition::Full) || self.is(Condition::Quota);
-        let room = match (full, self.is(Condition::Failing)) {
-            (true, _) => Err("the simulated disk is full".to_owned()),
-            (_, true) => Err("the simulated disk fails".to_owned()),
-            (false, false) => Ok(()),
-        };
+        let refuses = self.is(Condition::Full) || self.is(Condition::Quota) || self.is(Condition::Failing);
+        let room = if refuses { Err(NOTHING_FREE) } else { Ok(()) };
         self.deliver(Input::SpaceChecked { room, used: 0 })
     }
 

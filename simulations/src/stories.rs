@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::error::SimError;
 use crate::{print_line, script};
 
 /// Returns the directory of the stories.
@@ -11,7 +12,7 @@ pub fn folder() -> PathBuf {
 
 /// Runs the named stories, or all. With `bless`, writes the actual output into the files; otherwise a difference is a
 /// failure.
-pub fn run_all(names: &[String], bless: bool) -> Result<bool, String> {
+pub fn run_all(names: &[String], bless: bool) -> Result<bool, SimError> {
     let mut passed = true;
     for path in files()? {
         let name = path.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
@@ -23,23 +24,23 @@ pub fn run_all(names: &[String], bless: bool) -> Result<bool, String> {
 }
 
 /// Returns the files of all stories, sorted by name.
-pub fn files() -> Result<Vec<PathBuf>, String> {
-    let entries = std::fs::read_dir(folder()).map_err(|error| error.to_string())?;
+pub fn files() -> Result<Vec<PathBuf>, SimError> {
+    let entries = std::fs::read_dir(folder()).map_err(|error| SimError::file(&folder(), error))?;
     let paths = entries.filter_map(|entry| entry.ok().map(|entry| entry.path()));
     let mut files: Vec<PathBuf> = paths.filter(|path| path.extension().is_some_and(|end| end == "txt")).collect();
     files.sort();
     Ok(files)
 }
 
-fn run(name: &str, path: &Path, bless: bool) -> Result<bool, String> {
-    let text = std::fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
+fn run(name: &str, path: &Path, bless: bool) -> Result<bool, SimError> {
+    let text = std::fs::read_to_string(path).map_err(|error| SimError::file(path, error))?;
     match script::play(&text) {
         Ok(played) if played == text => {
             print_line(&format!("{name}: as written"));
             Ok(true)
         }
         Ok(played) if bless => {
-            std::fs::write(path, played).map_err(|error| format!("{}: {error}", path.display()))?;
+            std::fs::write(path, played).map_err(|error| SimError::file(path, error))?;
             print_line(&format!("{name}: rewritten"));
             Ok(true)
         }

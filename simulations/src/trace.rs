@@ -12,7 +12,7 @@ pub enum Tracing {
     /// No line is formatted, which saves much of the run time.
     Off,
     /// Lines are hashed, and the last ones are kept.
-    Kept,
+    Recorded,
     /// Lines are also printed.
     Printed,
 }

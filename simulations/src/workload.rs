@@ -58,10 +58,10 @@ impl World<'_> {
             return;
         }
         let kind = self.clients[client].kind;
-        let cloned_node = if kind == Kind::Keyed { self.unfinished_keyed() } else { None };
-        let request = match cloned_node.filter(|_| self.random.chance(30)) {
-            Some(request) => request,
-            None => self.new_request(kind),
+        let unfinished = if kind == Kind::Keyed { self.unfinished_keyed() } else { None };
+        let request = match unfinished {
+            Some(request) if self.random.chance(30) => request,
+            _ => self.new_request(kind),
         };
         self.clients[client].begin(request, &self.requests[request]);
         self.call(client, 1);

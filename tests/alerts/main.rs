@@ -1,9 +1,10 @@
 //! Tests that a receiver is notified exactly once of what any node saw, despite failures of nodes and receivers.
 
+mod busy_detection;
 mod operations;
 
 use serde_json::{Value, json};
-use vigil_tests::{Receiver, Site};
+use vigil_tests::{Receiver, Site, run};
 
 /// Three wrong passwords for one host.
 const RULE: &str = "title: Somebody tries passwords\nid: tries\nlevel: high\nquery: '\"failed password\"'\n\
@@ -58,6 +59,7 @@ fn a_silence_of_one_node_is_heeded_by_all_and_an_acknowledgement_too() {
     let (_place, cluster) = receiver.watched(2, &[RULE]);
     let a = &cluster.sites[0];
     let b = &cluster.sites[1];
+    assert!(run(&["log-level", "debug", "--module", "notification", "--url", &a.node().url]).status.success());
     let silence = json!({ "tests": ["host=\"web-2\""], "until": "now+1h", "comment": "new disk", "by": "anna" });
     let (status, made) = b.post("/v1/silences", &silence.to_string());
     assert_eq!(status, 200, "{made}");
@@ -73,6 +75,12 @@ fn a_silence_of_one_node_is_heeded_by_all_and_an_acknowledgement_too() {
     b.wait("it is taken there, too", |site| {
         incident(site, "web-3").is_some_and(|incident| incident["state"] == "acknowledged")
     });
+    for reason in ["not notifying: the incident is silenced", "not notifying: the incident is acknowledged"] {
+        a.wait(reason, |site| site.node().printed().contains(reason));
+    }
+    let printed = a.node().printed();
+    assert_eq!(printed.matches("the incident is silenced").count(), 1, "a reason is logged once: {printed}");
+    assert!(!printed.contains("anna") && !printed.contains("web-2"), "{printed}");
 }
 
 #[test]

@@ -24,7 +24,7 @@ fn a_change_is_in_force_once_it_is_acknowledged() {
 }
 
 #[test]
-fn two_witness_what_one_states() {
+fn two_nodes_witness_the_checkpoint_of_a_third() {
     let cluster = Cluster::start(3);
     let site = &cluster.sites[0];
     site.client().ingest(&events(0..200));

@@ -5,7 +5,7 @@ use vigil_tests::{NodeProcess, run};
 use crate::{copy, events, text};
 
 #[test]
-fn a_directory_that_was_cut_is_not_as_in_the_checkpoint() {
+fn a_truncated_directory_differs_from_the_checkpoint() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     let cut = place.path().join("cut");

@@ -48,7 +48,7 @@ fn there(path: &Path) -> bool {
 }
 
 #[test]
-fn backups_share_what_did_not_change_are_listed_and_thinned_out() {
+fn backups_share_unchanged_files_and_are_listed_and_pruned() {
     let place = tempfile::tempdir().expect("a place for tests");
     let data = place.path().join("data");
     let dest = place.path().join("backups");
@@ -87,7 +87,7 @@ fn backups_share_what_did_not_change_are_listed_and_thinned_out() {
 }
 
 #[test]
-fn only_a_sound_backup_is_restored_and_only_where_nothing_is() {
+fn only_a_sound_backup_is_restored_and_only_into_an_empty_directory() {
     let place = tempfile::tempdir().expect("a place for tests");
     let data = place.path().join("data");
     let dest = place.path().join("backups");

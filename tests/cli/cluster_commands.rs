@@ -42,7 +42,7 @@ fn last_of(line: &[&str]) -> (String, Value) {
 }
 
 #[test]
-fn each_command_asks_what_it_should() {
+fn each_command_sends_the_expected_request() {
     let table = [
         (vec!["peers", "approve", "site-c", "-y"], "POST /v1/peers/zzz/approve", json!({})),
         (vec!["peers", "reject", "site-c"], "POST /v1/peers/site-c/reject", json!({})),
@@ -115,7 +115,7 @@ fn an_invitation_is_the_ticket_alone_on_stdout() {
 }
 
 #[test]
-fn a_sync_that_ends_behind_is_exit_6_and_says_who() {
+fn an_incomplete_sync_exits_with_6_and_names_the_peer() {
     let missing = r#"{"in_step":false,"missing":[{"node":"site-b","behind_events":88120,"oldest_missing":null,
         "last_heard":null,"reason":"offline"}]}"#;
     let node = Fake::constant(200, missing);
@@ -152,6 +152,7 @@ fn joining_with_wait_ends_when_the_node_is_back_and_in_step() {
         let status =
             |state: &str| json!({"state": state, "cluster": "new", "by": "site-a", "words": "w", "message": ""});
         match (what, step) {
+            ("GET /v1/documents", 0) => (200, r#"{"kinds":[]}"#.into()),
             ("POST /v1/join", 0) => {
                 joined.store(1, std::sync::atomic::Ordering::Relaxed);
                 (202, status("pending").to_string())

@@ -90,6 +90,11 @@ fn three_sites_live_and_alert_until_ctrl_c_removes_them() {
     for title in ["Payments are failing", "Somebody guesses SSH passwords"] {
         wait(title, || get("/v1/incidents").text.contains(title));
     }
+    let promql = |query: &str| last.get("/api/v1/query", &[("query", query)]).expect("the node is reachable").json();
+    let number = |query: &str| promql(&format!("scalar({query})"))["data"]["result"][1].clone();
+    assert_eq!(number("count(node_boot_time_seconds)"), "3");
+    assert_eq!(number("sum(resets(node_cpu_seconds_total[10m]))"), "0");
+    wait("the metric rules record", || number("count(instance:cpus:count)") == "3");
     let before = last.count("site:frankfurt");
     wait("new events arrive", || last.count("site:frankfurt") > before);
 
@@ -126,5 +131,6 @@ fn a_taken_port_is_reported_and_leaves_nothing() {
     let mut demo = Demo::spawn(&["--port", &port]);
     let (code, printed) = demo.ended();
     assert!(code == Some(1) && printed.contains(&format!("127.0.0.1:{port}")), "{printed}");
+    assert!(printed.contains("--port") && !printed.contains("--http"), "{printed}");
     assert!(!demo.has_files());
 }

@@ -40,7 +40,7 @@ fn the_codes_are_in_the_guide() {
 }
 
 #[test]
-fn what_is_no_ticket_at_all_is_refused_without_a_node() {
+fn a_malformed_ticket_is_refused_without_a_node() {
     for target in ["", "site-a", "vigil1abc def"] {
         let (ended, _, error) = exit_and_output(&vigil_tests::run(&["join", target, "--url", "http://127.0.0.1:9"]));
         assert_eq!(ended, Some(2), "{target}: {error}");

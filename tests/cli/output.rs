@@ -9,7 +9,7 @@ fn stdout(arguments: &[&str]) -> String {
 }
 
 #[test]
-fn help_and_version_speak_without_a_node() {
+fn help_and_version_work_without_a_node() {
     assert!(stdout(&["help", "exit-codes"]).contains("the node is unreachable"));
     let version: serde_json::Value = serde_json::from_str(&stdout(&["version", "--json"])).expect("JSON");
     assert!(version["version"].is_string());
@@ -18,7 +18,7 @@ fn help_and_version_speak_without_a_node() {
 }
 
 #[test]
-fn a_mistake_in_a_query_is_pointed_at() {
+fn a_query_error_shows_its_position() {
     let place = tempfile::tempdir().expect("a place for tests");
     let node = NodeProcess::start(&place.path().join("data"));
     let output = run(&["query", "level:error | limt 5", "--url", &node.url]);

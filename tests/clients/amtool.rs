@@ -61,7 +61,7 @@ fn a_wrong_silence_is_refused_with_the_reason() {
 }
 
 #[test]
-fn alerts_handed_in_are_events() {
+fn posted_alerts_become_events_and_incidents() {
     let node = Node::with_sources("");
     printed_by(&node, &["alert", "add", "alertname=DiskFull", "host=web1", "--annotation", "summary=No room on web1"]);
     let begun = Instant::now();
@@ -72,4 +72,8 @@ fn alerts_handed_in_are_events() {
     }
     let event = node.one("source:alertmanager status:firing");
     assert_eq!((&event["message"], &event["labels.host"]), (&Value::from("No room on web1"), &Value::from("web1")));
+    while list(&node, &["alert", "query", "alertname=DiskFull"]).is_empty() {
+        assert!(begun.elapsed() < TIME_LIMIT, "there is no incident");
+        std::thread::sleep(Duration::from_millis(50));
+    }
 }

@@ -27,7 +27,7 @@ fn old_events() -> String {
 }
 
 #[test]
-fn old_events_rest_in_a_bucket() {
+fn old_events_move_to_a_bucket() {
     let port = free_port();
     let endpoint = format!("http://127.0.0.1:{port}");
     let mut server = Command::new(clients().join("venv/bin/moto_server"));

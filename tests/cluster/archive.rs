@@ -31,7 +31,7 @@ pub(crate) fn imported(site: &Site, file: &Path) -> Value {
 }
 
 #[test]
-fn a_member_behind_an_air_gap_gets_the_logs_by_file() {
+fn an_air_gapped_member_gets_the_logs_by_file() {
     let mut cluster = Cluster::start(2);
     let place = tempfile::tempdir().expect("a place for tests");
     let first = place.path().join("first.vigil");
@@ -66,7 +66,7 @@ fn a_member_behind_an_air_gap_gets_the_logs_by_file() {
 }
 
 #[test]
-fn a_stretch_needs_what_comes_before_and_bodies_that_were_left_out_come_later() {
+fn a_partial_archive_needs_earlier_blocks_and_omitted_bodies_come_later() {
     let mut cluster = Cluster::start(2);
     let place = tempfile::tempdir().expect("a place for tests");
     let file = |name: &str| place.path().join(name);
@@ -93,7 +93,7 @@ fn a_stretch_needs_what_comes_before_and_bodies_that_were_left_out_come_later() 
 }
 
 #[test]
-fn what_was_changed_or_is_of_another_cluster_is_refused() {
+fn a_modified_or_foreign_archive_is_refused() {
     let cluster = Cluster::apart(2, &[]);
     let place = tempfile::tempdir().expect("a place for tests");
     let file = place.path().join("logs.vigil");

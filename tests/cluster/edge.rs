@@ -72,7 +72,7 @@ fn here_and_dropped(edge: &Client) -> Option<(u64, u64)> {
 }
 
 #[test]
-fn an_edge_node_makes_room_with_what_the_other_holds_and_with_nothing_else() {
+fn an_edge_node_drops_only_what_a_peer_holds() {
     let mut cluster = Cluster::apart(1, &[]);
     let config = cluster.sites[0].dir.with_file_name("edge.yaml");
     let settings = format!("storage:\n  max_disk: {}MiB\nindex:\n  memory: 16MiB\n", MAX >> 20);

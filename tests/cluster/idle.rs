@@ -25,7 +25,7 @@ fn written(cluster: &Cluster) -> Vec<(Value, Value)> {
 }
 
 #[test]
-fn nodes_whose_names_begin_their_keys_come_to_rest() {
+fn nodes_named_by_their_key_prefix_become_idle() {
     let mut cluster = Cluster::apart(0, &[]);
     for (name, seed) in NODES {
         let site = cluster.add(name, &[]);

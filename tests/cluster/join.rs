@@ -20,7 +20,7 @@ fn what_one_node_accepts_every_node_answers() {
 }
 
 #[test]
-fn a_founder_of_one_takes_its_events_along() {
+fn a_lone_founder_keeps_its_events_when_it_joins() {
     let cluster = Cluster::apart(2, &[]);
     cluster.sites[0].client().ingest(&events(0..100, "old-a"));
     cluster.sites[1].client().ingest(&events(100..300, "old-b"));

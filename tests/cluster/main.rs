@@ -10,6 +10,7 @@ mod crash;
 mod cut_logs;
 mod damaged_files;
 mod doctor;
+mod documents;
 mod durable;
 mod edge;
 mod full;

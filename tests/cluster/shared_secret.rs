@@ -64,13 +64,16 @@ fn only_the_founder_founds_and_it_rejoins_after_losing_its_volume() {
     cluster.sites[0].start();
     assert_eq!(cluster_id(&cluster.sites[0]), Some(id));
     cluster.sites[0].wait("its events return", |site| site.client().count("host:first") == 10);
+    cluster.sites[0].wait("its status tells it from the lost member", |site| {
+        site.client().get("/v1/status", &[]).is_ok_and(|answer| answer.json()["name"] == "node-0-2")
+    });
     let printed = cluster.printed();
     assert!(printed.contains("admitted a node with the name of the member node-0"), "{printed}");
     assert!(!printed.contains(SECRET));
 }
 
 #[test]
-fn a_founder_that_founded_again_comes_over_with_its_events() {
+fn a_founder_that_founded_again_rejoins_with_its_events() {
     let mut cluster = replicas(2, "http", &[]);
     start_all(&mut cluster);
     let id = cluster_id(&cluster.sites[1]).expect("it answers");

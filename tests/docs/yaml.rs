@@ -6,8 +6,8 @@ use crate::pages::{Block, Kind, Page};
 use crate::sandbox::Sandbox;
 
 /// First keys of other programs' settings. `vigil` is that of the Python SDK, whose own tests read it.
-const FOREIGN: [&str; 7] =
-    ["output.elasticsearch", "api_key", "apiVersion", "clients", "exporters", "alerting", "vigil"];
+const FOREIGN: [&str; 8] =
+    ["output.elasticsearch", "api_key", "apiVersion", "clients", "exporters", "alerting", "remote_write", "vigil"];
 /// First keys of blocks that show one channel of a receiver.
 const CHANNELS: [&str; 8] = ["slack", "pagerduty", "opsgenie", "telegram", "teams", "email", "command", "webhook"];
 
@@ -24,13 +24,17 @@ fn problems(sandbox: &mut Sandbox, text: &str) -> Option<String> {
         _ if FOREIGN.contains(&key) => return None,
         _ if CHANNELS.contains(&key) => (["config", "check"], "alerts:\n  receivers:\n    example:\n", "      "),
         _ if key.starts_with("- ") => (["config", "check"], "pipeline:\n", "  "),
-        "title" => (["rules", "lint"], "", ""),
+        "title" | "groups" => (["rules", "lint"], "", ""),
         _ => (["config", "check"], "", ""),
     };
     let whole = text.lines().fold(head.to_owned(), |whole, line| format!("{whole}{indent}{line}\n"));
     let whole = sandbox.confine(&whole);
     for (before, after) in whole.match_indices("_file: ").map(|(at, key)| (&whole[..at], &whole[at + key.len()..])) {
         let path = after.split([',', '}', ' ', '\n']).next()?;
+        if before.ends_with("config") {
+            sandbox.write(path, "scrape_configs: []");
+            continue;
+        }
         sandbox.write(path, value_of(if before.ends_with("url") { "URL" } else { "SECRET" }));
     }
     let file = sandbox.write("block.yaml", &whole);

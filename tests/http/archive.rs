@@ -127,7 +127,7 @@ fn old_events_go_to_a_directory_and_come_back_for_a_query() {
 }
 
 #[test]
-fn what_the_archive_no_longer_keeps_is_gone_for_good() {
+fn events_that_expire_in_cold_storage_are_gone() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     let outside = place.path().join("outside");
@@ -222,7 +222,7 @@ pub(crate) fn redundancy(node: &NodeProcess) -> Value {
 }
 
 #[test]
-fn a_node_that_lost_its_disk_has_its_archive_again_by_its_key_and_without_it_by_a_file() {
+fn a_node_that_lost_its_disk_recovers_its_archive_by_key_or_from_a_file() {
     let place = tempfile::tempdir().expect("a place for tests");
     let path = |name: &str| place.path().join(name);
     let outside = path("outside");
@@ -278,7 +278,7 @@ fn a_node_that_lost_its_disk_has_its_archive_again_by_its_key_and_without_it_by_
 }
 
 #[test]
-fn what_was_archived_after_the_backup_is_found_by_the_restored_node() {
+fn a_restored_node_finds_events_archived_after_its_backup() {
     let place = tempfile::tempdir().expect("a place for tests");
     let path = |name: &str| place.path().join(name);
     let outside = path("outside");

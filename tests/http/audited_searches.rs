@@ -56,6 +56,8 @@ fn every_front_end_is_audited_on_request() {
         ("/select/logsql/hits", "query", "needle"),
         ("/select/logsql/stats_query", "query", "* | stats count()"),
         ("/v1/query", "q", "(unclosed"),
+        ("/api/v1/query", "query", "sum(up)"),
+        ("/api/v1/series", "match[]", selector),
     ];
     for (path, name, query) in searches {
         node.get(&reader, path, &[(name, query)]);

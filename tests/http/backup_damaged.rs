@@ -61,7 +61,7 @@ fn the_last_sound_backup_stays_when_the_log_is_damaged() {
 }
 
 #[test]
-fn a_restore_that_was_broken_off_is_no_new_node() {
+fn an_interrupted_restore_does_not_start_as_a_new_node() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     std::fs::create_dir_all(dir.join("log.restoring")).expect("writable");

@@ -31,7 +31,7 @@ fn fill(client: &vigil_tests::Client) -> (u16, u64) {
 }
 
 #[test]
-fn refused_with_a_reason_and_taken_again_when_there_is_room() {
+fn events_are_refused_with_a_reason_until_there_is_room_again() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     std::fs::create_dir(&dir).expect("writable");

@@ -8,7 +8,7 @@ const EVENTS: &str = r#"{"time":"2026-03-01T10:00:00Z","host":"web-1","level":"e
 "#;
 
 #[test]
-fn what_was_acknowledged_is_found_at_once_and_after_a_restart() {
+fn acknowledged_events_are_found_at_once_and_after_a_restart() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     let node = NodeProcess::start(&dir);

@@ -60,7 +60,7 @@ fn fails_and_mends(keep: bool) {
 }
 
 #[test]
-fn an_index_that_comes_back_is_gone_on_with() {
+fn an_index_that_becomes_usable_again_is_continued() {
     fails_and_mends(true);
 }
 

@@ -182,7 +182,7 @@ fn wait_for_a_pass(node: &NodeProcess) {
 }
 
 #[test]
-fn an_object_that_is_away_is_not_replaced_by_one_without_its_events() {
+fn a_missing_object_is_not_replaced_by_one_without_its_events() {
     let place = tempfile::tempdir().expect("a place for tests");
     let mut away = Vec::new();
     let cluster = restored_without_bodies(place.path(), || {

@@ -59,7 +59,7 @@ fn assert_named(answer: &Value) {
 }
 
 #[test]
-fn what_cannot_be_read_is_named_before_and_after_a_rebuild() {
+fn unreadable_data_is_reported_before_and_after_a_rebuild() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     let node = NodeProcess::start(&dir);
@@ -139,7 +139,7 @@ fn an_erasure_that_finds_damage_first_is_incomplete_and_the_node_goes_on() {
 }
 
 #[test]
-fn erased_events_behind_a_damaged_header_are_hidden() {
+fn erased_events_after_a_damaged_header_are_hidden() {
     let place = tempfile::tempdir().expect("a place for tests");
     let data = place.path().join("data");
     with_damaged(&data, "headers");

@@ -72,7 +72,7 @@ fn number(name: &str, usual: u64) -> u64 {
 }
 
 #[test]
-fn what_has_one_sound_copy_at_every_moment_is_found() {
+fn events_that_always_had_one_sound_copy_are_found() {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).expect("after 1970");
     let first = number("VIGIL_SEED", now.as_secs());
     for seed in first..first + number("VIGIL_ROUNDS", 1) {
@@ -278,7 +278,10 @@ impl Life {
         self.record_step("all leaves the disk for the archive".to_owned());
         self.start(DROP);
         self.wait("all leaves the disk", || self.node().client().count("case:old") == 0);
-        self.batches.iter_mut().for_each(|copies| (copies.disk, copies.archive) = (false, true));
+        for copies in &mut self.batches {
+            copies.disk = false;
+            copies.archive = true;
+        }
         self.is_damaged = false;
         self.start(KEEP);
     }

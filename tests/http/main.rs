@@ -20,6 +20,7 @@ mod last_copy;
 mod live_tail;
 mod log_damaged;
 mod lost_disks;
+mod openapi;
 mod permissions;
 mod query_limits;
 mod reload;

@@ -59,7 +59,7 @@ fn assert_complete(client: &Client) {
 const RULES: &str = "retention:\n  grace: 0s\n  logs: {age: 1h}\n";
 
 #[test]
-fn what_is_too_old_goes_with_its_place_on_the_disk_and_stays_away() {
+fn expired_events_free_their_disk_space_and_do_not_return() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     let node = start(&dir, "");
@@ -153,7 +153,7 @@ fn a_hold_beats_the_rule_until_it_is_released() {
 }
 
 #[test]
-fn a_rule_that_keeps_lengthens() {
+fn a_keep_rule_extends_retention() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     let rules = "retention:\n  grace: 0s\n  logs: {age: 1h}\n  keep:\n    - {where: 'case:kept', age: 100d}\n";

@@ -3,7 +3,7 @@
 use vigil_tests::{NodeOptions, NodeProcess};
 
 #[test]
-fn acknowledged_before_the_fsync_and_visible_at_once() {
+fn events_are_acknowledged_before_the_fsync_and_visible_at_once() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     let environment = vec![

@@ -64,7 +64,7 @@ fn contents(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
 }
 
 #[test]
-fn one_changed_byte_is_named_by_the_node_and_by_who_reads_its_directory() {
+fn one_changed_byte_is_found_online_and_offline() {
     let place = tempfile::tempdir().expect("a place for tests");
     let dir = place.path().join("data");
     let text = dir.to_str().expect("a plain path");

@@ -55,7 +55,7 @@ fn an_erasure_reaches_the_archive() {
 
 /// The node does not know the object that it created after the backup, and has only some of its events.
 #[test]
-fn an_erasure_on_a_restored_node_takes_no_other_events_along() {
+fn an_erasure_on_a_restored_node_erases_no_other_events() {
     let place = tempfile::tempdir().expect("a place for tests");
     let path = |name: &str| place.path().join(name);
     let text = |name: &str| path(name).to_string_lossy().into_owned();
@@ -104,7 +104,7 @@ fn an_erasure_on_a_restored_node_takes_no_other_events_along() {
 
 /// The node knows no block of the log that the object belongs to.
 #[test]
-fn what_a_hold_kept_in_the_archive_alone_goes_when_it_is_released() {
+fn events_held_only_in_the_archive_are_erased_on_release() {
     let place = tempfile::tempdir().expect("a place for tests");
     let outside = place.path().join("outside");
     let config = place.path().join("vigil.yaml");

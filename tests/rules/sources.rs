@@ -115,7 +115,7 @@ fn states(site: &Site) -> Vec<(String, String)> {
 }
 
 #[test]
-fn imported_rules_are_in_force_together_and_old_events_make_history() {
+fn imported_rules_take_effect_together_and_old_events_create_history() {
     let mut cluster = Cluster::start(1);
     let site = &mut cluster.sites[0];
     let dir = tempfile::tempdir().expect("a directory");

@@ -82,7 +82,7 @@ fn a_damaged_table_is_refused() {
 }
 
 #[test]
-fn a_file_that_is_there_stays() {
+fn an_existing_file_is_not_overwritten() {
     let place = tempfile::tempdir().expect("a place for tests");
     let node = NodeProcess::start(&place.path().join("data"));
     let file = place.path().join("rows.csv");

@@ -33,7 +33,7 @@ const MALFORMED: [&str; 24] = [
 ];
 
 #[test]
-fn every_mistake_is_pointed_at() {
+fn every_query_error_shows_its_position() {
     let place = tempfile::tempdir().expect("a place for tests");
     let node = NodeProcess::start(&place.path().join("data"));
     for query in MALFORMED {

@@ -86,6 +86,12 @@ impl Client {
         Answer::read(request.send(body)?)
     }
 
+    /// PUT of a JSON `body`.
+    pub fn put(&self, path: &str, body: &[u8]) -> Result<Answer, ureq::Error> {
+        let request = self.agent.put(format!("{}{path}", self.base)).header("content-type", "application/json");
+        Answer::read(request.send(body)?)
+    }
+
     /// DELETE.
     pub fn delete(&self, path: &str) -> Result<Answer, ureq::Error> {
         self.delete_with(path, &[])

@@ -55,6 +55,11 @@ impl Site {
         self.options.environment.push((name.to_owned(), value.to_owned()));
     }
 
+    /// Runs another program than the one under test, such as a release, from its next start on.
+    pub fn use_program(&mut self, program: PathBuf) {
+        self.options.program = Some(program);
+    }
+
     /// Starts it and waits until it is ready.
     pub fn start(&mut self) {
         assert!(self.process.is_none(), "a site runs once");
@@ -164,6 +169,14 @@ impl Site {
         (answer.status, answer.json())
     }
 
+    /// PUTs JSON, and returns the body of the response, which must be a success.
+    #[track_caller]
+    pub fn put(&self, path: &str, body: &Value) -> Value {
+        let answer = self.client().put(path, body.to_string().as_bytes()).expect("the node is reachable");
+        assert_eq!(answer.status, 200, "{path}: {}", answer.text);
+        answer.json()
+    }
+
     /// Sends a DELETE. Returns status and body.
     pub fn delete(&self, path: &str) -> (u16, Value) {
         let answer = self.client().delete(path).expect("the node is reachable");
@@ -266,6 +279,17 @@ impl Cluster {
             );
             std::thread::sleep(Duration::from_millis(20));
         }
+    }
+
+    /// Stops all sites, and calls `act` for each with its index while no other one runs. Then starts all again.
+    pub fn each_alone(&mut self, mut act: impl FnMut(usize, &Site)) {
+        self.sites.iter_mut().for_each(|site| drop(site.stop()));
+        for (index, site) in self.sites.iter_mut().enumerate() {
+            site.start();
+            act(index, site);
+            site.stop();
+        }
+        self.sites.iter_mut().for_each(Site::start);
     }
 
     /// The sites that run.

@@ -1,13 +1,16 @@
 //! Harness for tests and benchmarks: starts, queries, kills and measures real `vigil` processes on loopback.
 
+pub mod authenticator;
 mod client;
 mod cluster;
 mod events;
 mod files;
 mod ports;
 mod process;
+mod promql;
 mod proxy;
 mod receiver;
+pub mod remote_write;
 mod usage;
 
 pub use client::{Answer, Client};
@@ -18,4 +21,4 @@ pub use ports::free_port;
 pub use process::{Exit, NodeOptions, NodeProcess, clean_command, run, vigil_bin};
 pub use proxy::Proxy;
 pub use receiver::Receiver;
-pub use usage::{Usage, dir_size};
+pub use usage::{Usage, dir_size, ended_children_cpu_s};

@@ -44,9 +44,9 @@ pub fn clean_command() -> Command {
 }
 
 /// Like [`clean_command`], with a hard and soft limit of open files. The program replaces the shell.
-fn limited_command(open_files: u32) -> Command {
+fn limited_command(program: &Path, open_files: u32) -> Command {
     let mut shell = Command::new("sh");
-    shell.arg("-c").arg(format!(r#"ulimit -n {open_files} && exec "$0" "$@""#)).arg(vigil_bin());
+    shell.arg("-c").arg(format!(r#"ulimit -n {open_files} && exec "$0" "$@""#)).arg(program);
     cleaned(shell)
 }
 
@@ -61,6 +61,8 @@ fn cleaned(mut command: Command) -> Command {
 /// Options for starting a test node.
 #[derive(Clone, Debug, Default)]
 pub struct NodeOptions {
+    /// The program to run; [`vigil_bin`] by default.
+    pub program: Option<PathBuf>,
     /// HTTP address; a free port by default.
     pub http: Option<String>,
     /// Peer address; a free port by default.
@@ -136,7 +138,11 @@ impl NodeProcess {
         let out =
             std::fs::File::options().create(true).append(true).open(&log).expect("a log beside the data directory");
         let err = out.try_clone().expect("a file can be shared");
-        let mut command = options.open_files.map_or_else(clean_command, limited_command);
+        let program = options.program.clone().unwrap_or_else(vigil_bin);
+        let mut command = match options.open_files {
+            Some(open_files) => limited_command(&program, open_files),
+            None => cleaned(Command::new(program)),
+        };
         let child = command
             .arg("up")
             .args(["--data-dir".as_ref(), dir.as_os_str()])

@@ -31,7 +31,9 @@ impl Receiver {
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let status = answer.load(Ordering::SeqCst);
-                if let Some(body) = take(stream, status).filter(|_| status == 200) {
+                if let Some(body) = take(stream, status)
+                    && status == 200
+                {
                     keep.lock().expect("the lock is not poisoned").push((Instant::now(), body));
                 }
             }
@@ -55,7 +57,7 @@ impl Receiver {
     }
 
     /// Returns settings for a node to notify this receiver of each incident separately and at once.
-    fn settings(&self) -> Value {
+    pub fn settings(&self) -> Value {
         json!({ "alerts": {
             "receivers": { "ops": { "webhook": self.url } },
             "route": { "receiver": "ops", "group_by": "incident", "group_wait": "0s" },

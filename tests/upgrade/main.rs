@@ -7,6 +7,7 @@
 
 mod incomplete_erasures;
 mod make;
+mod mixed_cluster;
 
 use std::collections::BTreeMap;
 use std::fs;

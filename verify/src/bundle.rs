@@ -138,7 +138,8 @@ fn statement(proved: &Proved, part: Part) -> Result<Statement, Fault> {
     let bytes = proved.record.clone();
     let end = proved.record.len() as u32;
     let records = Records::from_parts(bytes, vec![end]).map_err(|_| wrong(part, "it is empty"))?;
-    let entry = control::read(&records).pop().ok_or_else(|| wrong(part, "it is no control record of a known kind"))?;
+    let entry =
+        control::read(&records).pop().ok_or_else(|| wrong(part, "it is not a control record of a known kind"))?;
     let at = entry.record.at;
     match entry.record.op {
         Op::Checkpoint { positions } => Ok(Statement { of: None, at, positions }),
@@ -152,7 +153,7 @@ fn check_witness(witness: &Proved, part: Part, vouchers: &Vouchers, checkpoint: 
     let of = &vouchers.checkpoint.header.header;
     let by = &witness.header.header;
     let faults = [
-        (stated.of != Some(of.log.node), "it is no witness of the author's checkpoint"),
+        (stated.of != Some(of.log.node), "it is not a witness of the author's checkpoint"),
         (by.log.node == of.log.node, "a node cannot be its own witness"),
         (by.cluster != of.cluster, "it belongs to another cluster than the checkpoint"),
         (stated.positions != checkpoint.positions, "it does not repeat what the checkpoint says"),

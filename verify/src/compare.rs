@@ -6,7 +6,7 @@ use vigil_crdt::LogStore;
 use vigil_crdt::merkle::{self, Peaks};
 use vigil_model::{BlockRef, LogId};
 
-use crate::outside::{Kept, KeptLog};
+use crate::outside::{CheckpointFile, ExportedLog};
 
 /// A difference between a store and an exported checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,12 +16,12 @@ pub struct Difference {
     /// Its number of blocks when the checkpoint was exported.
     pub kept: u64,
     /// How it differs.
-    pub what: What,
+    pub what: DifferenceKind,
 }
 
 /// How a log differs from an exported checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum What {
+pub enum DifferenceKind {
     /// The store has fewer blocks: the end was truncated, or never reached this node.
     Cut {
         /// The number of blocks in the store; 0 if the log is unknown.
@@ -40,36 +40,43 @@ pub enum What {
 
 /// Returns all differences between a store and a checkpoint. Reads the headers of every log that the checkpoint names,
 /// which takes a few microseconds each.
-pub fn compare(store: &dyn LogStore, kept: &Kept) -> Vec<Difference> {
-    let difference = |kept: &KeptLog, what| Difference { log: kept.log, kept: kept.blocks, what };
-    kept.logs.iter().filter_map(|kept| compare_log(store, kept).err().map(|what| difference(kept, what))).collect()
+pub fn compare(store: &dyn LogStore, exported: &CheckpointFile) -> Vec<Difference> {
+    let difference = |log: &ExportedLog| {
+        let what = compare_log(store, log).err()?;
+        Some(Difference { log: log.log, kept: log.blocks, what })
+    };
+    exported.logs.iter().filter_map(difference).collect()
 }
 
-fn compare_log(store: &dyn LogStore, kept: &KeptLog) -> Result<(), What> {
-    let head = store.log_head(&kept.log).ok_or(What::Cut { blocks: 0 })?;
-    if head.seq + 1 < kept.blocks {
-        return Err(What::Cut { blocks: head.seq + 1 });
+fn compare_log(store: &dyn LogStore, exported: &ExportedLog) -> Result<(), DifferenceKind> {
+    let head = store.log_head(&exported.log).ok_or(DifferenceKind::Cut { blocks: 0 })?;
+    if head.seq + 1 < exported.blocks {
+        return Err(DifferenceKind::Cut { blocks: head.seq + 1 });
     }
     let mut peaks = Peaks::default();
-    for seq in 0..kept.blocks {
-        let unreadable = |why: String| What::Unreadable { seq, why };
+    for seq in 0..exported.blocks {
+        let unreadable = |why: String| DifferenceKind::Unreadable { seq, why };
         let header = store.header(BlockRef { log: head.number, seq }).map_err(|error| unreadable(error.to_string()))?;
         let header = header.ok_or_else(|| unreadable("it is not here".to_owned()))?;
         peaks.append(merkle::leaf(&header.hash.0));
     }
-    if peaks.root() == kept.root { Ok(()) } else { Err(What::Rewritten) }
+    if peaks.root() == exported.root { Ok(()) } else { Err(DifferenceKind::Rewritten) }
 }
 
 impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Difference { log, kept, what } = self;
         match what {
-            What::Cut { blocks: 0 } => write!(f, "log {log} is gone: {kept} blocks were there"),
-            What::Cut { blocks } => write!(f, "log {log} is cut: {blocks} blocks are here, {kept} were there"),
-            What::Rewritten => {
+            DifferenceKind::Cut { blocks: 0 } => write!(f, "log {log} is gone: {kept} blocks were there"),
+            DifferenceKind::Cut { blocks } => {
+                write!(f, "log {log} is cut: {blocks} blocks are here, {kept} were there")
+            }
+            DifferenceKind::Rewritten => {
                 write!(f, "log {log} was rewritten: its first {kept} blocks are not those that were there")
             }
-            What::Unreadable { seq, why } => write!(f, "log {log} cannot be compared: header of block {seq}: {why}"),
+            DifferenceKind::Unreadable { seq, why } => {
+                write!(f, "log {log} cannot be compared: header of block {seq}: {why}")
+            }
         }
     }
 }
@@ -83,42 +90,44 @@ mod tests {
     use vigil_model::{Class, Hash};
 
     /// Returns a store with one log, and its tree after each block.
-    fn log(blocks: u64, epoch: u8, offset: u64) -> (MemoryStore, Vec<KeptLog>) {
+    fn log(blocks: u64, epoch: u8, offset: u64) -> (MemoryStore, Vec<ExportedLog>) {
         let store = MemoryStore::open(MemoryDisk::new()).expect("empty");
         let mut author = Author::new(1, epoch);
-        let mut kept = Vec::new();
+        let mut exported = Vec::new();
         for n in 0..blocks {
             let block = author.seal(Class::Logs, &records(offset + n..offset + n + 1));
             let packed: CommitBlock = block.pack(&store, n + 1);
             store.commit(&Commit { blocks: vec![packed], ..Commit::default() }, true).expect("memory takes it");
             let root = author.chain().peaks().root();
-            kept.push(KeptLog { log: author.log(), blocks: n + 1, root, witnesses: 0 });
+            exported.push(ExportedLog { log: author.log(), blocks: n + 1, root, witnesses: 0 });
         }
-        (store, kept)
+        (store, exported)
     }
 
-    fn whats(store: &MemoryStore, log: &KeptLog) -> Vec<What> {
-        let kept = Kept { logs: vec![log.clone()], ..Kept::default() };
-        compare(store, &kept).into_iter().map(|difference| difference.what).collect()
+    fn kinds(store: &MemoryStore, log: &ExportedLog) -> Vec<DifferenceKind> {
+        let exported = CheckpointFile { logs: vec![log.clone()], ..CheckpointFile::default() };
+        compare(store, &exported).into_iter().map(|difference| difference.what).collect()
     }
 
     #[test]
-    fn a_log_that_only_grew_is_as_it_was() {
-        let (store, kept) = log(9, 1, 0);
-        kept.iter().for_each(|kept| assert_eq!(whats(&store, kept), []));
+    fn a_log_that_only_grew_has_no_difference() {
+        let (store, exported) = log(9, 1, 0);
+        exported.iter().for_each(|exported| assert_eq!(kinds(&store, exported), []));
     }
 
     #[test]
     fn truncated_rewritten_and_missing_logs_are_distinguished() {
-        let (_, kept) = log(9, 1, 0);
+        let (_, exported) = log(9, 1, 0);
         let (short, _) = log(6, 1, 0);
-        assert_eq!(whats(&short, &kept[8]), [What::Cut { blocks: 6 }]);
-        assert_eq!(whats(&short, &kept[5]), []);
+        assert_eq!(kinds(&short, &exported[8]), [DifferenceKind::Cut { blocks: 6 }]);
+        assert_eq!(kinds(&short, &exported[5]), []);
         let (other, _) = log(9, 1, 100);
-        assert_eq!(whats(&other, &kept[3]), [What::Rewritten]);
-        assert_eq!(whats(&log(9, 2, 0).0, &kept[8]), [What::Cut { blocks: 0 }]);
-        let message = compare(&short, &Kept { logs: vec![kept[8].clone()], ..Kept::default() })[0].to_string();
+        assert_eq!(kinds(&other, &exported[3]), [DifferenceKind::Rewritten]);
+        assert_eq!(kinds(&log(9, 2, 0).0, &exported[8]), [DifferenceKind::Cut { blocks: 0 }]);
+        let message = compare(&short, &CheckpointFile { logs: vec![exported[8].clone()], ..CheckpointFile::default() })
+            [0]
+        .to_string();
         assert!(message.ends_with("is cut: 6 blocks are here, 9 were there"), "{message}");
-        assert_ne!(kept[8].root, Hash::ZERO);
+        assert_ne!(exported[8].root, Hash::ZERO);
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! A [`Bundle`] can be checked without a node or a network, and without trusting either: it holds one event and
 //! everything that links its bytes to signatures. [`Bundle::check`] returns a [`Verdict`], which states what is and is
-//! not proved, or the first [`Fault`] found. A checkpoint stored outside the cluster ([`Kept`]) shows whether a log has
+//! not proved, or the first [`Fault`] found. A checkpoint stored outside the cluster ([`CheckpointFile`]) shows whether a log has
 //! been truncated or rewritten since.
 
 #![warn(missing_docs)]
@@ -17,8 +17,12 @@ mod text;
 mod verdict;
 
 pub use bundle::{Bundle, Vouchers};
-pub use compare::{Difference, What, compare};
+pub use compare::{Difference, DifferenceKind, compare};
 pub use fault::{Fault, Part};
-pub use outside::{Kept, KeptError, KeptLog};
+pub use outside::{CheckpointFile, CheckpointFileError, ExportedLog};
 pub use proved::Proved;
 pub use verdict::{Verdict, Vouched, Witness};
+
+// The names under which these types were released.
+#[doc(hidden)]
+pub use {CheckpointFile as Kept, CheckpointFileError as KeptError, DifferenceKind as What, ExportedLog as KeptLog};

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use vigil_model::NodeId;
 use vigil_verify::limits::PROOF_TEXT_BYTES_MAX;
-use vigil_verify::{Bundle, Fault, Kept, Verdict};
+use vigil_verify::{Bundle, CheckpointFile, Fault, Verdict};
 
 const USAGE: &str = "usage: vigil-verify BUNDLE [--node KEY] [--checkpoint FILE]";
 
@@ -30,21 +30,21 @@ fn main() -> ExitCode {
 fn run(arguments: &[String]) -> Result<Verdict, End> {
     let mut bundle = None;
     let mut node = None;
-    let mut kept = None;
+    let mut exported = None;
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
         match argument.as_str() {
             "--node" => node = Some(rest.next().and_then(|key| NodeId::parse(key)).ok_or_else(usage)?),
-            "--checkpoint" => kept = Some(rest.next().ok_or_else(usage)?),
+            "--checkpoint" => exported = Some(rest.next().ok_or_else(usage)?),
             path if !path.starts_with("--") && bundle.is_none() => bundle = Some(path),
             _ => return Err(usage()),
         }
     }
     let verdict = Bundle::parse(&read(bundle.ok_or_else(usage)?)?).and_then(|bundle| bundle.check()).map_err(no)?;
     node.map_or(Ok(()), |node| verdict.of_author(&node)).map_err(no)?;
-    if let Some(path) = kept {
-        let kept = Kept::parse(&read(path)?).map_err(|error| End { code: 2, why: error.to_string() })?;
-        verdict.under(&kept).map_err(no)?;
+    if let Some(path) = exported {
+        let exported = CheckpointFile::parse(&read(path)?).map_err(|error| End { code: 2, why: error.to_string() })?;
+        verdict.under(&exported).map_err(no)?;
     }
     Ok(verdict)
 }

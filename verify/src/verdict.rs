@@ -5,7 +5,7 @@ use std::fmt;
 use vigil_model::{ClusterId, EventId, Hash, LogId, NodeId, Timestamp};
 
 use crate::fault::Fault;
-use crate::outside::Kept;
+use crate::outside::CheckpointFile;
 
 /// What a sound bundle proves.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,11 +60,12 @@ impl Verdict {
     }
 
     /// Checks that an exported checkpoint has the same size and root for the log.
-    pub fn under(&self, kept: &Kept) -> Result<(), Fault> {
+    pub fn under(&self, exported: &CheckpointFile) -> Result<(), Fault> {
         let missing = || Fault::Outside("no checkpoint covers the event yet".to_owned());
         let vouched = self.vouched.as_ref().ok_or_else(missing)?;
         let log = vouched.log.to_string();
-        let known = kept.of(&vouched.log).ok_or_else(|| Fault::Outside(format!("the file does not name log {log}")))?;
+        let known =
+            exported.of(&vouched.log).ok_or_else(|| Fault::Outside(format!("the file does not name log {log}")))?;
         match (known.blocks == vouched.blocks, known.root == vouched.root) {
             (true, true) => Ok(()),
             (true, false) => Err(Fault::Rewritten { log, blocks: known.blocks }),

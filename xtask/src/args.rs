@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
+    fn invalid_arguments_are_refused() {
         assert!(args(&["--seeds"]).value("--seeds").is_err());
         assert!(args(&["--seeds", "many"]).number::<u64>("--seeds").is_err());
         assert!(args(&["--sedes", "5"]).finish().is_err());

@@ -11,11 +11,12 @@ Benchmarks a release build of a node.
 
 Usage: cargo xtask bench NAME [--json FILE] [--data FILE | --lines DIR] [--events N] [--rules DIR]
                               [--victorialogs PROGRAM|URL] [--minutes N]
+       cargo xtask bench metrics --samples DIR [--prometheus PROGRAM] [--victoriametrics PROGRAM] [--loads LIST]
        cargo xtask bench all [--json FILE]
        cargo xtask bench --list
 
   NAME         one benchmark from the list
-  all          all benchmarks except `steady`, in sequence
+  all          all benchmarks except `steady` and `metrics`, in sequence
   --json FILE  writes the figures to FILE as JSON
   --list       lists the benchmarks
   --data FILE  `search`, `detect`: NDJSON events to use instead of generated ones; `steady`: events to mix in
@@ -26,11 +27,22 @@ Usage: cargo xtask bench NAME [--json FILE] [--data FILE | --lines DIR] [--event
   --victorialogs PROGRAM|URL
                `search`: a victoria-logs program to start, or an empty server, for the same events and questions;
                its CPU time, memory and disk are only measured with a program
+  --samples DIR
+               `metrics`: a folder with node-exporter-linux.prom and online-boutique-pods.tar.zst
+  --prometheus PROGRAM, --victoriametrics PROGRAM
+               `metrics`: programs to start for the same samples and queries
+  --loads LIST `metrics`: some of base, tenfold and million, separated by commas [default: all three]
 
 `search` takes a few minutes and prints a table. It loads log lines of 250 bytes from eight programs and 200 hosts,
 restarts to merge them, and restarts to query them; then it does the same with VictoriaLogs. A query's time is the
 median of seven runs; the JSON also has the first run. Where the two systems find different counts, both are shown.
 That is expected for distinct values, which Vigil estimates, and with --data, since the questions are about log lines.
+
+`metrics` takes about five minutes and prints a table. It sends the same requests of
+remote write 1.0 to each system: half an hour of scrapes of 4 hosts (base) and of 40 (tenfold), and four scrapes of a
+million series. The series are those of collector/fixtures/e2e-output.txt in prometheus/node_exporter. A quarter of them
+change at every scrape, following the curves of rca_data/2022-08-22/metric/*_metric.csv in IntelligentDDS/Nezha, which
+the archive must contain. The benchmark fails if Vigil's answer to a query differs from that of Prometheus.
 
 `replicate` takes about three minutes on two cores and measures real nodes on loopback:
 
@@ -65,6 +77,10 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
         ("VIGIL_BENCH_EVENTS", args.value("--events")?),
         ("VIGIL_BENCH_VICTORIALOGS", args.value("--victorialogs")?),
         ("VIGIL_BENCH_MINUTES", args.value("--minutes")?),
+        ("VIGIL_BENCH_SAMPLES", args.value("--samples")?),
+        ("VIGIL_BENCH_PROMETHEUS", args.value("--prometheus")?),
+        ("VIGIL_BENCH_VICTORIAMETRICS", args.value("--victoriametrics")?),
+        ("VIGIL_BENCH_LOADS", args.value("--loads")?),
     ];
     let names = args.words()?;
     match (list, names.as_slice()) {
@@ -75,7 +91,7 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
 }
 
 /// Environment variables, each with its value if it is set.
-type Settings = [(&'static str, Option<String>); 6];
+type Settings = [(&'static str, Option<String>); 10];
 
 fn measure(name: &str, json: Option<String>, settings: Settings) -> Result<bool, Error> {
     let bench = cargo::build_binary(PROGRAM)?;

@@ -35,7 +35,15 @@ impl Priority {
 
     /// The cargo that runs this program, or the one on PATH, at this priority.
     pub(crate) fn cargo(self) -> Command {
-        self.command(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+        let mut command = self.command(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+        // `cargo run` has described xtask in these variables. The build script of ring watches them, so it and
+        // everything above it would be compiled again after each plain `cargo build`, and the other way round.
+        for (name, _) in std::env::vars_os() {
+            if name.to_str().is_some_and(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")) {
+                command.env_remove(name);
+            }
+        }
+        command
     }
 }
 

@@ -29,7 +29,7 @@ Builds the files of a release for this machine's architecture.
 Usage: cargo xtask dist [--binary FILE] [--out DIR] [--maintainer 'NAME <ADDRESS>']
 
   --binary FILE   Package this build of the checkout, and vigil-verify if it lies beside it.
-                  Without it, both are built with the profile `dist`, and vigil may have at most 60 MB.
+                  Without it, both are built with the profile `dist`, with a warning if vigil exceeds 60 MB.
   --out DIR       Where the files go [default: dist]
   --maintainer    The maintainer that the Debian package names
 

@@ -103,7 +103,7 @@ impl Workspace {
     }
 
     /// Returns the shortest dependency path from a member to a package with one of these names, including both ends.
-    pub(crate) fn way_to<'a>(&'a self, member: &'a Member, names: &[&str]) -> Option<Vec<&'a str>> {
+    pub(crate) fn path_to<'a>(&'a self, member: &'a Member, names: &[&str]) -> Option<Vec<&'a str>> {
         let mut came_from: BTreeMap<&str, &str> = BTreeMap::new();
         let mut queue = VecDeque::from([member.id.as_str()]);
         while let Some(id) = queue.pop_front() {
@@ -128,14 +128,14 @@ impl Workspace {
     }
 
     fn way_back<'a>(&'a self, end: &'a str, start: &str, came_from: &BTreeMap<&str, &'a str>) -> Vec<&'a str> {
-        let mut way = vec![self.packages[end].name.as_str()];
+        let mut path = vec![self.packages[end].name.as_str()];
         let mut at = end;
         while at != start {
             at = came_from[at];
-            way.push(&self.packages[at].name);
+            path.push(&self.packages[at].name);
         }
-        way.reverse();
-        way
+        path.reverse();
+        path
     }
 }
 

@@ -1,6 +1,7 @@
 //! Parses YAML into a tree with source positions. Continues after errors where possible, so that one broken part does
 //! not hide the problems before it.
 
+mod aliases;
 pub mod limits;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,18 +9,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Span, StrInput};
 use vigil_model::tree::{Content, Entry, Fault, Node, Place};
 
-use crate::limits::FAULTS_MAX;
+use crate::aliases::{AliasError, Anchors};
+use crate::limits::{ALIASED_BYTES_MAX, FAULTS_MAX};
 
 /// Maximum nesting depth.
 const DEPTH_MAX: usize = 32;
+/// The parser's number for the anchor of a value that has none.
+const NO_ANCHOR: usize = 0;
 
 /// Parses the only document of `text` as far as possible, and returns it with all errors. A second document is an
 /// error.
 pub fn read(text: &str) -> (Option<Node>, Vec<Fault>) {
-    let mut reader = Reader::new(text);
-    let root = reader.document();
-    reader.refuse_more_documents();
-    (root, reader.faults)
+    Reader::new(text).only_document()
+}
+
+/// Like [`read`], and also resolves aliases and the merge key `<<`.
+pub fn read_with_aliases(text: &str) -> (Option<Node>, Vec<Fault>) {
+    Reader { anchors: Some(Anchors::default()), ..Reader::new(text) }.only_document()
 }
 
 /// Parses every non-empty document of `text` as far as possible, and returns them with all errors.
@@ -50,12 +56,26 @@ struct Reader<'t> {
     parser: Parser<'t, StrInput<'t>>,
     faults: Vec<Fault>,
     quoted: Vec<Place>,
+    /// `None` if aliases are errors.
+    anchors: Option<Anchors>,
     ended: bool,
 }
 
 impl<'t> Reader<'t> {
     fn new(text: &'t str) -> Reader<'t> {
-        Reader { parser: Parser::new_from_str(text), faults: Vec::new(), quoted: Vec::new(), ended: false }
+        Reader {
+            parser: Parser::new_from_str(text),
+            faults: Vec::new(),
+            quoted: Vec::new(),
+            anchors: None,
+            ended: false,
+        }
+    }
+
+    fn only_document(mut self) -> (Option<Node>, Vec<Fault>) {
+        let root = self.document();
+        self.refuse_more_documents();
+        (root, self.faults)
     }
 
     /// Records an error. Parsing stops after `FAULTS_MAX` errors.
@@ -108,6 +128,10 @@ impl<'t> Reader<'t> {
             self.ended = true;
             return None;
         }
+        let anchor = match event {
+            Event::Scalar(_, _, anchor, _) | Event::MappingStart(anchor, _) | Event::SequenceStart(anchor, _) => anchor,
+            _ => NO_ANCHOR,
+        };
         let content = match event {
             Event::Scalar(text, style, ..) => {
                 if style != ScalarStyle::Plain {
@@ -117,15 +141,39 @@ impl<'t> Reader<'t> {
             }
             Event::MappingStart(..) => Content::Map(self.map(depth)),
             Event::SequenceStart(..) => Content::List(self.list(depth)),
-            Event::Alias(_) => self.alias(at),
+            Event::Alias(anchor) => self.alias(anchor, at, depth),
             _ => return None,
         };
-        Some(Node { at, content })
+        let node = Node { at, content };
+        if anchor != NO_ANCHOR
+            && let Some(anchors) = &mut self.anchors
+            && let Err(error) = anchors.define(anchor, &node)
+        {
+            self.alias_fault(at, &error);
+        }
+        Some(node)
     }
 
-    fn alias(&mut self, at: Place) -> Content {
-        self.fault(at, "YAML aliases are not supported; write the value out");
-        Content::Nothing
+    fn alias(&mut self, anchor: usize, at: Place, depth: usize) -> Content {
+        let Some(anchors) = &mut self.anchors else {
+            self.fault(at, "YAML aliases are not supported; write the value out");
+            return Content::Nothing;
+        };
+        anchors.resolve(anchor, depth).unwrap_or_else(|error| {
+            self.alias_fault(at, &error);
+            Content::Nothing
+        })
+    }
+
+    fn alias_fault(&mut self, at: Place, error: &AliasError) {
+        let message = match error {
+            AliasError::Circular => "an alias is inside the value that it names".to_owned(),
+            AliasError::TooLarge => {
+                format!("aliases stand for more than {ALIASED_BYTES_MAX} bytes, or nest deeper than {DEPTH_MAX}")
+            }
+        };
+        self.fault(at, message);
+        self.ended = true;
     }
 
     fn map(&mut self, depth: usize) -> Vec<Entry> {
@@ -141,6 +189,9 @@ impl<'t> Reader<'t> {
             let value = self.next().and_then(|(event, span)| self.node(event, span, depth + 1));
             let Some(value) = value else { break };
             entries.extend(self.entry(&mut lines, key, value));
+        }
+        if self.anchors.is_some() {
+            aliases::merge(&mut entries);
         }
         entries
     }
@@ -187,7 +238,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_stands_before_a_fault_is_kept() {
+    fn entries_before_an_error_are_kept() {
         let (root, faults) = read("name: a\nstorage:\n  sync: \"always\n");
         assert_eq!(faults.len(), 1, "{faults:?}");
         let Some(Node { content: Content::Map(entries), .. }) = root else { panic!("a map: {root:?}") };
@@ -227,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn a_required_key_with_nothing_but_a_comment_behind_it_is_a_fault() {
+    fn a_required_key_followed_only_by_a_comment_is_an_error() {
         for (text, place) in
             [("name: a\nregex:\n", (2, 1)), ("name: a\nregex: #\\d{6}\n", (2, 1)), ("name: a\n", (1, 1))]
         {

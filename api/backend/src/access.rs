@@ -30,7 +30,7 @@ impl Access {
         self.session.is_some() && self.scope.classes.is_empty()
     }
 
-    /// Returns whether there may be events that the caller cannot see. Control records are not events, and metrics and
+    /// Returns whether there may be events that the caller cannot see. Control records and samples are not events, and
     /// traces are not stored yet.
     pub fn is_limited(&self) -> bool {
         let all = ClassSet::one(Class::Logs).with(Class::Audit).with(Class::Findings);

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use vigil_accounts::{Directory, Grant, Mark, Person, PersonId, Session};
@@ -11,7 +12,7 @@ use vigil_model::{EventId, RequestId, Timestamp};
 
 use crate::open_enum::open_enum;
 use crate::tokens::reading_warning;
-use crate::{Boxed, ClusterFailure};
+use crate::{Boxed, ClusterFailure, RoleName};
 
 /// The node operations that accounts need. Writes resolve once they are durable and in effect on the node.
 pub trait AccountStore: Send + Sync {
@@ -52,7 +53,7 @@ pub trait AccountStore: Send + Sync {
 }
 
 /// Request of `POST /v1/users`, which creates a local account.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct UserRequest {
     /// The login name.
@@ -61,18 +62,19 @@ pub struct UserRequest {
     pub full_name: String,
     /// The e-mail address; may be empty.
     pub email: String,
-    /// As in [`RoleRequest`].
+    /// `reader`, `writer`, `operator`, `admin` or `none`.
+    #[schemars(extend("enum" = ["reader", "writer", "operator", "admin", "none", null]))]
     pub role: Option<String>,
-    /// As in [`RoleRequest`].
+    /// Allowed classes, as for a token.
     pub classes: Option<Vec<String>>,
-    /// As in [`RoleRequest`].
+    /// Filter, as for a token; stored in the control log permanently.
     pub filter: String,
     /// Names of the groups to add the user to.
     pub groups: Vec<String>,
 }
 
 /// Request of `POST /v1/users/{user}/profile`. Omitted fields are unchanged.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ProfileRequest {
     /// The login name.
@@ -84,38 +86,40 @@ pub struct ProfileRequest {
 }
 
 /// `POST /v1/users/{user}/role`
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RoleRequest {
     /// `reader`, `writer`, `operator`, `admin` or `none`.
+    #[schemars(extend("enum" = ["reader", "writer", "operator", "admin", "none"]))]
     pub role: String,
     /// Classes that queries may see, as for a token.
     #[serde(default)]
     pub classes: Option<Vec<String>>,
-    /// Filter applied to every query, as for a token.
+    /// Filter, as for a token; stored in the control log permanently.
     #[serde(default)]
     pub filter: String,
 }
 
 /// Request of `PUT /v1/groups/{group}`, which replaces everything except the members.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct GroupRequest {
-    /// As in [`RoleRequest`].
+    /// `reader`, `writer`, `operator`, `admin` or `none`.
+    #[schemars(extend("enum" = ["reader", "writer", "operator", "admin", "none", null]))]
     pub role: Option<String>,
-    /// As in [`RoleRequest`].
+    /// Allowed classes, as for a token.
     pub classes: Option<Vec<String>>,
-    /// As in [`RoleRequest`].
+    /// Filter, as for a token; stored in the control log permanently.
     pub filter: String,
     /// Identity provider groups whose members belong to this group.
     pub external: Vec<String>,
 }
 
 /// A role with its scope.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "Grant")]
 pub struct GrantStatus {
-    /// `reader`, `writer`, `operator` or `admin`.
-    pub role: String,
+    pub role: RoleName,
     /// The classes that may be queried.
     pub classes: Vec<String>,
     /// Filter applied to every query; empty if there is none.
@@ -129,7 +133,7 @@ impl GrantStatus {
     /// Describes a grant.
     pub fn of(grant: &Grant, now: Timestamp) -> GrantStatus {
         GrantStatus {
-            role: grant.role.name().to_owned(),
+            role: grant.role.into(),
             classes: grant.classes.iter().map(|class| class.name().to_owned()).collect(),
             filter: grant.filter.clone(),
             warning: reading_warning(&grant.scope(), now),
@@ -138,11 +142,12 @@ impl GrantStatus {
 }
 
 /// A user.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "User")]
 pub struct UserStatus {
-    /// The random id that identifies the user in logs.
+    /// Random id that identifies the user in logs.
     pub id: String,
-    /// The login name. Empty after erasure, like the next three fields.
+    /// The login name. Empty after erasure, like `full_name`, `email` and `provider`.
     pub name: String,
     /// The full name.
     pub full_name: String,
@@ -152,10 +157,11 @@ pub struct UserStatus {
     pub provider: String,
     pub state: UserState,
     /// Creation time, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub created: String,
     /// The user's own role.
     pub grant: Option<GrantStatus>,
-    /// The groups to which an administrator added the user.
+    /// Groups to which an administrator added the user.
     pub groups: Vec<String>,
 }
 
@@ -197,7 +203,8 @@ impl UserStatus {
 }
 
 /// All personal data stored about a user.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "Account")]
 pub struct AccountReport {
     /// The user's profile and state.
     #[serde(flatten)]
@@ -207,7 +214,8 @@ pub struct AccountReport {
 }
 
 /// A group.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "Group")]
 pub struct GroupStatus {
     /// The group's id.
     pub id: String,
@@ -235,7 +243,7 @@ pub struct SignedIn {
 }
 
 /// How long a node may accept a session that was revoked on another.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct SessionStatus {
     /// Seconds for which a session is valid unless it is renewed.
     pub idle_s: u64,

@@ -1,8 +1,10 @@
 //! Request types for incidents and silences, and their validation.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_model::{Severity, Timestamp};
 
+use crate::open_enum::open_enum;
 use crate::{ClusterFailure, FailureKind, IncidentState, mask_secrets, read_time};
 
 /// A filter for incidents. Empty fields match everything.
@@ -50,19 +52,33 @@ pub enum Decision {
 }
 
 /// `POST /v1/incidents/{id}`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "Decision")]
+#[schemars(extend("required" = ["decision"]))]
 pub struct DecisionRequest {
-    /// `acknowledge`, `unacknowledge`, `resolve`, `reopen`, `assign` or `note`.
-    pub decision: String,
-    /// For `acknowledge`: when it expires, RFC 3339 or `now+2h`.
+    /// What to do.
+    pub decision: DecisionKind,
+    /// For `acknowledge`: the expiry, as `now+2h` or a timestamp.
     pub until: Option<String>,
     /// For `assign`: the assignee.
     pub to: Option<String>,
     /// An optional note.
     pub note: String,
-    /// The actor, if the token is not that person's own.
+    /// Name of the person acting, if the token is not their own.
     pub by: Option<String>,
+}
+
+open_enum! {
+    /// What a person can do with an incident.
+    pub enum DecisionKind {
+        Acknowledge = "acknowledge",
+        Unacknowledge = "unacknowledge",
+        Resolve = "resolve",
+        Reopen = "reopen",
+        Assign = "assign",
+        Note = "note",
+    }
 }
 
 /// A validated request to create a silence.
@@ -81,14 +97,15 @@ pub struct SilenceOrder {
 }
 
 /// `POST /v1/silences`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(extend("required" = ["tests", "until", "comment"]))]
 pub struct SilenceRequest {
-    /// Label tests: `host="web1"`, `rule!="x"`, `host=~"web.*"`, `host!~"db.*"`.
+    /// Label matchers, such as `host="web1"`, with `=`, `!=`, `=~` or `!~`; an incident must match all of them.
     pub tests: Vec<String>,
     /// Start time, RFC 3339 or `now+2h`. Defaults to now.
     pub from: Option<String>,
-    /// End time.
+    /// End time, as `now+2h` or a timestamp.
     pub until: String,
     /// The reason for the silence.
     pub comment: String,
@@ -101,21 +118,29 @@ impl DecisionRequest {
     pub fn read(self, by: String, now: Timestamp) -> Result<DecisionOrder, ClusterFailure> {
         let stray =
             |name: &str| bad_alert_request("bad_decision", format!("`{name}` does not go with `{}`", self.decision));
-        if self.until.is_some() && self.decision != "acknowledge" {
+        if self.until.is_some() && self.decision != DecisionKind::Acknowledge {
             return Err(stray("until"));
         }
-        if self.to.is_some() && self.decision != "assign" {
+        if self.to.is_some() && self.decision != DecisionKind::Assign {
             return Err(stray("to"));
         }
-        let decision = match self.decision.as_str() {
-            "acknowledge" => Decision::Acknowledge(self.until.map(|text| later("until", &text, now)).transpose()?),
-            "unacknowledge" => Decision::Unacknowledge,
-            "resolve" => Decision::Resolve,
-            "reopen" => Decision::Reopen,
-            "assign" => Decision::Assign(self.to.filter(|to| !to.trim().is_empty()).ok_or_else(missing_assignee)?),
-            "note" if self.note.trim().is_empty() => return Err(bad_alert_request("bad_note", "the note is empty")),
-            "note" => Decision::Note,
-            other => return Err(bad_alert_request("bad_decision", format!("`{other}` is not a valid decision"))),
+        let decision = match &self.decision {
+            DecisionKind::Acknowledge => {
+                Decision::Acknowledge(self.until.map(|text| later("until", &text, now)).transpose()?)
+            }
+            DecisionKind::Unacknowledge => Decision::Unacknowledge,
+            DecisionKind::Resolve => Decision::Resolve,
+            DecisionKind::Reopen => Decision::Reopen,
+            DecisionKind::Assign => {
+                Decision::Assign(self.to.filter(|to| !to.trim().is_empty()).ok_or_else(missing_assignee)?)
+            }
+            DecisionKind::Note if self.note.trim().is_empty() => {
+                return Err(bad_alert_request("bad_note", "the note is empty"));
+            }
+            DecisionKind::Note => Decision::Note,
+            DecisionKind::Other(other) => {
+                return Err(bad_alert_request("bad_decision", format!("`{other}` is not a valid decision")));
+            }
         };
         Ok(DecisionOrder { decision, by, note: mask_secrets(&self.note).into_owned() })
     }
@@ -191,7 +216,7 @@ mod tests {
     }
 
     fn request(decision: &str) -> DecisionRequest {
-        DecisionRequest { decision: decision.to_owned(), ..DecisionRequest::default() }
+        DecisionRequest { decision: decision.into(), ..DecisionRequest::default() }
     }
 
     #[test]

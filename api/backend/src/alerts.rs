@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 
 use crate::open_enum::open_enum;
-use crate::{Boxed, ClusterFailure, DecisionOrder, IncidentFilter, SilenceOrder};
+use crate::{Boxed, ClusterFailure, DecisionOrder, IncidentFilter, SeverityName, SilenceOrder};
 
 /// The alerting operations of a node. Label tests are strings such as `host=~"web.*"`; an invalid one is refused with
 /// the code `bad_label_test`. An incident or silence is identified by any of its ids or a prefix of one,
@@ -54,8 +55,9 @@ pub trait AlertBackend: Send + Sync {
 }
 
 /// The current state of an incident.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(default)]
+#[schemars(rename = "Incident")]
 pub struct IncidentStatus {
     pub id: String,
     /// Other ids under which it was notified or may be known on other nodes.
@@ -66,8 +68,8 @@ pub struct IncidentStatus {
     pub title: String,
     /// What the rule is about and what to do; may be empty.
     pub description: String,
-    /// `informational`, `low`, `medium`, `high` or `critical`.
-    pub severity: String,
+    /// How urgent it is.
+    pub severity: SeverityName,
     pub state: IncidentState,
     /// The labels that silences and routes match on.
     pub labels: BTreeMap<String, String>,
@@ -93,6 +95,24 @@ pub struct IncidentStatus {
     pub inhibited_by: Vec<String>,
     /// The receivers that are notified of it.
     pub receivers: Vec<String>,
+    /// Present if a metric rule or a client of the Alertmanager API has raised it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub alert: Option<IncidentAlert>,
+}
+
+/// The alert behind an incident, as Prometheus would describe it.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+#[serde(default)]
+pub struct IncidentAlert {
+    /// The PromQL expression of its rule; empty if that is unknown.
+    pub expr: String,
+    /// The labels of its series and of its rule, and `alertname`.
+    pub labels: BTreeMap<String, String>,
+    pub annotations: BTreeMap<String, String>,
+    /// The id under which its rule is stored; empty if it was received.
+    pub file: String,
+    /// Where its sender shows it. The sender chooses this text, which need not be a safe link.
+    pub generator_url: String,
 }
 
 open_enum! {
@@ -107,12 +127,12 @@ open_enum! {
 }
 
 /// `GET /v1/incidents/{id}`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(default)]
 pub struct IncidentStory {
     /// The current state.
     pub incident: IncidentStatus,
-    /// Ids of the first evidence events, earliest first.
+    /// Ids of the first events that triggered the incident.
     pub evidence: Vec<String>,
     /// The incident's history, in order.
     pub timeline: Vec<TimelineEntryStatus>,
@@ -121,7 +141,7 @@ pub struct IncidentStory {
 }
 
 /// One entry in an incident's timeline.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(default)]
 pub struct TimelineEntryStatus {
     /// The time of the entry.
@@ -157,17 +177,17 @@ open_enum! {
 }
 
 /// A notification in a timeline.
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct NotificationStatus {
-    /// Its id, the same for the attempt and the delivery.
+    /// Notification id. This and the following fields occur only with `telling` and `told`.
     pub notice: String,
-    /// The intended receiver; a fallback may be notified instead.
+    /// The intended receiver; `about` names the channel that was used.
     pub receiver: String,
-    /// What it says of the incident: `firing`, `resolved`, …
+    /// The incident status that the notification reports.
     pub status: String,
-    /// How many notifications of its thread came before.
+    /// Number of earlier notifications in its thread.
     pub repeat: u32,
-    /// Some of the other incidents that it was grouped with.
+    /// Up to 20 other incidents in the notification; absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub grouped: Vec<String>,
     /// With `telling`: the last recorded failure of this attempt.
@@ -176,7 +196,7 @@ pub struct NotificationStatus {
 }
 
 /// Why a notification did not arrive.
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct NotificationFailure {
     /// How often it had been tried by then.
     pub tries: u32,
@@ -187,7 +207,7 @@ pub struct NotificationFailure {
 }
 
 /// The risk of a host, user or other event value that incidents refer to.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(default)]
 pub struct RiskStatus {
     /// The name of the label: `host`, or a field by which a rule groups.
@@ -201,14 +221,15 @@ pub struct RiskStatus {
     /// Number of incidents within 30 days, regardless of decisions about them.
     pub incidents: u64,
     /// The highest severity among them.
-    pub worst: String,
+    pub worst: SeverityName,
     /// Time of the last evidence.
     pub last: String,
 }
 
 /// The current state of a silence.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(default)]
+#[schemars(rename = "Silence")]
 pub struct SilenceStatus {
     pub id: String,
     pub state: SilenceState,
@@ -239,7 +260,7 @@ open_enum! {
 }
 
 /// A destination that an incident would be routed to.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(default)]
 pub struct DestinationStatus {
     /// The receiver; null if the route notifies no one.
@@ -251,7 +272,7 @@ pub struct DestinationStatus {
 }
 
 /// The outcome of a test notification on one channel.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(default)]
 pub struct DeliveryStatus {
     /// The receiver, with the channel type if it has several: `night/slack`.

@@ -1,6 +1,7 @@
 //! Interface and types for backups and for exporting and importing archives of signed blocks.
 
 use futures::stream::BoxStream;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_crdt::transfer::BlockFrame;
 use vigil_model::{ClassSet, ClusterId, LogId, Timestamp};
@@ -32,7 +33,7 @@ pub trait BackupBackend: Send + Sync {
 }
 
 /// The bytes of an exported archive, or the error that ends it early.
-pub type Pieces = BoxStream<'static, Result<Vec<u8>, String>>;
+pub type Pieces = BoxStream<'static, Result<Vec<u8>, vigil_crdt::StoreError>>;
 
 /// An import in progress.
 pub trait ArchiveImport: Send {
@@ -59,21 +60,22 @@ pub struct ArchiveSelection {
 }
 
 /// `POST /v1/backup`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BackupRequest {
-    /// Absolute path of a directory on the node's machine. The backup becomes a subdirectory of it.
+    /// Absolute path on the node's machine, outside its data directory; the backup becomes a subdirectory.
     pub path: String,
     /// Include the node's secret key and its certificate's key.
     #[serde(default)]
     pub with_identity: bool,
-    /// Number of this node's newest backups to keep there; all if absent.
+    /// Number of this node's newest backups to keep there; defaults to all.
     #[serde(default)]
+    #[schemars(range(min = 1))]
     pub keep: Option<usize>,
 }
 
 /// A completed and verified backup.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct BackupDone {
     /// The backup's directory.
     pub path: String,
@@ -106,21 +108,22 @@ pub struct BackupDone {
 }
 
 /// `GET /v1/redundancy`: counts events of the classes logs, metrics and traces. An event may be in several places.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct Redundancy {
     /// Events on this node's disk, plus those that it moved to cold storage.
     pub events: u64,
-    /// How many of these another full member reports holding.
+    /// Events that another full member reports holding.
     pub members: u64,
     /// How many are in the newest backup.
     pub backup: u64,
     /// How many are in cold storage.
     pub archive: u64,
-    /// How many have no copy, or only one on the node's own disk, and would be lost with that disk.
+    /// Events that would be lost with the disk, because they have no copy or only one on the same disk.
     pub only_here: u64,
     /// The earliest time of those, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub oldest_only_here: Option<String>,
-    /// How many have no known copy except in a damaged or missing cold storage object.
+    /// Events whose only known copy is in a damaged or missing cold storage object.
     #[serde(default)]
     pub damaged: u64,
     /// Path of the newest backup; empty if none is known.
@@ -134,7 +137,7 @@ pub struct Redundancy {
 }
 
 /// `GET /v1/backup`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct BackupProgress {
     /// Whether a backup is running.
     pub running: bool,
@@ -152,20 +155,21 @@ pub struct BackupProgress {
 }
 
 /// An erasure request.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 pub struct KnownErasure {
     /// The request id.
     pub request: String,
     /// Time of the request, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub at: String,
     /// Number of events that it lists.
     pub events: u64,
-    /// Whether this node has confirmed destroying its copies of them.
+    /// Whether this node has destroyed its copies of the events.
     pub done: bool,
 }
 
 /// `POST /v1/import`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct Imported {
     /// Number of blocks in the archive.
     pub blocks: u64,

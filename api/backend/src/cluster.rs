@@ -1,12 +1,14 @@
 //! Request and response types for peers, replication progress and membership.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::Access;
-use crate::open_enum::open_enum;
+use crate::ProfileName;
+use crate::open_enum::{open_enum, or_empty};
 
 /// A member, as listed by `GET /v1/peers`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct PeerStatus {
     /// The member's public key.
     pub node: String,
@@ -18,8 +20,9 @@ pub struct PeerStatus {
     /// What `reason` says, for programs, as far as it has a remedy of its own.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub causes: Vec<PeerCause>,
-    /// `full` or `edge`.
-    pub profile: String,
+    /// Its profile; empty while it waits for approval.
+    #[schemars(schema_with = "or_empty::<ProfileName>")]
+    pub profile: ProfileName,
     /// Events that the peer is known to hold and this node lacks. Estimated from blocks if `behind_exact` is false.
     /// Null if unknown.
     pub behind_events: Option<u64>,
@@ -53,7 +56,7 @@ pub struct PeerStatus {
     pub eta_s: Option<u64>,
     /// Number of protocol violations, by kind.
     pub faults: std::collections::BTreeMap<String, u64>,
-    /// For `pending`: the four words to compare.
+    /// For a `pending` node: the words to compare on both sides.
     pub words: String,
     /// When it became a member or requested to join, RFC 3339.
     pub since: Option<String>,
@@ -86,7 +89,7 @@ pub enum Departure {
 }
 
 /// What became of the events of a member that was removed or has left.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(default)]
 pub struct Handover {
     /// Whether the remaining members are known to hold every event that it accepted.
@@ -98,7 +101,8 @@ pub struct Handover {
 }
 
 /// Response of `DELETE /v1/peers/{peer}`.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+#[schemars(rename = "RemovedPeer")]
 pub struct Removed {
     #[serde(flatten)]
     pub peer: PeerStatus,
@@ -107,7 +111,7 @@ pub struct Removed {
 }
 
 /// A cause of a member's state.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PeerCause {
     /// It holds the record of this node's removal.
@@ -126,7 +130,7 @@ pub enum PeerCause {
 }
 
 /// The difference in one log between this node and a peer: `GET /v1/peers/{peer}/lag`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct LogLag {
     /// The author's name.
     pub author: String,
@@ -143,7 +147,7 @@ pub struct LogLag {
 }
 
 /// Summary of a replica: the response of `GET /v1/cluster`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct ClusterStatus {
     /// The cluster's id.
     pub cluster: String,
@@ -169,7 +173,7 @@ pub struct ClusterStatus {
 }
 
 /// The head of one log.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct LogEnd {
     /// The log's id.
     pub log: String,
@@ -194,7 +198,7 @@ open_enum! {
 }
 
 /// A fork: two different headers for one position in a log.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct ForkStatus {
     /// The forked log's id.
     pub log: String,
@@ -206,8 +210,8 @@ pub struct ForkStatus {
     pub hashes: [String; 2],
 }
 
-/// What a result may be missing. There is one for each member that may hold data that this node lacks.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+/// A member that may hold events which this node lacks; `behind_events` is null if their number is unknown.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct Missing {
     /// The member's name.
     pub node: String,
@@ -219,13 +223,13 @@ pub struct Missing {
     pub last_heard: Option<String>,
     /// Why the data may be missing.
     pub reason: String,
-    /// What `reason` says, for programs.
+    /// What `reason` says, for programs; absent for other reasons.
     #[serde(skip_serializing_if = "MissingKind::is_other", default)]
     pub kind: MissingKind,
 }
 
 /// The reasons for missing data that callers treat specially.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum MissingKind {
     /// The member is not connected.

@@ -1,5 +1,6 @@
 //! Interface and types for listing and verifying the objects in cold storage.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{Boxed, ClusterFailure};
@@ -17,19 +18,19 @@ pub trait ColdStorage: Send + Sync {
 }
 
 /// The status of cold storage.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct TierStatus {
-    /// The value of `archive.to`; empty if unset on this node.
+    /// The setting `archive.to`; empty if this node has no cold storage.
     pub to: String,
     /// Why uploads are currently not happening; empty if there is no problem.
     pub problem: String,
-    /// Number of listed objects of all nodes.
+    /// Number of objects from all nodes.
     pub objects: u64,
     /// Their total size in bytes.
     pub bytes: u64,
     /// Number of events in them.
     pub events: u64,
-    /// Bytes uploaded by this process.
+    /// Bytes uploaded since the process started.
     pub uploaded: u64,
     /// Bytes downloaded by this process.
     pub fetched: u64,
@@ -40,16 +41,19 @@ pub struct TierStatus {
 }
 
 /// One object: the bodies of one class from consecutive blocks.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+#[schemars(rename = "ArchivedObject")]
 pub struct ObjectStatus {
-    /// Its path below `archive.to`.
+    /// Object path below `archive.to`.
     pub name: String,
     /// The node whose log it belongs to.
     pub node: String,
     pub class: String,
     /// The earliest event time, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub from: String,
     /// The latest event time, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub to: String,
     /// Number of events.
     pub events: u64,
@@ -60,7 +64,8 @@ pub struct ObjectStatus {
 }
 
 /// `GET /v1/archive`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+#[schemars(rename = "Archive")]
 pub struct TierReport {
     #[serde(flatten)]
     pub status: TierStatus,
@@ -70,9 +75,9 @@ pub struct TierReport {
 }
 
 /// `POST /v1/archive/verify`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VerifyObject {
-    /// The object's name.
+    /// Object name, as listed by `GET /v1/archive?objects=true`.
     pub object: String,
 }

@@ -1,11 +1,13 @@
 //! Interface and types for documents of every kind.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use vigil_accounts::PersonId;
 use vigil_documents::Kind;
 
-use crate::{Boxed, ClusterFailure, RuleFault};
+use crate::open_enum::open_enum;
+use crate::{Boxed, ClusterFailure, RoleName, RuleFault};
 
 type Answer<T> = Boxed<'static, Result<T, ClusterFailure>>;
 
@@ -73,29 +75,29 @@ pub enum DocumentSwitch {
     Delete { base: Option<Vec<String>> },
 }
 
-/// `GET /v1/documents`
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+/// The kinds of document that a node knows.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct DocumentKinds {
     pub kinds: Vec<DocumentKind>,
 }
 
 /// A kind of document.
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct DocumentKind {
     /// The name in routes and commands.
     pub name: String,
     /// The lowest role that may read.
-    pub readers: String,
+    pub readers: RoleName,
     /// The lowest role that may write.
-    pub writers: String,
+    pub writers: RoleName,
     /// A version has no effect until it is activated.
     pub needs_activation: bool,
     /// Each user has their own documents, which are kept in the erasable store.
     pub personal: bool,
 }
 
-/// `GET /v1/documents/{kind}`
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+/// The documents of one kind.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct DocumentList {
     /// Pass it as `after` to wait for the next change.
     pub revision: String,
@@ -103,24 +105,24 @@ pub struct DocumentList {
     pub documents: Vec<DocumentStatus>,
 }
 
-/// What a document does now.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "snake_case")]
-pub enum DocumentState {
-    /// Its kind needs no activation.
-    Saved,
-    /// Its latest version is in force.
-    Active,
-    /// Another version than the latest is in force.
-    Pending,
-    /// No version is in force.
-    Off,
-    /// It is deleted.
-    Deleted,
+open_enum! {
+    /// What a document does now.
+    pub enum DocumentState {
+        /// Its kind needs no activation.
+        Saved = "saved",
+        /// Its latest version is in force.
+        Active = "active",
+        /// Another version than the latest is in force.
+        Pending = "pending",
+        /// No version is in force.
+        Off = "off",
+        /// It is deleted.
+        Deleted = "deleted",
+    }
 }
 
 /// The summary of a document.
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct DocumentStatus {
     pub id: String,
     pub title: String,
@@ -137,8 +139,8 @@ pub struct DocumentStatus {
     pub by: String,
 }
 
-/// `GET /v1/documents/{kind}/{id}`
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+/// A document with its content.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct DocumentDetails {
     #[serde(flatten)]
     pub status: DocumentStatus,
@@ -151,7 +153,7 @@ pub struct DocumentDetails {
 }
 
 /// A version of a document.
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct DocumentVersion {
     /// The version's hash.
     pub version: String,
@@ -170,8 +172,8 @@ pub struct DocumentVersion {
     pub content: Value,
 }
 
-/// `GET /v1/documents/{kind}/{id}/history`
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+/// The history of a document.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct DocumentVersions {
     /// All versions, each after those that it is based on.
     pub versions: Vec<DocumentVersion>,
@@ -179,8 +181,8 @@ pub struct DocumentVersions {
     pub activations: Vec<crate::RuleActivation>,
 }
 
-/// `GET /v1/documents/{kind}/{id}/diff`
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+/// The differences between two versions.
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct DocumentDiff {
     /// The earlier version; null if `to` is the first.
     pub from: Option<String>,
@@ -189,8 +191,8 @@ pub struct DocumentDiff {
     pub diff: String,
 }
 
-/// `PUT /v1/documents/{kind}/{id}`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+/// A request to save a document.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct DocumentSaveRequest {
     /// The content, as YAML or JSON.
@@ -201,8 +203,8 @@ pub struct DocumentSaveRequest {
     pub activate: bool,
 }
 
-/// `POST /v1/documents/{kind}`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+/// A request to import documents.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct DocumentImportRequest {
     /// An exported file: YAML documents with an `id` and a `content`.
@@ -211,8 +213,8 @@ pub struct DocumentImportRequest {
     pub activate: bool,
 }
 
-/// `POST /v1/lint/documents/{kind}`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+/// A request to check a text without saving it.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct DocumentValidationRequest {
     /// The content, as YAML or JSON.
@@ -221,8 +223,8 @@ pub struct DocumentValidationRequest {
     pub id: Option<String>,
 }
 
-/// `POST /v1/documents/{kind}/{id}/activate` and `rollback`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+/// The version to activate, or to roll back to.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct DocumentVersionRequest {
     /// A prefix of the version. An activation defaults to the latest.
@@ -230,7 +232,7 @@ pub struct DocumentVersionRequest {
 }
 
 /// The result of checking a text.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct DocumentValidation {
     /// Why the text would be refused.
     pub errors: Vec<RuleFault>,
@@ -239,14 +241,14 @@ pub struct DocumentValidation {
 }
 
 /// The result of saving or importing.
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct DocumentsSaved {
     /// The documents, in request order.
     pub saved: Vec<DocumentSaved>,
 }
 
 /// A saved document.
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct DocumentSaved {
     pub id: String,
     /// The version that has the content.

@@ -2,48 +2,56 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use vigil_model::{Class, EventId};
+use vigil_model::{Class, EventId, Timestamp};
+use vigil_query::PermittedQuery;
 
 use crate::open_enum::open_enum;
-use crate::{Access, AccountReport, Boxed, ClusterFailure, Missing, QueryFailure};
+use crate::{Access, AccountReport, Boxed, ClassName, ClusterFailure, Missing, QueryFailure};
 
-/// `POST /v1/privacy/erase`: selects events by id or by filter.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+/// `POST /v1/privacy/erase`: selects events by id or by filter, or series by a selector.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ErasureRequest {
-    /// Event ids.
+    /// Select events by `_id`.
     pub ids: Vec<String>,
     /// A VQL filter. It leaves this node only encrypted, if other members must search too.
     #[serde(rename = "where")]
     pub filter: String,
+    /// A PromQL selector, such as `logins_total{user="anna"}`. It is kept as secret as `where`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub series: String,
     /// Only events from this time on; same syntax as a query's `from`.
     pub from: String,
     /// Only events before this time.
     pub to: String,
     /// Only events of these classes. Defaults to all erasable classes, which is all but control.
+    #[schemars(with = "Vec<ClassName>")]
     pub classes: Vec<String>,
-    /// Free text, stored permanently in the control record on every node.
+    /// Stored with the request on every node permanently, so do not name anyone in it.
+    #[schemars(length(max = 1024))]
     pub reason: String,
     /// Only count the events.
     pub dry_run: bool,
-    /// Do not keep the filter: matching events that arrive later are not erased.
+    /// Do not keep the filter; matching events that arrive later are not erased.
     pub no_late: bool,
 }
 
 /// Response of `POST /v1/privacy/erase`: what the request matched and what was started.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ErasureStarted {
-    /// The request id; null for a dry run or if there was nothing to erase.
+    /// Request id; null for a dry run or if there was nothing to erase.
     pub request: Option<String>,
     /// Number of control records that list the events.
     pub records: u64,
     /// Until when late events are searched for, RFC 3339; null if they are not.
+    #[schemars(extend("format" = "date-time"))]
     pub late_until: Option<String>,
     /// The requests that erase the data of user accounts.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub account_requests: Vec<String>,
-    /// Whether this node may lack matching events, so that every member searches for more.
+    /// This node may lack matching events, so every member searches for more.
     #[serde(default)]
     pub members_search: bool,
     /// The matching events.
@@ -52,36 +60,70 @@ pub struct ErasureStarted {
 }
 
 /// Summary of the events that match an erasure request or a report.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Found {
     /// Number of events.
     pub events: u64,
     /// Counts by class.
     pub classes: BTreeMap<String, FoundClass>,
-    /// Counts by the node that wrote the events.
+    /// Event counts by the node that wrote them.
     pub nodes: BTreeMap<String, u64>,
     /// Time of the oldest event, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub oldest: Option<String>,
     /// Time of the newest event, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub newest: Option<String>,
     /// A sample of the event ids.
     pub samples: Vec<String>,
-    /// Number of events that a legal hold currently retains.
+    /// Number of matching events under a legal hold.
     pub held: u64,
-    /// Number of requested event ids that this node does not hold.
+    /// Number of events in `ids` that this node does not hold.
     pub unknown: u64,
     /// Data that this node may lack, so there may be more events.
     pub missing: Vec<Missing>,
     /// Why the count is incomplete.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub partial_reason: Option<String>,
-    /// The user accounts that the filter names.
+    /// The series that an erasure matches. The other counts have their records as events of class `metrics`.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub series: Option<FoundSeries>,
+    /// User accounts that the filter names; for admins only.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub accounts: Vec<AccountReport>,
 }
 
+/// What an erasure takes of metrics.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct FoundSeries {
+    /// Number of series.
+    pub series: u64,
+    /// Number of samples that no query finds afterwards.
+    pub samples: u64,
+    /// How many of them lie outside the requested times, but arrived in the same hour as one within.
+    pub samples_of_other_times: u64,
+    /// How many of their values stay in the log without labels, because they share a record with other series.
+    pub unlabelled_values: u64,
+}
+
+/// The series on this node that match the filter of an erasure.
+#[derive(Clone, Debug, Default)]
+pub struct SeriesMatches {
+    /// The records to erase, ascending.
+    pub ids: Vec<EventId>,
+    /// How many of them are exemplars or descriptions that match by their own texts.
+    pub texts: u64,
+    pub counts: FoundSeries,
+    /// The times of the first and last sample.
+    pub times: Option<(Timestamp, Timestamp)>,
+    /// Data that this node may lack.
+    pub missing: Vec<Missing>,
+    /// Why some of its own data could not be searched.
+    pub partial_reason: Option<String>,
+}
+
 /// Counts for one class.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct FoundClass {
     /// Number of events.
     pub events: u64,
@@ -116,22 +158,25 @@ pub struct LateOrder {
 }
 
 /// One erasure request in `GET /v1/privacy/erasures`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ErasureStatus {
     /// The request id.
     pub request: String,
-    /// The name of the requesting node.
+    /// The node that made the request.
     pub by: String,
     /// Time of the request, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub at: String,
     /// Free-text reason.
     pub reason: String,
     /// Number of events that it lists.
     pub events: u64,
     /// The time by which every member should be done, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub deadline: String,
     pub state: ErasureState,
     /// Until when this node searches for late events, RFC 3339; null if it does not.
+    #[schemars(extend("format" = "date-time"))]
     pub late_until: Option<String>,
     /// Progress of each member.
     pub members: Vec<MemberErasure>,
@@ -150,12 +195,13 @@ open_enum! {
 }
 
 /// Erasure progress of one member.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct MemberErasure {
     /// The node name.
     pub node: String,
     pub state: MemberErasureState,
-    /// When it finished, or when the wait for it started, RFC 3339.
+    /// When the member finished, or when the wait for it started.
+    #[schemars(extend("format" = "date-time"))]
     pub since: String,
     /// Number of events that it destroyed.
     pub destroyed: u64,
@@ -163,7 +209,7 @@ pub struct MemberErasure {
     pub absent: u64,
     /// Number of events that a legal hold retains there.
     pub held: u64,
-    /// Whether the member was removed. The row then describes its objects in cold storage.
+    /// The member was removed, and the row describes its objects in cold storage.
     #[serde(default)]
     pub removed: bool,
     /// Whether it has erased the events named so far, but has not searched for further ones.
@@ -188,6 +234,9 @@ open_enum! {
 pub trait ErasureBackend: Send + Sync {
     /// Counts how many of these events are under a legal hold.
     fn held(&self, ids: Vec<EventId>) -> Boxed<'static, Result<u64, QueryFailure>>;
+
+    /// Finds the records that must go to erase the series that a query of class `metrics` matches.
+    fn find_series(&self, permitted: PermittedQuery) -> Boxed<'static, Result<SeriesMatches, QueryFailure>>;
 
     /// Requests a cluster-wide erasure. Resolves when the request is durable here and local queries no longer find the
     /// events. [`Self::erasures`] reports the progress of each member.

@@ -1,5 +1,6 @@
 //! Interface and types for proofs of events, checkpoints and their witnesses.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_model::EventId;
 
@@ -19,13 +20,14 @@ pub trait Evidence: Send + Sync {
 }
 
 /// A checkpoint: its author's statement of the state of some logs.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CheckpointStatus {
-    /// The author's name.
+    /// Name of the node that created the checkpoint.
     pub by: String,
     /// The author's public key.
     pub node: String,
     /// Creation time by the author's clock, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub at: String,
     /// The logs that it covers.
     pub logs: Vec<CheckpointLog>,
@@ -33,29 +35,30 @@ pub struct CheckpointStatus {
     pub witnesses: Vec<WitnessStatus>,
     /// Number of possible witnesses: all active members except the author.
     pub members: u64,
-    /// Why this node disputes it. Empty if it agrees or has not compared yet.
+    /// Why this node disputes the checkpoint; empty if it agrees or has not compared it yet.
     #[serde(default)]
     pub dispute: String,
 }
 
 /// The state of a log in a checkpoint.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CheckpointLog {
     /// `node.epoch`
     pub log: String,
     /// Number of blocks in the log.
     pub blocks: u64,
-    /// The Merkle root over the hashes of their headers, hexadecimal.
+    /// Merkle root over the hashes of the block headers, hexadecimal.
     pub root: String,
 }
 
 /// A member that confirmed a checkpoint.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WitnessStatus {
     /// The witness's name.
     pub name: String,
     /// The witness's public key.
     pub node: String,
     /// Time of the confirmation by the witness's clock, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub at: String,
 }

@@ -1,9 +1,10 @@
 //! Parts of the status that tell whether a node needs attention: its own problems, certificates and scheduled backups.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A problem that the node found in itself. It opens an incident if it lasts.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 pub struct ProblemStatus {
     /// The built-in rule of the incident, such as `vigil.member.damaged`.
     pub rule: String,
@@ -16,7 +17,7 @@ pub struct ProblemStatus {
 }
 
 /// A certificate that a listener presents.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 pub struct CertificateStatus {
     /// `http` for the node's own, or `source:NAME`.
     pub listener: String,
@@ -27,7 +28,7 @@ pub struct CertificateStatus {
 }
 
 /// The state of scheduled backups.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 pub struct BackupSchedule {
     /// `backup.to`
     pub to: String,

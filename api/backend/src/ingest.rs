@@ -30,7 +30,7 @@ pub trait IngestBackend: Send + Sync {
     }
 
     /// Looks up the row stored under an idempotency key.
-    fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<vigil_crdt::IdempotencyRow>, String>>;
+    fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<vigil_crdt::IdempotencyRow>, Refusal>>;
 
     /// Returns all sources according to the current settings.
     fn sources(&self) -> Arc<vigil_ingest::Sources>;

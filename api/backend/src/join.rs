@@ -1,12 +1,15 @@
 //! Request and response types for tickets and joining.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::num::NonZeroU32;
 use std::str::FromStr;
 
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::ProfileName;
 use crate::open_enum::open_enum;
 
 /// Prefix of a [`JoinStatus::pass`].
@@ -36,6 +39,20 @@ impl Uses {
             Uses::Limited(most) => used < u64::from(most.get()),
             Uses::Unlimited => true,
         }
+    }
+}
+
+impl JsonSchema for Uses {
+    fn schema_name() -> Cow<'static, str> {
+        "Uses".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({
+            "description": "How many nodes may join with a ticket.",
+        "default": 1,
+            "oneOf": [{ "type": "integer", "minimum": 1 }, { "const": UNLIMITED }],
+        })
     }
 }
 
@@ -83,14 +100,14 @@ impl TryFrom<Value> for Uses {
 }
 
 /// Request of `POST /v1/invites`.
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct InviteRequest {
     /// Validity of the ticket in seconds.
     pub for_s: u64,
-    /// `full` or `edge`.
-    pub profile: String,
-    /// Name for the new node. If empty, it keeps its own.
+    /// The profile of a node that joins with the ticket.
+    pub profile: ProfileName,
+    /// Name for the new node; if empty, it keeps its own.
     pub name: String,
     /// Left out if it is 1, because earlier releases refuse the field.
     #[serde(skip_serializing_if = "Uses::is_once")]
@@ -100,16 +117,17 @@ pub struct InviteRequest {
 impl Default for InviteRequest {
     /// Valid for an hour, for one node that replicates everything and keeps its own name.
     fn default() -> InviteRequest {
-        InviteRequest { for_s: 3_600, profile: "full".to_owned(), name: String::new(), uses: Uses::default() }
+        InviteRequest { for_s: 3_600, profile: ProfileName::Full, name: String::new(), uses: Uses::default() }
     }
 }
 
 /// A new ticket.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct Invite {
     /// The text to give to the joining node.
     pub ticket: String,
     /// Expiry time, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub expires: String,
     /// Names the ticket without revealing it. Earlier releases send none.
     #[serde(default)]
@@ -117,7 +135,7 @@ pub struct Invite {
 }
 
 /// A ticket as `GET /v1/invites` lists it, without its secret.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct InviteStatus {
     pub id: String,
     pub state: InviteState,
@@ -127,9 +145,10 @@ pub struct InviteStatus {
     /// The name of the node that used it last.
     pub last_used_by: Option<String>,
     /// Expiry time, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub expires: String,
-    /// `full` or `edge`.
-    pub profile: String,
+    /// The profile of a node that joins with the ticket.
+    pub profile: ProfileName,
     /// Name for the new node. If empty, it keeps its own.
     pub name: String,
 }
@@ -146,15 +165,15 @@ open_enum! {
 }
 
 /// Request of `POST /v1/join`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct JoinRequest {
-    /// A ticket, or `host:port`.
+    /// A ticket or `host:port`.
     pub target: String,
 }
 
 /// The state of a join request.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct JoinStatus {
     /// To poll while it is `pending`, repeat the request with the same target.
     pub state: JoinState,
@@ -169,8 +188,8 @@ pub struct JoinStatus {
     /// Which of the node's events the cluster does not receive; absent if it receives all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
-    /// For `joined`: a bearer secret with which the caller may watch this node catch up, although it has no
-    /// credentials of the new cluster.
+    /// For `joined`: a bearer secret for `GET /v1/cluster` and `POST /v1/sync` on this node, valid for a day. With it
+    /// the caller may watch the node catch up, although it has no credentials of the new cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pass: Option<String>,
 }
@@ -185,7 +204,7 @@ open_enum! {
 }
 
 /// Request of `POST /v1/join/offer`, by a node that holds the shared secret.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct JoinOfferRequest {
     /// 32 fresh random bytes, in hexadecimal.
     pub nonce: String,
@@ -194,7 +213,7 @@ pub struct JoinOfferRequest {
 }
 
 /// Where a member admits the holders of the shared secret.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct JoinOffer {
     /// The cluster's id.
     pub cluster: String,

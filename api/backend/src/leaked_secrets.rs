@@ -2,6 +2,7 @@
 //!
 //! Earlier releases recorded whatever was entered as a token name, and some users entered the secret.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_index::Row;
 use vigil_index::limits::ANSWER_ROWS_MAX;
@@ -13,7 +14,7 @@ use crate::secrets::{token_id, token_secrets};
 use crate::{Backend, QueryFailure, QueryRequest, TOKEN_PREFIX, TokenStatus};
 
 /// `GET /v1/audit/secrets`
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LeakedSecrets {
     /// One entry per field that contains a secret, newest event first.
     pub secrets: Vec<LeakedSecret>,
@@ -23,7 +24,7 @@ pub struct LeakedSecrets {
 }
 
 /// An occurrence of a token secret in an event. The secret itself is not included.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LeakedSecret {
     /// The `_id` of the event.
     pub event: String,
@@ -31,7 +32,7 @@ pub struct LeakedSecret {
     pub time: String,
     /// The field that contains the secret.
     pub field: String,
-    /// The token's name; empty if no token of this cluster has this secret.
+    /// Token name; empty if no token of this cluster has this secret.
     pub token: String,
     pub state: LeakedTokenState,
 }

@@ -8,6 +8,7 @@ mod accounts;
 mod alert_requests;
 mod alerts;
 mod backup;
+mod class_name;
 mod cluster;
 mod cold_storage;
 mod documents;
@@ -22,16 +23,21 @@ mod leaked_secrets;
 pub mod limits;
 mod logging;
 mod membership;
+mod metric_rules;
 mod metrics;
+mod names;
 mod node;
 mod open_enum;
+mod promql;
 mod query;
 mod rebuild;
 mod replication;
 mod retention;
 mod rules;
+mod scraping;
 mod search;
 mod secrets;
+mod series;
 mod sso;
 mod status;
 mod time;
@@ -45,17 +51,19 @@ pub use accounts::{
     SignedIn, UserRequest, UserState, UserStatus,
 };
 pub use alert_requests::{
-    Decision, DecisionOrder, DecisionRequest, IncidentFilter, SilenceOrder, SilenceRequest, bad_alert_request,
+    Decision, DecisionKind, DecisionOrder, DecisionRequest, IncidentFilter, SilenceOrder, SilenceRequest,
+    bad_alert_request,
 };
 pub use alerts::{
-    AlertBackend, Change, DeliveryStatus, DestinationStatus, IncidentState, IncidentStatus, IncidentStory,
-    NotificationFailure, NotificationStatus, RiskStatus, SilenceState, SilenceStatus, TimelineEntryStatus,
-    TimelineEvent,
+    AlertBackend, Change, DeliveryStatus, DestinationStatus, IncidentAlert, IncidentState, IncidentStatus,
+    IncidentStory, NotificationFailure, NotificationStatus, RiskStatus, SilenceState, SilenceStatus,
+    TimelineEntryStatus, TimelineEvent,
 };
 pub use backup::{
     ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, Imported, KnownErasure,
     Pieces, Redundancy,
 };
+pub use class_name::ClassName;
 pub use cluster::{
     ClusterStatus, Coverage, Departure, ForkStatus, Handover, LogEnd, LogLag, LogState, Missing, MissingKind,
     PeerCause, PeerState, PeerStatus, Removed,
@@ -69,7 +77,7 @@ pub use documents::{
 };
 pub use erasure::{
     ErasureBackend, ErasureOrder, ErasureRequest, ErasureStarted, ErasureState, ErasureStatus, Found, FoundClass,
-    LateOrder, MemberErasure, MemberErasureState,
+    FoundSeries, LateOrder, MemberErasure, MemberErasureState, SeriesMatches,
 };
 pub use evidence::{CheckpointLog, CheckpointStatus, Evidence, WitnessStatus};
 pub use failure::{ClusterFailure, FailureKind, fail};
@@ -85,8 +93,13 @@ pub use logging::{
     DRY_RUN_TARGET, LogLevel, LogLevelRequest, LogLevels, LogLines, LogModule, LogOverride, Logging, SLOW_QUERY_TARGET,
 };
 pub use membership::MembershipBackend;
+pub use metric_rules::{
+    MetricAlert, MetricAlertState, MetricRule, MetricRuleBackend, MetricRuleGroup, MetricRuleHealth, MetricRuleKind,
+};
 pub use metrics::{DurationHistogram, Labels, MetricValue, Metrics};
-pub use node::{Backend, Boxed};
+pub use names::{ProfileName, RoleName, SeverityName};
+pub use node::{Backend, Boxed, Unavailable};
+pub use promql::{Covered, PromqlBackend, PromqlFailure, SampleRefusal, SeriesLimits, SeriesRead};
 pub use query::{QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailReceiver};
 pub use rebuild::{RebuildRequest, RebuildStage, RebuildStatus};
 pub use replication::ReplicationBackend;
@@ -95,17 +108,22 @@ pub use retention::{
     RetentionStatus,
 };
 pub use rules::{
-    RuleActivation, RuleBackend, RuleDetails, RuleEdit, RuleEnable, RuleFault, RuleList, RuleStatus, RuleStored,
-    RuleSwitch, RuleText, RuleVersion, RulesRequest, RulesStored,
+    RuleActivation, RuleBackend, RuleDetails, RuleEdit, RuleEnable, RuleFault, RuleList, RuleOutcome, RuleState,
+    RuleStatus, RuleStored, RuleSwitch, RuleText, RuleVersion, RulesRequest, RulesStored,
 };
+pub use scraping::{ActiveTarget, DroppedTarget, ScrapeBackend, ScrapeStatus, TargetHealth, TargetList};
 pub use search::SearchBackend;
 pub use secrets::{
-    ContainsSecret, Credentials, INVITATION_PREFIX, TOKEN_PREFIX, mask_secrets, scrub_secrets, token_candidates,
-    token_hash,
+    ContainsSecret, Credentials, INVITATION_PREFIX, TOKEN_PREFIX, mask_secrets, names_a_secret, scrub_secrets,
+    token_candidates, token_hash,
 };
-pub use sso::{SsoCheck, SsoReport};
-pub use status::{IndexStatus, IngestStatus, ModeCode, ResourceStatus, SourceStatus, Status, StorageStatus};
+pub use series::{SeriesBackend, SeriesStatus};
+pub use sso::{SsoCheck, SsoMethod, SsoReport};
+pub use status::{IndexStatus, IngestStatus, ModeCode, ResourceStatus, SourceStatus, Status, StorageStatus, SyncMode};
 pub use time::{InvalidTime, read_time};
 pub use tokens::{TokenBackend, TokenOrder, TokenRequest, TokenState, TokenStatus, scope_warning};
 pub use verify::{DamageStatus, VerifyBackend, VerifyRequest, VerifyStatus, WalkState, WalkStatus};
-pub use web::{BacktestOrder, Provenance, ReplicaState, ReplicaStatus, ScrubRequest, Topic, Watcher, WebBackend};
+pub use web::{
+    BacktestIncident, BacktestOrder, BacktestResult, Provenance, ReplicaState, ReplicaStatus, ScrubFinding,
+    ScrubRequest, ScrubTest, ScrubbedText, Topic, Watcher, WebBackend,
+};

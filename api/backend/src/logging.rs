@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The target of the warning about a slow query. Its field `query` holds what the user searched for.
@@ -25,7 +26,7 @@ pub trait Logging: std::fmt::Debug + Send + Sync {
 }
 
 /// How much is logged. Each level includes those before it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum LogLevel {
     /// Failures that need a person.
@@ -57,7 +58,7 @@ impl LogLevel {
 }
 
 /// A part of the node with its own log level.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum LogModule {
     /// Every part of the node that has no level of its own.
@@ -111,7 +112,7 @@ impl LogModule {
 }
 
 /// The body of `PUT /v1/logging`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LogLevelRequest {
     /// The new level.
@@ -128,7 +129,7 @@ pub struct LogLevelRequest {
 }
 
 /// The response of `/v1/logging`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LogLevels {
     /// The filter with which the process started: `RUST_LOG`, or `warn`.
     pub default: String,
@@ -137,7 +138,7 @@ pub struct LogLevels {
 }
 
 /// A level that was set on the running node.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LogOverride {
     /// The module.
     pub module: LogModule,
@@ -149,7 +150,7 @@ pub struct LogOverride {
 }
 
 /// The response of `GET /v1/logging/lines`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LogLines {
     /// The most recent lines, oldest first, without secrets and the text of queries.
     pub lines: Vec<String>,

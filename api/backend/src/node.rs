@@ -15,6 +15,23 @@ use crate::{
 /// A boxed future, so that the backend traits can be trait objects.
 pub type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
+/// Why a node does not accept events, or does not serve data.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Unavailable {
+    /// It has joined, and has not received the control record that admits it.
+    #[error("this node has joined, and waits for the cluster's members and tokens")]
+    AwaitsAdmission,
+    /// It is no longer a member.
+    #[error("this node was removed from its cluster, and its events reach no member")]
+    Removed,
+    /// It cannot write. The text is [`Status::mode`].
+    #[error("{0}")]
+    RefusesEvents(String),
+    /// It cannot store its peers' control records, for this reason.
+    #[error("this node cannot store its peers' revocations and erasures, because {0}")]
+    MissesControl(String),
+}
+
 /// A node, as seen by the HTTP API. It answers only what concerns the whole node; each subsystem has its own trait.
 pub trait Backend: RuleBackend + Send + Sync + 'static {
     /// Returns the node's identity and health.
@@ -23,18 +40,18 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
     /// Adds all metrics except those of HTTP itself.
     fn collect_metrics(&self, metrics: &mut Metrics);
 
-    /// Succeeds if the node accepts events. Otherwise returns the reason.
-    fn ready(&self) -> Result<(), String>;
+    /// Succeeds if the node accepts events.
+    fn ready(&self) -> Result<(), Unavailable>;
 
     /// Succeeds if clients may rely on the node as a member. Otherwise it still answers, so that its events can be
     /// exported, but is not ready.
-    fn in_cluster(&self) -> Result<(), String> {
+    fn in_cluster(&self) -> Result<(), Unavailable> {
         Ok(())
     }
 
     /// Succeeds if the node may serve data. It may not while it cannot apply its peers' control records, since it would
-    /// honour revoked credentials and show erased events. Returns the reason then.
-    fn serving(&self) -> Result<(), String> {
+    /// honour revoked credentials and show erased events.
+    fn serving(&self) -> Result<(), Unavailable> {
         Ok(())
     }
 
@@ -43,6 +60,9 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
 
     /// Takes in events.
     fn ingest(&self) -> &dyn IngestBackend;
+
+    /// Takes in metric samples.
+    fn series(&self) -> &dyn crate::SeriesBackend;
 
     /// Runs queries, looks up events and follows new ones.
     fn search(&self) -> &dyn SearchBackend;
@@ -70,6 +90,21 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
 
     /// Returns the account store, if the node has one.
     fn accounts(&self) -> Option<Arc<dyn AccountStore>> {
+        None
+    }
+
+    /// Returns the metric rules, if this node runs them.
+    fn metric_rules(&self) -> Option<&dyn crate::MetricRuleBackend> {
+        None
+    }
+
+    /// Returns the interface for queries of metrics, if the node stores them.
+    fn promql(&self) -> Option<&dyn crate::PromqlBackend> {
+        None
+    }
+
+    /// Returns the state of scraping, if the node can scrape.
+    fn scraping(&self) -> Option<&dyn crate::ScrapeBackend> {
         None
     }
 

@@ -3,7 +3,8 @@
 /// Defines an enum with the JSON name of each variant.
 ///
 /// A client must read the answers of older and newer nodes, so any other name becomes `Other` and is shown and written
-/// again unchanged. A missing value defaults to `Other` with an empty name. A node itself never produces `Other`.
+/// again unchanged. A missing value defaults to `Other` with an empty name. The schema does not list `Other`; a field
+/// that a node may leave empty says so with [`or_empty`].
 macro_rules! open_enum {
     (
         $(#[doc = $doc:literal])+
@@ -63,10 +64,38 @@ macro_rules! open_enum {
                 Ok($name::from(name.as_str()))
             }
         }
+
+        impl schemars::JsonSchema for $name {
+            fn schema_name() -> std::borrow::Cow<'static, str> {
+                stringify!($name).into()
+            }
+
+            fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+                let variants = [$(($text, concat!($($variant_doc),*))),+];
+                $crate::open_enum::schema(concat!($($doc),+), &variants)
+            }
+        }
     };
 }
 
 pub(crate) use open_enum;
+
+/// Returns the schema of an enum, given its doc comment and the name and doc comment of each variant.
+pub(crate) fn schema(doc: &str, variants: &[(&str, &str)]) -> schemars::Schema {
+    let mut description = doc.trim().to_owned();
+    for (name, meaning) in variants {
+        if !meaning.is_empty() {
+            description.push_str(&format!(" `{name}`:{meaning}"));
+        }
+    }
+    let names: Vec<&str> = variants.iter().map(|(name, _)| *name).collect();
+    schemars::json_schema!({ "type": "string", "enum": names, "description": description })
+}
+
+/// Returns the schema of a name of `T` or an empty string, for `#[schemars(schema_with = "or_empty::<T>")]`.
+pub(crate) fn or_empty<T: schemars::JsonSchema>(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
+    schemars::json_schema!({ "anyOf": [generator.subschema_for::<T>(), { "const": "" }] })
+}
 
 #[cfg(test)]
 mod tests {

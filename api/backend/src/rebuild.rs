@@ -1,9 +1,10 @@
 //! Types of `/v1/rebuild`: rebuilding a damaged store from what is readable and from peers.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// `POST /v1/rebuild`.
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RebuildRequest {
     /// Do not rebuild, but stop waiting for what the last rebuild has not got back.
@@ -11,7 +12,7 @@ pub struct RebuildRequest {
 }
 
 /// The stage of a rebuild.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RebuildStage {
     /// The store was never rebuilt.
@@ -29,7 +30,7 @@ pub enum RebuildStage {
 }
 
 /// The last rebuild: the response of `/v1/rebuild`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 pub struct RebuildStatus {
     pub stage: RebuildStage,
     /// Events of all classes that were readable.
@@ -38,7 +39,7 @@ pub struct RebuildStatus {
     pub unreadable: u64,
     /// Those of them that are not back.
     pub missing: u64,
-    /// Blocks whose headers are not back. Their events are not counted above.
+    /// Blocks whose headers are not back. Their events are not counted in the other fields.
     pub missing_blocks: u64,
     /// Readable events that only the damaged store has, because they follow a lost header.
     pub set_aside: u64,

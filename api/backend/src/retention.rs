@@ -1,5 +1,6 @@
 //! Interface and types for retention and legal holds.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_crdt::limits::{CONTROL_REASON_BYTES_MAX, HOLD_FILTER_BYTES_MAX, NAME_BYTES_MAX};
 use vigil_model::{Class, ClassSet, Timestamp};
@@ -26,8 +27,9 @@ pub trait RetentionBackend: Send + Sync + 'static {
 const PLACES: [&str; 3] = ["_id:", "_log:", "_class:"];
 
 /// `POST /v1/privacy/holds`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(extend("required" = ["name"]))]
 pub struct HoldRequest {
     /// The hold's name: letters, digits, `-`, `_`, `.`.
     pub name: String,
@@ -37,12 +39,11 @@ pub struct HoldRequest {
     pub to: Option<String>,
     /// Class names; defaults to all but control.
     pub classes: Option<Vec<String>>,
-    /// A filter in VQL; empty for every event.
+    /// VQL filter without pipes; empty matches every event.
     pub filter: String,
     /// Free-text reason.
     pub reason: String,
-    /// Write the filter to the control log unencrypted, for members that cannot read an encrypted one. It stays there
-    /// permanently.
+    /// Replicate the filter unencrypted, for members that run an earlier release; it is then stored permanently.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub clear_text: bool,
 }
@@ -68,19 +69,19 @@ fn never_encrypted() -> bool {
 }
 
 /// The state of a legal hold.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct HoldStatus {
     pub id: String,
     pub name: String,
-    /// See [`HoldRequest::from`].
+    /// Start of the event time range (inclusive), RFC 3339; null if unbounded.
     pub from: Option<String>,
-    /// See [`HoldRequest::to`].
+    /// End of the event time range (exclusive); null if unbounded.
     pub to: Option<String>,
     /// Class names.
     pub classes: Vec<String>,
     /// The filter; empty for every event, `(erased)` after the release of an encrypted one.
     pub filter: String,
-    /// Whether the filter is unencrypted in the control log, where it remains after a release.
+    /// Whether the filter is stored unencrypted in the control log, where it stays after a release.
     #[serde(default = "never_encrypted")]
     pub clear_text: bool,
     /// Free-text reason.
@@ -94,7 +95,8 @@ pub struct HoldStatus {
 }
 
 /// `GET /v1/privacy/retention`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+#[schemars(rename = "Retention")]
 pub struct RetentionStatus {
     /// Retention status of each class.
     pub classes: Vec<ClassRetention>,
@@ -109,7 +111,7 @@ pub struct RetentionStatus {
 }
 
 /// Retention status of one class.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct ClassRetention {
     /// The class name.
     pub class: String,
@@ -136,7 +138,8 @@ pub struct ClassRetention {
 }
 
 /// An amount of data due for deletion.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
+#[schemars(rename = "RetentionAmount")]
 pub struct Expiring {
     /// Number of records.
     pub records: u64,
@@ -145,7 +148,7 @@ pub struct Expiring {
 }
 
 /// Data at the start of logs that a hold or keep rule protects.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct Protected {
     /// `hold NAME` or `keep NAME`.
     pub by: String,
@@ -156,7 +159,7 @@ pub struct Protected {
 }
 
 /// A rule that keeps some events longer.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct KeepStatus {
     pub name: String,
     /// A VQL filter that selects the events.

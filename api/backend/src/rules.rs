@@ -1,8 +1,10 @@
 //! Interface and types for detection rules.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Boxed, ClusterFailure};
+use crate::open_enum::{open_enum, or_empty};
+use crate::{Boxed, ClusterFailure, SeverityName};
 
 /// A node's operations on detection rules.
 pub trait RuleBackend: Send + Sync + 'static {
@@ -24,20 +26,21 @@ pub trait RuleBackend: Send + Sync + 'static {
 }
 
 /// A text that holds a rule, or several that belong together.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct RuleText {
     /// The name used in error messages, such as a file path.
     pub name: String,
     /// YAML in Sigma or Vigil's own format.
     pub text: String,
-    /// Hashes of the versions that the edit is based on. Defaults to the latest on this node.
+    /// Full hashes of the versions that the editor read; null for the latest that the node knows.
     pub base: Option<Vec<String>>,
 }
 
 /// `POST /v1/rules`, `POST /v1/lint/rules`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(extend("required" = ["rules"]))]
 pub struct RulesRequest {
     pub rules: Vec<RuleText>,
     /// Enable the stored rules.
@@ -45,19 +48,20 @@ pub struct RulesRequest {
 }
 
 /// `PUT /v1/rules/{rule}`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(extend("required" = ["text"]))]
 pub struct RuleEdit {
-    /// See [`RuleText::text`]. Its `id` must match the path.
+    /// YAML in Sigma or Vigil's own format. Its `id` must match the path.
     pub text: String,
-    /// See [`RuleText::base`].
+    /// Full hashes of the versions that the editor read; null for the latest that the node knows.
     pub base: Option<Vec<String>>,
     /// Enable the new version.
     pub activate: bool,
 }
 
 /// `POST /v1/rules/{rule}/enable`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct RuleEnable {
     /// The version to enable. Defaults to the latest, if there is only one.
@@ -65,7 +69,7 @@ pub struct RuleEnable {
 }
 
 /// An error or warning in a rule text.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct RuleFault {
     /// The name of the text.
     pub name: String,
@@ -80,7 +84,7 @@ pub struct RuleFault {
 }
 
 /// The outcome of storing or linting rule texts.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct RulesStored {
     /// The stored rules, in request order.
     pub stored: Vec<RuleStored>,
@@ -91,19 +95,41 @@ pub struct RulesStored {
 }
 
 /// A stored rule.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct RuleStored {
     pub id: String,
     /// The name of its text.
     pub name: String,
     /// The version of this text.
     pub version: String,
-    /// `new`, `edited` or `unchanged`; `read` when only linting.
-    pub outcome: String,
+    /// What happened to it.
+    pub outcome: RuleOutcome,
+}
+
+open_enum! {
+    /// What a request did with the text of a rule.
+    pub enum RuleOutcome {
+        New = "new",
+        Edited = "edited",
+        Unchanged = "unchanged",
+        /// The text was only checked.
+        Read = "read",
+    }
+}
+
+open_enum! {
+    /// What a rule does now.
+    pub enum RuleState {
+        Active = "active",
+        Off = "off",
+        Deleted = "deleted",
+        /// It is enabled, but unusable on this node.
+        Broken = "broken",
+    }
 }
 
 /// `GET /v1/rules`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct RuleList {
     /// A hash of the versions in force: nodes with the same hash run the same rules.
     pub set: String,
@@ -112,18 +138,19 @@ pub struct RuleList {
 }
 
 /// The current state of a rule.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct RuleStatus {
     pub id: String,
     /// A one-line summary.
     pub title: String,
     /// The severity of its findings; empty if unspecified.
-    pub level: String,
+    #[schemars(schema_with = "or_empty::<SeverityName>")]
+    pub level: SeverityName,
     /// Its tags, such as techniques of ATT&CK.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    /// `active`, `off`, `deleted`, or `broken` (enabled, but unusable on this node).
-    pub state: String,
+    /// Whether it runs.
+    pub state: RuleState,
     /// The latest version; null while there are several.
     pub version: Option<String>,
     /// The version in force.
@@ -139,14 +166,14 @@ pub struct RuleStatus {
 }
 
 /// `GET /v1/rules/{rule}`
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct RuleDetails {
     /// The current state.
     #[serde(flatten)]
     pub status: RuleStatus,
     /// The latest text; null while there are several.
     pub text: Option<String>,
-    /// The events that it looks at, in VQL; empty for a correlation.
+    /// VQL for the events that the rule matches; absent for a correlation.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub query: String,
     /// All versions, in causal order.
@@ -156,7 +183,7 @@ pub struct RuleDetails {
 }
 
 /// A version of a rule.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct RuleVersion {
     /// The version's hash.
     pub version: String,
@@ -173,7 +200,7 @@ pub struct RuleVersion {
 }
 
 /// A record that a version was enabled or the rule was disabled.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct RuleActivation {
     /// The enabled version; null if the rule was disabled.
     pub version: Option<String>,

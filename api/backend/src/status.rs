@@ -1,12 +1,14 @@
 //! The response of `GET /v1/status`: identity, health and counters of a node.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::open_enum::open_enum;
 use crate::secrets::scrub_secrets;
-use crate::{BackupSchedule, CertificateStatus, ProblemStatus, SessionStatus};
+use crate::{BackupSchedule, CertificateStatus, ProblemStatus, ScrapeStatus, SeriesStatus, SessionStatus};
 
 /// A node's identity and health: the response of `GET /v1/status`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct Status {
     /// The node's name.
     pub name: String,
@@ -21,6 +23,7 @@ pub struct Status {
     /// Path of the data directory.
     pub data_dir: String,
     /// Start time of the process, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     pub started: String,
     /// Seconds since the process started.
     pub uptime_s: u64,
@@ -29,39 +32,45 @@ pub struct Status {
     /// What `mode` says, for programs.
     #[serde(default)]
     pub mode_code: ModeCode,
-    /// Why the last change of the settings was not applied. It is also among the warnings.
+    /// Why the last change of the settings was not applied; absent if it was.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub settings_problem: Option<String>,
     /// Conditions that need an operator's attention, one sentence each.
     pub warnings: Vec<String>,
-    /// The node's own problems that open incidents.
+    /// The node's own problems, which open incidents if they last; absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<ProblemStatus>,
-    /// The certificates that its listeners present.
+    /// The certificates that listeners present; absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub certificates: Vec<CertificateStatus>,
     /// Scheduled backups; absent without `backup.to`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<BackupSchedule>,
+    /// Scraping of metrics; absent without jobs in the setting `scrape`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scraping: Option<ScrapeStatus>,
     /// State of the log store.
     pub storage: StorageStatus,
     /// State of the index.
     pub index: IndexStatus,
     /// Ingest counters since the process started.
     pub ingest: IngestStatus,
+    /// Series and their index; absent if the node has no metrics.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub series: Option<SeriesStatus>,
     /// Resource usage of the process. Older nodes do not report it.
     #[serde(default)]
     pub resources: ResourceStatus,
     /// How long the node may accept a revoked session. Absent while there are no users.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sessions: Option<SessionStatus>,
-    /// The settings file that takes precedence; absent without any.
+    /// The settings file that takes precedence; absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub config_file: Option<String>,
 }
 
 /// Whether the node accepts events, and if not, why.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ModeCode {
     /// It accepts them.
@@ -80,8 +89,18 @@ pub enum ModeCode {
     Unknown,
 }
 
+open_enum! {
+    /// When a node syncs events to its disk.
+    pub enum SyncMode {
+        /// Before it acknowledges them.
+        Always = "always",
+        /// At regular times, after it has acknowledged them.
+        Interval = "interval",
+    }
+}
+
 /// A node's resource usage.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(default)]
 pub struct ResourceStatus {
     /// CPU time since the process started.
@@ -90,7 +109,7 @@ pub struct ResourceStatus {
     pub memory_bytes: u64,
     /// Bytes written to disk since the process started.
     pub written_bytes: u64,
-    /// Open files and sockets.
+    /// Number of open files and sockets.
     pub open_files: u64,
     /// Maximum number of open files and sockets.
     pub open_files_limit: u64,
@@ -98,24 +117,25 @@ pub struct ResourceStatus {
     pub store_files: u64,
     /// Size of the log store. The rest of the data directory is mostly the index.
     pub store_bytes: u64,
-    /// Blocks whose bodies have not been merged into packs yet.
+    /// Number of blocks whose events have not been merged into packs yet.
     pub unmerged_blocks: u64,
-    /// Number of stored control records, which are never removed.
+    /// Number of control records, which are never removed.
     pub control_records: u64,
-    /// Erasure requests that are unfinished or lack a receipt here. Those that wait only for a legal hold do not count.
+    /// Number of erasure requests that are unfinished or lack a receipt on this node. Those that wait only for a legal
+    /// hold do not count.
     pub pending_erasures: u64,
-    /// Estimated memory used by the counts of window rules.
+    /// Estimated memory used by the counters of window rules.
     pub window_bytes: u64,
-    /// Limit on that memory: `rules.memory`.
+    /// Memory limit for those counters: `rules.memory`.
     pub window_bytes_limit: u64,
-    /// Findings in memory.
+    /// Number of findings in memory.
     pub findings: u64,
-    /// Incidents in memory.
+    /// Number of incidents in memory.
     pub incidents: u64,
 }
 
 /// State of the log store.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct StorageStatus {
     /// Number of stored events of class logs.
     pub events: u64,
@@ -128,9 +148,9 @@ pub struct StorageStatus {
     pub disk_bytes: u64,
     /// `storage.max_disk`.
     pub max_disk: Option<u64>,
-    /// `always` or `interval`.
-    pub sync: String,
-    /// `off`, or `on` with the progress of encrypting older data.
+    /// The setting `storage.sync`.
+    pub sync: SyncMode,
+    /// `off`, or `on` with the progress of encrypting existing data.
     #[serde(default)]
     pub encryption: String,
     /// Torn blocks that were truncated at the last start.
@@ -138,7 +158,7 @@ pub struct StorageStatus {
 }
 
 /// State of the index.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct IndexStatus {
     /// Everything up to this local sequence number is indexed.
     #[serde(rename = "arrival")]
@@ -154,7 +174,7 @@ pub struct IndexStatus {
 }
 
 /// Ingest counters since the process started.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct IngestStatus {
     /// Acknowledged events of class logs.
     pub accepted: u64,
@@ -170,7 +190,7 @@ pub struct IngestStatus {
 }
 
 /// Counters of one source since the process started.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct SourceStatus {
     /// The source's name.
     pub name: String,
@@ -181,27 +201,27 @@ pub struct SourceStatus {
     pub enabled: bool,
     /// Addresses that it listens on besides the HTTP port, as written in the settings.
     pub listen: Vec<String>,
-    /// Number of stored events.
+    /// Number of events stored.
     pub events: u64,
     /// Bytes received, after decompression.
     pub bytes: u64,
-    /// Pieces of input that were rejected.
+    /// Number of input items that produced no event.
     pub rejected: u64,
-    /// Events stored as plain text because they did not match their format.
+    /// Number of events stored as plain text because they did not match their format.
     pub parse_errors: u64,
-    /// Events that stages dropped, by stage.
+    /// Number of events dropped, by pipeline stage.
     pub dropped: std::collections::BTreeMap<String, u64>,
-    /// Datagrams and connections that could not be accepted.
+    /// Number of datagrams and connections that could not be accepted.
     pub turned_away: u64,
-    /// Delay of the last event in milliseconds. Negative if the sender's clock is ahead.
+    /// Delay of the last event in milliseconds; negative if the sender's clock is ahead.
     pub lag_ms: i64,
-    /// Arrival time of the last event, RFC 3339. Empty before the first.
+    /// Arrival time of the last event, RFC 3339; empty before the first.
     pub last: String,
-    /// The last error. Empty if there was none.
+    /// Most recent error; empty if there was none.
     pub last_error: String,
-    /// Time of the last error, RFC 3339.
+    /// Time of the most recent error, RFC 3339.
     pub last_error_at: String,
-    /// The start of the input that could not be parsed, scrubbed.
+    /// Start of the input that could not be parsed, scrubbed.
     pub last_error_sample: String,
 }
 

@@ -1,5 +1,6 @@
 //! Request and response types for access tokens, and their validation.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_crdt::control::{Role, Scope};
 use vigil_crdt::limits::{NAME_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
@@ -7,7 +8,7 @@ use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
 
 use crate::open_enum::open_enum;
-use crate::{Access, Boxed, ClusterFailure, FailureKind};
+use crate::{Access, Boxed, ClassName, ClusterFailure, FailureKind, RoleName};
 
 /// Maximum lifetime of a token.
 const EXPIRY_SECONDS_MAX: u64 = 100 * 366 * 86_400;
@@ -17,38 +18,41 @@ const ROLES: &str = "reader, writer, operator or admin";
 const CLASSES: &str = "control, audit, findings, logs, metrics or traces; leave it out for all but control";
 
 /// Request of `POST /v1/tokens`, validated by [`TokenRequest::read`].
-#[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TokenRequest {
     /// The token's name.
     pub name: String,
-    /// `reader`, `writer`, `operator`, `admin`.
-    pub role: String,
+    /// The role that it grants.
+    pub role: RoleName,
     /// Validity in seconds. If absent, the token never expires.
     #[serde(default)]
     pub for_s: Option<u64>,
-    /// Classes that it may query. If absent, all but control.
+    /// Classes that the token may query. Defaults to all except `control`, or to `logs` if there is a filter, because a
+    /// filter such as `NOT team:red` would match every audit event.
     #[serde(default)]
+    #[schemars(with = "Option<Vec<ClassName>>")]
     pub classes: Option<Vec<String>>,
-    /// A VQL filter applied to each of its queries, and to each event that it writes.
+    /// VQL filter without pipes, applied to each of the token's queries. Relative times such as `_time:7d` are
+    /// evaluated on each request.
     #[serde(default)]
     pub filter: String,
 }
 
 /// A token as listed. The secret is shown only once, on creation.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
 pub struct TokenStatus {
     /// The token's id.
     pub id: String,
     /// The token's name.
     pub name: String,
     /// The role that it grants.
-    pub role: String,
+    pub role: RoleName,
     /// Classes that it may query.
     pub classes: Vec<String>,
     /// Filter applied to each of its queries.
     pub filter: String,
-    /// Whether the filter also limits the events that it may write.
+    /// Whether the filter also limits the events that the token may write.
     #[serde(default)]
     pub limits_writes: bool,
     /// Creation time, RFC 3339.
@@ -58,7 +62,7 @@ pub struct TokenStatus {
     /// When it was last used on this node, RFC 3339.
     pub last_used: Option<String>,
     pub state: TokenState,
-    /// Present if the token may not do what its creator intended.
+    /// Present if the scope may be wider or narrower than intended.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub warning: Option<String>,
     /// The secret. Only present in the response to its creation.
@@ -89,7 +93,7 @@ pub struct TokenOrder {
 impl TokenRequest {
     /// Parses and validates the request. Its lifetime counts from `now`.
     pub fn read(&self, now: Timestamp) -> Result<TokenOrder, ClusterFailure> {
-        let role = Role::parse(&self.role)
+        let role = Role::parse(self.role.as_str())
             .ok_or_else(|| wrong("role", format!("`{}` is not a valid role", self.role), ROLES))?;
         let order = TokenOrder { name: self.name()?, role, scope: self.scope(role, now)?, expires: self.expires(now)? };
         if role == Role::Admin && (order.scope.classes != Scope::default().classes || !order.scope.filter.is_empty()) {
@@ -135,9 +139,9 @@ impl TokenRequest {
         let Some(seconds) = self.for_s else { return Ok(None) };
         let nanos = i64::try_from(seconds).ok().and_then(|seconds| seconds.checked_mul(1_000_000_000));
         let until = nanos.and_then(|nanos| now.0.checked_add(nanos));
-        match until.filter(|_| (1..=EXPIRY_SECONDS_MAX).contains(&seconds)) {
-            Some(until) => Ok(Some(Timestamp(until))),
-            None => Err(wrong(
+        match until {
+            Some(until) if (1..=EXPIRY_SECONDS_MAX).contains(&seconds) => Ok(Some(Timestamp(until))),
+            _ => Err(wrong(
                 "for_s",
                 format!("{seconds} s is not a valid lifetime"),
                 "from 1 s to 100 years, or leave it out",

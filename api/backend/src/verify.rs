@@ -1,24 +1,26 @@
 //! Request and response types for verifying the stored log.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::open_enum::open_enum;
 use crate::{Access, Boxed, ClusterFailure};
 
 /// What to verify: the body of `POST /v1/audit/verify`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VerifyRequest {
-    /// Only this log, as `node.epoch`. If empty, all logs and the local sequence.
+    /// Verify only this log, as `node.epoch`; empty for all logs and the local sequence.
     #[serde(default)]
     pub log: String,
-    /// Attach to the running verification, or resume the last stopped one.
+    /// Attach to the running verification, or continue the last stopped one.
     #[serde(default)]
     pub resume: bool,
 }
 
 /// Stored data that does not match what was signed.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
+#[schemars(rename = "Damage")]
 pub struct DamageStatus {
     /// The log, as `node.epoch`; empty if it can no longer be determined.
     pub log: String,
@@ -31,7 +33,8 @@ pub struct DamageStatus {
 }
 
 /// The progress of a pass over the log.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
+#[schemars(rename = "Walk")]
 pub struct WalkStatus {
     pub state: WalkState,
     /// The log that it is limited to; empty for all.
@@ -40,11 +43,11 @@ pub struct WalkStatus {
     pub started: Option<String>,
     /// When it ended, RFC 3339.
     pub finished: Option<String>,
-    /// The log to check next; empty for the local sequence.
+    /// The log that is verified next; empty for the local sequence.
     pub log: String,
     /// The next block or row.
     pub seq: u64,
-    /// Number of blocks and local sequence rows checked.
+    /// Number of blocks and local sequence entries checked.
     pub done: u64,
     /// Total number to check.
     pub total: u64,
@@ -77,17 +80,17 @@ open_enum! {
 }
 
 /// `GET /v1/audit/verify`: the integrity status of the log.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 pub struct VerifyStatus {
     /// The most recently requested verification.
     pub verify: WalkStatus,
     /// The slow background scrub.
     pub scrub: WalkStatus,
-    /// Duration of a full scrub in seconds (`audit.scrub_every`); 0 disables it.
+    /// Duration of a full background scrub in seconds; 0 if disabled.
     pub scrub_every_s: u64,
     /// When the last full pass ended, RFC 3339.
     pub last_whole: Option<String>,
-    /// Known damage that has not been repaired yet.
+    /// Known damage that is not repaired yet.
     pub open: Vec<DamageStatus>,
     /// Number of damaged items found since the process started, including by queries.
     pub found: u64,

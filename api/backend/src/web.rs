@@ -1,5 +1,8 @@
 //! Interface and types for the routes of the web interface.
 
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use vigil_model::{EventId, Timestamp};
@@ -18,17 +21,17 @@ pub trait WebBackend: Send + Sync {
     fn watch(&self) -> Watcher;
 
     /// What each rule of a text would have found. Dropping the future cancels it.
-    fn backtest(&self, order: BacktestOrder) -> Answer<Vec<Value>>;
+    fn backtest(&self, order: BacktestOrder) -> Answer<Vec<BacktestResult>>;
 
     /// What the node's scrubbing rules make of a text.
-    fn scrub_test(&self, request: ScrubRequest) -> Answer<Value>;
+    fn scrub_test(&self, request: ScrubRequest) -> Answer<ScrubTest>;
 
     /// Who signed an event and who holds it; `None` when it is not held here.
     fn provenance(&self, id: EventId) -> Answer<Option<Provenance>>;
 }
 
 /// What a page may have to fetch again.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Topic {
     /// Incidents, their timelines, and risk.
@@ -62,22 +65,92 @@ pub struct BacktestOrder {
     pub permission: Permission,
 }
 
-/// `POST /v1/scrub/test`
-#[derive(Clone, Debug, Default, Deserialize)]
+/// What one rule would have found.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct BacktestResult {
+    /// The id of the rule.
+    pub rule: String,
+    /// The start of the time range.
+    pub from: String,
+    /// VQL that searches for the events of the rule.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub query: Option<String>,
+    /// Number of matching events.
+    pub events: u64,
+    /// False if there may be more.
+    pub complete: bool,
+    /// The newest matching events.
+    pub rows: Vec<Value>,
+    /// The incidents that it would have opened, oldest first; only for a window rule.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub incidents: Option<Vec<BacktestIncident>>,
+}
+
+/// An incident that a window rule would have opened.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct BacktestIncident {
+    /// The values of the fields by which the rule groups.
+    pub group: BTreeMap<String, String>,
+    /// Its start, RFC 3339.
+    pub from: String,
+    /// Its end, RFC 3339.
+    pub to: String,
+    /// What the rule counted.
+    pub count: u64,
+}
+
+/// A text after scrubbing.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct ScrubbedText {
+    /// The text with its secrets masked.
+    pub text: String,
+    /// What was masked.
+    pub findings: Vec<ScrubFinding>,
+}
+
+/// A part of a text that a scrubbing rule masks.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct ScrubFinding {
+    /// The switch that turns the rule on, such as `tokens`.
+    pub kind: String,
+    /// The switch and the rule within it, such as `tokens/github`.
+    pub rule: String,
+    /// The field; null unless the text is an event.
+    pub field: Option<String>,
+    /// Offset of the first masked byte.
+    pub from: usize,
+    /// Offset after the last masked byte.
+    pub to: usize,
+    /// The replacement.
+    pub with: String,
+}
+
+/// What the scrubbing rules of a source make of a text.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct ScrubTest {
+    #[serde(flatten)]
+    pub scrubbed: ScrubbedText,
+    /// False if the source does not scrub.
+    pub enabled: bool,
+}
+
+/// A text on which to try the scrubbing rules.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(extend("required" = ["text"]))]
 pub struct ScrubRequest {
     /// What is scrubbed.
     pub text: String,
     /// The text is one JSON event, so that the rules for fields apply.
     pub event: bool,
-    /// Whose rules apply; without it those of `/v1/ingest`.
+    /// Source whose rules apply; defaults to the rules of /v1/ingest.
     pub source: Option<String>,
-    /// The preset `strict` applies in the place of the settings.
+    /// Use the `strict` preset instead of the node's settings.
     pub strict: bool,
 }
 
-/// `GET /v1/events/{id}/provenance`
-#[derive(Clone, Debug, Default, Serialize)]
+/// Who signed an event, and who holds it.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 pub struct Provenance {
     /// The name of the node that signed the event.
     pub author: String,
@@ -104,7 +177,7 @@ pub struct Provenance {
 }
 
 /// Whether one member has an event.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ReplicaStatus {
     /// Its name.
     pub name: String,
@@ -114,8 +187,8 @@ pub struct ReplicaStatus {
     pub state: ReplicaState,
 }
 
-/// See [`ReplicaStatus`].
-#[derive(Clone, Copy, Debug, Serialize)]
+/// What a member has reported of an event.
+#[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ReplicaState {
     /// It has reported the event as durable.

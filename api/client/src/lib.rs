@@ -30,7 +30,7 @@ pub use reply::{Refusal, Reply};
 pub use session::SavedSession;
 pub use sso::SettingsDirectory;
 pub use token::Token;
-pub use trust::{Fingerprint, InvalidFingerprint, Trust};
+pub use trust::{ClientCertificate, Fingerprint, InvalidFingerprint, Trust};
 use url::Url;
 pub use url::{check_url, segment};
 
@@ -83,7 +83,7 @@ impl Client {
     /// Creates a client. `url` may omit `http://`. `time_limit` is the timeout of every request except streams.
     pub fn new(url: &str, time_limit: Duration, credentials: &Credentials) -> Result<Client, Failure> {
         let base = Url::parse(url)?;
-        let agent = agent(time_limit, Some(&credentials.trust).filter(|_| base.is_https()))?;
+        let agent = agent(time_limit, base.is_https().then_some(&credentials.trust))?;
         let authorization = Arc::new(Mutex::new(credentials.token.as_ref().map(Token::header)));
         Ok(Client { base, agent, time_limit, authorization })
     }

@@ -3,12 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use rustls::ClientConfig;
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use ureq::Agent;
 use vigil_api::SsoEnvironment;
 
-use super::{CONNECT_TIMEOUT, Client, Trust, agent_with};
+use super::{CONNECT_TIMEOUT, Client, ClientCertificate, Trust, agent_with};
 use crate::exit::{Exit, Failure};
 
 /// The directory of the settings file, which its paths are relative to.
@@ -19,8 +17,9 @@ impl SsoEnvironment for SettingsDirectory {
         self.0.join(path)
     }
 
-    fn tls(&self, ca: Option<&Path>) -> Result<ClientConfig, String> {
-        ca.map_or(Trust::System, |file| Trust::File(file.to_owned())).config().map_err(|failure| failure.message)
+    fn tls(&self, ca: Option<&Path>) -> Result<ClientConfig, Box<dyn std::error::Error>> {
+        let trust = ca.map_or(Trust::System, |file| Trust::File(file.to_owned()));
+        Ok(trust.config()?)
     }
 
     fn agent(&self, tls: Option<ClientConfig>) -> Agent {
@@ -34,13 +33,7 @@ impl Client {
         if !self.base.is_https() {
             return Err(Failure::new(Exit::Usage, "a client certificate needs TLS").hint("use --url https://…"));
         }
-        let fault = |path: &Path, why: String| Failure::new(Exit::Config, format!("{}: {why}", path.display()));
-        let chain = CertificateDer::pem_file_iter(cert).and_then(Iterator::collect);
-        let chain = chain.map_err(|error| fault(cert, error.to_string()))?;
-        let private =
-            PrivateKeyDer::from_pem_file(key).map_err(|error| fault(key, format!("no private key: {error}")))?;
-        let config = trust.builder()?.with_client_auth_cert(chain, private);
-        let config = config.map_err(|error| fault(cert, format!("cannot be used with this key: {error}")))?;
+        let config = trust.client_config(Some(ClientCertificate { cert, key }))?;
         Ok(Client { agent: agent_with(self.time_limit, Some(config)), ..self })
     }
 }

@@ -1,6 +1,7 @@
 //! Verifies the node's certificate against a pinned fingerprint, a CA file or the system's authorities.
 
 mod connector;
+mod listed;
 mod pin;
 #[cfg(test)]
 mod tests;
@@ -8,9 +9,9 @@ mod tests;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rustls::client::WantsClientCert;
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject;
+use rustls::client::{WantsClientCert, WebPkiServerVerifier};
+use rustls::pki_types::pem::{self, PemObject};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ClientConfig, ConfigBuilder, RootCertStore};
 
 use crate::exit::{Exit, Failure};
@@ -33,26 +34,77 @@ pub enum Trust {
     System,
     /// The authorities in this PEM file.
     File(PathBuf),
+    /// The authorities in this PEM file, which a server may also present as its own certificate.
+    FileOrListed(PathBuf),
     /// Only the certificate with this fingerprint, regardless of its contents.
     Pinned(Fingerprint),
-    /// Any certificate. Only for requests that hold no secret, and whose responses are authenticated by other means.
+    /// Any certificate. Only for requests that hold no secret, and whose responses are authenticated by other means,
+    /// or where the operator has turned verification off.
     Unverified,
+}
+
+/// The PEM files of a client's certificate, which may be the same file.
+#[derive(Clone, Copy, Debug)]
+pub struct ClientCertificate<'a> {
+    pub cert: &'a Path,
+    pub key: &'a Path,
+}
+
+/// Why the trusted certificate authorities could not be loaded.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum AuthoritiesError {
+    #[error("cannot find the system's certificate authorities")]
+    NoSystemFile,
+    #[error("the authorities in {}: {source}", file.display())]
+    Unreadable { file: PathBuf, source: pem::Error },
+    #[error("the authorities in {}: no PEM certificate found", .0.display())]
+    NoCertificate(PathBuf),
+}
+
+impl From<AuthoritiesError> for Failure {
+    fn from(error: AuthoritiesError) -> Failure {
+        let failure = Failure::new(Exit::Config, error.to_string());
+        match error {
+            AuthoritiesError::NoSystemFile => {
+                failure.hint("pin the node's certificate with --fingerprint, or name one with --ca-file")
+            }
+            AuthoritiesError::Unreadable { .. } | AuthoritiesError::NoCertificate(_) => failure,
+        }
+    }
 }
 
 impl Trust {
     /// Builds the TLS client configuration.
-    pub(super) fn config(&self) -> Result<ClientConfig, Failure> {
+    pub(super) fn config(&self) -> Result<ClientConfig, AuthoritiesError> {
         Ok(self.builder()?.with_no_client_auth())
     }
 
+    /// Builds the TLS client configuration, with a client certificate if one is given.
+    pub fn client_config(&self, certificate: Option<ClientCertificate<'_>>) -> Result<ClientConfig, Failure> {
+        let Some(ClientCertificate { cert, key }) = certificate else { return Ok(self.config()?) };
+        let fault = |path: &Path, why: String| Failure::new(Exit::Config, format!("{}: {why}", path.display()));
+        let chain = CertificateDer::pem_file_iter(cert).and_then(Iterator::collect);
+        let chain = chain.map_err(|error| fault(cert, error.to_string()))?;
+        let private =
+            PrivateKeyDer::from_pem_file(key).map_err(|error| fault(key, format!("no private key: {error}")))?;
+        let config = self.builder()?.with_client_auth_cert(chain, private);
+        config.map_err(|error| fault(cert, format!("cannot be used with this key: {error}")))
+    }
+
     /// Returns the configuration builder, before a client certificate is chosen.
-    pub(super) fn builder(&self) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, Failure> {
+    fn builder(&self) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, AuthoritiesError> {
         let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
         let builder = ClientConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()
             .expect("the provider knows TLS 1.3");
         let pinned = match self {
             Trust::File(file) => return Ok(builder.with_root_certificates(authorities(file)?)),
+            Trust::FileOrListed(file) => {
+                let usual = WebPkiServerVerifier::builder_with_provider(Arc::new(authorities(file)?), provider).build();
+                let usual = usual.expect("there is an authority, and no revocation list");
+                let verifier = listed::Verifier { usual, listed: certificates(file)? };
+                return Ok(builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier)));
+            }
             Trust::System => return Ok(builder.with_root_certificates(authorities(&system_file()?)?)),
             Trust::Pinned(fingerprint) => Some(fingerprint.clone()),
             Trust::Unverified => None,
@@ -61,22 +113,21 @@ impl Trust {
     }
 }
 
-fn system_file() -> Result<PathBuf, Failure> {
+fn system_file() -> Result<PathBuf, AuthoritiesError> {
     let named = std::env::var_os("SSL_CERT_FILE").filter(|file| !file.is_empty()).map(PathBuf::from);
     let usual = || SYSTEM_FILES.into_iter().map(PathBuf::from).find(|file| file.is_file());
-    named.or_else(usual).ok_or_else(|| {
-        Failure::new(Exit::Config, "cannot find the system's certificate authorities")
-            .hint("pin the node's certificate with --fingerprint, or name one with --ca-file")
-    })
+    named.or_else(usual).ok_or(AuthoritiesError::NoSystemFile)
 }
 
-fn authorities(file: &Path) -> Result<RootCertStore, Failure> {
-    let fault = |why: String| Failure::new(Exit::Config, format!("the authorities in {}: {why}", file.display()));
+fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, AuthoritiesError> {
     let read = CertificateDer::pem_file_iter(file).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    let certificates = read.map_err(|error| fault(error.to_string()))?;
+    read.map_err(|source| AuthoritiesError::Unreadable { file: file.to_owned(), source })
+}
+
+fn authorities(file: &Path) -> Result<RootCertStore, AuthoritiesError> {
     let mut store = RootCertStore::empty();
-    match store.add_parsable_certificates(certificates).0 {
-        0 => Err(fault("no PEM certificate found".into())),
+    match store.add_parsable_certificates(certificates(file)?).0 {
+        0 => Err(AuthoritiesError::NoCertificate(file.to_owned())),
         _ => Ok(store),
     }
 }

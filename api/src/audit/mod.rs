@@ -8,6 +8,7 @@ use std::time::Duration;
 use axum::extract::{MatchedPath, Request};
 use vigil_accounts::{Method, PersonId};
 use vigil_backend::{Access, Credentials, SubmitOptions};
+use vigil_documents::{Storage, kinds};
 use vigil_model::{Class, RecordBuilder, Records, Value};
 use vigil_node::Refusal;
 
@@ -35,6 +36,8 @@ pub(crate) struct AuditedAction {
     method: String,
     path: String,
     details: Vec<(&'static str, String)>,
+    /// Whether the message of a failure is recorded besides its code.
+    has_message: bool,
 }
 
 impl AuditedAction {
@@ -50,6 +53,7 @@ impl AuditedAction {
             method: request.method().to_string(),
             path: template.unwrap_or_else(|| datadog_key::without_key(request.uri().path())),
             details: Vec::new(),
+            has_message: true,
         }
     }
 
@@ -72,6 +76,11 @@ impl AuditedAction {
     /// Changes the action name, for another action of the same request.
     pub(crate) fn named(self, action: &'static str) -> AuditedAction {
         AuditedAction { action, ..self }
+    }
+
+    /// Records only the code of a failure, because its message may quote content that must stay erasable.
+    pub(crate) fn without_message(self) -> AuditedAction {
+        AuditedAction { has_message: false, ..self }
     }
 
     /// Adds a detail field.
@@ -135,7 +144,7 @@ impl AuditedAction {
         push("event.action", self.action);
         push("event.outcome", outcome);
         push("http.request.method", &self.method);
-        push("url.path", &path);
+        push("url.path", without_personal_id(&path));
         if let Some(from) = self.from {
             push("source.ip", &from.to_string());
         }
@@ -156,9 +165,21 @@ impl AuditedAction {
         }
         if let Some(failure) = failure {
             push("error.code", &failure.code());
-            push("error.message", &failure.to_string());
+            if self.has_message {
+                push("error.message", &failure.to_string());
+            }
         }
         builder
+    }
+}
+
+/// Cuts the path of a personal document after its kind: the id is not for the readers of the audit log.
+fn without_personal_id(path: &str) -> &str {
+    const DOCUMENTS: &str = "/v1/documents/";
+    let kind = path.strip_prefix(DOCUMENTS).and_then(|rest| rest.split('/').next());
+    match kinds::ALL.iter().find(|known| Some(known.name) == kind) {
+        Some(kind) if kind.storage == Storage::Personal => &path[..DOCUMENTS.len() + kind.name.len()],
+        _ => path,
     }
 }
 

@@ -7,12 +7,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use axum::extract::Request;
 use axum::response::Response;
-use vigil_ingest::{Event, Pipeline};
-use vigil_model::{RecordBuilder, Timestamp, Value};
+use vigil_ingest::Pipeline;
+use vigil_model::Timestamp;
 
 use super::AuditedAction;
 use crate::app::App;
 use crate::auth::need::Need;
+use crate::compat::prometheus;
 use crate::http::params::Params;
 
 /// The field of the audit event that holds the query as it was written.
@@ -75,7 +76,8 @@ impl SearchAudit {
     /// Starts the audit of an admitted request, if it reads events. Its handler finds it among the extensions.
     pub(crate) fn begin(app: &App, route: &str, request: &mut Request) -> Option<Arc<SearchAudit>> {
         let is_read = request.extensions().get::<Need>() == Some(&Need::Read);
-        let reads_events = is_read && ROUTES.iter().any(|start| route.starts_with(start));
+        let is_search = ROUTES.iter().any(|start| route.starts_with(start)) || prometheus::is_search(route);
+        let reads_events = is_read && is_search;
         if !reads_events || app.options.audited_queries == AuditedQueries::Off {
             return None;
         }
@@ -120,9 +122,5 @@ impl SearchAudit {
 
 /// Masks secrets as in an ingested message: people search for a leaked password by typing it.
 fn scrubbed(text: &str, now: Timestamp) -> String {
-    let mut fields = RecordBuilder::new();
-    fields.push("message", Value::Str(text));
-    let mut event = Event { fields: &mut fields, time: now, time_assumed: true, now };
-    Pipeline::usual().scrub(&mut event);
-    event.text("message").unwrap_or_default().to_owned()
+    Pipeline::usual().scrubbed_text(text, now)
 }

@@ -72,8 +72,13 @@ fn unreadable_scope(access: &Access, error: &ParseError) -> Failure {
 
 /// Fails unless the caller sees all log events and findings. Required for incidents, which expose values of both.
 pub(crate) fn sees_all(access: &Access) -> Result<(), Failure> {
+    sees_all_of(access, &[Class::Findings, Class::Logs])
+}
+
+/// Fails unless the caller sees everything of these classes.
+pub(crate) fn sees_all_of(access: &Access, needed: &[Class]) -> Result<(), Failure> {
     let classes = access.scope.classes;
-    if let Some(class) = [Class::Findings, Class::Logs].into_iter().find(|class| !classes.has(*class)) {
+    if let Some(class) = needed.iter().copied().find(|class| !classes.has(*class)) {
         return Err(vigil_query::Denied { class, classes }.into());
     }
     if access.scope.filter.is_empty() { Ok(()) } else { Err(scope_limited(access)) }

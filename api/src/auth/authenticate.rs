@@ -132,8 +132,12 @@ fn presented_secret(app: &App, request: &Request) -> Result<Option<String>, Fail
 fn secret(headers: &HeaderMap) -> Result<Option<String>, Failure> {
     let mut given = headers.get_all(header::AUTHORIZATION).iter();
     let Some(value) = given.next() else { return Ok(None) };
+    let is_repeated = given.next().is_some();
+    if is_repeated {
+        return Err(Failure::Authorization);
+    }
     let text = value.to_str().ok().filter(|text| text.len() <= CLUSTER_REQUEST_BYTES_MAX);
-    let words = text.and_then(|text| text.trim().split_once(' ')).filter(|_| given.next().is_none());
+    let words = text.and_then(|text| text.trim().split_once(' '));
     let (scheme, rest) = words.ok_or(Failure::Authorization)?;
     match scheme.to_ascii_lowercase().as_str() {
         // Clients of Splunk's event collector only support their own scheme.

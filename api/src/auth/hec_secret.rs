@@ -33,8 +33,10 @@ pub(crate) fn access(app: &App, path: &str, secret: &str) -> Option<Access> {
 
 /// Returns whether `shown` is the hash of one of the source's secrets, which are separated by spaces or commas.
 fn knows(source: &Source, shown: Hash) -> bool {
-    let secrets =
-        source.spec.secret.as_deref().filter(|_| source.spec.input_kind == InputKind::Hec).unwrap_or_default();
+    if source.spec.input_kind != InputKind::Hec {
+        return false;
+    }
+    let secrets = source.spec.secret.as_deref().unwrap_or_default();
     let mut secrets = secrets.split([' ', ',', '\n']).filter(|secret| !secret.is_empty());
     secrets.any(|secret| Hash::of(SECRET_DOMAIN, secret.as_bytes()) == shown)
 }

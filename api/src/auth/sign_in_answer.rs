@@ -1,10 +1,11 @@
 //! The response to a successful sign-in, by any method.
 
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::SignedIn;
 
 /// A new or renewed session.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub(crate) struct SignInAnswer {
     /// The session secret, sent like a token's secret. Absent if the session is in a cookie.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -12,8 +13,10 @@ pub(crate) struct SignInAnswer {
     /// The id of the user.
     user: String,
     /// Expiry time unless the session is renewed, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     expires: String,
     /// Absolute expiry time, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     ends: String,
     /// After a sign-in with a password: the token to send with the next one. Absent if it is in a cookie.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -2,6 +2,8 @@
 
 pub(crate) mod alertmanager;
 mod gaps;
+mod gzip;
 pub(crate) mod loki;
+pub(crate) mod prometheus;
 pub(crate) mod stream_labels;
 pub(crate) mod victoria;

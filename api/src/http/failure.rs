@@ -6,11 +6,13 @@ use std::time::Duration;
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use schemars::JsonSchema;
 use serde::Serialize;
-use vigil_backend::{ClusterFailure, ContainsSecret, FailureKind, fail, mask_secrets};
+use vigil_backend::{ClusterFailure, ContainsSecret, FailureKind, Unavailable, fail, mask_secrets};
 use vigil_crdt::control::Role;
 use vigil_index::MemoryExceeded;
 use vigil_ingest::limits::KEYED_REQUEST_BYTES_MAX;
+use vigil_metrics::SampleCounts;
 use vigil_node::Refusal;
 
 use crate::auth::need::Need;
@@ -30,6 +32,8 @@ pub(crate) enum Failure {
     UnknownParameter { name: String, known: &'static [&'static str] },
     #[error("events of type `{0}` cannot be read")]
     ContentType(String),
+    #[error("samples sent as `{0}` cannot be read")]
+    SampleFormat(String),
     #[error("text in the charset `{0}` cannot be read, only UTF-8")]
     Charset(String),
     #[error("a body encoded as `{0}` cannot be read")]
@@ -52,7 +56,7 @@ pub(crate) enum Failure {
     IngestFull,
     #[error("the input `{0}` is closed by the settings of this node")]
     Closed(&'static str),
-    #[error("this node does not store {0}; only logs, at /v1/logs")]
+    #[error("this node does not store {0}; only logs, at /v1/logs, and metrics, at /v1/metrics")]
     Unstored(&'static str),
     #[error("too many request bodies are buffered at once")]
     KeyedFull,
@@ -64,6 +68,8 @@ pub(crate) enum Failure {
     QueryType(String),
     #[error("{0}")]
     Query(String),
+    #[error("{0}")]
+    Evaluation(String),
     #[error("{0}")]
     CursorGone(String),
     #[error("{0}")]
@@ -81,7 +87,7 @@ pub(crate) enum Failure {
     #[error("not ready: {0}")]
     NotReady(String),
     #[error("no data is served: {0}")]
-    NotServing(String),
+    NotServing(Unavailable),
     #[error("this node answers only to a loopback name, not to the host `{0}`")]
     Host(String),
     #[error("a page of `{0}` must not send requests to this node")]
@@ -92,6 +98,8 @@ pub(crate) enum Failure {
     Attempts(Duration),
     #[error("{stored} events are stored; {rejected} are not, the first: {first}")]
     SomeRejected { stored: u64, rejected: u64, first: String },
+    #[error("{} (samples refused: {}, stored: {})", .refusal.message, .refusal.samples, .written.samples())]
+    SamplesRefused { written: SampleCounts, refusal: vigil_metrics::Refusal },
     #[error("{0}")]
     NoStreams(String),
     #[error("this needs a token")]
@@ -123,26 +131,30 @@ pub(crate) enum Failure {
 }
 
 /// The body of every error response: `{"error": …}`.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[schemars(rename = "Error")]
 pub(crate) struct ErrorBody {
     code: Cow<'static, str>,
     message: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     hint: Option<String>,
+    /// Byte range of the error in `q`.
     #[serde(skip_serializing_if = "Option::is_none")]
     span: Option<Span>,
+    /// The query with the error underlined, for a terminal.
     #[serde(skip_serializing_if = "Option::is_none")]
     rendered: Option<String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
 struct Span {
     start: usize,
     end: usize,
 }
 
-#[derive(Serialize)]
-struct Envelope {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ErrorAnswer")]
+pub(crate) struct Envelope {
     error: ErrorBody,
 }
 
@@ -168,6 +180,7 @@ impl Failure {
             Failure::Parameter { .. } => (StatusCode::BAD_REQUEST, "bad_parameter"),
             Failure::UnknownParameter { .. } => (StatusCode::BAD_REQUEST, "unknown_parameter"),
             Failure::ContentType(_) => (StatusCode::UNSUPPORTED_MEDIA_TYPE, "content_type"),
+            Failure::SampleFormat(_) => (StatusCode::UNSUPPORTED_MEDIA_TYPE, "content_type"),
             Failure::Charset(_) => (StatusCode::UNSUPPORTED_MEDIA_TYPE, "content_type"),
             Failure::ContentEncoding(_) => (StatusCode::UNSUPPORTED_MEDIA_TYPE, "content_encoding"),
             Failure::TooLarge { .. } => (StatusCode::PAYLOAD_TOO_LARGE, "too_large"),
@@ -176,6 +189,7 @@ impl Failure {
             Failure::NoEvents => (StatusCode::BAD_REQUEST, "no_events"),
             Failure::AllRejected(_) => (StatusCode::BAD_REQUEST, "all_rejected"),
             Failure::SomeRejected { .. } => (StatusCode::BAD_REQUEST, "some_rejected"),
+            Failure::SamplesRefused { .. } => (StatusCode::BAD_REQUEST, "samples_refused"),
             Failure::NoStreams(_) => (StatusCode::UNPROCESSABLE_ENTITY, "no_streams"),
             Failure::Key => (StatusCode::BAD_REQUEST, "bad_idempotency_key"),
             Failure::Closed(_) => (StatusCode::FORBIDDEN, "closed"),
@@ -185,6 +199,7 @@ impl Failure {
             Failure::QueryParse { .. } => (StatusCode::BAD_REQUEST, "query_parse"),
             Failure::QueryType(_) => (StatusCode::UNSUPPORTED_MEDIA_TYPE, "content_type"),
             Failure::Query(_) => (StatusCode::BAD_REQUEST, "query"),
+            Failure::Evaluation(_) => (StatusCode::UNPROCESSABLE_ENTITY, "evaluation"),
             Failure::CursorGone(_) => (StatusCode::GONE, "cursor_gone"),
             Failure::QueryBusy(_) => (StatusCode::TOO_MANY_REQUESTS, "busy"),
             Failure::QueryMemory(MemoryExceeded::Alone { .. }) => (StatusCode::UNPROCESSABLE_ENTITY, "query_memory"),
@@ -223,6 +238,9 @@ impl Failure {
             Failure::ContentType(_) => {
                 "send application/x-ndjson, application/json, text/csv or text/plain; without a Content-Type the first bytes decide"
             }
+            Failure::SampleFormat(_) => {
+                "send application/x-protobuf compressed with snappy; version 2.0 adds `;proto=io.prometheus.write.v2.Request`"
+            }
             Failure::Charset(_) => "convert it first, for instance with iconv -t utf-8",
             Failure::ContentEncoding(_) => "send gzip, zstd, deflate or no Content-Encoding",
             Failure::TooLarge { limit } if *limit == KEYED_REQUEST_BYTES_MAX => {
@@ -237,7 +255,7 @@ impl Failure {
                 "free some disk space: ingest then resumes automatically, and queries still work"
             }
             Failure::Refused(Refusal::KeyReused) => "use a new key for a new body",
-            Failure::Unstored(_) => "configure the exporter to send only logs to this node",
+            Failure::Unstored(_) => "configure the exporter to send only logs and metrics to this node",
             Failure::Closed(_) => "open it: `enabled: true` below the source in `sources`",
             Failure::IngestFull | Failure::KeyedFull => "send the request again after Retry-After seconds",
             Failure::QueryParse { hint, .. } => return hint.clone(),

@@ -139,11 +139,15 @@ pub(crate) async fn unwrap_proxy(State(app): State<Arc<App>>, mut request: Reque
     // A prefix such as `/loki` is indistinguishable from a route, so the proxy must strip it.
     let is_route = |path: &str| path.split('/').nth(1).is_some_and(|first| app.needs.begins_with(first));
     let path = app.options.public.as_ref().and_then(|public| public.strip(request.uri().path()));
-    if let Some(uri) = path.filter(|_| !is_route(request.uri().path())).and_then(|path| with_path(request.uri(), path))
+    if let Some(path) = path
+        && !is_route(request.uri().path())
+        && let Some(uri) = with_path(request.uri(), path)
     {
         *request.uri_mut() = uri;
     }
-    if let Some(peer) = client(&request).filter(|_| !app.options.proxies.is_empty()) {
+    if !app.options.proxies.is_empty()
+        && let Some(peer) = client(&request)
+    {
         let address = forwarded_for(peer, request.headers(), &app.options.proxies);
         request.extensions_mut().insert(ForwardedFor(address));
     }

@@ -1,5 +1,5 @@
 //! `POST /api/v2/alerts`: receives alerts from a Prometheus that treats this node as an Alertmanager. They become
-//! events, from which rules raise incidents.
+//! events, and the evidence of incidents.
 
 use std::sync::Arc;
 
@@ -20,6 +20,10 @@ pub(crate) async fn alerts(State(app): State<Arc<App>>, request: Request) -> Res
     let (intake, body) = Intake::open(&app, InputKind::Alertmanager, &parts, body, Asked::default()).await?;
     let (mut batch, read) = intake.decode(body, alertmanager).await?;
     read.map_err(|why| intake.undecodable(why))?;
-    intake.deliver_all(&mut batch).await?;
+    let delivered = intake.deliver(&mut batch).await;
+    if let Some((rules, log)) = app.backend.metric_rules().zip(delivered.log) {
+        rules.receive_alerts(log, delivered.blocks).await.map_err(Failure::Refused)?;
+    }
+    intake.conclude(delivered.failure, &batch)?;
     Ok(reply::json(StatusCode::OK, &serde_json::json!({})))
 }

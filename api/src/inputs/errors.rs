@@ -8,8 +8,8 @@ use axum::body::Body;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::Response;
 
-use super::{datadog, elastic, loki, victoria};
-use crate::compat::alertmanager;
+use super::{datadog, elastic, loki, remote_write, victoria};
+use crate::compat::{alertmanager, prometheus};
 use crate::http::failure::Failure;
 
 /// A content type and a body.
@@ -24,12 +24,17 @@ pub(crate) fn in_client_format(route: &str, mut response: Response) -> Response 
         return response;
     }
     if let (Some(failure), Some(render)) = (&failure, renderer(route)) {
-        let status = status(failure);
+        let status = if route == remote_write::PATH { remote_write::status(failure) } else { status(failure) };
         let (kind, text) = render(failure, status);
         *response.status_mut() = status;
         *response.body_mut() = Body::from(text);
         response.headers_mut().remove(header::CONTENT_LENGTH);
         response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(kind));
+    }
+    if let Some(failure) = &failure
+        && prometheus::owns(route)
+    {
+        prometheus::envelope::rewrite_failure(failure, &mut response);
     }
     if elastic::owns(route) {
         elastic::sign(&mut response);
@@ -39,7 +44,9 @@ pub(crate) fn in_client_format(route: &str, mut response: Response) -> Response 
 
 fn renderer(route: &str) -> Option<fn(&Failure, StatusCode) -> ErrorContent> {
     match route {
-        loki::PUSH | victoria::JSONLINE | victoria::READY => Some(|failure, _| (PLAIN, failure.plain())),
+        loki::PUSH | remote_write::PATH | victoria::JSONLINE | victoria::READY => {
+            Some(|failure, _| (PLAIN, failure.plain()))
+        }
         route if datadog::owns(route) => Some(datadog::error_content),
         route if elastic::owns(route) => Some(elastic::error_content),
         route if alertmanager::owns(route) => Some(alertmanager::error_content),

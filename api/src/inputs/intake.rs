@@ -99,6 +99,11 @@ impl Intake {
     /// rejected.
     pub(super) async fn deliver_all(&self, batch: &mut Batch) -> Result<(), Failure> {
         let failure = self.deliver(batch).await.failure;
+        self.conclude(failure, batch)
+    }
+
+    /// The second half of [`Intake::deliver_all`], given the failure of the delivery.
+    pub(super) fn conclude(&self, failure: Option<Failure>, batch: &Batch) -> Result<(), Failure> {
         // A dry run reports its rejects in the log only.
         let failure = if self.debug { failure } else { failure.or_else(|| rejected(batch)) };
         failure.map_or(Ok(()), Err)
@@ -110,7 +115,7 @@ impl Intake {
             return deliver(&self.app, batch).await;
         }
         self.trial(batch);
-        Delivered { accepted: batch.accepted(), refused: Vec::new(), failure: None }
+        Delivered { accepted: batch.accepted(), refused: Vec::new(), failure: None, log: None, blocks: Vec::new() }
     }
 
     /// Logs the result of a dry run.

@@ -14,6 +14,8 @@ mod journald;
 mod loki;
 mod options;
 pub(crate) mod otlp;
+mod remote_write;
+mod samples;
 mod stream;
 mod victoria;
 
@@ -49,6 +51,7 @@ pub(crate) fn routes() -> Vec<Route> {
         loki::routes(),
         elastic::routes(),
         otlp::routes(),
+        remote_write::routes(),
         hec::routes(),
         journald::routes(),
         victoria::routes(),
@@ -137,6 +140,9 @@ pub(crate) struct Delivered {
     pub(crate) refused: Vec<Range<u64>>,
     /// Why they were refused.
     pub(crate) failure: Option<Failure>,
+    /// Where the committed events are, if there are any.
+    pub(crate) log: Option<vigil_model::LogId>,
+    pub(crate) blocks: Vec<vigil_crdt::PlacedBlock>,
 }
 
 /// Submits the whole batch and waits until it is committed.
@@ -161,5 +167,6 @@ pub(crate) fn options(class: Class) -> SubmitOptions {
 pub(crate) async fn delivered(mut submitter: Submitter) -> Delivered {
     submitter.settle().await;
     let accepted = submitter.accepted();
-    Delivered { accepted, refused: submitter.refused_places, failure: submitter.failure.map(Failure::Refused) }
+    let failure = submitter.failure.map(Failure::Refused);
+    Delivered { accepted, refused: submitter.refused_places, failure, log: submitter.log, blocks: submitter.blocks }
 }

@@ -5,12 +5,13 @@ use axum::extract::Request;
 use crate::middleware::slashes::with_path;
 
 /// Exact aliases and their targets.
-const PATHS: [(&str, &str); 7] = [
+const PATHS: [(&str, &str); 8] = [
     ("/api/prom/push", "/loki/api/v1/push"),
     ("/insert/loki/api/v1/push", "/loki/api/v1/push"),
     ("/insert/loki/ready", "/insert/ready"),
     ("/insert/datadog/api/v2/logs", "/api/v2/logs"),
     ("/insert/datadog/api/v1/validate", "/api/v1/validate"),
+    ("/api/v1/otlp/v1/metrics", "/v1/metrics"),
     ("/ingest", "/insert/jsonline"),
     ("/api/v1/ingest", "/insert/jsonline"),
 ];

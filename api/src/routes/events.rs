@@ -51,6 +51,9 @@ pub(crate) async fn context(
     let after = neighbours(&mut params, "after")?;
     params.finish(&["before", "after"])?;
     let mut coverage = app.backend.replication().coverage(event.class);
+    if event.class == vigil_model::Class::Metrics {
+        return Err(Failure::Request("samples have no neighbours; query their series instead".to_owned()));
+    }
     let rows = app.backend.search().context(event, before, after, permission).await?;
     let mut rows = rows.ok_or_else(|| Failure::EventMissing { id, behind: behind(&app) })?;
     let searched = searched_blocks(&rows, event, before, after);

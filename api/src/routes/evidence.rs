@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::CheckpointStatus;
 
@@ -16,8 +17,9 @@ use crate::http::params::Params;
 use crate::http::reply;
 use crate::routes::events::{behind, read_id};
 
-#[derive(Serialize)]
-struct Listed {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Checkpoints")]
+pub(crate) struct Listed {
     checkpoints: Vec<CheckpointStatus>,
 }
 
@@ -29,6 +31,11 @@ pub(crate) async fn proof(
 ) -> Result<Response, Failure> {
     let permission = access::permission(access::of(&request), app.backend.now())?;
     let event = read_id(&id)?;
+    if event.class == vigil_model::Class::Metrics && vigil_metrics::rows::is_sample_offset(event.offset) {
+        let why =
+            "a single sample cannot be proved, because it is signed together with others; export its blocks instead";
+        return Err(Failure::Request(why.to_owned()));
+    }
     let mut params = Params::of_uri(request.uri());
     let blocks = params.read::<u64>("blocks")?;
     params.finish(&["blocks"])?;

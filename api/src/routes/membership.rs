@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::{Handover, InviteRequest, InviteStatus, JoinOfferRequest, JoinRequest, JoinState};
 
@@ -16,16 +17,16 @@ use crate::http::params::Params;
 use crate::http::{json_body, reply};
 
 /// Response of `POST /v1/leave`.
-#[derive(Serialize)]
-struct Left {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Left {
     left: bool,
     #[serde(flatten)]
     handover: Handover,
 }
 
 /// Response of `GET /v1/invites`.
-#[derive(Serialize)]
-struct Invites {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Invites {
     invites: Vec<InviteStatus>,
 }
 
@@ -40,7 +41,7 @@ pub(crate) async fn invite(State(app): State<Arc<App>>, request: Request) -> Res
     let act = AuditedAction::of("cluster.invite", &request);
     let by = access::of(&request).clone();
     let order: InviteRequest = json_body::read(&app, request).await?;
-    let act = act.with("invite.profile", &order.profile).with("invite.for_s", order.for_s.to_string());
+    let act = act.with("invite.profile", order.profile.as_str()).with("invite.for_s", order.for_s.to_string());
     let act = act.with("invite.uses", order.uses.to_string());
     let made = app.backend.membership().invite(order, by).await.map_err(Failure::Cluster);
     let act = if let Ok(invite) = &made { act.with("invite.id", &invite.id) } else { act };

@@ -1,7 +1,7 @@
 //! Handlers of Vigil's own endpoints, one module per subject.
 //!
 //! To add an endpoint, write its handler in the subject's module, list it in that module's `routes` or in `router.rs`,
-//! and describe it in `openapi.json`.
+//! and describe it in `openapi.json`, whose schemas `schemas` generates.
 
 pub(crate) mod accounts;
 pub(crate) mod alerts;

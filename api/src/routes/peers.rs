@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_backend::{Credentials, Departure, LogLag, PeerStatus, mask_secrets};
 
@@ -16,27 +17,28 @@ use crate::http::params::Params;
 use crate::http::{json_body, reply};
 
 /// Response of `GET /v1/peers`.
-#[derive(Serialize)]
-struct Peers {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Peers {
     peers: Vec<PeerStatus>,
 }
 
 /// Response of `GET /v1/peers/{peer}/lag`.
-#[derive(Serialize)]
-struct Lag {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Lag {
     logs: Vec<LogLag>,
 }
 
 /// Request body of `POST /v1/peers/{peer}/rename`.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Rename {
+pub(crate) struct Rename {
     name: String,
 }
 
 /// Response of `POST /v1/peers/{peer}/reject`.
-#[derive(Serialize)]
-struct Rejected {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "RejectedPeer")]
+pub(crate) struct Rejected {
     rejected: String,
 }
 

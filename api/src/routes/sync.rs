@@ -6,6 +6,7 @@ use std::time::Duration;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::Missing;
 
@@ -19,8 +20,8 @@ use crate::limits::WAIT_SECONDS_MAX;
 const TIME_LIMIT: Duration = Duration::from_secs(30);
 
 /// The response body.
-#[derive(Serialize)]
-struct Synced {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Synced {
     in_step: bool,
     /// Number of members currently connected.
     connected: usize,

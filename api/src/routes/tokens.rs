@@ -5,9 +5,11 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::{
-    Access, ClusterFailure, FailureKind, TOKEN_PREFIX, TokenRequest, TokenState, TokenStatus, token_candidates,
+    Access, ClusterFailure, FailureKind, RoleName, TOKEN_PREFIX, TokenRequest, TokenState, TokenStatus,
+    token_candidates,
 };
 use vigil_crdt::control::Role;
 
@@ -19,8 +21,8 @@ use crate::http::params::Params;
 use crate::http::{json_body, reply};
 
 /// Response of `GET /v1/tokens`.
-#[derive(Serialize)]
-struct Tokens {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Tokens {
     tokens: Vec<TokenStatus>,
 }
 
@@ -37,7 +39,7 @@ pub(crate) async fn create(State(app): State<Arc<App>>, request: Request) -> Res
     let act = AuditedAction::of("token.create", &request);
     let by = access::of(&request).clone();
     let wanted: TokenRequest = json_body::read(&app, request).await?;
-    let act = act.with("token.name", &wanted.name).with("token.role", &wanted.role);
+    let act = act.with("token.name", &wanted.name).with("token.role", wanted.role.as_str());
     let act = act.with("token.filter", &wanted.filter);
     let made = match check(&app, &wanted) {
         Ok(()) => app.backend.token_store().create_token(wanted, by).await.map_err(Failure::Cluster),
@@ -122,7 +124,7 @@ fn spares_other_admins(app: &App, caller: &Access, revoked: &str) -> Result<(), 
 }
 
 fn is_valid_admin(token: &TokenStatus) -> bool {
-    token.role == Role::Admin.name() && token.state == TokenState::Good
+    token.role == RoleName::Admin && token.state == TokenState::Good
 }
 
 /// Refuses to revoke the last valid admin token, without which no new token could be created.

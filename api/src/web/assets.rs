@@ -20,10 +20,11 @@ use crate::http::public_url::PublicUrl;
 /// The single page that shows every route of the interface.
 const INDEX: &str = "index.html";
 /// The first path segments of the pages in `web/src/routes`.
-const SECTIONS: [&str; 14] = [
+const SECTIONS: [&str; 15] = [
     "",
     "dashboards",
     "documents",
+    "explore",
     "incidents",
     "login",
     "people",
@@ -101,7 +102,10 @@ fn is_for_interface(app: &App, request: &Request) -> bool {
 
 /// The file that a request names, if it names one.
 fn wanted<'r>(app: &App, request: &'r Request) -> Option<&'r str> {
-    let name = request.uri().path().strip_prefix('/').filter(|_| is_for_interface(app, request))?;
+    if !is_for_interface(app, request) {
+        return None;
+    }
+    let name = request.uri().path().strip_prefix('/')?;
     let stays_inside = name.split('/').all(|segment| !segment.is_empty() && !segment.starts_with('.'));
     (stays_inside && name != INDEX).then_some(name)
 }
@@ -145,12 +149,12 @@ impl Asset {
         if gzip::items(request, header::IF_NONE_MATCH).any(|tag| headers[header::ETAG] == tag) {
             return (StatusCode::NOT_MODIFIED, headers).into_response();
         }
-        match gzip.filter(|_| gzip::is_accepted(request)) {
-            Some(gzip) => {
+        match gzip {
+            Some(gzip) if gzip::is_accepted(request) => {
                 headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
                 (headers, gzip).into_response()
             }
-            None => (headers, plain).into_response(),
+            _ => (headers, plain).into_response(),
         }
     }
 }

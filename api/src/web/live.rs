@@ -13,6 +13,8 @@ use axum::extract::{Request, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures::stream;
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::json;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
@@ -48,6 +50,12 @@ struct Subscription {
     stop: Stop,
     recheck: AccessRecheck,
     _place: OwnedSemaphorePermit,
+}
+
+/// The data of one server-sent event.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct LiveUpdate {
+    changed: BTreeSet<Topic>,
 }
 
 /// `GET /v1/live`
@@ -119,7 +127,7 @@ impl Subscription {
             }
             changed.retain(|topic| self.visible.contains(topic));
             if !changed.is_empty() {
-                return Some(format!("data: {}\n\n", json!({ "changed": changed })).into());
+                return Some(format!("data: {}\n\n", json!(LiveUpdate { changed })).into());
             }
             if is_heartbeat {
                 return Some(Bytes::from_static(b": nothing new\n\n"));

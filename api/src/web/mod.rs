@@ -1,12 +1,12 @@
 //! The web interface: its files, and the routes that exist for its pages.
 
 mod assets;
-mod dashboards;
+pub(crate) mod dashboards;
 mod gzip;
-mod live;
+pub(crate) mod live;
 mod page;
-mod setup;
-mod tools;
+pub(crate) mod setup;
+pub(crate) mod tools;
 
 use std::sync::Arc;
 

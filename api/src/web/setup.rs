@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::Tls;
@@ -13,8 +14,8 @@ use crate::auth::authenticate::is_free;
 use crate::http::reply;
 
 /// What a browser needs to know before it signs in.
-#[derive(Serialize)]
-struct AuthState {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct AuthState {
     /// The node's name.
     node: String,
     has_users: bool,

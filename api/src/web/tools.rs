@@ -5,9 +5,9 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use serde::Deserialize;
-use serde_json::json;
-use vigil_backend::{BacktestOrder, read_time};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use vigil_backend::{BacktestOrder, BacktestResult, read_time};
 use vigil_detect::RULE_TEXT_BYTES_MAX;
 use vigil_model::limits::RECORD_BYTES_MAX;
 
@@ -22,12 +22,22 @@ use crate::routes::events::{behind, read_id};
 /// Matching events that a backtest returns for each rule; it counts all.
 const BACKTEST_ROWS_MAX: usize = 100;
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct BacktestRequest {
+pub(crate) struct BacktestRequest {
+    /// Rules in YAML, in Sigma or Vigil format; at most 16.
     text: String,
+    /// Start of the time range; defaults to `-7d`.
     from: Option<String>,
+    /// Number of matching events to return, shared by all rules; defaults to 5.
+    #[schemars(range(max = 100))]
     limit: Option<usize>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct BacktestResults {
+    /// One result for each rule that matches on events.
+    results: Vec<BacktestResult>,
 }
 
 /// `POST /v1/backtest`
@@ -43,7 +53,7 @@ pub(super) async fn backtest(State(app): State<Arc<App>>, request: Request) -> R
     let running = backend(&app)?.backtest(BacktestOrder { text, from, limit, permission });
     let time_limit = app.options.query_timeout;
     let results = tokio::time::timeout(time_limit, running).await.map_err(|_| Failure::QueryTimeout(time_limit))??;
-    Ok(reply::json(StatusCode::OK, &json!({ "results": results })))
+    Ok(reply::json(StatusCode::OK, &BacktestResults { results }))
 }
 
 /// `POST /v1/scrub/test`. The text is expected to hold secrets, so nothing of it is stored or audited.
@@ -63,7 +73,7 @@ pub(super) async fn provenance(
     Params::of_uri(request.uri()).finish(&[])?;
     // An event that the caller may not see is answered like one that does not exist.
     let provenance = match app.backend.search().event(event, permission).await? {
-        Some(_) => backend(&app)?.provenance(event).await?,
+        Some(_) => backend(&app)?.provenance(vigil_metrics::rows::record_id(event)).await?,
         None => None,
     };
     let provenance = provenance.ok_or_else(|| Failure::EventMissing { id, behind: behind(&app) })?;

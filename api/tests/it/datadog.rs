@@ -53,9 +53,11 @@ async fn signs_of_life_and_nonsense() {
     let why = partial.json()["errors"][1].as_str().expect("a text").to_owned();
     assert!(why.starts_with("1 events are stored; 1 are not"), "{why}");
     assert_eq!(node.fake.messages(), ["good"]);
-    for path in ["/api/v2/series", "/api/v1/series", "/api/beta/sketches", "/api/v0.2/traces"] {
+    for path in ["/api/v2/series", "/api/beta/sketches", "/api/v0.2/traces"] {
         assert_eq!(node.post(path, &[], "{}").await.status, 404, "{path}");
     }
+    // Prometheus's API has a route with the path of Datadog's first protocol for metrics.
+    assert!(node.post("/api/v1/series", &[], r#"{"series":[]}"#).await.status.is_client_error());
     node.fake.script(|script| script.always = Some(busy()));
     let answer = node.post("/api/v2/logs", &[], BODY).await;
     assert_eq!((answer.status.as_u16(), answer.header("retry-after")), (429, Some("1")));

@@ -95,7 +95,7 @@ mod tests {
     use vigil_backend::LogEnd;
 
     #[test]
-    fn one_screen_with_forks_and_logs() {
+    fn forks_and_logs_fit_on_one_screen() {
         let end = |author: &str, blocks, state: &str| LogEnd {
             log: "k3xq.aibqcdefghij".into(),
             author: author.into(),

@@ -8,7 +8,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use qrcode::render::unicode::Dense1x2;
 use qrcode::{EcLevel, QrCode};
 use tempfile::NamedTempFile;
-use vigil_backend::{Invite, InviteRequest, InviteState, InviteStatus, Uses};
+use vigil_backend::{Invite, InviteRequest, InviteState, InviteStatus, ProfileName, Uses};
 use vigil_client::{Exit, Failure, read_json, read_list, segment};
 use vigil_model::Ticket;
 use vigil_model::units::parse_duration;
@@ -32,13 +32,13 @@ use crate::output::{Paint, print_json, print_stderr, relative_time, stdout};
 )]
 pub(crate) struct InviteArgs {
     #[command(subcommand)]
-    action: Option<Action>,
+    action: Option<InviteCommand>,
     #[command(flatten)]
     create: CreateArgs,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum InviteCommand {
     /// List the tickets that this node issued, without secrets
     List,
     /// Revoke a ticket that this node issued; nodes that joined with it stay members
@@ -83,8 +83,8 @@ pub(crate) enum Profile {
 pub(crate) fn run(context: &Context, args: &InviteArgs) -> Result<Exit, Failure> {
     match &args.action {
         None => create(context, &args.create),
-        Some(Action::List) => list(context),
-        Some(Action::Revoke { id }) => revoke(context, id),
+        Some(InviteCommand::List) => list(context),
+        Some(InviteCommand::Revoke { id }) => revoke(context, id),
     }?;
     Ok(Exit::Ok)
 }
@@ -93,13 +93,8 @@ pub(crate) fn run(context: &Context, args: &InviteArgs) -> Result<Exit, Failure>
 fn create(context: &Context, args: &CreateArgs) -> Result<(), Failure> {
     // Opened first, so that a wrong path leaves no valid ticket behind.
     let file = args.output.as_deref().map(TicketFile::prepare).transpose()?;
-    let profile = if args.profile == Profile::Full { "full" } else { "edge" };
-    let request = InviteRequest {
-        for_s: args.duration.as_secs(),
-        profile: profile.into(),
-        name: args.name.clone(),
-        uses: args.uses,
-    };
+    let profile = if args.profile == Profile::Full { ProfileName::Full } else { ProfileName::Edge };
+    let request = InviteRequest { for_s: args.duration.as_secs(), profile, name: args.name.clone(), uses: args.uses };
     let bytes = context.client()?.post_json("/v1/invites", &[], &request)?;
     let invite: Invite = read_json(&bytes)?;
     match (file, context.style.json) {
@@ -181,13 +176,13 @@ fn list(context: &Context) -> Result<(), Failure> {
     let mut table = Table::new(["ID", "STATE", "USED", "EXPIRES IN", "PROFILE", "NAME", "LAST USED BY"]);
     for invite in &invites {
         let is_good = invite.state == InviteState::Good;
-        let left = relative_time::until(&invite.expires, relative_time::now()).filter(|_| is_good);
+        let left = if is_good { relative_time::until(&invite.expires, relative_time::now()) } else { None };
         table.push(vec![
             Cell::text(&invite.id).paint(Paint::Bold),
             Cell::text(invite.state.as_str()).paint(if is_good { Paint::Green } else { Paint::Dim }),
             Cell::text(&format!("{} of {}", invite.used, invite.uses)),
             Cell::text(left.as_deref().unwrap_or("-")),
-            Cell::text(&invite.profile),
+            Cell::text(invite.profile.as_str()),
             Cell::text(if invite.name.is_empty() { "-" } else { &invite.name }),
             Cell::text(invite.last_used_by.as_deref().unwrap_or("-")),
         ]);

@@ -9,6 +9,7 @@ use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_model::units::parse_duration;
 
 use crate::args::template;
+use crate::commands::documents::left_behind::LeftBehind;
 use crate::commands::sync;
 use crate::output::{print_json, stdout};
 use crate::{Context, interrupt};
@@ -48,7 +49,8 @@ pub(crate) fn run(context: &Context, args: &JoinArgs) -> Result<Exit, Failure> {
     let client = context.client()?;
     interrupt::watch(|| {});
     let until = args.wait.map(|wait| Instant::now() + wait);
-    let mut status = match admitted(context, &client, &target, until) {
+    let left_behind = LeftBehind::export(&client);
+    let outcome = match admitted(context, &client, &target, until) {
         Err(token_error) if token_error.code == "wrong_token" => {
             // A node only learns the cluster's tokens after joining. Until then it has none and accepts local requests
             // without one.
@@ -56,7 +58,9 @@ pub(crate) fn run(context: &Context, args: &JoinArgs) -> Result<Exit, Failure> {
             without.map_err(|failure| if failure.exit == Exit::Denied { token_error } else { failure })
         }
         result => result,
-    }?;
+    };
+    left_behind.report(&outcome, |status| status.state == JoinState::Joined);
+    let mut status = outcome?;
     // Taken out, so that it is not printed.
     let pass = status.pass.take();
     if status.state != JoinState::Joined {
@@ -182,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_person_reads() {
+    fn join_messages_are_readable() {
         let status = JoinStatus {
             by: "site-a".into(),
             cluster: "7f3a".into(),

@@ -5,6 +5,7 @@ use serde_json::json;
 use vigil_backend::{ClusterStatus, PeerStatus};
 use vigil_client::{Exit, Failure};
 
+use super::documents::left_behind::LeftBehind;
 use super::peers::departure;
 use crate::Context;
 use crate::args::template;
@@ -27,13 +28,15 @@ pub(crate) fn run(context: &Context, args: &LeaveArgs) -> Result<Exit, Failure> 
     let client = context.client()?;
     let cluster: ClusterStatus = client.fetch_json("/v1/cluster", &[])?;
     let question = format!(
-        "{} leaves cluster {} for good, and restarts with a new key in a cluster of its own. Its data stay here and \
-         there. Leave?",
+        "{} leaves cluster {} for good, and restarts with a new key in a cluster of its own. Its events stay here and \
+         there; rules, dashboards and accounts stay only there. Leave?",
         cluster.name, cluster.cluster
     );
     confirm(&question, args.yes)?;
+    let left_behind = LeftBehind::export(&client);
     let left = |peers: &[PeerStatus]| peers.iter().filter_map(|peer| peer.ahead_events).min();
     let query = departure::query(args.now);
-    let answer = departure::wait(context, client, left, |client| client.post_json("/v1/leave", &query, &json!({})))?;
-    departure::report(context, &answer, "left: the node restarts alone with its data")
+    let outcome = departure::wait(context, client, left, |client| client.post_json("/v1/leave", &query, &json!({})));
+    left_behind.report(&outcome, |_| true);
+    departure::report(context, &outcome?, "left: the node restarts alone with its data")
 }

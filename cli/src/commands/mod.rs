@@ -6,6 +6,7 @@ mod archive;
 mod audit;
 mod backup;
 mod bench;
+mod cardinality;
 mod cluster;
 mod completions;
 mod config;
@@ -29,6 +30,7 @@ mod man;
 mod parse;
 mod peers;
 mod privacy;
+mod promql;
 mod query;
 mod rebuild;
 mod restore;
@@ -41,6 +43,7 @@ mod sso;
 mod status;
 mod sync;
 mod tail;
+mod targets;
 #[cfg(test)]
 mod tests;
 mod token;
@@ -79,6 +82,12 @@ pub(crate) enum Command {
     Values(fields_and_values::ValuesArgs),
     /// Run queries interactively, with history and completion
     Shell(shell::ShellArgs),
+    /// Query metrics with PromQL
+    Promql(promql::PromqlArgs),
+    /// Show which metrics and labels have the most series
+    Cardinality(cardinality::CardinalityArgs),
+    /// List the targets whose metrics the node scrapes
+    Targets(targets::TargetsArgs),
     /// List and manage incidents
     Alerts(Box<alerts::AlertsArgs>),
     /// Mute notifications for some incidents for a while
@@ -183,6 +192,9 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Fields(args) => fields_and_values::fields(context, &args),
         Command::Values(args) => fields_and_values::values(context, &args),
         Command::Shell(args) => shell::run(context, &args),
+        Command::Promql(args) => promql::run(context, &args),
+        Command::Cardinality(args) => cardinality::run(context, &args),
+        Command::Targets(args) => targets::run(context, &args),
         Command::Alerts(args) => alerts::run(context, *args),
         Command::Silence(args) => silence::run(context, args),
         Command::Export(args) => export::run(context, &args),

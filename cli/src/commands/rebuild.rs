@@ -8,7 +8,7 @@ use vigil_backend::{RebuildRequest, RebuildStage, RebuildStatus};
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_crdt::StoreError;
 use vigil_model::units::{count_text, events_text};
-use vigil_runtime::RunError;
+use vigil_runtime::{RebuildError, RunError};
 use vigil_settings::{Layers, load};
 
 use crate::Context;
@@ -51,7 +51,7 @@ pub(crate) fn run(context: &Context, args: &RebuildArgs) -> Result<Exit, Failure
         None => of_running(context, args)?,
     };
     if status.stage == RebuildStage::Failed {
-        return Err(Failure::new(Exit::No, RunError::Rebuild(status.error).to_string()));
+        return Err(Failure::new(Exit::No, RunError::from(RebuildError::Reported(status.error)).to_string()));
     }
     if context.style.json {
         print_json(&serde_json::to_vec(&status).expect("plain fields have a JSON form"))?;

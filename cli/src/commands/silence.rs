@@ -28,11 +28,11 @@ use crate::output::{Paint, print_json, relative_time, stdout};
 )]
 pub(crate) struct SilenceArgs {
     #[command(subcommand)]
-    action: Option<Action>,
+    action: Option<SilenceCommand>,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum SilenceCommand {
     /// List active and pending silences
     List {
         /// Include expired silences
@@ -73,9 +73,9 @@ pub(crate) fn run(context: &Context, args: SilenceArgs) -> Result<Exit, Failure>
     let client = context.client()?;
     match args.action {
         None => list(context, &client, false),
-        Some(Action::List { all }) => list(context, &client, all),
-        Some(Action::Add(args)) => add(context, &client, args),
-        Some(Action::Expire { silences }) => expire(context, &client, &silences),
+        Some(SilenceCommand::List { all }) => list(context, &client, all),
+        Some(SilenceCommand::Add(args)) => add(context, &client, args),
+        Some(SilenceCommand::Expire { silences }) => expire(context, &client, &silences),
     }
 }
 

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::time::Duration;
 
-use vigil_backend::{ClusterStatus, ResourceStatus, SessionStatus, SourceStatus, Status};
+use vigil_backend::{ClusterStatus, ResourceStatus, SeriesStatus, SessionStatus, SourceStatus, Status};
 use vigil_client::{Exit, Failure, read_json};
 use vigil_model::units::{count_text, events_text, size_round, span_round};
 
@@ -49,12 +49,16 @@ fn screen(status: &Status, cluster: Option<&ClusterStatus>, style: &OutputStyle)
     line("data", status.data_dir.clone(), Paint::Plain);
     line("events", events(status), Paint::Plain);
     line("disk", disk(status), Paint::Plain);
-    line("sync", status.storage.sync.clone(), Paint::Plain);
+    line("sync", status.storage.sync.to_string(), Paint::Plain);
     if !matches!(status.storage.encryption.as_str(), "" | "off") {
         line("encrypted", status.storage.encryption.clone(), Paint::Plain);
     }
     line("index", index(status), if lags(status) { Paint::Yellow } else { Paint::Plain });
     line("ingest", ingest(status), Paint::Plain);
+    if let Some(status) = &status.series {
+        line("series", series(status), if status.is_near_limit() { Paint::Yellow } else { Paint::Plain });
+        line("samples", samples(status), Paint::Plain);
+    }
     let used = &status.resources;
     if *used != ResourceStatus::default() {
         line("process", process(used), Paint::Plain);
@@ -76,6 +80,9 @@ fn screen(status: &Status, cluster: Option<&ClusterStatus>, style: &OutputStyle)
     if let Some(schedule) = &status.backup {
         let paint = if schedule.remark.is_some() { Paint::Yellow } else { Paint::Plain };
         line("backup", super::doctor::health::schedule_text(schedule), paint);
+    }
+    if let Some(scraping) = &status.scraping {
+        line("scraping", super::doctor::health::scraping_text(scraping), Paint::Plain);
     }
     status.storage.cut.iter().for_each(|cut| line("cut", cut.clone(), Paint::Yellow));
     status.warnings.iter().for_each(|warning| line("warning", warning.clone(), Paint::Yellow));
@@ -187,6 +194,26 @@ fn index(status: &Status) -> String {
     format!("{partitions} {}, {behind}{rebuilds}", if partitions == 1 { "partition" } else { "partitions" })
 }
 
+fn series(status: &SeriesStatus) -> String {
+    let active = count_text(status.active);
+    let limit = count_text(status.active_limit);
+    let written = count_text(status.written_samples);
+    let refused = count_text(status.refused_samples);
+    format!("{active} of {limit} active; since start {written} samples written, {refused} refused")
+}
+
+fn samples(status: &SeriesStatus) -> String {
+    let indexed = count_text(status.indexed_samples);
+    let files = size_round(status.index_bytes);
+    let memory = size_round(status.index_memory_bytes);
+    let behind = match status.index_lag_blocks {
+        0 => String::new(),
+        1 => "; 1 block to read".to_owned(),
+        count => format!("; {} blocks to read", count_text(count)),
+    };
+    format!("{indexed} in the series index, which has {files} in files and {memory} in memory{behind}")
+}
+
 fn process(used: &ResourceStatus) -> String {
     let memory = size_round(used.memory_bytes);
     let written = size_round(used.written_bytes);
@@ -218,7 +245,7 @@ mod tests {
     use expect_test::expect;
 
     #[test]
-    fn one_screen() {
+    fn status_fits_on_one_screen() {
         let mut status = Status { name: "site-a".into(), node: "k3x".into(), mode: "ok".into(), ..Status::default() };
         status.version = "0.1.0".into();
         status.data_dir = "/var/lib/vigil".into();
@@ -228,6 +255,15 @@ mod tests {
         status.storage.disk_bytes = 123_400_000;
         status.storage.sync = "always".into();
         status.warnings.push("the disk is nearly full".into());
+        status.series = Some(SeriesStatus {
+            active: 3_027,
+            active_limit: 1_000_000,
+            written_samples: 36_324,
+            indexed_samples: 2_000_000,
+            index_bytes: 1_200_000,
+            index_lag_blocks: 2,
+            ..SeriesStatus::default()
+        });
         expect![[r#"
             node     site-a (k3x)
             state    ok
@@ -238,6 +274,8 @@ mod tests {
             sync     always
             index    0 partitions, up to date
             ingest   0 events since start, 0 refused, 0 B on the way to disk
+            series   3 027 of 1 000 000 active; since start 36 324 samples written, 0 refused
+            samples  2 000 000 in the series index, which has 1.2 MB in files and 0 B in memory; 2 blocks to read
             peers    1 of 2 connected; see `vigil peers`
             warning  the disk is nearly full
         "#]]

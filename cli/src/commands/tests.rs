@@ -44,6 +44,9 @@ fn top_level_help_shows_examples_first() {
           fields       List the fields of events
           values       List the values of a field
           shell        Run queries interactively, with history and completion
+          promql       Query metrics with PromQL
+          cardinality  Show which metrics and labels have the most series
+          targets      List the targets whose metrics the node scrapes
           alerts       List and manage incidents
           silence      Mute notifications for some incidents for a while
           export       Write rows to a file (Parquet, Excel, CSV, NDJSON), or signed blocks
@@ -140,7 +143,7 @@ fn global_flags_stand_before_and_after_the_command() {
 }
 
 #[test]
-fn wrong_command_lines_end_with_2_and_suggest() {
+fn invalid_command_lines_exit_with_2_and_suggest_a_fix() {
     for (line, hint) in
         [("vigil qurey x", "query"), ("vigil up --htpp x", "--http"), ("vigil query --limit x", "limit")]
     {
@@ -152,7 +155,7 @@ fn wrong_command_lines_end_with_2_and_suggest() {
 }
 
 #[test]
-fn a_relative_time_is_no_flag() {
+fn a_relative_time_is_not_parsed_as_a_flag() {
     Cli::try_parse_from(["vigil", "query", "x", "--from", "-15m", "--to", "-1m"]).expect("times may begin with a dash");
 }
 

@@ -171,7 +171,7 @@ fn table(tokens: &[TokenStatus], now: Timestamp) -> Table {
         let paint = if token.state == TokenState::Good { Paint::Green } else { Paint::Dim };
         table.push(vec![
             Cell::text(&token.name).paint(Paint::Bold),
-            Cell::text(&token.role),
+            Cell::text(token.role.as_str()),
             Cell::text(token.state.as_str()).paint(paint),
             Cell::text(&left),
             Cell::text(&used.map_or_else(|| "not here".into(), |age| format!("{age} ago"))),

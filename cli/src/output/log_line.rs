@@ -124,7 +124,7 @@ mod tests {
         "message":"slow\nrequest","ms":1200,"path":"/a b","ok":true,"none":null,"_time_assumed":true}"#;
 
     #[test]
-    fn a_line_into_a_pipe_has_everything() {
+    fn piped_lines_are_not_truncated() {
         expect![[
             r#"2026-01-31T12:00:00.500Z W web-1 slow\nrequest ms=1200 path="/a b" ok=true none=null _time_assumed=true"#
         ]]

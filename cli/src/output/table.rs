@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn into_a_pipe_nothing_is_cut() {
+    fn piped_tables_are_not_truncated() {
         expect![[r#"
             host       n  message
             web-1     12  connection refused by upstream server
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn on_a_terminal_the_widest_column_gives_way() {
+    fn the_widest_column_shrinks_to_fit_a_terminal() {
         let (text, left_out) = sample().render(&OutputStyle { width: Some(34), ..OutputStyle::default() });
         expect![[r#"
             host       n  message

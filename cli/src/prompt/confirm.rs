@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_yes_is_yes() {
+    fn only_an_explicit_yes_confirms() {
         let confirms = |answer: &str| {
             let mut out = Vec::new();
             let went_on = ask("Remove site-b?", &mut answer.as_bytes(), &mut out).is_ok();

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use automerge::ActorId;
 use automerge::legacy::OpId;
 use vigil_crdt::control::{Authorship, DocumentHistory};
 use vigil_model::Hash;
@@ -23,7 +24,20 @@ pub struct Version {
     pub(crate) operation: OpId,
 }
 
-/// All versions of a document, and its heads.
+impl Version {
+    /// Restores the version of an [`Edit`](crate::Edit) that was not stored as a change. Its parents need not exist any
+    /// more.
+    pub fn restore(id: Hash, parents: Vec<Hash>, depth: u64, text: String, authorship: Authorship) -> Version {
+        Version { id, parents, text, authorship, operation: OpId::new(depth, &ActorId::from(&id.0[..])) }
+    }
+
+    /// Returns a number that is greater than that of each parent.
+    pub fn depth(&self) -> u64 {
+        self.operation.counter()
+    }
+}
+
+/// The versions of a document, and its heads.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Document {
     versions: Vec<Version>,
@@ -34,40 +48,63 @@ pub struct Document {
 impl Document {
     /// Builds the document from its changes, regardless of their order. They must be loaded.
     pub fn of(written: &DocumentHistory) -> Document {
-        let mut claims: Vec<(Authorship, &[u8], Claim<'_>)> = written
-            .changes()
-            .filter_map(|(authorship, bytes)| Some((authorship, bytes, Claim::read(bytes)?)))
-            .collect();
-        // Parents sort first: each has a lower counter, or the change is invalid.
-        claims.sort_by_key(|(_, _, claim)| claim.counter);
-        let mut known: BTreeMap<Hash, Version> = BTreeMap::new();
-        for (authorship, bytes, claim) in claims {
-            known.extend(version(&known, authorship, bytes, claim).map(|version| (version.id, version)));
-        }
-        let seen: BTreeSet<Hash> = known.values().flat_map(|version| version.parents.clone()).collect();
-        let heads = known.keys().filter(|id| !seen.contains(id)).copied().collect();
-        let mut versions: Vec<Version> = known.into_values().collect();
-        versions.sort_by_key(|version| version.operation.counter());
-        Document { heads, unread: written.changes().count() - versions.len(), versions }
+        Document::default().with_changes(written)
     }
 
-    /// Adds a version whose parents are known.
-    pub(crate) fn push(&mut self, version: Version) {
+    /// Builds a document from its heads and only some of the versions that they supersede. It can be edited and take
+    /// further changes, but a merge needs all versions.
+    pub fn excerpt(heads: Vec<Version>, superseded: impl IntoIterator<Item = Version>) -> Document {
+        let head_ids = heads.iter().map(|head| head.id).collect();
+        let known = heads.into_iter().chain(superseded).map(|version| (version.id, version)).collect();
+        Document::sorted(known, head_ids, 0)
+    }
+
+    /// Adds changes that the document has not had yet. They must be loaded.
+    pub fn with_changes(self, added: &DocumentHistory) -> Document {
+        let mut claims: Vec<(Authorship, &[u8], Claim<'_>)> =
+            added.changes().filter_map(|(authorship, bytes)| Some((authorship, bytes, Claim::read(bytes)?))).collect();
+        // Parents sort first: each has a lower counter, or the change is invalid.
+        claims.sort_by_key(|(_, _, claim)| claim.counter);
+
+        let mut known: BTreeMap<Hash, Version> =
+            self.versions.into_iter().map(|version| (version.id, version)).collect();
+        let mut heads: BTreeSet<Hash> = self.heads.into_iter().collect();
+        let mut unread = self.unread + added.changes().count();
+        for (authorship, bytes, claim) in claims {
+            let Some(version) = version(&known, authorship, bytes, claim) else { continue };
+            unread -= 1;
+            for parent in &version.parents {
+                heads.remove(parent);
+            }
+            heads.insert(version.id);
+            known.insert(version.id, version);
+        }
+        Document::sorted(known, heads, unread)
+    }
+
+    fn sorted(known: BTreeMap<Hash, Version>, heads: BTreeSet<Hash>, unread: usize) -> Document {
+        let mut versions: Vec<Version> = known.into_values().collect();
+        versions.sort_by_key(Version::depth);
+        Document { versions, heads: heads.into_iter().collect(), unread }
+    }
+
+    /// Adds a restored version. It must come after its parents.
+    pub fn push(&mut self, version: Version) {
         if self.version(&version.id).is_some() {
             return;
         }
         self.heads.retain(|head| !version.parents.contains(head));
         self.heads.push(version.id);
         self.heads.sort_unstable();
-        let order = |version: &Version| (version.operation.counter(), version.id);
+        let order = |version: &Version| (version.depth(), version.id);
         let place = self.versions.partition_point(|known| order(known) < order(&version));
         self.versions.insert(place, version);
     }
 
     /// Replaces each text for which `full` returns one, since a stored text may be only a reference.
-    pub fn expand(&mut self, mut full: impl FnMut(&str) -> Option<String>) {
+    pub fn expand(&mut self, mut full: impl FnMut(&Version) -> Option<String>) {
         for version in &mut self.versions {
-            if let Some(text) = full(&version.text) {
+            if let Some(text) = full(version) {
                 version.text = text;
             }
         }

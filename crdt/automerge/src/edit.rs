@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use automerge::ActorId;
-use vigil_crdt::control::{Authorship, Change};
+use vigil_crdt::control::Change;
 use vigil_model::Hash;
 use vigil_model::limits::DOCUMENT_BYTES_MAX;
 
@@ -17,6 +17,8 @@ const ACTOR_DOMAIN: &str = "vigil document edit v1";
 pub struct Edit {
     /// The version that it creates.
     pub version: Hash,
+    /// See [`Version::depth`].
+    pub depth: u64,
     /// The change to store.
     pub change: Change,
 }
@@ -47,17 +49,11 @@ impl Document {
         if bytes.len() > DOCUMENT_BYTES_MAX {
             return Err(EditError::TooLong(bytes.len()));
         }
-        Ok(Edit { version: Hash(change.hash().0), change: Change { document: name.to_owned(), bytes: bytes.into() } })
-    }
-
-    /// Adds the version that [`Document::edit`] would create, for a history that is not kept in control records.
-    pub fn add(&mut self, name: &str, seen: &[Hash], text: &str, authorship: Authorship) -> Result<Hash, EditError> {
-        let seen = latest(self, seen)?;
-        let change = write(&seen, actor(name, &seen, text), text);
-        let id = Hash(change.hash().0);
-        let parents = seen.iter().map(|version| version.id).collect();
-        self.push(Version { id, parents, text: text.to_owned(), authorship, operation: operation(&change) });
-        Ok(id)
+        Ok(Edit {
+            version: Hash(change.hash().0),
+            depth: operation(&change).counter(),
+            change: Change { document: name.to_owned(), bytes: bytes.into() },
+        })
     }
 }
 
@@ -65,7 +61,8 @@ impl Document {
 fn latest<'d>(document: &'d Document, seen: &[Hash]) -> Result<Vec<&'d Version>, EditError> {
     let find = |id: &Hash| document.version(id).ok_or(EditError::Unknown(*id));
     let mut waiting = seen.iter().map(find).collect::<Result<Vec<_>, _>>()?;
-    let (mut latest, mut replaced) = (waiting.clone(), BTreeSet::new());
+    let mut latest = waiting.clone();
+    let mut replaced = BTreeSet::new();
     while let Some(version) = waiting.pop() {
         let parents = version.parents.iter().filter(|id| replaced.insert(**id));
         waiting.extend(parents.filter_map(|id| document.version(id)));

@@ -60,7 +60,7 @@ fn columns(columns: &[(u64, Vec<u8>)]) -> Change {
 }
 
 #[test]
-fn a_run_of_any_length_costs_nothing() {
+fn a_long_run_in_a_change_is_not_expanded() {
     let [key, insert, action, value, replaced, actor, counter] = [0x15, 0x34, 0x42, 0x56, 0x70, 0x71, 0x73];
     let operations = columns(&[
         (key, run(b"\x04text")),
@@ -91,7 +91,7 @@ fn an_author_cannot_hide_another_authors_version() {
 }
 
 #[test]
-fn a_counter_at_its_end_does_not_end_the_document() {
+fn the_highest_counter_does_not_block_later_edits() {
     let first = edit("r", &DocumentHistory::default(), &[], "one").expect("new");
     let last = NonZeroU64::new(u64::from(u32::MAX)).expect("not 0");
     let mut all = vec![first.change.clone(), forged(&first.change, |change| change.start_op = last)];
@@ -102,7 +102,7 @@ fn a_counter_at_its_end_does_not_end_the_document() {
 }
 
 #[test]
-fn what_builds_on_nothing_is_counted() {
+fn changes_with_missing_parents_are_counted() {
     let first = edit("r", &DocumentHistory::default(), &[], "one").expect("new");
     let second = edit("r", &written(&[first.change]), &[first.version], "two").expect("new");
     assert_eq!(versions(&[second.change]), (vec![], 1));
@@ -110,7 +110,7 @@ fn what_builds_on_nothing_is_counted() {
 
 proptest! {
     #[test]
-    fn changed_bytes_are_no_change(changed in prop::collection::vec((any::<prop::sample::Index>(), 1..=u8::MAX), 1..4)) {
+    fn a_modified_change_is_not_read(changed in prop::collection::vec((any::<prop::sample::Index>(), 1..=u8::MAX), 1..4)) {
         const MAGIC: usize = 9;
         let first = edit("r", &DocumentHistory::default(), &[], "one").expect("new");
         let second = edit("r", &written(std::slice::from_ref(&first.change)), &[first.version], "two").expect("new");

@@ -90,7 +90,7 @@ proptest! {
 
     /// Otherwise other Automerge programs would interpret it differently.
     #[test]
-    fn a_history_is_one_of_automerge(all in any_history()) {
+    fn automerge_reads_the_same_history(all in any_history()) {
         let mut automerge = Automerge::new();
         let read = |change: &Change| automerge::Change::try_from(&*change.bytes).expect("a change");
         automerge.apply_changes(all.iter().map(read)).expect("a history");
@@ -107,7 +107,7 @@ proptest! {
 }
 
 /// Changes as the first release wrote them: a text, two edits of it, and one that deletes both.
-const KEPT: [&str; 4] = [
+const RELEASED_BYTES: [&str; 4] = [
     "856f4a83e97553fc0134001059ccedc7886bd85bbacb360dc080467d0101000000061506340142025602570370027f0474657874017f017f36\
      6f6e657f00",
     "856f4a837ed2e80b016e01e97553fc5324ddcd15b9e73606f2e5161994928058b4e44aa1de4408cfc9de5b10904dec8def7ece640cac2c5742\
@@ -122,7 +122,7 @@ const KEPT: [&str; 4] = [
 ];
 
 #[test]
-fn the_bytes_of_an_edit_stay_what_they_were() {
+fn edits_keep_their_released_encoding() {
     let mut all: Vec<Change> = Vec::new();
     let mut write = |seen: &[Hash], text: &str| {
         let made = edit("r", &written(&all), seen, text).expect("new");
@@ -134,11 +134,11 @@ fn the_bytes_of_an_edit_stay_what_they_were() {
     // Having seen the first version is implied.
     write(&[right, first, left], "");
     let hex = |change: &Change| change.bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
-    assert_eq!(all.iter().map(hex).collect::<Vec<_>>(), KEPT);
+    assert_eq!(all.iter().map(hex).collect::<Vec<_>>(), RELEASED_BYTES);
 }
 
 #[test]
-fn two_who_edit_one_version_make_a_conflict_and_a_third_ends_it() {
+fn concurrent_edits_conflict_until_an_edit_is_based_on_both() {
     let first = edit("r", &DocumentHistory::default(), &[], "one").expect("new");
     let mut all = vec![first.change.clone()];
     let [left, right] = ["left", "right"].map(|text| edit("r", &written(&all), &[first.version], text).expect("new"));

@@ -3,12 +3,15 @@
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use vigil_crdt::control::Authorship;
-use vigil_crdt_automerge::{Document, Merge, Structure};
+use vigil_crdt_automerge::{Document, Merge, Structure, Version};
 use vigil_model::{Hash, NodeId, Timestamp};
 
 fn add(document: &mut Document, parents: &[Hash], text: &str) -> Hash {
     let authorship = Authorship { at: Timestamp(0), by: NodeId([1; 32]) };
-    document.add("d", parents, text, authorship).expect("the parents are known")
+    let id = Hash::of("version", format!("{parents:?} {text}").as_bytes());
+    let depth = document.versions().len() as u64 + 1;
+    document.push(Version::restore(id, parents.to_vec(), depth, text.to_owned(), authorship));
+    id
 }
 
 fn merge_texts(structure: Structure, base: &str, left: &str, right: &str) -> Option<Merge> {
@@ -44,6 +47,8 @@ fn edits_of_different_parts_both_survive() {
         ["a=1 b=2", "n=0 a=1 b=2", "a=1 b=8", "n=0 a=1 b=8"],
         ["a=1 b=2 c=3", "b=2 c=3", "a=1 b=2 c=7", "b=2 c=7"],
         ["a=1 b=2", "renamed=1 b=2", "a=9 b=2", "renamed=9 b=2"],
+        ["a=1", "renamed=1 n=0", "a=9", "renamed=9 n=0"],
+        ["x=0 a=1 b=2", "x=0 renamed=2", "x=0 a=1 b=8", "x=0 renamed=8"],
         ["a=1", "a=1 n=0", "a=9 n=0", "a=9 n=0"],
         ["a=1 a=2", "a=2", "a=1 a=2 n=0", "a=2 n=0"],
     ] {
@@ -60,6 +65,7 @@ fn contradicting_edits_are_conflicts_and_the_rest_is_merged() {
         ["b=2", "a=9 b=2", "b=2", "panels[0]"],
         ["a=9 b=2", "b=2", "a=9 b=2", "panels[0]"],
         ["other=5 b=2", "a=9 b=2", "other=5 b=2", "panels[0]"],
+        ["x=1 y=1 b=2", "a=9 b=2", "x=1 y=1 b=2", "panels[0]"],
         ["b=2 a=1", "a=9 b=2", "b=2 a=1", "panels"],
     ] {
         assert_eq!(merge("a=1 b=2", left, right), (merged.to_owned(), vec![conflict.to_owned()]));

@@ -8,10 +8,20 @@ use vigil_crdt::engine::Table;
 use crate::engine::family;
 use crate::write_ahead_damage;
 
+/// Why a store's files do not verify.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ChecksumError {
+    /// See [`write_ahead_damage`].
+    #[error("{0}")]
+    WriteAheadLog(String),
+    #[error(transparent)]
+    Unreadable(#[from] Error),
+}
+
 /// Reads every row of a store that no process has open; the error names the first damaged file.
-pub fn verify_checksums(dir: &Path) -> Result<(), String> {
+pub fn verify_checksums(dir: &Path) -> Result<(), ChecksumError> {
     if let Some(damage) = write_ahead_damage(dir) {
-        return Err(damage);
+        return Err(ChecksumError::WriteAheadLog(damage));
     }
     Ok(read_all(&open(dir)?)?)
 }

@@ -3,10 +3,20 @@
 use std::cell::RefCell;
 
 use vigil_crdt::stored::Codec;
+use vigil_model::Cause;
 
 const LEVEL: i32 = 1;
 /// The codec number stored in every table of parts. It must never change.
 const NUMBER: u8 = 1;
+
+/// Why a part is refused although zstd itself might take it.
+#[derive(Debug, thiserror::Error)]
+enum FrameError {
+    #[error("it is not one zstd frame")]
+    NotOneFrame,
+    #[error("unpacked to another length")]
+    WrongLength,
+}
 
 /// zstd at level 1: a higher level gains a few percent for twice the time.
 #[derive(Clone, Copy, Debug, Default)]
@@ -49,18 +59,18 @@ impl Codec for ZstdCodec {
         .is_ok()
     }
 
-    fn decompress(&self, stored: &[u8], plain_len: usize, plain: &mut Vec<u8>) -> Result<(), String> {
+    fn decompress(&self, stored: &[u8], plain_len: usize, plain: &mut Vec<u8>) -> Result<(), Cause> {
         // zstd reads past the end of a frame and ignores skippable frames, which would let a peer hide data.
         if zstd::zstd_safe::find_frame_compressed_size(stored) != Ok(stored.len()) {
-            return Err("it is not one zstd frame".to_owned());
+            return Err(Cause::new(FrameError::NotOneFrame));
         }
         plain.clear();
         plain.reserve(plain_len);
         let unpacked = with_contexts(|contexts| contexts.decompressor.decompress_to_buffer(stored, plain));
         match unpacked {
             Ok(length) if length == plain_len => Ok(()),
-            Ok(_) => Err("unpacked to another length".to_owned()),
-            Err(error) => Err(error.to_string()),
+            Ok(_) => Err(Cause::new(FrameError::WrongLength)),
+            Err(error) => Err(Cause::new(error)),
         }
     }
 }
@@ -86,7 +96,7 @@ mod tests {
         for hidden in [[&stored[1..], &skipped].concat(), [&skipped, &stored[1..]].concat()] {
             let decompressed = zstd::bulk::decompress(&hidden, plain.len()).expect("zstd itself takes it");
             assert_eq!(decompressed, plain);
-            assert_eq!(unpack(&hidden, plain.len()), Err("it is not one zstd frame".to_owned()));
+            assert_eq!(unpack(&hidden, plain.len()), Err(Cause::new(FrameError::NotOneFrame)));
         }
     }
 }

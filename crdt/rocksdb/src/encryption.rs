@@ -27,7 +27,8 @@ impl ValueCipher {
 
     /// Returns the stored form of a value.
     pub(crate) fn stored_form<'a>(&self, table: Table, key: &[u8], value: &'a [u8]) -> Cow<'a, [u8]> {
-        let (Some(cipher), Table::Body(class)) = (&self.cipher, table) else { return Cow::Borrowed(value) };
+        let Some(cipher) = &self.cipher else { return Cow::Borrowed(value) };
+        let Table::Body(class) = table else { return Cow::Borrowed(value) };
         let mut out = vec![MARK];
         cipher::encrypt(&**cipher, EncryptionDomain::Bodies(class), &context(table, key), value, &mut out);
         Cow::Owned(out)
@@ -36,7 +37,8 @@ impl ValueCipher {
     /// Returns the plaintext of a stored value. A value that cannot be decrypted is returned as empty, which is never a
     /// valid body, so the reader reports it as damaged.
     pub(crate) fn plain<'a>(&self, table: Table, key: &[u8], at_rest: &'a [u8]) -> Cow<'a, [u8]> {
-        let (Some(cipher), Table::Body(class)) = (&self.cipher, table) else { return Cow::Borrowed(at_rest) };
+        let Some(cipher) = &self.cipher else { return Cow::Borrowed(at_rest) };
+        let Table::Body(class) = table else { return Cow::Borrowed(at_rest) };
         let Some(encrypted) = at_rest.strip_prefix(&[MARK]) else { return Cow::Borrowed(at_rest) };
         let plain = cipher::decrypt(&**cipher, EncryptionDomain::Bodies(class), &context(table, key), encrypted);
         Cow::Owned(plain.unwrap_or_default())

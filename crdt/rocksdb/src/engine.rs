@@ -20,6 +20,7 @@ use crate::damaged_files::DamagedFiles;
 use crate::database::Setup;
 use crate::disk_space::{DiskSpace, disk_bytes};
 use crate::encryption::ValueCipher;
+use crate::error::{cannot_open, cannot_write, file_failed};
 use crate::manifest::{self, Removal};
 use crate::read_only::ShadowDir;
 use crate::reclaim::{self, Reclaimer};
@@ -78,8 +79,7 @@ impl RocksEngine {
 
     /// Opens the database, whatever its format file says.
     pub(crate) fn open_with(dir: &Path, options: &Options, setup: Setup) -> Result<RocksEngine, StoreError> {
-        let write_ahead_damage = write_ahead::prepare_recovery(dir)
-            .map_err(|error| StoreError::Io(format!("{}: {error}", dir.display())))?;
+        let write_ahead_damage = write_ahead::prepare_recovery(dir).map_err(|error| file_failed(dir, &error))?;
         let database = setup.open(dir).map_err(|error| cannot_open(dir, &error))?;
         Ok(RocksEngine {
             guard: ValueCipher::new(options.cipher.clone()),
@@ -103,6 +103,7 @@ impl RocksEngine {
         let shadow = ShadowDir::of(dir)?;
         let mut engine = RocksEngine::open(shadow.dir(), options).map_err(|error| match error {
             StoreError::Io(why) => StoreError::Io(shadow.with_original_paths(&why)),
+            StoreError::Full(why) => StoreError::Full(shadow.with_original_paths(&why)),
             StoreError::Damaged(why) => StoreError::Damaged(shadow.with_original_paths(&why)),
             error => error,
         })?;
@@ -302,27 +303,6 @@ pub(crate) fn family(database: &DB, table: Table) -> &ColumnFamily {
 fn flush(database: &DB) -> Result<(), rocksdb::Error> {
     let families = Table::ALL.map(|table| family(database, table));
     database.flush_cfs_opt(&families.each_ref(), &FlushOptions::default())
-}
-
-fn cannot_open(dir: &Path, error: &rocksdb::Error) -> StoreError {
-    let text = error.to_string();
-    if ["IO error: While lock file", "IO error: lock hold by current process"].iter().any(|sign| text.starts_with(sign))
-    {
-        return StoreError::InUse(dir.display().to_string());
-    }
-    let has_manifest = manifest::current(dir).is_ok_and(|path| path.is_file());
-    let has_lost_manifest = !has_manifest && !files::names(dir, ".sst").is_empty();
-    if error.kind() == ErrorKind::Corruption || has_lost_manifest {
-        StoreError::Damaged(text)
-    } else {
-        StoreError::Io(text)
-    }
-}
-
-fn cannot_write(error: &dyn std::fmt::Display) -> CommitError {
-    let text = error.to_string();
-    let full = ["No space left", "Disk quota exceeded"].iter().any(|sign| text.contains(sign));
-    if full { CommitError::Full(text) } else { CommitError::Io(text) }
 }
 
 impl Engine for RocksEngine {

@@ -13,6 +13,8 @@ use std::path::Path;
 
 use vigil_crdt::{STORE_FORMAT, StoreError};
 
+use crate::error::file_failed;
+
 pub(crate) const FILE: &str = "FORMAT";
 const PREFIX: &str = "vigil store ";
 const ENCRYPTED: &str = " encrypted";
@@ -23,7 +25,7 @@ pub(crate) fn check(dir: &Path, encrypted: bool) -> Result<(), StoreError> {
         Ok(text) if !encrypted && is_encrypted_format(&text) => Err(no_key(dir)),
         Ok(text) => check_text(dir, &text).and_then(|()| check_current(dir)),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => create(dir, encrypted),
-        Err(error) => Err(io(dir, &error)),
+        Err(error) => Err(file_failed(dir, &error)),
     }
 }
 
@@ -54,7 +56,7 @@ fn check_text(dir: &Path, text: &str) -> Result<(), StoreError> {
 /// Without `CURRENT` RocksDB creates an empty database, and then deletes all files of the old one.
 fn check_current(dir: &Path) -> Result<(), StoreError> {
     let has_data = || [".sst", ".log"].iter().any(|suffix| !crate::files::names(dir, suffix).is_empty());
-    if dir.join("CURRENT").try_exists().map_err(|error| io(dir, &error))? || !has_data() {
+    if dir.join("CURRENT").try_exists().map_err(|error| file_failed(dir, &error))? || !has_data() {
         return Ok(());
     }
     Err(StoreError::Damaged(format!(
@@ -73,17 +75,17 @@ fn is_encrypted_format(text: &str) -> bool {
 }
 
 fn create(dir: &Path, encrypted: bool) -> Result<(), StoreError> {
-    if dir.join("CURRENT").try_exists().map_err(|error| io(dir, &error))? {
+    if dir.join("CURRENT").try_exists().map_err(|error| file_failed(dir, &error))? {
         return Err(StoreError::Io(format!("{} holds a database that is not a Vigil store", dir.display())));
     }
-    write(dir, encrypted).map_err(|error| io(dir, &error))
+    write(dir, encrypted).map_err(|error| file_failed(dir, &error))
 }
 
 /// Upgrades the format file, after which older versions refuse the directory. Rows in the older format are read as they
 /// are and replaced when recovery reaches them.
 pub(crate) fn raise(dir: &Path, encrypted: bool) -> Result<(), StoreError> {
-    let text = fs::read_to_string(dir.join(FILE)).map_err(|error| io(dir, &error))?;
-    if text == line(encrypted) { Ok(()) } else { write(dir, encrypted).map_err(|error| io(dir, &error)) }
+    let text = fs::read_to_string(dir.join(FILE)).map_err(|error| file_failed(dir, &error))?;
+    if text == line(encrypted) { Ok(()) } else { write(dir, encrypted).map_err(|error| file_failed(dir, &error)) }
 }
 
 /// Copies the format file into a copy of the store.
@@ -111,8 +113,4 @@ fn write(dir: &Path, encrypted: bool) -> std::io::Result<()> {
     file.sync_all()?;
     fs::rename(&draft, dir.join(FILE))?;
     File::open(dir)?.sync_all()
-}
-
-fn io(dir: &Path, error: &std::io::Error) -> StoreError {
-    StoreError::Io(format!("{}: {error}", dir.display()))
 }

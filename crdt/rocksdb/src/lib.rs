@@ -11,6 +11,7 @@ mod database;
 mod disk_space;
 mod encryption;
 mod engine;
+mod error;
 mod files;
 mod format;
 mod manifest;
@@ -22,7 +23,7 @@ mod store;
 mod wreck;
 mod write_ahead;
 
-pub use checksums::{ScanPosition, verify_checksums};
+pub use checksums::{ChecksumError, ScanPosition, verify_checksums};
 pub use codec::ZstdCodec;
 pub use engine::{EncryptionBatch, RocksEngine};
 pub use format::is_encrypted;

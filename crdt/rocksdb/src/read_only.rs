@@ -12,6 +12,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use rustix::fs::{FlockOperation, fcntl_lock};
 use vigil_crdt::StoreError;
 
+use crate::error::{file_failed, of_io_kind};
 use crate::{files, format};
 
 /// Makes directory names unique within the process.
@@ -29,7 +30,7 @@ pub(crate) struct ShadowDir {
 impl ShadowDir {
     /// Mirrors the store in `of`.
     pub(crate) fn of(of: &Path) -> Result<ShadowDir, StoreError> {
-        let io = |error: std::io::Error| StoreError::Io(format!("{}: {error}", of.display()));
+        let io = |error: std::io::Error| file_failed(of, &error);
         if !of.join("CURRENT").try_exists().map_err(io)? {
             return Err(StoreError::Io(format!("{} holds no store", of.display())));
         }
@@ -50,7 +51,7 @@ impl ShadowDir {
     }
 
     fn fill(&self, of: &Path) -> Result<(), StoreError> {
-        let io = |path: &Path, error: std::io::Error| StoreError::Io(format!("{}: {error}", path.display()));
+        let io = |path: &Path, error: std::io::Error| file_failed(path, &error);
         make_private(&self.dir).map_err(|error| io(&self.dir, error))?;
         let of = fs::canonicalize(of).map_err(|error| io(of, error))?;
         for name in files::names(&of, ".sst") {
@@ -66,7 +67,7 @@ impl ShadowDir {
             // Not `fs::copy`: the copy of a write-protected file must be writable.
             let copied = File::open(&from).and_then(|mut file| std::io::copy(&mut file, &mut File::create(&to)?));
             copied.map_err(|error| {
-                StoreError::Io(format!("cannot copy {} to {}: {error}", from.display(), self.dir.display()))
+                of_io_kind(error.kind(), format!("cannot copy {} to {}: {error}", from.display(), self.dir.display()))
             })?;
         }
         Ok(())

@@ -55,7 +55,9 @@ impl RocksStore {
     }
 
     fn report_corruption<T>(&self, read: Result<T, StoreError>) -> Result<T, StoreError> {
-        if let (Err(error @ StoreError::Corrupt { .. }), Some(watcher)) = (&read, self.watcher.get()) {
+        if let Err(error @ StoreError::Corrupt { .. }) = &read
+            && let Some(watcher) = self.watcher.get()
+        {
             watcher(error);
         }
         read

@@ -15,6 +15,7 @@ use vigil_crdt::{CommitError, StoreError};
 
 use crate::damaged_files::named_file;
 use crate::database::Setup;
+use crate::error::{engine_failed, file_failed};
 use crate::{Options, RocksEngine, checksums, files, format, manifest};
 
 /// A read-only engine over the remains of a store.
@@ -41,7 +42,11 @@ impl Drop for Scratch {
 impl Wreck {
     /// Keeps other processes from opening the store in `dir` until the file is closed.
     pub fn lock(dir: &Path) -> Result<File, StoreError> {
-        let file = File::options().create(true).append(true).open(dir.join("LOCK")).map_err(|error| io(dir, &error))?;
+        let file = File::options()
+            .create(true)
+            .append(true)
+            .open(dir.join("LOCK"))
+            .map_err(|error| file_failed(dir, &error))?;
         match fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive) {
             Err(rustix::io::Errno::ACCESS | rustix::io::Errno::AGAIN) => {
                 Err(StoreError::InUse(dir.display().to_string()))
@@ -56,17 +61,17 @@ impl Wreck {
     pub fn open(dir: &Path, scratch: &Path, options: &Options) -> Result<Wreck, StoreError> {
         format::check_readable(dir, options.cipher.is_some())?;
         let _ = fs::remove_dir_all(scratch);
-        fs::create_dir(scratch).map_err(|error| io(scratch, &error))?;
+        fs::create_dir(scratch).map_err(|error| file_failed(scratch, &error))?;
         let scratch = Scratch(scratch.to_owned());
         let open = |dir: &Path| RocksEngine::open_with(dir, options, Setup::lenient(options));
         let all_dir = scratch.0.join("all");
         let rest_dir = scratch.0.join("rest");
-        link_copy(dir, &all_dir).map_err(|error| io(dir, &error))?;
+        link_copy(dir, &all_dir).map_err(|error| file_failed(dir, &error))?;
         let mut damaged_tables = BTreeSet::new();
         let all = match open(&all_dir) {
             Err(StoreError::Damaged(why)) => {
                 tracing::warn!(why, "the store does not open; listing its files anew");
-                Setup::lenient(options).reconstruct_manifest(&all_dir).map_err(|error| StoreError::Io(error.into()))?;
+                Setup::lenient(options).reconstruct_manifest(&all_dir).map_err(|error| engine_failed(&error))?;
                 // RocksDB sets aside the files that it cannot read, without telling their tables.
                 if !files::names(&all_dir.join("lost"), ".sst").is_empty() {
                     damaged_tables.extend(Table::ALL);
@@ -75,7 +80,7 @@ impl Wreck {
             }
             opened => opened?,
         };
-        link_copy(&all_dir, &rest_dir).map_err(|error| io(&all_dir, &error))?;
+        link_copy(&all_dir, &rest_dir).map_err(|error| file_failed(&all_dir, &error))?;
         let mut wreck =
             Wreck { all, rest: open(&rest_dir)?, damaged: BTreeSet::new(), damaged_tables, _scratch: scratch };
         wreck.leave_out_damaged()?;
@@ -100,9 +105,7 @@ impl Wreck {
                     return Err(error.into());
                 };
                 tracing::warn!(file = name, why = error.why, "a file of the store is damaged");
-                self.rest
-                    .remove_files(std::slice::from_ref(&name))
-                    .map_err(|error| StoreError::Io(error.to_string()))?;
+                self.rest.remove_files(std::slice::from_ref(&name)).map_err(|error| engine_failed(&error))?;
                 self.damaged.insert(name);
                 self.damaged_tables.insert(table);
             }
@@ -144,10 +147,6 @@ fn link_copy(from: &Path, to: &Path) -> io::Result<()> {
         fs::copy(&path, to.join(path.file_name().unwrap_or_default()))?;
     }
     Ok(())
-}
-
-fn io(dir: &Path, error: &io::Error) -> StoreError {
-    StoreError::Io(format!("{}: {error}", dir.display()))
 }
 
 fn read_only() -> CommitError {

@@ -78,7 +78,7 @@ fn read(bytes: &[u8], piece: usize) -> Result<(Vec<BlockFrame>, Totals), String>
 }
 
 #[test]
-fn what_is_written_is_read_however_it_is_cut() {
+fn an_archive_round_trips_in_chunks_of_any_size() {
     let blocks = blocks(9);
     let bytes = archive(&blocks, 0, ClassSet::ALL);
     let records: u64 = blocks.iter().map(|block| block.bodies[0].1.len() as u64).sum();

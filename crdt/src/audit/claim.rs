@@ -2,7 +2,8 @@
 
 use vigil_model::{BlockRef, BodyDigest, SignedHeader};
 
-use super::{Damage, Part, Tally, twice, wrong};
+use super::flaw::{Examined, Flaw, examined, twice};
+use super::{Damage, Part, Tally};
 use crate::body;
 use crate::store::{LogStore, StoreError};
 
@@ -29,20 +30,20 @@ impl Claim {
                     tally.bytes += u64::from(claimed.raw_len);
                 }
                 Ok(false) => tally.absent += 1,
-                Err(why) => damages.push(self.damage(Part::Body(claimed.class), why)),
+                Err(flaw) => damages.push(self.damage(Part::Body(claimed.class), flaw.to_string())),
             }
         }
         Ok((tally, damages))
     }
 
-    /// Returns whether the body is stored, or a description of its damage.
-    fn check_body(&self, store: &dyn LogStore, claimed: &BodyDigest) -> Result<Result<bool, String>, StoreError> {
-        let held = match wrong(store.body(self.block, claimed.class))? {
+    /// Returns whether the body is stored, or what is wrong with it.
+    fn check_body(&self, store: &dyn LogStore, claimed: &BodyDigest) -> Examined<bool> {
+        let held = match examined(store.body(self.block, claimed.class))? {
             Ok(held) => held,
-            Err(why) => return Ok(Err(why)),
+            Err(flaw) => return Ok(Err(flaw)),
         };
         let Some((salts, records)) = held else { return Ok(Ok(false)) };
-        Ok(body::verify(claimed, &records, &salts).map(|()| true).map_err(|error| error.to_string()))
+        Ok(body::verify(claimed, &records, &salts).map(|()| true).map_err(Flaw::Invalid))
     }
 
     fn damage(&self, part: Part, why: String) -> Damage {

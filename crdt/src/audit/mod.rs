@@ -6,11 +6,13 @@
 //! unreadable data is.
 
 mod claim;
+mod flaw;
 mod round;
 mod walk;
 
 use vigil_model::{BlockRef, Class, LogId};
 
+use self::flaw::examined;
 use crate::store::{LogStore, StoreError};
 
 pub use claim::Claim;
@@ -110,33 +112,16 @@ impl Damage {
     /// Returns whether the damage has been repaired or the affected data is no longer retained.
     pub fn is_gone(&self, store: &dyn LogStore) -> Result<bool, StoreError> {
         if let Part::LocalSeq(local_seq) = self.part {
-            return Ok(wrong(store.check_local_seq(local_seq))?.is_ok());
+            return Ok(examined(store.check_local_seq(local_seq))?.is_ok());
         }
         let Some(head) = self.log.and_then(|log| store.log_head(&log)) else { return Ok(true) };
         if self.part == Part::Head || self.seq > head.seq {
             return Ok(self.seq > head.seq);
         }
         let at = block(head.number, self.seq);
-        let Ok(Some(header)) = wrong(store.header(at))? else { return Ok(false) };
+        let Ok(Some(header)) = examined(store.header(at))? else { return Ok(false) };
         let (_, damages) = Claim { block: at, header }.check(store)?;
         Ok(damages.iter().all(|damage| damage.part != self.part))
-    }
-}
-
-/// Retries a read once before reporting damage, because a body may be dropped or replaced between two reads.
-fn twice<T>(mut read: impl FnMut() -> Result<Result<T, String>, StoreError>) -> Result<Result<T, String>, StoreError> {
-    match read()? {
-        Ok(sound) => Ok(Ok(sound)),
-        Err(_) => read(),
-    }
-}
-
-/// Separates corruption of a single row (inner error) from a failure of the engine (outer error).
-fn wrong<T>(read: Result<T, StoreError>) -> Result<Result<T, String>, StoreError> {
-    match read {
-        Ok(read) => Ok(Ok(read)),
-        Err(StoreError::Corrupt { why, .. }) => Ok(Err(why)),
-        Err(error) => Err(error),
     }
 }
 

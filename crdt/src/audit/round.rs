@@ -2,7 +2,8 @@
 
 use vigil_model::LogId;
 
-use super::{Claim, Damage, Part, Tally, Walk, twice, wrong};
+use super::flaw::{examined, twice};
+use super::{Claim, Damage, Part, Tally, Walk};
 use crate::limits::{AUDIT_CLAIMS_MAX, AUDIT_DAMAGES_MAX};
 use crate::store::{LogHead, LogStore, StoreError};
 
@@ -167,8 +168,8 @@ impl Round {
         let until = last.min(next.saturating_add(AUDIT_CLAIMS_MAX as u64 - 1));
         let mut damages = Vec::new();
         for local_seq in next..=until {
-            if let Err(why) = twice(|| wrong(store.check_local_seq(local_seq)))? {
-                damages.push(local_seq_damage(store, local_seq, why)?);
+            if let Err(flaw) = twice(|| examined(store.check_local_seq(local_seq)))? {
+                damages.push(local_seq_damage(store, local_seq, flaw.to_string())?);
             }
         }
         self.report.tally.local_seqs += (until + 1).saturating_sub(next);
@@ -181,7 +182,7 @@ impl Round {
 /// Describes a damaged row, identifying its block from other rows if possible.
 fn local_seq_damage(store: &dyn LogStore, local_seq: u64, why: String) -> Result<Damage, StoreError> {
     let part = Part::LocalSeq(local_seq);
-    Ok(match wrong(store.local_seqs(local_seq, 1))? {
+    Ok(match examined(store.local_seqs(local_seq, 1))? {
         Ok(entries) => {
             let block = entries.first().map(|entry| entry.block);
             let log = block.and_then(|block| store.log_id(block.log));

@@ -171,7 +171,7 @@ fn blocks_after_unreadable_headers_are_still_verified() {
 
 /// An attacker with another log's key, or with none, replaces a whole row including its checksum.
 #[test]
-fn a_header_that_another_wrote_is_named() {
+fn a_header_by_another_author_is_reported() {
     let (store, log) = long();
     let mut other = Author::new(1, 1);
     for n in 1..=150 {
@@ -199,7 +199,7 @@ fn parts_are_read_as_written() {
 }
 
 #[test]
-fn damage_found_by_a_read_is_reported_like_a_walks_until_it_is_repaired() {
+fn damage_found_by_a_read_is_reported_until_it_is_repaired() {
     let (store, log) = long();
     let at = block(LogNumber(0), 5);
     let sound = store.engine().read(Table::Body(Class::Logs), &crate::rows::block_key(at), <[u8]>::to_vec);
@@ -215,7 +215,7 @@ fn damage_found_by_a_read_is_reported_like_a_walks_until_it_is_repaired() {
 }
 
 #[test]
-fn what_was_dropped_is_no_damage() {
+fn dropped_bodies_are_not_damage() {
     let (store, log) = long();
     let floor = store.drop_bodies(&log, Class::Logs, 90, u64::MAX).expect("healthy");
     let report = walked(&store);

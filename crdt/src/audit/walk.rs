@@ -2,7 +2,8 @@
 
 use vigil_model::{Hash, Hlc, LogId, SignedHeader};
 
-use super::{Claim, Damage, Part, block, twice, wrong};
+use super::flaw::{Flaw, examined, twice};
+use super::{Claim, Damage, Part, block};
 use crate::chain::ChainState;
 use crate::store::{LogHead, LogStore, StoreError};
 
@@ -57,35 +58,34 @@ impl Walk {
         }
         let seq = self.next;
         let at = block(self.head.number, seq);
-        let missing = || "it is missing".to_owned();
-        let read = twice(|| Ok(wrong(store.header(at))?.and_then(|header| header.ok_or_else(missing))))?;
+        let read = twice(|| Ok(examined(store.header(at))?.and_then(|header| header.ok_or(Flaw::Missing))))?;
         self.next += 1;
         let taken = match read {
             Ok(header) => self.take(seq, header),
-            Err(why) => {
+            Err(flaw) => {
                 self.lacking += 1;
                 self.last = None;
-                Err(why)
+                Err(flaw)
             }
         };
         Ok(Some(match taken {
             Ok(header) => Ok(Claim { block: at, header }),
-            Err(why) => Err(Damage { log: Some(self.head.log), seq, part: Part::Header, why }),
+            Err(flaw) => Err(Damage { log: Some(self.head.log), seq, part: Part::Header, why: flaw.to_string() }),
         }))
     }
 
-    fn take(&mut self, seq: u64, header: SignedHeader) -> Result<SignedHeader, String> {
+    fn take(&mut self, seq: u64, header: SignedHeader) -> Result<SignedHeader, Flaw> {
         let before = header.header.previous;
         self.vouch(before, self.chain.as_ref().map(ChainState::sealed));
-        let fault = self.fault(seq, &header);
+        let flaw = self.flaw(seq, &header);
         self.last = Some(header.hash);
-        match (&mut self.chain, &fault) {
+        match (&mut self.chain, &flaw) {
             (Some(chain), None) => chain.advance(&header),
             // Later headers sign what this one should have been.
             (chain, Some(_)) => *chain = None,
             (None, None) => {}
         }
-        fault.map_or(Ok(header), Err)
+        flaw.map_or(Ok(header), Err)
     }
 
     /// Bridges a single unreadable header with the hash that the next one references. Several cannot be bridged.
@@ -97,19 +97,19 @@ impl Walk {
         }
     }
 
-    fn fault(&self, seq: u64, signed: &SignedHeader) -> Option<String> {
+    fn flaw(&self, seq: u64, signed: &SignedHeader) -> Option<Flaw> {
         let header = &signed.header;
         if header.cluster != self.head.cluster {
-            return Some("it belongs to another cluster".to_owned());
+            return Some(Flaw::OtherCluster);
         }
         if let Some(chain) = &self.chain {
-            return chain.check_link(signed).err().map(|error| error.to_string());
+            return chain.check_link(signed).err().map(Flaw::Invalid);
         }
         if header.log != self.head.log || header.seq != seq {
-            return Some("it belongs to another position".to_owned());
+            return Some(Flaw::OtherPosition);
         }
         let broken = self.last.is_some_and(|last| last != header.previous);
-        broken.then(|| "it does not link to the previous header".to_owned())
+        broken.then_some(Flaw::Unlinked)
     }
 
     /// Checks that the headers lead to the stored head. Call at the end of the walk.

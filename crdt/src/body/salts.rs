@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn what_hides_records_is_not_shown() {
+    fn salts_are_not_shown_in_debug_output() {
         let shown = format!("{:?}", Salts::Each(vec![Slot::Salt([0xab; 16]), Slot::Erased(Hash([0xcd; 32]))]));
         assert_eq!(shown, "Each([Salt(hidden), Erased])");
         assert_eq!(format!("{:?}", Salts::Seed(SEED)), "Seed(SaltSeed(hidden))");

@@ -25,6 +25,7 @@ use super::validate::{at_most, check_name};
 use super::write::kind;
 use super::{ControlError, Op, RecordPosition};
 use crate::limits::{DOCUMENT_NAME_BYTES_MAX, DOCUMENTS_BYTES_MAX, DOCUMENTS_MAX};
+use crate::shared_map::SharedMap;
 
 /// A change of one document.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -58,7 +59,7 @@ pub struct Authorship {
 pub struct DocumentHistory {
     name: String,
     /// Changes deduplicated by the hash of their bytes. Only the earliest author is recorded.
-    changes: BTreeMap<Hash, (Authorship, Content)>,
+    changes: SharedMap<Hash, (Authorship, Content)>,
     /// Sorted ascending; the last one wins.
     choices: Vec<(Timestamp, Key, Authorship, Option<Hash>)>,
 }
@@ -83,15 +84,28 @@ impl DocumentHistory {
     /// that record is unreadable or lacks the change.
     pub fn loaded(&self, mut read: impl FnMut(RecordPosition) -> Option<Op>) -> Option<DocumentHistory> {
         let mut loaded = self.clone();
-        for (hash, (_, content)) in &mut loaded.changes {
+        for (hash, (authorship, content)) in self.changes.iter() {
             let Content::InLog(position) = *content else { continue };
             let Op::Change { changes, .. } = read(position)? else { return None };
             // Comparing names first saves hashing all other documents of a large import.
             let mut own = changes.iter().filter(|change| change.document == self.name);
             let change = own.find(|change| change.hash() == *hash)?;
-            *content = Content::InMemory(change.bytes.clone());
+            loaded.changes.insert(*hash, (*authorship, Content::InMemory(change.bytes.clone())));
         }
         Some(loaded)
+    }
+
+    /// Returns the changes that an `earlier` state of this document lacks, without any choices. Returns `None` if one of
+    /// its changes no longer counts or has got an earlier author.
+    pub fn changes_since(&self, earlier: &DocumentHistory) -> Option<DocumentHistory> {
+        if !earlier.changes.difference(&self.changes).is_empty() {
+            return None;
+        }
+        let mut added = DocumentHistory { name: self.name.clone(), ..DocumentHistory::default() };
+        for (hash, change) in self.changes.difference(&earlier.changes) {
+            added.changes.insert(*hash, change.clone());
+        }
+        Some(added)
     }
 
     /// Returns whether this change is part of the document.

@@ -83,7 +83,7 @@ proptest! {
 }
 
 #[test]
-fn the_newest_block_may_go_and_the_log_goes_on() {
+fn the_log_continues_after_its_newest_body_is_dropped() {
     let disk = MemoryDisk::new();
     let store = open(&disk);
     let blocks = filled(&store, 5);
@@ -119,7 +119,7 @@ fn a_damaged_floor_is_where_the_bodies_begin() {
 }
 
 #[test]
-fn what_a_crash_left_below_the_floor_goes_at_the_next_start() {
+fn leftovers_below_the_floor_are_removed_at_the_next_start() {
     let disk = MemoryDisk::new();
     let store = open(&disk);
     let blocks = filled(&store, 9);

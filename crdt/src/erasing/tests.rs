@@ -184,7 +184,7 @@ fn a_damaged_body_is_named_and_left_alone() {
 
 /// Bodies from peers that already erased records arrive with holes, and are counted correctly from the start.
 #[test]
-fn bodies_that_come_with_holes_count_what_is_left() {
+fn received_bodies_with_holes_count_only_remaining_records() {
     let disk = MemoryDisk::new();
     let store = open(&disk);
     let mut author = Author::new(1, 1);
@@ -204,7 +204,7 @@ fn bodies_that_come_with_holes_count_what_is_left() {
 }
 
 #[test]
-fn what_is_dropped_or_retired_counts_without_what_was_erased() {
+fn dropped_and_retired_counts_exclude_erased_records() {
     for retire in [false, true] {
         let store = open(&MemoryDisk::new());
         let blocks = filled(&store, 6);

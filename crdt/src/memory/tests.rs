@@ -85,7 +85,7 @@ fn every_torn_write_is_cut_whole() {
 }
 
 #[test]
-fn a_torn_mark_says_that_all_the_rest_is_there() {
+fn a_commit_with_only_its_mark_torn_is_complete() {
     for bytes in [0, 5, 100] {
         let disk = MemoryDisk::new();
         let commits = filled(&disk, 6, 1);
@@ -192,7 +192,8 @@ proptest! {
         let disk = MemoryDisk::new();
         let all = filled(&disk, commits, unsynced);
         let synced = commits - unsynced.min(commits);
-        let (keep, rows) = (keep.min(commits - synced), all.get(synced + keep).map(Vec::len));
+        let rows = all.get(synced + keep).map(Vec::len);
+let keep = keep.min(commits - synced);
         let crash = if torn { Crash::Torn { keep, ops, bytes } } else { Crash::Lost { keep } };
         disk.crash(crash);
         let found = open(&disk).recovered().local_seq as usize;

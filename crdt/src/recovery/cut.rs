@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use vigil_model::{BlockRef, BodyRef, ClassSet};
 
-use super::{Recovery, io, readable, walk};
+use super::{Recovery, io, readable, walk, write_failed};
 use crate::engine::{Engine, EngineError, Op, Table};
 use crate::store::{BlockEntry, StoreError};
 use crate::{packs, rows};
@@ -31,7 +31,9 @@ impl<E: Engine> Recovery<'_, E> {
 
     pub(super) fn cut_block(&mut self, block: BlockRef, why: String) -> Result<(), StoreError> {
         let header = self.sound_header(block)?.ok().map(|row| row.signed.header);
-        if let (Some(header), Some(before)) = (&header, block.seq.checked_sub(1)) {
+        if let Some(header) = &header
+            && let Some(before) = block.seq.checked_sub(1)
+        {
             self.named.insert(BlockRef { seq: before, ..block }, header.previous);
         }
         let from_header = header.map(|header| header.log);
@@ -113,6 +115,6 @@ impl<E: Engine> Recovery<'_, E> {
     }
 
     pub(super) fn apply(&mut self, ops: Vec<Op<'static>>) -> Result<(), StoreError> {
-        self.engine.write(&ops, false).map_err(|error| StoreError::Io(error.to_string()))
+        self.engine.write(&ops, false).map_err(write_failed)
     }
 }

@@ -6,6 +6,7 @@ use vigil_model::{BlockRef, Class, ClassSet, Hash, LogId, LogNumber};
 
 use super::{Recovery, io, readable, walk};
 use crate::engine::{Engine, EngineError, Op, Table};
+use crate::error::HeaderRowError;
 use crate::rows::{self, HeaderRow, LogRow};
 use crate::store::StoreError;
 use crate::stored;
@@ -116,10 +117,10 @@ impl<E: Engine> Recovery<'_, E> {
         Ok(found)
     }
 
-    fn corrupt(&self, block: BlockRef, why: String) -> StoreError {
+    fn corrupt(&self, block: BlockRef, why: impl ToString) -> StoreError {
         let log = self.state.logs.get(&block.log).map(|row| row.chain.log().to_string());
         let log = log.unwrap_or_else(|| format!("number {}", block.log.0));
-        StoreError::Corrupt { what: "header".to_owned(), log, seq: block.seq, why }
+        StoreError::Corrupt { what: "header".to_owned(), log, seq: block.seq, why: why.to_string() }
     }
 
     pub(super) fn newest(&self, table: Table, number: LogNumber) -> Result<Newest, StoreError> {
@@ -135,15 +136,14 @@ impl<E: Engine> Recovery<'_, E> {
         let row = self.state.logs.get(&number);
         let newest = row.and_then(|row| Some((row.chain.next_seq().checked_sub(1)?, row.chain.last())));
         let at = BlockRef { log: number, seq: 0 };
-        newest
-            .ok_or_else(|| self.corrupt(at, "neither the newest header nor the row of the log is readable".to_owned()))
+        newest.ok_or_else(|| self.corrupt(at, "neither the newest header nor the row of the log is readable"))
     }
 
     /// Reads a header. One that the engine cannot read counts as damaged, like one with a wrong checksum.
-    pub(super) fn sound_header(&self, block: BlockRef) -> Result<Result<HeaderRow, String>, StoreError> {
+    pub(super) fn sound_header(&self, block: BlockRef) -> Result<Result<HeaderRow, HeaderRowError>, StoreError> {
         match self.header(block) {
             Ok(header) => Ok(header),
-            Err(error) if error.damaged => Ok(Err(error.why)),
+            Err(error) if error.damaged => Ok(Err(HeaderRowError::Engine(error))),
             Err(error) => Err(io(error)),
         }
     }

@@ -120,7 +120,8 @@ proptest! {
     ) {
         let mut straight = Replica::new();
         facts.iter().for_each(|fact| learn(&mut straight, fact));
-        let (mut left, mut right) = (Replica::new(), Replica::new());
+        let mut left = Replica::new();
+        let mut right = Replica::new();
         let (one, other) = shuffled.split_at(cut.index(shuffled.len() + 1));
         one.iter().for_each(|fact| learn(&mut left, fact));
         other.iter().for_each(|fact| learn(&mut right, fact));

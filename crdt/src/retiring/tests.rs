@@ -58,7 +58,7 @@ fn check(store: &MemoryStore, sealed: &[TestBlock], blocks: &[(bool, bool)], gon
 
 proptest! {
     #[test]
-    fn ranges_are_retired_whatever_they_lack(
+    fn ranges_with_missing_bodies_are_retired(
         blocks in prop::collection::vec((prop::bool::weighted(0.7), prop::bool::weighted(0.7)), 1..60),
         steps in prop::collection::vec((prop::collection::vec((0u64..60, 1u64..20), 1..4), 0..3u8, any::<bool>()), 1..6),
     ) {
@@ -93,7 +93,7 @@ proptest! {
 }
 
 #[test]
-fn a_late_body_of_what_is_retired_is_not_kept() {
+fn a_late_body_of_a_retired_block_is_not_stored() {
     let disk = MemoryDisk::new();
     let store = open(&disk);
     let blocks = [(true, false); 6];

@@ -14,7 +14,7 @@ use vigil_model::{Hole, Reader, Records, put_varint};
 
 use super::parts::{self, Codec, Parts, ROW_BYTES};
 use super::{Front, slots};
-use crate::error::BlockError;
+use crate::error::{BlockError, PartError};
 
 /// A frame ends at a record limit or a byte limit; in the latter case, two adjacent frames together exceed that limit.
 const FRAMES_MAX: usize = BLOCK_RECORDS_MAX / FRAME_RECORDS_MAX + 2 * BODY_BYTES_MAX / FRAME_BYTES_MAX + 1;
@@ -76,9 +76,9 @@ pub(super) fn records(
     let mut bytes = Vec::new();
     let mut ends = Vec::new();
     for (n, row) in parts.rows.iter().enumerate() {
-        let plain = parts.plain(n, codec).map_err(BlockError::Damaged)?;
+        let plain = parts.plain(n, codec)?;
         split(&plain, row.records, &mut bytes, &mut ends)
-            .ok_or_else(|| BlockError::damaged(format!("part {n}: the record lengths do not fit")))?;
+            .ok_or(BlockError::Part { number: n, source: PartError::RecordLengths })?;
     }
     Ok(Records::with_holes(bytes, ends, holes).ok())
 }

@@ -10,11 +10,10 @@
 //! count of records; for blocks of columns it is 0.
 
 use vigil_columns::{BlockSource, Columns};
-use vigil_model::Cause;
-use vigil_model::Reader;
+use vigil_model::{Cause, Reader};
 
 use super::cut_off;
-use crate::error::BlockError;
+use crate::error::{BlockError, PartError};
 
 pub(super) const ROW_BYTES: usize = 19;
 const RAW: u8 = 0;
@@ -41,7 +40,7 @@ pub trait Codec: Send + Sync {
 
     /// Replaces the content of `plain` with exactly `plain_len` decompressed bytes, or describes what is wrong with
     /// `stored`. The length has been checked against the limits.
-    fn decompress(&self, stored: &[u8], plain_len: usize, plain: &mut Vec<u8>) -> Result<(), String>;
+    fn decompress(&self, stored: &[u8], plain_len: usize, plain: &mut Vec<u8>) -> Result<(), Cause>;
 }
 
 /// Stores parts uncompressed.
@@ -57,7 +56,7 @@ impl Codec for RawCodec {
         false
     }
 
-    fn decompress(&self, stored: &[u8], _: usize, plain: &mut Vec<u8>) -> Result<(), String> {
+    fn decompress(&self, stored: &[u8], _: usize, plain: &mut Vec<u8>) -> Result<(), Cause> {
         plain.clear();
         plain.extend_from_slice(stored);
         Ok(())
@@ -166,30 +165,31 @@ impl<B: AsRef<[u8]>> Parts<B> {
 
     /// Checks every part without decompressing it.
     pub(super) fn check(&self) -> Result<(), BlockError> {
-        (0..self.rows.len()).try_for_each(|n| self.stored(n).map(drop)).map_err(BlockError::Damaged)
+        (0..self.rows.len()).try_for_each(|n| self.stored(n).map(drop))
     }
 
-    fn stored(&self, n: usize) -> Result<&[u8], String> {
+    fn stored(&self, n: usize) -> Result<&[u8], BlockError> {
         let row = &self.rows[n];
         let stored = &self.stored.as_ref()[row.start..][..row.stored_len as usize];
         let is_intact = checksum(&[&(n as u16).to_le_bytes(), stored]) == row.checksum;
-        if is_intact { Ok(stored) } else { Err(format!("part {n}: the checksum does not match")) }
+        if is_intact { Ok(stored) } else { Err(BlockError::Part { number: n, source: PartError::Checksum }) }
     }
 
     /// Checks and decompresses part `n`.
-    pub(super) fn plain(&self, n: usize, codec: &dyn Codec) -> Result<Vec<u8>, String> {
+    pub(super) fn plain(&self, n: usize, codec: &dyn Codec) -> Result<Vec<u8>, BlockError> {
         let row = &self.rows[n];
         let stored = self.stored(n)?;
         let mut plain = Vec::new();
-        let damaged = |why: String| format!("part {n}: {why}");
+        let damaged = |source| BlockError::Part { number: n, source };
         match row.codec {
             RAW => plain.extend_from_slice(stored),
             number if number == codec.number() => {
-                codec.decompress(stored, row.plain_len as usize, &mut plain).map_err(damaged)?;
+                let unpacked = codec.decompress(stored, row.plain_len as usize, &mut plain);
+                unpacked.map_err(|cause| damaged(PartError::Codec(cause)))?;
             }
-            number => return Err(damaged(format!("codec {number} is not known here"))),
+            number => return Err(damaged(PartError::UnknownCodec(number))),
         }
-        if plain.len() == row.plain_len as usize { Ok(plain) } else { Err(damaged("its length is wrong".to_owned())) }
+        if plain.len() == row.plain_len as usize { Ok(plain) } else { Err(damaged(PartError::Length)) }
     }
 }
 

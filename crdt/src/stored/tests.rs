@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 use proptest::sample::Index;
-use vigil_model::{RecordBuilder, SaltSeed, Timestamp, Value, tag};
+use vigil_model::{Cause, RecordBuilder, SaltSeed, Timestamp, Value, tag};
 
 use super::parts::ROW_BYTES;
 use super::*;
@@ -30,7 +30,7 @@ impl Codec for Runs {
         true
     }
 
-    fn decompress(&self, stored: &[u8], _: usize, plain: &mut Vec<u8>) -> Result<(), String> {
+    fn decompress(&self, stored: &[u8], _: usize, plain: &mut Vec<u8>) -> Result<(), Cause> {
         plain.clear();
         stored.chunks_exact(2).for_each(|run| plain.extend(vec![run[1]; usize::from(run[0])]));
         Ok(())
@@ -157,7 +157,7 @@ fn a_record_that_is_not_canonical_makes_frames() {
 }
 
 #[test]
-fn what_does_not_shrink_is_stored_as_it_is() {
+fn incompressible_parts_are_stored_raw() {
     let short = (SEED, records(0..64));
     assert_eq!(encoded(&short, Layout::Frames, &Runs), encoded(&short, Layout::Frames, &RawCodec));
     let long = (SEED, long_records(3, 80_000));

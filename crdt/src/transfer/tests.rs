@@ -38,7 +38,7 @@ fn blocks_are_read_as_sent() {
 }
 
 #[test]
-fn every_cut_and_every_byte_more_is_refused() {
+fn truncated_and_overlong_frames_are_refused() {
     for frame in frames() {
         let bytes = frame.encode();
         for end in 0..bytes.len() {
@@ -53,7 +53,7 @@ fn why(bytes: &[u8]) -> String {
 }
 
 #[test]
-fn what_is_refused_is_named() {
+fn a_refused_frame_gets_a_reason() {
     let [whole, _, backfill] = frames();
     let bytes = backfill.encode();
     let changed = |at: usize, byte: u8| {

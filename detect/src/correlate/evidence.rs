@@ -3,15 +3,15 @@
 use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Episode, EventId, GroupKey, IncidentId, Timestamp};
 
+use super::occurrence::Occurrence;
 use super::plan::{Kind, Plan};
 use super::reported::ReportedEpisode;
-use super::sighting::Sighting;
 
-/// The sightings that support an episode: at least one, in order.
+/// The occurrences that support an episode: at least one, in order.
 pub(super) struct Evidence<'a> {
     pub(super) plan: &'a Plan,
     pub(super) group: &'a GroupKey,
-    pub(super) seen: &'a [Sighting],
+    pub(super) seen: &'a [Occurrence],
 }
 
 impl Evidence<'_> {
@@ -20,7 +20,7 @@ impl Evidence<'_> {
     pub(super) fn episode(&self, begin: Timestamp, reported: &[ReportedEpisode]) -> Episode {
         let first = &self.seen[0];
         let last = &self.seen[self.seen.len() - 1];
-        let evidence: Vec<EventId> = self.events().map(|sighting| sighting.event).collect();
+        let evidence: Vec<EventId> = self.events().map(|occurrence| occurrence.event).collect();
         let (anchor, aliases) = match &self.plan.kind {
             Kind::Aligned(_) => (begin, Vec::new()),
             Kind::Sliding(_) => (first.time, self.aliases(&evidence, reported)),
@@ -47,11 +47,11 @@ impl Evidence<'_> {
     }
 
     /// Returns the first distinct events.
-    fn events(&self) -> impl Iterator<Item = &Sighting> {
+    fn events(&self) -> impl Iterator<Item = &Occurrence> {
         self.seen.chunk_by(|a, b| a.event == b.event).take(EPISODE_EVIDENCE_MAX).map(|same| &same[0])
     }
 
-    /// Counts distinct events. Only sightings from inner correlations can repeat an event, so others need no check.
+    /// Counts distinct events. Only occurrences from inner correlations can repeat an event, so others need no check.
     fn count(&self) -> u64 {
         let twice = match &self.plan.kind {
             Kind::Sliding(sliding) if sliding.outer => {
@@ -72,8 +72,8 @@ impl Evidence<'_> {
             .map(|place| &reported[place].episode);
         let known = known.filter(|known| evidence.starts_with(&known.evidence));
         let (mut aliases, named) = known.map_or((Vec::new(), 0), |known| (known.aliases.clone(), known.evidence.len()));
-        for sighting in self.events().skip(named).filter(|sighting| sighting.time != begin) {
-            let name = self.name(sighting.time);
+        for occurrence in self.events().skip(named).filter(|occurrence| occurrence.time != begin) {
+            let name = self.name(occurrence.time);
             if let Err(place) = aliases.binary_search(&name) {
                 aliases.insert(place, name);
             }

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use vigil_model::{Episode, GroupKey, Hash, Timestamp};
 
 use super::evidence::Evidence;
+use super::occurrence::{Occurrence, settle};
 use super::plan::{Kind, Plan, Sliding};
 use super::reported::{ReportedEpisode, Revision, revise};
 use super::runs::{Run, moments, runs, windows};
-use super::sighting::{Sighting, settle};
 
 /// Identifies a group within a plan. Inner correlations sort before those that depend on them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -27,29 +27,29 @@ impl Key {
     }
 }
 
-/// The state of a group: a function of its set of sightings, apart from its record of what was reported.
+/// The state of a group: a function of its set of occurrences, apart from its record of what was reported.
 pub(super) struct Group {
-    seen: Vec<Sighting>,
+    seen: Vec<Occurrence>,
     /// Length of the prefix of `seen` that is sorted and deduplicated.
     settled: usize,
-    /// Earliest time of a sighting added or removed since the last settle.
+    /// Earliest time of an occurrence added or removed since the last settle.
     touched: Timestamp,
-    /// Aligned intervals that had more sightings than are stored.
+    /// Aligned intervals that had more occurrences than are stored.
     full: BTreeSet<i64>,
     /// For a sliding correlation, the matching windows, in order.
     windows: Vec<Run>,
     reported: Vec<ReportedEpisode>,
-    /// Sightings passed to outer correlations, in order.
-    given: Vec<Sighting>,
+    /// Occurrences passed to outer correlations, in order.
+    given: Vec<Occurrence>,
 }
 
 /// The changes in a group.
 pub(super) struct Settled {
     pub(super) revisions: Vec<Revision>,
-    /// Sightings retracted from outer correlations.
-    pub(super) taken: Vec<Sighting>,
-    /// Sightings newly passed to them.
-    pub(super) given: Vec<Sighting>,
+    /// Occurrences retracted from outer correlations.
+    pub(super) taken: Vec<Occurrence>,
+    /// Occurrences newly passed to them.
+    pub(super) given: Vec<Occurrence>,
 }
 
 impl Default for Group {
@@ -67,9 +67,9 @@ impl Default for Group {
 }
 
 impl Group {
-    pub(super) fn add(&mut self, sighting: Sighting) {
-        self.touched = self.touched.min(sighting.time);
-        self.seen.push(sighting);
+    pub(super) fn add(&mut self, occurrence: Occurrence) {
+        self.touched = self.touched.min(occurrence.time);
+        self.seen.push(occurrence);
     }
 
     pub(super) fn len(&self) -> usize {
@@ -77,23 +77,23 @@ impl Group {
     }
 
     pub(super) fn times(&self) -> impl Iterator<Item = Timestamp> {
-        self.seen.iter().map(|sighting| sighting.time)
+        self.seen.iter().map(|occurrence| occurrence.time)
     }
 
     pub(super) fn episodes(&self) -> impl Iterator<Item = &Episode> {
         self.reported.iter().map(|reported| &reported.episode)
     }
 
-    /// Removes matching sightings. Returns whether there were any.
-    pub(super) fn remove(&mut self, goes: impl Fn(&Sighting) -> bool) -> bool {
+    /// Removes matching occurrences. Returns whether there were any.
+    pub(super) fn remove(&mut self, goes: impl Fn(&Occurrence) -> bool) -> bool {
         let before = self.seen.len();
         let mut place = 0;
         let mut settled = self.settled;
         let touched = &mut self.touched;
-        self.seen.retain(|sighting| {
-            let goes = goes(sighting);
+        self.seen.retain(|occurrence| {
+            let goes = goes(occurrence);
             if goes {
-                *touched = sighting.time.min(*touched);
+                *touched = occurrence.time.min(*touched);
                 settled -= usize::from(place < self.settled);
             }
             place += 1;
@@ -103,9 +103,9 @@ impl Group {
         self.seen.len() < before
     }
 
-    /// Recomputes the episodes that may have changed. Those that end before `line` have been evicted and are not
+    /// Recomputes the episodes that may have changed. Those that end before `cutoff` have been evicted and are not
     /// reported.
-    pub(super) fn settle(&mut self, plan: &Plan, key: &Key, line: Timestamp) -> Settled {
+    pub(super) fn settle(&mut self, plan: &Plan, key: &Key, cutoff: Timestamp) -> Settled {
         settle(&mut self.seen, self.settled);
         self.keep_the_earliest(plan.stretch(), plan.stretch_max());
         self.settled = self.seen.len();
@@ -115,24 +115,24 @@ impl Group {
             Kind::Sliding(sliding) => self.sliding(sliding, touched),
         };
         let stable = self.reported.partition_point(|reported| reported.episode.to < from);
-        let now = self.episodes_of(plan, key, &runs, from.max(line));
+        let now = self.episodes_of(plan, key, &runs, from.max(cutoff));
         let revisions = revise(&mut self.reported, stable, now, key.late);
-        let (taken, given) = self.hand_on(plan, key.origin(), line);
+        let (taken, given) = self.hand_on(plan, key.origin(), cutoff);
         Settled { revisions, taken, given }
     }
 
-    /// Keeps only the earliest `most` sightings of each aligned interval, regardless of arrival order.
+    /// Keeps only the earliest `most` occurrences of each aligned interval, regardless of arrival order.
     fn keep_the_earliest(&mut self, stretch: i64, most: usize) {
         let own = |time: Timestamp| time.0.div_euclid(stretch);
-        let first = self.seen.partition_point(|sighting| own(sighting.time) < own(self.touched));
+        let first = self.seen.partition_point(|occurrence| own(occurrence.time) < own(self.touched));
         if self.seen.len() - first <= most {
             return;
         }
         let mut at = None;
         let mut held = 0;
         let touched = self.seen.split_off(first);
-        self.seen.extend(touched.into_iter().filter(|sighting| {
-            let own = own(sighting.time);
+        self.seen.extend(touched.into_iter().filter(|occurrence| {
+            let own = own(occurrence.time);
             held = if at == Some(own) { held + 1 } else { 1 };
             at = Some(own);
             if held > most {
@@ -147,13 +147,13 @@ impl Group {
         let begin = |time: Timestamp| time.0.div_euclid(stretch).saturating_mul(stretch);
         let from = begin(touched);
         let mut runs = Vec::new();
-        let mut rest = &self.seen[self.seen.partition_point(|sighting| sighting.time.0 < from)..];
+        let mut rest = &self.seen[self.seen.partition_point(|occurrence| occurrence.time.0 < from)..];
         while let Some(first) = rest.first() {
             let run = Run {
                 from: Timestamp(begin(first.time)),
                 to: Timestamp(begin(first.time).saturating_add(stretch - 1)),
             };
-            rest = &rest[rest.partition_point(|sighting| sighting.time <= run.to)..];
+            rest = &rest[rest.partition_point(|occurrence| occurrence.time <= run.to)..];
             runs.push(run);
         }
         (Timestamp(from), runs)
@@ -181,46 +181,47 @@ impl Group {
         reported.collect()
     }
 
-    /// Computes the changes for outer correlations, which see the events at which this one held. Sightings before
-    /// `line` are left as they were.
-    fn hand_on(&mut self, plan: &Plan, origin: u64, line: Timestamp) -> (Vec<Sighting>, Vec<Sighting>) {
+    /// Computes the changes for outer correlations, which see the events at which this one held. Occurrences before
+    /// `cutoff` are left as they were.
+    fn hand_on(&mut self, plan: &Plan, origin: u64, cutoff: Timestamp) -> (Vec<Occurrence>, Vec<Occurrence>) {
         let Kind::Sliding(sliding) = &plan.kind else { return Default::default() };
         if !sliding.watched {
             return Default::default();
         }
-        let now = self.moments(sliding, origin, line);
-        let without = |sightings: &[Sighting], others: &[Sighting]| {
-            let known = |own: &&Sighting| {
+        let now = self.moments(sliding, origin, cutoff);
+        let without = |occurrences: &[Occurrence], others: &[Occurrence]| {
+            let known = |own: &&Occurrence| {
                 let place = others.binary_search_by(|other| other.key().cmp(&own.key()));
                 place.is_ok_and(|place| others[place] == **own)
             };
-            sightings.iter().filter(|own| own.time >= line && !known(own)).cloned().collect()
+            occurrences.iter().filter(|own| own.time >= cutoff && !known(own)).cloned().collect()
         };
         let changes = (without(&self.given, &now), without(&now, &self.given));
         self.given = now;
         changes
     }
 
-    fn moments(&self, sliding: &Sliding, origin: u64, line: Timestamp) -> Vec<Sighting> {
+    fn moments(&self, sliding: &Sliding, origin: u64, cutoff: Timestamp) -> Vec<Occurrence> {
         let held = moments(sliding, &self.seen);
         let mut given = Vec::new();
         for Episode { from, to, .. } in self.reported.iter().map(|reported| &reported.episode) {
             let within = held.iter().filter(|moment| (from..=to).contains(moment));
             let seen = within.flat_map(|moment| Run { from: *moment, to: *moment }.of(&self.seen));
             // An episode counts once, by the event that made it hold.
-            let own = |(n, sighting): (usize, &Sighting)| Sighting { origin, counts: n == 0, ..sighting.clone() };
-            given.extend(seen.enumerate().map(own).filter(|sighting| sighting.time >= line));
+            let own =
+                |(n, occurrence): (usize, &Occurrence)| Occurrence { origin, counts: n == 0, ..occurrence.clone() };
+            given.extend(seen.enumerate().map(own).filter(|occurrence| occurrence.time >= cutoff));
         }
         settle(&mut given, 0);
         given
     }
 
-    /// Drops what can no longer affect a reportable episode: everything before a gap that ended before `line`, and
+    /// Drops what can no longer affect a reportable episode: everything before a gap that ended before `cutoff`, and
     /// everything before `end`. The group must be settled.
-    pub(super) fn forget(&mut self, plan: &Plan, line: Timestamp, end: Timestamp) {
-        let end = self.seen.partition_point(|sighting| sighting.time < end);
-        let old = self.seen.partition_point(|sighting| sighting.time < line);
-        let pause = |pair: &[Sighting]| match &plan.kind {
+    pub(super) fn forget(&mut self, plan: &Plan, cutoff: Timestamp, end: Timestamp) {
+        let end = self.seen.partition_point(|occurrence| occurrence.time < end);
+        let old = self.seen.partition_point(|occurrence| occurrence.time < cutoff);
+        let pause = |pair: &[Occurrence]| match &plan.kind {
             Kind::Aligned(_) => true,
             Kind::Sliding(sliding) => pair[1].time.0.saturating_sub(pair[0].time.0) > sliding.span,
         };
@@ -231,8 +232,8 @@ impl Group {
         self.settled = self.seen.len();
         let begin = self.seen.first().map_or(Timestamp::MAX, |first| first.time);
         self.windows.drain(..self.windows.partition_point(|window| window.from < begin));
-        self.reported.retain(|reported| reported.episode.to >= line);
-        self.given.retain(|given| given.time >= line);
+        self.reported.retain(|reported| reported.episode.to >= cutoff);
+        self.given.retain(|given| given.time >= cutoff);
         let first = self.seen.first().map_or(i64::MAX, |first| first.time.0.div_euclid(plan.stretch()));
         self.full = self.full.split_off(&first);
     }

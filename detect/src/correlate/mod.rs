@@ -9,10 +9,10 @@
 
 mod evidence;
 mod group;
+mod occurrence;
 mod plan;
 mod reported;
 mod runs;
-mod sighting;
 mod tally;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,8 +23,8 @@ use vigil_model::{Episode, EventId, Timestamp};
 use crate::limits::{CORRELATED_MAX, CORRELATION_AHEAD_MS, CORRELATION_LOOK_BACK_MS};
 use crate::{Finding, Rule};
 use group::{Group, Key};
+use occurrence::Occurrence;
 use plan::{Kind, Plan, Plans};
-use sighting::Sighting;
 
 pub use plan::CorrelateError;
 pub(crate) use plan::bounded;
@@ -104,7 +104,7 @@ impl Correlator {
         let onward = (!onward.is_empty()).then(|| Arc::from(onward));
         let feeds: Vec<_> = self.plans.feeds(finding).collect();
         for (feed, facts) in feeds {
-            let sighting = Sighting {
+            let occurrence = Occurrence {
                 time: finding.time,
                 event: finding.event,
                 origin: 0,
@@ -113,7 +113,7 @@ impl Correlator {
                 measure: facts.measure,
                 onward: onward.clone(),
             };
-            self.put(Key { plan: feed.plan, late, group: facts.group }, sighting);
+            self.put(Key { plan: feed.plan, late, group: facts.group }, occurrence);
         }
     }
 
@@ -127,12 +127,12 @@ impl Correlator {
         revisions
     }
 
-    fn put(&mut self, key: Key, sighting: Sighting) {
+    fn put(&mut self, key: Key, occurrence: Occurrence) {
         if self.held >= CORRELATED_MAX {
             self.lost += 1;
             return;
         }
-        self.groups.entry(key).or_default().add(sighting);
+        self.groups.entry(key).or_default().add(occurrence);
         self.held += 1;
         self.open.insert(key);
         if key.late {
@@ -145,7 +145,7 @@ impl Correlator {
         let Correlator { groups, open, held, .. } = self;
         for (key, group) in groups {
             let before = group.len();
-            if group.remove(|sighting| events.contains(&sighting.event)) {
+            if group.remove(|occurrence| events.contains(&occurrence.event)) {
                 open.insert(*key);
             }
             *held -= before - group.len();
@@ -177,7 +177,7 @@ impl Correlator {
         let plan = &self.plans.plans[key.plan];
         let Some(group) = self.groups.get_mut(&key) else { return Vec::new() };
         let before = group.len();
-        let settled = group.settle(plan, &key, line(plan, &key, self.horizon));
+        let settled = group.settle(plan, &key, cutoff(plan, &key, self.horizon));
         self.held -= before - group.len();
         if group.len() == 0 {
             self.groups.remove(&key);
@@ -188,30 +188,30 @@ impl Correlator {
     }
 
     /// Passes the events that triggered an inner correlation to the outer ones, as if a rule had found them.
-    fn hand_on(&mut self, from: Key, given: Vec<Sighting>) {
-        for sighting in given {
-            for onward in sighting.onward().iter().filter(|onward| onward.from == from.plan) {
+    fn hand_on(&mut self, from: Key, given: Vec<Occurrence>) {
+        for occurrence in given {
+            for onward in occurrence.onward().iter().filter(|onward| onward.from == from.plan) {
                 let rules = 1 << onward.place;
                 let measure = onward.facts.measure;
                 let key = Key { plan: onward.plan, late: from.late, group: onward.facts.group };
-                self.put(key, Sighting { rules, measure, ..sighting.clone() });
+                self.put(key, Occurrence { rules, measure, ..occurrence.clone() });
             }
         }
     }
 
-    /// Retracts sightings that were passed to outer correlations.
-    fn take(&mut self, from: Key, taken: &[Sighting]) {
+    /// Retracts occurrences that were passed to outer correlations.
+    fn take(&mut self, from: Key, taken: &[Occurrence]) {
         let mut by_group: BTreeMap<Key, BTreeSet<(Timestamp, &EventId, u64)>> = BTreeMap::new();
-        for sighting in taken {
-            for onward in sighting.onward().iter().filter(|onward| onward.from == from.plan) {
+        for occurrence in taken {
+            for onward in occurrence.onward().iter().filter(|onward| onward.from == from.plan) {
                 let key = Key { plan: onward.plan, late: from.late, group: onward.facts.group };
-                by_group.entry(key).or_default().insert(sighting.key());
+                by_group.entry(key).or_default().insert(occurrence.key());
             }
         }
         for (key, gone) in by_group {
             let Some(group) = self.groups.get_mut(&key) else { continue };
             let before = group.len();
-            group.remove(|sighting| gone.contains(&sighting.key()));
+            group.remove(|occurrence| gone.contains(&occurrence.key()));
             self.held -= before - group.len();
             self.open.insert(key);
         }
@@ -221,37 +221,37 @@ impl Correlator {
     fn sweep(&mut self) {
         let expired = self.now.plus_millis(-CORRELATION_LOOK_BACK_MS);
         self.late.retain(|_, last| *last >= expired);
-        self.forget(|plan, line| match &plan.kind {
-            Kind::Aligned(_) => line,
-            Kind::Sliding(sliding) => Timestamp(line.0.saturating_sub(sliding.held())),
+        self.forget(|plan, cutoff| match &plan.kind {
+            Kind::Aligned(_) => cutoff,
+            Kind::Sliding(sliding) => Timestamp(cutoff.0.saturating_sub(sliding.held())),
         });
     }
 
     /// Shortens the look-back until half of the capacity is free, as far as the correlations' spans allow.
     fn make_room(&mut self) {
         self.late.clear();
-        self.forget(|_, line| line);
+        self.forget(|_, cutoff| cutoff);
         let mut times: Vec<Timestamp> = self.groups.values().flat_map(Group::times).collect();
         if let Some(excess) = times.len().checked_sub(CORRELATED_MAX / 2).filter(|excess| *excess > 0) {
             let (_, oldest, _) = times.select_nth_unstable(excess - 1);
             self.horizon = self.horizon.max((*oldest).min(self.now));
-            self.forget(|_, line| line);
+            self.forget(|_, cutoff| cutoff);
         }
         // If the spans alone need more than that, postpone the next attempt.
         self.held_usually = HELD_USUALLY.max(self.held + CORRELATED_MAX / 8);
     }
 
-    /// Drops finished episodes and everything before `end`, which is computed from the plan and its finality line.
+    /// Drops finished episodes and everything before `end`, which is computed from the plan and its finality cutoff.
     fn forget(&mut self, end: impl Fn(&Plan, Timestamp) -> Timestamp) {
         let Correlator { plans, groups, late, held, horizon, .. } = self;
         groups.retain(|key, group| {
             let before = group.len();
             let plan = &plans.plans[key.plan];
-            let line = line(plan, key, *horizon);
+            let cutoff = cutoff(plan, key, *horizon);
             let stays = if key.late {
                 late.contains_key(key)
             } else {
-                group.forget(plan, line, end(plan, line));
+                group.forget(plan, cutoff, end(plan, cutoff));
                 group.len() > 0
             };
             *held -= before - if stays { group.len() } else { 0 };
@@ -266,8 +266,8 @@ impl Correlator {
     }
 }
 
-/// Returns the finality line of a plan: episodes that end before it cannot be changed by any finding that is not late.
-fn line(plan: &Plan, key: &Key, horizon: Timestamp) -> Timestamp {
+/// Returns the finality cutoff of a plan: episodes that end before it cannot be changed by any finding that is not late.
+fn cutoff(plan: &Plan, key: &Key, horizon: Timestamp) -> Timestamp {
     match &plan.kind {
         _ if key.late => Timestamp::MIN,
         Kind::Aligned(stretch) => Timestamp(horizon.0.div_euclid(*stretch).saturating_mul(*stretch)),

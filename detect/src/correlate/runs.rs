@@ -6,8 +6,8 @@
 
 use vigil_model::Timestamp;
 
+use super::occurrence::Occurrence;
 use super::plan::Sliding;
-use super::sighting::Sighting;
 use super::tally::Test;
 
 /// The findings in an inclusive time range.
@@ -18,26 +18,26 @@ pub(super) struct Run {
 }
 
 impl Run {
-    pub(super) fn of<'a>(&self, seen: &'a [Sighting]) -> &'a [Sighting] {
-        let from = seen.partition_point(|sighting| sighting.time < self.from);
-        let to = seen.partition_point(|sighting| sighting.time <= self.to);
+    pub(super) fn of<'a>(&self, seen: &'a [Occurrence]) -> &'a [Occurrence] {
+        let from = seen.partition_point(|occurrence| occurrence.time < self.from);
+        let to = seen.partition_point(|occurrence| occurrence.time <= self.to);
         &seen[from..to]
     }
 }
 
 /// Returns the matching windows that start at or after `from`, in order.
-pub(super) fn windows(sliding: &Sliding, seen: &[Sighting], from: Timestamp) -> Vec<Run> {
-    let first = seen.partition_point(|sighting| sighting.time < from);
+pub(super) fn windows(sliding: &Sliding, seen: &[Occurrence], from: Timestamp) -> Vec<Run> {
+    let first = seen.partition_point(|occurrence| occurrence.time < from);
     let (before, seen) = seen.split_at(first);
     // End of the previous window. A window that ends no later is contained in it.
     let mut reach = before.last().map(|last| last.time.0.saturating_add(sliding.span));
-    let instants: Vec<&[Sighting]> = seen.chunk_by(|a, b| a.time == b.time).collect();
+    let instants: Vec<&[Occurrence]> = seen.chunk_by(|a, b| a.time == b.time).collect();
     let mut test = Test::new(sliding, seen);
     let mut windows = Vec::new();
     let mut entered = 0;
     for instant in &instants {
         let from = instant[0].time;
-        let within = |next: &&&[Sighting]| next[0].time.0.saturating_sub(from.0) <= sliding.span;
+        let within = |next: &&&[Occurrence]| next[0].time.0.saturating_sub(from.0) <= sliding.span;
         entered += instants[entered..].iter().take_while(within).inspect(|next| test.tally.enter(next)).count();
         let to = instants[entered - 1][0].time;
         if reach.is_none_or(|reach| to.0 > reach) && test.holds(from) {
@@ -78,8 +78,8 @@ fn cut(run: &Run, lasts: i64) -> Vec<Run> {
 }
 
 /// Returns the times at which the findings of the preceding span satisfy the test. This is what outer correlations see.
-pub(super) fn moments(sliding: &Sliding, seen: &[Sighting]) -> Vec<Timestamp> {
-    let instants: Vec<&[Sighting]> = seen.chunk_by(|a, b| a.time == b.time).collect();
+pub(super) fn moments(sliding: &Sliding, seen: &[Occurrence]) -> Vec<Timestamp> {
+    let instants: Vec<&[Occurrence]> = seen.chunk_by(|a, b| a.time == b.time).collect();
     let mut test = Test::new(sliding, seen);
     let mut moments = Vec::new();
     let mut left = 0;

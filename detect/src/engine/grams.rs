@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_are_found_where_they_stand() {
+    fn texts_are_found_at_their_positions() {
         let grams = Grams::new(&["mimikatz", "katz", "\\cmd.exe", "größe"]);
         let found = |text: &str| {
             let mut found = Vec::new();

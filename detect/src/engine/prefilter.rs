@@ -10,7 +10,7 @@ use super::witness::{Where, Witness, WitnessTest};
 
 /// How often each witness occurred in the sampled events of one source.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Sightings {
+pub(super) struct WitnessCounts {
     pub(super) events: u32,
     pub(super) counts: BTreeMap<Witness, u32>,
 }
@@ -20,26 +20,24 @@ const EVENTS_MIN: u32 = 50;
 
 /// Returns one witness of `clue` for each way the rule can match, minimizing their total frequency. `None` if an event
 /// can match without any witness.
-pub(super) fn prefilter<'c>(clue: &'c Clue, sightings: &Sightings) -> Option<Vec<&'c Witness>> {
-    cheapest(clue, sightings).map(|(_, witnesses)| witnesses)
+pub(super) fn prefilter<'c>(clue: &'c Clue, counts: &WitnessCounts) -> Option<Vec<&'c Witness>> {
+    cheapest(clue, counts).map(|(_, witnesses)| witnesses)
 }
 
-fn cheapest<'c>(clue: &'c Clue, sightings: &Sightings) -> Option<(f64, Vec<&'c Witness>)> {
+fn cheapest<'c>(clue: &'c Clue, counts: &WitnessCounts) -> Option<(f64, Vec<&'c Witness>)> {
     match clue {
         Clue::Nothing => None,
-        Clue::Seen(witness) => Some((sightings.cost(witness), vec![witness])),
-        Clue::All(parts) => {
-            parts.iter().filter_map(|part| cheapest(part, sightings)).min_by(|a, b| a.0.total_cmp(&b.0))
-        }
+        Clue::Seen(witness) => Some((counts.cost(witness), vec![witness])),
+        Clue::All(parts) => parts.iter().filter_map(|part| cheapest(part, counts)).min_by(|a, b| a.0.total_cmp(&b.0)),
         Clue::Some(parts) => parts.iter().try_fold((0.0, Vec::new()), |(sum, mut all), part| {
-            let (cost, witnesses) = cheapest(part, sightings)?;
+            let (cost, witnesses) = cheapest(part, counts)?;
             all.extend(witnesses);
             Some((sum + cost, all))
         }),
     }
 }
 
-impl Sightings {
+impl WitnessCounts {
     /// Returns the per-event cost of a witness: its frequency, plus a small share of the estimate.
     fn cost(&self, witness: &Witness) -> f64 {
         if self.events < EVENTS_MIN {

@@ -10,7 +10,7 @@ use super::clue::Clue;
 use super::event::{Event, Places};
 use super::index::{Index, WitnessRules};
 use super::names::Names;
-use super::prefilter::{Sightings, prefilter};
+use super::prefilter::{WitnessCounts, prefilter};
 use super::witness::Witness;
 use crate::limits::{SOURCE_CLUE_BYTES_MAX, SOURCES_REMEMBERED_MAX};
 use crate::view::{Sources, clues, renamed};
@@ -76,14 +76,14 @@ impl RuleSet {
     /// Compiles the rules. The selectivity of their tests is estimated; [`RuleSet::tuned`] measures it.
     pub fn new(rules: impl Into<Arc<[Rule]>>) -> RuleSet {
         let ready = Arc::new(CompiledRules::new(rules.into()));
-        let unseen = vec![Sightings::default(); ready.groups.len()];
+        let unseen = vec![WitnessCounts::default(); ready.groups.len()];
         ready.prefiltered(&unseen)
     }
 
     /// Returns the same rules with prefilters chosen by what is rare in `sample`. A few thousand events are enough.
     #[must_use]
     pub fn tuned<'r>(&self, sample: impl Iterator<Item = Record<'r>>) -> RuleSet {
-        self.ready.prefiltered(&self.ready.sightings_in(sample))
+        self.ready.prefiltered(&self.ready.count_witnesses(sample))
     }
 
     /// Returns the rules that the set was built from.
@@ -163,13 +163,13 @@ impl CompiledRules {
     }
 
     /// Builds a rule set whose prefilters use the least frequent witnesses.
-    fn prefiltered(self: &Arc<CompiledRules>, sightings: &[Sightings]) -> RuleSet {
-        let prefilters = self.groups.iter().zip(sightings).map(|((_, rules), sightings)| {
+    fn prefiltered(self: &Arc<CompiledRules>, counts: &[WitnessCounts]) -> RuleSet {
+        let prefilters = self.groups.iter().zip(counts).map(|((_, rules), counts)| {
             let clues = self.clues_of(rules);
             let mut witnessed = WitnessRules::new();
             let mut open = Vec::new();
             for (rule, clue) in &clues {
-                match prefilter(clue, sightings) {
+                match prefilter(clue, counts) {
                     Some(witnesses) => {
                         witnesses.into_iter().for_each(|one| witnessed.entry(one).or_default().push(*rule))
                     }
@@ -182,7 +182,7 @@ impl CompiledRules {
     }
 
     /// Counts how often the witnesses of all rules occur in `sample`.
-    fn sightings_in<'r>(&self, sample: impl Iterator<Item = Record<'r>>) -> Vec<Sightings> {
+    fn count_witnesses<'r>(&self, sample: impl Iterator<Item = Record<'r>>) -> Vec<WitnessCounts> {
         let mut lookouts: Vec<WitnessCounter> =
             self.groups.iter().map(|(_, rules)| WitnessCounter::new(self.clues_of(rules))).collect();
         let mut scratch = Scratch::default();
@@ -291,7 +291,7 @@ impl WitnessCounter {
         });
     }
 
-    fn finish(self) -> Sightings {
-        Sightings { events: self.events, counts: self.witnesses.into_iter().zip(self.counts).collect() }
+    fn finish(self) -> WitnessCounts {
+        WitnessCounts { events: self.events, counts: self.witnesses.into_iter().zip(self.counts).collect() }
     }
 }

@@ -98,7 +98,7 @@ fn finding_names_its_event_and_hashes_its_values() {
 
 /// Changing these bytes changes the format: existing findings would become unreadable.
 #[test]
-fn the_form_stays() {
+fn the_stored_format_is_stable() {
     let finding = login();
     let bytes = written(|builder| finding.write(builder), finding.time);
     let fields: Vec<String> =

@@ -140,7 +140,9 @@ impl Joining {
             }
         }
         for part in &self.parts {
-            if let (Kind::Correlation(parsed), false) = (&part.kind, founded.contains(part.id())) {
+            if let Kind::Correlation(parsed) = &part.kind
+                && !founded.contains(part.id())
+            {
                 let missing = parsed.rules.iter().find_map(|(called, at)| self.find(called, *at).err());
                 let message = "its rules were rejected, or depend on this one".to_owned();
                 refuse(&part.text, missing.unwrap_or(Fault { at: part.head.at, message }));

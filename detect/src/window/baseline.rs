@@ -123,7 +123,7 @@ mod tests {
     const MINUTE: i64 = HOUR / 60;
 
     #[test]
-    fn one_wild_window_does_not_make_the_next_usual() {
+    fn one_outlier_does_not_shift_the_baseline() {
         let past = (0..200).map(|n| (n, if n == 90 { 9_000.0 } else { 100.0 + (n % 5) as f64 })).collect();
         let off = |baseline: Baseline, figure| {
             baseline.deviation(&Figure::Count, figure, 100, MINUTE, &past).expect("there is a past")
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_past_nothing_is_unusual() {
+    fn nothing_is_unusual_without_history() {
         let past = (98..200).map(|n| (n, 1.0)).collect();
         for baseline in [Baseline::Recent(HOUR), Baseline::Weighted(HOUR), Baseline::Daily, Baseline::Weekly] {
             assert_eq!(baseline.deviation(&Figure::Count, 9.0, 100, MINUTE, &past), None);

@@ -138,7 +138,7 @@ mod tests {
         }
 
         #[test]
-        fn greater_numbers_have_greater_places(a in any::<f64>(), b in any::<f64>()) {
+        fn bucket_indexes_grow_with_the_number(a in any::<f64>(), b in any::<f64>()) {
             prop_assume!(a.is_finite() && b.is_finite() && a < b);
             prop_assert!(place(a) <= place(b));
             prop_assert!(place(a).abs() <= PLACE_MAX && middle(place(a)).is_finite());

@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn two_halves_make_the_whole() {
+    fn merged_halves_equal_the_whole() {
         let mut half = seen(0..700);
         half.merge(&seen(500..1_000));
         let both = seen((0..1_000).chain(500..700));

@@ -99,7 +99,9 @@ impl Bulk {
                 let accepted = async { incoming.accept().ok()?.await.ok() };
                 let connection = timeout(HANDSHAKE, accepted).await.ok().flatten();
                 drop(place);
-                if let (Some(connection), Some(bulk)) = (connection, &shared.bulk) {
+                if let Some(connection) = connection
+                    && let Some(bulk) = &shared.bulk
+                {
                     bulk.welcome(connection);
                 }
             });

@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn a_dead_member_is_dialled_for_ever_but_ever_more_slowly() {
+    fn a_dead_member_is_dialled_with_growing_backoff() {
         let mut dialler = Dialler::default();
         dialler.set(&members(&["a:1"]), 0);
         let mut now = 0;
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn news_hurry() {
+    fn a_new_address_shortens_the_backoff() {
         let mut dialler = Dialler::default();
         dialler.set(&members(&[]), 0);
         assert!(dialler.due(0).is_empty() && dialler.wake_at().is_none(), "nowhere to dial");
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn found_addresses_are_few() {
+    fn discovered_addresses_are_bounded() {
         let mut dialler = Dialler::default();
         dialler.set(&members(&[]), 0);
         for number in 0..100 {

@@ -179,13 +179,13 @@ mod tests {
     }
 
     #[test]
-    fn a_peer_that_comes_back_takes_the_place_of_its_ghost() {
+    fn a_returning_peer_replaces_its_stale_link() {
         assert!(replaces(Candidate { since: 1_200, ..OLD }, OLD), "dialled twice by the same side");
         assert!(replaces(Candidate { dialled: false, since: 60_000, ..OLD }, OLD));
     }
 
     #[test]
-    fn a_direct_way_is_better_than_a_relayed_one() {
+    fn a_direct_link_is_preferred_to_a_relayed_one() {
         let relayed = Candidate { relayed: true, ..OLD };
         assert!(replaces(Candidate { dialled: false, ..OLD }, relayed));
         assert!(!replaces(Candidate { since: 60_000, ..relayed }, OLD));

@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lane_that_does_not_open_rests_ever_longer() {
+    fn a_lane_that_fails_to_open_backs_off() {
         let mut meter = meter(1, 40);
         let mut now = 0;
         let mut rests = Vec::new();

@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_waits_is_taken_in_order_and_before_the_end() {
+    async fn queued_frames_are_sent_in_order_before_closing() {
         let queue = SendQueue::default();
         for number in 0..3 {
             assert!(queue.push(vec![number; 10], 1));

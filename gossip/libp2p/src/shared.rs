@@ -83,7 +83,9 @@ impl Shared {
     /// Opens a stream for a pull on the lane that performs better on this link.
     pub(crate) async fn open_range(&self, link: &OpenLink) -> Result<(LaneKind, Halves), StreamError> {
         let wanted = lock(&link.meter).choose(self.lane, address_of(link).is_some(), self.now());
-        if let (LaneKind::Bulk, Some(bulk)) = (wanted, &self.bulk) {
+        if let LaneKind::Bulk = wanted
+            && let Some(bulk) = &self.bulk
+        {
             match bulk.open(link).await {
                 Ok(halves) => return Ok((LaneKind::Bulk, halves)),
                 Err(error) => {

@@ -79,7 +79,7 @@ fn a_process_with_our_key_is_noticed() {
 }
 
 #[test]
-fn an_interest_in_few_nodes_is_kept() {
+fn a_narrow_interest_is_respected() {
     let only: std::collections::BTreeSet<NodeId> = [node(1)].into_iter().collect();
     let interest = vigil_gossip::Interest { classes: LOGS, nodes: Some(only) };
     assert_eq!(interest.follows(&node(2), &node(1)), LOGS.union(ClassSet::ALWAYS));

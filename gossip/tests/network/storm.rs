@@ -116,7 +116,7 @@ proptest! {
     /// Any position at which the branches differ proves a fork. Below the proof the log counts on all nodes, so it must
     /// be a single chain.
     #[test]
-    fn of_a_fork_that_was_proved_too_high_the_first_block_is_found(
+    fn the_first_block_of_a_fork_is_found_from_a_later_proof(
         common in 0..20u64, high in 1..10u64, more in 1..10u64, before in any::<bool>(),
     ) {
         let mut world = World::new(4);

@@ -300,9 +300,9 @@ impl World {
                 let view = model.view();
                 let lacks = follows.iter().find(|class| !view.missing[usize::from(class.number())].is_empty());
                 if let Some(class) = lacks {
-                    let stands = machine.gossip.status(self.now);
-                    let stands: Vec<_> = stands.iter().map(|view| (view.peer, view.progress, view.behind)).collect();
-                    return Err(format!("{at} lacks {class} of {log:?}: {:?}; {stands:?}", view.missing));
+                    let peers = machine.gossip.status(self.now);
+                    let peers: Vec<_> = peers.iter().map(|view| (view.peer, view.progress, view.behind)).collect();
+                    return Err(format!("{at} lacks {class} of {log:?}: {:?}; {peers:?}", view.missing));
                 }
             }
         }

@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn halves_make_the_whole() {
+    fn merged_halves_equal_the_whole_count() {
         let most = COUNT_UNIQ_EXACT_MAX as u64;
         for (a, b) in [(0..10, 5..20), (0..most, 1..most + 1), (0..3 * most, 0..7), (0..most * 2, most..most * 4)] {
             let make = |numbers: &mut dyn Iterator<Item = u64>| {

@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn often_is_the_same_as_again_and_again() {
+    fn a_weighted_sum_equals_repeated_addition() {
         let mut budget = Budget::new(usize::MAX);
         let mut often = Exact::default();
         often.add(-0.1, u64::MAX, &mut budget);

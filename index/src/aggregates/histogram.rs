@@ -129,7 +129,8 @@ mod tests {
             prop_assume!(value.is_finite());
             let (low, high) = ends(range_of(value));
             let read = |text: &str| text.parse::<f64>().expect("an end is a number");
-            let (low, high) = (read(&low), read(&high));
+            let low = read(&low);
+            let high = read(&high);
             let inside = if value < 0.0 { low <= value && value < high } else { low < value && value <= high };
             prop_assert!(inside || value == 0.0 && low == 0.0, "{low} {value} {high}");
         }

@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_of_which_no_square_fits_have_a_deviation() {
+    fn the_deviation_of_huge_numbers_does_not_overflow() {
         assert_eq!(variance([Number::Float(1e300)]), OwnedValue::Float(0.0));
         assert_eq!(
             variance([Number::Float(9e153); 2]),

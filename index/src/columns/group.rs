@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rows_are_together_that_are_equal_in_all_keys() {
+    fn rows_with_equal_keys_share_a_group() {
         for codes in [3, 1 << 20] {
             let by = |of_row: [u32; 6]| move |row: usize| of_row[row];
             let grouped = Grouped::one(&[0, 1, 2, 3, 5]).split(codes, by([0, 1, 1, 0, 2, 0]));

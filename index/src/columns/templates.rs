@@ -20,7 +20,8 @@ const RUNS_MAX: usize = 16;
 
 /// Returns the matching entries of the column's list, or `None` if its texts must be searched in full.
 pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError> {
-    let (Some(templates), Some(required)) = (search.column.templates(), search.required) else { return Ok(None) };
+    let Some(templates) = search.column.templates() else { return Ok(None) };
+    let Some(required) = search.required else { return Ok(None) };
     let Some(mut unsure) = overlapping_variables(templates, required)? else { return Ok(None) };
     let distinct = templates.distinct()?;
     let mut sure = unsure.cleared();

@@ -26,7 +26,9 @@ impl Evaluator {
         let batch = ColumnBatch { columns, supervisor: &self.supervisor };
         let selected = self.matcher.select(&batch, &within)?;
         let mut rebuilt_bytes = 0;
-        if let (Some(plan), Gathered::Made(gatherer)) = (&self.columns, &mut partial.gathered) {
+        if let Some(plan) = &self.columns
+            && let Gathered::Made(gatherer) = &mut partial.gathered
+        {
             if !selected.is_empty() {
                 add_columns(plan, &batch, &selected, gatherer)?;
                 partial.memory.set(gatherer.held());

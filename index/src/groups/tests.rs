@@ -98,14 +98,15 @@ proptest! {
     }
 
     #[test]
-    fn bytes_are_those_that_are_held(
+    fn reported_bytes_match_the_held_groups(
         stats in stats(prop::collection::vec(group_key(), 0..3)),
         rows in prop::collection::vec(test_row(), 0..40),
         cut in 0usize..40,
     ) {
         let empty = Groups::new(&stats, &TimeRange::ALL);
         let (a, b) = rows.split_at(cut.min(rows.len()));
-        let (mut first, mut second) = (empty.clone(), empty);
+        let mut first = empty.clone();
+        let mut second = empty;
         a.iter().for_each(|row| first.add(row));
         b.iter().for_each(|row| second.add(row));
         second.merge(first);
@@ -123,7 +124,8 @@ proptest! {
         empty.budget = Budget::new(max);
         let whole = gathered(&Gatherer::Groups(Groups::new(&stats, &TimeRange::ALL)), &rows);
         let (a, b) = rows.split_at(cut.min(rows.len()));
-        let (mut first, mut second) = (empty.clone(), empty);
+        let mut first = empty.clone();
+        let mut second = empty;
         a.iter().for_each(|row| first.add(row));
         b.iter().for_each(|row| second.add(row));
         second.merge(first);
@@ -133,7 +135,8 @@ proptest! {
         prop_assert!(second.budget.held() <= max + beyond, "{} of {max}", second.budget.held());
         let is_reported = second.budget.has_refused() || second.budget.has_cut();
         if !is_reported {
-            let (answered, whole) = (answer(Gatherer::Groups(second)), answer(whole));
+            let answered = answer(Gatherer::Groups(second));
+            let whole = answer(whole);
             prop_assert!(answered == whole || answered.contains("Some("), "{answered} {whole}");
         }
     }
@@ -165,7 +168,7 @@ proptest! {
     }
 
     #[test]
-    fn a_value_added_often_is_as_many_rows(
+    fn a_weighted_value_equals_repeated_rows(
         function in prop::sample::select(FUNCTIONS.to_vec()),
         rows in prop::collection::vec((test_row(), 0u64..9), 0..12),
     ) {
@@ -175,7 +178,8 @@ proptest! {
             by: vec![GroupKey { field: "x".into(), bucket: Some(Bucket::Number { width: 10.0, offset: 0.0 }) }],
         };
         let time = TimeRange { from: Timestamp(0), to: Timestamp(5_000_000_000) };
-        let (mut one_by_one, mut weighted) = (Groups::new(&stats, &time), Groups::new(&stats, &time));
+        let mut one_by_one = Groups::new(&stats, &time);
+        let mut weighted = Groups::new(&stats, &time);
         prop_assume!(weighted.shape.tasks[0].takes_values());
         for (row, times) in &rows {
             (0..*times).for_each(|_| one_by_one.add(row));

@@ -23,7 +23,7 @@ mod tests {
     use crate::steps::testing::check;
 
     #[test]
-    fn colours_go_and_text_stays() {
+    fn colour_codes_are_removed_and_text_stays() {
         let pipe = [Pipe::Decolorize("t".into())];
         check(&pipe, r#"{"t":"\u001b[1;31mérror\u001b[0m: \u001b[2K\u001b[?25lx"}"#, expect![[r#"{"t":"érror: x"}"#]]);
         check(&pipe, r#"{"t":"a\u001b[1é \u001b["}"#, expect![[r#"{"t":"a\u001b[1é \u001b["}"#]]);

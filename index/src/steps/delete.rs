@@ -31,7 +31,7 @@ mod tests {
     const ROW: &str = r#"{"a":1,"b.x":"two","b.y":3,"c":null}"#;
 
     #[test]
-    fn columns_go_and_come_back_as_the_last() {
+    fn deleted_columns_are_recreated_at_the_end() {
         check(&[Pipe::Delete(names(&["b*", "none"]))], ROW, expect![[r#"{"a":1,"c":null}"#]]);
         let back = [Pipe::Delete(names(&["a"])), Pipe::Copy(pairs(&[("c", "a")]))];
         check(&back, ROW, expect![[r#"{"b.x":"two","b.y":3,"c":null,"a":null}"#]]);

@@ -23,7 +23,8 @@ impl Extract {
 impl Step for Extract {
     fn change<'a>(&'a self, view: &mut View<'a>) -> bool {
         let text = view.message(self.extract.from.as_deref()).and_then(|name| view.text(name));
-        let (Some(pattern), Some(text)) = (&self.pattern, text) else { return true };
+        let Some(pattern) = &self.pattern else { return true };
+        let Some(text) = text else { return true };
         let scratch = view.scratch();
         pattern.extract(text, &mut |name, value| {
             let value = Cell::Model(Value::Str(scratch.text(value)));
@@ -41,7 +42,7 @@ mod tests {
     use crate::steps::testing::check;
 
     #[test]
-    fn names_take_what_stands_between() {
+    fn placeholders_capture_the_text_between_literals() {
         let extract = |pattern: &str, keep_original| {
             Pipe::Extract(Extract { pattern: pattern.into(), from: None, keep_original, only_if: None })
         };

@@ -27,7 +27,7 @@ mod tests {
     use crate::steps::testing::check;
 
     #[test]
-    fn bytes_are_counted_and_nothing_has_none() {
+    fn length_counts_bytes_and_is_zero_for_a_missing_field() {
         let len = |field: &str| Pipe::Len { field: field.into(), into: "n".into() };
         check(&[len("a")], r#"{"a":"é!"}"#, expect![[r#"{"a":"é!","n":3}"#]]);
         check(&[len("n")], r#"{"n":-12}"#, expect![[r#"{"n":3}"#]]);

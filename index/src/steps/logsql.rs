@@ -32,7 +32,7 @@ impl Step for Logsql {
                 let found = words(view.text(from).unwrap_or_default()).filter(|word| !unique || seen.insert(*word));
                 view.set(into, Cell::Model(view.scratch().list(found.map(Value::Str))));
             }
-            LogsqlPipe::Rank { .. } => unreachable!("a rank needs all rows, and is no step"),
+            LogsqlPipe::Rank { .. } => unreachable!("a rank needs all rows, and is not a step"),
         }
         true
     }

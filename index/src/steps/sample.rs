@@ -41,7 +41,7 @@ mod tests {
     use crate::steps::testing::rows;
 
     #[test]
-    fn about_one_of_so_many_stays_and_it_is_always_the_same() {
+    fn sampling_is_proportional_and_deterministic() {
         let stays = |n: i64| rows(&[Pipe::Sample(10)], &format!(r#"{{"n":{n}}}"#)).len();
         let first: Vec<usize> = (0..2_000).map(stays).collect();
         let second: Vec<usize> = (0..2_000).map(stays).collect();

@@ -13,7 +13,7 @@ use crate::view::View;
 /// Builds a row from the members of a JSON object.
 pub(crate) fn row(text: &str) -> Row {
     let scratch = Scratch::default();
-    let Some(serde_json::Value::Object(members)) = parse(text) else { panic!("{text} is no object") };
+    let Some(serde_json::Value::Object(members)) = parse(text) else { panic!("{text} is not an object") };
     // The map may or may not be sorted, so take the column order from the text.
     let at = |name: &str| text.find(&format!("{}:", serde_json::Value::from(name))).expect("it stands there");
     let mut members: Vec<_> = members.iter().collect();

@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_chosen_and_led_by_a_prefix() {
+    fn fields_are_selected_and_prefixed() {
         let some = Unpack {
             from: Some("t".into()),
             fields: names(&["a", "b.*"]),

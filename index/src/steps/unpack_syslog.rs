@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn the_new_form() {
+    fn rfc_5424_is_unpacked() {
         check(
             r#"<165>1 2003-10-11T22:14:15.003Z web.example.com su - ID47 [ex@1 iut="3" e="a\"b\]\n"][two x="é"] 'su root' failed"#,
             expect![[
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn the_old_form() {
+    fn rfc_3164_is_unpacked() {
         check(
             "<34>Oct  1 22:14:15 mymachine su[42]: 'su root' failed: yes",
             expect![[

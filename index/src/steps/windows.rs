@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_window_holds_what_is_after_its_start_up_to_its_end() {
+    fn a_window_excludes_its_start_and_includes_its_end() {
         for (first, step, count, range) in
             [(0, 10, 5, 10), (3, 10, 4, 25), (-20, 5, 20, 7), (0, 10, 3, 4), (0, 1, 0, 9)]
         {

@@ -125,8 +125,9 @@ mod tests {
         }
 
         #[test]
-        fn ascii_is_no_other_language(text in "[\\x00-\\x7f]{0,60}") {
-            let (mut fast, mut plain) = (Tokens::default(), Tokens::default());
+        fn the_ascii_fast_path_matches_the_general_tokenizer(text in "[\\x00-\\x7f]{0,60}") {
+            let mut fast = Tokens::default();
+            let mut plain = Tokens::default();
             fast.cut_ascii(&text);
             plain.cut_any(&text);
             prop_assert!(fast.iter().eq(plain.iter()));

@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn far_times_are_odd_on_two_sides() {
+    fn far_past_and_far_future_times_have_their_own_partitions() {
         let sealed: Timestamp = "2026-11-21T12:00:00Z".parse().expect("a time");
         let place = |time: Timestamp| Place::of(time, sealed);
         assert_eq!(place(sealed).partition, PartitionId::Day(sealed.day()));

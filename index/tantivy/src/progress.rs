@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn progress_is_read_as_written_and_nothing_else_is_believed() {
+    fn progress_round_trips_and_invalid_text_is_refused() {
         let whole = Progress {
             local_seq: 42,
             from: 42,

@@ -66,7 +66,7 @@ fn column(world: &World, text: &str, name: &str) -> String {
 }
 
 #[test]
-fn filters_find_what_they_say() {
+fn filters_match_the_expected_events() {
     let world = world();
     let name = column(&world, "n:2", "_id");
     for (filter, found) in [
@@ -166,7 +166,7 @@ fn one_item_of_a_list_is_enough_for_an_order() {
 }
 
 #[test]
-fn pipes_make_what_they_say() {
+fn pipes_produce_the_expected_rows() {
     let world = world();
     let text = |query: &str| {
         let mut out = Vec::new();

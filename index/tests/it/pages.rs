@@ -125,7 +125,7 @@ pub(crate) fn small_blocks() -> Vec<Records> {
 }
 
 #[test]
-fn a_cursor_is_good_for_its_node_and_its_query_only() {
+fn a_cursor_is_valid_only_for_its_node_and_query() {
     let world = World::of(&some_blocks());
     let cursor = world.ask(&everything(), 3, None).expect("no cursor").cursor.expect("there is more");
     assert_eq!(cursor.requested_at, Timestamp(5));
@@ -166,7 +166,7 @@ fn count() -> Pipe {
 }
 
 #[test]
-fn a_budget_ends_reading_and_the_cursor_goes_on() {
+fn a_cursor_resumes_after_an_exhausted_budget() {
     let world = World::of(&small_blocks());
     let mut options = Options { bytes_max: Some(2_000), ..options(10_000, None) };
     let mut rows = 0;
@@ -223,7 +223,8 @@ proptest! {
         let world = world.packed(members);
         let records: usize = blocks.iter().map(Records::len).sum();
         let mut options = Options { bytes_max: Some(budget), ..options(limit, None) };
-        let (mut rows, mut complete) = (Vec::new(), true);
+        let mut rows = Vec::new();
+        let mut complete = true;
         for page in 0.. {
             prop_assert!(page <= world.postings.len() + records + 1, "every page ends later than it began");
             let answer = scan(&permit(&query), &options, &world.postings, &world.log).expect("own cursor");
@@ -242,7 +243,7 @@ proptest! {
     }
 
     #[test]
-    fn a_stopped_page_gives_a_place_further_on_or_none(
+    fn a_stopped_page_returns_a_later_cursor_or_none(
         blocks in proptest::collection::vec(world::records(80), 1..6),
         limit in 1usize..40,
         reads in proptest::collection::vec(0usize..6, 1..20),

@@ -34,7 +34,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(200))]
 
     #[test]
-    fn workers_find_what_one_finds(
+    fn parallel_workers_match_a_single_worker(
         blocks in proptest::collection::vec(world::records(200), 1..8),
         query in world::query().prop_filter("sums", |query| !sums(query)),
         limit in 1usize..200,

@@ -100,7 +100,7 @@ fn a_subquery_runs_first_with_the_same_permission() {
 }
 
 #[test]
-fn queries_inside_are_bounded() {
+fn subqueries_are_bounded() {
     let world = World::of(&some_blocks());
     let mut query = numbers(Filter::All, 1);
     for _ in 0..limits::SUBQUERY_DEPTH_MAX {
@@ -115,7 +115,7 @@ fn queries_inside_are_bounded() {
 }
 
 #[test]
-fn more_rows_inside_than_fit_are_an_error() {
+fn a_subquery_with_too_many_rows_is_an_error() {
     let mut builder = vigil_model::RecordBuilder::new();
     let mut world = World::of(&[]);
     for block in 0..11i64 {
@@ -139,7 +139,7 @@ fn gaps_in_a_subquery_are_reported_by_the_outer_query() {
 }
 
 #[test]
-fn neighbours_stand_in_the_order_of_the_log() {
+fn context_rows_are_in_log_order() {
     let world = World::of(&some_blocks());
     let newest = world.ask(&inner(Filter::All, vec![Pipe::Limit(1)]), 1, None).expect("no cursor").rows;
     let Some(vigil_index::OwnedValue::Id(id)) = newest[0].get("_id") else { panic!("an event has a name") };
@@ -158,7 +158,7 @@ fn neighbours_stand_in_the_order_of_the_log() {
 }
 
 #[test]
-fn contexts_that_overlap_are_one() {
+fn overlapping_contexts_are_merged() {
     let world = World::of(&some_blocks());
     let is = |n: &str| Filter::field("n", FieldTest::Exact(n.into()));
     let ask = |numbers: &[&str]| {

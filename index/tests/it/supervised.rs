@@ -66,7 +66,7 @@ fn assert_stops_at_the_budget(text: &str, limit: u64) -> Answer {
 }
 
 #[test]
-fn steps_and_heads_leave_off_within_a_body() {
+fn steps_and_heads_can_be_cancelled_within_a_body() {
     for head in ["sort by (i) | stats count()", "stats by (i, _time) count()", "uniq by (i, _time)"] {
         let answer = assert_stops_at_the_budget(&format!("* | {WINDOWS} | {head}"), MIB);
         assert!(answer.stats.bodies_read == 1 && answer.stats.rows_matched < 50, "{head}: {:?}", answer.stats);
@@ -74,7 +74,7 @@ fn steps_and_heads_leave_off_within_a_body() {
 }
 
 #[test]
-fn the_pipes_after_the_head_leave_off() {
+fn the_pipes_after_the_head_can_be_cancelled() {
     for rest in [
         format!("{WINDOWS} | stats count()"),
         "join by (host) (* | limit 1000) prefix o | stats count()".to_owned(),

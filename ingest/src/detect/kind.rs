@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn content_decides() {
+    fn the_kind_is_detected_from_content() {
         for (text, anything, json) in [
             ("", Format::Lines, Format::Ndjson),
             ("\u{feff} {\"a\":1}\n", Format::Ndjson, Format::Ndjson),

@@ -129,7 +129,7 @@ fn four_of_five_lines_are_enough_and_three_if_nothing_else_fits() {
 }
 
 #[test]
-fn no_more_is_held_than_it_takes() {
+fn detection_buffers_only_what_it_needs() {
     let decoder_config = DecoderConfig::default();
     let mut detector = Detector::new(&decoder_config);
     let long = vec![b'x'; DETECT_BYTES_MAX - 1];
@@ -145,7 +145,7 @@ fn no_more_is_held_than_it_takes() {
 }
 
 #[test]
-fn a_pause_decides_by_whole_lines() {
+fn detection_after_a_pause_uses_only_whole_lines() {
     let decoder_config = DecoderConfig::default();
     let mut detector = Detector::new(&decoder_config);
     assert_eq!(detector.feed(&SYSLOG.as_bytes()[..30], &decoder_config, NOW), None);
@@ -178,12 +178,12 @@ fn body() -> impl Strategy<Value = Vec<u8>> {
 
 proptest! {
     #[test]
-    fn cuts_do_not_matter(body in body(), piece in 1..700usize) {
+    fn chunk_boundaries_do_not_matter(body in body(), piece in 1..700usize) {
         prop_assert_eq!(decide(&body, piece), decide(&body, body.len().max(1)));
     }
 
     #[test]
-    fn any_bytes_are_of_some_format(body in prop::collection::vec(any::<u8>(), 0..300), piece in 1..9usize) {
+    fn detection_accepts_any_bytes(body in prop::collection::vec(any::<u8>(), 0..300), piece in 1..9usize) {
         let decision = decide(&body, piece);
         prop_assert!(!matches!(decision.format, Format::Detect | Format::Json));
         prop_assert_eq!(decision, decide(&body, 300));

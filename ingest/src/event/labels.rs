@@ -74,7 +74,8 @@ impl EventWriter {
     }
 
     fn name_source(&mut self) {
-        let (Some(slot), Some(name)) = (self.source, &self.decoder_config.source) else { return };
+        let Some(slot) = self.source else { return };
+        let Some(name) = &self.decoder_config.source else { return };
         let Some(sent) = self.fields.watch.value(slot) else {
             return self.fields.builder.push(SOURCE, Value::Str(name));
         };

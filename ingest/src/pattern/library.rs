@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn patterns_find_what_they_are_called() {
+    fn patterns_match_their_samples() {
         for (name, text, found) in [
             ("IP", "at 10:00:00 from 192.168.100.200:80", Some("192.168.100.200")),
             ("IP", "1.2.3.456 or 300.1.1.1", None),

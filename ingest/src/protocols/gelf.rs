@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn packings_by_their_first_bytes() {
+    fn compression_is_detected_from_the_first_bytes() {
         assert_eq!(Packing::of(b"\x1f\x8b\x08"), Packing::Gzip);
         assert_eq!(Packing::of(b"\x78\x9c"), Packing::Zlib);
         assert_eq!(
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn chunks_come_late_twice_and_wrong() {
+    fn late_duplicate_and_invalid_chunks_are_handled() {
         let mut chunks = Chunks::default();
         assert_eq!(feed(&mut chunks, b"{}", START), Some(b"{}".to_vec()));
         assert_eq!(feed(&mut chunks, &chunk(1, 1, 2, b"b"), START), None);
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_cost_the_oldest() {
+    fn limits_evict_the_oldest_message() {
         let mut chunks = Chunks::default();
         for id in 0..=GELF_MESSAGES_MAX as u64 {
             feed(&mut chunks, &chunk(id, 0, 2, b"a"), START);
@@ -243,7 +243,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_order_of_chunks_is_the_message(order in Just((0..7u8).collect::<Vec<_>>()).prop_shuffle()) {
+        fn chunks_are_reassembled_in_any_order(order in Just((0..7u8).collect::<Vec<_>>()).prop_shuffle()) {
             let mut chunks = Chunks::default();
             let whole: Vec<_> = order.iter().filter_map(|n| feed(&mut chunks, &chunk(9, *n, 7, &[*n; 3]), START)).collect();
             let expected: Vec<u8> = (0..7).flat_map(|n| [n; 3]).collect();
@@ -252,7 +252,7 @@ mod tests {
         }
 
         #[test]
-        fn no_datagram_is_a_panic(datagrams in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..16), 0..20)) {
+        fn no_datagram_causes_a_panic(datagrams in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..16), 0..20)) {
             let mut chunks = Chunks::default();
             for datagram in datagrams {
                 let _ = chunks.feed(FROM, &datagram, START);

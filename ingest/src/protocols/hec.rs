@@ -131,7 +131,10 @@ impl<'b> Events<'b> {
         let finds_time = self.finds_time;
         let outcome = writer.event_or_text(now, batch, |draft, why| {
             fill(draft, &envelope, damaged, why)?;
-            if let (true, None, Some(event)) = (finds_time, draft.time, envelope.event) {
+            if finds_time
+                && draft.time.is_none()
+                && let Some(event) = envelope.event
+            {
                 draft.time = leading_time(&plain(event), draft);
             }
             Ok(())
@@ -374,7 +377,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unescaped_quote_costs_its_own_event_alone() {
+    fn an_unescaped_quote_affects_only_its_event() {
         let events: Vec<String> =
             (0..4_000).map(|n| format!(r#"{{"event":"event {n} {}"}}"#, "x".repeat(150))).collect();
         for between in ["", "\n"] {
@@ -398,12 +401,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_bytes_are_a_panic(body in prop::collection::vec(any::<u8>(), 0..100)) {
+        fn no_bytes_cause_a_panic(body in prop::collection::vec(any::<u8>(), 0..100)) {
             let _ = decode(&body);
         }
 
         #[test]
-        fn no_mixture_is_a_panic(pieces in prop::collection::vec(prop::sample::select(&PIECES[..]), 0..8)) {
+        fn no_mixture_causes_a_panic(pieces in prop::collection::vec(prop::sample::select(&PIECES[..]), 0..8)) {
             let _ = decode(pieces.concat().as_bytes());
         }
 

@@ -20,7 +20,7 @@ mod msgpack;
 pub mod otlp;
 pub mod tally;
 mod unread;
-mod wire;
+pub mod wire;
 
 pub use elements::Undecodable;
 pub use wire::Malformed;

@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn heads_are_what_the_specification_says() {
+    fn headers_follow_the_specification() {
         let table: [(&[u8], Head, usize); 16] = [
             (&[0x7f], Head::Int(127), 1),
             (&[0xff], Head::Int(-1), 1),
@@ -221,12 +221,13 @@ mod tests {
 
     proptest! {
         #[test]
-        fn where_a_value_ends_does_not_depend_on_how_it_came(
+        fn the_end_of_a_value_does_not_depend_on_chunking(
             bytes in prop::collection::vec(any::<u8>(), 0..80),
             cuts in prop::collection::vec(1..9usize, 1..8),
         ) {
             let whole = Span::default().advance(&bytes);
-            let (mut span, mut length) = (Span::default(), 0);
+            let mut span = Span::default();
+            let mut length = 0;
             let mut found = Ok(None);
             for cut in cuts.iter().cycle() {
                 length = (length + cut).min(bytes.len());

@@ -18,7 +18,7 @@ pub enum Malformed {
 
 /// The wire value of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Wire<'a> {
+pub enum Wire<'a> {
     /// An integer, boolean or enum.
     Varint(u64),
     /// Eight bytes, little-endian.
@@ -30,11 +30,12 @@ pub(crate) enum Wire<'a> {
 }
 
 /// Iterates over the fields of a message, stopping after the first malformed one.
-pub(crate) struct Message<'a>(pub(crate) &'a [u8]);
+pub struct Message<'a>(pub &'a [u8]);
 
 impl<'a> Iterator for Message<'a> {
     type Item = Result<(u32, Wire<'a>), Malformed>;
 
+    #[inline]
     fn next(&mut self) -> Option<Self::Item> {
         if self.0.is_empty() {
             return None;
@@ -48,6 +49,7 @@ impl<'a> Iterator for Message<'a> {
 }
 
 impl<'a> Message<'a> {
+    #[inline]
     fn field(&mut self) -> Result<(u32, Wire<'a>), Malformed> {
         let key = self.varint()?;
         let number = u32::try_from(key >> 3).ok().filter(|number| *number > 0).ok_or(Malformed::Kind)?;
@@ -64,7 +66,9 @@ impl<'a> Message<'a> {
         Ok((number, value))
     }
 
-    fn varint(&mut self) -> Result<u64, Malformed> {
+    /// Reads a number without a field key, as the elements of a packed list are.
+    #[inline]
+    pub fn varint(&mut self) -> Result<u64, Malformed> {
         let mut value = 0;
         for shift in (0..70).step_by(7) {
             let [byte] = self.array()?;
@@ -80,12 +84,14 @@ impl<'a> Message<'a> {
         Err(Malformed::Number)
     }
 
+    #[inline]
     fn array<const N: usize>(&mut self) -> Result<[u8; N], Malformed> {
         let (head, tail) = self.0.split_first_chunk::<N>().ok_or(Malformed::Cut)?;
         self.0 = tail;
         Ok(*head)
     }
 
+    #[inline]
     fn take(&mut self, length: usize) -> Result<&'a [u8], Malformed> {
         let (head, tail) = self.0.split_at_checked(length).ok_or(Malformed::Cut)?;
         self.0 = tail;

@@ -92,7 +92,9 @@ fn source(entry: &Entry, usual: &Usual<'_>, making: &mut StageContext<'_>) -> Op
 fn input_kind(name: &str, options: &mut Options<'_, '_>) -> Option<InputKind> {
     let input = options.text("input");
     let former = options.former_text("door");
-    if let (Some(_), Some((at, _))) = (input, former) {
+    if input.is_some()
+        && let Some((at, _)) = former
+    {
         options.fault(at, format_args!("`door` is the former name of `input`; remove it"));
     }
     match input.or(former) {
@@ -137,6 +139,10 @@ fn described<'t>(
         .map_or(spec.connections, |connections| connections as usize);
     spec.secret = options.text("secret").map(|(_, secret)| secret.to_owned());
     check(&spec, options);
+    if input_kind == InputKind::RemoteWrite {
+        // The other keys concern events, so they are reported as unknown.
+        return Source { spec, decoder_config: usual.decoder_config };
+    }
     let format = options.read("format", |name| {
         let own = formats.iter().zip(0..).find(|(own, _)| own.name == name);
         let known: Vec<&str> = Format::names().chain(formats.iter().map(|own| own.name)).collect();
@@ -258,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn door_is_accepted_instead_of_input_but_not_beside_it() {
+    fn the_former_key_door_is_accepted_but_not_beside_input() {
         let faults = |text: &str| {
             let mut making = StageContext::bare();
             read_sources(Some(&tree(text)), None, &mut making);

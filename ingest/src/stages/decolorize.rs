@@ -53,7 +53,7 @@ mod tests {
     use crate::stages::testing::{all, faults, stage};
 
     #[test]
-    fn colours_go_and_text_stays() {
+    fn colour_codes_are_removed_and_text_stays() {
         let events = [r#"{"message":"\u001b[1;31mérror\u001b[0m: x","a":"\u001b[0m"}"#, r#"{"message":7}"#];
         let output = [all(&*stage("decolorize", ""), &events), all(&*stage("decolorize", "[a, message]"), &events)];
         expect![[r#"

@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_of_settings() {
+    fn invalid_settings_are_reported() {
         let output = ["", "{fields: [a, b], to: c}", "{fields: a, too: b}"].map(|options| faults("dns", options));
         expect![[r#"
             1:1: dns: `fields` is missing: those that hold addresses, such as `source.ip`

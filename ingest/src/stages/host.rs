@@ -44,7 +44,7 @@ mod tests {
     use crate::stages::testing::{all, faults, stage};
 
     #[test]
-    fn facts_stand_where_the_event_has_none() {
+    fn host_fields_are_added_only_where_missing() {
         let events = [r#"{"host":{"name":"other"}}"#, "{}"];
         let output = [all(&*stage("host", ""), &events), all(&*stage("host", "{fields: host.os.type}"), &events)];
         expect![[r#"

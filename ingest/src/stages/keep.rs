@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn filters_that_do_not_read_are_drawn_at_their_place() {
+    fn invalid_filters_are_reported_at_their_position() {
         let output = [faults("keep", "'level:(a OR'"), faults("drop", ""), faults("drop", "[a]")].concat();
         expect![[r#"
             1:1: keep: not a filter

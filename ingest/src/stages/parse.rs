@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_of_settings() {
+    fn invalid_settings_are_reported() {
         let output = ["", "{format: docker}", "{format: json, feild: x}", "{format: json, prefix: '', remove: maybe}"];
         let output: String = output.map(|options| faults("parse", options)).concat();
         assert!(output.contains("`docker` is not read within an event; there are: json"), "{output}");
@@ -236,7 +236,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_text_is_a_panic_and_none_is_lost(text in "\\PC{0,30}|\\{[\"a:1,{}\\[\\] ]{0,20}") {
+        fn no_text_causes_a_panic_or_is_lost(text in "\\PC{0,30}|\\{[\"a:1,{}\\[\\] ]{0,20}") {
             let event = serde_json::json!({ "message": text, "a": "own" }).to_string();
             let output = applied(&*stage("parse", "{format: json}"), &event);
             prop_assert!(output.contains("a=\"own\""), "{}", output);

@@ -71,7 +71,7 @@ mod tests {
     use crate::stages::testing::{all, faults, stage};
 
     #[test]
-    fn names_and_beginnings_of_names_go() {
+    fn fields_are_removed_by_name_and_prefix() {
         let output = all(&*stage("remove", "[a, b.*]"), &[r#"{"a":1,"ab":2,"b":{"c":3,"d":4},"bb":5}"#]);
         expect![[r#"
             ab=2 bb=5
@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_of_settings() {
+    fn invalid_settings_are_reported() {
         let output = ["", "[]", "{a: b}", "['*']", "[a*b]", "[[a]]"].map(|options| faults("remove", options));
         expect![[r#"
             1:1: remove: expected names of fields such as `[password, debug.*]`

@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_of_settings() {
+    fn invalid_settings_are_reported() {
         let output = [faults("rename", ""), faults("rename", "{a: _time}"), faults("rename", "{a: {b: c}}")];
         expect![[r#"
             1:1: rename: expected names of fields, each with a value

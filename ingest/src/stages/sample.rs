@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_of_settings() {
+    fn invalid_settings_are_reported() {
         let output = [
             "{}",
             "{keep: 0}",
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn about_the_share_is_kept_and_all_of_a_key() {
+    fn sampling_is_proportional_and_keeps_whole_keys() {
         for share in [1.0_f64, 10.0, 50.0] {
             let sample = stage("sample", &format!("{{keep: {share}%, by: trace_id}}"));
             let kept = |trace: i32, span| {
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_everywhere_and_for_ever() {
+    fn sampling_decisions_are_stable() {
         let sample = stage("sample", "{keep: 30%, by: id}");
         let kept = (0..40).filter(|id| applied(&*sample, &format!(r#"{{"id":{id}}}"#)) != "dropped\n");
         expect!["[0, 9, 13, 14, 18, 24, 28, 32, 39]"].assert_eq(&format!("{:?}", kept.collect::<Vec<_>>()));
@@ -158,7 +158,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn more_kept_is_all_that_less_kept_and_more(id: i64, low in 1_u32..100, high in 1_u32..100) {
+        fn a_higher_rate_keeps_a_superset(id: i64, low in 1_u32..100, high in 1_u32..100) {
             let (low, high) = (low.min(high), low.max(high));
             let kept = |share: u32| applied(&*stage("sample", &format!("{{keep: {share}%}}")), &format!(r#"{{"id":{id}}}"#)) != "dropped\n";
             prop_assert!(!kept(low) || kept(high));

@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_of_settings() {
+    fn invalid_settings_are_reported() {
         let output = [faults("set", "{}"), faults("set", "{_id: x}"), faults("set", "{a: [b]}"), faults("set", "x")];
         expect![[r#"
             1:1: set: expected names of fields, each with a value

@@ -159,7 +159,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_text_is_a_panic(form in "[yMdHmsSazZXE' :-é]{0,20}", text in ".{0,30}") {
+        fn no_text_causes_a_panic(form in "[yMdHmsSazZXE' :-é]{0,20}", text in ".{0,30}") {
             show(&form, &text);
             show(&form, "2026-11-21 10:00:00 pm é");
         }

@@ -317,7 +317,7 @@ mod tests {
         }
 
         #[test]
-        fn no_text_is_a_panic(text in ".{0,40}", head in "[0-9-]{4,10}") {
+        fn no_text_causes_a_panic(text in ".{0,40}", head in "[0-9-]{4,10}") {
             for zone in [TimeZone::UTC, berlin()] {
                 read_text(&text, &zone);
                 read_text(&format!("{head}{text}"), &zone);

@@ -569,7 +569,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_text_is_a_panic(text in "\\PC{0,30}", head in "[0-9A-Za-z/:., -]{0,30}") {
+        fn no_text_causes_a_panic(text in "\\PC{0,30}", head in "[0-9A-Za-z/:., -]{0,30}") {
             read(&format!("{head}{text}"), DateOrder::Day);
             read(&format!("2026-08-01 12:00:00{text}"), DateOrder::Day);
         }

@@ -50,7 +50,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(1_000))]
 
     #[test]
-    fn cuts_do_not_matter(body in body(), sizes in prop::collection::vec(1..9usize, 1..6)) {
+    fn chunk_boundaries_do_not_matter(body in body(), sizes in prop::collection::vec(1..9usize, 1..6)) {
         for format in FORMATS {
             let decoder_config = decoder_config(format);
             prop_assert_eq!(decode(&decoder_config, &cut(&body, &sizes)), decode(&decoder_config, &[&body]), "{:?}", format);
@@ -58,7 +58,7 @@ proptest! {
     }
 
     #[test]
-    fn no_bytes_are_a_panic(body in prop::collection::vec(any::<u8>(), 0..200), cut in 0..200usize) {
+    fn no_bytes_cause_a_panic(body in prop::collection::vec(any::<u8>(), 0..200), cut in 0..200usize) {
         let (head, tail) = body.split_at(cut.min(body.len()));
         for format in FORMATS {
             decode(&DecoderConfig { time_field: Some("a.b".into()), ..decoder_config(format) }, &[head, tail]);
@@ -66,7 +66,7 @@ proptest! {
     }
 
     #[test]
-    fn no_damage_to_json_is_a_panic(at in 0..120usize, byte: u8) {
+    fn no_damage_to_json_causes_a_panic(at in 0..120usize, byte: u8) {
         let mut body = br#"[{"time":1785585600.5,"a":{"b":[1,-2.5e3,{"c":"\u00e9}"}]},"d":[]},{"e":null}]"#.to_vec();
         let at = at % body.len();
         body[at] = byte;
@@ -75,7 +75,7 @@ proptest! {
 }
 
 #[test]
-fn elements_and_lines_longer_than_the_limit_cost_only_themselves() {
+fn overlong_elements_and_lines_do_not_affect_others() {
     let long = format!("{{\"a\":\"{}\"}}", "x".repeat(LINE_BYTES_MAX));
     let array = format!("[{{\"n\":1}},{long},{{\"n\":2}}]");
     let lines = format!("{{\"n\":1}}\n{long}\n{{\"n\":2}}");

@@ -34,7 +34,7 @@ fn whole_numbers_of_any_size_are_kept() {
 }
 
 #[test]
-fn the_last_duplicate_field_wins_and_own_names_make_room() {
+fn the_last_duplicate_field_wins_and_reserved_names_are_moved() {
     let body = "{\"a\":1,\"a\":2,\"_id\":\"x\",\"_class\":3,\"_other\":4,\"_time\":\"unreadable\",\"x\":{\"_id\":5}}";
     expect![[r#"
         arrived 1970-01-01T00:00:01Z {"_class_": Int(3), "_id_": Str("x"), "_other": Int(4), "_time_": Str("unreadable"), "a": Int(2), "x._id": Int(5)}
@@ -170,7 +170,7 @@ fn plain_lines_are_messages() {
 }
 
 #[test]
-fn content_decides_where_the_type_does_not() {
+fn content_decides_when_the_content_type_is_unknown() {
     for (format, body) in [
         (Format::Json, "[{\"a\":1},{\"b\":2}]"),
         (Format::Json, "{\"a\":1}\n{\"b\":2}\n"),

@@ -246,7 +246,7 @@ fn records_of_chunks_and_of_every_kind_of_value() {
 }
 
 #[test]
-fn damage_costs_a_record_or_a_chunk() {
+fn damage_loses_only_a_record_or_a_chunk() {
     let whole = file(vec![chunk(1..5), chunk(5..7)]);
     let second = 4_096 + 512 + u32::from_le_bytes(whole[4_096 + 516..4_096 + 520].try_into().expect("four")) as usize;
     let mut torn = whole.clone();
@@ -265,16 +265,16 @@ fn damage_costs_a_record_or_a_chunk() {
         })
         .collect();
     expect![[r#"
-        5 events; 2: expected a record at byte 5340 of the body; the entry is lost, reading goes on after it
-        2 events; 1: expected a chunk at byte 4096 of the body; the entry is lost, reading goes on after it
+        5 events; 2: expected a record at byte 5340 of the body; the entry is lost, reading continues after it
+        2 events; 1: expected a chunk at byte 4096 of the body; the entry is lost, reading continues after it
         5 events; 2: the record cannot be read: a token is unknown
-        4 events; 5: expected a record at byte 70144 of the body; the entry is lost, reading goes on after it; 6: the body ends at byte 70632 before the end of a block; it may have been cut off
+        4 events; 5: expected a record at byte 70144 of the body; the entry is lost, reading continues after it; 6: the body ends at byte 70632 before the end of a block; it may have been cut off
         0 events; 1: expected a file of the Windows event log at byte 0 of the body; nothing after it was read
         0 events"#]].assert_eq(&shown.join("\n"));
 }
 
 #[test]
-fn a_template_inside_of_itself_ends() {
+fn a_recursive_template_terminates() {
     let mut chunk = Chunk::new();
     chunk.record(1, &values(1));
     let template = chunk.template.expect("defined");
@@ -292,7 +292,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn cuts_do_not_matter(size in 1..9_000usize, cut in 0..150_000usize) {
+    fn chunk_boundaries_do_not_matter(size in 1..9_000usize, cut in 0..150_000usize) {
         let body = file(vec![chunk(1..5), chunk(5..60)]);
         let body = &body[..cut.min(body.len())];
         let chunks: Vec<_> = body.chunks(size).collect();
@@ -300,7 +300,7 @@ proptest! {
     }
 
     #[test]
-    fn no_damage_is_a_panic(damage in prop::collection::vec((0..4_000usize, any::<u8>()), 1..20)) {
+    fn no_damage_causes_a_panic(damage in prop::collection::vec((0..4_000usize, any::<u8>()), 1..20)) {
         let mut body = file(vec![chunk(1..5)]);
         damage.iter().for_each(|(at, byte)| body[4_096 + at] = *byte);
         let outcome = read(&body);

@@ -37,7 +37,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(500))]
 
     #[test]
-    fn cuts_do_not_matter(body in body(), size in 1..12usize, octets: bool, joined: bool) {
+    fn chunk_boundaries_do_not_matter(body in body(), size in 1..12usize, octets: bool, joined: bool) {
         let multiline = joined.then_some(Multiline { rule: Rule::Indent, lines: 4 });
         for format in FORMATS {
             let decoder_config = DecoderConfig { octets, multiline: multiline.clone(), ..decoder_config(format) };
@@ -47,7 +47,7 @@ proptest! {
     }
 
     #[test]
-    fn no_bytes_are_a_panic(body in prop::collection::vec(any::<u8>(), 0..200), octets: bool) {
+    fn no_bytes_cause_a_panic(body in prop::collection::vec(any::<u8>(), 0..200), octets: bool) {
         for format in FORMATS {
             decode(&DecoderConfig { octets, ..decoder_config(format) }, &[&body]);
         }

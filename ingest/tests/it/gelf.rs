@@ -32,7 +32,7 @@ proptest! {
     }
 
     #[test]
-    fn damage_costs_no_event(at in 0..90usize, byte in any::<u8>().prop_filter("one line", |byte| !b"\n\r\0".contains(byte))) {
+    fn damage_loses_no_event(at in 0..90usize, byte in any::<u8>().prop_filter("one line", |byte| !b"\n\r\0".contains(byte))) {
         let mut line = br#"{"host":"web1","short_message":"failed","timestamp":1785585600.307,"level":3,"_u":{"x":[1]}}"#.to_vec();
         let at = at % line.len();
         line[at] = byte;

@@ -33,7 +33,7 @@ fn entries() {
 }
 
 #[test]
-fn torn_entries_cost_themselves() {
+fn torn_entries_do_not_affect_others() {
     let mut body = b"MESSAGE=one\nlower=case\nlost=1\n\nMESSAGE=two\n\n".to_vec();
     body.extend(b"A=1\nB\n\xff\xff\xff\xff\xff\xff\xff\xff\nlost\n\nMESSAGE=three\n\n");
     body.extend([&b"A\n"[..], &3u64.to_le_bytes(), b"xyz!\nlost\n\nMESSAGE=four\n\nMESSAGE\n\x01"].concat());
@@ -41,9 +41,9 @@ fn torn_entries_cost_themselves() {
         arrived 1970-01-01T00:00:01Z {"message": Str("two")}
         arrived 1970-01-01T00:00:01Z {"message": Str("three")}
         arrived 1970-01-01T00:00:01Z {"message": Str("four")}
-        line 1: expected a field, `NAME=text` or `NAME` at byte 12 of the body; the entry is lost, reading goes on after it
-        line 3: expected the length of a field at byte 50 of the body; the entry is lost, reading goes on after it
-        line 5: expected the end of a field at byte 93 of the body; the entry is lost, reading goes on after it
+        line 1: expected a field, `NAME=text` or `NAME` at byte 12 of the body; the entry is lost, reading continues after it
+        line 3: expected the length of a field at byte 50 of the body; the entry is lost, reading continues after it
+        line 5: expected the end of a field at byte 93 of the body; the entry is lost, reading continues after it
         line 7: the body ends at byte 124 before the end of a field; it may have been cut off
     "#]].assert_eq(&show(&decoder_config(Format::Journal), body));
 }
@@ -93,13 +93,13 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(1_000))]
 
     #[test]
-    fn cuts_do_not_matter(body in stream(), size in 1..12usize) {
+    fn chunk_boundaries_do_not_matter(body in stream(), size in 1..12usize) {
         let chunks: Vec<_> = body.chunks(size).collect();
         prop_assert_eq!(decode(&decoder_config(Format::Journal), &chunks), decode(&decoder_config(Format::Journal), &[&body]));
     }
 
     #[test]
-    fn no_bytes_are_a_panic(body in prop::collection::vec(any::<u8>(), 0..200)) {
+    fn no_bytes_cause_a_panic(body in prop::collection::vec(any::<u8>(), 0..200)) {
         decode(&decoder_config(Format::Journal), &[&body]);
     }
 

@@ -86,7 +86,7 @@ fn events_that_fit_no_record_are_text_in_lenient_mode() {
 }
 
 #[test]
-fn half_a_character_costs_no_event() {
+fn a_truncated_character_loses_no_event() {
     let json = r#"{"message":"cut \ud83d","\ude00":[{"a":"\ud83d\ude00\ud83d"}],"n":99999999999999999999}"#;
     let fields = "{\"message\": Str(\"cut \u{fffd}\"), \"n\": Str(\"99999999999999999999\"), \"\u{fffd}\": List([Str(\"{\\\"a\\\":\\\"😀\u{fffd}\\\"}\")])}";
     for (format, body) in [
@@ -115,7 +115,7 @@ proptest! {
 }
 
 #[test]
-fn a_broken_object_of_a_stream_costs_no_other() {
+fn a_broken_object_in_a_stream_does_not_affect_others() {
     let body = concat!(
         "{\"a\":\n1}\n{\"a\":\"a 5\" disk\"}\n{\"a\":\n2}\noops \r\n{\"a\":3}{\"a\":4} and more\n",
         "{\n\"a\":\"not closed\n}\n{\"a\":5}\n{\"a\":\"cut"

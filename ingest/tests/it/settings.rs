@@ -54,7 +54,7 @@ fn shown(decoder_config: &DecoderConfig, body: &str) -> String {
 }
 
 #[test]
-fn formats_of_ones_own_are_named_and_recognised() {
+fn custom_formats_are_named_and_detected() {
     let body = "<<01.08.26 12-00-00>> SCHLIMM no money\n  at shop.pay\n<<01.08.26 12-00-01>> INFO paid\n";
     let named = shown(&source(&[("format", text("shop"))]), body);
     expect![[r#"

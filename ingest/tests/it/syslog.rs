@@ -254,7 +254,7 @@ proptest! {
     }
 
     #[test]
-    fn damage_costs_no_event(at in 0..140usize, byte in any::<u8>().prop_filter("one line", |byte| !b"\n\r".contains(byte))) {
+    fn damage_loses_no_event(at in 0..140usize, byte in any::<u8>().prop_filter("one line", |byte| !b"\n\r".contains(byte))) {
         for sample in [
             "<165>1 2026-08-11T22:14:15.000003-07:00 10.0.0.1 app 8710 - [ex@32473 iut=\"3\" src=\"A\\\"p\\]p\"][b@1 x=\"\"] An event",
             "<38>Aug 11 2026 22:14:15 web1 sshd[4711]: Accepted publickey for root",

@@ -65,13 +65,13 @@ fn body() -> impl Strategy<Value = Vec<u8>> {
 
 proptest! {
     #[test]
-    fn cuts_do_not_matter(body in body(), size in 1..30usize) {
+    fn chunk_boundaries_do_not_matter(body in body(), size in 1..30usize) {
         let chunks: Vec<_> = body.chunks(size).collect();
         prop_assert_eq!(decode(&decoder_config(Format::WindowsXml), &chunks), decode(&decoder_config(Format::WindowsXml), &[&body]));
     }
 
     #[test]
-    fn no_damage_is_a_panic(at in 0..LOGON.len(), byte: u8) {
+    fn no_damage_causes_a_panic(at in 0..LOGON.len(), byte: u8) {
         let mut body = LOGON.as_bytes().to_vec();
         body[at] = byte;
         let outcome = decode(&decoder_config(Format::WindowsXml), &[&body]);

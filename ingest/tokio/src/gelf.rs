@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn line_breaks_end_a_message_only_behind_its_object() {
+    fn line_breaks_end_a_message_only_after_its_object() {
         let text = "{\n  \"a\": \"} \\\" {\",\n  \"b\": {\n}\n}\0{\"c\": 1}\n{\"d\": \"cut off\n{\"e\": 2}\n";
         let joined = "{   \"a\": \"} \\\" {\",   \"b\": { } }\0{\"c\": 1}\n{\"d\": \"cut off\n{\"e\": 2}\n";
         for piece in [1, 3, 1_000] {

@@ -52,7 +52,7 @@ mod tests {
     }
 
     #[test]
-    fn several_members_are_read_and_a_bomb_is_not() {
+    fn multiple_members_are_read_and_a_bomb_is_refused() {
         let two = [gzip(b"one "), gzip(b"two")].concat();
         assert_eq!(entries(Packing::Gzip, &two).expect("valid"), b"one two");
         assert_eq!(*gelf(&two).expect("valid"), *b"one two");

@@ -3,16 +3,18 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use tokio::task::JoinError;
 use vigil_backend::{
     AccountStore, AlertBackend, Backend, BackupBackend, ClusterFailure, ErasureBackend, Evidence, FailureKind,
-    IngestBackend, MembershipBackend, Metrics, ReplicationBackend, RetentionBackend, SearchBackend, Status,
-    TokenBackend, VerifyBackend, WebBackend, fail,
+    IngestBackend, MembershipBackend, Metrics, ModeCode, QueryFailure, ReplicationBackend, RetentionBackend,
+    SearchBackend, Status, TokenBackend, Unavailable, VerifyBackend, WebBackend, fail,
 };
 use vigil_crdt::{LogStore, Recovered};
 use vigil_model::Timestamp;
 use vigil_settings::Settings;
 
 use super::access::service::AccessService;
+use super::alerts::metric_rules::MetricRules;
 use super::alerts::notifying::IncidentService;
 use super::alerts::rules::Rules;
 use super::backup::service::BackupService;
@@ -21,15 +23,19 @@ use super::documents::Documents;
 use super::engine::ingest::Ingest;
 use super::erasure::service::ErasureSubsystem;
 use super::indexing::memory_buffer::MemoryBuffer;
+use super::indexing::progress::IndexProgress;
 use super::integrity::audit::Verifier;
 use super::integrity::evidence::EvidenceService;
 use super::membership::identity::Identity;
 use super::membership::service::Membership;
 use super::monitoring::metrics;
 use super::os::clock;
+use super::promql::Promql;
 use super::replication::service::Replication;
 use super::retention::service::Retention;
+use super::scraping::Scraping;
 use super::search::service::SearchService;
+use super::series::SeriesStore;
 use super::shared::Shared;
 use super::subsystem::Subsystem;
 use super::web::Web;
@@ -38,6 +44,7 @@ use super::web::Web;
 pub(crate) struct LiveNode {
     pub(super) store: Arc<dyn LogStore>,
     pub(super) buffer: Arc<MemoryBuffer>,
+    pub(super) index_progress: Arc<IndexProgress>,
     pub(super) shared: Arc<Shared>,
     pub(super) identity: Arc<Identity>,
     pub(super) settings: Settings,
@@ -48,6 +55,10 @@ pub(crate) struct LiveNode {
 
     // The implementations of the backend traits.
     pub(super) ingest: Ingest,
+    pub(super) series: SeriesStore,
+    pub(super) promql: Promql,
+    pub(super) scraping: Scraping,
+    pub(super) metric_rules: Arc<MetricRules>,
     pub(super) search: SearchService,
     pub(super) replication: Replication,
     pub(super) membership: Membership,
@@ -81,7 +92,7 @@ impl Backend for LiveNode {
             warnings: self.warnings(),
             problems: self.shared.health.status(),
             storage: self.storage_status(&stats),
-            index: self.index_status(),
+            index: self.index_progress.status(self.buffer.bytes()),
             ingest: self.ingest_status(),
             resources: super::monitoring::resources::measure(&self.settings, &*self.store, &stats, &self.shared),
             ..Status::default()
@@ -99,27 +110,27 @@ impl Backend for LiveNode {
         metrics.gauge("vigil_fenced", "1 while this node is fenced because another copy of it is running.", is_fenced);
     }
 
-    fn in_cluster(&self) -> Result<(), String> {
+    fn in_cluster(&self) -> Result<(), Unavailable> {
         if self.membership.awaits_admission() {
-            return Err("this node has joined, and waits for the cluster's members and tokens".to_owned());
+            return Err(Unavailable::AwaitsAdmission);
         }
         if self.membership.was_removed() {
-            return Err("this node was removed from its cluster, and its events reach no member".to_owned());
+            return Err(Unavailable::Removed);
         }
         Ok(())
     }
 
-    fn ready(&self) -> Result<(), String> {
+    fn ready(&self) -> Result<(), Unavailable> {
         self.in_cluster()?;
-        match self.mode() {
-            mode if mode == "ok" => Ok(()),
-            mode => Err(mode),
+        match self.mode_code() {
+            ModeCode::Ok => Ok(()),
+            _ => Err(Unavailable::RefusesEvents(self.mode())),
         }
     }
 
-    fn serving(&self) -> Result<(), String> {
+    fn serving(&self) -> Result<(), Unavailable> {
         let Some(why) = self.shared.machine.lock().misses_control.clone() else { return Ok(()) };
-        Err(format!("this node cannot store its peers' revocations and erasures, because {why}"))
+        Err(Unavailable::MissesControl(why))
     }
 
     fn now(&self) -> Timestamp {
@@ -128,6 +139,22 @@ impl Backend for LiveNode {
 
     fn ingest(&self) -> &dyn IngestBackend {
         &self.ingest
+    }
+
+    fn series(&self) -> &dyn vigil_backend::SeriesBackend {
+        &self.series
+    }
+
+    fn metric_rules(&self) -> Option<&dyn vigil_backend::MetricRuleBackend> {
+        Some(&*self.metric_rules)
+    }
+
+    fn promql(&self) -> Option<&dyn vigil_backend::PromqlBackend> {
+        Some(&self.promql)
+    }
+
+    fn scraping(&self) -> Option<&dyn vigil_backend::ScrapeBackend> {
+        Some(&self.scraping)
     }
 
     fn search(&self) -> &dyn SearchBackend {
@@ -187,19 +214,34 @@ impl Backend for LiveNode {
     }
 }
 
+/// A task panicked, or was cancelled because the node stops.
+#[derive(Debug, thiserror::Error)]
+#[error("internal error in a request: {0}")]
+pub(crate) struct TaskError(#[from] JoinError);
+
+impl From<TaskError> for ClusterFailure {
+    fn from(error: TaskError) -> ClusterFailure {
+        fail(FailureKind::Internal, "internal", &error.to_string(), "the node keeps running; see its log for the cause")
+    }
+}
+
+impl From<TaskError> for QueryFailure {
+    fn from(error: TaskError) -> QueryFailure {
+        QueryFailure::Failed(error.to_string())
+    }
+}
+
 /// Runs `work` to completion even if the caller stops waiting.
-pub(super) async fn spawned<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> Result<T, String> {
-    tokio::spawn(work).await.map_err(|error| format!("internal error in a request: {error}"))
+pub(super) async fn spawned<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> Result<T, TaskError> {
+    Ok(tokio::spawn(work).await?)
 }
 
 /// Turns a panic of the task into an ordinary failure.
-pub(super) fn flat<T>(done: Result<Result<T, ClusterFailure>, String>) -> Result<T, ClusterFailure> {
-    done.unwrap_or_else(|why| {
-        Err(fail(FailureKind::Internal, "internal", &why, "the node keeps running; see its log for the cause"))
-    })
+pub(super) fn flat<T>(done: Result<Result<T, ClusterFailure>, TaskError>) -> Result<T, ClusterFailure> {
+    done?
 }
 
-/// Runs blocking work off the async threads. A panic becomes an error message.
-pub(super) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, String> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| format!("internal error in a request: {error}"))
+/// Runs blocking work off the async threads.
+pub(super) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, TaskError> {
+    Ok(tokio::task::spawn_blocking(work).await?)
 }

@@ -1,7 +1,15 @@
 //! Errors that keep a node from starting or running.
 
+use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+
+use vigil_crdt::StoreError;
+
+use crate::access::bootstrap::BootstrapError;
+use crate::erasure::restored_erasures::ImportError;
+use crate::inputs::InputError;
+use crate::rebuild::RebuildError;
 
 /// What an operator does about a store file that cannot be repaired.
 pub const DAMAGE_REMEDY: &str = "run `vigil rebuild`, with --data-dir if the node is stopped: it keeps what is \
@@ -12,7 +20,7 @@ pub const DAMAGE_REMEDY: &str = "run `vigil rebuild`, with --data-dir if the nod
 pub enum RunError {
     /// An input cannot be opened.
     #[error("cannot open inputs: {0}")]
-    Inputs(String),
+    Inputs(#[from] InputError),
     /// Unprotected HTTP on a non-loopback address.
     #[error(
         "refusing to serve plain HTTP on {0}: anyone who reaches it could read and write; listen on loopback, \
@@ -21,15 +29,14 @@ pub enum RunError {
     Exposed(SocketAddr),
     /// The port is in use or not permitted.
     #[error("cannot listen on {0}: {1}; choose another address with --http")]
-    Bind(SocketAddr, String),
+    Bind(SocketAddr, #[source] io::Error),
     /// An operation on a file of the data directory failed.
-    #[error("cannot {verb} {path}: {why}")]
+    #[error("cannot {verb} {path}: {source}")]
     File {
         /// The operation that failed.
         verb: &'static str,
         path: PathBuf,
-        /// The operating system's error message.
-        why: String,
+        source: io::Error,
     },
     /// Another user has written to the data directory.
     #[error("{path} belongs to another user; run the node as that user, or as root run: chown -R {user} {dir}")]
@@ -44,7 +51,7 @@ pub enum RunError {
     Restoring(PathBuf),
     /// A rebuild of the store failed, and changed nothing.
     #[error("the store was not rebuilt, and is unchanged: {0}")]
-    Rebuild(String),
+    Rebuild(#[from] RebuildError),
     /// The node's key file is invalid.
     #[error("{0} is not a node key; restore it from a backup, or move it away to begin as a new node")]
     Key(PathBuf),
@@ -53,19 +60,19 @@ pub enum RunError {
     Home(PathBuf),
     /// The ticket file is invalid.
     #[error("{0} is not readable: {1}; restore it from a backup, or delete it: unused tickets then become invalid")]
-    Invites(PathBuf, String),
+    Invites(PathBuf, #[source] serde_json::Error),
     /// The node is set to join a cluster, and never will with these settings.
     #[error("cannot join the cluster: {0}")]
     Join(String),
     /// The credentials that `bootstrap` names cannot be created.
     #[error("cannot create the first credentials: {0}")]
-    Bootstrap(String),
+    Bootstrap(#[from] BootstrapError),
     /// The control records supplied with a restored backup cannot be applied.
     #[error(
         "the erasures in {0} cannot be applied: {1}; supply others with `vigil restore`, or delete the file to start \
          without them"
     )]
-    Erasures(PathBuf, String),
+    Erasures(PathBuf, #[source] ImportError),
     /// The encryption key is missing or wrong.
     #[error(transparent)]
     Encryption(#[from] super::encryption::EncryptionError),
@@ -77,32 +84,33 @@ pub enum RunError {
     Peers(#[from] vigil_gossip_libp2p::TransportError),
     /// The system's random number generator failed.
     #[error("cannot get random bytes from the operating system: {0}")]
-    Random(String),
+    Random(#[source] getrandom::Error),
     /// The disk was full when the process died, and accepted data is not yet flushed to the store's files.
     #[error("the disk is full, and the log needs some megabytes to start: free some space and start again ({0})")]
-    Full(String),
+    Full(#[source] StoreError),
     /// The log store failed.
     #[error(transparent)]
-    Store(vigil_crdt::StoreError),
+    Store(StoreError),
     /// The index failed.
     #[error("the index: {0}; it can be deleted while the node is stopped, and is rebuilt from the log")]
     Index(#[from] vigil_index_tantivy::IndexError),
     /// Threads cannot be started.
     #[error("cannot start threads: {0}")]
-    Threads(String),
+    Threads(#[source] io::Error),
 }
 
 impl RunError {
     /// Wraps an I/O error on a file.
-    pub(super) fn file(verb: &'static str, path: &Path, error: &std::io::Error) -> RunError {
-        RunError::File { verb, path: path.to_owned(), why: error.to_string() }
+    pub(super) fn file(verb: &'static str, path: &Path, source: io::Error) -> RunError {
+        RunError::File { verb, path: path.to_owned(), source }
     }
 }
 
-impl From<vigil_crdt::StoreError> for RunError {
-    fn from(error: vigil_crdt::StoreError) -> RunError {
-        let text = error.to_string();
-        // RocksDB passes on the operating system's message but no error code.
-        if text.contains("No space left on device") { RunError::Full(text) } else { RunError::Store(error) }
+impl From<StoreError> for RunError {
+    fn from(error: StoreError) -> RunError {
+        match error {
+            StoreError::Full(_) => RunError::Full(error),
+            _ => RunError::Store(error),
+        }
     }
 }

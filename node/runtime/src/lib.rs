@@ -5,6 +5,8 @@ mod alerts;
 mod backend;
 mod backup;
 mod cold_storage;
+#[cfg(test)]
+mod damage_for_tests;
 mod documents;
 pub mod encryption;
 mod engine;
@@ -20,10 +22,13 @@ mod membership;
 mod monitoring;
 mod open;
 mod os;
+mod promql;
 mod rebuild;
 mod replication;
 mod retention;
+mod scraping;
 mod search;
+mod series;
 mod shared;
 mod shutdown_watchdog;
 mod started;
@@ -44,10 +49,10 @@ use vigil_backend::Backend;
 use vigil_settings::{Layers, Loaded};
 use vigil_settings::{Settings, Tls};
 
-pub use alerts::rules::faults;
+pub use alerts::rules::{ReadRules, faults, read_rules};
 pub use alerts::{backtest, forwarded};
 pub use backup::directory as backup_directory;
-pub use backup::export::control_of;
+pub use backup::export::{ExportError, control_of};
 pub use error::{DAMAGE_REMEDY, RunError};
 pub use inputs::scrubbed;
 use inputs::{Inputs, Opening};
@@ -58,7 +63,7 @@ use open::Opened;
 pub use os::clock::now;
 pub use os::cpu::of_this_thread as cpu_of_this_thread;
 use os::service_manager;
-pub use rebuild::{accept_loss_of_stopped, rebuild_store};
+pub use rebuild::{RebuildError, accept_loss_of_stopped, rebuild_store};
 pub use started::Started;
 
 /// How long in-flight requests may take to finish during shutdown.
@@ -86,7 +91,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         .enable_all()
         .thread_name("vigil-http")
         .build()
-        .map_err(|error| RunError::Threads(error.to_string()))?;
+        .map_err(RunError::Threads)?;
     let reload_requests = os::signals::listen_for_reload(&runtime)?;
     let listener = runtime.block_on(bind(&settings))?;
     let slow_start = service_manager::SlowStart::begin();
@@ -154,12 +159,14 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
             shared: &node.foundation.shared,
             state: node.input_state.clone(),
             alert_state: node.alert_state.clone(),
+            retention: node.retention.clone(),
+            scraping: node.live.scraping.clone(),
             backend: &backend,
             server: &server,
             tls,
             reload_requests,
         };
-        let inputs = Inputs::open(opening).await.map_err(RunError::Inputs)?;
+        let inputs = Inputs::open(opening).await?;
         on_ready(&started);
         let serving = format!("serving on {http} as {}", started.name);
         supervision::once_ready(&node.live.membership, move || service_manager::ready(&serving));
@@ -226,7 +233,7 @@ fn tls(settings: &Settings, opened: &Opened, sso: &vigil_api::Sso) -> Result<Opt
 }
 
 async fn bind(settings: &Settings) -> Result<TcpListener, RunError> {
-    TcpListener::bind(settings.http).await.map_err(|error| RunError::Bind(settings.http, error.to_string()))
+    TcpListener::bind(settings.http).await.map_err(|error| RunError::Bind(settings.http, error))
 }
 
 /// Creates the HTTP server and the handle that stops it.

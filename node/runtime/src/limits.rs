@@ -1,11 +1,28 @@
 //! Limits of the runtime's queues and caches.
 
+use std::time::Duration;
+
 use vigil_gossip::limits::PENDING_BYTES_MAX;
 use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
 use vigil_model::limits::BODY_BYTES_MAX;
 
+/// How long after its first record a numbering of series can get another: until the end of the hour, and as long as a
+/// write that began by then may take.
+pub(crate) const NUMBERING_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(65 * 60);
+/// Bytes of definitions that a VQL query of samples keeps for the next bodies. One numbering may be larger.
+pub(crate) const SAMPLE_DEFINITIONS_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Queued queries; further ones are refused immediately.
 pub const QUERIES_WAITING_MAX: usize = 64;
+/// Reads of series that run or wait for their turn; further ones are refused immediately.
+pub(crate) const SERIES_READS_MAX: usize = 1_024;
+/// Stack of a PromQL query's thread. The deepest query needs about 1 MiB, and pages that are not touched cost nothing.
+pub const PROMQL_STACK_BYTES: usize = 16 * 1024 * 1024;
+/// Groups of metric rules that are evaluated at once.
+pub const RULE_GROUPS_AT_ONCE_MAX: usize = 2;
+/// How long the query of a metric rule may take.
+pub const RULE_QUERY_TIME_MAX: Duration = Duration::from_secs(60);
+/// Evaluations that a recording rule makes up for when a missing member is back; the latest ones.
+pub const RULE_BACKFILL_STEPS_MAX: i64 = 1_440;
 
 /// Bytes of peers' blocks that were read from the network but not yet written; beyond this, reading pauses.
 pub const OFFERED_BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -26,6 +43,28 @@ pub const JOIN_CLOCK_OFF_MAX_MS: u64 = 5 * 60 * 1000;
 pub const CHECKPOINT_LOGS_MAX: usize = 4;
 /// Logs whose header subtrees are cached for proofs; the least recently used is evicted.
 pub const PROOF_LOGS_MAX: usize = 1_024;
+
+/// Submissions of one write of samples that are pending at once.
+pub const SAMPLE_SUBMISSIONS_MAX: usize = 8;
+/// Memory of the series index for recent samples and definitions; beyond it they are written to files.
+pub const SERIES_HEAD_BYTES_MAX: usize = 256 * 1024 * 1024;
+/// Memory for cached pages of the series index.
+pub const SERIES_PAGES_BYTES: usize = 64 * 1024 * 1024;
+
+/// Targets that one node scrapes or stands by for.
+pub const SCRAPE_TARGETS_MAX: usize = 20_000;
+/// Dropped targets of one job that are listed.
+pub const SCRAPE_DROPPED_TARGETS_MAX: usize = 100;
+/// Scrapes in progress; further ones wait. A low limit on open files lowers it.
+pub const SCRAPE_CONNECTIONS_MAX: usize = 4_096;
+/// Lookups of targets' names in progress, each of which occupies a thread; further ones wait.
+pub const SCRAPE_LOOKUPS_MAX: usize = 64;
+/// Bytes of all responses that wait to be parsed; a scrape that needs more fails.
+pub const SCRAPE_RESPONSES_BYTES_MAX: usize = 500 * 1024 * 1024;
+/// Writes of scraped samples in progress; further ones wait.
+pub const SCRAPE_WRITES_MAX: usize = 128;
+/// Redirects that one scrape follows.
+pub const SCRAPE_REDIRECTS_MAX: usize = 10;
 
 /// Cached host names of addresses.
 pub const NAMES_KEPT_MAX: usize = 64 * 1024;

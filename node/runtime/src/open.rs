@@ -147,7 +147,7 @@ pub(super) fn make_private_dir(dir: &Path) -> Result<(), RunError> {
     builder.recursive(true);
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    builder.create(dir).map_err(|error| RunError::file("create", dir, &error))?;
+    builder.create(dir).map_err(|error| RunError::file("create", dir, error))?;
     #[cfg(unix)]
     file_modes::tighten_data(dir);
     Ok(())
@@ -174,6 +174,7 @@ impl Opened {
             // Until its admission has arrived, a node knows no members, not even itself.
             members: self.membership.active_members().count().max(1),
             new: self.identity.new,
+            just_joined: self.identity.home.is_joined() && self.membership.member(&self.identity.log.node).is_none(),
             events: self.recovered.records[usize::from(vigil_model::Class::Logs.number())],
             cluster: self.identity.home.cluster.to_string(),
             cut: self.losses(),

@@ -3,16 +3,14 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Instant;
 
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::Notify;
+use vigil_backend::SampleRefusal;
 
 use super::erasure::restore_marker::Restored;
 use super::erasure::startup_barrier::StartupBarrier;
-use super::replication::block_rate::BlockRate;
-use super::replication::last_contact::LastContacts;
-use super::replication::peer_snapshot::PeerTracker;
-use super::retention::RetentionTracker;
 use crate::monitoring::health::Health;
 use crate::os::disk_usage::DiskUsage;
 
@@ -28,22 +26,12 @@ pub(crate) struct Shared {
     pub(super) machine: Mutex<vigil_node::Status>,
     /// The last durable local sequence number; the index may advance up to it.
     pub(super) durable: AtomicU64,
-    /// The local sequence number up to which everything is indexed.
-    pub(super) indexed: AtomicU64,
     /// The local sequence number up to which bodies are known to be merged into packs.
     pub(super) merged: AtomicU64,
-    /// Number of index partitions.
-    pub(super) partitions: AtomicU64,
     /// The last damage that a query found; empty if none.
     pub(super) damage: Mutex<String>,
     /// Why the last fsync of `storage.sync: interval` failed. Acknowledged events are not durable meanwhile.
     pub(super) sync_failure: Mutex<Option<String>>,
-    /// Why indexing has stopped; empty while it runs.
-    pub(super) index_problem: Mutex<String>,
-    /// Progress of an index rebuild in percent; 100 while there is none.
-    pub(super) rebuilt: AtomicU64,
-    /// How often the index, or a part of it, was rebuilt from the first block of the log on.
-    pub(super) rebuilds: AtomicU64,
     pub(super) disk_usage: Arc<DiskUsage>,
     /// The node is stopping.
     pub(super) stopping: AtomicBool,
@@ -55,16 +43,10 @@ pub(crate) struct Shared {
     pub(super) health: Health,
     /// All configured inputs; replaced as a whole when the settings change.
     pub(super) sources: RwLock<Arc<vigil_ingest::Sources>>,
-    /// Retention rules and status.
-    pub(super) retention: Arc<RetentionTracker>,
+    /// The last refusal of samples, which may quote their labels.
+    pub(super) last_refusal: Mutex<Option<LastRefusal>>,
     /// Whether the node may serve data.
     pub(super) startup_barrier: StartupBarrier,
-    /// Rate of incoming peer blocks.
-    pub(super) block_rate: BlockRate,
-    /// Replication state of the peers.
-    pub(super) peers: PeerTracker,
-    /// When members were last heard from, also before this start.
-    pub(super) last_contacts: LastContacts,
     /// Whether the node was restored and has not synced with a member since.
     pub(super) restored: Restored,
     /// What a rebuild has not got back.
@@ -75,39 +57,42 @@ pub(crate) struct Shared {
     pub(super) restart: Notify,
 }
 
+pub(super) struct LastRefusal {
+    pub(super) at: Instant,
+    pub(super) refusal: SampleRefusal,
+}
+
 impl Shared {
+    /// Clears the errors that quote input, which may be that of an erased event or series.
+    pub(super) fn forget_quoted_input(&self) {
+        self.sources.read().all().for_each(|source| source.counts().forget_sample());
+        *self.last_refusal.lock() = None;
+    }
+
     /// Whether background work should end.
     pub(super) fn is_stopping(&self) -> bool {
         self.stopping.load(Ordering::Relaxed) || self.stopped.load(Ordering::Acquire)
     }
 
-    /// Creates the initial state from the store's last local sequence number and the index position.
-    pub(super) fn new(machine: vigil_node::Status, local_seq: u64, indexed: u64, partitions: u64) -> Shared {
+    /// Creates the initial state from the store's last local sequence number.
+    pub(super) fn new(machine: vigil_node::Status, local_seq: u64) -> Shared {
         Shared {
             accepted: AtomicU64::new(0),
             logs: AtomicU64::new(0),
             refused: AtomicU64::new(0),
             machine: Mutex::new(machine),
             durable: AtomicU64::new(local_seq),
-            indexed: AtomicU64::new(indexed),
             merged: AtomicU64::new(0),
-            partitions: AtomicU64::new(partitions),
             damage: Mutex::new(String::new()),
             sync_failure: Mutex::default(),
-            index_problem: Mutex::new(String::new()),
-            rebuilt: AtomicU64::new(100),
-            rebuilds: AtomicU64::new(0),
             disk_usage: Arc::default(),
             stopping: AtomicBool::new(false),
             stopped: AtomicBool::new(false),
             fenced: Mutex::new(String::new()),
             health: Health::default(),
             sources: RwLock::new(Arc::new(vigil_ingest::Sources::usual())),
-            retention: Arc::default(),
+            last_refusal: Mutex::default(),
             startup_barrier: StartupBarrier::default(),
-            block_rate: BlockRate::default(),
-            peers: PeerTracker::default(),
-            last_contacts: LastContacts::default(),
             restored: Restored::default(),
             rebuild_gaps: Default::default(),
             moved: AtomicBool::new(false),

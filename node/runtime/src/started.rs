@@ -26,6 +26,8 @@ pub struct Started {
     pub setup_code: Option<String>,
     /// Whether the data directory was just created.
     pub new: bool,
+    /// Whether the node has joined a cluster, but has not heard from its members since.
+    pub just_joined: bool,
     /// Number of stored events.
     pub events: u64,
     /// The cluster's id.

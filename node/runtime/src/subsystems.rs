@@ -15,6 +15,7 @@ use vigil_model::cipher::Cipher;
 
 use crate::RunError;
 use crate::access::service::AccessService;
+use crate::alerts::metric_rules::MetricRules;
 use crate::alerts::rules::{RuleRunner, Rules};
 use crate::alerts::state::AlertState;
 use crate::alerts::subsystem::Alerts;
@@ -32,23 +33,27 @@ use crate::erasure::service::ErasureSubsystem;
 use crate::erasure::worker::ErasureContext;
 use crate::indexing::follower::Published;
 use crate::indexing::memory_buffer::MemoryBuffer;
+use crate::indexing::progress::IndexProgress;
 use crate::inputs::InputState;
 use crate::integrity::audit::{Auditor, HeaderFetcher, Verifier};
 use crate::integrity::evidence::EvidenceService;
 use crate::membership::service::Membership;
 use crate::monitoring::health::Problem;
 use crate::os::clock;
+use crate::promql::Promql;
 use crate::rebuild::Refill;
 use crate::replication::copies::Copies;
 use crate::replication::service::Replication;
-use crate::retention::sealed;
 use crate::retention::service::Retention;
+use crate::retention::{RetentionTracker, sealed};
+use crate::scraping::Scraping;
 use crate::search::first_pages::FirstPages;
 use crate::search::pool::Pool;
 use crate::search::queries::Queries;
 use crate::search::query_metrics::Tally;
 use crate::search::service::SearchService;
 use crate::search::unindexed::Unindexed;
+use crate::series::SeriesStore;
 use crate::subsystem::{Foundation, Subsystem};
 use crate::web::Web;
 
@@ -63,6 +68,8 @@ pub(super) struct Parts {
     pub(super) encryptor: Option<BodyEncryptor>,
     pub(super) buffer: Arc<MemoryBuffer>,
     pub(super) index: Arc<Published>,
+    pub(super) index_progress: Arc<IndexProgress>,
+    pub(super) retention: Arc<RetentionTracker>,
     pub(super) live: broadcast::Sender<TailBatch>,
     pub(super) erasing: ErasureContext,
     pub(super) copies: Arc<Copies>,
@@ -84,10 +91,12 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let queries = queries(foundation, &parts)?;
     let verifier = verifier(foundation, &parts);
     let privacy = Privacy::new(foundation, &queries, &parts.erasing, parts.cipher.clone());
+    let series = SeriesStore::new(foundation, parts.erasing.erasure_mask.clone(), parts.cipher.clone());
+    let promql = Promql::new(series.clone(), queries.clone());
     let document_log = ControlLog::new(foundation);
     let rules = Rules::new(document_log.clone());
 
-    let access = AccessService::new(foundation);
+    let access = AccessService::new(foundation, parts.retention.clone());
     let alerts = Alerts::new(foundation, queries.clone(), rules.clone(), parts.recovered.local_seq);
     let backups = BackupService::new(foundation, parts.cold_storage.clone());
     let cold_storage = ColdStorageSubsystem { cold_storage: parts.cold_storage.clone(), last_sealed };
@@ -98,10 +107,12 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let membership = Membership::new(foundation, parts.copies.clone())?;
     let refill = Refill::new(foundation, verifier.auditor.tracker.clone(), parts.rocks.options().clone());
     let replication = Replication::new(foundation, parts.copies);
-    let retention = Retention::new(foundation, last_sealed);
+    let retention = Retention::new(foundation, parts.retention, last_sealed);
+    let scraping = Scraping::new(foundation, series.clone());
     let search = SearchService { queries: queries.clone(), live: parts.live };
 
     let alert_state = alerts.state();
+    let metric_rules = MetricRules::new(foundation, rules.clone(), series.clone(), queries.clone(), alerts.state());
     let incident_service = Arc::new(alerts.incident_service());
     let rule_runner = Arc::new(RuleRunner { rules: rules.clone(), incident_service: incident_service.clone() });
     let documents = Documents::new(document_log, access.accounts.clone(), vec![(&kinds::rules::KIND, rule_runner)]);
@@ -116,6 +127,7 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     };
     let subsystems: Vec<Box<dyn Subsystem>> = vec![
         Box::new(search.clone()),
+        Box::new(series.clone()),
         Box::new(access.clone()),
         Box::new(retention.clone()),
         Box::new(cold_storage),
@@ -134,11 +146,14 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         Box::new(membership.clone()),
         Box::new(backups.clone()),
         Box::new(documents.clone()),
+        Box::new(scraping.clone()),
+        Box::new(metric_rules.clone()),
         Box::new(input_state.clone()),
     ];
     let node = LiveNode {
         store: foundation.store.clone(),
         buffer: parts.buffer,
+        index_progress: parts.index_progress,
         shared: foundation.shared.clone(),
         identity: foundation.identity.clone(),
         settings: foundation.settings.clone(),
@@ -146,6 +161,10 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         started: (clock::now(), Instant::now()),
         subsystems,
         ingest: Ingest::new(foundation),
+        series,
+        promql,
+        scraping,
+        metric_rules,
         search,
         replication,
         membership,
@@ -178,6 +197,7 @@ fn queries(foundation: &Foundation, parts: &Parts) -> Result<Arc<Queries>, RunEr
         rows: foundation.rows.clone(),
         shared: shared.clone(),
         cold_storage: parts.cold_storage.clone(),
+        retention: parts.retention.clone(),
         node: identity.log.node,
         limits: settings.query.clone(),
         memory: crate::search::queries::memory_budget(&settings.query),

@@ -31,6 +31,7 @@ use super::erasure::worker::{Destroyer, EraserMessage, ErasureContext, PurgeJob,
 use super::error::RunError;
 use super::indexing::follower::{Follower, Published};
 use super::indexing::memory_buffer::MemoryBuffer;
+use super::indexing::progress::IndexProgress;
 use super::inputs::InputState;
 use super::membership::changes::Admin;
 use super::membership::identity::Identity;
@@ -38,10 +39,13 @@ use super::membership::members::Members;
 use super::open::Opened;
 use super::os::clock;
 use super::replication::interest::interest;
+use super::replication::last_contact::LastContacts;
 use super::replication::links::Links;
 use super::replication::network::Network;
 use super::replication::peering::Peering;
+use super::retention::RetentionTracker;
 use super::search::dropped::DroppedBodies;
+use super::series::IndexFollower;
 use super::shared::Shared;
 use super::shutdown_watchdog::start_watchdog;
 use super::subsystem::{Foundation, Tasks};
@@ -62,6 +66,7 @@ pub(super) struct Running {
     pub(super) foundation: Foundation,
     pub(super) input_state: Arc<InputState>,
     pub(super) alert_state: Arc<AlertState>,
+    pub(super) retention: Arc<RetentionTracker>,
     transport: Transport,
     threads: Vec<JoinHandle<()>>,
 }
@@ -70,17 +75,16 @@ impl Running {
     /// Makes all accepted events durable, commits the index, and joins the threads.
     pub(super) fn stop(self) {
         let Running { live, foundation, transport, threads, .. } = self;
-        let shared = foundation.shared.clone();
         start_watchdog();
         // Not yet set if the start has failed. Detection would then begin again instead of ending.
-        shared.stopping.store(true, Ordering::Release);
+        foundation.shared.stopping.store(true, Ordering::Release);
         // Subsystems stop before the engine, because they may have final records to write to the log.
         live.subsystems.iter().rev().for_each(|subsystem| subsystem.stop());
         // The core thread may have stopped already.
         let _ = foundation.admin.core.send(CoreMessage::Stop);
         foundation.runtime.block_on(transport.stop());
         // Only now, when no peer can be heard any more.
-        shared.last_contacts.save(&shared.peers.snapshot());
+        foundation.rows.last_contacts.save(&foundation.rows.snapshots.snapshot());
         drop(live);
         drop(foundation);
         for thread in threads {
@@ -111,19 +115,19 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     let identity = Arc::new(identity);
     let buffer = Arc::new(MemoryBuffer::new(recovered.local_seq));
     let index = Arc::new(Published::new(partitions.reader()));
+    let index_progress = Arc::new(IndexProgress::new(partitions.resume() - 1, partitions.len() as u64));
+    let retention = Arc::new(RetentionTracker::default());
     let (live, _) = broadcast::channel(LIVE_QUEUE);
     let (core_in, core_out) = bounded(CORE_QUEUE);
     let erasing = ErasureContext::new(&settings.data_dir, &store, &buffer);
-    let (workers, queues) = channels(erasing.stale.clone());
+    let (workers, queues) = channels(erasing.stale.clone(), retention.clone());
     let destroyer = Destroyer { erasing: erasing.clone(), core: core_in.clone() };
 
     let machine = machine_identity(&identity);
     let interest = interest(&settings.peers, &identity, &membership);
     let node = Node::recover(config(&settings, interest.clone()), &recovered, control, machine, clock::now());
-    let shared =
-        Arc::new(Shared::new(node.status(), recovered.local_seq, partitions.resume() - 1, partitions.len() as u64));
+    let shared = Arc::new(Shared::new(node.status(), recovered.local_seq));
     shared.restored.open(&settings.data_dir);
-    shared.last_contacts.open(&settings.data_dir);
     shared.rebuild_gaps.look_for_remains(&settings.data_dir);
     let peering = Peering::new(&identity, &store, &core_in, &network);
     peering.members.update(node.control());
@@ -138,6 +142,7 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         added: partitions.resume() - 1,
         partitions: Some(partitions),
         published: index.clone(),
+        progress: index_progress.clone(),
         retired: DroppedBodies::default(),
         retiring: Vec::new(),
         rewrite_failed: std::collections::BTreeMap::new(),
@@ -156,17 +161,18 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         marks: erasing.marks.clone(),
         purges: Vec::new(),
     };
+    let rows = peering.rows(&shared, &transport, listen, interest, LastContacts::open(&settings.data_dir));
     let foundation = Foundation {
         settings,
         identity,
         store,
         admin: Admin { core: core_in.clone() },
         members: peering.members.clone(),
-        rows: Arc::new(peering.rows(&shared, &transport, listen, interest)),
+        rows: Arc::new(rows),
         shared,
         runtime,
     };
-    let cold_storage = ColdStorage::new(&foundation);
+    let cold_storage = ColdStorage::new(&foundation, retention.clone());
     let parts = Parts {
         recovered,
         lost_end,
@@ -176,6 +182,8 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         encryptor,
         buffer,
         index,
+        index_progress,
+        retention: retention.clone(),
         live,
         erasing: erasing.clone(),
         copies: peering.copies.clone(),
@@ -194,6 +202,8 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         erasing,
         cold_storage: &cold_storage,
         members: &foundation.members,
+        retention: &retention,
+        series_index: node.series.follower(),
     };
     let threads = spawn_all(core, core_out, (follower, destroyer), queues, &common)?;
     let mut tasks = Tasks { runtime: foundation.runtime.clone(), threads };
@@ -202,7 +212,15 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     for subsystem in &mut node.subsystems {
         subsystem.start(&mut tasks)?;
     }
-    Ok(Running { live: Arc::new(node), foundation, input_state, alert_state, transport, threads: tasks.threads })
+    Ok(Running {
+        live: Arc::new(node),
+        foundation,
+        input_state,
+        alert_state,
+        retention,
+        transport,
+        threads: tasks.threads,
+    })
 }
 
 /// A panic of this task aborts the process: without it, the node would silently receive nothing from peers.
@@ -226,7 +244,7 @@ struct Queues {
     purger: Receiver<PurgeJob>,
 }
 
-fn channels(stale: Arc<PurgeQueue>) -> (Workers, Queues) {
+fn channels(stale: Arc<PurgeQueue>, retention: Arc<RetentionTracker>) -> (Workers, Queues) {
     let (hash_in, hash_out) = bounded(WORK_QUEUE);
     let (write_in, write_out) = bounded(WORK_QUEUE);
     let (follow_in, follow_out) = bounded(1);
@@ -243,6 +261,7 @@ fn channels(stale: Arc<PurgeQueue>) -> (Workers, Queues) {
             eraser: erase_in,
             purger: purge_in,
             stale,
+            retention,
         },
         Queues {
             hashers: hash_out,
@@ -286,6 +305,8 @@ struct Common<'a> {
     erasing: ErasureContext,
     cold_storage: &'a Arc<ColdStorage>,
     members: &'a Arc<Members>,
+    retention: &'a Arc<RetentionTracker>,
+    series_index: Arc<IndexFollower>,
 }
 
 fn spawn_all(
@@ -319,6 +340,7 @@ fn spawn_all(
         shared,
         members: common.members.clone(),
         cold_storage: common.cold_storage.clone(),
+        series_index: common.series_index.clone(),
         core: common.core.clone(),
     };
     threads.push(spawn("vigil-scour", move || purger.work(&queues.purger))?);
@@ -326,7 +348,7 @@ fn spawn_all(
 }
 
 pub(super) fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> Result<JoinHandle<()>, RunError> {
-    Builder::new().name(name.to_owned()).spawn(work).map_err(|error| RunError::Threads(error.to_string()))
+    Builder::new().name(name.to_owned()).spawn(work).map_err(RunError::Threads)
 }
 
 /// Spawns a thread on which every acknowledgement depends. Its panic aborts the process like a crash, so that nothing
@@ -370,7 +392,7 @@ fn space(common: &Common<'_>) -> Space {
             let members = common.members.clone();
             Box::new(move || members.snapshot().configuration_records())
         },
-        retention: common.shared.retention.clone(),
+        retention: common.retention.clone(),
         is_archived: {
             let cold_storage = common.cold_storage.clone();
             Box::new(move |log, class, until| cold_storage.has_below(log, class, until))

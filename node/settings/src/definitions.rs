@@ -387,6 +387,37 @@ pub const SETTINGS: &[Setting] = &[
         help: "Queries that take longer, in wall-clock or CPU time, are logged. 0 is never.",
     },
     Setting {
+        path: "metrics.max_series",
+        kind: Kind::Count(1, 100_000_000),
+        default: "1000000",
+        help: "Series that this node takes in, counting those written in this hour or the last. Beyond it, new series \
+            are refused and the others go on.",
+    },
+    Setting {
+        path: "metrics.max_labels",
+        kind: Kind::Count(1, 1_000),
+        default: "64",
+        help: "Labels of one series, including its name. A series with more is refused.",
+    },
+    Setting {
+        path: "metrics.max_label_name",
+        kind: Kind::Size(16, 512),
+        default: "256B",
+        help: "Size of a label's name. A series with a longer one is refused.",
+    },
+    Setting {
+        path: "metrics.max_label_value",
+        kind: Kind::Size(16, 128 * 1024),
+        default: "4KiB",
+        help: "Size of a label's value. A series with a longer one is refused.",
+    },
+    Setting {
+        path: "metrics.replica_labels",
+        kind: Kind::Names("none", 8),
+        default: "__replica__,prometheus_replica",
+        help: "Labels that tell apart several senders of the same series. They are removed, and queries see one series.",
+    },
+    Setting {
         path: "audit.checkpoint_every",
         kind: Kind::Duration(1_000, 30 * 86_400_000),
         default: "24h",

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use vigil_crdt_object_store::{S3, StoreLocation};
 use vigil_gossip_libp2p::{Discovery, LaneChoice};
+use vigil_metrics::writer::WriterSettings;
 use vigil_model::{Class, ClassSet};
 
 use super::{Loaded, Value};
@@ -80,6 +81,7 @@ impl Loaded {
                 threads: usize::try_from(number_of(at("query.threads"))).unwrap_or(usize::MAX),
                 slow_ms: number_of(at("query.slow")),
             },
+            metrics: metrics(&at),
             audit: Audit {
                 checkpoint_ms: number_of(at("audit.checkpoint_every")),
                 scrub_every_ms: number_of(at("audit.scrub_every")),
@@ -177,6 +179,17 @@ fn cold_storage(at: &At<'_>) -> ColdStorageSettings {
         keep: Some(age("archive.keep")).filter(|keep| !keep.is_zero()),
         object_size: number_of(at("archive.object_size")),
         cache: number_of(at("archive.cache")),
+    }
+}
+
+fn metrics(at: &At<'_>) -> WriterSettings {
+    let count = |path| usize::try_from(number_of(at(path))).unwrap_or(usize::MAX);
+    WriterSettings {
+        series_max: count("metrics.max_series"),
+        labels_max: count("metrics.max_labels"),
+        label_name_bytes_max: count("metrics.max_label_name"),
+        label_value_bytes_max: count("metrics.max_label_value"),
+        replica_labels: list_of(at("metrics.replica_labels")).unwrap_or_default(),
     }
 }
 

@@ -15,6 +15,7 @@ mod profile;
 mod reference;
 mod retention;
 pub mod retention_rules;
+mod scrape;
 mod sections;
 mod substitute;
 #[cfg(test)]
@@ -38,6 +39,7 @@ pub use forming::JOIN_TICKET_VARIABLE;
 pub use kind::Value;
 pub use outline::{Outline, outline};
 pub use problem::{Origin, Problem, Severity};
+pub use scrape::{ScrapeConfig, ScrapeSettings, matching_files, read_scrape_file, scrape};
 pub use sections::{Alerts, InputConfig, Section, Sections, alerts, inputs};
 pub use typed::{
     Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, Index, JoinSettings, KeyFiles, Peers,
@@ -108,6 +110,7 @@ pub fn load(layers: &Layers) -> Loaded {
     problems.extend(forming::check(&values, &layers.variables));
     problems.extend(inputs(&sections, Arc::new(vigil_ingest::NoNames)).problems);
     problems.extend(alerts(&sections).problems);
+    problems.extend(scrape(&sections, &layers.variables).problems);
     let (rules, faults) = sections::retention(&sections);
     problems.extend(faults);
     problems.extend(check_cold_storage(&values, &rules));
@@ -150,7 +153,7 @@ impl Loaded {
 /// Reads and validates one file.
 fn load_file(file: &Path, variables: &BTreeMap<String, String>) -> Checked {
     let name = file.display().to_string();
-    match read_file(file) {
+    match read_file(file, FILE_BYTES_MAX) {
         Ok(text) => check_text(&name, &text, variables),
         Err(error) => {
             let problem = Problem::error(Origin::WholeFile(name), format!("cannot be read: {error}"));
@@ -159,10 +162,10 @@ fn load_file(file: &Path, variables: &BTreeMap<String, String>) -> Checked {
     }
 }
 
-fn read_file(file: &Path) -> std::io::Result<String> {
+fn read_file(file: &Path, bytes_max: u64) -> std::io::Result<String> {
     let length = std::fs::metadata(file)?.len();
-    if length > FILE_BYTES_MAX {
-        return Err(std::io::Error::other(format!("{length} bytes are more than {FILE_BYTES_MAX}")));
+    if length > bytes_max {
+        return Err(std::io::Error::other(format!("{length} bytes are more than {bytes_max}")));
     }
     let bytes = std::fs::read(file)?;
     if let Some(utf16) = vigil_ingest::Utf16::of(&bytes) {

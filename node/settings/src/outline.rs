@@ -4,6 +4,7 @@
 //! are shown, and a key that a later release adds is hidden until it is listed here.
 
 use serde_json::Value;
+use vigil_backend::names_a_secret;
 use vigil_model::tree::{Content, Node};
 
 use crate::Sections;
@@ -12,10 +13,8 @@ use crate::Sections;
 const SHOWN_KEYS: [&str; 10] =
     ["input", "listen", "format", "enabled", "scrub", "connections", "age", "size", "free_disk", "kubernetes"];
 /// Below these keys, users name keys freely, so that a key proves nothing about its value.
-const FREE_FORM_KEYS: [&str; 4] = ["alerts", "sso", "pipeline", "labels"];
-/// A key that contains one of these words holds a secret, however short it is.
-const SECRET_WORDS: [&str; 5] = ["secret", "password", "token", "key", "authorization"];
-/// Other values count as possible secrets from this length on. Shorter ones are mostly ordinary words.
+const FREE_FORM_KEYS: [&str; 5] = ["alerts", "sso", "scrape", "pipeline", "labels"];
+/// A value whose key names no secret may be one from this length on. Shorter ones are mostly ordinary words.
 const SECRET_CHARS_MIN: usize = 16;
 /// Masking a text shorter than this everywhere would only garble the output.
 const MASKED_CHARS_MIN: usize = 4;
@@ -41,8 +40,7 @@ enum Treatment {
 
 impl Treatment {
     fn below(self, key: &str) -> Treatment {
-        let lower = key.to_lowercase();
-        if self == Treatment::Secret || SECRET_WORDS.iter().any(|word| lower.contains(word)) {
+        if self == Treatment::Secret || names_a_secret(key) {
             Treatment::Secret
         } else if self == Treatment::AlwaysHidden || FREE_FORM_KEYS.contains(&key) {
             Treatment::AlwaysHidden
@@ -81,9 +79,25 @@ fn outline_of(node: &Node, treatment: Treatment, secrets: &mut Vec<String>) -> V
         Content::Map(entries) => {
             let mut shown = serde_json::Map::new();
             for entry in entries {
-                shown.insert(entry.key.clone(), outline_of(&entry.value, treatment.below(&entry.key), secrets));
+                let value = outline_of(&entry.value, treatment.below(&entry.key), secrets);
+                // A typing error makes a value part of a key, as in `{password:tulip}` or `{password, tulip}`.
+                let may_hold_value = value.is_null() || entry.key.contains([':', '=', ' ']);
+                let key = if may_hold_value { "***" } else { &entry.key };
+                shown.insert(key.to_owned(), value);
             }
             Value::Object(shown)
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_secret_that_was_mistyped_as_a_key_is_hidden() {
+        let stream = vigil_yaml::read_stream("{issuer: x, client_secret:tulip, password, rose}");
+        let shown = outline_of(&stream.documents[0], Treatment::AlwaysHidden, &mut Vec::new());
+        assert_eq!(shown, serde_json::json!({"issuer": "***", "***": null}));
     }
 }

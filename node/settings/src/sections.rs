@@ -1,6 +1,6 @@
-//! The sections that are not in the settings table: `formats`, `sources`, `pipeline`, `retention`, `alerts` and `sso`.
-//! They are stored as YAML trees. The first three are parsed by `vigil_ingest`, `alerts` by `vigil_respond`, and `sso`
-//! by `vigil_api`.
+//! The sections that are not in the settings table: `formats`, `sources`, `pipeline`, `scrape`, `retention`, `alerts` and
+//! `sso`. They are stored as YAML trees. The first three are parsed by `vigil_ingest`, `scrape` by `vigil_metrics`,
+//! `alerts` by `vigil_respond`, and `sso` by `vigil_api`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -19,9 +19,13 @@ use super::substitute::{SubstitutionError, substitute};
 use crate::retention_rules::Rules;
 
 /// Names of all such sections.
-pub(super) const NAMES: [&str; 6] = ["formats", "sources", "pipeline", RETENTION, ALERTS, SSO];
+pub(super) const NAMES: [&str; 7] = ["formats", "sources", "pipeline", SCRAPE, RETENTION, ALERTS, SSO];
 /// The sections that configure inputs.
 const INPUTS: [&str; 3] = ["formats", "sources", "pipeline"];
+/// Section for the targets whose metrics are scraped.
+pub(super) const SCRAPE: &str = "scrape";
+/// Below these keys of `scrape`, `${1}` is a group of a regular expression, not a variable.
+const RELABELLING: [&str; 2] = ["relabel_configs", "metric_relabel_configs"];
 /// Section for retention rules.
 const RETENTION: &str = "retention";
 /// Section for incident notifications.
@@ -35,7 +39,7 @@ const FILE_BYTES_MAX: u64 = 1 << 30;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Section {
     /// The file that contains it.
-    file: String,
+    pub(crate) file: String,
     /// Its content, with variables substituted.
     pub(crate) node: Node,
 }
@@ -61,7 +65,9 @@ fn substitute_all(node: &mut Node, variables: Variables<'_>, faults: &mut Vec<(P
             Err(found) => faults.extend(found.into_iter().map(|fault| (node.at, fault))),
         },
         Content::Map(entries) => {
-            entries.iter_mut().for_each(|entry| substitute_all(&mut entry.value, variables, faults))
+            for entry in entries.iter_mut().filter(|entry| !RELABELLING.contains(&entry.key.as_str())) {
+                substitute_all(&mut entry.value, variables, faults);
+            }
         }
         Content::List(items) => items.iter_mut().for_each(|item| substitute_all(item, variables, faults)),
     }
@@ -137,8 +143,8 @@ pub fn alerts(sections: &Sections) -> Alerts {
     let files = RelativeFiles { dir, requested: Default::default() };
     let mut faults = Vec::new();
     let text = |path: &str| {
-        let bytes = files.read(path).map_err(|error| error.to_string())?;
-        String::from_utf8(bytes.to_vec()).map_err(|_| format!("{path} is not valid UTF-8 text"))
+        let bytes = files.read(path)?;
+        String::from_utf8(bytes.to_vec()).map_err(|_| Cause::new(format!("{path} is not valid UTF-8 text")))
     };
     let settings = vigil_respond::Settings::read(node, &mut faults);
     let channels = settings.receivers.iter().map(|(name, receiver)| (name.as_str(), &receiver.channel));

@@ -71,6 +71,8 @@ pub struct Settings {
     pub retention: Rules,
     pub index: Index,
     pub query: QuerySettings,
+    /// `metrics.*`: which samples the node takes in.
+    pub metrics: vigil_metrics::writer::WriterSettings,
     /// Checkpoints and integrity scans of the log.
     pub audit: Audit,
     /// `rules.memory`: bytes for the counts of window rules.

@@ -47,6 +47,11 @@ const SECTIONS: &str = "
 #pipeline:
 #  - set: {site: berlin}
 
+# Targets whose metrics this node scrapes, in Prometheus's format (docs/guides/scraping.md).
+#scrape:
+#  scrape_configs:
+#    - {job_name: node, static_configs: [{targets: ['localhost:9100']}]}
+
 # Notifications about incidents (docs/guides/notify.md).
 #alerts:
 #  receivers:

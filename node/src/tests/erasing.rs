@@ -456,7 +456,7 @@ fn a_receipt_from_a_cloned_node_does_not_count_as_done() {
     let ask = harness.erase(1, &[(2, 7)]);
     let done = Op::Erased { request: RequestId([1; 16]), destroyed: 1, absent: 0, held: 0 };
     harness.restart(&[ask, done]);
-    assert_eq!(harness.wait(0), [], "one line of epochs: it was done here");
+    assert_eq!(harness.wait(0), [], "one chain of epochs: it was done here");
     harness.node.erasing.other_copy = true;
     let release = [hold(1), Op::Release { id: HoldId([1; 16]) }];
     let [placed, released] = release;
@@ -466,7 +466,7 @@ fn a_receipt_from_a_cloned_node_does_not_count_as_done() {
 
 /// Event ids can be guessed, and all nodes honour a request for them.
 #[test]
-fn events_that_were_named_before_they_were_written_go_too() {
+fn events_requested_before_they_were_written_are_erased_too() {
     let mut harness = ErasureFixture::new(1);
     let own = harness.node.status().log;
     let event = EventId { log: own, seq: 1, class: Class::Audit, offset: 0 };
@@ -506,7 +506,7 @@ fn bodies_of_an_early_request_are_still_served() {
 
 /// They may all lack the block in which an offline member placed a hold.
 #[test]
-fn peers_that_agree_do_not_stand_for_a_member_that_is_away() {
+fn agreeing_peers_do_not_vouch_for_an_offline_member() {
     let mut harness = ErasureFixture::new(5);
     harness.write(admit('c', Vec::new()));
     harness.seen = vec![(harness.log(), 7)];

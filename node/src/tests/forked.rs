@@ -5,7 +5,7 @@ use expect_test::expect;
 use super::peers_check as check;
 
 #[test]
-fn two_headers_for_one_place_are_compared_and_written_down() {
+fn conflicting_headers_are_compared_and_recorded() {
     check(
         "make c 3 logs
          fork c 1 c1
@@ -281,7 +281,7 @@ fn a_block_of_another_branch_starts_the_search() {
 }
 
 #[test]
-fn the_same_header_again_is_no_fork() {
+fn a_duplicate_header_is_not_a_fork() {
     check(
         "make c 1 logs
          announce 1 c/0

@@ -155,7 +155,7 @@ fn a_failure_takes_back_what_was_counted() {
 }
 
 #[test]
-fn a_resumed_request_goes_on_where_the_store_says() {
+fn a_resumed_request_continues_from_its_stored_receipt() {
     check(
         "@0 submit 1 logs 10 key 7 from 0 resumed 30
          @0 submit 2 logs 10 key 7 from 30 last resumed 30

@@ -438,7 +438,7 @@ proptest! {
 
 /// A body that lacks records not known to be erased stays missing; its block does not wait for it.
 #[test]
-fn a_block_goes_on_without_a_body_whose_holes_are_not_known() {
+fn a_block_is_stored_without_a_body_that_has_unknown_holes() {
     check(
         "make c 2 logs
          pull 5 c 0 2

@@ -11,7 +11,7 @@ use vigil_crdt::{IdempotencyRow, Recovered};
 use vigil_model::{BodyDigest, Class, ClusterId, Epoch, Hash, LogId, NodeId, Timestamp};
 
 use crate::{
-    Config, Effect, Effects, Idempotent, Identity, Input, Node, Submission, SubmissionId, Ticket, WriteFailure,
+    Config, Effect, Effects, Idempotent, Identity, Input, NoRoom, Node, Submission, SubmissionId, Ticket, WriteFailure,
 };
 
 const LOG: LogId = LogId { node: NodeId([1; 32]), epoch: Epoch([9; 16]) };
@@ -99,7 +99,7 @@ impl Stage {
             "io" => Input::PersistFailed { ticket: ticket(), failure: WriteFailure::Io("bad sector".to_owned()) },
             "indexed" => Input::Indexed { local_seq: number(1), lag_bytes: number(2) },
             "space" if words[1] == "ok" => Input::SpaceChecked { room: Ok(()), used: 0 },
-            "space" => Input::SpaceChecked { room: Err("max_disk is reached".to_owned()), used: 0 },
+            "space" => Input::SpaceChecked { room: Err(NoRoom::MaxDisk { used: 9, max_disk: 9 }), used: 0 },
             "wake" => Input::Wake,
             "stop" => Input::Stop,
             other => panic!("no such command: {other}"),

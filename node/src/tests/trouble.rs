@@ -180,7 +180,7 @@ fn max_disk_is_noticed_while_data_flows() {
                 check space
             @1001 space no
             @1002 submit 2 logs 1
-                refuse 2: no space: max_disk is reached
+                refuse 2: no space: 9 bytes are used, storage.max_disk is 9; raise it or free some space
             @1003 hashed 1
                 persist 1 as seq 0 after nothing, local seq 1
             @1004 persisted 1

@@ -105,7 +105,10 @@ pub(super) fn of_date_as_text(filter: &Filter) -> Option<String> {
             }
             _ => None,
         };
-        if let (None, Some(text)) = (&hint, text.filter(|text| read_time(text).is_some())) {
+        if hint.is_none()
+            && let Some(text) = text
+            && read_time(text).is_some()
+        {
             let form = format!("{}:{}", Name(name), text.replace(' ', "T"));
             hint = Some(format!("`{text}` is searched for as text here; for the times within it write {form}"));
         }

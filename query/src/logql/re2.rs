@@ -10,6 +10,38 @@ pub(super) fn compile(text: &str) -> Result<Pattern, BadPattern> {
     Pattern::new(text).or_else(|why| Pattern::new(&escape_literals(text)).map_err(|_| why))
 }
 
+/// Compiles a pattern whose Perl classes and word boundaries know only ASCII. Errors refer to the text as written.
+pub(super) fn compile_with_ascii_classes(text: &str) -> Result<Pattern, BadPattern> {
+    Pattern::new(&narrow_classes(&escape_literals(text))).map_err(|why| Pattern::new(text).err().unwrap_or(why))
+}
+
+fn narrow_classes(text: &str) -> String {
+    let mut out = String::new();
+    let mut rest = text;
+    while let Some((plain, _)) = rest.split_once('\\') {
+        out.push_str(plain);
+        rest = &rest[plain.len()..];
+        let (escape, after) = rest.split_at(escape_len(rest));
+        // Classes may be nested, so these replacements also work inside of brackets.
+        out.push_str(match escape {
+            r"\d" => "[0-9]",
+            r"\D" => "[^0-9]",
+            r"\s" => r"[\t\n\f\r ]",
+            r"\S" => r"[^\t\n\f\r ]",
+            r"\w" => "[0-9A-Za-z_]",
+            r"\W" => "[^0-9A-Za-z_]",
+            r"\b" => r"(?-u:\b)",
+            r"\B" => r"(?-u:\B)",
+            // In Go these are the characters themselves, not the ends of a word.
+            r"\<" => "<",
+            r"\>" => ">",
+            other => other,
+        });
+        rest = after;
+    }
+    out + rest
+}
+
 fn escape_literals(text: &str) -> String {
     let mut out = String::new();
     let mut rest = text;
@@ -69,6 +101,22 @@ fn is_repetition(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn classes_can_be_limited_to_ascii() {
+        for (expression, found, missed) in [
+            (r"^\d\w\s$", "1a ", "1é "),
+            (r"^[\w-.]+$", "a-b.c", "ä-b"),
+            (r"^[^\d]\W$", "٣é", "3é"),
+            (r"^\\d\<$", r"\d<", "1<"),
+            (r"a\b", "aé", "ab"),
+            (r"^\w{200}$", &"a".repeat(200), "a"),
+        ] {
+            let pattern = compile_with_ascii_classes(expression).expect(expression);
+            assert!(pattern.regex().is_match(found) && !pattern.regex().is_match(missed), "{expression}");
+        }
+        assert_eq!(compile_with_ascii_classes(r"\d(").err(), Pattern::new(r"\d(").err());
+    }
 
     #[test]
     fn literals_are_read_as_in_go() {

@@ -50,23 +50,30 @@ pub fn reduce(
     groups(vector, grouping).into_iter().map(reduce_group).collect()
 }
 
-/// Keeps the first `count` samples of each group at every step, so a series may be selected at some steps only.
-pub fn select(
-    mut vector: Vec<DenseSeries>,
-    count: u64,
+/// Keeps the first `count(step)` samples of each group at every step, in the order of their `rank`. A series may thus
+/// be selected at some steps only.
+pub fn select<V>(
+    mut vector: Vec<DenseSeries<V>>,
+    count: impl Fn(usize) -> u64,
+    rank: impl Fn(&V) -> f64,
     direction: Direction,
     grouping: Option<&Grouping>,
     steps: &Steps,
-) -> Vec<DenseSeries> {
-    let count = usize::try_from(count).unwrap_or(usize::MAX);
+) -> Vec<DenseSeries<V>> {
+    let mut ranking: Vec<(f64, usize)> = Vec::new();
     for members in groups(&vector, grouping).into_values() {
         for step in 0..steps.count() {
-            let mut ranking: Vec<(f64, usize)> =
-                members.iter().filter_map(|member| Some((vector[*member].values[step]?, *member))).collect();
-            // The sort is stable, so of equal values the earlier series wins at every step.
-            ranking.sort_by(|(a, _), (b, _)| direction.compare(*a, *b));
-            for (_, member) in ranking.into_iter().skip(count) {
-                vector[member].values[step] = None;
+            let ranked = |member: &usize| Some((rank(vector[*member].values[step].as_ref()?), *member));
+            ranking.clear();
+            ranking.extend(members.iter().filter_map(ranked));
+            let count = usize::try_from(count(step)).unwrap_or(usize::MAX);
+            if count >= ranking.len() {
+                continue;
+            }
+            // Of equal values, the earlier series wins at every step.
+            ranking.select_nth_unstable_by(count, |a, b| direction.compare(a.0, b.0).then(a.1.cmp(&b.1)));
+            for (_, member) in &ranking[count..] {
+                vector[*member].values[step] = None;
             }
         }
     }
@@ -74,9 +81,9 @@ pub fn select(
     vector
 }
 
-/// Sorts by the value at the last step, which is the only step of an instant query.
-pub fn sort(mut vector: Vec<DenseSeries>, direction: Direction) -> Vec<DenseSeries> {
-    let last = |series: &DenseSeries| series.values.last().copied().flatten().unwrap_or(f64::NAN);
+/// Sorts by the `rank` of the value at the last step, which is the only step of an instant query.
+pub fn sort<V>(mut vector: Vec<DenseSeries<V>>, rank: impl Fn(&V) -> f64, direction: Direction) -> Vec<DenseSeries<V>> {
+    let last = |series: &DenseSeries<V>| series.values.last().and_then(Option::as_ref).map_or(f64::NAN, &rank);
     vector.sort_by(|a, b| direction.compare(last(a), last(b)).then_with(|| a.labels.cmp(&b.labels)));
     vector
 }
@@ -95,7 +102,7 @@ pub fn absent(counts: &[Series], labels: LabelSet, steps: &Steps) -> DenseSeries
 }
 
 /// Returns the positions in `vector` of the members of each group, in ascending order.
-fn groups(vector: &[DenseSeries], grouping: Option<&Grouping>) -> BTreeMap<LabelSet, Vec<usize>> {
+fn groups<V>(vector: &[DenseSeries<V>], grouping: Option<&Grouping>) -> BTreeMap<LabelSet, Vec<usize>> {
     let mut groups: BTreeMap<LabelSet, Vec<usize>> = BTreeMap::new();
     for (position, series) in vector.iter().enumerate() {
         let labels = grouping.map(|grouping| grouping.group_of(&series.labels)).unwrap_or_default();

@@ -1,7 +1,11 @@
 //! Applies binary operators to scalars and series.
 
-use super::matching::{self, Compute};
-use super::{BinaryOperator, DenseSeries, Matching, Operand, SeriesError, Steps};
+use super::operand::check_size;
+use super::{BinaryOperator, DenseSeries, Fill, LabelSet, Matching, Operand, Pairing, SeriesError, Steps};
+use super::{pair, set_operation};
+
+/// Computes a sample from those of the left and the right side; `None` drops it.
+type Compute<'a> = &'a dyn Fn(f64, f64) -> Option<f64>;
 
 /// A binary operator with its modifiers.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,17 +21,21 @@ impl Operation {
     /// Computes `left operator right`.
     pub fn apply(&self, left: Operand, right: Operand, steps: &Steps) -> Result<Operand, SeriesError> {
         let operator = self.operator;
-        let matching = self.matching.as_ref();
+        let all_labels = Matching::default();
+        let matching = self.matching.as_ref().unwrap_or(&all_labels);
         let is_filter = operator.is_comparison() && !self.bool_modifier;
         let compute =
-            |a: f64, b: f64| if is_filter { holds(operator, a, b).then_some(a) } else { value(operator, a, b) };
+            |a: f64, b: f64| if is_filter { holds(operator, a, b).then_some(a) } else { operator.apply(a, b) };
         match (left, right) {
             (Operand::Vector(left), Operand::Vector(right)) if operator.is_set() => {
-                matching::set_operation(left, right, operator, matching, steps).map(Operand::Vector)
+                let vector = set_operation(left, right, operator, matching, steps)?;
+                check_size(vector.len(), steps)?;
+                Ok(Operand::Vector(vector))
             }
             _ if operator.is_set() => Err(SeriesError::ScalarOperand { operator: operator.sign() }),
             (Operand::Vector(left), Operand::Vector(right)) => {
-                matching::pair(left, right, matching, &compute, steps).map(Operand::Vector)
+                let mut pairing = NumberPairing { matching, compute: &compute, steps };
+                pair(left, right, matching, &Fill::default(), &mut pairing, steps).map(Operand::Vector)
             }
             (Operand::Vector(vector), Operand::Scalar(numbers)) => Ok(with_scalar(vector, &numbers, &compute)),
             (Operand::Scalar(numbers), Operand::Vector(vector)) => {
@@ -40,10 +48,34 @@ impl Operation {
             }
             (Operand::Scalar(left), Operand::Scalar(right)) => {
                 // A scalar has no sample to drop, so a comparison always gives 0 or 1.
-                let values = left.iter().zip(&right).map(|(a, b)| value(operator, *a, *b).unwrap_or(f64::NAN));
+                let values = left.iter().zip(&right).map(|(a, b)| operator.apply(*a, *b).unwrap_or(f64::NAN));
                 Ok(Operand::Scalar(values.collect()))
             }
         }
+    }
+}
+
+/// Pairs series of numbers, within the limits on series and samples.
+struct NumberPairing<'a> {
+    matching: &'a Matching,
+    compute: Compute<'a>,
+    steps: &'a Steps,
+}
+
+impl Pairing for NumberPairing<'_> {
+    type Value = f64;
+    type Error = SeriesError;
+
+    fn compute(&mut self, left: &f64, right: &f64) -> Option<f64> {
+        (self.compute)(*left, *right)
+    }
+
+    fn labels(&self, many: &LabelSet, one: &LabelSet) -> LabelSet {
+        self.matching.result_labels(many, one)
+    }
+
+    fn admit(&mut self, _: &DenseSeries, series_count: usize) -> Result<(), SeriesError> {
+        check_size(series_count, self.steps)
     }
 }
 
@@ -59,24 +91,5 @@ fn with_scalar(mut vector: Vec<DenseSeries>, numbers: &[f64], compute: Compute<'
 }
 
 fn holds(comparison: BinaryOperator, a: f64, b: f64) -> bool {
-    value(comparison, a, b) == Some(1.0)
-}
-
-/// Computes `a operator b`, where a comparison gives 0 or 1. A set operator has no value for numbers.
-fn value(operator: BinaryOperator, a: f64, b: f64) -> Option<f64> {
-    Some(match operator {
-        BinaryOperator::Add => a + b,
-        BinaryOperator::Subtract => a - b,
-        BinaryOperator::Multiply => a * b,
-        BinaryOperator::Divide => a / b,
-        BinaryOperator::Remainder => a % b,
-        BinaryOperator::Power => a.powf(b),
-        BinaryOperator::Equal => f64::from(a == b),
-        BinaryOperator::NotEqual => f64::from(a != b),
-        BinaryOperator::Greater => f64::from(a > b),
-        BinaryOperator::GreaterOrEqual => f64::from(a >= b),
-        BinaryOperator::Less => f64::from(a < b),
-        BinaryOperator::LessOrEqual => f64::from(a <= b),
-        BinaryOperator::Or | BinaryOperator::And | BinaryOperator::Unless => return None,
-    })
+    comparison.apply(a, b) == Some(1.0)
 }

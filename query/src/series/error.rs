@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use super::LabelSet;
+use super::labels::shown;
 use crate::limits::{SAMPLES_MAX, SERIES_MAX, STEPS_MAX};
 
 /// Reason why series cannot be computed.
@@ -51,6 +53,13 @@ pub enum SeriesError {
         /// The function's name.
         function: &'static str,
     },
+}
+
+impl SeriesError {
+    /// Returns the error for two series that both have these labels.
+    pub fn duplicate(labels: &LabelSet) -> SeriesError {
+        SeriesError::DuplicateLabels { labels: shown(labels) }
+    }
 }
 
 /// A side of a binary operator.

@@ -18,9 +18,14 @@ pub struct Grouping {
 }
 
 impl Grouping {
+    /// Whether the label of this name tells groups apart.
+    pub fn keeps(&self, name: &str) -> bool {
+        self.labels.iter().any(|listed| listed == name) != self.without
+    }
+
     /// Returns the labels of the group to which a series with these labels belongs.
-    pub(super) fn group_of(&self, labels: &LabelSet) -> LabelSet {
-        subset(labels, |name| self.labels.contains(name) != self.without)
+    pub fn group_of(&self, labels: &LabelSet) -> LabelSet {
+        subset(labels, |name| self.keeps(name))
     }
 }
 
@@ -29,8 +34,27 @@ pub(super) fn subset(labels: &LabelSet, keep: impl Fn(&String) -> bool) -> Label
     labels.iter().filter(|(name, _)| keep(name)).map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 
-/// Sets the label `to` on each series whose label `from` matches `regex`. In `replacement`, `$1` and `${name}` are the
-/// groups of the match. An empty value removes the label.
+/// Sets a label. An empty value removes it.
+pub fn set_label(labels: &mut LabelSet, name: &str, value: String) {
+    if value.is_empty() {
+        labels.remove(name);
+    } else {
+        labels.insert(name.to_owned(), value);
+    }
+}
+
+/// Sets the label `to` if the label `from` matches `regex`, and returns whether it did. In `replacement`, `$1` and
+/// `${name}` are the groups of the match.
+pub fn replace_in(labels: &mut LabelSet, to: &str, replacement: &str, from: &str, regex: &Regex) -> bool {
+    let source = labels.get(from).map_or("", String::as_str);
+    let Some(captures) = regex.captures(source) else { return false };
+    let mut value = String::new();
+    captures.expand(replacement, &mut value);
+    set_label(labels, to, value);
+    true
+}
+
+/// Applies [`replace_in`] to each series. Fails if two of them get the same labels.
 pub fn replace_label(
     mut vector: Vec<DenseSeries>,
     to: &str,
@@ -40,25 +64,17 @@ pub fn replace_label(
 ) -> Result<Vec<DenseSeries>, SeriesError> {
     let mut seen = BTreeSet::new();
     for series in &mut vector {
-        let source = series.labels.get(from).map_or("", String::as_str);
-        if let Some(captures) = regex.captures(source) {
-            let mut value = String::new();
-            captures.expand(replacement, &mut value);
-            if value.is_empty() {
-                series.labels.remove(to);
-            } else {
-                series.labels.insert(to.to_owned(), value);
-            }
-        }
+        replace_in(&mut series.labels, to, replacement, from, regex);
         if !seen.insert(series.labels.clone()) {
-            return Err(SeriesError::DuplicateLabels { labels: shown(&series.labels) });
+            return Err(SeriesError::duplicate(&series.labels));
         }
     }
     Ok(vector)
 }
 
-/// Formats labels as `{a="b"}` for messages.
+/// Formats labels as `{a="b"}` for messages. An entry without a name is a front end's mark, and is left out.
 pub(super) fn shown(labels: &LabelSet) -> String {
-    let pairs: Vec<String> = labels.iter().map(|(name, value)| format!("{name}={value:?}")).collect();
+    let named = labels.iter().filter(|(name, _)| !name.is_empty());
+    let pairs: Vec<String> = named.map(|(name, value)| format!("{name}={value:?}")).collect();
     crate::error::shown(&format!("{{{}}}", pairs.join(", ")))
 }

@@ -5,10 +5,10 @@ use crate::limits::{SAMPLES_MAX, SERIES_MAX};
 
 /// A series as returned to clients.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Series {
+pub struct Series<V = f64> {
     pub labels: LabelSet,
-    /// Pairs of time (nanoseconds since 1970) and value, in ascending order.
-    pub samples: Vec<(i64, f64)>,
+    /// Pairs of time (in the unit of [`Steps`]) and value, in ascending order.
+    pub samples: Vec<(i64, V)>,
 }
 
 /// The result of a metric query.
@@ -22,10 +22,10 @@ pub struct Matrix {
 
 /// A series during evaluation.
 #[derive(Clone, Debug, PartialEq)]
-pub struct DenseSeries {
+pub struct DenseSeries<V = f64> {
     pub labels: LabelSet,
     /// One entry for each step; `None` where the series has no sample.
-    pub values: Vec<Option<f64>>,
+    pub values: Vec<Option<V>>,
 }
 
 /// The value of a subexpression.
@@ -48,13 +48,17 @@ impl DenseSeries {
         }
         DenseSeries { labels: series.labels.clone(), values }
     }
+}
 
-    fn into_samples(self, steps: &Steps) -> Series {
+impl<V> DenseSeries<V> {
+    /// Gives each value the time of its step.
+    pub fn into_samples(self, steps: &Steps) -> Series<V> {
         let samples = self.values.into_iter().enumerate().filter_map(|(step, value)| Some((steps.time(step), value?)));
         Series { samples: samples.collect(), labels: self.labels }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    /// Whether it has no sample at any step.
+    pub fn is_empty(&self) -> bool {
         self.values.iter().all(Option::is_none)
     }
 }

@@ -1,4 +1,4 @@
-//! The binary operators, with their symbols and precedence.
+//! The binary operators, with their symbols, precedence and arithmetic.
 
 /// A binary operator, listed from lowest to highest precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,5 +89,25 @@ impl BinaryOperator {
     /// Whether it combines sets of series.
     pub fn is_set(self) -> bool {
         matches!(self, BinaryOperator::Or | BinaryOperator::And | BinaryOperator::Unless)
+    }
+
+    /// Computes `a self b`, where a comparison gives 0 or 1. A set operator has no value for numbers.
+    #[inline]
+    pub fn apply(self, a: f64, b: f64) -> Option<f64> {
+        Some(match self {
+            BinaryOperator::Add => a + b,
+            BinaryOperator::Subtract => a - b,
+            BinaryOperator::Multiply => a * b,
+            BinaryOperator::Divide => a / b,
+            BinaryOperator::Remainder => a % b,
+            BinaryOperator::Power => a.powf(b),
+            BinaryOperator::Equal => f64::from(a == b),
+            BinaryOperator::NotEqual => f64::from(a != b),
+            BinaryOperator::Greater => f64::from(a > b),
+            BinaryOperator::GreaterOrEqual => f64::from(a >= b),
+            BinaryOperator::Less => f64::from(a < b),
+            BinaryOperator::LessOrEqual => f64::from(a <= b),
+            BinaryOperator::Or | BinaryOperator::And | BinaryOperator::Unless => return None,
+        })
     }
 }

@@ -3,7 +3,7 @@
 use super::SeriesError;
 use crate::limits::STEPS_MAX;
 
-/// Times from `start` to `end` inclusive, `step` apart, in nanoseconds since 1970.
+/// Times from `start` to `end` inclusive, `step` apart, since 1970: nanoseconds in LogQL, milliseconds in PromQL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Steps {
     /// The first time.
@@ -56,6 +56,12 @@ impl Steps {
     pub fn time(&self, n: usize) -> i64 {
         assert!(n < self.count(), "a step lies before the end");
         self.start + n as i64 * self.step
+    }
+
+    /// Returns the times of all steps.
+    pub fn times(&self) -> impl Iterator<Item = i64> + use<> {
+        let Steps { start, step, .. } = *self;
+        (0..self.count() as i64).map(move |n| start + n * step)
     }
 
     /// Returns the time of the last step.

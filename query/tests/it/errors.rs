@@ -309,7 +309,7 @@ fn invalid_values_are_refused() {
 }
 
 #[test]
-fn the_line_at_fault_is_drawn() {
+fn the_invalid_line_is_shown() {
     let text = "error # first\n\tAND größe:\"x\n";
     expect![[r#"
         error: this quote is never closed

@@ -63,7 +63,7 @@ const TRIES: [(&str, &str); 69] = [
     ("host=\"web*\"", "host:=web*"),
     ("user=*", "user:*"),
     ("isnull(user)", "user:\"\""),
-    // How do I filter behind another step?
+    // How do I filter after another step?
     ("* | unpack_json | level=\"error\"", "| where level:=error"),
     ("* | status > 499", "| where status > 499"),
     ("* | status in (500, 502)", "| where status in (500, 502)"),

@@ -117,7 +117,7 @@ fn matches(query: &str, time: &str, fields: &[(&str, Owned)]) -> bool {
 }
 
 #[test]
-fn an_event_answers_as_the_guide_says() {
+fn events_match_as_the_guide_says() {
     let text = |text: &str| Owned::Str(text.to_owned());
     let fields = [
         ("message", text("Connection refused by 10.0.0.1:80 (dfs.DataNode) /var/log/a.txt")),
@@ -268,7 +268,7 @@ fn a_number_is_one_word_of_a_sequence() {
 }
 
 #[test]
-fn a_list_of_nothing_relates_to_nothing() {
+fn an_empty_list_matches_no_comparison() {
     let empty = || Owned::List(vec![Owned::Str(String::new()), Owned::Str(String::new())]);
     let is = |query: &str| matches(query, "2026-08-01T11:58:00Z", &[("a", empty()), ("b", Owned::Str("x".to_owned()))]);
     assert!(!is("a:le_field(b)") && !is("a:lt_field(b)") && !is("b:le_field(a)") && !is("a:eq_field(a)"));

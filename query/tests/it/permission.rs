@@ -69,7 +69,8 @@ proptest! {
         let record = Record::view(&bytes).expect("a record");
         let Ok(query) = parse(&allowed.to_string(), NOW) else { return Ok(()) };
         let Ok(permission) = Permission::new(logs(), &scope.to_string(), NOW) else { return Ok(()) };
-        let (own, admitted) = (Matcher::for_query(&query).matches(&record), permission.admits(Class::Logs, &record));
+        let own = Matcher::for_query(&query).matches(&record);
+        let admitted = permission.admits(Class::Logs, &record);
         let permitted = permission.allow(query, Class::Logs).expect("its class");
         prop_assert_eq!(Matcher::for_query(permitted.query()).matches(&record), own && admitted);
         prop_assert!(!permission.admits(Class::Audit, &record));

@@ -121,10 +121,10 @@ pub enum ActionError {
     #[error("malformed action: `{0}` is missing or invalid")]
     Field(&'static str),
     /// A limit is exceeded.
-    #[error("an action with {found} {what}; at most {most} are allowed")]
+    #[error("an action with {found} {items}; at most {most} are allowed")]
     TooMuch {
         /// What is limited.
-        what: &'static str,
+        items: &'static str,
         /// The actual amount.
         found: usize,
         /// The limit.

@@ -27,6 +27,6 @@ fn check_notice(notice_record: &NoticeRecord) -> Result<(), ActionError> {
     if rises && !notice_record.notified.is_empty() { Ok(()) } else { Err(ActionError::Field("action.told")) }
 }
 
-fn at_most(what: &'static str, found: usize, most: usize) -> Result<(), ActionError> {
-    if found <= most { Ok(()) } else { Err(ActionError::TooMuch { what, found, most }) }
+fn at_most(items: &'static str, found: usize, most: usize) -> Result<(), ActionError> {
+    if found <= most { Ok(()) } else { Err(ActionError::TooMuch { items, found, most }) }
 }

@@ -120,6 +120,8 @@ fn kinds() -> String {
 mod tests {
     use expect_test::expect;
 
+    use vigil_model::Cause;
+
     use super::*;
     use crate::channel::testing::tree;
 
@@ -127,7 +129,7 @@ mod tests {
         let mut faults = Vec::new();
         let files = |path: &str| match path {
             "/key" => Ok("s3cret\n".to_owned()),
-            _ => Err(format!("cannot open {path}")),
+            _ => Err(Cause::new(format!("cannot open {path}"))),
         };
         let node = tree(text);
         let Content::Map(entries) = &node.content else { panic!("a map: {text}") };
@@ -150,10 +152,10 @@ mod tests {
     }
 
     #[test]
-    fn what_was_split_is_read_as_the_whole() {
+    fn split_sections_give_the_same_channels() {
         let node = tree("{pagerduty: key, webhook: ['http://a/', 'http://b/']}");
         let parts = split("night", &node);
-        let files = |path: &str| Err(path.to_owned());
+        let files = |path: &str| Err(Cause::new(path));
         let read = |sections: Vec<(&str, &Node)>| {
             let mut faults = Vec::new();
             let receivers = Receivers::read(sections, &files, &mut faults);
@@ -166,7 +168,7 @@ mod tests {
 
     /// Parses the guide's examples as a node would, with variables substituted.
     #[test]
-    fn the_guide_is_right() {
+    fn the_examples_of_the_guide_are_valid() {
         let guide = include_str!("../../../docs/guides/notify.md");
         let guide = guide.replace("${SLACK_URL}", "https://hooks.example/x").replace("${TELEGRAM_TOKEN}", "1:a");
         let guide = guide.replace("${HOOK_SECRET}", "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");

@@ -1,11 +1,12 @@
 //! Parses the settings of one channel, in particular its secrets.
 
+use vigil_model::Cause;
 use vigil_model::tree::{Options, Place};
 
 use super::secret::Secret;
 
 /// Reads a file named in the settings, or returns the reason why it cannot.
-pub(super) type ReadFile<'f> = &'f dyn Fn(&str) -> Result<String, String>;
+pub(super) type ReadFile<'f> = &'f dyn Fn(&str) -> Result<String, Cause>;
 
 /// The settings of one channel.
 pub(super) struct Settings<'t, 'f> {

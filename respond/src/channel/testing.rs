@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use vigil_model::tree::Node;
-use vigil_model::{Class, EventId, IncidentId, LogId, Severity, Timestamp};
+use vigil_model::{Cause, Class, EventId, IncidentId, LogId, Severity, Timestamp};
 
 use super::answer::Answer;
 use super::delivery::{Command, Delivery, Mail, Request};
@@ -66,7 +66,7 @@ pub(crate) fn hostile() -> Notice {
 /// Creates a receiver with these settings.
 pub(crate) fn receiver(kind: &str, settings: &str) -> Receiver {
     let mut faults = Vec::new();
-    let files = |path: &str| Err(format!("cannot open {path}"));
+    let files = |path: &str| Err(Cause::new(format!("cannot open {path}")));
     let node = tree(&format!("{{{kind}: {settings}}}"));
     let mut receivers = Receivers::read([("test", &node)], &files, &mut faults);
     assert_eq!(faults, []);

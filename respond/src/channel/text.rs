@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_moves_the_cursor() {
+    fn control_characters_are_removed() {
         assert_eq!(one_line("a\r\nb\tc\u{1b}[2J\u{202e}d\u{2028}"), "a b c [2Jd ");
         assert_eq!(plain("a\r\nb\rc\0"), "a\nb c ");
     }

@@ -3,9 +3,12 @@
 //! An incident about a member ends ten seconds after the problem does; one about a removed member ends after an hour.
 //! After a fast clock is corrected, its incident lasts for as long as the clock was ahead.
 
+use std::sync::Arc;
+
 use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Episode, EventId, GroupKey, IncidentId, LogId, NodeId, Severity, Timestamp};
 
+use crate::alerts::AlertDetails;
 use crate::label_matcher::Labels;
 
 /// Rule id of the incidents for a receiver that refuses notifications.
@@ -162,6 +165,20 @@ pub struct Case {
     pub at_least: bool,
     /// When a node accepted its latest evidence, if known.
     pub arrived: Option<Timestamp>,
+    pub ending: Ending,
+    /// Present if it is an [alert](crate::alerts).
+    pub alert: Option<Arc<AlertDetails>>,
+}
+
+/// How an incident ends if nobody resolves it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// When there has been no new evidence for long enough.
+    WhenQuiet,
+    /// When a node reports that it has ended. Until then, a lack of evidence means that nobody knows.
+    WhenReported,
+    /// A node has reported that it ended at this time.
+    Ended(Timestamp),
 }
 
 impl Case {
@@ -170,7 +187,8 @@ impl Case {
     pub fn new(episode: Episode, mut labels: Labels, description: String) -> Case {
         let own = [&episode.title, &episode.rule, episode.severity.name()];
         labels.extend(OWN_LABELS.into_iter().zip(own).map(|(name, value)| (name.to_owned(), value.to_owned())));
-        Case { episode, labels, description, late: false, at_least: false, arrived: None }
+        let ending = Ending::WhenQuiet;
+        Case { episode, labels, description, late: false, at_least: false, arrived: None, ending, alert: None }
     }
 
     /// Returns the time from which its age counts. Old events that arrive today make an incident of today.
@@ -208,6 +226,11 @@ impl Case {
         let day = Timestamp(at.day().saturating_mul(Timestamp::DAY));
         let episode = reported(trouble.rule(), &node.to_string(), day, title, severity, (at, record));
         Case::new(episode, Labels::from([("node".to_owned(), name.to_owned())]), description)
+    }
+
+    /// Whether it is an alert whose event this node cannot read.
+    pub(crate) fn lacks_labels(&self) -> bool {
+        self.alert.as_ref().is_some_and(|alert| alert.labels.is_empty())
     }
 
     /// Whether nodes report it on their own, rather than through a user's rule.

@@ -31,6 +31,8 @@ pub(super) struct Decided {
     pub(super) taken_by: Vec<String>,
     /// When it last became unattended: unacknowledged, reopened, or its acknowledgement expired.
     pub(super) woke: Option<Timestamp>,
+    /// When it was last reopened.
+    pub(super) reopened: Option<Timestamp>,
     /// Time of the last decision that changed its state.
     pub(super) changed: Option<Timestamp>,
 }
@@ -50,6 +52,14 @@ impl Decided {
         }
         decided.let_time_pass(to, resolve_after, now);
         decided
+    }
+
+    /// Resolves an alert whose source says that it ended at this time, unless a person has decided otherwise.
+    pub(super) fn end(&mut self, at: Timestamp) {
+        if self.resolved.is_none() && self.reopened.is_none_or(|reopened| reopened < at) {
+            self.resolved = Some(Resolved { by: String::new(), at });
+            self.changed = self.changed.max(Some(at));
+        }
     }
 
     fn decision(&mut self, by: &str, at: Timestamp, decision: &Decision) {
@@ -75,6 +85,7 @@ impl Decided {
             Decision::Reopen => {
                 self.acknowledged = None;
                 self.resolved = None;
+                self.reopened = Some(at);
                 self.woke = Some(at);
             }
             Decision::Assign(to) => {

@@ -15,7 +15,7 @@
 //! 2. **State.** People's decisions apply in order. `ack` lasts until its `until`, or until `unack`, `resolve` or
 //!    `reopen`. `resolve` covers evidence up to its time; later evidence reopens the incident. After `resolve_after`
 //!    without evidence it resolves itself, even if acknowledged. A decision dated more than ten minutes ahead takes
-//!    effect once it no longer is.
+//!    effect once it no longer is. An [alert](crate::alerts) also resolves when its source says that it has ended.
 //! 3. **Notified state.** For an incident and receiver, this is the `notify.sent` that reflects the newest change, not
 //!    the one with the latest clock time. A node that knows less sends nothing.
 //! 4. **Expiry.** An episode is dropped from memory 30 days after its last evidence, an action 30 days after its time,
@@ -38,7 +38,7 @@ use vigil_model::{Class, Epoch, EventId, IncidentId, LogId, NodeId, NoticeId, Ti
 
 use crate::limits::{ACTIONS_MAX, INCIDENT_DAYS_MAX, INCIDENTS_MAX};
 
-pub use case::{Case, MemberProblem, OWN_LABELS};
+pub use case::{Case, Ending, MemberProblem, OWN_LABELS};
 pub use decided::{Acknowledged, Resolved};
 pub use view::{Incident, IncidentTimeouts, State, TimelineEntry};
 
@@ -184,12 +184,17 @@ impl Incidents {
         self.cases.values()
     }
 
+    /// Whether it holds exactly this case.
+    pub fn has(&self, case: &Case) -> bool {
+        self.cases.get(&case.episode.id).is_some_and(|known| **known == *case)
+    }
+
     /// Whether `case` is a known one with the same or later evidence, and no other change that a decision depends on.
     pub(crate) fn only_goes_on(&self, case: &Case) -> bool {
         self.cases.get(&case.episode.id).is_some_and(|known| {
             let old = &known.episode;
             let new = &case.episode;
-            (&known.labels, known.late) == (&case.labels, case.late)
+            (&known.labels, known.late, known.ending) == (&case.labels, case.late, case.ending)
                 && (&old.aliases, old.from, old.severity) == (&new.aliases, new.from, new.severity)
                 && old.withdrawn == new.withdrawn
                 && old.due <= new.due
@@ -256,6 +261,16 @@ impl Incidents {
             ActionKind::Attempt(notice_record) => notice_record.receiver == receiver,
             _ => false,
         })
+    }
+
+    /// Whether the latest notification about an incident that a node other than `me` has sent says that it fires.
+    pub(crate) fn is_announced_by_another(&self, names: &[IncidentId], me: NodeId) -> bool {
+        let of_others = self.about(names).filter(|recorded| recorded.author() != me);
+        let statuses = of_others.filter_map(|recorded| match &recorded.action.kind {
+            ActionKind::Sent(notice_record) => Some(notice_record.status),
+            _ => None,
+        });
+        statuses.last() == Some(Status::Firing)
     }
 
     /// Returns the actions on an incident, under any of its ids, in order.

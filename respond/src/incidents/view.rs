@@ -6,7 +6,7 @@ use std::sync::Arc;
 use vigil_model::{EventId, IncidentId, SilenceId, Timestamp};
 
 use super::decided::Decided;
-use super::{Acknowledged, Case, Incidents, Resolved, names_of};
+use super::{Acknowledged, Case, Ending, Incidents, Resolved, names_of};
 use crate::action::Recorded;
 use crate::silence::Silence;
 
@@ -176,7 +176,10 @@ impl Incidents {
         });
         let case = continued(first.expect("a name without a case is no incident"), cases);
         let to = case.episode.due;
-        let decided = Decided::of(self.decisions(&names, now), to, terms.resolve_after, now);
+        let mut decided = Decided::of(self.decisions(&names, now), to, terms.resolve_after, now);
+        if let Ending::Ended(at) = case.ending {
+            decided.end(at);
+        }
         let fresh = decided.woke.map_or(to, |woke| woke.max(to));
         let changed = decided.changed.map_or(to, |changed| changed.max(to));
         let assigned = decided.assigned.clone();
@@ -184,7 +187,7 @@ impl Incidents {
         let mut state = if case.episode.withdrawn {
             State::Withdrawn
         } else {
-            let is_quiet = now >= fresh.plus_millis(terms.resolve_after);
+            let is_quiet = case.ending != Ending::WhenReported && now >= fresh.plus_millis(terms.resolve_after);
             state(decided, is_quiet, cases, active)
         };
         let is_old = terms.late_after.is_some_and(|late| now > fresh.plus_millis(late));
@@ -230,7 +233,9 @@ fn state(decided: Decided, is_quiet: bool, cases: &[&Arc<Case>], active: &[(Sile
     if let Some(taken) = decided.acknowledged {
         return State::Acknowledged(taken);
     }
-    let covering = active.iter().filter(|(_, _, silence)| cases.iter().any(|case| silence.covers(&case.labels)));
+    // A superseded case of an alert has no labels, and would pass every negative test.
+    let labelled = || cases.iter().filter(|case| !(case.episode.withdrawn && case.lacks_labels()));
+    let covering = active.iter().filter(|(_, _, silence)| labelled().any(|case| silence.covers(&case.labels)));
     let (by, ends): (Vec<_>, Vec<_>) = covering.map(|(id, until, _)| (*id, *until)).unzip();
     match ends.into_iter().max() {
         Some(until) => State::Silenced { by, until },

@@ -8,12 +8,14 @@
 //! acknowledged, silenced or resolved. State lost in a crash is recomputed.
 
 mod delivery_state;
+mod label_waits;
 mod outcome;
 mod peer_view;
 mod render;
 mod survey;
 mod topic;
 mod why;
+mod withheld;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,6 +23,7 @@ use vigil_model::{IncidentId, NodeId, NoticeId, Timestamp, TopicId};
 
 pub use outcome::Outcome;
 pub use peer_view::{Member, PeerView};
+pub use withheld::{Withheld, WithheldReason};
 
 use crate::action::{Action, ActionKind, NoticeRecord, NotifiedIncident, Recorded};
 use crate::incidents::{Case, Incident, Incidents, TimelineEntry};
@@ -29,6 +32,7 @@ use crate::settings::{Receiver, Settings};
 use delivery_state::{
     ATTEMPT, ATTEMPT_BY_MAIL, DeliveryState, Flight, FlightStage, REFUSED, STALE, TRIES_PER_TURN, Turn, TurnQuery,
 };
+use label_waits::LabelWaits;
 use survey::Survey;
 use topic::{PendingNotification, Thread, Topic};
 
@@ -44,8 +48,6 @@ pub enum Input {
     /// The members and their reachability. Nothing is sent before the first one: provide it once the logs on disk have
     /// been read.
     PeerView(PeerView),
-    /// The outcome of an [`Effect::Send`]. Each must have one within 20 s, or 45 s for mail; a timeout is a failure.
-    Outcome(NoticeId, Outcome),
     /// The time returned by [`Notifier::wake_at`] has come.
     Wake,
 }
@@ -55,7 +57,7 @@ pub enum Input {
 pub enum Effect {
     /// Append this record to the node's own log. It comes back as [`Input::Action`].
     Append(Action),
-    /// Make one attempt to notify a receiver, and report the outcome.
+    /// Make one attempt to notify a receiver, and report the outcome to [`Notifier::handle_outcome`].
     Send {
         /// The id of its channel.
         receiver: String,
@@ -83,6 +85,7 @@ pub struct Notifier {
     steady: BTreeSet<IncidentId>,
     /// The incidents that an evaluation surveys, so that its cost does not grow with history. See [`Survey::unsettled`].
     unsettled: BTreeSet<IncidentId>,
+    label_waits: LabelWaits,
     last_evaluation: Timestamp,
     wake_at: Option<Timestamp>,
 }
@@ -106,6 +109,7 @@ impl Notifier {
             refused: BTreeMap::new(),
             steady: BTreeSet::new(),
             unsettled: BTreeSet::new(),
+            label_waits: LabelWaits::default(),
             last_evaluation: Timestamp::MIN,
             wake_at: None,
         }
@@ -121,7 +125,20 @@ impl Notifier {
 
     /// Applies an input, and evaluates all topics if that is due.
     pub fn handle(&mut self, input: Input, now: Timestamp, effects: &mut Vec<Effect>) {
-        self.apply(input, now, effects);
+        self.apply(input, now);
+        self.evaluate_if_due(now, effects);
+    }
+
+    /// Takes the outcome of an [`Effect::Send`]. Each must have one within 20 s, or 45 s for mail; a timeout is a
+    /// failure.
+    pub fn handle_outcome(&mut self, notice: NoticeId, outcome: Outcome, now: Timestamp, effects: &mut Vec<Effect>) {
+        self.follow_clock(now);
+        self.outcome(notice, outcome, now, effects);
+        self.schedule_evaluation(now);
+        self.evaluate_if_due(now, effects);
+    }
+
+    fn evaluate_if_due(&mut self, now: Timestamp, effects: &mut Vec<Effect>) {
         if self.wake_at.is_some_and(|at| at <= now) {
             self.evaluate(now, effects);
         }
@@ -133,13 +150,8 @@ impl Notifier {
     }
 
     /// Applies an input, and leaves the evaluation to the next call of [`Notifier::handle`].
-    pub fn apply(&mut self, input: Input, now: Timestamp, effects: &mut Vec<Effect>) {
-        // The clock was set back: the planned evaluation may be far away, and what seemed over may be open.
-        if now < self.last_evaluation {
-            self.unsettle_all();
-            self.last_evaluation = now;
-            self.wake_at = Some(now);
-        }
+    pub fn apply(&mut self, input: Input, now: Timestamp) {
+        self.follow_clock(now);
         let is_relevant = self.may_change_a_decision(&input);
         if is_relevant {
             // Before the input is applied, while the incident still has its old cases.
@@ -150,11 +162,19 @@ impl Notifier {
             Input::Report(case) => self.incidents.report(case),
             Input::Action(recorded) => self.apply_action(recorded, now),
             Input::PeerView(peer_view) => self.peer_view = Some(peer_view),
-            Input::Outcome(notice, outcome) => self.outcome(notice, outcome, now, effects),
             Input::Wake => {}
         }
         if is_relevant {
             self.schedule_evaluation(now);
+        }
+    }
+
+    /// If the clock was set back, the planned evaluation may be far away, and what seemed over may be open.
+    fn follow_clock(&mut self, now: Timestamp) {
+        if now < self.last_evaluation {
+            self.unsettle_all();
+            self.last_evaluation = now;
+            self.wake_at = Some(now);
         }
     }
 
@@ -172,7 +192,7 @@ impl Notifier {
                     self.unsettled.insert(Case::of_refusal(&failure.via, action.at, *record).episode.id);
                 }
             }
-            Input::PeerView(_) | Input::Outcome(..) | Input::Wake => {}
+            Input::PeerView(_) | Input::Wake => {}
         }
     }
 
@@ -194,13 +214,18 @@ impl Notifier {
                 // Round-trip times and lag only affect the turns for notifications that are due.
                 Some(old) => old != new && self.deliveries.values().any(DeliveryState::is_due),
             },
-            Input::Report(_) | Input::Action(_) | Input::Outcome(..) => true,
+            Input::Report(_) | Input::Action(_) => true,
         }
     }
 
     /// Returns when to send [`Input::Wake`] if no other input comes first.
     pub fn wake_at(&self) -> Option<Timestamp> {
         self.wake_at
+    }
+
+    /// Returns when the notifier last decided what to send.
+    pub fn last_evaluation(&self) -> Timestamp {
+        self.last_evaluation
     }
 
     /// Returns all incidents in their current state.
@@ -293,13 +318,14 @@ impl Notifier {
         self.incidents.forget(now);
         self.forget_refusals(now);
         let surveyed = self.incidents.named(self.unsettled.iter(), &self.settings.terms(), now);
-        let survey = Survey::new(surveyed, &self.incidents, &self.settings, now);
+        self.label_waits.update(&surveyed, &self.incidents, &self.settings, self.me, now);
+        let survey = Survey::new(surveyed, &self.incidents, &self.settings, &self.label_waits, now);
         // A claim may arrive before the evidence of its incident, so it is kept even without a topic.
         self.deliveries.retain(|topic, delivery| {
             survey.topics.contains_key(topic) || delivery.flight.is_some() || delivery.is_claimed(now)
         });
 
-        let mut wake_at = self.next_change_by_time(now);
+        let mut wake_at = earliest(self.next_change_by_time(now), self.label_waits.next_end(now));
         for topic in survey.topics.values() {
             // Taken out while `decide` borrows `self`.
             let mut delivery = self.deliveries.remove(&topic.id).unwrap_or_default();

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_model::{IncidentId, Timestamp, TopicId};
 
 use super::delivery_state::STALE;
+use super::label_waits::LabelWaits;
 use super::topic::{Entry, Topic};
 use crate::incidents::{Incident, Incidents, LastNotified, State};
 use crate::notice::Status;
@@ -39,6 +40,8 @@ pub(super) enum Suppression {
     Inhibited(usize),
     /// The route is muted by this named time interval.
     Muted(String),
+    /// Without the labels of the alert, this node would apply the wrong routes and silences.
+    Unlabelled,
     /// It was detected too late.
     Late,
     /// The receiver failed for so long that retries have stopped.
@@ -48,11 +51,19 @@ pub(super) enum Suppression {
 }
 
 impl Survey {
-    pub(super) fn new(surveyed: Vec<Incident>, incidents: &Incidents, settings: &Settings, now: Timestamp) -> Survey {
+    pub(super) fn new(
+        surveyed: Vec<Incident>,
+        incidents: &Incidents,
+        settings: &Settings,
+        label_waits: &LabelWaits,
+        now: Timestamp,
+    ) -> Survey {
         let inhibited = inhibited(&settings.inhibitions, &surveyed);
         let mut survey = Survey { topics: BTreeMap::new(), incidents: surveyed };
         for (place, inhibited) in inhibited.into_iter().enumerate() {
-            survey.add_to_topics(place, incidents, settings, inhibited, now);
+            let unlabelled = label_waits.holds_back(&survey.incidents[place], now).then_some(Suppression::Unlabelled);
+            let suppression = unlabelled.or(inhibited.map(Suppression::Inhibited));
+            survey.add_to_topics(place, incidents, settings, suppression.as_ref(), now);
         }
         let tried = |incident: &Incident, receiver: &str| incidents.was_tried(&incident.names, receiver);
         for topic in survey.topics.values_mut() {
@@ -104,7 +115,7 @@ impl Survey {
         place: usize,
         incidents: &Incidents,
         settings: &Settings,
-        inhibited: Option<usize>,
+        on_all_routes: Option<&Suppression>,
         now: Timestamp,
     ) {
         let incident = &self.incidents[place];
@@ -115,7 +126,7 @@ impl Survey {
         let detected_until = incidents.detected_until.map_or(now, |until| until.min(now));
         let mut led_to = BTreeSet::new();
         for destination in destinations {
-            let suppression = inhibited.map(Suppression::Inhibited).or(destination.muted_by.map(Suppression::Muted));
+            let suppression = on_all_routes.cloned().or(destination.muted_by.map(Suppression::Muted));
             let route = &settings.routes[destination.route];
             let channels = destination.receiver.and_then(|name| settings.names.get(&name));
             for receiver in channels.into_iter().flatten() {

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use vigil_model::{IncidentId, NodeId, SilenceId, Timestamp};
 
+use super::Notifier;
 use super::survey::{NotificationKind, Suppression, Survey};
 use super::topic::{Entry, Topic};
-use super::{DeliveryState, Notifier};
+use super::withheld::Progress;
 use crate::action::{ActionKind, NoticeRecord, Recorded};
 use crate::incidents::{Incident, State, TimelineEntry};
 
@@ -14,7 +15,7 @@ impl Notifier {
     /// Describes the past and pending notifications of an incident, as this node knows them. Empty if there is no such
     /// incident.
     pub fn why(&self, name: &IncidentId, now: Timestamp) -> Vec<String> {
-        let survey = Survey::new(self.incidents(now), &self.incidents, &self.settings, now);
+        let survey = Survey::new(self.incidents(now), &self.incidents, &self.settings, &self.label_waits, now);
         let Some(place) = survey.incidents.iter().position(|incident| incident.names.contains(name)) else {
             return Vec::new();
         };
@@ -137,6 +138,9 @@ impl Notifier {
             Suppression::Muted(times) => {
                 format!("{receiver} is not notified now: the route is muted during `{times}`.")
             }
+            Suppression::Unlabelled => {
+                format!("{receiver} is not notified by this node, which lacks the event with the alert's labels.")
+            }
             Suppression::Late => format!("{receiver} is not notified: the incident was detected too late."),
             Suppression::GivenUp => format!("{receiver} is no longer retried: delivery kept failing for too long."),
             Suppression::Outdated => format!("{receiver} was already notified by a node with more recent information."),
@@ -145,21 +149,16 @@ impl Notifier {
 
     fn due(&self, topic: &Topic, survey: &Survey, now: Timestamp) -> String {
         let receiver = &topic.receiver;
-        let usual = DeliveryState::default();
-        let delivery = self.deliveries.get(&topic.id).unwrap_or(&usual);
-        if let Some(flight) = &delivery.flight {
-            return format!("This node has been trying to notify {receiver} since {}.", flight.since);
-        }
-        let notification = topic.notification(survey, &self.settings, delivery.pending_since.unwrap_or(now));
-        let Some(notification) = notification else {
-            return format!("{receiver} is notified when all incidents of its group are resolved.");
-        };
-        if now < notification.not_before {
-            return format!("{receiver} will next be notified at {}.", notification.not_before);
-        }
-        let via = self.via(topic);
-        let Some(turn) = self.turn(&topic.id, delivery, via, now) else {
-            return format!("This node cannot notify {via}; other members do.");
+        let (via, turn) = match self.progress(topic, survey, now) {
+            Progress::InFlight { since } => {
+                return format!("This node has been trying to notify {receiver} since {since}.");
+            }
+            Progress::GroupOngoing => {
+                return format!("{receiver} is notified when all incidents of its group are resolved.");
+            }
+            Progress::NotDue { until } => return format!("{receiver} will next be notified at {until}."),
+            Progress::CannotNotify { via } => return format!("This node cannot notify {via}; other members do."),
+            Progress::Due { via, turn } => (via, turn),
         };
         match turn.claimed_by.filter(|by| *by != self.me) {
             Some(by) => {

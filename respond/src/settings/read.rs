@@ -73,12 +73,12 @@ fn lasting_span(options: &mut Options<'_, '_>, key: &'static str, usual: i64, ra
 /// Parses the named sections under a key.
 fn named<T>(
     node: Option<&Node>,
-    what: &str,
+    section: &str,
     faults: &mut Vec<Fault>,
     read: fn(&Entry, &mut Vec<Fault>) -> T,
 ) -> BTreeMap<String, T> {
     let Some(node) = node else { return BTreeMap::new() };
-    let entries = Options::of(node, format!("alerts.{what}"), faults).rest();
+    let entries = Options::of(node, format!("alerts.{section}"), faults).rest();
     entries.into_iter().take(ROUTES_MAX).map(|entry| (entry.key.clone(), read(entry, faults))).collect()
 }
 
@@ -92,8 +92,8 @@ fn items(node: Option<&Node>) -> impl Iterator<Item = &Node> {
 }
 
 fn receiver(entry: &Entry, faults: &mut Vec<Fault>) -> Receiver {
-    let what = format!("receiver `{}`", entry.key);
-    let mut options = Options::of(&entry.value, &what, faults);
+    let subject = format!("receiver `{}`", entry.key);
+    let mut options = Options::of(&entry.value, &subject, faults);
     if entry.key == NO_RECEIVER {
         options.fault(entry.at, format_args!("`{NO_RECEIVER}` is reserved and means no receiver; choose another name"));
     }
@@ -225,12 +225,12 @@ impl Routes<'_, '_> {
     }
 
     /// Parses a route and its descendants. Unset options are inherited from the parent.
-    fn route(&mut self, node: &Node, parent: &Route, what: &str) -> Option<usize> {
+    fn route(&mut self, node: &Node, parent: &Route, subject: &str) -> Option<usize> {
         if self.settings.routes.len() >= ROUTES_MAX {
             self.faults.push(Fault { at: node.at, message: format!("there are at most {ROUTES_MAX} routes") });
             return None;
         }
-        let mut options = Options::of(node, what, self.faults);
+        let mut options = Options::of(node, subject, self.faults);
         let receiver = options.text("receiver");
         let route = Route {
             at: node.at,

@@ -41,9 +41,20 @@ impl Period {
     }
 }
 
+const DAY_NAMES: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+
+/// A text in the settings of a period that cannot be read.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum PeriodError {
+    #[error("`{0}` is not a time of day such as 22:00")]
+    Time(String),
+    #[error("`{0}` is not a day; expected one of {names}", names = DAY_NAMES.join(", "))]
+    Day(String),
+}
+
 /// Parses a time such as `22:00` into the minute of the day. `24:00` is the end of the day.
-pub(super) fn parse_minute(text: &str) -> Result<u16, String> {
-    let wrong = || format!("`{text}` is not a time of day such as 22:00");
+pub(super) fn parse_minute(text: &str) -> Result<u16, PeriodError> {
+    let wrong = || PeriodError::Time(text.to_owned());
     let (hour, minute) = text.split_once(':').ok_or_else(wrong)?;
     let hour: u16 = hour.parse().map_err(|_| wrong())?;
     let minute: u16 = minute.parse().map_err(|_| wrong())?;
@@ -52,7 +63,7 @@ pub(super) fn parse_minute(text: &str) -> Result<u16, String> {
 }
 
 /// Parses `sat` or `mon-fri` and sets those days in `days`.
-pub(super) fn parse_days(text: &str, days: &mut [bool; 7]) -> Result<(), String> {
+pub(super) fn parse_days(text: &str, days: &mut [bool; 7]) -> Result<(), PeriodError> {
     let (first, last) = text.split_once('-').unwrap_or((text, text));
     let first = parse_day(first)?;
     let last = parse_day(last)?;
@@ -66,12 +77,11 @@ pub(super) fn parse_days(text: &str, days: &mut [bool; 7]) -> Result<(), String>
     }
 }
 
-fn parse_day(text: &str) -> Result<usize, String> {
-    const NAMES: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+fn parse_day(text: &str) -> Result<usize, PeriodError> {
     let lower = text.trim().to_lowercase();
-    let found = NAMES.iter().position(|name| lower == *name);
+    let found = DAY_NAMES.iter().position(|name| lower == *name);
     debug_assert_eq!(Weekday::Monday.to_monday_zero_offset(), 0, "the names begin where jiff does");
-    found.ok_or_else(|| format!("`{text}` is not a day; expected one of {}", NAMES.join(", ")))
+    found.ok_or_else(|| PeriodError::Day(text.to_owned()))
 }
 
 #[cfg(test)]

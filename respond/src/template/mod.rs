@@ -87,9 +87,18 @@ fn empty() -> Environment<'static> {
     environment
 }
 
+/// Why a template is refused.
+#[derive(Debug, thiserror::Error)]
+enum TemplateError {
+    #[error("{}", describe(.0))]
+    Invalid(#[from] minijinja::Error),
+    #[error("there is no `{name}`; {hint}")]
+    UnknownVariable { name: String, hint: String },
+}
+
 /// Adds a template after checking that it parses, uses only known variables and renders a sample.
-fn add(environment: &mut Environment<'static>, part: &'static str, source: &str) -> Result<(), String> {
-    environment.add_template_owned(part, source.to_owned()).map_err(|error| describe(&error))?;
+fn add(environment: &mut Environment<'static>, part: &'static str, source: &str) -> Result<(), TemplateError> {
+    environment.add_template_owned(part, source.to_owned())?;
     let template = environment.get_template(part).expect("it was added");
     let unknown = template.undeclared_variables(false).into_iter().filter(|name| !context::NAMES.contains(&&**name));
     if let Some(name) = unknown.filter(|name| name != "range" && name != "dict").min() {
@@ -98,14 +107,15 @@ fn add(environment: &mut Environment<'static>, part: &'static str, source: &str)
             || format!("there are: {}", context::NAMES.join(", ")),
             |near| format!("did you mean `{near}`?"),
         );
-        return Err(format!("there is no `{name}`; {hint}"));
+        return Err(TemplateError::UnknownVariable { name, hint });
     }
-    template.render(context::sample()).map(drop).map_err(|error| describe(&error))
+    template.render(context::sample())?;
+    Ok(())
 }
 
 fn describe(error: &minijinja::Error) -> String {
-    let what = error.detail().map_or_else(|| error.kind().to_string(), str::to_owned);
-    error.line().map_or_else(|| what.clone(), |line| format!("line {line}: {what}"))
+    let message = error.detail().map_or_else(|| error.kind().to_string(), str::to_owned);
+    error.line().map_or_else(|| message.clone(), |line| format!("line {line}: {message}"))
 }
 
 impl fmt::Debug for Templates {

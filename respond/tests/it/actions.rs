@@ -118,7 +118,7 @@ fn read_after(kind: ActionKind, change: impl Fn(&mut RecordBuilder)) -> Result<O
 }
 
 #[test]
-fn every_field_that_is_not_as_it_should_be_is_an_error_and_no_panic() {
+fn every_malformed_field_is_an_error() {
     for kind in effects() {
         let mut fields = RecordBuilder::new();
         action(kind.clone()).write(&mut fields).expect("a sound action");

@@ -94,7 +94,7 @@ proptest! {
     }
 
     #[test]
-    fn what_is_forgotten_early_is_forgotten_by_all(actions in actions(), seeds in (any::<u64>(), any::<u64>()), days in 0_i64..800) {
+    fn all_nodes_forget_the_same_records(actions in actions(), seeds in (any::<u64>(), any::<u64>()), days in 0_i64..800) {
         let now = after(days * 86_400);
         let (mut a, mut b) = (fold(&cases(), &actions, seeds.0), fold(&cases(), &actions, seeds.1));
         // One expires daily, the other only once.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use vigil_model::{IncidentId, Timestamp};
+use vigil_model::{IncidentId, NoticeId, Timestamp};
 use vigil_respond::limits::NOTICE_INCIDENTS_MAX;
 use vigil_respond::{
     Action, ActionKind, Case, Decision, Effect, Input, Member, Notice, NoticeRecord, Notifier, Outcome, PeerView,
@@ -29,8 +29,19 @@ impl Machine {
     /// Feeds an input, and the notifier's own records back to it. Returns the notifications to send.
     fn feed(&mut self, input: Input, now: Timestamp) -> Vec<Notice> {
         let mut effects = Vec::new();
-        let mut sent = Vec::new();
         self.notifier.handle(input, now, &mut effects);
+        self.perform(effects, now)
+    }
+
+    /// Like [`Machine::feed`], for the outcome of a notification.
+    fn answer(&mut self, id: NoticeId, outcome: Outcome, now: Timestamp) -> Vec<Notice> {
+        let mut effects = Vec::new();
+        self.notifier.handle_outcome(id, outcome, now, &mut effects);
+        self.perform(effects, now)
+    }
+
+    fn perform(&mut self, effects: Vec<Effect>, now: Timestamp) -> Vec<Notice> {
+        let mut sent = Vec::new();
         for effect in effects {
             match effect {
                 Effect::Append(action) => {
@@ -62,7 +73,7 @@ impl Machine {
         while let Some(at) = self.notifier.wake_at().filter(|at| *at <= until) {
             for notice in self.feed(Input::Wake, at) {
                 let id = vigil_model::NoticeId::parse(&notice.id).expect("an id");
-                self.feed(Input::Outcome(id, Outcome::Delivered(String::new())), at);
+                self.answer(id, Outcome::Delivered(String::new()), at);
                 notified.push(notice);
             }
         }
@@ -109,7 +120,7 @@ fn alertmanager_4108_the_state_is_checked_before_every_attempt() {
     let sent = machine.wait(after(6));
     assert_eq!(sent.len(), 1);
     let id = vigil_model::NoticeId::parse(&sent[0].id).expect("an id");
-    machine.feed(Input::Outcome(id, Outcome::Failed(None, "503".to_owned())), after(6));
+    machine.answer(id, Outcome::Failed(None, "503".to_owned()), after(6));
     let notified = notified_by_another(&machine, &case, Status::Firing, START, after(6));
     assert_eq!(machine.feed(notified, after(6)), []);
     assert_eq!(machine.wait(after(600)), [], "another node has notified in the meantime");
@@ -237,7 +248,7 @@ fn grafana_125705_all_may_think_that_they_are_first() {
                     Effect::Send { id, .. } => {
                         senders += 1;
                         let outcome = Outcome::Delivered(String::new());
-                        machine.notifier.handle(Input::Outcome(id, outcome), now, &mut effects);
+                        machine.notifier.handle_outcome(id, outcome, now, &mut effects);
                     }
                 }
             }
@@ -301,7 +312,7 @@ fn a_receiver_that_refuses_is_replaced_and_reported() {
                     notified.push((receiver, notice.title));
                     let outcome =
                         if refuses { Outcome::Refused("403".to_owned()) } else { Outcome::Delivered(String::new()) };
-                    machine.notifier.handle(Input::Outcome(id, outcome), at, &mut effects);
+                    machine.notifier.handle_outcome(id, outcome, at, &mut effects);
                 }
             }
         }

@@ -23,7 +23,7 @@ fn a_receiver_that_several_routes_lead_to_is_notified_once() {
 
 #[test]
 fn nodes_that_are_all_behind_notify_once() {
-    let pages = pages_for_one(&Plan { behind: true, ..Plan::new(3, one_receiver()) });
+    let pages = pages_for_one(&Plan { out_of_sync: true, ..Plan::new(3, one_receiver()) });
     assert!(once(&pages), "{pages:?}");
 }
 

@@ -2,7 +2,7 @@
 
 use expect_test::{Expect, expect};
 use vigil_model::IncidentId;
-use vigil_respond::{ActionKind, Decision, Outcome, Silence};
+use vigil_respond::{ActionKind, Decision, Outcome, Silence, WithheldReason};
 
 use crate::support::{START, after, case, settings};
 use crate::world::{Plan, World};
@@ -131,4 +131,30 @@ fn a_receiver_that_does_not_answer_is_explained() {
         ops is no longer retried: delivery kept failing for too long.
     "#]],
     );
+}
+
+/// Returns the reasons for which each node withholds its one notification.
+fn reasons(world: &World) -> Vec<WithheldReason> {
+    let machines = world.nodes.iter().filter_map(|node| node.machine.as_ref());
+    machines.flat_map(|machine| machine.withheld(world.now)).map(|withheld| withheld.reason).collect()
+}
+
+#[test]
+fn each_node_names_the_reason_for_which_it_does_not_notify() {
+    let answer =
+        |now| if now < after(8) { Outcome::Failed(None, "503".to_owned()) } else { Outcome::Delivered(String::new()) };
+    let mut world = World::new(3, Plan { answer, ..Plan::new(2, crate::support::one_receiver()) });
+    let seen = case("disk", "db1", START, START);
+    let id = seen.episode.id;
+    world.see(0, seen);
+    world.run_to(2);
+    assert_eq!(reasons(&world), [WithheldReason::Grouping; 2]);
+    world.run_to(8);
+    let while_failing = reasons(&world);
+    assert!(while_failing.iter().any(|it| matches!(it, WithheldReason::OtherNodeIsSending(_))), "{while_failing:?}");
+    world.run_to(60);
+    assert_eq!(reasons(&world), [WithheldReason::AlreadyNotified; 2]);
+    world.act(0, ActionKind::Incident(id, Decision::Acknowledge(None)));
+    world.run_to(70);
+    assert_eq!(reasons(&world), [WithheldReason::Acknowledged; 2]);
 }

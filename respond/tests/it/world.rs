@@ -26,7 +26,7 @@ pub(crate) struct Plan {
     /// Every n-th notification is accepted but its response is lost.
     pub(crate) lost_answers: Option<usize>,
     /// Whether no node is in sync, for example because each lacks some bodies.
-    pub(crate) behind: bool,
+    pub(crate) out_of_sync: bool,
 }
 
 impl Plan {
@@ -34,8 +34,8 @@ impl Plan {
         let answer = |_| Outcome::Delivered(String::new());
         let dies_after_sending = false;
         let lost_answers = None;
-        let behind = false;
-        Plan { nodes, settings, gossip: 150.0, answer, dies_after_sending, skew: 0, lost_answers, behind }
+        let out_of_sync = false;
+        Plan { nodes, settings, gossip: 150.0, answer, dies_after_sending, skew: 0, lost_answers, out_of_sync }
     }
 }
 
@@ -242,7 +242,7 @@ impl World {
             Event::Record(..) | Event::Case(..) => {}
             Event::Arrive(place, life, receiver, id, notice) => self.arrive(place, life, receiver, id, *notice),
             Event::Answer(place, life, id, outcome) if life == self.nodes[place].life => {
-                self.feed(place, Input::Outcome(id, outcome));
+                self.run(place, |machine, now, effects| machine.handle_outcome(id, outcome, now, effects));
             }
             Event::Answer(..) => {}
             Event::Round => self.round(),
@@ -283,11 +283,16 @@ impl World {
     }
 
     fn feed(&mut self, place: usize, input: Input) {
+        self.run(place, |machine, now, effects| machine.handle(input, now, effects));
+    }
+
+    /// Calls the notifier of a node, and schedules its effects.
+    fn run(&mut self, place: usize, call: impl FnOnce(&mut Notifier, Timestamp, &mut Vec<Effect>)) {
         let node = &mut self.nodes[place];
         let now = self.now.plus_millis(node.skew);
         let Some(machine) = &mut node.machine else { return };
         let mut effects = Vec::new();
-        machine.handle(input, now, &mut effects);
+        call(machine, now, &mut effects);
         let wakes = machine.wake_at();
         let life = node.life;
         if let Some(at) = wakes.filter(|at| node.wakes.is_none_or(|planned| *at < planned)) {
@@ -352,7 +357,7 @@ impl World {
         let last_seen = (0..self.nodes.len()).filter(|other| self.are_connected(place, *other));
         let old = self.now.plus_millis(-10_000 - (self.plan.gossip * 8.0) as i64);
         let mut theirs = last_seen.flat_map(|other| self.nodes[other].records.iter());
-        let in_step = !self.plan.behind && theirs.all(|(id, (at, _))| *at > old || this.records.contains_key(id));
+        let in_step = !self.plan.out_of_sync && theirs.all(|(id, (at, _))| *at > old || this.records.contains_key(id));
         let gossip_p99 = (self.plan.gossip * 5.1) as i64;
         self.feed(place, Input::PeerView(PeerView { members, gossip_p99, in_step }));
     }

@@ -7,7 +7,8 @@ pub(crate) mod limits;
 pub(crate) mod once;
 
 /// A violated invariant.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("invariant violated: {invariant}: {what}")]
 pub struct Violation {
     /// Description of the invariant.
     pub invariant: &'static str,

@@ -1,7 +1,5 @@
 //! Schedules and injects the faults of a cluster run.
 
-use std::collections::BTreeSet;
-
 use vigil_model::{Class, ClassSet, Epoch};
 
 use crate::checkers::{CheckResult, ensure};
@@ -118,7 +116,7 @@ impl Cluster<'_> {
 
     /// Partitions off a group for a while, in one or both directions.
     fn strike_cut(&mut self) {
-        let inside: BTreeSet<usize> = (0..self.sites.len()).filter(|_| self.random.chance(40)).collect();
+        let inside = self.random.subset(0..self.sites.len(), 40);
         let (out, back) = self.random.pick(&[(true, true), (true, true), (true, false), (false, true)]);
         for a in 0..self.sites.len() {
             for b in 0..self.sites.len() {
@@ -320,7 +318,7 @@ impl Cluster<'_> {
     /// Splits an admitted node into two processes that sign the same log, each for a part of the cluster.
     pub(crate) fn split_equivocator(&mut self, first: usize) -> usize {
         let others: Vec<usize> = (0..self.sites.len()).filter(|site| self.sites[*site].counts()).collect();
-        let half: BTreeSet<usize> = others.iter().copied().filter(|_| self.random.chance(50)).collect();
+        let half = self.random.subset(others.iter().copied(), 50);
         let rest = others.iter().copied().filter(|site| !half.contains(site)).collect();
         let second = self.add_site(Stage::Member);
         let friends: Vec<_> = others.iter().map(|site| self.sites[*site].node).collect();

@@ -31,7 +31,7 @@ impl Cluster<'_> {
         }
         match MemoryStore::open(self.sites[site].disk.clone()) {
             Ok(store) => self.opened_store(site, store),
-            Err(StoreError::Io(_)) if self.sites[site].is(Condition::Failing) => {
+            Err(StoreError::Io(_) | StoreError::Full(_)) if self.sites[site].is(Condition::Failing) => {
                 self.after_ms(100, Event::Start(site));
                 Ok(())
             }

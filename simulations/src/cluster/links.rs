@@ -29,7 +29,8 @@ impl Cluster<'_> {
 
     /// Whether a site dials another: it knows it as a member and has no link to it.
     fn wants(&self, site: usize, other: usize) -> bool {
-        let (Some(process), target) = (&self.sites[site].process, &self.sites[other]) else { return false };
+        let Some(process) = &self.sites[site].process else { return false };
+        let target = &self.sites[other];
         let known = self.lets_in(site, other);
         known && site != other && !process.peers.values().any(|peer| *peer == target.node)
     }

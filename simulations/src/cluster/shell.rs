@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use vigil_crdt::control::Op;
 use vigil_crdt::{CommitError, LogStore};
 use vigil_model::{LogId, Timestamp};
-use vigil_node::{Effect, Input, SubmissionId, Ticket, WriteFailure};
+use vigil_node::{Effect, Input, NoRoom, SubmissionId, Ticket, WriteFailure};
 
 use crate::checkers::{CheckResult, ensure};
 use crate::cluster::Cluster;
@@ -15,6 +15,7 @@ use crate::cluster::process::{Job, Process, Work};
 use crate::cluster::retiring::Retirement;
 use crate::cluster::users::Purpose;
 use crate::mutants::Mutant;
+use crate::shell::NOTHING_FREE;
 
 /// How long a deadline that has already passed is postponed, and how many times in a row that is allowed.
 const SPIN_NS: i64 = 100_000;
@@ -309,12 +310,10 @@ impl Cluster<'_> {
         let used = site.disk.bytes();
         // The limit is lifted in the calm phase: all nodes must get in sync, and control records and headers are never
         // dropped.
-        let over = site.edge.is_some_and(|max| used >= max && !self.calm);
-        let room = match (site.is(Condition::Full), site.is(Condition::Failing)) {
-            (true, _) => Err("the simulated disk is full".to_owned()),
-            _ if over => Err("storage.max_disk is reached".to_owned()),
-            (_, true) => Err("the simulated disk fails".to_owned()),
-            (false, false) => Ok(()),
+        let room = match site.edge {
+            _ if site.is(Condition::Full) || site.is(Condition::Failing) => Err(NOTHING_FREE),
+            Some(max_disk) if used >= max_disk && !self.calm => Err(NoRoom::MaxDisk { used, max_disk }),
+            _ => Ok(()),
         };
         self.feed(who, Input::SpaceChecked { room, used })
     }

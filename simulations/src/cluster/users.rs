@@ -1,7 +1,7 @@
 //! Simulated users: clients submit records; administrators admit, remove and rename members.
 
 use vigil_crdt::LogStore;
-use vigil_crdt::control::{self, Adopted, ControlRecord, Op, Profile};
+use vigil_crdt::control::{self, Adopted, ControlError, ControlRecord, Op, Profile};
 use vigil_model::{Class, Records};
 use vigil_node::{Input, Mode, Receipt, Refusal, Submission, SubmissionId};
 
@@ -89,10 +89,10 @@ impl Cluster<'_> {
     }
 
     /// Writes a control record if the state machine currently finds it admissible.
-    pub(crate) fn author(&mut self, who: ProcessId, op: Op) -> Result<Result<SubmissionId, String>, Violation> {
+    pub(crate) fn author(&mut self, who: ProcessId, op: Op) -> Result<Result<SubmissionId, ControlError>, Violation> {
         let node = &self.alive(who).node;
         if let Err(error) = node.admissible(&op) {
-            return Ok(Err(error.to_string()));
+            return Ok(Err(error));
         }
         self.write_control(who, op, Purpose::Control).map(Ok)
     }
@@ -174,7 +174,11 @@ impl Cluster<'_> {
     }
 
     /// A member removes another, as far as it has seen its logs.
-    pub(crate) fn remove(&mut self, who: ProcessId, target: usize) -> Result<Result<SubmissionId, String>, Violation> {
+    pub(crate) fn remove(
+        &mut self,
+        who: ProcessId,
+        target: usize,
+    ) -> Result<Result<SubmissionId, ControlError>, Violation> {
         let node = self.sites[target].node;
         let heads = self.alive(who).store.log_heads();
         let mut positions: Vec<_> =

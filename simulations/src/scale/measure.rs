@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::error::SimError;
 use crate::scale::field::{Field, Meter};
 use crate::scale::scenario::Scenario;
 
@@ -15,7 +16,7 @@ const POLL_MS: u64 = 50;
 const MS: u64 = 1_000_000;
 
 /// Runs a scenario and returns its figures.
-pub(crate) fn measure(scenario: &Scenario) -> Result<Figures, String> {
+pub(crate) fn measure(scenario: &Scenario) -> Result<Figures, SimError> {
     let mut figures = Figures::new();
     let mut field = Field::new(scenario.clone());
     meet(&mut field, &mut figures)?;
@@ -26,7 +27,7 @@ pub(crate) fn measure(scenario: &Scenario) -> Result<Figures, String> {
 }
 
 /// Measures the initial sync of nodes that know nothing of each other.
-fn meet(field: &mut Field, figures: &mut Figures) -> Result<(), String> {
+fn meet(field: &mut Field, figures: &mut Figures) -> Result<(), SimError> {
     field.link_all();
     let took = until(field, "all meet", Field::in_step)?;
     let meter = take(field);
@@ -53,7 +54,7 @@ fn rest(field: &mut Field, figures: &mut Figures) {
 }
 
 /// Measures how blocks written on all nodes spread to every node.
-fn work(field: &mut Field, figures: &mut Figures) -> Result<(), String> {
+fn work(field: &mut Field, figures: &mut Figures) -> Result<(), SimError> {
     let rate = field.scenario.blocks_per_second;
     let work_ms = field.scenario.work_ms;
     let blocks = rate * work_ms / 1_000;
@@ -72,7 +73,7 @@ fn work(field: &mut Field, figures: &mut Figures) -> Result<(), String> {
     delays.sort_unstable();
     let at = |percent: usize| delays.get((delays.len() * percent / 100).min(delays.len() - 1)).copied().unwrap_or(0);
     if delays.is_empty() {
-        return Err("no block reached everyone".to_owned());
+        return Err(SimError::unmet("no block reached everyone"));
     }
     figures.insert("work: ms to everyone, median".to_owned(), at(50));
     figures.insert("work: ms to everyone, p99".to_owned(), at(99));
@@ -85,7 +86,7 @@ fn work(field: &mut Field, figures: &mut Figures) -> Result<(), String> {
 }
 
 /// Measures how a node catches up after being offline while the others wrote.
-fn come_back(field: &mut Field, figures: &mut Figures) -> Result<(), String> {
+fn come_back(field: &mut Field, figures: &mut Figures) -> Result<(), SimError> {
     let away = field.scenario.nodes / 2;
     field.leave(away);
     for _ in 0..field.scenario.missed {
@@ -105,7 +106,7 @@ fn come_back(field: &mut Field, figures: &mut Figures) -> Result<(), String> {
     Ok(())
 }
 
-fn until(field: &mut Field, what: &str, holds: impl Fn(&Field) -> bool) -> Result<u64, String> {
+fn until(field: &mut Field, what: &str, holds: impl Fn(&Field) -> bool) -> Result<u64, SimError> {
     let began = field.now_ns;
     while (field.now_ns - began) / MS < TIMEOUT_MS {
         field.run(POLL_MS);
@@ -113,7 +114,7 @@ fn until(field: &mut Field, what: &str, holds: impl Fn(&Field) -> bool) -> Resul
             return Ok((field.now_ns - began) / MS);
         }
     }
-    Err(format!("not within {} s: {what}", TIMEOUT_MS / 1_000))
+    Err(SimError::unmet(format!("not within {} s: {what}", TIMEOUT_MS / 1_000)))
 }
 
 fn take(field: &mut Field) -> Meter {

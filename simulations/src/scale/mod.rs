@@ -38,6 +38,7 @@ use std::path::{Path, PathBuf};
 use measure::{Figures, measure};
 use scenario::Scenario;
 
+use crate::error::SimError;
 use crate::print_line;
 
 /// Percentage by which a figure may be worse than the baseline.
@@ -53,7 +54,7 @@ fn baseline_path() -> PathBuf {
 
 /// Runs the named scenarios, or all, and compares them with the baseline. With `bless`, the measurements become the new
 /// baseline.
-pub fn run_all(names: &[String], bless: bool) -> Result<bool, String> {
+pub fn run_all(names: &[String], bless: bool) -> Result<bool, SimError> {
     let mut baseline = baseline()?;
     let mut passed = true;
     for (name, scenario) in scenarios()? {
@@ -73,28 +74,28 @@ pub fn run_all(names: &[String], bless: bool) -> Result<bool, String> {
         }
     }
     if bless {
-        let text = serde_json::to_string_pretty(&baseline).map_err(|error| error.to_string())?;
-        std::fs::write(baseline_path(), text + "\n").map_err(|error| error.to_string())?;
+        let text = serde_json::to_string_pretty(&baseline)?;
+        std::fs::write(baseline_path(), text + "\n").map_err(|error| SimError::file(&baseline_path(), error))?;
     }
     Ok(passed)
 }
 
-fn scenarios() -> Result<Vec<(String, Scenario)>, String> {
-    let entries = std::fs::read_dir(folder()).map_err(|error| error.to_string())?;
+fn scenarios() -> Result<Vec<(String, Scenario)>, SimError> {
+    let entries = std::fs::read_dir(folder()).map_err(|error| SimError::file(&folder(), error))?;
     let mut paths: Vec<PathBuf> = entries.filter_map(|entry| entry.ok().map(|entry| entry.path())).collect();
     paths.sort();
     let read = |path: &PathBuf| {
         let name = path.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-        let text = std::fs::read_to_string(path).map_err(|error| error.to_string())?;
-        let scenario = Scenario::read(&text).map_err(|why| format!("{name}: {why}"))?;
+        let text = std::fs::read_to_string(path).map_err(|error| SimError::file(path, error))?;
+        let scenario = Scenario::read(&text).map_err(|error| error.at(&name))?;
         Ok((name, scenario))
     };
     paths.iter().map(read).collect()
 }
 
-fn baseline() -> Result<BTreeMap<String, Figures>, String> {
+fn baseline() -> Result<BTreeMap<String, Figures>, SimError> {
     match std::fs::read_to_string(baseline_path()) {
-        Ok(text) => serde_json::from_str(&text).map_err(|error| format!("baseline.json: {error}")),
+        Ok(text) => Ok(serde_json::from_str(&text)?),
         Err(_) => Ok(BTreeMap::new()),
     }
 }

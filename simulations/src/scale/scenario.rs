@@ -1,5 +1,6 @@
 //! Scenarios of the scale simulation: number of nodes, topology and workload.
 
+use crate::error::{SimError, number};
 use crate::random::Random;
 
 const SECOND_MS: u64 = 1_000;
@@ -31,7 +32,7 @@ pub(crate) struct Scenario {
 
 impl Scenario {
     /// Parses lines of a name and a value. `#` starts a comment.
-    pub(crate) fn read(text: &str) -> Result<Scenario, String> {
+    pub(crate) fn read(text: &str) -> Result<Scenario, SimError> {
         let mut scenario = Scenario {
             nodes: 0,
             links: 0,
@@ -46,26 +47,28 @@ impl Scenario {
             missed: 0,
         };
         for line in text.lines().filter_map(|line| line.split('#').next()).filter(|line| !line.trim().is_empty()) {
-            let (name, value) =
-                line.trim().split_once(' ').ok_or_else(|| format!("a name without a value: `{line}`"))?;
+            let (name, value) = line
+                .trim()
+                .split_once(' ')
+                .ok_or_else(|| SimError::invalid(format!("a name without a value: `{line}`")))?;
             scenario.set(name, value.trim())?;
         }
         let links = scenario.links;
         scenario.links = if links == 0 { scenario.nodes.saturating_sub(1) } else { links };
         if scenario.nodes < 2 || scenario.links >= scenario.nodes {
-            return Err("a scenario has at least two nodes, and fewer links than nodes".to_owned());
+            return Err(SimError::invalid("a scenario has at least two nodes, and fewer links than nodes"));
         }
         Ok(scenario)
     }
 
-    fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
-        let number = |text: &str| text.parse::<u64>().map_err(|_| format!("`{text}` is not a number"));
+    fn set(&mut self, name: &str, value: &str) -> Result<(), SimError> {
         match name {
             "nodes" => self.nodes = number(value)? as usize,
             "links" if value == "all" => self.links = 0,
             "links" => self.links = number(value)? as usize,
             "latency_ms" => {
-                let (low, high) = value.split_once("..").ok_or("a latency is written as `5..80`")?;
+                let (low, high) =
+                    value.split_once("..").ok_or_else(|| SimError::invalid("a latency is written as `5..80`"))?;
                 self.latency_ms = (number(low)?, number(high)?);
             }
             "bytes_per_ms" => self.bytes_per_ms = number(value)?,
@@ -76,7 +79,7 @@ impl Scenario {
             "work_s" => self.work_ms = number(value)? * SECOND_MS,
             "idle_s" => self.idle_ms = number(value)? * SECOND_MS,
             "missed" => self.missed = number(value)?,
-            other => return Err(format!("a scenario has no `{other}`")),
+            other => return Err(SimError::invalid(format!("a scenario has no `{other}`"))),
         }
         Ok(())
     }

@@ -11,13 +11,14 @@ pub(crate) mod parse;
 mod show;
 pub(crate) mod stage;
 
+use crate::error::SimError;
 use crate::trace::{Trace, Tracing};
 
 use stage::Stage;
 
 /// Runs a story and returns its text with the actual output in place of the recorded one. Fails with the line number if
 /// a line cannot be parsed or an invariant is violated.
-pub fn play(text: &str) -> Result<String, String> {
+pub fn play(text: &str) -> Result<String, SimError> {
     let mut trace = Trace::new(Tracing::Off);
     let mut stage = Stage::new(&mut trace);
     let mut played = String::new();
@@ -28,8 +29,9 @@ pub fn play(text: &str) -> Result<String, String> {
         played.push_str(line);
         played.push('\n');
         if let Some(command) = line.strip_prefix("> ") {
-            let command = parse::parse(command).map_err(|why| format!("line {}: {why}", n + 1))?;
-            let output = stage.act(command).map_err(|why| format!("line {}: {why}", n + 1))?;
+            let at_line = |error: SimError| error.at(format!("line {}", n + 1));
+            let command = parse::parse(command).map_err(at_line)?;
+            let output = stage.act(command).map_err(at_line)?;
             output.iter().for_each(|line| {
                 played.push_str(format!("  {line}").trim_end());
                 played.push('\n');
@@ -54,7 +56,7 @@ mod tests {
 
     #[test]
     fn a_mistake_is_named_with_its_line() {
-        assert_eq!(play("# x\n> jump\n"), Err("line 2: no command: `jump`".to_owned()));
-        assert_eq!(play("> nodes 2\n> crash z\n"), Err("line 2: there is no node `z`".to_owned()));
+        assert_eq!(play("# x\n> jump\n").expect_err("a mistake").to_string(), "line 2: no command: `jump`");
+        assert_eq!(play("> nodes 2\n> crash z\n").expect_err("a mistake").to_string(), "line 2: there is no node `z`");
     }
 }

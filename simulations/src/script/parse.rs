@@ -2,6 +2,8 @@
 
 use vigil_model::Class;
 
+use crate::error::{SimError, number};
+
 /// A command of a story.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Command {
@@ -56,7 +58,7 @@ pub(crate) enum Payload {
 }
 
 /// Parses one command.
-pub(crate) fn parse(line: &str) -> Result<Command, String> {
+pub(crate) fn parse(line: &str) -> Result<Command, SimError> {
     let words = words(line)?;
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let own = |name: &str| name.to_owned();
@@ -66,7 +68,7 @@ pub(crate) fn parse(line: &str) -> Result<Command, String> {
         ["submit", site, what] => Command::Submit { site: own(site), what: submitted(what)?, class: Class::Logs },
         ["submit", site, what, name] => {
             let class = Class::ALL.into_iter().find(|class| class.to_string() == name);
-            let class = class.ok_or_else(|| format!("there is no class `{name}`"))?;
+            let class = class.ok_or_else(|| SimError::invalid(format!("there is no class `{name}`")))?;
             Command::Submit { site: own(site), what: submitted(what)?, class }
         }
         ["cut", from, ">", to] => Command::Cut { groups: vec![vec![own(from)], vec![own(to)]], one_way: true },
@@ -89,18 +91,19 @@ pub(crate) fn parse(line: &str) -> Result<Command, String> {
         ["listen"] => Command::Listen(true),
         ["listen", "off"] => Command::Listen(false),
         ["show", what] => Command::Show(own(what)),
-        _ => return Err(format!("no command: `{line}`")),
+        _ => return Err(SimError::invalid(format!("no command: `{line}`"))),
     })
 }
 
 /// Splits a line into words and double-quoted strings. A string keeps its opening quote.
-fn words(line: &str) -> Result<Vec<String>, String> {
+fn words(line: &str) -> Result<Vec<String>, SimError> {
     let mut words = Vec::new();
     let mut rest = line.trim();
     while !rest.is_empty() {
         let (word, after) = match rest.strip_prefix('"') {
             Some(text) => {
-                let (text, after) = text.split_once('"').ok_or_else(|| format!("unterminated string: `{line}`"))?;
+                let (text, after) =
+                    text.split_once('"').ok_or_else(|| SimError::invalid(format!("unterminated string: `{line}`")))?;
                 (format!("\"{text}"), after)
             }
             None => {
@@ -114,30 +117,26 @@ fn words(line: &str) -> Result<Vec<String>, String> {
     Ok(words)
 }
 
-fn submitted(word: &str) -> Result<Payload, String> {
+fn submitted(word: &str) -> Result<Payload, SimError> {
     match word.strip_prefix('"') {
         Some(text) => Ok(Payload::Text(text.to_owned())),
         None => number(word).map(Payload::Count),
     }
 }
 
-fn number(word: &str) -> Result<u64, String> {
-    word.parse().map_err(|_| format!("`{word}` is not a number"))
-}
-
-fn millis(word: &str) -> Result<u64, String> {
+fn millis(word: &str) -> Result<u64, SimError> {
     match (word.strip_suffix("ms"), word.strip_suffix('s')) {
         (Some(count), _) => number(count),
         (None, Some(count)) => Ok(number(count)? * 1_000),
-        (None, None) => Err(format!("`{word}` is not a duration such as 50ms or 10s")),
+        (None, None) => Err(SimError::invalid(format!("`{word}` is not a duration such as 50ms or 10s"))),
     }
 }
 
-fn groups(words: &[&str]) -> Result<Vec<Vec<String>>, String> {
+fn groups(words: &[&str]) -> Result<Vec<Vec<String>>, SimError> {
     let groups: Vec<Vec<String>> =
         words.split(|word| *word == "|").map(|group| group.iter().map(|name| (*name).to_owned()).collect()).collect();
     let sound = groups.len() > 1 && groups.iter().all(|group| !group.is_empty());
-    if sound { Ok(groups) } else { Err("groups are written as `a | b c`".to_owned()) }
+    if sound { Ok(groups) } else { Err(SimError::invalid("groups are written as `a | b c`")) }
 }
 
 #[cfg(test)]
@@ -146,13 +145,15 @@ mod tests {
 
     #[test]
     fn commands_are_read() {
-        let submit = |what| Ok(Command::Submit { site: "a".to_owned(), what, class: Class::Logs });
+        let parse = |line| parse(line).ok();
+        let submit = |what| Some(Command::Submit { site: "a".to_owned(), what, class: Class::Logs });
         assert_eq!(parse("submit a \"x  y\""), submit(Payload::Text("x  y".to_owned())));
         assert_eq!(parse(" submit  a 12"), submit(Payload::Count(12)));
         let groups = vec![vec!["a".to_owned()], vec!["b".to_owned(), "c".to_owned()]];
-        assert_eq!(parse("cut a | b c"), Ok(Command::Cut { groups, one_way: false }));
-        assert!(matches!(parse("cut a > b"), Ok(Command::Cut { one_way: true, .. })));
-        assert_eq!((parse("run 10s"), parse("run 50ms")), (Ok(Command::Run(10_000)), Ok(Command::Run(50))));
+        assert_eq!(parse("cut a | b c"), Some(Command::Cut { groups, one_way: false }));
+        assert!(matches!(parse("cut a > b"), Some(Command::Cut { one_way: true, .. })));
+        assert_eq!(parse("run 10s"), Some(Command::Run(10_000)));
+        assert_eq!(parse("run 50ms"), Some(Command::Run(50)));
     }
 
     #[test]

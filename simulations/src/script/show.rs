@@ -9,10 +9,11 @@ use vigil_model::{BlockRef, Class, LogId, NodeId, Record, Records, Value};
 
 use crate::cluster::process::Process;
 use crate::cluster::site::Site;
+use crate::error::SimError;
 use crate::script::stage::Stage;
 
 impl Stage<'_> {
-    pub(crate) fn show(&mut self, what: &str) -> Result<(), String> {
+    pub(crate) fn show(&mut self, what: &str) -> Result<(), SimError> {
         let lines = match what {
             "frontier" => self.frontier(),
             "members" => self.members(),
@@ -89,15 +90,15 @@ impl Stage<'_> {
     }
 
     /// Lists the client records that a node holds, by log and position.
-    fn records(&self, name: &str) -> Result<Vec<String>, String> {
+    fn records(&self, name: &str) -> Result<Vec<String>, SimError> {
         let site = &self.cluster.sites[self.site(name)?];
-        let process = site.process.as_ref().ok_or_else(|| format!("{name} does not run"))?;
+        let process = site.process.as_ref().ok_or_else(|| SimError::invalid(format!("{name} does not run")))?;
         let mut lines = Vec::new();
         for head in process.store.log_heads() {
             for seq in 0..=head.seq {
                 for class in Class::ALL.into_iter().filter(|class| *class != Class::Control) {
                     let at = BlockRef { log: head.number, seq };
-                    let body = process.store.body(at, class).map_err(|error| error.to_string())?;
+                    let body = process.store.body(at, class)?;
                     let Some((_, records)) = body else { continue };
                     let block = format!("{}.{seq} {class}", self.cluster.log_name(&head.log));
                     lines.extend(describe(&block, &records));

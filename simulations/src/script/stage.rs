@@ -9,8 +9,9 @@ use crate::cluster::Cluster;
 use crate::cluster::event::Condition;
 use crate::cluster::net::Weather;
 use crate::cluster::plan::{Plan, Rates};
-use crate::cluster::site::{Site, Stage as Way, Trust};
+use crate::cluster::site::{Site, Stage as SiteStage, Trust};
 use crate::cluster::users::Purpose;
+use crate::error::SimError;
 use crate::random::Random;
 use crate::script::parse::{Command, Payload};
 use crate::trace::Trace;
@@ -28,7 +29,7 @@ pub(crate) struct Stage<'a> {
     pub(crate) output: Vec<String>,
 }
 
-type StepResult = Result<(), String>;
+type StepResult = Result<(), SimError>;
 
 impl<'a> Stage<'a> {
     pub(crate) fn new(trace: &'a mut Trace) -> Stage<'a> {
@@ -45,7 +46,7 @@ impl<'a> Stage<'a> {
     }
 
     /// Executes a command and returns its output.
-    pub(crate) fn act(&mut self, command: Command) -> Result<Vec<String>, String> {
+    pub(crate) fn act(&mut self, command: Command) -> Result<Vec<String>, SimError> {
         self.output.clear();
         self.cluster.message_lines.clear();
         match command {
@@ -95,16 +96,15 @@ impl<'a> Stage<'a> {
         self.output.push(line.into());
     }
 
-    pub(crate) fn site(&self, name: &str) -> Result<usize, String> {
+    pub(crate) fn site(&self, name: &str) -> Result<usize, SimError> {
         let found = self.cluster.sites.iter().position(|site| site.name == name);
-        found.ok_or_else(|| format!("there is no node `{name}`"))
+        found.ok_or_else(|| SimError::invalid(format!("there is no node `{name}`")))
     }
 
     /// Runs `act` and the resulting effects. A violated invariant ends the story.
-    fn sound<T>(&mut self, act: impl FnOnce(&mut Cluster<'a>) -> Result<T, Violation>) -> Result<T, String> {
-        let broken = |violation: Violation| format!("invariant violated: {}: {}", violation.invariant, violation.what);
-        let done = act(&mut self.cluster).map_err(broken)?;
-        self.cluster.do_all().map_err(broken)?;
+    fn sound<T>(&mut self, act: impl FnOnce(&mut Cluster<'a>) -> Result<T, Violation>) -> Result<T, SimError> {
+        let done = act(&mut self.cluster)?;
+        self.cluster.do_all()?;
         Ok(done)
     }
 
@@ -126,27 +126,27 @@ impl<'a> Stage<'a> {
             }
             self.run(POLL_MS)?;
         }
-        Err(format!("not after {} s: {what}", TIMEOUT_MS / 1_000))
+        Err(SimError::unmet(format!("not after {} s: {what}", TIMEOUT_MS / 1_000)))
     }
 
-    fn add(&mut self, name: String, way: Way) -> usize {
+    fn add(&mut self, name: String, stage: SiteStage) -> usize {
         let mut key = [0; 32];
         key[0] = self.cluster.sites.len() as u8 + 1;
         let mut site = Site::new(name, ed25519_dalek::SigningKey::from_bytes(&key));
-        site.stage = way;
+        site.stage = stage;
         self.cluster.sites.push(site);
         self.cluster.sites.len() - 1
     }
 
     fn nodes(&mut self, count: usize) -> StepResult {
         if !self.cluster.sites.is_empty() || !(1..=9).contains(&count) {
-            return Err("a story begins with 1 to 9 nodes".to_owned());
+            return Err(SimError::invalid("a story begins with 1 to 9 nodes"));
         }
         let names: Vec<String> = (0..count).map(|n| char::from(b'a' + n as u8).to_string()).collect();
-        let founder = self.add(names[0].clone(), Way::Member);
+        let founder = self.add(names[0].clone(), SiteStage::Member);
         self.sound(|cluster| cluster.start(founder))?;
         for name in &names[1..] {
-            let site = self.add(name.clone(), Way::Waiting(founder));
+            let site = self.add(name.clone(), SiteStage::Waiting(founder));
             self.enter(site, founder)?;
         }
         self.run_until("all are in step", |cluster| cluster.out_of_step().is_none())?;
@@ -158,7 +158,7 @@ impl<'a> Stage<'a> {
     }
 
     fn alone(&mut self, name: String) -> StepResult {
-        let site = self.add(name, Way::Alone);
+        let site = self.add(name, SiteStage::Alone);
         self.sound(|cluster| cluster.start(site))?;
         self.run(100)
     }
@@ -168,20 +168,20 @@ impl<'a> Stage<'a> {
         for _ in 0..1_000 {
             self.sound(|cluster| cluster.ask_admission(site, by))?;
             self.run(POLL_MS)?;
-            if self.cluster.sites[site].stage == Way::Member {
+            if self.cluster.sites[site].stage == SiteStage::Member {
                 return Ok(());
             }
         }
-        Err(format!("{} is not admitted", self.cluster.sites[site].name))
+        Err(SimError::unmet(format!("{} is not admitted", self.cluster.sites[site].name)))
     }
 
     fn join(&mut self, name: String, by: &str) -> StepResult {
         let by = self.site(by)?;
         let site = match self.site(&name) {
             Ok(site) => site,
-            Err(_) => self.add(name.clone(), Way::Waiting(by)),
+            Err(_) => self.add(name.clone(), SiteStage::Waiting(by)),
         };
-        self.cluster.sites[site].stage = Way::Waiting(by);
+        self.cluster.sites[site].stage = SiteStage::Waiting(by);
         self.enter(site, by)?;
         self.print(format!("{name} is a member, admitted by {}", self.cluster.sites[by].name));
         Ok(())
@@ -189,12 +189,14 @@ impl<'a> Stage<'a> {
 
     fn submit(&mut self, name: &str, what: Payload, class: Class) -> StepResult {
         let site = self.site(name)?;
-        let Some(who) = self.cluster.sites[site].who() else { return Err(format!("{name} does not run")) };
+        let Some(who) = self.cluster.sites[site].who() else {
+            return Err(SimError::invalid(format!("{name} does not run")));
+        };
         let records = records(&what, &mut self.cluster.numbers);
         let count = records.len();
         let id = self.sound(|cluster| cluster.submit(who, class, records, true, Purpose::Records))?;
         self.run_until("an answer", |cluster| !cluster.flights.contains_key(&id))?;
-        let answer = self.cluster.answers.remove(&id).ok_or("the process died")?;
+        let answer = self.cluster.answers.remove(&id).ok_or_else(|| SimError::unmet("the process died"))?;
         let output = match answer {
             Ok(receipt) => {
                 let log = self.cluster.log_name(&receipt.log);
@@ -228,7 +230,7 @@ impl<'a> Stage<'a> {
 
     fn clone_site(&mut self, name: &str) -> StepResult {
         let original = self.site(name)?;
-        let cloned_node = self.add(format!("{name}'"), Way::Member);
+        let cloned_node = self.add(format!("{name}'"), SiteStage::Member);
         self.cluster.copy_site(original, cloned_node, Trust::ClonedNode);
         self.sound(|cluster| cluster.start(cloned_node))
     }
@@ -236,7 +238,7 @@ impl<'a> Stage<'a> {
     fn remove(&mut self, name: &str, by: &str) -> StepResult {
         let target = self.site(name)?;
         let by = self.site(by)?;
-        let Some(who) = self.cluster.sites[by].who() else { return Err("it does not run".to_owned()) };
+        let Some(who) = self.cluster.sites[by].who() else { return Err(SimError::invalid("it does not run")) };
         let written = self.sound(|cluster| cluster.remove(who, target))?;
         match written {
             Ok(id) => {
@@ -253,11 +255,11 @@ impl<'a> Stage<'a> {
     fn equivocate(&mut self, name: String, groups: &[Vec<String>]) -> StepResult {
         let by = self.site(&groups[0][0])?;
         let friends: Vec<_> = self.cluster.sites.iter().map(|site| site.node).collect();
-        let first = self.add(name.clone(), Way::Waiting(by));
+        let first = self.add(name.clone(), SiteStage::Waiting(by));
         self.enter(first, by)?;
         self.run(1_000)?;
         self.stop(&name)?;
-        let second = self.add(format!("{name}'"), Way::Member);
+        let second = self.add(format!("{name}'"), SiteStage::Member);
         self.cluster.copy_site(first, second, Trust::Equivocator);
         let forced = Some((Epoch([9; 16]), 9));
         for (site, group) in [first, second].into_iter().zip(groups) {
@@ -276,7 +278,7 @@ impl<'a> Stage<'a> {
         let began = self.cluster.now_ns;
         let bytes = self.cluster.bytes_sent();
         self.run_until("all are in step", |cluster| cluster.out_of_step().is_none())
-            .map_err(|why| format!("{why}: {}", self.cluster.out_of_step().unwrap_or_default()))?;
+            .map_err(|why| SimError::unmet(format!("{why}: {}", self.cluster.out_of_step().unwrap_or_default())))?;
         self.sound(Cluster::check_end)?;
         let took_ms = (self.cluster.now_ns - began) / MS;
         self.print(format!("in step after {took_ms} ms and {} bytes", self.cluster.bytes_sent() - bytes));

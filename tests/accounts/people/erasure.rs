@@ -65,11 +65,11 @@ fn erasing_the_audit_log_leaves_accounts_alone() {
 }
 
 #[test]
-fn retention_leaves_accounts_alone_and_goes_on_behind_them() {
+fn retention_spares_accounts_and_deletes_later_events() {
     let (node, _place) = node("retention:\n  grace: 0s\n  audit: {age: 2s}\n");
     let ada = Caller::first_admin(&node);
     ada.ok("PUT", "/v1/groups/marker", &json!({}));
     let is_there = || ada.rows("audit").iter().any(|row| row["event.action"] == "group.set");
-    wait("an audit event behind the account is retired", || !is_there());
+    wait("an audit event after the account is retired", || !is_there());
     assert!(ada.sign_in("ada").is_some());
 }

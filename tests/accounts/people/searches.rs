@@ -1,4 +1,4 @@
-//! Tests that a private search is only its owner's, and stays out of the control log.
+//! Tests that a private search is only its owner's, and that the content of searches stays out of the logs.
 
 use serde_json::{Value, json};
 
@@ -29,4 +29,17 @@ fn a_private_search_is_hidden_from_other_users_and_from_the_logs() {
     assert_eq!(ben.refusal("PUT", "/v1/documents/searches/a", &shared), "role_needed");
     ben.ok("DELETE", path, &Value::Null);
     assert_eq!(ben.refusal("GET", &format!("{path}/history"), &Value::Null), "unknown_private_search");
+}
+
+#[test]
+fn the_audit_log_names_a_shared_search_but_not_its_content() {
+    let (node, _place) = node("");
+    let ada = Caller::first_admin(&node);
+    let path = "/v1/documents/searches/first";
+    assert_eq!(ada.refusal("PUT", path, &json!({"text": "name: A\nquery: a\nzebra: 1\n"})), "bad_search");
+    ada.ok("PUT", path, &json!({"text": "name: zebra\nquery: user:zebra\n"}));
+    ada.ok("DELETE", path, &Value::Null);
+    let rows = ada.rows("audit");
+    assert_eq!(rows.iter().filter(|row| row["document.id"] == "first").count(), 3);
+    assert!(!json!(rows).to_string().contains("zebra"), "{rows:?}");
 }

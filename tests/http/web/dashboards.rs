@@ -53,7 +53,7 @@ fn of_simultaneous_edits_on_one_node_one_is_taken() {
 }
 
 #[test]
-fn what_is_no_dashboard_is_refused() {
+fn an_invalid_dashboard_is_refused() {
     let (node, _place) = node("", &[]);
     for (dashboard, code) in [
         (json!([]), "bad_dashboard"),

@@ -43,6 +43,31 @@ fn a_document_is_compared_rolled_back_exported_and_imported() {
 }
 
 #[test]
+fn a_deleted_rule_that_is_activated_again_is_exported() {
+    let (node, _place) = node("", &[]);
+    let text = format!("\u{feff}{RULE}");
+    let version = save(&node, ROOT, &text);
+    ok(&node, &format!("DELETE {ROOT}"), &Value::Null);
+    assert_eq!(ok(&node, &format!("POST {ROOT}/activate"), &json!({"version": version}))["state"], "active");
+
+    let file = call(&node, "GET /v1/export/documents/rules", &[], &Value::Null).text;
+    ok(&node, &format!("DELETE {ROOT}"), &Value::Null);
+    ok(&node, "POST /v1/documents/rules", &json!({"text": file}));
+    assert_eq!(get(&node, ROOT)["text"], text);
+}
+
+#[test]
+fn a_refused_request_does_not_put_a_private_id_into_the_audit_log() {
+    let cluster = Cluster::start(1);
+    let node = cluster.sites[0].node();
+    let refused = call(node, "GET /v1/documents/private-searches/bob", &[("authorization", "Bearer x")], &Value::Null);
+    assert_eq!(refused.status, 401);
+    let audited = || get(node, "/v1/query?class=audit&q=event.action:access.refuse")["rows"][0].clone();
+    cluster.sites[0].wait("the refusal is audited", |_| !audited().is_null());
+    assert_eq!(audited()["url.path"], "/v1/documents/private-searches");
+}
+
+#[test]
 fn the_kind_decides_who_may_write() {
     let (node, _place) = node("", &[]);
     let bearer = |made: Value| format!("Bearer {}", made["secret"].as_str().expect("a secret"));
@@ -86,6 +111,9 @@ fn edits_on_separated_sites_are_merged_and_a_merged_rule_waits_for_activation() 
         assert_eq!((&rule["state"], &rule["active_version"]), (&json!("pending"), &reviewed));
     }
     let node = cluster.sites[0].node();
+    let diff = get(node, &format!("{ROOT}/diff"))["diff"].as_str().expect("a text").to_owned();
+    let added: Vec<&str> = diff.lines().filter(|line| line.starts_with('+')).collect();
+    assert_eq!(added.len(), 2, "the edits of both sites: {diff}");
     let activate = format!("POST {ROOT}/activate");
     let merge = shown(node, ROOT)["base"][0].clone();
     for route in [activate.as_str(), "POST /v1/rules/root/enable"] {

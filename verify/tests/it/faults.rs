@@ -3,7 +3,7 @@
 use vigil_crdt::control::Op;
 use vigil_crdt::testing::Author;
 use vigil_model::{ClusterId, Hash, NodeId, Timestamp};
-use vigil_verify::{Bundle, Fault, Kept, KeptLog};
+use vigil_verify::{Bundle, CheckpointFile, ExportedLog, Fault};
 
 use crate::made::{Made, proved_record, resigned};
 
@@ -80,7 +80,7 @@ fn statements_must_say_what_they_should() {
     assert_eq!(with_witness(own), "witness 1: a node cannot be its own witness");
     let of_third =
         proved_record(&mut Author::new(2, 1), Op::Witness { node: NodeId([7; 32]), positions: positions.clone() });
-    assert_eq!(with_witness(of_third), "witness 1: it is no witness of the author's checkpoint");
+    assert_eq!(with_witness(of_third), "witness 1: it is not a witness of the author's checkpoint");
     let other = vec![(made.author.log(), 9, Hash([1; 32]))];
     let other = proved_record(&mut Author::new(2, 1), Op::Witness { node, positions: other });
     assert_eq!(with_witness(other), "witness 1: it does not repeat what the checkpoint says");
@@ -107,7 +107,7 @@ fn forge(text: &str, from: &str, to: &str) -> String {
 }
 
 #[test]
-fn a_text_for_people_that_says_otherwise_is_refused() {
+fn a_summary_that_contradicts_the_proof_is_refused() {
     let (_, bundle) = sound();
     let text = bundle.write().expect("readable");
     let lie = forge(&text, "beta", "zeta");
@@ -116,16 +116,30 @@ fn a_text_for_people_that_says_otherwise_is_refused() {
 }
 
 #[test]
-fn what_was_kept_outside_decides() {
+fn the_exported_checkpoint_decides() {
     let (made, bundle) = sound();
     let verdict = bundle.check().expect("sound");
     let (log, blocks, root) = made.standpoint();
-    let kept = |blocks, root| Kept { logs: vec![KeptLog { log, blocks, root, witnesses: 0 }], ..Kept::default() };
-    assert_eq!(verdict.under(&kept(blocks, root)), Ok(()));
-    assert!(matches!(verdict.under(&kept(blocks, Hash([1; 32]))), Err(Fault::Rewritten { blocks: 9, .. })));
-    assert!(matches!(verdict.under(&kept(blocks + 1, root)), Err(Fault::Outside(_))));
-    assert!(matches!(verdict.under(&Kept::default()), Err(Fault::Outside(_))));
+    let exported = |blocks, root| CheckpointFile {
+        logs: vec![ExportedLog { log, blocks, root, witnesses: 0 }],
+        ..CheckpointFile::default()
+    };
+    assert_eq!(verdict.under(&exported(blocks, root)), Ok(()));
+    assert!(matches!(verdict.under(&exported(blocks, Hash([1; 32]))), Err(Fault::Rewritten { blocks: 9, .. })));
+    assert!(matches!(verdict.under(&exported(blocks + 1, root)), Err(Fault::Outside(_))));
+    assert!(matches!(verdict.under(&CheckpointFile::default()), Err(Fault::Outside(_))));
     assert_eq!(verdict.of_author(&log.node), Ok(()));
     assert!(matches!(verdict.of_author(&NodeId([1; 32])), Err(Fault::Author { .. })));
     assert_eq!(verdict.time, Timestamp::from_millis(22_000));
+}
+
+#[test]
+fn the_released_names_of_the_library_still_work() {
+    use vigil_verify::{Difference, Kept, KeptError, KeptLog, What};
+
+    let file = Kept { logs: Vec::<KeptLog>::new(), ..Kept::default() };
+    assert_eq!(Kept::parse(&file.write()).expect("own text"), file);
+    assert!(matches!(Kept::parse(""), Err(KeptError::Form(_))));
+    let log = vigil_crdt::testing::Author::new(1, 1).log();
+    assert!(Difference { log, kept: 3, what: What::Rewritten }.to_string().contains("was rewritten"));
 }

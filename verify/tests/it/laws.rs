@@ -14,10 +14,11 @@ fn holds(text: &str) -> bool {
 
 proptest! {
     #[test]
-    fn what_is_written_is_read_and_holds(blocks in 1u64..40, each in 1u64..20, pick in 0usize..800, witnesses in 0u8..4) {
+    fn a_bundle_round_trips_and_verifies(blocks in 1u64..40, each in 1u64..20, pick in 0usize..800, witnesses in 0u8..4) {
         let mut made = Made::new(blocks, each);
         let mut others: Vec<Author> = (2..2 + witnesses).map(|key| Author::new(key, 1)).collect();
-        let (block, offset) = (pick % blocks as usize, (pick as u64 % each) as u32);
+        let block = pick % blocks as usize;
+        let offset = (pick as u64 % each) as u32;
         let bundle = made.vouched(block, offset, &mut others);
         let text = bundle.write().expect("readable");
         let read = Bundle::parse(&text).expect("own text");

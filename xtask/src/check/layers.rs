@@ -47,13 +47,16 @@ fn wrong_import(member: &Member, import: &Member) -> Option<String> {
 }
 
 fn reached_engine(workspace: &Workspace, member: &Member) -> Option<String> {
-    let layer = member.layer.filter(|_| member.is_pure())?;
-    let way = workspace.way_to(member, &ENGINES)?;
+    if !member.is_pure() {
+        return None;
+    }
+    let layer = member.layer?;
+    let path = workspace.path_to(member, &ENGINES)?;
     Some(format!(
         "{} (layer {layer}) reaches {}: {}; an engine starts at layer 4",
         member.name,
-        way.last().expect("a way has its ends"),
-        way.join(" -> ")
+        path.last().expect("a path has two ends"),
+        path.join(" -> ")
     ))
 }
 
@@ -138,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn an_engine_below_layer_four_fails_with_the_way_to_it() {
+    fn an_engine_below_layer_four_fails_with_its_dependency_path() {
         let wrong = workspace(&[
             ("vigil-node", Some(3), &["helper"]),
             ("vigil-api", Some(4), &["helper"]),
@@ -163,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crate_without_a_layer_or_on_the_roof_fails() {
+    fn a_crate_without_a_valid_layer_fails() {
         let wrong = workspace(&[("vigil-lost", None, &[]), ("vigil-roof", Some(11), &[])]);
         let found = findings(&wrong);
         assert_eq!(found.len(), 2, "{found:?}");

@@ -67,7 +67,7 @@ fn values_words_and_tests_are_free() {
         assert_eq!(pure(line), 0, "{line}");
     }
     assert_eq!(pure("#[cfg(test)]\nmod tests {\n    use std::fs;\n}"), 0);
-    assert_eq!(pure("#[cfg(test)]\nmod tests {}\nuse std::fs;"), 1, "code behind the tests is code");
+    assert_eq!(pure("#[cfg(test)]\nmod tests {}\nuse std::fs;"), 1, "code after the tests is code");
 }
 
 #[test]
@@ -117,7 +117,7 @@ fn nothing_is_left_unfinished_not_even_in_tests() {
 }
 
 #[test]
-fn homes_of_people_stay_out_of_every_file() {
+fn home_directories_stay_out_of_every_file() {
     let home = concat!("/ho", "me/somebody/vigil");
     let root = concat!("/ro", "ot/.cargo");
     for line in [home.to_owned(), format!("cd {root}"), format!("\"{home}\"")] {

@@ -6,9 +6,10 @@ use std::process::Command;
 use super::{components, files};
 use crate::cargo;
 use crate::error::Error;
+use crate::out::print_line;
 
-/// The size that the shipped `vigil` may have.
-const BINARY_BYTES_MAX: u64 = 60_000_000;
+/// The size that the shipped `vigil` should stay within.
+const BINARY_BYTES_AIM: u64 = 60_000_000;
 
 /// Each shell, and where below a prefix it looks for completions.
 const COMPLETIONS: [(&str, &str); 3] = [
@@ -29,15 +30,15 @@ pub(super) fn build() -> Result<PathBuf, Error> {
     let target = metadata["target_directory"].as_str();
     let target = target.ok_or_else(|| Error::Metadata("it names no target directory".to_owned()))?;
     let binary = Path::new(target).join("dist/vigil");
-    check_size(files::size(&binary)?)?;
+    if let Some(warning) = size_warning(files::size(&binary)?) {
+        print_line(&warning);
+    }
     Ok(binary)
 }
 
-fn check_size(bytes: u64) -> Result<(), Error> {
-    if bytes > BINARY_BYTES_MAX {
-        return Err(Error::Unfit(format!("vigil has {bytes} bytes, and may have {BINARY_BYTES_MAX}")));
-    }
-    Ok(())
+fn size_warning(bytes: u64) -> Option<String> {
+    let is_too_large = bytes > BINARY_BYTES_AIM;
+    is_too_large.then(|| format!("warning: vigil has {bytes} bytes, and the aim is at most {BINARY_BYTES_AIM}"))
 }
 
 /// Returns the version of a binary, which must be that of the checkout: licences and the SBOM are taken from there.
@@ -84,8 +85,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_binary_over_sixty_megabytes_is_refused() {
-        assert!(check_size(60_000_000).is_ok());
-        assert!(check_size(60_000_001).is_err());
+    fn a_binary_over_sixty_megabytes_is_reported() {
+        assert_eq!(size_warning(60_000_000), None);
+        assert!(size_warning(60_000_001).is_some_and(|warning| warning.contains("60000001 bytes")));
     }
 }

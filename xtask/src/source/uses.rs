@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn other_words_are_no_use() {
+    fn other_words_are_not_use_statements() {
         assert_eq!(paths("fn f() -> impl Fn() + use<'a> {}"), Vec::<String>::new());
         assert_eq!(paths("let reuse = x; // use std::fs;"), Vec::<String>::new());
     }

@@ -15,7 +15,6 @@ mod field_type;
 mod fields;
 mod format_query;
 mod groups;
-mod gzip;
 mod index_stats;
 mod label_values;
 mod labels;
@@ -38,6 +37,7 @@ use std::sync::Arc;
 use axum::middleware::from_fn;
 use axum::routing::{MethodRouter, get};
 
+use super::gzip;
 use crate::app::App;
 use crate::router::{READ, READ_GET_OR_POST, Route};
 

@@ -1,4 +1,4 @@
-//! Ingests an OTLP request from either transport: decodes it on a separate thread and submits it in chunks.
+//! Ingests an OTLP request with logs, from either transport: decodes it on a separate thread and submits it in chunks.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -10,6 +10,7 @@ use vigil_ingest::protocols::otlp::{Encoding, Export};
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Rejects, Writer};
 use vigil_model::{Class, Records};
 
+use super::PartialSuccess;
 use crate::app::App;
 use crate::http::failure::Failure;
 use crate::inputs;
@@ -32,13 +33,13 @@ impl IngestSlot {
     }
 }
 
-/// Ingests a whole request. Returns the number of rejected records and the reasons.
+/// Ingests a whole request.
 pub(super) async fn export(
     app: &Arc<App>,
     place: IngestSlot,
     encoding: Encoding,
     body: Vec<u8>,
-) -> Result<(u64, String), Failure> {
+) -> Result<PartialSuccess, Failure> {
     let IngestSlot { decoder_config, _permit } = place;
     let (sender, mut chunks) = mpsc::channel(CHUNKS_BETWEEN);
     let backend = Arc::clone(&app.backend);
@@ -63,7 +64,7 @@ pub(super) async fn export(
     app.meter.rejected(read.rejected());
     match read.rejected() > 0 && read.rejected() == read.total {
         true => Err(Failure::AllRejected(read.why())),
-        false => Ok((read.rejected(), read.why())),
+        false => Ok(PartialSuccess { rejected: read.rejected(), why: read.why() }),
     }
 }
 

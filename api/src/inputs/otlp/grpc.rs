@@ -1,4 +1,4 @@
-//! OpenTelemetry logs over gRPC: one request message, one response message, and the status in trailers.
+//! OpenTelemetry over gRPC: one request message, one response message, and the status in trailers.
 //!
 //! Unary calls need only this much of gRPC: a five-byte prefix on each message, its compression, and the status in
 //! trailers, or in the headers if there is no message.
@@ -16,11 +16,10 @@ use axum::routing::post;
 use data_encoding::BASE64_NOPAD;
 use hyper::body::Frame;
 use tokio::sync::OwnedSemaphorePermit;
-use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
-use vigil_ingest::protocols::otlp::{Encoding, export_answer};
+use vigil_ingest::protocols::otlp::{Encoding, Signal};
 
 use super::super::{WRITE, whole_body};
-use super::{export, status};
+use super::{Admitted, status};
 use crate::app::App;
 use crate::http::body;
 use crate::http::failure::Failure;
@@ -55,31 +54,32 @@ pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
 
 /// `LogsService/Export`
 async fn logs(State(app): State<Arc<App>>, request: Request) -> Response {
-    let (parts, body) = request.into_parts();
-    if !is_grpc(&parts.headers) {
-        return not_grpc(&parts, body).await;
-    }
-    match taken(&app, &parts, body).await {
-        Ok(message) => Body::new(Unary::of(&message)).into_answer(),
-        Err(failure) => refusal(&failure),
-    }
+    respond(&app, Signal::Logs, request).await
 }
 
-async fn metrics(request: Request) -> Response {
-    unstored(request, "metrics").await
+/// `MetricsService/Export`
+async fn metrics(State(app): State<Arc<App>>, request: Request) -> Response {
+    respond(&app, Signal::Metrics, request).await
 }
 
 async fn traces(request: Request) -> Response {
-    unstored(request, "traces").await
-}
-
-async fn unstored(request: Request, what: &'static str) -> Response {
     let (parts, body) = request.into_parts();
     if !is_grpc(&parts.headers) {
         return not_grpc(&parts, body).await;
     }
     body::refuse(&parts.headers, body).await;
-    refusal(&Failure::Unstored(what))
+    refusal(&Failure::Unstored("traces"))
+}
+
+async fn respond(app: &Arc<App>, signal: Signal, request: Request) -> Response {
+    let (parts, body) = request.into_parts();
+    if !is_grpc(&parts.headers) {
+        return not_grpc(&parts, body).await;
+    }
+    match taken(app, signal, &parts, body).await {
+        Ok(message) => Body::new(Unary::of(&message)).into_answer(),
+        Err(failure) => refusal(&failure),
+    }
 }
 
 /// Rejects a plain HTTP request with a plain HTTP error.
@@ -89,17 +89,16 @@ async fn not_grpc(parts: &Parts, body: Body) -> Response {
     Failure::ContentType(kind.unwrap_or_default().into_owned()).into_response()
 }
 
-async fn taken(app: &Arc<App>, parts: &Parts, body: Body) -> Result<Vec<u8>, Failure> {
-    let place = match export::IngestSlot::take(app, parts) {
-        Ok(place) => place,
+async fn taken(app: &Arc<App>, signal: Signal, parts: &Parts, body: Body) -> Result<Vec<u8>, Failure> {
+    let admitted = match Admitted::of(app, signal, parts) {
+        Ok(admitted) => admitted,
         Err(failure) => {
             body::refuse(&parts.headers, body).await;
             return Err(failure);
         }
     };
-    let (message, _room) = message(app, &parts.headers, body).await?;
-    let (rejected, why) = export::export(app, place, Encoding::Protobuf, message).await?;
-    Ok(export_answer(Encoding::Protobuf, rejected, &why))
+    let (message, _room) = message(app, &parts.headers, body, admitted.bytes_max()).await?;
+    admitted.export(app, Encoding::Protobuf, message).await
 }
 
 /// Reads and decompresses the call's single message.
@@ -107,8 +106,9 @@ async fn message(
     app: &App,
     headers: &HeaderMap,
     body: Body,
+    limit: usize,
 ) -> Result<(Vec<u8>, Option<OwnedSemaphorePermit>), Failure> {
-    let (mut bytes, room) = whole_body(app, headers, body, WHOLE_BODY_BYTES_MAX + PREFIX_BYTES).await?;
+    let (mut bytes, room) = whole_body(app, headers, body, limit + PREFIX_BYTES).await?;
     let broken = |why: &str| Failure::Body(format!("gRPC: {why}"));
     let Some((prefix, rest)) = bytes.split_first_chunk::<PREFIX_BYTES>() else {
         return Err(broken("a call has one message"));
@@ -122,7 +122,7 @@ async fn message(
             bytes.drain(..PREFIX_BYTES);
             Ok((bytes, room))
         }
-        1 => unpacked(app, headers, bytes).await,
+        1 => unpacked(app, headers, bytes, limit).await,
         _ => Err(broken("the first byte of a message is 0 or 1")),
     }
 }
@@ -132,13 +132,14 @@ async fn unpacked(
     app: &App,
     headers: &HeaderMap,
     bytes: Vec<u8>,
+    limit: usize,
 ) -> Result<(Vec<u8>, Option<OwnedSemaphorePermit>), Failure> {
     let encoding = headers.get(GRPC_ENCODING).filter(|encoding| *encoding != "identity");
     let missing = || Failure::Body("gRPC: the message is compressed, and `grpc-encoding` does not say how".to_owned());
     let encoding = encoding.ok_or_else(missing)?.clone();
     let headers = HeaderMap::from_iter([(header::CONTENT_ENCODING, encoding)]);
     let body = Body::from(Bytes::from(bytes).slice(PREFIX_BYTES..));
-    whole_body(app, &headers, body, WHOLE_BODY_BYTES_MAX).await
+    whole_body(app, &headers, body, limit).await
 }
 
 /// Converts a failure to a headers-only response with status 200, as gRPC requires.

@@ -1,8 +1,9 @@
-//! OpenTelemetry logs over HTTP: `POST /v1/logs`. Metrics and traces are rejected with a message that a collector
+//! OpenTelemetry over HTTP: `POST /v1/logs` and `/v1/metrics`. Traces are rejected with a message that a collector
 //! displays.
 
 mod export;
 pub(crate) mod grpc;
+mod metrics;
 
 use std::sync::Arc;
 
@@ -12,10 +13,11 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
-use vigil_ingest::Format;
 use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
-use vigil_ingest::protocols::otlp::{Code, Encoding, Status, export_answer};
+use vigil_ingest::protocols::otlp::{Code, Encoding, Signal, Status, export_answer};
+use vigil_ingest::{Format, InputKind};
 
+use super::samples::SampleIntake;
 use super::{WRITE, whole_body};
 use crate::app::App;
 use crate::http::body;
@@ -40,44 +42,80 @@ pub(crate) fn is_path(path: &str) -> bool {
     [LOGS, METRICS, TRACES].iter().flatten().any(|known| *known == path)
 }
 
-/// `POST /v1/logs`
-async fn logs(State(app): State<Arc<App>>, request: Request) -> Response {
-    let (parts, body) = request.into_parts();
-    let usual = answered_in(&parts.headers);
-    match taken(&app, &parts, body).await {
-        Ok((encoding, rejected, why)) => answer(StatusCode::OK, encoding, export_answer(encoding, rejected, &why)),
-        Err(failure) => refusal(usual, &failure),
+/// What was rejected of a request whose other records or data points are stored.
+#[derive(Default)]
+struct PartialSuccess {
+    rejected: u64,
+    why: String,
+}
+
+/// An admitted request, from either transport.
+enum Admitted {
+    Logs(export::IngestSlot),
+    Metrics(SampleIntake),
+}
+
+impl Admitted {
+    /// Performs all checks that do not need the body.
+    fn of(app: &Arc<App>, signal: Signal, parts: &Parts) -> Result<Admitted, Failure> {
+        match signal {
+            Signal::Logs => export::IngestSlot::take(app, parts).map(Admitted::Logs),
+            Signal::Metrics => SampleIntake::admit(app, InputKind::Otlp, parts).map(Admitted::Metrics),
+        }
+    }
+
+    /// Returns the maximum size of the message, before and after decompression.
+    fn bytes_max(&self) -> usize {
+        match self {
+            Admitted::Logs(_) => WHOLE_BODY_BYTES_MAX,
+            Admitted::Metrics(_) => vigil_metrics::push::REQUEST_BYTES_MAX,
+        }
+    }
+
+    /// Stores the message, and returns the encoded response.
+    async fn export(self, app: &Arc<App>, encoding: Encoding, message: Vec<u8>) -> Result<Vec<u8>, Failure> {
+        let (signal, partial) = match self {
+            Admitted::Logs(slot) => (Signal::Logs, export::export(app, slot, encoding, message).await?),
+            Admitted::Metrics(intake) => (Signal::Metrics, metrics::export(intake, encoding, message).await?),
+        };
+        Ok(export_answer(signal, encoding, partial.rejected, &partial.why))
     }
 }
 
-async fn metrics(request: Request) -> Response {
-    unstored(request, "metrics").await
+/// `POST /v1/logs`
+async fn logs(State(app): State<Arc<App>>, request: Request) -> Response {
+    respond(&app, Signal::Logs, request).await
+}
+
+/// `POST /v1/metrics`
+async fn metrics(State(app): State<Arc<App>>, request: Request) -> Response {
+    respond(&app, Signal::Metrics, request).await
 }
 
 async fn traces(request: Request) -> Response {
-    unstored(request, "traces").await
-}
-
-async fn unstored(request: Request, what: &'static str) -> Response {
     let (parts, body) = request.into_parts();
     body::refuse(&parts.headers, body).await;
-    refusal(answered_in(&parts.headers), &Failure::Unstored(what))
+    refusal(answered_in(&parts.headers), &Failure::Unstored("traces"))
 }
 
-/// Ingests a request. Returns its encoding, the number of rejected records, and the reasons.
-async fn taken(app: &Arc<App>, parts: &Parts, body: Body) -> Result<(Encoding, u64, String), Failure> {
-    let prepared = encoding(&parts.headers).and_then(|encoding| Ok((encoding, export::IngestSlot::take(app, parts)?)));
-    let (encoding, place) = match prepared {
+async fn respond(app: &Arc<App>, signal: Signal, request: Request) -> Response {
+    let (parts, body) = request.into_parts();
+    let taken = taken(app, signal, &parts, body).await;
+    taken.unwrap_or_else(|failure| refusal(answered_in(&parts.headers), &failure))
+}
+
+async fn taken(app: &Arc<App>, signal: Signal, parts: &Parts, body: Body) -> Result<Response, Failure> {
+    let prepared = encoding(&parts.headers).and_then(|encoding| Ok((encoding, Admitted::of(app, signal, parts)?)));
+    let (encoding, admitted) = match prepared {
         Ok(prepared) => prepared,
         Err(failure) => {
             body::refuse(&parts.headers, body).await;
             return Err(failure);
         }
     };
-    let (bytes, _room) = whole_body(app, &parts.headers, body, WHOLE_BODY_BYTES_MAX).await?;
+    let (bytes, _room) = whole_body(app, &parts.headers, body, admitted.bytes_max()).await?;
     let encoding = encoding.unwrap_or_else(|| of_content(&bytes));
-    let (rejected, why) = export::export(app, place, encoding, bytes).await?;
-    Ok((encoding, rejected, why))
+    Ok(answer(StatusCode::OK, encoding, admitted.export(app, encoding, bytes).await?))
 }
 
 /// Returns the encoding given by the content type, or `None` if that does not specify one.

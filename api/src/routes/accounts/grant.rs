@@ -18,6 +18,6 @@ pub(super) fn grant(
             refusal(FailureKind::Invalid, "bad_scope", "`classes` and `filter` require a role", "name a role");
         return if classes.is_none() && filter.is_empty() { Ok(None) } else { Err(needless) };
     };
-    let order = TokenRequest { name: "-".to_owned(), role: role.to_owned(), for_s: None, classes, filter }.read(now)?;
+    let order = TokenRequest { name: "-".to_owned(), role: role.into(), for_s: None, classes, filter }.read(now)?;
     Ok(Some(Grant { role: order.role, classes: order.scope.visible(), filter: order.scope.filter }))
 }

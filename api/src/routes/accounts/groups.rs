@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::{Method, StatusCode};
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_accounts::{Directory, Edit, Group, GroupId, GroupSettings};
 use vigil_backend::{Credentials, FailureKind, GrantStatus, GroupRequest, GroupStatus};
@@ -58,8 +59,8 @@ fn status(group: &Group, directory: &Directory, now: Timestamp) -> GroupStatus {
 }
 
 /// Response of `GET /v1/groups`.
-#[derive(Serialize)]
-struct Groups {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Groups {
     groups: Vec<GroupStatus>,
 }
 

@@ -1,11 +1,11 @@
 //! User accounts: people, groups and roles, their personal data, and their sessions.
 
 mod grant;
-mod groups;
+pub(crate) mod groups;
 mod names;
 mod service;
-mod sessions;
-mod users;
+pub(crate) mod sessions;
+pub(crate) mod users;
 
 use axum::routing::{get, post, put};
 

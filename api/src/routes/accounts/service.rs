@@ -10,7 +10,8 @@ use vigil_accounts::{
     Directory, Edit, FACTS_KIND, Grant, GroupId, MARKS_KIND, Mark, PROFILE_TOPIC, Person, PersonId, Profile, Session,
 };
 use vigil_backend::{
-    AccountReport, AccountStore, Backend, FailureKind, SignedIn, TokenRequest, TokenState, TokenStatus, UserStatus,
+    AccountReport, AccountStore, Backend, FailureKind, RoleName, SignedIn, TokenRequest, TokenState, TokenStatus,
+    UserStatus,
 };
 use vigil_crdt::control::Role;
 use vigil_model::RequestId;
@@ -66,7 +67,10 @@ impl Accounts {
         found.sort_by_key(|person| (person.created, person.id));
         let unknown =
             || refusal(FailureKind::NotFound, "unknown_user", "there is no such user", "see: vigil user list");
-        let first = *found.first().filter(|_| !text.is_empty()).ok_or_else(unknown)?;
+        if text.is_empty() {
+            return Err(unknown());
+        }
+        let first = *found.first().ok_or_else(unknown)?;
         let same = directory.duplicates(first);
         if found.iter().any(|person| !same.contains(&person.id)) {
             return Err(refusal(
@@ -110,7 +114,7 @@ impl Accounts {
             // Earlier releases have no users and require credentials only once a token has existed. This token's secret
             // is discarded.
             let name = "ends-free-access".to_owned();
-            let role = Role::Writer.name().to_owned();
+            let role = Role::Writer.into();
             let token = TokenRequest { name, role, for_s: Some(1), classes: None, filter: String::new() };
             if let Err(failure) = self.backend.token_store().create_token(token, access::local()).await {
                 tracing::warn!(
@@ -209,7 +213,7 @@ impl Accounts {
             changes.push(before.change(edit, u64::from_le_bytes(random()?) >> 16));
         }
         let after = (*before).clone().with(changes.iter().map(|change| (change.document.as_str(), &*change.bytes)));
-        let is_admin = |token: &TokenStatus| token.role == Role::Admin.name() && token.state == TokenState::Good;
+        let is_admin = |token: &TokenStatus| token.role == RoleName::Admin && token.state == TokenState::Good;
         if self.has_admin(&before)
             && !self.has_admin(&after)
             && !self.backend.token_store().tokens().iter().any(is_admin)

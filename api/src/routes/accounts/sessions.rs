@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_accounts::{Method, PersonId, Session, SessionId};
 use vigil_backend::{FailureKind, SignedIn};
@@ -68,8 +69,8 @@ pub(super) async fn renew(State(app): State<Arc<App>>, request: Request) -> Resu
 }
 
 /// Response of `POST /v1/auth/logout`.
-#[derive(Serialize)]
-struct SignedOut {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct SignedOut {
     signed_out: bool,
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_accounts::{Edit, Grant, PersonId, Profile};
 use vigil_backend::{FailureKind, GrantStatus, ProfileRequest, RoleRequest, UserRequest, UserStatus};
@@ -20,8 +21,8 @@ use crate::http::{json_body, reply};
 type Answer = Result<Response, Failure>;
 
 /// The signed-in user and their session.
-#[derive(Serialize)]
-struct Me {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Me {
     user: UserStatus,
     /// The user's groups, including those from the identity provider.
     groups: Vec<String>,
@@ -30,8 +31,10 @@ struct Me {
     /// How the user signed in.
     method: &'static str,
     /// Expiry time unless the session is renewed, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     expires: String,
     /// Absolute expiry time, RFC 3339.
+    #[schemars(extend("format" = "date-time"))]
     ends: String,
 }
 
@@ -56,8 +59,8 @@ pub(super) async fn me(State(app): State<Arc<App>>, request: Request) -> Answer 
 }
 
 /// Response of `GET /v1/users`.
-#[derive(Serialize)]
-struct Users {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Users {
     users: Vec<UserStatus>,
 }
 
@@ -153,8 +156,8 @@ pub(super) async fn profile(State(app): State<Arc<App>>, Path(user): Path<String
 }
 
 /// Response of `DELETE /v1/users/{user}`.
-#[derive(Serialize)]
-struct ErasedUser {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct ErasedUser {
     id: String,
     /// The ids of the erasure requests.
     requests: Vec<String>,

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::{DecisionRequest, IncidentFilter, IncidentState, IncidentStatus};
 
@@ -20,8 +21,8 @@ use crate::routes::query::moment;
 const PARAMETERS: &[&str] = &["state", "rule", "severity", "label", "since", "limit"];
 
 /// Response of `GET /v1/incidents`.
-#[derive(Serialize)]
-struct Incidents {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Incidents {
     incidents: Vec<IncidentStatus>,
     /// Whether more incidents match than the limit allowed.
     more: bool,
@@ -83,7 +84,7 @@ pub(super) async fn decide(
     let act = AuditedAction::of("incident.decide", &request);
     let access = access::of(&request).clone();
     let wanted: DecisionRequest = json_body::read(&app, request).await?;
-    let act = act.with("incident.id", &id).with("incident.decision", &wanted.decision);
+    let act = act.with("incident.id", &id).with("incident.decision", wanted.decision.as_str());
     let by = person(&access, wanted.by.as_deref());
     let decided = match wanted.read(by, app.backend.now()) {
         Ok(order) => alerts.decide(id, order).await,

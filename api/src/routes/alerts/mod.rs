@@ -1,10 +1,10 @@
 //! `/v1/incidents`, `/v1/silences`, `/v1/receivers`: lists and manages incidents, silences and notification receivers.
 
 mod changes;
-mod incidents;
-mod receivers;
-mod risks;
-mod silences;
+pub(crate) mod incidents;
+pub(crate) mod receivers;
+pub(crate) mod risks;
+pub(crate) mod silences;
 
 use std::sync::Arc;
 

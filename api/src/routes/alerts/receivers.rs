@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::{DeliveryStatus, DestinationStatus};
 
@@ -17,22 +18,22 @@ use crate::http::params::Params;
 use crate::http::reply;
 
 /// Response of `GET /v1/receivers`.
-#[derive(Serialize)]
-struct Receivers {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Receivers {
     receivers: Vec<String>,
     /// The kinds of the channels of each.
     channels: BTreeMap<String, Vec<String>>,
 }
 
 /// Response of `GET /v1/receivers/test`.
-#[derive(Serialize)]
-struct Destinations {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Destinations {
     destinations: Vec<DestinationStatus>,
 }
 
 /// Response of `POST /v1/receivers/test`.
-#[derive(Serialize)]
-struct Deliveries {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Deliveries {
     deliveries: Vec<DeliveryStatus>,
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::RiskStatus;
 
@@ -14,8 +15,8 @@ use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
 
-#[derive(Serialize)]
-struct Risks {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Risks {
     risks: Vec<RiskStatus>,
 }
 

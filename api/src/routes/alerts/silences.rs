@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::{Credentials, SilenceRequest, SilenceStatus};
 
@@ -17,8 +18,8 @@ use crate::http::params::Params;
 use crate::routes::accounts;
 
 /// Response of `GET /v1/silences`.
-#[derive(Serialize)]
-struct Silences {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Silences {
     silences: Vec<SilenceStatus>,
 }
 

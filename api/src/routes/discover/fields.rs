@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_query::Pipe;
 
@@ -18,15 +19,16 @@ const PARAMETERS: &[&str] = &["q", "lang", "from", "to", "limit", "class", "extr
 const LIMIT: usize = 1_000;
 
 /// Response of `/v1/fields`.
-#[derive(Serialize)]
-struct Fields {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Fields {
     fields: Vec<Field>,
     more: bool,
     #[serde(flatten)]
     envelope: Envelope,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "FieldCount")]
 struct Field {
     name: String,
     hits: u64,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_index::{OwnedValue, Row};
 use vigil_model::Timestamp;
@@ -28,8 +29,8 @@ const FIELDS_LIMIT: usize = 10;
 const FIELDS_LIMIT_MAX: usize = 1_000;
 
 /// Response of `/v1/hits`.
-#[derive(Serialize)]
-struct Hits {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Hits {
     step_s: f64,
     series: Vec<Series>,
     total: u64,
@@ -39,7 +40,8 @@ struct Hits {
 
 /// Counts of the events with these field values. Among several series, one with empty `fields` combines all remaining
 /// events.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "HitSeries")]
 struct Series {
     fields: BTreeMap<String, String>,
     timestamps: Vec<String>,

@@ -1,10 +1,10 @@
 //! Discovery endpoints: field names, field values, and event counts over time.
 
-mod fields;
+pub(crate) mod fields;
 mod histogram;
-mod hits;
+pub(crate) mod hits;
 mod step;
-mod values;
+pub(crate) mod values;
 
 use std::sync::Arc;
 use std::time::Instant;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_query::{FieldValues, Pipe};
 
@@ -18,15 +19,16 @@ const PARAMETERS: &[&str] = &["q", "lang", "from", "to", "limit", "class", "extr
 const LIMIT: usize = 100;
 
 /// Response of `/v1/values/{field}`.
-#[derive(Serialize)]
-struct Values {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Values {
     values: Vec<Value>,
     more: bool,
     #[serde(flatten)]
     envelope: Envelope,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ValueCount")]
 struct Value {
     value: String,
     hits: u64,

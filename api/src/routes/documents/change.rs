@@ -37,8 +37,10 @@ impl Change {
         action: &'static str,
     ) -> Result<(Change, Request), Failure> {
         let kind = kind_named(kind)?;
+        let audit = AuditedAction::of(action, &request).with("document.kind", kind.name);
         let audit = match kind.storage {
-            Storage::ControlLog => Some(AuditedAction::of(action, &request).with("document.kind", kind.name)),
+            Storage::ControlLog => Some(audit),
+            Storage::Erasable => Some(audit.without_message()),
             Storage::Personal => None,
         };
         match (open(&app, &request, kind, Intent::Write), audit) {

@@ -27,8 +27,8 @@ pub(super) async fn kinds(request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
     let kinds = kinds::ALL.iter().map(|kind| DocumentKind {
         name: kind.name.to_owned(),
-        readers: kind.readers.name().to_owned(),
-        writers: kind.writers.name().to_owned(),
+        readers: kind.readers.into(),
+        writers: kind.writers.into(),
         needs_activation: kind.needs_activation,
         personal: kind.storage == Storage::Personal,
     });
@@ -112,6 +112,10 @@ pub(super) async fn export(
     for document in service.list(collection).await? {
         let has_conflict = !document.status.conflicts.is_empty();
         let entry = Entry { id: document.status.id, content: document.content };
+        if entry.content.is_null() {
+            file += &format!("# {} is left out: its latest version has no content.\n", entry.id);
+            continue;
+        }
         if has_conflict {
             file += &format!("# {} has conflicting edits; this is the newest.\n", entry.id);
         }

@@ -62,7 +62,7 @@ pub(crate) fn open(
         return Err(refusal(FailureKind::Forbidden, "role_needed", &message, "use another token or account"));
     }
     let owner = match (kind.storage, &caller.session) {
-        (Storage::ControlLog, _) => access::unlimited(caller).map(|()| None)?,
+        (Storage::ControlLog | Storage::Erasable, _) => access::unlimited(caller).map(|()| None)?,
         (Storage::Personal, Some(session)) => Some(session.person),
         (Storage::Personal, None) => {
             let message = format!("{} belong to a user, and this request is not from one", kind.name);

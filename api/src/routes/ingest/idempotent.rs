@@ -50,7 +50,7 @@ pub(crate) async fn ingest(
     let (bytes, _room) = inputs::whole_body(app, headers, body, KEYED_REQUEST_BYTES_MAX).await?;
     let order = IngestOptions { decoder_config: DecoderConfig { keyed: true, ..order.decoder_config }, ..order };
     let request = request_hash(&order.decoder_config, &bytes);
-    let row = app.backend.ingest().idempotency(key).await.map_err(|why| Failure::Refused(Refusal::Store(why)))?;
+    let row = app.backend.ingest().idempotency(key).await.map_err(Failure::Refused)?;
     if row.as_ref().is_some_and(|row| row.body != request) {
         return Err(Failure::Refused(Refusal::KeyReused));
     }

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
-use vigil_backend::Backend;
+use vigil_backend::{Backend, ClassName};
 use vigil_crdt::PlacedBlock;
 use vigil_ingest::Rejects;
 use vigil_ingest::limits::REJECTS_NAMED_MAX;
@@ -15,44 +16,59 @@ use crate::http::failure::{ErrorBody, Failure};
 use crate::http::reply;
 
 /// The response body.
-#[derive(Debug, PartialEq, Serialize)]
+#[derive(Debug, PartialEq, Serialize, JsonSchema)]
 pub(crate) struct IngestAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<ErrorBody>,
+    /// Number of events that are durable.
     accepted: u64,
+    /// The first 100 rejected lines; `rejected_total` counts all of them.
     rejected: Vec<Rejected>,
     rejected_total: u64,
+    /// Number of events that had no time and got their arrival time.
     time_assumed: u64,
+    /// The blocks of the node's signed log that hold the events.
     receipt: Option<ReceiptBody>,
+    /// Present and true if an earlier request had already stored all events.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     replayed: bool,
 }
 
 /// One rejected line, or a run of events that the node refused.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[schemars(rename = "RejectedLine")]
 pub(crate) struct Rejected {
+    /// Line number in the body, or element number if the body is an array, from 1. If the node refused a run of events,
+    /// the position of its first among the valid events.
     pub(crate) line: u64,
     pub(crate) reason: String,
 }
 
-#[derive(Debug, PartialEq, Serialize)]
+#[derive(Debug, PartialEq, Serialize, JsonSchema)]
+#[schemars(rename = "Receipt")]
 struct ReceiptBody {
     log: String,
     blocks: Vec<BlockBody>,
+    /// `reached` is 1 if the events are on this node's disk, and 0 if `storage.sync: interval` has not synced them yet.
+    /// Peers are counted only if `replicas` was given.
     durable: Durable,
 }
 
-#[derive(Debug, PartialEq, Serialize)]
+#[derive(Debug, PartialEq, Serialize, JsonSchema)]
+#[schemars(rename = "ReceiptBlock")]
 struct BlockBody {
     seq: u64,
+    /// Hash of the block header.
     hash: String,
+    #[schemars(with = "ClassName")]
     class: &'static str,
+    /// Offset of the first record.
     first: u32,
     count: u32,
 }
 
 /// Whether the records are on this node's disk (`reached` is 1 of 1) and, if requested, how many peers hold them.
-#[derive(Debug, PartialEq, Serialize)]
+#[derive(Debug, PartialEq, Serialize, JsonSchema)]
 struct Durable {
     asked: u32,
     reached: u32,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use vigil_accounts::PersonId;
@@ -56,8 +57,8 @@ impl OwnAccountRequest {
 }
 
 /// Response to a change of second factors.
-#[derive(Serialize)]
-struct RecoveryCodes {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct RecoveryCodes {
     /// New recovery codes, which are shown only once; empty if there are no new ones.
     recovery_codes: Vec<String>,
 }
@@ -69,8 +70,8 @@ fn load(app: &App, id: PersonId) -> Result<Account, Failure> {
 }
 
 /// The second factors of an account.
-#[derive(Serialize)]
-struct FactorsStatus {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct FactorsStatus {
     /// Whether an authenticator app is set up.
     totp: bool,
     passkeys: Vec<PasskeyStatus>,
@@ -78,7 +79,7 @@ struct FactorsStatus {
 }
 
 /// A registered passkey.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct PasskeyStatus {
     id: String,
     /// The name chosen by its owner.
@@ -103,8 +104,8 @@ pub(super) async fn factors(State(app): State<Arc<App>>, request: Request) -> Re
     Ok(reply::json(StatusCode::OK, &answer))
 }
 
-#[derive(Deserialize)]
-struct NewPassword {
+#[derive(Deserialize, JsonSchema)]
+pub(crate) struct NewPassword {
     #[serde(flatten)]
     given: GivenCredentials,
     new_password: String,
@@ -128,8 +129,8 @@ pub(super) async fn change_password(State(app): State<Arc<App>>, request: Reques
 }
 
 /// A secret for an authenticator app, which takes effect once a code confirms it.
-#[derive(Serialize)]
-pub(super) struct TotpOffer {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct TotpOffer {
     secret: String,
     /// The same secret as an `otpauth:` URI, for a QR code.
     uri: String,
@@ -150,8 +151,9 @@ pub(super) fn offer_totp(app: &App, account: &Account) -> Result<TotpOffer, Fail
     Ok(TotpOffer { secret, uri })
 }
 
-#[derive(Deserialize)]
-struct Confirmation {
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "TotpConfirmation")]
+pub(crate) struct Confirmation {
     code: String,
 }
 
@@ -200,10 +202,12 @@ pub(super) async fn begin_passkey(State(app): State<Arc<App>>, request: Request)
     Ok(reply::json(StatusCode::OK, &options))
 }
 
-#[derive(Deserialize)]
-struct NewPasskey {
+#[derive(Deserialize, JsonSchema)]
+pub(crate) struct NewPasskey {
+    /// The result of PublicKeyCredential.toJSON().
     credential: Credential,
     #[serde(default)]
+    #[schemars(length(max = 64))]
     label: String,
 }
 
@@ -246,8 +250,9 @@ pub(super) async fn renew_recovery_codes(State(app): State<Arc<App>>, request: R
     Ok(own.changed(&app, account.save_factors(app.accounts()?).await).await?)
 }
 
-#[derive(Deserialize)]
-struct Removal {
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "FactorRemoval")]
+pub(crate) struct Removal {
     #[serde(flatten)]
     given: GivenCredentials,
     /// `totp`, or the id of a passkey.
@@ -259,9 +264,12 @@ pub(super) async fn remove_factor(State(app): State<Arc<App>>, request: Request)
     let (own, order): (_, Removal) = OwnAccountRequest::read(&app, "user.factor.remove", request).await?;
     let Proved { account, .. } = &mut own.prove(&app, &order.given).await?;
     let factors = &mut account.factors;
-    match factors.passkeys.iter().position(|key| key.id == order.factor) {
-        Some(at) => drop(factors.passkeys.remove(at)),
-        None => drop(factors.totp.take_if(|_| order.factor == "totp").ok_or_else(no_such_factor)?),
+    if let Some(index) = factors.passkeys.iter().position(|key| key.id == order.factor) {
+        factors.passkeys.remove(index);
+    } else if order.factor == "totp" && factors.totp.is_some() {
+        factors.totp = None;
+    } else {
+        return Err(no_such_factor().into());
     }
     if factors.is_empty() && app.options.second_factor_required {
         return Err(refusal(

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use vigil_accounts::{Method, PersonId, Profile};
@@ -33,8 +34,9 @@ pub(super) fn check_password(password: &str, name: &str) -> Result<(), Failure> 
     })
 }
 
-#[derive(Deserialize)]
-struct Setup {
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "SetupRequest")]
+pub(crate) struct Setup {
     name: String,
     password: String,
     #[serde(default)]
@@ -44,8 +46,8 @@ struct Setup {
 }
 
 /// Response of `POST /v1/auth/setup`.
-#[derive(Serialize)]
-struct FirstAdmin {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct FirstAdmin {
     /// The id of the new user.
     user: String,
 }
@@ -98,9 +100,11 @@ async fn sign_in_data(
     Ok(data.into_iter().map(|(topic, value)| (topic, value.to_string().into_bytes())).collect())
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Invite {
+#[schemars(rename = "InvitationRequest")]
+pub(crate) struct Invite {
+    #[schemars(range(min = 1, max = 1_209_600), extend("default" = 259_200))]
     for_s: Option<u32>,
     /// For users who lost their second factors. Otherwise the factors are kept, and the invitation alone does not allow
     /// signing in.
@@ -109,8 +113,8 @@ struct Invite {
 }
 
 /// An invitation to set a password.
-#[derive(Serialize)]
-struct NewInvitation {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct NewInvitation {
     /// The secret, which is shown only once.
     invitation: String,
     /// The id of the invited user.
@@ -168,22 +172,23 @@ async fn reset(accounts: &Accounts, id: PersonId, remove_factors: bool, expires:
     }
     let generation = new_id()?;
     let text = format!("{PREFIX}{id}{}", new_id()?);
-    let kept = before.filter(|_| !remove_factors).unwrap_or_default();
+    let kept = if remove_factors { Factors::default() } else { before.unwrap_or_default() };
     accounts.write(id, FACTORS, &Factors { generation: generation.clone(), ..kept }).await?;
     accounts.end_sessions(id).await?;
     accounts.write(id, INVITATION, &Invitation { generation, hash: hash(&text), expires_ms: expires.millis() }).await?;
     Ok(text)
 }
 
-#[derive(Deserialize)]
-struct Accept {
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "AcceptRequest")]
+pub(crate) struct Accept {
     invitation: String,
     password: String,
 }
 
 /// Response of `POST /v1/auth/accept`.
-#[derive(Serialize)]
-struct AcceptedInvitation {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct AcceptedInvitation {
     /// The user's id.
     user: String,
     /// The name to sign in with.

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::json;
 use vigil_accounts::Method;
 use vigil_backend::FailureKind;
 
 use super::account::{enable_totp, offer_totp};
-use super::proof::{Caller, Claim, Device, GivenCredentials, Proved, Refused};
+use super::proof::{Caller, Claim, Device, GivenCredentials, NextStep, Proved, Refused};
 use super::{body, refusal};
 use crate::app::App;
 use crate::auth::device_tokens;
@@ -18,14 +18,14 @@ use crate::auth::sign_in_answer::SignInAnswer;
 use crate::http::failure::Failure;
 use crate::routes::accounts::{Proof, sign_in};
 
-#[derive(Deserialize)]
-struct Login {
+#[derive(Deserialize, JsonSchema)]
+pub(crate) struct Login {
     name: String,
     #[serde(flatten)]
     given: GivenCredentials,
-    /// The device token from an earlier sign-in.
+    /// Device token from an earlier sign-in; with it, failed attempts by others do not rate-limit this client.
     device: Option<String>,
-    /// Return the session as a cookie that scripts cannot read.
+    /// Set cookies instead of returning `session` and `device`.
     #[serde(default)]
     cookie: bool,
 }
@@ -49,7 +49,8 @@ pub(super) async fn login(State(app): State<Arc<App>>, request: Request) -> Resu
                 "this node requires a second factor",
                 hint,
             );
-            return Err(Refused { failure, next: Some(("totp", json!(offer_totp(&app, &proved.account)?))) });
+            let offer = offer_totp(&app, &proved.account)?;
+            return Err(Refused { failure, next: Some(NextStep::SetUpTotp(offer)) });
         }
         let act = caller.act.clone().named("user.totp.add").signing_in(person, Method::Password);
         recovery_codes = act.end(&app, enable_totp(&app, &mut proved.account, &code).await).await?;

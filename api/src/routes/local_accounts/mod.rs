@@ -1,12 +1,12 @@
 //! Local accounts: the first administrator, invitations, signing in with a password and a second factor, and changing
 //! both.
 
-mod account;
-mod invitation;
-mod login;
+pub(crate) mod account;
+pub(crate) mod invitation;
+pub(crate) mod login;
 mod passkey;
 mod password;
-mod proof;
+pub(crate) mod proof;
 mod stored;
 mod totp;
 

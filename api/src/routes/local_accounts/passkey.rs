@@ -6,6 +6,7 @@
 use aws_lc_rs::digest::{SHA256, digest};
 use aws_lc_rs::signature::{self, ParsedPublicKey, VerificationAlgorithm};
 use data_encoding::BASE64URL_NOPAD;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -38,14 +39,16 @@ pub(super) struct Passkey {
 }
 
 /// The result of `navigator.credentials.create` or `get`.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "PasskeyCredential")]
 pub(super) struct Credential {
     pub(super) id: String,
     response: Answer,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
+#[schemars(rename = "AuthenticatorResponse")]
 struct Answer {
     #[serde(rename = "clientDataJSON")]
     client_data: String,

@@ -4,12 +4,14 @@ use std::net::IpAddr;
 
 use axum::extract::Request;
 use axum::response::{IntoResponse, Response};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use tokio::sync::MutexGuard;
 use vigil_accounts::{Method, PersonId};
 use vigil_backend::FailureKind;
 
+use super::account::TotpOffer;
 use super::passkey::{Ceremony, Credential};
 use super::stored::{Account, Totp, new_id};
 use super::{Pending, refusal, totp};
@@ -18,17 +20,19 @@ use crate::audit::AuditedAction;
 use crate::auth::cookies::Jar;
 use crate::auth::device_tokens;
 use crate::auth::rate_limits::RateKey;
-use crate::http::failure::Failure;
+use crate::http::failure::{ErrorBody, Failure};
 use crate::http::public_url;
 use crate::routes::accounts::sign_in_failed;
 
 /// The credentials in a request.
-#[derive(Deserialize)]
-pub(super) struct GivenCredentials {
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "PasswordProof")]
+pub(crate) struct GivenCredentials {
     password: String,
-    /// A one-time code or a recovery code.
+    /// One-time code or recovery code, if the account has a second factor.
     #[serde(default)]
     code: String,
+    /// Alternative to `code`: the result of PublicKeyCredential.toJSON().
     passkey: Option<Credential>,
 }
 
@@ -72,7 +76,34 @@ pub(super) struct Proved<'a> {
 /// A failure, with what the client needs for its next step.
 pub(super) struct Refused {
     pub(super) failure: Failure,
-    pub(super) next: Option<(&'static str, Value)>,
+    pub(super) next: Option<NextStep>,
+}
+
+/// What a client has to add to its request.
+pub(super) enum NextStep {
+    GiveSecondFactor(SecondFactors),
+    SetUpTotp(TotpOffer),
+}
+
+/// The second factors with which an account can answer.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct SecondFactors {
+    /// The account has an authenticator app.
+    totp: bool,
+    /// Options for PublicKeyCredential.parseRequestOptionsFromJSON; null if it has no passkey for this node.
+    passkey: Option<Value>,
+}
+
+/// An error of a request that needs a password.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct CredentialsRefused {
+    error: ErrorBody,
+    /// Present with the code `second_factor_needed`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    second_factor: Option<SecondFactors>,
+    /// Present with the code `second_factor_setup`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    totp: Option<TotpOffer>,
 }
 
 impl From<Failure> for Refused {
@@ -83,10 +114,13 @@ impl From<Failure> for Refused {
 
 impl IntoResponse for Refused {
     fn into_response(self) -> Response {
+        let mut body = CredentialsRefused { error: self.failure.body(), second_factor: None, totp: None };
         match self.next {
-            Some((name, value)) => self.failure.respond(json!({"error": self.failure.body(), name: value})),
-            None => self.failure.into_response(),
+            Some(NextStep::GiveSecondFactor(factors)) => body.second_factor = Some(factors),
+            Some(NextStep::SetUpTotp(offer)) => body.totp = Some(offer),
+            None => return self.failure.into_response(),
         }
+        self.failure.respond(body)
     }
 }
 
@@ -194,10 +228,8 @@ fn second_factor_needed(app: &App, account: &Account) -> Result<Refused, Failure
     let hint = "send the request again with `code` (a one-time code or a recovery code) or `passkey`";
     let failure =
         refusal(FailureKind::Unauthenticated, "second_factor_needed", "this account has a second factor", hint);
-    Ok(Refused {
-        failure,
-        next: Some(("second_factor", json!({"totp": account.factors.totp.is_some(), "passkey": options}))),
-    })
+    let factors = SecondFactors { totp: account.factors.totp.is_some(), passkey: options };
+    Ok(Refused { failure, next: Some(NextStep::GiveSecondFactor(factors)) })
 }
 
 /// Returns `None` unless the node's public URL has a host name, which browsers bind passkeys to.

@@ -12,9 +12,10 @@ use crate::app::App;
 /// Returns the accounts whose id, name or e-mail address appears literally in the filter. Only for administrators, and
 /// only without a time range or classes, since accounts have neither.
 pub(super) fn named(app: &App, search: &Search, by: &Access) -> Vec<Person> {
-    let Some(accounts) = app.accounts().ok().filter(|_| by.role == Role::Admin && !search.is_narrowed) else {
+    if by.role != Role::Admin || search.is_narrowed {
         return Vec::new();
-    };
+    }
+    let Ok(accounts) = app.accounts() else { return Vec::new() };
     let is_named = |person: &&Person| values(person).iter().any(|value| search.texts.contains(&value.to_lowercase()));
     accounts.directory().people().filter(|person| !person.erased).filter(is_named).cloned().collect()
 }

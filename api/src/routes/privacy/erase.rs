@@ -14,6 +14,8 @@ use vigil_backend::{
     Access, Credentials, ErasureOrder, ErasureRequest, ErasureStarted, Found, LateOrder, mask_secrets,
 };
 use vigil_crdt::limits::CONTROL_REASON_BYTES_MAX;
+use vigil_metrics::erasure::filter_of_selector;
+use vigil_metrics::rows::tests_values;
 use vigil_model::limits::BLOCK_RECORDS_MAX;
 use vigil_model::{Class, EventId};
 use vigil_query::Permission;
@@ -42,10 +44,12 @@ pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Resu
     let (ids, late, mut found, people) = find(&app, &wanted, &permission, &by).await?;
     found.accounts = accounts::reports(&app, &people);
     let mut account_requests = Vec::new();
-    for person in people.iter().filter(|_| !wanted.dry_run) {
-        let erased = app.accounts()?.erase(person, &mask_secrets(&wanted.reason)).await;
-        let requests = act.clone().about(person.id).end(&app, erased).await?;
-        account_requests.extend(requests.iter().map(ToString::to_string));
+    if !wanted.dry_run {
+        for person in &people {
+            let erased = app.accounts()?.erase(person, &mask_secrets(&wanted.reason)).await;
+            let requests = act.clone().about(person.id).end(&app, erased).await?;
+            account_requests.extend(requests.iter().map(ToString::to_string));
+        }
     }
     found.held = app.backend.erasure().held(ids.clone()).await?;
     let act = act.with("erasure.events", ids.len().to_string()).with("erasure.reason", &wanted.reason);
@@ -60,7 +64,7 @@ pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Resu
             let order = ErasureOrder {
                 ids,
                 reason: mask_secrets(&wanted.reason).into_owned(),
-                late: late.filter(|_| !wanted.no_late),
+                late: if wanted.no_late { None } else { late },
                 search,
             };
             app.backend.erasure().erase(order, by).await.map_err(Failure::Cluster)
@@ -76,8 +80,12 @@ pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Resu
 
 fn check(wanted: &ErasureRequest) -> Result<(), Failure> {
     let wrong = |why: &str| Err(Failure::Request(why.to_owned()));
+    let has_series = !wanted.series.is_empty();
+    if has_series && !(wanted.ids.is_empty() && wanted.filter.is_empty() && wanted.classes.is_empty()) {
+        return wrong("`series` cannot be combined with `ids`, `where` or `classes`");
+    }
     match (wanted.ids.is_empty(), wanted.filter.trim().is_empty()) {
-        (true, true) => return wrong("select the events with `ids` or `where`"),
+        (true, true) if !has_series => return wrong("select the events with `ids` or `where`"),
         (false, false) => return wrong("specify `ids` or `where`, not both"),
         _ => {}
     }
@@ -107,8 +115,12 @@ async fn find(
         let ids = named(app, &wanted.ids, permission, by, &mut find).await?;
         return Ok((ids, None, find.end(), Vec::new()));
     }
-    let ErasureRequest { filter, from, to, classes, .. } = wanted;
-    let search = Search::read(app, &SearchParams { filter, name: "where", from, to, classes }, permission)?;
+    let search = read_search(app, wanted, permission)?;
+    if search.of_metrics().is_some_and(|permitted| tests_values(&permitted.query().filter)) {
+        let why = "a series is erased by its labels, not by `_value`, `_count` or `_sum`; remove that test, or name \
+                   classes other than metrics";
+        return Err(Failure::parameter("where", why));
+    }
     let mut find = search.finder(app, deadline);
     let ids = search.ids(app, &mut find).await?;
     let classes = search.queries.iter().map(|permitted| permitted.class()).collect();
@@ -118,6 +130,18 @@ async fn find(
         find.end(),
         accounts::to_erase(app, &search, by),
     ))
+}
+
+fn read_search(app: &App, wanted: &ErasureRequest, permission: &Permission) -> Result<Search, Failure> {
+    let ErasureRequest { filter, series, from, to, classes, .. } = wanted;
+    if series.is_empty() {
+        return Search::read(app, &SearchParams { filter, name: "where", from, to, classes }, permission);
+    }
+    let matchers = vigil_promql::Query::parse_selector(series);
+    let matchers = matchers.map_err(|error| Failure::parameter("series", error.to_string()))?;
+    let filter = &filter_of_selector(&matchers).to_string();
+    let classes = &[Class::Metrics.to_string()];
+    Search::read(app, &SearchParams { filter, name: "series", from, to, classes }, permission)
 }
 
 /// Resolves event ids. Events that are not on this node may exist on others and are included anyway, except for callers
@@ -134,6 +158,9 @@ async fn named(
         let id: EventId = text.parse().map_err(|error: vigil_model::IdError| Failure::EventId(error.to_string()))?;
         if id.class == Class::Control {
             return Err(Failure::Request(format!("`{text}` is a control record, which cannot be erased")));
+        }
+        if id.class == Class::Metrics {
+            return Err(Failure::Request(format!("`{text}` is part of a series; erase that with `series` instead")));
         }
         if find.of_accounts.contains(&id) {
             return Err(Failure::Request(format!("`{text}` holds the data of a user account; erase the user instead")));

@@ -5,7 +5,7 @@ mod erase;
 mod report;
 mod search;
 mod search_terms;
-mod status;
+pub(crate) mod status;
 
 use crate::auth::need::Need;
 use crate::router::{READ, Route};

@@ -49,13 +49,15 @@ pub(super) async fn report(State(app): State<Arc<App>>, request: Request) -> Res
     let search = Search::read(&app, &requested, &permission)?;
     let deadline = Deadline::within(TIME_LIMIT);
     let accounts = accounts::reports(&app, &accounts::named(&app, &search, &access));
+    let unlisted = search.unlisted(&app, deadline).await?;
     if export {
         act.with("report.export", "true").end(&app, Ok(())).await?;
-        return Ok(streamed(app, &accounts, search.pagers(), deadline, access));
+        return Ok(streamed(app, &accounts, search.pagers(), unlisted, deadline, access));
     }
     let mut find = search.finder(&app, deadline);
     search.scan(&app, &mut find).await?;
     let mut found = find.end();
+    found.partial_reason = found.partial_reason.or(unlisted);
     found.accounts = accounts;
     found.missing = Missing::shown_to(&access, found.missing);
     let act = act.with("report.events", found.events.to_string());
@@ -67,12 +69,14 @@ fn streamed(
     app: Arc<App>,
     accounts: &[AccountReport],
     pagers: Vec<Pager>,
+    partial_reason: Option<String>,
     deadline: Deadline,
     access: Access,
 ) -> Response {
     let lines = accounts.iter().map(|account| Ok(Bytes::from(format!("{}\n", json!({ "account": account })))));
     let pagers = pagers.into_iter().rev().collect();
-    let writer = Writer { app, access, pagers, deadline, rows: Vec::new().into_iter(), gaps: Found::default() };
+    let gaps = Found { partial_reason, ..Found::default() };
+    let writer = Writer { app, access, pagers, deadline, rows: Vec::new().into_iter(), gaps };
     let pieces = stream::iter(lines.collect::<Vec<_>>()).chain(stream::try_unfold(writer, Writer::piece));
     ([(header::CONTENT_TYPE, "application/x-ndjson")], Body::from_stream(pieces)).into_response()
 }
@@ -100,7 +104,10 @@ impl Writer {
                 continue;
             }
             // Send buffered output before fetching the next page.
-            let Some(pager) = self.pagers.last_mut().filter(|_| out.is_empty()) else { break };
+            if !out.is_empty() {
+                break;
+            }
+            let Some(pager) = self.pagers.last_mut() else { break };
             match pager.next(&self.app, self.deadline).await {
                 Ok(Some(page)) => {
                     note_gaps(&mut self.gaps, &page.answer, page.missing);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_backend::limits::ERASURE_EVENTS_MAX;
-use vigil_backend::{Found, FoundClass, Missing, read_time};
+use vigil_backend::{Found, FoundClass, Missing, SeriesMatches, read_time};
 use vigil_index::{Answer, OwnedValue, Row};
 use vigil_model::{Class, EventId, Timestamp};
 use vigil_query::{Filter, Permission, PermittedQuery, Pipe, Query, TimeRange};
@@ -59,6 +59,13 @@ impl Search {
     pub(super) async fn ids(&self, app: &App, find: &mut Finder<'_>) -> Result<Vec<EventId>, Failure> {
         let mut ids = Vec::new();
         for permitted in &self.queries {
+            if permitted.class() == Class::Metrics {
+                let matches = find.deadline.limit(app.backend.erasure().find_series(permitted.clone())).await??;
+                ids.extend(&matches.ids);
+                check_count(&ids)?;
+                find.series(matches);
+                continue;
+            }
             // Only the id and time of each row are needed.
             let mut query = permitted.query().clone();
             query.pipes.push(Pipe::Fields(vec!["_id".to_owned(), "_time".to_owned()]));
@@ -69,10 +76,7 @@ impl Search {
                 for row in &page.answer.rows {
                     ids.extend(find.row(row, false));
                 }
-                if ids.len() > ERASURE_EVENTS_MAX {
-                    let why = format!("more than {ERASURE_EVENTS_MAX} events match; narrow it by from and to");
-                    return Err(Failure::parameter("where", why));
-                }
+                check_count(&ids)?;
             }
         }
         ids.sort_unstable();
@@ -93,6 +97,19 @@ impl Search {
         Ok(())
     }
 
+    /// Returns the query of the class `metrics`, if that is searched.
+    pub(super) fn of_metrics(&self) -> Option<&PermittedQuery> {
+        self.queries.iter().find(|permitted| permitted.class() == Class::Metrics)
+    }
+
+    /// Says how many matching exemplars and descriptions of metrics there are, if any. They are not rows.
+    pub(super) async fn unlisted(&self, app: &App, deadline: Deadline) -> Result<Option<String>, Failure> {
+        let Some(permitted) = self.of_metrics() else { return Ok(None) };
+        let texts = deadline.limit(app.backend.erasure().find_series(permitted.clone())).await??.texts;
+        let what = "matching exemplars and descriptions of metrics, which an erasure takes but a report cannot list";
+        Ok((texts > 0).then(|| format!("{what}: {texts}")))
+    }
+
     /// Returns one pager per class over the unmodified rows.
     pub(super) fn pagers(&self) -> Vec<Pager> {
         self.queries
@@ -105,6 +122,14 @@ impl Search {
     pub(super) fn finder(&self, app: &App, deadline: Deadline) -> Finder<'_> {
         Finder { texts: &self.texts, ..Finder::plain(app, deadline) }
     }
+}
+
+fn check_count(ids: &[EventId]) -> Result<(), Failure> {
+    if ids.len() > ERASURE_EVENTS_MAX {
+        let why = format!("more than {ERASURE_EVENTS_MAX} events match; narrow it by from and to");
+        return Err(Failure::parameter("where", why));
+    }
+    Ok(())
 }
 
 /// Accumulates statistics on matching events.
@@ -140,24 +165,47 @@ impl<'a> Finder<'a> {
         if self.of_accounts.contains(id) {
             return None;
         }
+        self.count(id);
+        if closely {
+            count_details(self.found.classes.entry(id.class.name().to_owned()).or_default(), row, self.texts);
+        }
+        if let Some(OwnedValue::Time(time)) = row.get("_time") {
+            self.note_time(*time);
+        }
+        Some(*id)
+    }
+
+    /// Counts the records and samples of matching series.
+    fn series(&mut self, matches: SeriesMatches) {
+        for id in &matches.ids {
+            self.count(id);
+        }
+        if let Some((first, last)) = matches.times {
+            self.note_time(first);
+            self.note_time(last);
+        }
+        if matches.counts.series > 0 {
+            self.found.series = Some(matches.counts);
+        }
+        let answer = Answer { partial_reason: matches.partial_reason, ..Answer::default() };
+        note_gaps(&mut self.found, &answer, matches.missing);
+    }
+
+    fn count(&mut self, id: &EventId) {
         let found = &mut self.found;
         found.events += 1;
         let key = id.log.node.to_string();
         let node = self.names.get(&key).cloned().unwrap_or(key);
         *found.nodes.entry(node).or_default() += 1;
-        let class = found.classes.entry(id.class.name().to_owned()).or_default();
-        class.events += 1;
-        if closely {
-            count_details(class, row, self.texts);
-        }
+        found.classes.entry(id.class.name().to_owned()).or_default().events += 1;
         if found.samples.len() < ERASURE_SAMPLES_MAX {
             found.samples.push(id.to_string());
         }
-        if let Some(OwnedValue::Time(time)) = row.get("_time") {
-            self.oldest = Some(self.oldest.map_or(*time, |oldest| oldest.min(*time)));
-            self.newest = Some(self.newest.map_or(*time, |newest| newest.max(*time)));
-        }
-        Some(*id)
+    }
+
+    fn note_time(&mut self, time: Timestamp) {
+        self.oldest = Some(self.oldest.map_or(time, |oldest| oldest.min(time)));
+        self.newest = Some(self.newest.map_or(time, |newest| newest.max(time)));
     }
 
     /// Returns the totals.

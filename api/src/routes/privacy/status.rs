@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::ErasureStatus;
 
@@ -15,8 +16,8 @@ use crate::http::params::Params;
 use crate::http::reply;
 
 /// The response body.
-#[derive(Serialize)]
-struct Erasures {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Erasures {
     erasures: Vec<ErasureStatus>,
 }
 

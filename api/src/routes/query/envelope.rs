@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::{Access, Coverage, Missing, QueryAnswer, mask_secrets};
 use vigil_index::{Answer, Cursor, QueryStats, Row};
@@ -9,9 +10,15 @@ use vigil_index::{Answer, Cursor, QueryStats, Row};
 use crate::app::App;
 
 /// Everything but the rows and the cursor.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "QueryEnvelope")]
 pub(crate) struct Envelope {
+    /// The queried state. Two nodes with the same `frontier` hold the same events; `arrival` is the local sequence
+    /// number. A complete answer holds every event that a member had sealed by `time`, which is less than five seconds
+    /// before the query.
     pub(crate) as_of: AsOf,
+    /// False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the
+    /// members in `missing` may hold more.
     pub(crate) complete: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) partial_reason: Option<String>,
@@ -20,7 +27,7 @@ pub(crate) struct Envelope {
     pub(crate) problems: Vec<String>,
     #[serde(skip_serializing_if = "is_zero")]
     pub(crate) problem_count: u64,
-    /// Hints on why the result may be empty or not what was intended.
+    /// Probable mistakes in the query; absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) hints: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -28,17 +35,19 @@ pub(crate) struct Envelope {
 }
 
 /// The state of the log that was queried.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub(crate) struct AsOf {
     pub(crate) frontier: String,
     #[serde(rename = "arrival")]
     pub(crate) local_seq: u64,
     /// A complete result holds every event sealed up to this time.
+    #[schemars(extend("format" = "date-time"))]
     pub(crate) time: String,
 }
 
 /// The cost of a query.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "QueryStats")]
 pub(crate) struct Stats {
     #[serde(flatten)]
     work: Work,
@@ -47,18 +56,23 @@ pub(crate) struct Stats {
 
 /// Work counters. They include events that the caller may not see and would reveal which words those contain, so all
 /// are 0 for callers with a limited scope.
-#[derive(Default, Serialize)]
+#[derive(Default, Serialize, JsonSchema)]
 struct Work {
     candidates: u64,
+    /// Number of block bodies read.
     frames_read: u64,
     rows_read: u64,
     rows_matched: u64,
+    /// Number of rows aggregated from columns, without rebuilding them.
     rows_by_columns: u64,
     bytes_read: u64,
+    /// Number of index partitions.
     #[serde(rename = "shelves")]
     partitions: u64,
+    /// Number of index partitions that were skipped.
     #[serde(rename = "shelves_pruned")]
     partitions_pruned: u64,
+    /// CPU time across all threads, in microseconds.
     cpu_us: u64,
 }
 

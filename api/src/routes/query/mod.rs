@@ -1,10 +1,10 @@
 //! `GET|POST /v1/query`: parses a query from the request, runs it and returns the result.
 
-mod envelope;
+pub(crate) mod envelope;
 mod explanation;
 mod language;
 mod parsed_query;
-mod render;
+pub(crate) mod render;
 mod run;
 
 use std::sync::Arc;

@@ -9,6 +9,7 @@ use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::response::Response;
 use futures::stream;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::{Access, QueryAnswer};
 use vigil_index::limits::ANSWER_ROWS_MAX;
@@ -32,8 +33,8 @@ pub(crate) enum Format {
 }
 
 /// Everything but the rows.
-#[derive(Serialize)]
-struct Meta {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Meta {
     cursor: Option<String>,
     #[serde(flatten)]
     envelope: Envelope,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::{HoldRequest, HoldStatus};
 
@@ -19,8 +20,8 @@ use crate::http::{json_body, reply};
 const HIDDEN_FILTER: &str = "(needs the admin role)";
 
 /// Response of `GET /v1/privacy/holds`.
-#[derive(Serialize)]
-struct Holds {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Holds {
     holds: Vec<HoldStatus>,
 }
 

@@ -1,6 +1,6 @@
 //! `/v1/privacy/holds`, `/v1/privacy/retention`: legal holds and retention status.
 
-mod holds;
+pub(crate) mod holds;
 mod status;
 
 use axum::routing::{delete, get};

@@ -8,7 +8,8 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_backend::limits::RULES_REQUEST_BYTES_MAX;
 use vigil_backend::{
-    ClusterFailure, Credentials, FailureKind, RuleEdit, RuleEnable, RuleSwitch, RuleText, RulesRequest, RulesStored,
+    ClusterFailure, Credentials, FailureKind, RuleEdit, RuleEnable, RuleOutcome, RuleSwitch, RuleText, RulesRequest,
+    RulesStored,
 };
 
 use crate::app::App;
@@ -37,7 +38,7 @@ pub(super) async fn store(State(app): State<Arc<App>>, request: Request) -> Resu
 
 /// Returns the ids of the changed rules, joined into strings that each fit into an audit event.
 fn touched(stored: &RulesStored, activate: bool) -> Vec<String> {
-    let touched = stored.stored.iter().filter(|rule| activate || rule.outcome != "unchanged");
+    let touched = stored.stored.iter().filter(|rule| activate || rule.outcome != RuleOutcome::Unchanged);
     audit::joined(touched.map(|rule| rule.id.as_str()))
 }
 

@@ -126,7 +126,11 @@ impl Directory<'_> {
         if ![SUCCESS, SIZE_LIMIT_EXCEEDED].contains(&code) {
             return Err(settings.unexpected("the search below `user_base`", code));
         }
-        let Some(entry) = found.pop().filter(|_| found.is_empty() && code == SUCCESS) else { return Ok(None) };
+        let is_ambiguous = found.len() > 1 || code == SIZE_LIMIT_EXCEEDED;
+        if is_ambiguous {
+            return Ok(None);
+        }
+        let Some(entry) = found.pop() else { return Ok(None) };
         let text = |attribute| values(&entry, attribute).into_iter().next();
         let missing = || SsoError::Provider(format!("an entry has no `{}`; set `id_attribute`", settings.id_attribute));
         let subject = text(&settings.id_attribute).ok_or_else(missing)?;

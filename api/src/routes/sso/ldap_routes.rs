@@ -10,6 +10,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::response::Response;
 use data_encoding::HEXLOWER;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_accounts::{Method, PersonId};
 use vigil_model::Timestamp;
@@ -36,12 +37,15 @@ const DEVICE: &str = "secret-device";
 const CONFIRMATIONS: i64 = 8;
 const NAME_BYTES_MAX: usize = 256;
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Login {
+#[schemars(rename = "LdapLogin")]
+pub(crate) struct Login {
     name: String,
     password: String,
+    /// Device token from an earlier sign-in; with it, failed attempts by others do not rate-limit this client.
     device: Option<String>,
+    /// Set session cookies instead of returning the secret.
     #[serde(default)]
     cookie: bool,
 }
@@ -159,12 +163,12 @@ impl Check<'_> {
         let latest = latest.filter(|(_, last)| self.app.backend.now() < self.expiry(last.checked));
         let hash = latest.as_ref().map_or(Ok(None), |(person, _)| accounts.read::<String>(*person, HASH))?;
         let is_right = self.app.local.hasher.verify(self.password, hash.as_deref(), false).await?;
-        Ok(latest.filter(|_| is_right).map(|(person, last)| {
-            (
-                person,
-                Identity { groups: last.groups, not_after: Some(self.expiry(last.checked)), ..Identity::default() },
-            )
-        }))
+        if !is_right {
+            return Ok(None);
+        }
+        let Some((person, last)) = latest else { return Ok(None) };
+        let not_after = Some(self.expiry(last.checked));
+        Ok(Some((person, Identity { groups: last.groups, not_after, ..Identity::default() })))
     }
 
     /// Returns the LDAP users with this name or e-mail address.

@@ -7,11 +7,11 @@ mod certificate;
 mod identity;
 mod jwt;
 mod ldap;
-mod ldap_routes;
-mod oidc;
-mod oidc_routes;
+pub(crate) mod ldap_routes;
+pub(crate) mod oidc;
+pub(crate) mod oidc_routes;
 mod settings;
-mod shown_settings;
+pub(crate) mod shown_settings;
 
 use std::fmt;
 use std::sync::Arc;
@@ -23,10 +23,11 @@ use axum::middleware::from_fn;
 use axum::response::Response;
 use axum::routing::{get, post};
 use rustls::server::danger::ClientCertVerifier;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use vigil_accounts::{External, Method, PersonId, Profile};
-use vigil_backend::{FailureKind, SignedIn, SsoCheck, SsoReport};
+use vigil_backend::{FailureKind, SignedIn, SsoCheck, SsoMethod, SsoReport};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
@@ -125,8 +126,8 @@ pub(crate) fn routes() -> Vec<Route> {
 }
 
 /// The methods of single sign-on that are set up.
-#[derive(Serialize)]
-struct SsoMethods {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct SsoMethods {
     oidc: bool,
     ldap: bool,
     certificate: bool,
@@ -139,9 +140,11 @@ async fn methods(State(app): State<Arc<App>>) -> Response {
     reply::json(StatusCode::OK, &methods)
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct CertificateRequest {
+#[schemars(rename = "CertificateLogin")]
+pub(crate) struct CertificateRequest {
+    /// Set session cookies instead of returning the secret.
     #[serde(default)]
     cookie: bool,
 }
@@ -239,9 +242,11 @@ fn now_s(app: &App) -> i64 {
     app.backend.now().0 / NANOS
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct TestRequest {
+#[schemars(rename = "SsoTestRequest")]
+pub(crate) struct TestRequest {
+    /// Look up this user and return their groups.
     ldap_user: Option<String>,
 }
 
@@ -253,18 +258,18 @@ async fn test(State(app): State<Arc<App>>, request: Request) -> Result<Response,
     let sso = &app.options.sso;
     let mut results = Vec::new();
     if sso.oidc.is_some() {
-        results.push((Method::Oidc, oidc_routes::call(&app, move |oidc| Ok(oidc.test(&redirect_uri))).await?));
+        results.push((SsoMethod::Oidc, oidc_routes::call(&app, move |oidc| Ok(oidc.test(&redirect_uri))).await?));
     }
     if let Some(ldap) = &sso.ldap {
-        results.push((Method::Ldap, ldap.test(wanted.ldap_user.as_deref()).await));
+        results.push((SsoMethod::Ldap, ldap.test(wanted.ldap_user.as_deref()).await));
     }
     if let Some(certificates) = &sso.certificates {
         let read =
             certificates.verifier().map(|verifier| format!("authorities: {}", verifier.root_hint_subjects().len()));
-        results.push((Method::Certificate, read.map_err(SsoError::from)));
+        results.push((SsoMethod::Certificate, read.map_err(SsoError::from)));
     }
-    let check = |(method, result): (Method, Result<String, SsoError>)| SsoCheck {
-        method: method.name().to_owned(),
+    let check = |(method, result): (SsoMethod, Result<String, SsoError>)| SsoCheck {
+        method,
         ok: result.is_ok(),
         detail: result.unwrap_or_else(|error| error.to_string()),
     };

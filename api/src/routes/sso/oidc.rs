@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use aws_lc_rs::{digest, hmac};
 use data_encoding::{BASE64, BASE64URL_NOPAD};
+use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -63,8 +64,9 @@ struct Tokens {
 }
 
 /// A device authorization: what the user needs to approve it on another device, and the code that the CLI polls with.
-#[derive(Deserialize, Serialize)]
-pub(super) struct Device {
+#[derive(Deserialize, Serialize, JsonSchema)]
+#[schemars(rename = "DeviceAuthorization")]
+pub(crate) struct Device {
     device_code: String,
     user_code: String,
     #[serde(alias = "verification_url")]
@@ -211,7 +213,7 @@ impl Oidc {
             provider: format!("oidc:{}", self.issuer),
             subject,
             name: text("preferred_username").or_else(|| text("name")),
-            email: text("email").filter(|_| is_verified),
+            email: if is_verified { text("email") } else { None },
             groups: jwt::texts(claim(&claims, &self.groups_claim)).into_iter().map(str::to_owned).collect(),
             not_after: None,
         })

@@ -7,6 +7,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64URL_NOPAD;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_accounts::Method;
 use vigil_backend::FailureKind;
@@ -115,15 +116,16 @@ pub(super) async fn begin_device(State(app): State<Arc<App>>, request: Request) 
     Ok(reply::json(StatusCode::OK, &call(&app, |oidc| oidc.begin_device(&Flow::new())).await?))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Poll {
+#[schemars(rename = "DevicePoll")]
+pub(crate) struct Poll {
     device_code: String,
 }
 
 /// The user has not approved the device yet.
-#[derive(Serialize)]
-struct DevicePending {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct DevicePending {
     /// Whether the identity provider asks for longer pauses between requests.
     slow_down: bool,
 }

@@ -25,7 +25,7 @@ pub trait SsoEnvironment {
     /// Resolves a path from the settings.
     fn path(&self, path: &str) -> PathBuf;
     /// Builds a TLS client configuration.
-    fn tls(&self, ca: Option<&Path>) -> Result<ClientConfig, String>;
+    fn tls(&self, ca: Option<&Path>) -> Result<ClientConfig, Box<dyn std::error::Error>>;
     /// Builds an HTTP client that follows no redirects and returns responses of any status.
     fn agent(&self, tls: Option<ClientConfig>) -> Agent;
 }

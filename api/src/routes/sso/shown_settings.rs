@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Sso, oidc_routes};
@@ -12,15 +13,15 @@ use crate::app::App;
 use crate::http::{public_url, reply};
 
 /// The settings of single sign-on, without secrets. A method that is not set up is null.
-#[derive(Serialize)]
-struct SsoSettings {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct SsoSettings {
     oidc: Option<OidcSettings>,
     ldap: Option<LdapSettings>,
     certificate: Option<CertificateSettings>,
 }
 
 /// The settings under `sso.oidc`.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct OidcSettings {
     issuer: String,
     client_id: String,
@@ -32,7 +33,7 @@ struct OidcSettings {
 }
 
 /// The settings under `sso.ldap`.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct LdapSettings {
     url: String,
     bind_dn: Option<String>,
@@ -43,7 +44,7 @@ struct LdapSettings {
 }
 
 /// The files against which client certificates are checked.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct CertificateSettings {
     ca: String,
     crl: Option<String>,

@@ -108,7 +108,7 @@ impl Follower {
         let count = answer.answer.rows.len();
         for (n, row) in answer.answer.rows.iter().rev().enumerate() {
             // These rows are in time order, so only the last one has a position to resume from.
-            let cursor = Some(passed).filter(|_| n + 1 == count);
+            let cursor = if n + 1 == count { Some(passed) } else { None };
             self.writer.rows(std::slice::from_ref(row), cursor, &mut out);
         }
         self.writer.batch_end(passed, &mut out);
@@ -214,8 +214,10 @@ impl Follower {
 
     /// Writes the unsent part of a batch. Bodies of other classes are ignored.
     fn show(&mut self, batch: &TailBatch, out: &mut Vec<u8>) {
-        let seen = self.passed.seen_of(batch.local_seq).filter(|_| self.filter.is_of(batch));
-        let Some(seen) = seen else { return };
+        if !self.filter.is_of(batch) {
+            return;
+        }
+        let Some(seen) = self.passed.seen_of(batch.local_seq) else { return };
         let began = out.len();
         self.filter.show(batch, seen, &self.writer, out);
         self.passed = TailCursor::behind(batch.local_seq);

@@ -49,7 +49,9 @@ impl Writer {
                 }
                 Format::Sse => {
                     // Only the last row of an event marks it as seen.
-                    if let Some(cursor) = cursor.filter(|_| n + 1 == rows.len()) {
+                    if n + 1 == rows.len()
+                        && let Some(cursor) = cursor
+                    {
                         out.extend_from_slice(format!("id: {}\n", cursor.to_text(&self.node)).as_bytes());
                     }
                     out.extend_from_slice(b"data: ");

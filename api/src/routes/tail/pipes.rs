@@ -18,6 +18,7 @@ pub(crate) fn lens(permitted: &PermittedQuery, text: &str, now: Timestamp) -> Re
     Lens::new(permitted).map_err(|error| match error {
         LensError::NeedsEnd(n) => needs_end(n, text, now),
         LensError::AsksAnother => Failure::parameter("q", "a tail cannot run a subquery; write the values into in(…)"),
+        LensError::Samples => Failure::parameter("class", "a tail cannot follow samples; run a query instead"),
     })
 }
 

@@ -31,7 +31,7 @@ fn incident() -> IncidentStatus {
         rule: text("ssh"),
         title: text("Many failed logins"),
         description: text("Block the address."),
-        severity: text("high"),
+        severity: "high".into(),
         state: "open".into(),
         labels: labels.map(|(name, value)| (text(name), text(value))).into(),
         from: text("2026-01-31T11:00:00Z"),
@@ -183,7 +183,7 @@ impl AlertBackend for Alerts {
             score,
             tactics: 1,
             incidents: 1,
-            worst: "high".to_owned(),
+            worst: "high".into(),
             last: NOW.to_string(),
         };
         ready(Ok(vec![risk("web1", 29), risk("web2", 7)]))

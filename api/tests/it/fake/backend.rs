@@ -7,12 +7,13 @@ use vigil_backend::{
     Access, AlertBackend, Backend, Boxed, ClusterFailure, ClusterStatus, Departure, ErasureBackend, ErasureOrder,
     ErasureStarted, ErasureStatus, Evidence, Handover, IngestBackend, Invite, InviteRequest, InviteStatus, JoinOffer,
     JoinOfferRequest, JoinRequest, JoinStatus, LogLag, MembershipBackend, Metrics, Missing, PeerStatus, QueryAnswer,
-    QueryFailure, QueryRequest, Removed, ReplicationBackend, RetentionBackend, SearchBackend, Status, StorageStatus,
-    SubmitOptions, TailBatch, TailReceiver, TokenBackend, TokenRequest, TokenStatus, VerifyBackend, VerifyRequest,
-    VerifyStatus, WalkStatus,
+    QueryFailure, QueryRequest, Removed, ReplicationBackend, RetentionBackend, SearchBackend, SeriesBackend, Status,
+    StorageStatus, SubmitOptions, TailBatch, TailReceiver, TokenBackend, TokenRequest, TokenStatus, Unavailable,
+    VerifyBackend, VerifyRequest, VerifyStatus, WalkStatus,
 };
 use vigil_crdt::{IdempotencyRow, PlacedBlock};
 use vigil_index::Row;
+use vigil_metrics::{Samples, WriteReport};
 use vigil_model::{EventId, Hash, LogId, Records, Timestamp};
 use vigil_node::{Receipt, Refusal, SubmissionId};
 use vigil_query::Permission;
@@ -36,8 +37,8 @@ impl Backend for Handle {
         self.0.state().script.alerts.then(|| Arc::clone(&self.0.alerts) as Arc<dyn AlertBackend>)
     }
 
-    fn ready(&self) -> Result<(), String> {
-        self.0.state().script.not_ready.clone().map_or(Ok(()), Err)
+    fn ready(&self) -> Result<(), Unavailable> {
+        self.0.state().script.not_ready.clone().map_or(Ok(()), |mode| Err(Unavailable::RefusesEvents(mode)))
     }
 
     fn now(&self) -> Timestamp {
@@ -45,6 +46,10 @@ impl Backend for Handle {
     }
 
     fn ingest(&self) -> &dyn IngestBackend {
+        self
+    }
+
+    fn series(&self) -> &dyn SeriesBackend {
         self
     }
 
@@ -81,6 +86,13 @@ impl Backend for Handle {
     }
 }
 
+impl SeriesBackend for Handle {
+    fn write_samples(&self, samples: Samples) -> Boxed<'_, Result<WriteReport, Refusal>> {
+        let refusal = self.0.state().script.always.clone();
+        Box::pin(async move { refusal.map_or(Ok(WriteReport { written: samples.counts(), refusal: None }), Err) })
+    }
+}
+
 impl IngestBackend for Handle {
     fn submit(&self, records: Records, options: SubmitOptions) -> Boxed<'static, Result<Receipt, (Refusal, Records)>> {
         let fake = Arc::clone(&self.0);
@@ -105,7 +117,7 @@ impl IngestBackend for Handle {
         !self.0.state().script.lazy
     }
 
-    fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<IdempotencyRow>, String>> {
+    fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<IdempotencyRow>, Refusal>> {
         let row = self.0.state().rows.get(&key).cloned();
         Box::pin(async move { Ok(row) })
     }
@@ -264,6 +276,13 @@ impl MembershipBackend for Handle {
 }
 
 impl ErasureBackend for Handle {
+    fn find_series(
+        &self,
+        _: vigil_query::PermittedQuery,
+    ) -> Boxed<'static, Result<vigil_backend::SeriesMatches, QueryFailure>> {
+        Box::pin(async { Ok(vigil_backend::SeriesMatches::default()) })
+    }
+
     fn held(&self, ids: Vec<EventId>) -> Boxed<'static, Result<u64, QueryFailure>> {
         let held = self.0.state().others.held.min(ids.len() as u64);
         Box::pin(async move { Ok(held) })

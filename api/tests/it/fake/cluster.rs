@@ -109,7 +109,7 @@ fn status(access: &Access) -> TokenStatus {
     TokenStatus {
         id: access.token.expect("a token").to_string(),
         name: access.name.clone(),
-        role: access.role.name().to_owned(),
+        role: access.role.into(),
         classes: access.scope.classes.iter().map(|class| class.name().to_owned()).collect(),
         filter: access.scope.filter.clone(),
         limits_writes: access.scope.limits_writes,
@@ -128,7 +128,7 @@ pub(super) fn peer(name: &str) -> PeerStatus {
         node: "aaaq".to_owned(),
         name: name.to_owned(),
         state: "catching up".into(),
-        profile: "full".to_owned(),
+        profile: "full".into(),
         behind_events: Some(18_204),
         behind_blocks: Some(40),
         behind_exact: true,

@@ -62,7 +62,7 @@ fn rule_status(id: &str, state: &str) -> RuleStatus {
     RuleStatus {
         id: id.to_owned(),
         tags: vec!["attack.t1110".into()],
-        state: state.to_owned(),
+        state: state.into(),
         version: Some("v".into()),
         active_version: Some("v".into()),
         problems: vec![RuleFault::default()],

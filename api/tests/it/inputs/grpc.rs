@@ -16,7 +16,7 @@ use vigil_crdt::control::{Role, Scope};
 use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
 use vigil_node::Refusal;
 
-use super::{request, with_a_bad_one};
+use super::{field, request, with_a_bad_one};
 use crate::client::{gzip, options};
 use crate::fake::{Fake, Handle, Script, busy};
 use crate::socket::{Served, TIME_LIMIT, start, until};
@@ -93,6 +93,27 @@ async fn a_call_is_answered_in_a_message_and_trailers() {
 }
 
 #[tokio::test]
+async fn metrics_are_accepted_in_part_or_refused_as_a_whole() {
+    const METRICS: &str = "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export";
+    // A gauge whose data point has the fields `time_unix_nano` and `as_double`.
+    let point = [&[0x19][..], &1_769_860_800_000_000_000_u64.to_le_bytes(), &[0x21], &2.5_f64.to_le_bytes()].concat();
+    let gauge = |name: &str| field(2, &[field(1, name.as_bytes()), field(5, &field(1, &point))].concat());
+    let export = |names: &[&str]| field(1, &field(2, &names.iter().flat_map(|name| gauge(name)).collect::<Vec<_>>()));
+    let (_served, mut sender) = served(Script::default()).await;
+
+    let whole = call(&mut sender, METRICS, &[("grpc-encoding", "gzip")], framed(1, &gzip(&export(&["load"])))).await;
+    assert_eq!((whole.status(), whole.messages), ((0, String::new()), framed(0, b"")));
+
+    let why = r#"metric "...": its name has no letter or digit"#;
+    let partial = call(&mut sender, METRICS, &[], framed(0, &export(&["load", "..."]))).await;
+    let one_rejected = field(1, &[&[0x08, 1][..], &field(2, why.as_bytes())].concat());
+    assert_eq!((partial.status().0, partial.messages), (0, framed(0, &one_rejected)));
+
+    let (code, message) = call(&mut sender, METRICS, &[], framed(0, &export(&["..."]))).await.status();
+    assert!(code == 3 && message.starts_with(why), "{code}: {message}");
+}
+
+#[tokio::test]
 async fn messages_may_be_packed() {
     let (served, mut sender) = served(Script::default()).await;
     let zstd = zstd::encode_all(&request(&["z"])[..], 1).expect("memory");
@@ -148,7 +169,6 @@ async fn a_full_node_says_when_to_come_again() {
 async fn what_is_not_there_is_unimplemented() {
     let (_served, mut sender) = served(Script::default()).await;
     for path in [
-        "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export",
         "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
         "/opentelemetry.proto.collector.logs.v1.LogsService/Import",
         "/some.other.Service/Method",

@@ -4,6 +4,7 @@ mod grpc;
 mod hec;
 mod journald;
 mod otlp;
+mod remote_write;
 
 /// A length-delimited field of protobuf, shorter than 128 bytes.
 pub(crate) fn field(number: u8, bytes: &[u8]) -> Vec<u8> {

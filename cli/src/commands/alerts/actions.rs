@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
-use vigil_backend::{DecisionRequest, IncidentStatus};
+use vigil_backend::{DecisionKind, DecisionRequest, IncidentStatus};
 use vigil_client::{Exit, Failure, read_json, segment};
 use vigil_model::units::parse_duration;
 
@@ -58,26 +58,28 @@ pub(super) struct NoteArgs {
 pub(super) fn acknowledge(context: &Context, args: AckArgs) -> Result<Exit, Failure> {
     // Send a relative time, so that the node's clock is used.
     let until = args.duration.map(|duration| format!("now+{}s", duration.as_secs()));
-    send(context, &args.what.incidents, &DecisionRequest { until, ..request("acknowledge", args.what.note) })
+    let request = DecisionRequest { until, ..request(DecisionKind::Acknowledge, args.what.note) };
+    send(context, &args.what.incidents, &request)
 }
 
 /// Sends a decision that takes only a note.
-pub(super) fn decide(context: &Context, decision: &str, args: DecideArgs) -> Result<Exit, Failure> {
+pub(super) fn decide(context: &Context, decision: DecisionKind, args: DecideArgs) -> Result<Exit, Failure> {
     send(context, &args.incidents, &request(decision, args.note))
 }
 
 /// Assigns an incident.
 pub(super) fn assign(context: &Context, args: AssignArgs) -> Result<Exit, Failure> {
-    send(context, &[args.incident], &DecisionRequest { to: Some(args.to), ..request("assign", String::new()) })
+    let request = DecisionRequest { to: Some(args.to), ..request(DecisionKind::Assign, String::new()) };
+    send(context, &[args.incident], &request)
 }
 
 /// Adds a note to an incident.
 pub(super) fn note(context: &Context, args: NoteArgs) -> Result<Exit, Failure> {
-    send(context, &[args.incident], &request("note", args.text.join(" ")))
+    send(context, &[args.incident], &request(DecisionKind::Note, args.text.join(" ")))
 }
 
-fn request(decision: &str, note: String) -> DecisionRequest {
-    DecisionRequest { decision: decision.to_owned(), note, by: me(), ..DecisionRequest::default() }
+fn request(decision: DecisionKind, note: String) -> DecisionRequest {
+    DecisionRequest { decision, note, by: me(), ..DecisionRequest::default() }
 }
 
 fn send(context: &Context, incidents: &[String], request: &DecisionRequest) -> Result<Exit, Failure> {

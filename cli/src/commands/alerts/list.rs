@@ -111,7 +111,7 @@ pub(super) fn table(incidents: &[IncidentStatus], now: Timestamp) -> Table {
         let who = incident.assigned.as_ref().or_else(|| incident.taken_by.last());
         table.push(vec![
             Cell::text(front(&incident.id)),
-            Cell::text(short(&incident.severity)).paint(severity_paint(&incident.severity)),
+            Cell::text(short(incident.severity.as_str())).paint(severity_paint(&incident.severity)),
             Cell::text(short(incident.state.as_str())).paint(state_paint(&incident.state)),
             Cell::text(&relative_time::age(&incident.to, now).unwrap_or_else(|| "-".to_owned())),
             Cell::text(who.map_or("-", String::as_str)),

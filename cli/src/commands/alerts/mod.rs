@@ -10,7 +10,7 @@ mod tests;
 mod watch;
 
 use clap::{Args, Subcommand};
-use vigil_backend::{IncidentState, IncidentStatus};
+use vigil_backend::{DecisionKind, IncidentState, IncidentStatus, SeverityName};
 use vigil_client::{Exit, Failure};
 use vigil_respond::OWN_LABELS;
 
@@ -37,11 +37,11 @@ pub(crate) struct AlertsArgs {
     #[command(flatten)]
     list: list::ListArgs,
     #[command(subcommand)]
-    action: Option<Action>,
+    action: Option<AlertsCommand>,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum AlertsCommand {
     /// List incidents, by default the open ones
     List(list::ListArgs),
     /// Show an incident with its evidence and timeline
@@ -76,28 +76,28 @@ pub(crate) fn run(context: &Context, args: AlertsArgs) -> Result<Exit, Failure> 
             .hint("write them after `vigil alerts` or `vigil alerts list`"));
     }
     match action {
-        Action::List(args) => list::run(context, &args),
-        Action::Show(args) => show::run(context, &args),
-        Action::Ack(args) => actions::acknowledge(context, args),
-        Action::Unack(args) => actions::decide(context, "unacknowledge", args),
-        Action::Resolve(args) => actions::decide(context, "resolve", args),
-        Action::Reopen(args) => actions::decide(context, "reopen", args),
-        Action::Assign(args) => actions::assign(context, args),
-        Action::Note(args) => actions::note(context, args),
-        Action::Why(args) => show::why(context, &args),
-        Action::Risks(args) => risks::run(context, &args),
-        Action::Watch => watch::run(context),
-        Action::TestRoute(args) => test_route::run(context, &args),
+        AlertsCommand::List(args) => list::run(context, &args),
+        AlertsCommand::Show(args) => show::run(context, &args),
+        AlertsCommand::Ack(args) => actions::acknowledge(context, args),
+        AlertsCommand::Unack(args) => actions::decide(context, DecisionKind::Unacknowledge, args),
+        AlertsCommand::Resolve(args) => actions::decide(context, DecisionKind::Resolve, args),
+        AlertsCommand::Reopen(args) => actions::decide(context, DecisionKind::Reopen, args),
+        AlertsCommand::Assign(args) => actions::assign(context, args),
+        AlertsCommand::Note(args) => actions::note(context, args),
+        AlertsCommand::Why(args) => show::why(context, &args),
+        AlertsCommand::Risks(args) => risks::run(context, &args),
+        AlertsCommand::Watch => watch::run(context),
+        AlertsCommand::TestRoute(args) => test_route::run(context, &args),
     }
 }
 
 /// The colour of a severity.
-fn severity_paint(severity: &str) -> Paint {
+fn severity_paint(severity: &SeverityName) -> Paint {
     match severity {
-        "critical" | "high" => Paint::Red,
-        "medium" => Paint::Yellow,
-        "low" => Paint::Cyan,
-        _ => Paint::Dim,
+        SeverityName::Critical | SeverityName::High => Paint::Red,
+        SeverityName::Medium => Paint::Yellow,
+        SeverityName::Low => Paint::Cyan,
+        SeverityName::Informational | SeverityName::Other(_) => Paint::Dim,
     }
 }
 

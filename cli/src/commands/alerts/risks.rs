@@ -48,7 +48,7 @@ pub(super) fn table(risks: &[RiskStatus], now: Timestamp) -> Table {
             Cell::text(&risk.score.to_string()).paint(paint(risk.score)),
             Cell::text(&format!("{}={}", risk.label, risk.value)),
             Cell::text(&risk.incidents.to_string()),
-            Cell::text(&risk.worst).paint(severity_paint(&risk.worst)),
+            Cell::text(risk.worst.as_str()).paint(severity_paint(&risk.worst)),
             Cell::text(&risk.tactics.to_string()),
             Cell::text(&relative_time::age(&risk.last, now).unwrap_or_else(|| "-".to_owned())),
         ]);

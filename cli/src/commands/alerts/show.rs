@@ -86,7 +86,7 @@ fn facts(incident: &IncidentStatus, now: Timestamp) -> Table {
     };
     let ago = |time: &str| relative_time::age(time, now).map_or_else(|| time.to_owned(), |age| format!("{age} ago"));
     let until = incident.until.as_ref().map_or_else(String::new, |until| format!(" until {until}"));
-    fact("severity", &incident.severity, severity_paint(&incident.severity));
+    fact("severity", incident.severity.as_str(), severity_paint(&incident.severity));
     fact("state", &format!("{}{until}", incident.state), state_paint(&incident.state));
     fact("assigned to", incident.assigned.as_deref().unwrap_or_default(), Paint::Plain);
     fact("taken by", &incident.taken_by.join(", "), Paint::Plain);
@@ -94,6 +94,7 @@ fn facts(incident: &IncidentStatus, now: Timestamp) -> Table {
     fact("began", &ago(&incident.from), Paint::Plain);
     fact("last", &format!("{}, {} events in all", ago(&incident.to), count_text(incident.events)), Paint::Plain);
     fact("rule", &incident.rule, Paint::Plain);
+    fact("expression", incident.alert.as_ref().map_or("", |alert| &alert.expr), Paint::Plain);
     fact("id", &incident.id, Paint::Plain);
     table
 }

@@ -101,7 +101,7 @@ fn an_incident_shows_its_timeline() {
 }
 
 #[test]
-fn risks_are_lines() {
+fn risks_are_shown_one_per_line() {
     let risk = |label: &str, value: &str, score, incidents, worst: &str| RiskStatus {
         label: label.into(),
         value: value.into(),
@@ -121,7 +121,7 @@ fn risks_are_lines() {
 }
 
 #[test]
-fn changes_are_lines() {
+fn changes_are_shown_one_per_line() {
     let silence = SilenceStatus {
         id: "dcgxa3ylmvzxiylcnrsw4zlsme".into(),
         state: "active".into(),

@@ -118,7 +118,7 @@ pub(super) fn line(change: &Change, style: &OutputStyle) -> String {
 fn incident_line(incident: &IncidentStatus, style: &OutputStyle) -> String {
     let parts = [
         style.paint(Paint::Dim, &one_line(&incident.changed)),
-        style.paint(severity_paint(&incident.severity), short(&one_line(&incident.severity))),
+        style.paint(severity_paint(&incident.severity), short(&one_line(incident.severity.as_str()))),
         style.paint(state_paint(&incident.state), short(&one_line(incident.state.as_str()))),
         one_line(&incident.title),
         style.paint(Paint::Cyan, &one_line(&about(incident))),

@@ -15,7 +15,7 @@ use vigil_model::LogId;
 use vigil_runtime::encryption::unlock_to_read;
 use vigil_runtime::{DAMAGE_REMEDY, walk_status};
 use vigil_settings::{Layers, load};
-use vigil_verify::Kept;
+use vigil_verify::CheckpointFile;
 
 use super::checkpoint_file;
 use super::parallel::Threads;
@@ -37,7 +37,7 @@ const OPEN_FILES: u32 = 128;
 /// Runs the verification to completion.
 pub(super) fn run(context: &Context, args: &VerifyArgs, dir: &Path) -> Result<Exit, Failure> {
     let only = args.log.as_deref().map(log_of).transpose()?;
-    let kept = args.checkpoint.as_deref().map(checkpoint_file::read).transpose()?;
+    let exported = args.checkpoint.as_deref().map(checkpoint_file::read).transpose()?;
     let store = open(dir)?;
     if let Some(only) = only.filter(|only| store.log_head(only).is_none()) {
         return Err(Failure::new(Exit::No, format!("{} holds nothing of log {only}", dir.display())));
@@ -62,7 +62,7 @@ pub(super) fn run(context: &Context, args: &VerifyArgs, dir: &Path) -> Result<Ex
         print_json(json!({ "verify": walk, "file_damage": file_damage }).to_string().as_bytes())?;
     }
     let exit = report(context, &walk, None)?;
-    let differs = kept.is_some_and(|kept| differs(context, &store, &kept));
+    let differs = exported.is_some_and(|exported| differs(context, &store, &exported));
     file_damage.iter().for_each(|text| print_stderr(&context.style.paint_error(Paint::Red, text)));
     // A damaged table alone loses no event, as after a repair, so it is only a warning.
     if differs || lost_end.is_some() { Ok(Exit::Integrity) } else { tables.map(|_| exit) }
@@ -93,8 +93,8 @@ fn table_damage(context: &Context, store: &RocksStore) -> Result<Option<String>,
 }
 
 /// Prints the differences from the checkpoint, and returns whether there are any.
-fn differs(context: &Context, store: &RocksStore, kept: &Kept) -> bool {
-    let differences = vigil_verify::compare(store, kept);
+fn differs(context: &Context, store: &RocksStore, exported: &CheckpointFile) -> bool {
+    let differences = vigil_verify::compare(store, exported);
     for difference in &differences {
         print_stderr(&context.style.paint_error(Paint::Red, &format!("not as in the checkpoint: {difference}")));
     }

@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn several_threads_find_what_one_finds_in_the_same_order() {
+    fn parallel_verification_finds_the_same_damage_in_the_same_order() {
         let disk = MemoryDisk::new();
         let store = MemoryStore::open(disk.clone()).expect("an empty disk");
         let mut author = Author::new(1, 1);

@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_walk_goes_on_from_its_file() {
+    fn a_walk_resumes_from_its_file() {
         let disk = MemoryDisk::new();
         let store = MemoryStore::open(disk.clone()).expect("an empty disk");
         let mut author = Author::new(1, 1);

@@ -1,7 +1,7 @@
 //! Starts the demo's nodes, joins them into a cluster, and removes them again.
 
 use std::io::{BufRead, BufReader};
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::PathBuf;
 use std::process::{Child, ChildStdout};
 use std::time::{Duration, Instant};
@@ -56,6 +56,11 @@ pub(super) struct Member {
 impl Processes {
     /// Starts a node for each site. The first listens on `port`, or like the others on a free one if that is 0.
     pub(super) fn spawn(port: u16) -> Result<(Processes, Vec<Starting>), Failure> {
+        // The node would report this too, but advise a flag that the demo does not have.
+        if let Err(error) = TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {
+            let failure = Failure::new(Exit::No, format!("cannot listen on 127.0.0.1:{port}: {error}"));
+            return Err(failure.hint("choose another --port, or leave it out for a free one"));
+        }
         let mut builder = tempfile::Builder::new();
         builder.prefix("vigil-demo-").permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
         let mut processes = Processes { children: Vec::new(), directory: builder.tempdir().map_err(cannot_start)? };

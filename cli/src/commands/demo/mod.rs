@@ -17,7 +17,7 @@ use clap::Args;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 use vigil_client::{Exit, Failure};
-use vigil_model::units::{duration_text, parse_duration};
+use vigil_model::units::{UnitError, duration_text, parse_duration};
 
 use crate::Context;
 use crate::args::template;
@@ -49,9 +49,18 @@ pub(crate) struct DemoArgs {
     node: Option<PathBuf>,
 }
 
-fn parse_history(text: &str) -> Result<Duration, String> {
-    let history = parse_duration(text).map_err(|error| error.to_string())?;
-    if history > HISTORY_MAX { Err(format!("at most {}", duration_text(HISTORY_MAX))) } else { Ok(history) }
+/// Why `--history` is refused.
+#[derive(Debug, thiserror::Error)]
+enum HistoryError {
+    #[error(transparent)]
+    Unit(#[from] UnitError),
+    #[error("at most {}", duration_text(HISTORY_MAX))]
+    TooLong,
+}
+
+fn parse_history(text: &str) -> Result<Duration, HistoryError> {
+    let history = parse_duration(text)?;
+    if history > HISTORY_MAX { Err(HistoryError::TooLong) } else { Ok(history) }
 }
 
 /// Runs the demo until a signal ends it, then removes it.

@@ -36,7 +36,7 @@ pub(super) fn spawn(directory: &Path, name: &str, port: u16) -> io::Result<Child
         "listen": "127.0.0.1:0",
         // So that the earlier occurrences of a trouble are over.
         "alerts": {"resolve_after": "10m"},
-        "retention": {"logs": {"age": duration_text(HISTORY_MAX)}},
+        "retention": {"logs": {"age": duration_text(HISTORY_MAX)}, "metrics": {"age": duration_text(HISTORY_MAX)}},
     });
     std::fs::create_dir(directory)?;
     std::fs::write(directory.join(SETTINGS), format!("{settings:#}\n"))?;

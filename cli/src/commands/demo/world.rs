@@ -5,6 +5,7 @@
 
 use std::f64::consts::TAU;
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::ops::Range;
 
 use vigil_model::Timestamp;
 
@@ -20,7 +21,7 @@ pub(super) struct Site {
     traffic: f64,
     /// Where its traffic is in its cycle, from 0 to 1.
     phase: f64,
-    trouble: Trouble,
+    pub(super) trouble: Trouble,
 }
 
 /// What goes wrong at a site again and again.
@@ -42,6 +43,8 @@ pub(super) static SITES: [Site; 3] = [
 
 /// The length of the traffic's cycle. Shorter than a day, so that a few hours show it.
 const TRAFFIC_CYCLE: Second = 150 * 60;
+/// How far the traffic rises above its average, and falls below it.
+const TRAFFIC_SWING: f64 = 0.35;
 
 /// When a trouble occurs, in seconds.
 struct Schedule {
@@ -79,14 +82,35 @@ impl World {
 
     /// Returns the site's requests per second.
     pub(super) fn traffic(self, site: &Site, second: Second) -> f64 {
+        site.traffic * (1.0 + TRAFFIC_SWING * self.traffic_angle(site, second).sin())
+    }
+
+    /// Returns the site's requests in a period: the integral of its [traffic](World::traffic).
+    pub(super) fn requests(self, site: &Site, period: &Range<Second>) -> f64 {
+        let swing = self.traffic_angle(site, period.start).cos() - self.traffic_angle(site, period.end).cos();
+        let seconds = (period.end - period.start) as f64;
+        site.traffic * (seconds + TRAFFIC_SWING * swing * TRAFFIC_CYCLE as f64 / TAU)
+    }
+
+    fn traffic_angle(self, site: &Site, second: Second) -> f64 {
         let cycles = (second - self.start) as f64 / TRAFFIC_CYCLE as f64;
-        site.traffic * (1.0 + 0.35 * ((cycles + site.phase) * TAU).sin())
+        (cycles + site.phase) * TAU
     }
 
     /// Returns what is going wrong at the site.
     pub(super) fn trouble(self, site: &Site, second: Second) -> Option<Trouble> {
         let Schedule { every, lasts, began } = site.trouble.schedule();
         ((second - self.start + began).rem_euclid(every) < lasts).then_some(site.trouble)
+    }
+
+    /// Returns for how many seconds of a period the site has its trouble.
+    pub(super) fn troubled_seconds(self, site: &Site, period: &Range<Second>) -> Second {
+        let Schedule { every, lasts, began } = site.trouble.schedule();
+        let until = |second: Second| {
+            let elapsed = second - self.start + began;
+            elapsed.div_euclid(every) * lasts + elapsed.rem_euclid(every).min(lasts)
+        };
+        until(period.end) - until(period.start)
     }
 }
 
@@ -111,7 +135,7 @@ impl Dice {
     }
 
     /// Returns a number from 0 to below 1.
-    fn fraction(&mut self) -> f64 {
+    pub(super) fn fraction(&mut self) -> f64 {
         (self.number() >> 11) as f64 / (1_u64 << 53) as f64
     }
 

@@ -1,8 +1,8 @@
-//! Shows the problems that the node has found in itself, its certificates and its backup schedule.
+//! Shows the problems that the node has found in itself, its certificates, its backup schedule and its scraping.
 
 use std::time::Duration;
 
-use vigil_backend::{BackupSchedule, CertificateStatus, ProblemStatus, Status};
+use vigil_backend::{BackupSchedule, CertificateStatus, ProblemStatus, ScrapeStatus, Status};
 use vigil_model::Timestamp;
 use vigil_model::units::span_round;
 
@@ -24,6 +24,7 @@ pub(super) fn check(status: &Status) -> Vec<Finding> {
     let mut sound: Vec<Finding> = certificates.chain(schedule).collect();
     sound.retain(|sound| findings.iter().all(|problem| problem.check != sound.check));
     findings.append(&mut sound);
+    findings.extend(status.scraping.as_ref().map(scraping_finding));
     findings
 }
 
@@ -53,10 +54,26 @@ fn schedule_finding(schedule: &BackupSchedule) -> Finding {
     }
 }
 
+/// Describes scraping in one line.
+pub(crate) fn scraping_text(scraping: &ScrapeStatus) -> String {
+    let ScrapeStatus { targets, standby, down, .. } = scraping;
+    let noun = if *targets == 1 { "target" } else { "targets" };
+    format!("{targets} {noun}, {down} down, {standby} left to other nodes")
+}
+
+fn scraping_finding(scraping: &ScrapeStatus) -> Finding {
+    match scraping.problems() {
+        Some(problems) => Finding::warning("scraping", problems, "`vigil targets` says why"),
+        None => Finding::ok("scraping", scraping_text(scraping)),
+    }
+}
+
 /// Returns the status without the warnings that [`check`] shows with their own fix.
 pub(super) fn without_problems(status: &Status) -> Status {
     let mut rest = status.clone();
     rest.warnings.retain(|warning| status.problems.iter().all(|problem| problem.detail != *warning));
+    let of_scraping = status.scraping.as_ref().and_then(ScrapeStatus::warning);
+    rest.warnings.retain(|warning| Some(warning) != of_scraping.as_ref());
     rest
 }
 

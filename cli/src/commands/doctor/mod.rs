@@ -6,6 +6,7 @@ mod local;
 mod peers;
 mod redundancy;
 mod remote;
+mod series;
 mod tokens;
 
 use std::io::Write;
@@ -116,6 +117,7 @@ pub(crate) fn run(context: &Context, args: DoctorArgs) -> Result<Exit, Failure> 
 fn check_running_node(client: &Client, status: &Status) -> Vec<Finding> {
     let mut findings = remote::check(client, &health::without_problems(status));
     findings.extend(health::check(status));
+    findings.extend(status.series.as_ref().map(series::check));
     findings.extend(peers::check(client));
     findings.extend(tokens::check(client));
     findings.push(redundancy::check(client));

@@ -56,7 +56,7 @@ mod tests {
     use crate::commands::doctor::CheckOutcome;
 
     #[test]
-    fn what_is_nowhere_else_is_a_warning_with_figures() {
+    fn events_without_a_second_copy_cause_a_warning_with_counts() {
         let safe = Redundancy { events: 10, backup: 10, ..Redundancy::default() };
         assert_eq!(judge(&safe).outcome, CheckOutcome::Ok);
         let report = Redundancy {

@@ -31,7 +31,7 @@ mod tests {
     use crate::commands::doctor::CheckOutcome;
 
     #[test]
-    fn only_good_tokens_are_doubted() {
+    fn only_valid_tokens_are_checked() {
         let token = |state: &str, warning: Option<&str>| TokenStatus {
             name: "eyes".into(),
             state: state.into(),

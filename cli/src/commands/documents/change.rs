@@ -1,16 +1,17 @@
 //! The subcommands of `vigil documents` that send or change documents.
 
+use std::collections::BTreeSet;
 use std::io::Read;
 use std::path::Path;
 
 use vigil_backend::limits::RULES_REQUEST_BYTES_MAX;
 use vigil_backend::{
-    DocumentDetails, DocumentImportRequest, DocumentSaveRequest, DocumentValidation, DocumentValidationRequest,
-    DocumentVersionRequest, DocumentsSaved,
+    DocumentDetails, DocumentImportRequest, DocumentList, DocumentSaveRequest, DocumentValidation,
+    DocumentValidationRequest, DocumentVersionRequest, DocumentsSaved,
 };
 use vigil_client::{Exit, Failure, read_json, segment};
 
-use super::inspect::{print_text, report, state_name};
+use super::inspect::{print_text, report};
 use super::{Collection, editor, short};
 use crate::output::{one_line, print_stderr};
 use crate::prompt::confirm;
@@ -65,7 +66,20 @@ impl Collection<'_> {
 
     pub(super) fn import(&self, file: &Path, activate: bool) -> Result<Exit, Failure> {
         let request = DocumentImportRequest { text: read(file)?, activate };
-        self.report_saved(&self.context.client()?.post_json(&self.path(), &[], &request)?, activate)
+        let client = self.context.client()?;
+        let before: DocumentList = client.fetch_json(&self.path(), &[])?;
+        let response = client.post_json(&self.path(), &[], &request)?;
+        let exit = self.report_saved(&response, activate)?;
+        self.report_replaced(&before, &read_json(&response)?);
+        Ok(exit)
+    }
+
+    fn report_replaced(&self, before: &DocumentList, response: &DocumentsSaved) {
+        let changed: BTreeSet<&str> = response.saved.iter().filter(|it| it.changed).map(|it| it.id.as_str()).collect();
+        for status in before.documents.iter().filter(|status| changed.contains(status.id.as_str())) {
+            let replaced = if status.conflicts.is_empty() { "its earlier version" } else { "its conflicting versions" };
+            self.context.style.note(&format!("`{}` existed; its history has {replaced}", status.id));
+        }
     }
 
     fn report_saved(&self, response: &[u8], activated: bool) -> Result<Exit, Failure> {
@@ -116,7 +130,7 @@ impl Collection<'_> {
     fn report_state(&self, response: &[u8]) -> Result<Exit, Failure> {
         report(self.context, response, |DocumentDetails { status, .. }| {
             let active = status.active_version.map(|version| format!("; version {} is in force", short(&version)));
-            let note = format!("`{}` is {}{}", status.id, state_name(status.state), active.unwrap_or_default());
+            let note = format!("`{}` is {}{}", status.id, status.state, active.unwrap_or_default());
             self.context.style.note(&note);
             Ok(())
         })

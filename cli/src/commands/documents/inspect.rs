@@ -2,18 +2,22 @@
 
 use std::collections::BTreeMap;
 use std::io::Write;
+use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use vigil_backend::{
     DocumentDetails, DocumentDiff, DocumentKinds, DocumentList, DocumentState, DocumentStatus, DocumentVersions,
 };
-use vigil_client::{Exit, Failure, read_json, segment};
+use vigil_client::{Client, Exit, Failure, read_json, segment};
 
 use super::{Collection, short};
 use crate::Context;
 use crate::output::table::{Cell, Table};
 use crate::output::{Paint, one_line, print_json, print_stderr, stdout};
+
+/// How often `watch` looks for a node that has stopped.
+const RECONNECT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Prints a response as JSON if that was asked for, and otherwise with `print`.
 pub(super) fn report<T: DeserializeOwned>(
@@ -35,16 +39,6 @@ pub(super) fn print_text(text: &str) -> Result<(), Failure> {
     Ok(out.flush()?)
 }
 
-pub(super) fn state_name(state: DocumentState) -> &'static str {
-    match state {
-        DocumentState::Saved => "saved",
-        DocumentState::Active => "active",
-        DocumentState::Pending => "pending",
-        DocumentState::Off => "off",
-        DocumentState::Deleted => "deleted",
-    }
-}
-
 fn conflict_note(status: &DocumentStatus) -> String {
     if status.conflicts.is_empty() { String::new() } else { format!("conflict in {}", status.conflicts.join(", ")) }
 }
@@ -52,11 +46,12 @@ fn conflict_note(status: &DocumentStatus) -> String {
 /// `vigil documents`
 pub(super) fn kinds(context: &Context) -> Result<Exit, Failure> {
     report(context, &context.client()?.fetch("/v1/documents", &[])?, |list: DocumentKinds| {
-        let mut table = Table::new(["KIND", "READ", "WRITE", "ACTIVATION", "STORED IN"]);
+        let mut table = Table::new(["KIND", "READ", "WRITE", "ACTIVATION", "VISIBLE TO"]);
         for kind in &list.kinds {
             let activation = if kind.needs_activation { "needed" } else { "none" };
-            let storage = if kind.personal { "personal data" } else { "control log" };
-            table.push([&*kind.name, &kind.readers, &kind.writers, activation, storage].map(Cell::text).into());
+            let audience = if kind.personal { "its owner" } else { "all readers" };
+            let cells = [&*kind.name, kind.readers.as_str(), kind.writers.as_str(), activation, audience];
+            table.push(cells.map(Cell::text).into());
         }
         table.print(&context.style)
     })
@@ -71,7 +66,7 @@ impl Collection<'_> {
             }
             let mut table = Table::new(["ID", "STATE", "TITLE", "EDITED", "ON", "NOTE"]);
             for status in &list.documents {
-                let cells = [&*status.id, state_name(status.state), &status.title, &status.edited, &status.by];
+                let cells = [&*status.id, status.state.as_str(), &status.title, &status.edited, &status.by];
                 let note = Cell::text(&conflict_note(status)).paint(Paint::Yellow);
                 table.push(cells.into_iter().map(Cell::text).chain([note]).collect());
             }
@@ -153,17 +148,33 @@ impl Collection<'_> {
         let mut known: BTreeMap<String, DocumentStatus> = BTreeMap::new();
         let mut query = Vec::new();
         loop {
-            let list: DocumentList = client.fetch_json(&self.path(), &query)?;
+            let was_connected = !query.is_empty();
+            let list: DocumentList = match client.fetch_json(&self.path(), &query) {
+                Err(failure) if was_connected && failure.exit == Exit::Unreachable => {
+                    print_stderr(&format!("{}; waiting for it", one_line(&failure.message)));
+                    self.list_after_restart(&client)?
+                }
+                response => response?,
+            };
             query = vec![("after", list.revision)];
             let current = list.documents.into_iter().map(|status| (status.id.clone(), status)).collect();
             let before = std::mem::replace(&mut known, current);
             for status in known.values().filter(|status| before.get(&status.id) != Some(status)) {
-                let line =
-                    format!("{} {} on {} {}", status.id, state_name(status.state), status.by, conflict_note(status));
+                let line = format!("{} {} on {} {}", status.id, status.state, status.by, conflict_note(status));
                 self.print_change(&line, &json!(status))?;
             }
             for id in before.keys().filter(|id| !known.contains_key(*id)) {
                 self.print_change(&format!("{id} deleted"), &json!({ "id": id, "state": DocumentState::Deleted }))?;
+            }
+        }
+    }
+
+    fn list_after_restart(&self, client: &Client) -> Result<DocumentList, Failure> {
+        loop {
+            std::thread::sleep(RECONNECT_INTERVAL);
+            match client.fetch_json(&self.path(), &[]) {
+                Err(failure) if failure.exit == Exit::Unreachable => {}
+                response => return response,
             }
         }
     }

@@ -5,6 +5,7 @@
 mod change;
 pub(crate) mod editor;
 mod inspect;
+pub(crate) mod left_behind;
 
 use std::path::PathBuf;
 

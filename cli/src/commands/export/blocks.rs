@@ -9,9 +9,10 @@ use vigil_crdt::stored::StoredBody;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt_rocksdb::ZstdCodec;
 use vigil_index::Lens;
-use vigil_model::{Class, EventId, LogId, Records, Timestamp};
+use vigil_model::{Class, EventId, LogId, Record, Records, Timestamp};
 use vigil_query::{Permission, parse};
 
+use super::samples::ArchivedSeries;
 use super::spool::Spool;
 use crate::Context;
 use crate::args::query::QuerySelection;
@@ -39,14 +40,16 @@ pub(super) fn read(
     // The same block may occur in several files.
     let mut seen = BTreeSet::new();
     let mut refused = Vec::new();
+    let mut series = ArchivedSeries::default();
     for path in files(paths)? {
         // A file is accepted or rejected as a whole.
         if let Err(failure) = import::verify(context, &path) {
             refused.push(format!("{}: nothing was imported from it", failure.message));
             continue;
         }
-        import::read(context, &path, &mut |frame| choice.take(frame, &mut seen, spool))?;
+        import::read(context, &path, &mut |frame| choice.take(frame, &mut seen, &mut series, spool))?;
     }
+    series.note().iter().for_each(|note| context.style.note(note));
     Ok(refused)
 }
 
@@ -62,29 +65,45 @@ impl EventSelection {
         };
         let class = question.class.as_deref().map_or(Ok(Class::Logs), str::parse);
         let class = class.map_err(|error| wrong(error.to_string()))?;
-        let allowed = Permission::everything().allow(query, class).map_err(|error| wrong(error.to_string()))?;
+        // The lens gets samples one by one, like events.
+        let allowed = Permission::everything().allow(query, Class::Logs).map_err(|error| wrong(error.to_string()))?;
         let lens = Lens::new(&allowed).map_err(|error| wrong(format!("without a node: {error}")))?;
         Ok(EventSelection { class, times: (time(&question.from)?, time(&question.to)?), lens })
     }
 
     /// Adds the selected events of a block to the spool.
-    fn take(&self, frame: &BlockFrame, seen: &mut BTreeSet<(LogId, u64)>, spool: &mut Spool) -> Result<(), Failure> {
+    fn take(
+        &self,
+        frame: &BlockFrame,
+        seen: &mut BTreeSet<(LogId, u64)>,
+        series: &mut ArchivedSeries,
+        spool: &mut Spool,
+    ) -> Result<(), Failure> {
         let Some((_, body)) = frame.bodies.iter().find(|(class, _)| *class == self.class) else { return Ok(()) };
         if !seen.insert((frame.log, frame.seq)) {
             return Ok(());
         }
         let records = records(body)?;
-        for (offset, record) in (0..).zip(records.iter()) {
-            // Erased events leave holes.
-            let Some(record) = record else { continue };
-            let (from, to) = self.times;
-            let in_time = from.is_none_or(|from| from <= record.time()) && to.is_none_or(|to| record.time() < to);
-            let id = EventId { log: frame.log, seq: frame.seq, class: self.class, offset };
-            for row in self.lens.rows(id, &record).into_iter().filter(|_| in_time) {
-                let mut json = Vec::new();
-                row.write_json(&mut json);
-                spool.add(&Row::parse(&json).map_err(unread)?)?;
-            }
+        let mut add = |offset, record: &Record<'_>| {
+            self.add(EventId { log: frame.log, seq: frame.seq, class: self.class, offset }, record, spool)
+        };
+        if self.class == Class::Metrics {
+            return series.each_row(frame.log, &records, &mut add);
+        }
+        // Erased events leave holes.
+        (0..).zip(records.iter()).try_for_each(|(offset, record)| record.map_or(Ok(()), |record| add(offset, &record)))
+    }
+
+    fn add(&self, id: EventId, record: &Record<'_>, spool: &mut Spool) -> Result<(), Failure> {
+        let (from, to) = self.times;
+        let in_time = from.is_none_or(|from| from <= record.time()) && to.is_none_or(|to| record.time() < to);
+        if !in_time {
+            return Ok(());
+        }
+        for row in self.lens.rows(id, record) {
+            let mut json = Vec::new();
+            row.write_json(&mut json);
+            spool.add(&Row::parse(&json).map_err(unread)?)?;
         }
         Ok(())
     }

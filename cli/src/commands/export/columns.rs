@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_column_is_of_the_type_that_holds_all_its_values() {
+    fn a_column_gets_the_type_that_holds_all_its_values() {
         let mut columns = Columns::default();
         for line in [
             r#"{"_time":"2026-01-31T12:00:00Z","n":1,"x":1,"b":true,"m":1,"z":null}"#,

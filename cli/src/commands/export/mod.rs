@@ -5,6 +5,7 @@ mod columns;
 mod native;
 mod parquet;
 mod progress;
+mod samples;
 mod spool;
 mod text;
 mod xlsx;

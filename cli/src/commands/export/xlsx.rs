@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cell_is_cut_where_excel_counts() {
+    fn a_cell_is_truncated_at_the_limit_of_excel() {
         assert_eq!(fitting(&"x".repeat(40_000)).len(), CHARACTERS_MAX);
         assert_eq!(fitting(&"\u{1f600}".repeat(20_000)).encode_utf16().count(), CHARACTERS_MAX - 1);
         assert_eq!(fitting("short"), "short");

@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn packed_texts_are_unpacked() {
+    fn compressed_text_is_decompressed() {
         let mut xz = lzma_rust2::XzWriter::new(Vec::new(), lzma_rust2::XzOptions::with_preset(1)).expect("a writer");
         xz.write_all(b"a\nb\n").expect("memory takes everything");
         let xz = xz.finish().expect("memory takes everything");
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn others_are_refused_by_name() {
+    fn unsupported_archives_are_refused_by_name() {
         let mut tar = vec![b'x'; 257];
         tar.extend_from_slice(b"ustar\0");
         for (bytes, what) in [
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_packed_stays_as_it_is() {
+    fn uncompressed_input_is_unchanged() {
         for text in ["", "d\n", "(", "(\u{b5}", "\u{1f}x", "B", "BZ", "PK", "7 lines\n"] {
             assert_eq!(read(text.as_bytes()).as_deref(), Ok(text));
         }

@@ -160,7 +160,7 @@ mod tests {
         "[\n {\"a\": 1,\n  \"b\": \"]}\\\"\"},\n {\"c\":[{}]}\n]\n{\"d\":\n2} {\"e\":3}\n[5, \"x\",tru]\n{\"open\":";
 
     #[test]
-    fn elements_are_found_wherever_the_pieces_end() {
+    fn elements_are_found_across_chunk_boundaries() {
         let lines: Vec<String> = elements(TEXT, 4_096).iter().map(|(line, text)| format!("{line} {text}")).collect();
         expect![[r#"
             2 {"a": 1,   "b": "]}\""}

@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn events_are_objects_that_know_their_lines() {
+    fn decoded_events_keep_their_line_numbers() {
         let body = "203.0.113.9 - ana [01/Aug/2026:12:00:00 +0000] \"GET /a HTTP/1.1\" 200 512\n\nsomething \"else\"\n";
         expect![[r#"
             1 {"_time":"2026-08-01T12:00:00Z","http.request.method":"GET","http.response.body.bytes":512,"http.response.status_code":200,"http.version":"1.1","message":"GET /a 200","source.ip":"203.0.113.9","url.original":"/a","url.path":"/a","user.name":"ana"}

@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn time_left_goes_by_bytes() {
+    fn time_left_is_estimated_from_bytes() {
         let took = Duration::from_secs(10);
         assert_eq!(left(25, 100, took), Some(Duration::from_secs(30)));
         assert_eq!(left(0, 100, took), None);

@@ -92,7 +92,7 @@ mod tests {
     use expect_test::expect;
 
     #[test]
-    fn both_directions_and_the_reason() {
+    fn lag_is_shown_in_both_directions_with_its_reason() {
         let log = |author: &str, ours, theirs, missing_bodies, explanation: &str| LogLag {
             author: author.into(),
             log: "k3xq.aibqcdefghij".into(),

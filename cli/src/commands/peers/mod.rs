@@ -29,11 +29,11 @@ pub(super) use lag::epoch;
 )]
 pub(crate) struct PeersArgs {
     #[command(subcommand)]
-    action: Option<Action>,
+    action: Option<PeersCommand>,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum PeersCommand {
     /// List all members and their lag (the default)
     List,
     /// Show the details of one peer
@@ -82,14 +82,14 @@ enum Action {
 /// Runs the subcommand.
 pub(crate) fn run(context: &Context, args: PeersArgs) -> Result<Exit, Failure> {
     let client = context.client()?;
-    match args.action.unwrap_or(Action::List) {
-        Action::List => overview::run(context, &client),
-        Action::Show { peer } => show::run(context, &client, &peer),
-        Action::Lag(args) => lag::run(context, &client, &args),
-        Action::Approve { peer, yes } => approve(context, &client, &peer, yes),
-        Action::Reject { peer } => reject(context, &client, &peer),
-        Action::Rename { peer, name } => rename(context, &client, &peer, &name),
-        Action::Remove { peer, reason, now, yes } => remove(context, client, &peer, &reason, now, yes),
+    match args.action.unwrap_or(PeersCommand::List) {
+        PeersCommand::List => overview::run(context, &client),
+        PeersCommand::Show { peer } => show::run(context, &client, &peer),
+        PeersCommand::Lag(args) => lag::run(context, &client, &args),
+        PeersCommand::Approve { peer, yes } => approve(context, &client, &peer, yes),
+        PeersCommand::Reject { peer } => reject(context, &client, &peer),
+        PeersCommand::Rename { peer, name } => rename(context, &client, &peer, &name),
+        PeersCommand::Remove { peer, reason, now, yes } => remove(context, client, &peer, &reason, now, yes),
     }
 }
 
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_peer_is_found_by_name_or_front_of_its_id() {
+    fn a_peer_is_found_by_name_or_id_prefix() {
         let found = |wanted: &str| find(peers(), wanted).map(|peer| peer.node).map_err(|failure| failure.message);
         assert_eq!(found("site-b").as_deref(), Ok("k3xbbb"));
         assert_eq!(found("k3xa").as_deref(), Ok("k3xaaa"));

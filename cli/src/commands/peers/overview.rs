@@ -44,8 +44,8 @@ fn screen(peers: &[PeerStatus], now: Timestamp, style: &OutputStyle) -> String {
 
 fn row(peer: &PeerStatus, now: Timestamp) -> Vec<Cell> {
     let dash = |text: Option<String>| Cell::text(&text.filter(|text| !text.is_empty()).unwrap_or_else(|| "-".into()));
-    let this = peer.state == PeerState::ThisNode;
-    let other = |text: Option<String>| dash(text.filter(|_| !this));
+    let is_this_node = peer.state == PeerState::ThisNode;
+    let other = |text: Option<String>| if is_this_node { dash(None) } else { dash(text) };
     vec![
         Cell::text(&peer.name).paint(Paint::Bold),
         Cell::text(peer.state.as_str()).paint(paint(&peer.state)),

@@ -40,7 +40,7 @@ fn screen(peer: &PeerStatus, now: Timestamp, style: &OutputStyle) -> String {
     line("state", Some(peer.state.to_string()), paint(&peer.state));
     line("because", Some(peer.reason.clone()), Paint::Yellow);
     line("words", Some(peer.words.clone()), Paint::Cyan);
-    line("profile", Some(peer.profile.clone()), Paint::Plain);
+    line("profile", Some(peer.profile.to_string()), Paint::Plain);
     line("we lack", we_lack(peer), Paint::Plain);
     line("it lacks", it_lacks(peer), Paint::Plain);
     line("oldest", peer.oldest_missing.clone(), Paint::Plain);
@@ -72,7 +72,7 @@ mod tests {
     use expect_test::expect;
 
     #[test]
-    fn what_is_not_known_is_left_out() {
+    fn unknown_values_are_omitted() {
         let now: Timestamp = "2026-03-01T12:00:00Z".parse().expect("a time");
         let peer = PeerStatus {
             name: "site-c".into(),

@@ -32,21 +32,25 @@ const EVERY: Duration = Duration::from_millis(500);
         Examples:\n  \
         vigil privacy erase --where 'user.email:\"anna@x.example\"' --dry-run\n  \
         vigil privacy erase --where 'user.email:\"anna@x.example\"' --reason 'request 17' --wait\n  \
+        vigil privacy erase --series 'logins_total{user=\"anna\"}' --reason 'request 17' --wait\n  \
         vigil privacy erase --event ID --event ID --reason 'leaked key' -y\n",
     help_template = template()
 )]
 pub(super) struct EraseArgs {
     /// Erase the event with this _id; repeatable
-    #[arg(long = "event", value_name = "ID", conflicts_with = "filter", required_unless_present = "filter")]
+    #[arg(long = "event", value_name = "ID", conflicts_with = "search", required_unless_present = "search")]
     events: Vec<String>,
     /// Erase the events that match this filter. The filter is never stored in clear text in a log
-    #[arg(long = "where", value_name = "VQL")]
+    #[arg(long = "where", value_name = "VQL", group = "search")]
     filter: Option<String>,
+    /// Erase the metric series that match this PromQL selector. It is kept as secret as a filter
+    #[arg(long, value_name = "SELECTOR", group = "search")]
+    series: Option<String>,
     /// Only events from this time on: 2026-01-31T12:00:00Z, 2026-01-31, -15d
-    #[arg(long, allow_hyphen_values = true, requires = "filter", value_name = "TIME")]
+    #[arg(long, allow_hyphen_values = true, requires = "search", value_name = "TIME")]
     from: Option<String>,
     /// Only events before this time
-    #[arg(long, allow_hyphen_values = true, requires = "filter", value_name = "TIME")]
+    #[arg(long, allow_hyphen_values = true, requires = "search", value_name = "TIME")]
     to: Option<String>,
     /// Only events of these classes [default: all but control]
     #[arg(long = "class", value_delimiter = ',', requires = "filter", value_name = "CLASS,…")]
@@ -74,6 +78,7 @@ impl EraseArgs {
         ErasureRequest {
             ids: self.events.clone(),
             filter: text(&self.filter),
+            series: text(&self.series),
             from: text(&self.from),
             to: text(&self.to),
             classes: self.classes.clone(),
@@ -112,7 +117,7 @@ pub(super) fn run(context: &Context, args: EraseArgs) -> Result<Exit, Failure> {
     if number == 0
         && counted.found.accounts.is_empty()
         && !counted.members_search
-        && (args.filter.is_none() || args.no_late)
+        && (!args.events.is_empty() || args.no_late)
     {
         context.style.note("nothing to erase");
         return Ok(warn_if_incomplete(context, &args, &counted, Exit::Ok));
@@ -125,10 +130,15 @@ pub(super) fn run(context: &Context, args: EraseArgs) -> Result<Exit, Failure> {
     }
     print_started(context, &started);
     let mut exit = Exit::Ok;
-    let requests = started.account_requests.iter().chain(started.request.iter().filter(|_| started.records > 0));
-    for request in requests.filter(|_| args.wait) {
-        let waited = wait(context, &client, request)?;
-        exit = if matches!(exit, Exit::Ok) { waited } else { exit };
+    let mut requests: Vec<_> = started.account_requests.iter().collect();
+    if started.records > 0 {
+        requests.extend(&started.request);
+    }
+    if args.wait {
+        for request in requests {
+            let waited = wait(context, &client, request)?;
+            exit = if matches!(exit, Exit::Ok) { waited } else { exit };
+        }
     }
     Ok(warn_if_incomplete(context, &args, &started, exit))
 }
@@ -144,7 +154,7 @@ fn warn_if_incomplete(context: &Context, args: &EraseArgs, started: &ErasureStar
         };
     }
     let doubts = event_counts::doubts(&started.found, &context.style);
-    if args.filter.is_none() || doubts.is_empty() {
+    if !args.events.is_empty() || doubts.is_empty() {
         return exit;
     }
     doubts.iter().for_each(|line| context.style.note(line));
@@ -168,10 +178,12 @@ fn show(context: &Context, counted: &ErasureStarted) -> Result<(), Failure> {
 fn question(args: &EraseArgs, events: u64, counted: &ErasureStarted) -> String {
     let accounts = counted.found.accounts.len();
     let elsewhere = if counted.members_search { ", those that other members find" } else { "" };
-    let late = if args.filter.is_some() && !args.no_late { ", and those that match and arrive late" } else { "" };
+    let late = if args.events.is_empty() && !args.no_late { ", and those that match and arrive late" } else { "" };
     let accounts = if accounts > 0 { format!("{accounts} user accounts and ") } else { String::new() };
+    let series = counted.found.series.as_ref().map(|found| format!("{} series and ", count_text(found.series)));
+    let series = series.unwrap_or_default();
     format!(
-        "{accounts}{} events{elsewhere}{late} will be permanently destroyed on every node. Erase?",
+        "{accounts}{series}{} events{elsewhere}{late} will be permanently destroyed on every node. Erase?",
         count_text(events)
     )
 }

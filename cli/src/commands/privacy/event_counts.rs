@@ -1,6 +1,7 @@
 //! Formats the events found: counts by class and by node, and what may be missing.
 
-use vigil_backend::Found;
+use vigil_backend::{Found, FoundSeries};
+use vigil_model::Class;
 use vigil_model::units::count_text;
 
 use crate::commands::user;
@@ -30,7 +31,26 @@ pub(super) fn text(found: &Found, style: &OutputStyle) -> String {
         text.push_str(&format!("from {oldest} to {newest}\n"));
     }
     found.samples.iter().for_each(|id| text.push_str(&format!("  {id}\n")));
+    text.extend(found.series.as_ref().map(series_text));
+    if found.held > 0 && found.classes.contains_key(Class::Metrics.name()) {
+        text.push_str("  any legal hold on metrics keeps the records of samples and exemplars until its release\n");
+        text.push_str("  a member of a release without metrics destroys its copies at once; upgrade it first\n");
+    }
     found.accounts.iter().for_each(|account| text.push_str(&format!("\n{}", user::report(account, style))));
+    text
+}
+
+/// Says what an erasure takes of metrics, and what it cannot.
+fn series_text(found: &FoundSeries) -> String {
+    let mut text = format!("series: {}, samples: {}\n", count_text(found.series), count_text(found.samples));
+    if found.samples_of_other_times > 0 {
+        let count = count_text(found.samples_of_other_times);
+        text.push_str(&format!("  samples of other times that go too, having arrived in the same hour: {count}\n"));
+    }
+    if found.unlabelled_values > 0 {
+        let count = count_text(found.unlabelled_values);
+        text.push_str(&format!("  values that stay without labels, in records shared with other series: {count}\n"));
+    }
     text
 }
 
@@ -50,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_found_is_counted_by_class_and_node() {
+    fn matches_are_counted_by_class_and_node() {
         let class = FoundClass {
             events: 1_204,
             sources: [("shop".to_owned(), 1_204)].into(),

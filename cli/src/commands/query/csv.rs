@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn no_formulas_prefixes_an_apostrophe() {
+    fn formulas_are_escaped_with_an_apostrophe_on_request() {
         let rows = [Row::parse(br#"{"a":"=cmd()","b":-1,"c":"@x","d":"-2"}"#).expect("a row")];
         let mut out = Vec::new();
         let style = Style { separator: b',', no_formulas: true };

@@ -8,7 +8,7 @@ use vigil_client::{Exit, Failure};
 use vigil_crdt_rocksdb::RocksStore;
 use vigil_model::{Class, ClusterId, NodeId};
 use vigil_runtime::backup_directory::{ERASURES_FILE, Manifest};
-use vigil_runtime::control_of;
+use vigil_runtime::{ExportError, control_of};
 
 use crate::Context;
 use crate::commands::audit::offline;
@@ -54,16 +54,20 @@ impl ErasureSource {
     /// Writes the records to the file that the node imports at startup.
     pub(super) fn put_into(&self, data_dir: &Path) -> Result<(), Failure> {
         let to = data_dir.join(ERASURES_FILE);
-        let put = File::create_new(&to).map_err(|error| error.to_string()).and_then(|mut file| match self {
-            ErasureSource::Archive(from) => {
-                let copied = File::open(from).and_then(|mut from| std::io::copy(&mut from, &mut file));
-                copied.and_then(|_| file.sync_all()).map_err(|error| error.to_string())
-            }
-            ErasureSource::Log(store, names) => control_of(store.clone(), *names, &mut file),
-        });
-        put.map_err(|why| {
+        self.write(&to).map_err(|why| {
             let message = format!("the log is restored, its erasures are not: {}: {why}", to.display());
             Failure::new(Exit::No, message).hint(format!("remove {} and restore again", data_dir.display()))
         })
+    }
+
+    fn write(&self, to: &Path) -> Result<(), ExportError> {
+        let mut file = File::create_new(to)?;
+        match self {
+            ErasureSource::Archive(from) => {
+                std::io::copy(&mut File::open(from)?, &mut file)?;
+                Ok(file.sync_all()?)
+            }
+            ErasureSource::Log(store, names) => control_of(store.clone(), *names, &mut file),
+        }
     }
 }

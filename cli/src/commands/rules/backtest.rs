@@ -79,7 +79,7 @@ impl Events for Remote<'_> {
 fn one(context: &Context, client: &Client, args: &BacktestArgs, rule: &Rule) -> Result<bool, Failure> {
     let Some(found) = backtest::run(&Remote { client, from: &args.from }, rule, args.limit)? else { return Ok(true) };
     if context.style.json {
-        print_json(found.json(rule, &args.from).to_string().as_bytes())?;
+        print_json(json!(found.result(rule, &args.from)).to_string().as_bytes())?;
         return Ok(found.complete);
     }
     let Found { events, rows, complete, outcome } = found;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use serde::Serialize;
-use vigil_backend::RuleList;
+use vigil_backend::{RuleList, RuleState};
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_detect::{
     Correlate, Figure, LogSource, Rule, RuleKind, RuleReader, RuleSet, Scratch, View, Window, WindowTest, as_query,
@@ -171,7 +171,9 @@ fn enabled(client: &Client) -> Result<(Vec<Rule>, Vec<Gap>), Failure> {
         let Some(active) = &status.active_version else { continue };
         let versions = load::fetch(client, &status.id)?.versions;
         versions.iter().filter(|it| it.version == *active).for_each(|it| reader.read(&status.id, &it.text));
-        if let Some(problem) = status.problems.first().filter(|_| status.state == "broken") {
+        if status.state == RuleState::Broken
+            && let Some(problem) = status.problems.first()
+        {
             let reason = format!("broken in line {}: {}", problem.line, problem.message);
             broken.push(Gap { id: status.id, title: status.title, cause: Cause::Broken, reason });
         }
@@ -239,7 +241,10 @@ impl Survey<'_> {
 }
 
 fn gap_of(rule: &Rule, delivered: &SourceCoverage) -> Option<Gap> {
-    let (source, filter) = rule.source_and_filter().filter(|_| !detects_absence(rule))?;
+    if detects_absence(rule) {
+        return None;
+    }
+    let (source, filter) = rule.source_and_filter()?;
     let gap = |cause, reason| Some(Gap { id: rule.id.clone(), title: rule.title.clone(), cause, reason });
     if !delivered.any {
         return gap(Cause::NoEvents, no_events(source));

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use serde::Serialize;
-use vigil_backend::{RuleEnable, RuleStatus};
+use vigil_backend::{RuleEnable, RuleState, RuleStatus};
 use vigil_client::{Exit, Failure, read_json, segment};
 
 use crate::Context;
@@ -64,5 +64,5 @@ fn print_outcome(context: &Context, bytes: &[u8]) -> Result<Exit, Failure> {
         version.unwrap_or_default()
     );
     context.style.note(&note);
-    Ok(if status.state == "broken" { Exit::No } else { Exit::Ok })
+    Ok(if status.state == RuleState::Broken { Exit::No } else { Exit::Ok })
 }

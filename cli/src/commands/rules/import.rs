@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use vigil_backend::{RuleFault, RuleText, RulesRequest, RulesStored};
+use vigil_backend::{RuleFault, RuleOutcome, RuleText, RulesRequest, RulesStored};
 use vigil_client::{Exit, Failure, read_json};
 use vigil_detect::Heading;
 use vigil_model::units::count_text;
@@ -72,8 +72,9 @@ fn finish(context: &Context, response: &RulesStored) -> Result<Exit, Failure> {
 }
 
 fn summary(response: &RulesStored) -> String {
-    let count = |outcome: &str| response.stored.iter().filter(|stored| stored.outcome == outcome).count() as u64;
+    let count = |outcome: RuleOutcome| response.stored.iter().filter(|stored| stored.outcome == outcome).count() as u64;
     let files: BTreeSet<&str> = response.refused.iter().map(|fault| fault.name.as_str()).collect();
-    let [new, edited, unchanged] = ["new", "edited", "unchanged"].map(|outcome| count_text(count(outcome)));
+    let [new, edited, unchanged] =
+        [RuleOutcome::New, RuleOutcome::Edited, RuleOutcome::Unchanged].map(|outcome| count_text(count(outcome)));
     format!("{new} new, {edited} edited, {unchanged} unchanged, {} refused", count_text(files.len() as u64))
 }

@@ -6,9 +6,8 @@ use std::path::PathBuf;
 use clap::Args;
 use vigil_backend::RuleFault;
 use vigil_client::{Exit, Failure};
-use vigil_detect::RuleReader;
 use vigil_model::units::count_text;
-use vigil_runtime::faults;
+use vigil_runtime::{faults, read_rules};
 
 use super::load;
 use crate::Context;
@@ -24,13 +23,12 @@ pub(super) struct LintArgs {
 /// Runs `vigil rules lint`.
 pub(super) fn run(context: &Context, args: &LintArgs) -> Result<Exit, Failure> {
     let texts = load::of_paths(&args.paths)?;
-    let mut reader = RuleReader::default();
-    texts.iter().for_each(|text| reader.read(&text.name, &text.text));
-    let warnings = faults::of_texts(&texts, reader.warnings());
-    let (rules, refused) = reader.finish();
-    let refused = faults::of_texts(&texts, &refused);
+    let read = read_rules(texts.iter().map(|text| (text.name.as_str(), text.text.as_str())));
+    let warnings = faults::of_texts(&texts, &read.warnings);
+    let refused = faults::of_texts(&texts, &read.refused);
+    let rule_count = read.rules.len() + read.groups.iter().map(|group| group.rules.len()).sum::<usize>();
     if context.style.json {
-        let answer = serde_json::json!({ "rules": rules.len(), "refused": refused, "warnings": warnings });
+        let answer = serde_json::json!({ "rules": rule_count, "refused": refused, "warnings": warnings });
         print_json(answer.to_string().as_bytes())?;
     } else {
         print(&refused, "", &context.style)?;
@@ -39,7 +37,7 @@ pub(super) fn run(context: &Context, args: &LintArgs) -> Result<Exit, Failure> {
     context.style.note(&format!(
         "{} files: {} rules, {} refused, {} warnings",
         count_text(texts.len() as u64),
-        count_text(rules.len() as u64),
+        count_text(rule_count as u64),
         count_text(refused.len() as u64),
         count_text(warnings.len() as u64)
     ));

@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use clap::Args;
-use vigil_backend::{RuleDetails, RuleList, RuleStatus, RuleVersion};
+use vigil_backend::{RuleDetails, RuleList, RuleState, RuleStatus, RuleVersion};
 use vigil_client::{Exit, Failure, read_json, segment};
 
 use super::lint;
@@ -36,7 +36,8 @@ pub(super) fn list(context: &Context, args: &ListArgs) -> Result<Exit, Failure> 
         return Ok(Exit::Ok);
     }
     let list: RuleList = read_json(&bytes)?;
-    let rules: Vec<&RuleStatus> = list.rules.iter().filter(|rule| args.all || rule.state != "deleted").collect();
+    let rules: Vec<&RuleStatus> =
+        list.rules.iter().filter(|rule| args.all || rule.state != RuleState::Deleted).collect();
     if rules.is_empty() {
         context.style.note("no rules; store some: vigil rules import FILE");
         return Ok(Exit::Ok);
@@ -44,7 +45,7 @@ pub(super) fn list(context: &Context, args: &ListArgs) -> Result<Exit, Failure> 
     let mut out = stdout();
     out.write_all(table(&rules, &context.style).as_bytes())?;
     out.flush()?;
-    let active = rules.iter().filter(|rule| rule.state == "active").count();
+    let active = rules.iter().filter(|rule| rule.state == RuleState::Active).count();
     context.style.note(&format!("{} rules, {active} active; set {}", rules.len(), short(&list.set)));
     Ok(Exit::Ok)
 }
@@ -52,15 +53,15 @@ pub(super) fn list(context: &Context, args: &ListArgs) -> Result<Exit, Failure> 
 fn table(rules: &[&RuleStatus], style: &OutputStyle) -> String {
     let mut table = Table::new(["ID", "STATE", "LEVEL", "TITLE", "NOTE"]);
     for rule in rules {
-        let state = match rule.state.as_str() {
-            "active" => Paint::Green,
-            "broken" => Paint::Red,
+        let state = match rule.state {
+            RuleState::Active => Paint::Green,
+            RuleState::Broken => Paint::Red,
             _ => Paint::Dim,
         };
         table.push(vec![
             Cell::text(&rule.id),
-            Cell::text(&rule.state).paint(state),
-            Cell::text(&rule.level),
+            Cell::text(rule.state.as_str()).paint(state),
+            Cell::text(rule.level.as_str()),
             Cell::text(&rule.title),
             Cell::text(&note(rule)).paint(Paint::Yellow),
         ]);
@@ -157,7 +158,7 @@ mod tests {
 
     fn status(id: &str, state: &str, latest: usize) -> RuleStatus {
         let title = "Somebody tries passwords".to_owned();
-        let level = "high".to_owned();
+        let level = "high".into();
         RuleStatus { id: id.into(), title, level, state: state.into(), latest, ..RuleStatus::default() }
     }
 

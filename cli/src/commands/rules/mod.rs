@@ -1,10 +1,11 @@
-//! `vigil rules`: manages the detection rules that every node applies to the events it ingests.
+//! `vigil rules`: manages the rules that every node applies to the events it ingests, and to metrics.
 
 mod backtest;
 mod coverage;
 mod edit;
 mod enable;
 mod explain;
+mod health;
 mod import;
 mod incidents;
 mod lint;
@@ -31,8 +32,8 @@ use crate::args::template;
         vigil rules coverage                                      which rules see no events, and why\n  \
         vigil rules edit tries --enable\n  \
         vigil rules disable tries\n",
-    after_help = "A rule is a YAML document in Sigma's or Vigil's own format. A rule stored on one node replicates to all; \
-        it has no effect until a version of it is enabled.",
+    after_help = "A rule is a YAML document in Sigma's or Vigil's own format, or a rule file of Prometheus. A rule stored on one node \
+        replicates to all; it has no effect until a version of it is enabled.",
     help_template = template()
 )]
 pub(crate) struct RulesArgs {
@@ -56,6 +57,8 @@ enum RulesCommand {
     Backtest(backtest::BacktestArgs),
     /// Show which enabled rules cannot fire on the stored events, and why
     Coverage(coverage::CoverageArgs),
+    /// Show the last evaluation of each metric rule on this node, and why one fails or is unknown
+    Health,
     /// Store rules from files, directories or tar archives; invalid ones are reported and skipped
     Import(import::ImportArgs),
     /// Activate a version of a rule on every node
@@ -81,6 +84,7 @@ pub(crate) fn run(context: &Context, args: RulesArgs) -> Result<Exit, Failure> {
         RulesCommand::Explain(args) => explain::run(context, &args),
         RulesCommand::Backtest(args) => backtest::run(context, &args),
         RulesCommand::Coverage(args) => coverage::run(context, &args),
+        RulesCommand::Health => health::run(context),
         RulesCommand::Import(args) => import::run(context, &args),
         RulesCommand::Enable(args) => enable::enable(context, &args),
         RulesCommand::Disable { rule } => enable::disable(context, &rule),

@@ -71,7 +71,9 @@ pub(super) fn run(context: &Context, args: &TestArgs) -> Result<Exit, Failure> {
     if rules.iter().any(|rule| matches!(rule.kind, RuleKind::Match(_))) {
         context.style.note(&format!("{} of {} events found", count_text(test.found), count_text(test.events)));
     }
-    if let Some(reason) = test.unseen.as_ref().filter(|_| test.found == 0).and_then(FileCoverage::reason) {
+    if test.found == 0
+        && let Some(reason) = test.unseen.as_ref().and_then(FileCoverage::reason)
+    {
         context.style.note(&reason);
     }
     for rule in &rules {
@@ -108,7 +110,9 @@ impl Test<'_> {
         for record in batches.iter().flat_map(|records| records.iter().flatten()) {
             self.events += 1;
             self.latest = self.latest.max(record.time());
-            if let Some(unseen) = self.unseen.as_mut().filter(|_| self.found == 0) {
+            if self.found == 0
+                && let Some(unseen) = &mut self.unseen
+            {
                 unseen.observe(record);
             }
             let mut ids = Vec::new();

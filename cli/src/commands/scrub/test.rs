@@ -47,7 +47,7 @@ pub(super) fn run(context: &Context, args: &TestArgs) -> Result<Exit, Failure> {
 
 fn shown(scrubbed: Scrubbed, style: &OutputStyle) -> String {
     if style.json {
-        return scrubbed.json().to_string();
+        return serde_json::json!(scrubbed.report()).to_string();
     }
     let mut out = scrubbed.text;
     for (field, finding) in &scrubbed.findings {

@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn words_become_fields_values_pipes_and_commands() {
+    fn fields_values_pipes_and_commands_are_completed() {
         let of = |line: &str| completer().candidates(line);
         assert_eq!(of("ho"), (0, vec!["host".to_owned()]));
         assert_eq!(of("x AND level:e"), (12, vec!["error".to_owned()]));

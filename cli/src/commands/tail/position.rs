@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_wait_for_a_place_to_go_on_from() {
+    fn rows_are_held_until_a_cursor_arrives() {
         let mut progress = Progress::since(Some("5m".to_owned()));
         assert_eq!(progress.parameter(), Some(("since", "5m".to_owned())));
         assert_eq!(progress.read(b"{\"n\":1}"), ReadyRows::default());
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_line_of_the_node_itself_is_no_row() {
+    fn only_the_nodes_own_status_lines_are_not_rows() {
         for row in [r#"{"_skipped":12,"_id":"x"}"#, r#"{"message":"_skipped"}"#, r#"{"_cursor":1}"#] {
             let mut progress = Progress::default();
             assert_eq!(progress.read(row.as_bytes()), ReadyRows::default());
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_held_has_a_maximum() {
+    fn held_rows_are_bounded() {
         let mut progress = Progress::default();
         let row = vec![b' '; HELD_BYTES_MAX / 2];
         assert_eq!(progress.read(&row).rows.len(), 0);

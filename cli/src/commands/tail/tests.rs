@@ -42,7 +42,7 @@ fn followed(since: Option<&str>, mut answers: Vec<(u16, &'static str)>) -> (Stri
 }
 
 #[test]
-fn a_tail_goes_on_without_gap_and_shows_nothing_twice() {
+fn a_tail_resumes_without_gaps_or_duplicates() {
     let first = "{\"n\":1}\n{\"_cursor\":\"a.1\"}\n{\"n\":2}\n{\"n\":";
     let second = "{\"n\":2}\n{\"n\":3}\n{\"_cursor\":\"a.2\"}\n\n";
     let (shown, requests) = followed(Some("5m"), vec![(200, first), (200, second), (200, "")]);
@@ -52,7 +52,7 @@ fn a_tail_goes_on_without_gap_and_shows_nothing_twice() {
 }
 
 #[test]
-fn a_node_that_cannot_go_on_is_followed_from_now_on() {
+fn a_tail_that_cannot_resume_restarts_from_now() {
     let answers = vec![(200, "{\"_cursor\":\"a.1\"}\n"), (410, "{}"), (200, "{\"n\":7}\n{\"_cursor\":\"b.9\"}\n")];
     let (shown, requests) = followed(None, answers);
     assert_eq!(shown, "{\"n\":7}\n");

@@ -88,7 +88,11 @@ fn banner(started: &Started, style: OutputStyle) {
 fn text(started: &Started, style: &OutputStyle) -> String {
     let mut out = String::new();
     let title = style.paint(Paint::Bold, &format!("Vigil {}", env!("CARGO_PKG_VERSION")));
-    let age = if started.new { "new" } else { "resumed" };
+    let age = match started {
+        Started { just_joined: true, .. } => "joined",
+        Started { new: true, .. } => "new",
+        _ => "resumed",
+    };
     let _ = writeln!(out, "{title}   node \"{}\" ({age}), ready in {} ms", started.name, started.took_ms);
     let mut line = |name: &str, text: &str| {
         let _ = writeln!(out, "  {} {text}", style.paint(Paint::Dim, &format!("{name:<8}")));
@@ -108,15 +112,20 @@ fn url(started: &Started) -> String {
 }
 
 fn cluster(started: &Started) -> String {
+    if started.just_joined {
+        return format!("{}, fetching its members and events", started.cluster);
+    }
     let plural = if started.members == 1 { "" } else { "s" };
     format!("{}, {} member{plural}", started.cluster, started.members)
 }
 
 fn data(started: &Started) -> String {
     let dir = tilde(&started.data_dir, std::env::var_os("HOME").map(PathBuf::from).as_deref());
-    match started.new {
-        true => format!("{dir}   new"),
-        false => format!("{dir}   resumed, {}", events_text(started.events)),
+    let joined_empty = started.just_joined && started.events == 0;
+    if started.new || joined_empty {
+        format!("{dir}   new")
+    } else {
+        format!("{dir}   resumed, {}", events_text(started.events))
     }
 }
 
@@ -161,9 +170,10 @@ fn next_commands(started: &Started) -> String {
     out += &line("", &format!("vigil tail{node}"));
     let event = "{\"level\":\"warn\",\"message\":\"from curl\"}";
     out += &line("", &format!("curl -d '{event}' {base}/v1/ingest"));
-    match started.members {
-        0 | 1 => out + &format!("Add a node:  vigil invite{node}\n"),
-        _ => out + &format!("Its peers:   vigil peers{node}\n"),
+    if started.just_joined || started.members > 1 {
+        out + &format!("Its peers:   vigil peers{node}\n")
+    } else {
+        out + &format!("Add a node:  vigil invite{node}\n")
     }
 }
 
@@ -189,6 +199,7 @@ mod tests {
             public_url: None,
             setup_code: None,
             new: true,
+            just_joined: false,
             events: 0,
             cluster: "7f3a".into(),
             members: 1,
@@ -199,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn a_first_start() {
+    fn the_banner_of_a_first_start() {
         expect![[r#"
             Vigil 0.1.0   node "laptop-7f3a" (new), ready in 120 ms
               data     /var/lib/vigil   new
@@ -218,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_start_after_a_crash_at_another_port() {
+    fn the_banner_after_a_crash_on_another_port() {
         let started = Started {
             new: false,
             events: 41_223,
@@ -246,7 +257,14 @@ mod tests {
     }
 
     #[test]
-    fn a_member_that_serves_https_to_all() {
+    fn a_node_that_has_just_joined_does_not_look_alone() {
+        let banner = text(&Started { new: false, just_joined: true, ..started() }, &OutputStyle::default());
+        assert!(banner.contains("(joined)") && banner.contains("Its peers:"), "{banner}");
+        assert!(!banner.contains("resumed") && !banner.contains("1 member"), "{banner}");
+    }
+
+    #[test]
+    fn the_banner_of_a_member_with_public_https() {
         let started = Started {
             new: false,
             http: SocketAddr::from(([0, 0, 0, 0], 8443)),
@@ -274,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn home_is_a_tilde() {
+    fn the_home_directory_is_shown_as_a_tilde() {
         assert_eq!(tilde(Path::new("/home/u/x"), Some(Path::new("/home/u"))), "~/x");
         assert_eq!(tilde(Path::new("/srv/x"), Some(Path::new("/home/u"))), "/srv/x");
     }

@@ -30,11 +30,11 @@ use crate::prompt::confirm;
 )]
 pub(crate) struct UserArgs {
     #[command(subcommand)]
-    action: Action,
+    action: UserCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum UserCommand {
     #[command(flatten)]
     Local(passwords::Admin),
     /// Add a local account without inviting yet
@@ -153,21 +153,21 @@ pub(super) fn add(client: &Client, args: AddArgs) -> Result<UserStatus, Failure>
 pub(crate) fn run(context: &Context, args: UserArgs) -> Result<Exit, Failure> {
     let post = |which: Which, rest| context.client()?.post_json(&which.path(rest), &[], &json!({}));
     let bytes = match args.action {
-        Action::Local(action) => return passwords::run(context, action),
-        Action::List => return list(context),
-        Action::Show(which) => return show(context, &which),
-        Action::Erase { which, yes } => return erase(context, &which, yes),
-        Action::Add(args) => json!(add(&context.client()?, args)?).to_string().into_bytes(),
-        Action::Edit { which, name, full_name, email } => {
+        UserCommand::Local(action) => return passwords::run(context, action),
+        UserCommand::List => return list(context),
+        UserCommand::Show(which) => return show(context, &which),
+        UserCommand::Erase { which, yes } => return erase(context, &which, yes),
+        UserCommand::Add(args) => json!(add(&context.client()?, args)?).to_string().into_bytes(),
+        UserCommand::Edit { which, name, full_name, email } => {
             context.client()?.post_json(&which.path("/profile"), &[], &ProfileRequest { name, full_name, email })?
         }
-        Action::Role { which, role, scope } => {
+        UserCommand::Role { which, role, scope } => {
             let (classes, filter) = scope.parts();
             context.client()?.post_json(&which.path("/role"), &[], &RoleRequest { role, classes, filter })?
         }
-        Action::Disable(which) => post(which, "/disable")?,
-        Action::Enable(which) => post(which, "/enable")?,
-        Action::Logout(which) => post(which, "/logout")?,
+        UserCommand::Disable(which) => post(which, "/disable")?,
+        UserCommand::Enable(which) => post(which, "/enable")?,
+        UserCommand::Logout(which) => post(which, "/logout")?,
     };
     changed(context, &bytes)
 }
@@ -279,7 +279,7 @@ pub(super) fn role(grant: Option<&GrantStatus>) -> String {
     let Some(GrantStatus { role, classes, filter, .. }) = grant else { return "-".to_owned() };
     let usual = vigil_accounts::Grant::admin().classes.iter().map(Class::name);
     match (filter.is_empty(), classes.iter().map(String::as_str).eq(usual)) {
-        (true, true) => role.clone(),
+        (true, true) => role.to_string(),
         (true, false) => format!("{role} of {}", classes.join(",")),
         (false, _) => format!("{role} of {} where {filter}", classes.join(",")),
     }

@@ -1,6 +1,6 @@
 //! Recovers the operations of an edit from the value before it and the value after it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use serde_json::{Map, Value};
@@ -186,7 +186,45 @@ fn align(old: &[Value], new: &[Value]) -> Option<Vec<Stretch>> {
     let changed = || alignment.iter().filter(|stretch| !stretch.is_common);
     let removed: BTreeSet<&String> = changed().flat_map(|stretch| &old_ids[stretch.old.clone()]).collect();
     let has_moved = changed().flat_map(|stretch| &new_ids[stretch.new.clone()]).any(|id| removed.contains(id));
-    if has_moved { None } else { Some(alignment) }
+    match field {
+        _ if has_moved => None,
+        None | Some("id") => Some(alignment),
+        Some(name) => Some(alignment.into_iter().flat_map(|stretch| find_renamed(stretch, name, old, new)).collect()),
+    }
+}
+
+/// Divides a changed stretch at the items that differ only in the field `name`, so that an item that was renamed next
+/// to an insertion or removal is still recognised.
+fn find_renamed(stretch: Stretch, name: &str, old: &[Value], new: &[Value]) -> Vec<Stretch> {
+    if stretch.is_common {
+        return vec![stretch];
+    }
+    let old_contents = unnamed_contents(&old[stretch.old.clone()], name, "old");
+    let new_contents = unnamed_contents(&new[stretch.new.clone()], name, "new");
+    let shift = |range: Range<usize>, start: usize| range.start + start..range.end + start;
+    let in_whole_list = |part: Stretch| Stretch {
+        is_common: part.is_common,
+        old: shift(part.old, stretch.old.start),
+        new: shift(part.new, stretch.new.start),
+    };
+    stretches(&old_contents, &new_contents).into_iter().map(in_whole_list).collect()
+}
+
+/// Returns each item without its name. Where that does not tell it from the others, it returns `side`, which matches
+/// nothing on the other side.
+fn unnamed_contents(items: &[Value], name: &str, side: &str) -> Vec<String> {
+    let without_name = |item: &Value| {
+        let mut fields = item.as_object().cloned().unwrap_or_default();
+        fields.remove(name);
+        Value::Object(fields).to_string()
+    };
+    let contents: Vec<String> = items.iter().map(without_name).collect();
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for content in &contents {
+        *counts.entry(content).or_default() += 1;
+    }
+    let is_telling = |content: &str| content != "{}" && counts[content] == 1;
+    contents.iter().map(|content| if is_telling(content) { content.clone() } else { side.to_owned() }).collect()
 }
 
 /// Items of the old list, and those that are in their place in the new one.

@@ -14,7 +14,7 @@ use serde_json::{Map, Value};
 use vigil_model::Hash;
 
 use self::difference::{Operation, Step, operations};
-use crate::Document;
+use crate::{Document, Version};
 
 /// Limits on the work of one merge, since any member can write any history. Beyond them, a person merges.
 const SIDES_MAX: usize = 16;
@@ -63,6 +63,12 @@ impl Document {
             let conflicts = conflicts.iter().map(|path| structure.describe(path)).collect();
             Some(Merge { text: structure.write(&value)?, conflicts })
         }
+    }
+
+    /// Returns the newest version that all of these have seen, which is the version itself if there is only one.
+    pub fn fork_point(&self, ids: &[Hash]) -> Option<&Version> {
+        let common = ids.iter().map(|id| self.ancestry(&[*id])).reduce(|common, next| &common & &next)?;
+        self.versions().iter().rfind(|version| common.contains(&version.id))
     }
 
     fn merge_values(

@@ -97,7 +97,7 @@ fn packs_are_encrypted_whenever_they_were_merged() {
 }
 
 #[test]
-fn a_damaged_body_keeps_no_other_plain() {
+fn a_damaged_body_does_not_keep_others_unencrypted() {
     let dir = directory();
     let store = open(dir.path());
     let mut author = Author::new(1, 1);
@@ -132,7 +132,7 @@ fn rewriting_does_not_use_reserved_space() {
 }
 
 #[test]
-fn a_value_in_the_place_of_another_is_damage() {
+fn a_value_under_the_wrong_key_is_damage() {
     use vigil_crdt::engine::{Op, Table};
     let dir = directory();
     let store = open(dir.path());

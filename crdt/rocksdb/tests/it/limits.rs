@@ -55,7 +55,7 @@ fn a_second_process_gets_an_in_use_error() {
 }
 
 #[test]
-fn a_log_as_large_as_it_may_be_refuses_and_is_still_read() {
+fn a_log_at_its_size_limit_refuses_writes_and_stays_readable() {
     let dir = directory();
     let options = Options { max_disk: Some(400 << 10), ..options() };
     let store = RocksStore::open(dir.path(), &options).expect("empty");
@@ -80,7 +80,7 @@ fn a_log_as_large_as_it_may_be_refuses_and_is_still_read() {
 }
 
 #[test]
-fn a_disk_without_space_to_spare_refuses() {
+fn a_disk_below_its_free_minimum_refuses_writes() {
     let dir = directory();
     let options = Options { min_free: 1 << 60, ..options() };
     let store = RocksStore::open(dir.path(), &options).expect("reading needs no room");

@@ -40,7 +40,8 @@ proptest! {
         count in 1u32..200, picks in prop::collection::vec((0u32..220, 0usize..3), 1..40), frames: bool,
     ) {
         let (claimed, whole) = sealed(count);
-        let (mut records, mut kept) = (whole.clone(), Salts::Seed(SEED));
+        let mut records = whole.clone();
+        let mut kept = Salts::Seed(SEED);
         for step in 0..3 {
             let offsets: Vec<u32> = picks.iter().filter(|(_, at)| *at == step).map(|(offset, _)| *offset).collect();
             (records, kept) = erase(&records, &kept, &offsets);
@@ -86,7 +87,7 @@ proptest! {
 }
 
 #[test]
-fn what_was_never_in_the_body_is_not_admitted() {
+fn records_that_were_never_in_the_body_are_refused() {
     let (claimed, whole) = sealed(20);
     let (records, kept) = erase(&whole, &Salts::Seed(SEED), &[3, 5]);
     let wrong = |records: Records, kept: Salts| match admit(&claimed, kept, records, &[3, 5]) {

@@ -219,7 +219,8 @@ proptest! {
             control.insert(*place, record.clone());
             control.erasures();
         }
-        let (all, first) = (fold(records.iter().chain(&more)), fold(&records));
+        let all = fold(records.iter().chain(&more));
+        let first = fold(&records);
         prop_assert_eq!(control.erasures(), all.erasures());
         prop_assert_eq!(&snapshot, first.erasures());
     }

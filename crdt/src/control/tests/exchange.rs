@@ -186,7 +186,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(256))]
 
     #[test]
-    fn after_calm_members_agree(steps in prop::collection::vec(any_step(), 0..60)) {
+    fn members_agree_once_faults_stop(steps in prop::collection::vec(any_step(), 0..60)) {
         let mut worlds = founded();
         let mut removed: Vec<Vec<NodeId>> = vec![Vec::new(); worlds.len()];
         for step in &steps {

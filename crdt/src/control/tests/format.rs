@@ -106,7 +106,7 @@ fn malformed(fields: &[(&str, Value<'_>)]) -> bool {
 }
 
 #[test]
-fn what_breaks_the_format_is_malformed() {
+fn records_that_break_the_format_are_malformed() {
     let node = key(1).to_string();
     let rename = |name| {
         malformed(&[
@@ -178,7 +178,7 @@ fn a_fork_that_is_not_signed_is_malformed() {
 }
 
 #[test]
-fn what_breaks_the_format_is_not_written_and_not_folded() {
+fn malformed_records_are_neither_written_nor_folded() {
     let bad = [
         ControlRecord { seen: vec![(log(0, 0), 1); 2], ..record(rename(1, "x")) },
         record(rename(1, "a b")),

@@ -181,7 +181,8 @@ proptest! {
             record.seen.clone_from(seen);
             record.at = Timestamp(*at);
         }
-        let (honest, lied) = (fold(&records), fold(&lied));
+        let honest = fold(&records);
+        let lied = fold(&lied);
         let rights = |control: &Control| {
             let bounds: Vec<_> = all_logs().iter().map(|log| control.bound(log)).collect();
             let tokens: Vec<_> = control.tokens().values().map(|token| (token.id, token.role, token.revoked)).collect();
@@ -223,7 +224,7 @@ proptest! {
     }
 
     #[test]
-    fn what_is_restated_changes_no_right(records in any_records()) {
+    fn restating_changes_no_right(records in any_records()) {
         let before = fold(&records);
         for n in 0..NODES {
             let ops = before.restate(&key(n));

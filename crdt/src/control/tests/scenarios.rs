@@ -240,7 +240,7 @@ fn a_suggested_name_is_valid_and_unused() {
 }
 
 #[test]
-fn a_removal_is_made_of_anything_that_is_held() {
+fn a_removal_can_be_built_from_any_held_logs() {
     let logs = [(log(1, 1), 4), (log(2, 0), 9), (log(1, 0), 7), (log(1, 1), 5)];
     let op = Op::remove(key(1), logs, &"ä".repeat(1_000));
     let Op::Remove { positions, reason, .. } = &op else { panic!("a removal") };

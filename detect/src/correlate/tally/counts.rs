@@ -2,17 +2,17 @@
 
 use vigil_model::Timestamp;
 
-use super::{Sighting, Tally};
+use super::{Occurrence, Tally};
 
 #[derive(Default)]
 pub(super) struct Counts(usize);
 
 impl Tally for Counts {
-    fn enter(&mut self, instant: &[Sighting]) {
+    fn enter(&mut self, instant: &[Occurrence]) {
         self.0 += events(instant);
     }
 
-    fn leave(&mut self, instant: &[Sighting]) {
+    fn leave(&mut self, instant: &[Occurrence]) {
         self.0 -= events(instant);
     }
 
@@ -21,7 +21,7 @@ impl Tally for Counts {
     }
 }
 
-fn events(instant: &[Sighting]) -> usize {
+fn events(instant: &[Occurrence]) -> usize {
     let by_event = instant.chunk_by(|a, b| a.event == b.event);
-    by_event.filter(|same| same.iter().any(|sighting| sighting.counts)).count()
+    by_event.filter(|same| same.iter().any(|occurrence| occurrence.counts)).count()
 }

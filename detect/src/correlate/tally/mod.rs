@@ -9,17 +9,17 @@ mod values;
 
 use vigil_model::Timestamp;
 
+use super::occurrence::Occurrence;
 use super::plan::Sliding;
-use super::sighting::Sighting;
 use crate::{Comparison, Condition, Correlate};
 
 /// Aggregates a window that slides over findings in time order. Findings with the same time enter and leave together.
 pub(super) trait Tally {
     /// Extends the window to include these findings.
-    fn enter(&mut self, instant: &[Sighting]);
+    fn enter(&mut self, instant: &[Occurrence]);
 
     /// Moves the start of the window past these findings.
-    fn leave(&mut self, instant: &[Sighting]);
+    fn leave(&mut self, instant: &[Occurrence]);
 
     /// Returns the aggregate of the findings from `from` on, or `None` if there is nothing to count.
     fn number(&self, from: Timestamp) -> Option<f64>;
@@ -33,7 +33,7 @@ pub(super) struct Test {
 
 impl Test {
     /// Creates an empty window. All findings that enter it must be in `seen`.
-    pub(super) fn new(sliding: &Sliding, seen: &[Sighting]) -> Test {
+    pub(super) fn new(sliding: &Sliding, seen: &[Occurrence]) -> Test {
         let all = || Condition(vec![(Comparison::GreaterOrEqual, sliding.rules as f64)]);
         let (tally, condition): (Box<dyn Tally>, Condition) = match &sliding.test {
             Correlate::EventCount(condition) => (Box::new(counts::Counts::default()), condition.clone()),

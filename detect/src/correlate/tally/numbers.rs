@@ -2,7 +2,7 @@
 
 use vigil_model::Timestamp;
 
-use super::{Sighting, Tally};
+use super::{Occurrence, Tally};
 use crate::finding::Measure;
 
 /// Numbers are summed exactly, as integer billionths, so that the order in which they enter and leave does not matter.
@@ -27,14 +27,14 @@ impl Numbers {
 }
 
 impl Tally for Numbers {
-    fn enter(&mut self, instant: &[Sighting]) {
+    fn enter(&mut self, instant: &[Occurrence]) {
         for number in numbers(instant) {
             self.billionths += billionths(number);
             self.count += 1;
         }
     }
 
-    fn leave(&mut self, instant: &[Sighting]) {
+    fn leave(&mut self, instant: &[Occurrence]) {
         for number in numbers(instant) {
             self.billionths -= billionths(number);
             self.count -= 1;
@@ -47,9 +47,9 @@ impl Tally for Numbers {
     }
 }
 
-/// Returns the numbers of the counted sightings, in order.
-pub(super) fn numbers(instant: &[Sighting]) -> impl Iterator<Item = f64> {
-    instant.iter().filter(|sighting| sighting.counts).filter_map(|sighting| match sighting.measure {
+/// Returns the numbers of the counted occurrences, in order.
+pub(super) fn numbers(instant: &[Occurrence]) -> impl Iterator<Item = f64> {
+    instant.iter().filter(|occurrence| occurrence.counts).filter_map(|occurrence| match occurrence.measure {
         Measure::Number(number) => Some(number),
         Measure::Nothing | Measure::Value(_) => None,
     })

@@ -3,7 +3,7 @@
 use vigil_model::Timestamp;
 
 use super::present::bits;
-use super::{Sighting, Tally};
+use super::{Occurrence, Tally};
 
 /// Tracks chains of events in which each is matched by a later rule than the previous one. For each length, only the
 /// chain that starts latest matters, because it stays in the window longest.
@@ -34,14 +34,14 @@ impl Order {
 
 impl Tally for Order {
     /// The order of simultaneous events is unknown, so each may take the position of any of them.
-    fn enter(&mut self, instant: &[Sighting]) {
-        let found_by = instant.iter().fold(0, |rules, sighting| rules | sighting.rules);
+    fn enter(&mut self, instant: &[Occurrence]) {
+        let found_by = instant.iter().fold(0, |rules, occurrence| rules | occurrence.rules);
         let events = instant.chunk_by(|a, b| a.event == b.event).take(self.rules);
         events.for_each(|_| self.add(found_by, instant[0].time));
     }
 
     /// Chains that start before the window are ignored by [`Order::number`].
-    fn leave(&mut self, _: &[Sighting]) {}
+    fn leave(&mut self, _: &[Occurrence]) {}
 
     fn number(&self, from: Timestamp) -> Option<f64> {
         let holds = |length: &usize| {

@@ -3,7 +3,7 @@
 use vigil_model::Timestamp;
 
 use super::numbers::numbers;
-use super::{Sighting, Tally};
+use super::{Occurrence, Tally};
 
 /// A Fenwick tree that counts the occurrences of each number in the window.
 pub(super) struct Percentile {
@@ -17,7 +17,7 @@ pub(super) struct Percentile {
 
 impl Percentile {
     /// `percentile` is 0 to 100.
-    pub(super) fn new(percentile: f64, seen: &[Sighting]) -> Percentile {
+    pub(super) fn new(percentile: f64, seen: &[Occurrence]) -> Percentile {
         let mut all: Vec<f64> = numbers(seen).collect();
         all.sort_unstable_by(f64::total_cmp);
         all.dedup();
@@ -55,11 +55,11 @@ fn moved(count: usize, by: isize) -> usize {
 }
 
 impl Tally for Percentile {
-    fn enter(&mut self, instant: &[Sighting]) {
+    fn enter(&mut self, instant: &[Occurrence]) {
         numbers(instant).for_each(|number| self.add(number, 1));
     }
 
-    fn leave(&mut self, instant: &[Sighting]) {
+    fn leave(&mut self, instant: &[Occurrence]) {
         numbers(instant).for_each(|number| self.add(number, -1));
     }
 

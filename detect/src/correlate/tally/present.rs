@@ -2,7 +2,7 @@
 
 use vigil_model::Timestamp;
 
-use super::{Sighting, Tally};
+use super::{Occurrence, Tally};
 
 /// The number of matching events for each rule.
 pub(super) struct Present(Vec<usize>);
@@ -14,11 +14,11 @@ impl Present {
 }
 
 impl Tally for Present {
-    fn enter(&mut self, instant: &[Sighting]) {
+    fn enter(&mut self, instant: &[Occurrence]) {
         places(instant).for_each(|place| self.0[place] += 1);
     }
 
-    fn leave(&mut self, instant: &[Sighting]) {
+    fn leave(&mut self, instant: &[Occurrence]) {
         places(instant).for_each(|place| self.0[place] -= 1);
     }
 
@@ -27,8 +27,8 @@ impl Tally for Present {
     }
 }
 
-fn places(instant: &[Sighting]) -> impl Iterator<Item = usize> {
-    instant.iter().flat_map(|sighting| bits(sighting.rules))
+fn places(instant: &[Occurrence]) -> impl Iterator<Item = usize> {
+    instant.iter().flat_map(|occurrence| bits(occurrence.rules))
 }
 
 /// Iterates over the indexes of the set bits, highest first.

@@ -4,20 +4,20 @@ use std::collections::BTreeMap;
 
 use vigil_model::Timestamp;
 
-use super::{Sighting, Tally};
+use super::{Occurrence, Tally};
 use crate::finding::Measure;
 
 #[derive(Default)]
 pub(super) struct Values(BTreeMap<[u8; 16], usize>);
 
 impl Tally for Values {
-    fn enter(&mut self, instant: &[Sighting]) {
+    fn enter(&mut self, instant: &[Occurrence]) {
         for value in values(instant) {
             *self.0.entry(value).or_default() += 1;
         }
     }
 
-    fn leave(&mut self, instant: &[Sighting]) {
+    fn leave(&mut self, instant: &[Occurrence]) {
         for value in values(instant) {
             let times = self.0.get_mut(&value).expect("what leaves a window has entered it");
             *times -= 1;
@@ -32,8 +32,8 @@ impl Tally for Values {
     }
 }
 
-fn values(instant: &[Sighting]) -> impl Iterator<Item = [u8; 16]> {
-    instant.iter().filter(|sighting| sighting.counts).filter_map(|sighting| match sighting.measure {
+fn values(instant: &[Occurrence]) -> impl Iterator<Item = [u8; 16]> {
+    instant.iter().filter(|occurrence| occurrence.counts).filter_map(|occurrence| match occurrence.measure {
         Measure::Value(value) => Some(value),
         Measure::Nothing | Measure::Number(_) => None,
     })

@@ -45,7 +45,7 @@ fn an_inner_episode_counts_once() {
 }
 
 proptest! {
-    /// Sightings passed to an outer correlation are retracted when the inner one no longer holds.
+    /// Occurrences passed to an outer correlation are retracted when the inner one no longer holds.
     #[test]
     fn chains_are_a_function_of_the_set(
         events in prop::collection::vec((any::<bool>(), 0..90i64), 1..14),

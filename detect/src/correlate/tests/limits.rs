@@ -42,7 +42,7 @@ fn numbered(finding: &Finding, number: i64, time: i64) -> Finding {
 }
 
 #[test]
-fn an_episode_that_goes_on_is_taken_over_by_the_next_and_that_needs_no_long_memory() {
+fn a_lasting_episode_is_continued_by_the_next_in_bounded_memory() {
     let rules = pairs();
     let mut whole = Correlator::new(&pairs());
     let mut moving = Correlator::new(&pairs());
@@ -74,7 +74,7 @@ fn an_episode_that_goes_on_is_taken_over_by_the_next_and_that_needs_no_long_memo
 }
 
 #[test]
-fn of_too_many_the_earliest_are_held_and_the_count_says_so() {
+fn overflow_keeps_the_earliest_findings_and_marks_the_count() {
     let rules = pairs();
     let count = CORRELATED_STRETCH_MAX as i64 + 50;
     let one = found("a", 0, 0).findings(&rules).remove(0);

@@ -139,7 +139,8 @@ proptest! {
     ) {
         let rules = rules(tests().swap_remove(kind));
         let mut correlator = Correlator::new(&rules);
-        let (mut there, mut erased) = (events.clone(), BTreeSet::new());
+        let mut there = events.clone();
+        let mut erased = BTreeSet::new();
         let order = if events.is_empty() { &[] } else { &order[..] };
         for (which, settles, erases) in order {
             let event = which.get(&events);

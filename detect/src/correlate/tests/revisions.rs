@@ -76,12 +76,13 @@ fn an_erasure_withdraws_or_renames() {
 proptest! {
     /// A consumer that applies the revisions and merges episodes by alias ends up with the actual episodes.
     #[test]
-    fn revisions_come_to_the_episodes(
+    fn revisions_add_up_to_the_final_episodes(
         steps in prop::collection::vec((0..60i64, 0..4u8), 0..40),
         kind in 0..tests().len(),
     ) {
         let rules = rules(tests().swap_remove(kind));
-        let (mut correlator, mut followed) = (Correlator::new(&rules), BTreeMap::<IncidentId, Episode>::new());
+        let mut correlator = Correlator::new(&rules);
+        let mut followed = BTreeMap::<IncidentId, Episode>::new();
         for (second, step) in steps {
             match step {
                 0 => correlator.remove(&ids(&[at(second)])),

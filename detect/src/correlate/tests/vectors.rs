@@ -35,7 +35,7 @@ fn a_pause_splits_an_episode() {
 }
 
 #[test]
-fn a_burst_is_not_also_a_few() {
+fn a_burst_does_not_match_a_condition_for_few_events() {
     let burst = series(&[("a", 0), ("a", 1), ("a", 2), ("a", 3), ("a", 4)]);
     let few = rules(Correlate::EventCount(condition(Comparison::Less, 3.0)));
     assert!(evidence(&few, &burst).is_empty());
@@ -101,7 +101,7 @@ fn without_a_condition_every_rule_must_find_something() {
 }
 
 #[test]
-fn an_order_is_kept_and_nothing_follows_itself() {
+fn ordered_correlations_need_distinct_events_in_order() {
     let order = rules(Correlate::Ordered(None));
     assert_eq!(evidence(&order, &series(&[("a", 0), ("b", 1), ("c", 2)])), [[1, 2, 3]]);
     assert!(evidence(&order, &series(&[("b", 0), ("a", 1), ("c", 2)])).is_empty());

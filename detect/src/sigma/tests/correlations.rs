@@ -86,7 +86,7 @@ fn the_version_depends_on_the_detection_and_not_on_alerting() {
 }
 
 #[test]
-fn correlations_that_stand_on_nothing_are_refused() {
+fn correlations_without_their_rules_are_refused() {
     check(
         "id: a\ncorrelation: {type: temporal, rules: [nobody], timespan: 1h}
 ---

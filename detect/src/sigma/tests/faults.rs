@@ -162,7 +162,7 @@ fn a_filter_that_would_multiply_without_end_is_refused() {
 }
 
 #[test]
-fn a_text_is_as_long_as_one_that_can_be_kept() {
+fn rule_text_is_limited_to_the_storable_size() {
     let long = format!("id: a\ndetection: {{s: {{a: {}}}, condition: s}}", "x".repeat(1024 * 1024));
     check(
         &[long],

@@ -49,7 +49,7 @@ fn exists_asks_whether_the_field_is_there_at_all() {
 }
 
 #[test]
-fn null_and_the_empty_text_are_two_things() {
+fn null_differs_from_the_empty_text() {
     assert!(finds("f: null", &[]) && finds("f: ~", &[("f", Value::Null)]) && !finds("f: null", &[("f", text(""))]));
     assert!(finds("f: ''", &[("f", text(""))]) && !finds("f: ''", &[]) && !finds("f: ''", &[("f", Value::Null)]));
     assert!(finds("f: [null, x]", &[]) && finds("f: [null, x]", &[("f", text("x"))]));
@@ -160,7 +160,7 @@ fn fieldref_compares_two_fields() {
 }
 
 #[test]
-fn keywords_stand_in_any_field() {
+fn keywords_match_in_any_field() {
     let fields = [("a", text("x")), ("message", text("a Segfault at 7")), ("n", Value::Int(4711))];
     assert!(finds("- segfault", &fields) && finds("- 'seg*at'\n- other", &fields) && finds("- 4711", &fields));
     assert!(!finds("- message", &fields) && !finds("- x y", &fields));

@@ -79,7 +79,7 @@ fn scenes() -> Vec<(&'static str, Vec<Event>, Vec<Event>, i64)> {
 }
 
 #[test]
-fn every_rule_of_the_guide_finds_what_it_is_about() {
+fn every_rule_of_the_guide_matches_its_example() {
     let examples = examples();
     let scenes = scenes();
     let shown: Vec<&String> = examples.keys().collect();

@@ -12,7 +12,7 @@ fn many(one: &Rule) -> Vec<Rule> {
 }
 
 #[test]
-fn of_too_many_groups_the_same_ones_are_kept_whatever_came_first() {
+fn group_overflow_keeps_the_same_groups_in_any_order() {
     let rules = many(&when("group-by: host\nwindow: 1d\nwhen: count > 0"));
     let events: Vec<Event> = (0..5_000).map(|host| event(HOUR, &[("host", &host.to_string())])).collect();
     let partials = counted(&rules[7..8], &events);

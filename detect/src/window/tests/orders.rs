@@ -91,7 +91,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(96))]
 
     #[test]
-    fn order_copies_and_moments_of_judging_do_not_matter(
+    fn order_duplicates_and_evaluation_times_do_not_matter(
         draws in draws(),
         order in prop::collection::vec((any::<prop::sample::Index>(), any::<bool>()), 0..300),
     ) {

@@ -57,7 +57,7 @@ fn damaged_partials_are_refused_or_harmless() {
 }
 
 #[test]
-fn nothing_of_an_event_can_be_read() {
+fn partials_reveal_no_event_content() {
     let events = [event(0, &[("user", "marie-curie"), ("host", "radium")])];
     for test in ["new user", "different user > 0", "rarest template of user < 3"] {
         for partial in counted(&[when(&format!("group-by: host\nwindow: 1h\nwhen: {test}"))], &events) {

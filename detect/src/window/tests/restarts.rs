@@ -25,7 +25,9 @@ proptest! {
         let events: Vec<Event> =
             minutes.iter().map(|minute| event(minute * MINUTE, &[("host", if minute % 2 == 0 { "a" } else { "b" })])).collect();
         let blocks: Vec<&[Event]> = events.chunks(2).collect();
-        let (log, mut durable, mut cursor) = (log(1, 1), Vec::<Partial>::new(), 0);
+        let log = log(1, 1);
+        let mut durable = Vec::<Partial>::new();
+        let mut cursor = 0;
         let mut counts = Counts::new(log, 0, &rules);
         let mut seq = 0;
         for (runs, lost) in dies {

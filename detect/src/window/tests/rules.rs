@@ -40,7 +40,7 @@ fn neighbouring_windows_are_one_episode() {
 }
 
 #[test]
-fn figures_of_a_field() {
+fn aggregates_of_a_field_are_evaluated() {
     let sizes = numbers("size", &[(0, 10.0), (1, 20.0), (2, 90.0), (3, f64::NAN)]);
     let holds = |test: &str| !episodes(&when(&format!("window: 1m\nwhen: {test}")), &sizes, HOUR).is_empty();
     let table = [

@@ -1,4 +1,5 @@
-//! Saved searches: a named query with its time range, either shared or private.
+//! Saved searches: a named query with its time range, either shared or private. Queries often name people, so both
+//! kinds are erasable.
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -17,11 +18,11 @@ const ANY_TIME: Timestamp = Timestamp(1_767_225_600_000_000_000);
 pub static SHARED: Kind = Kind {
     name: "searches",
     singular: "search",
-    schema: Schema::Object { title: "name", check },
+    schema: Schema::Object { title: "name", check, usable: None },
     readers: Role::Reader,
     writers: Role::Operator,
     needs_activation: false,
-    storage: Storage::ControlLog,
+    storage: Storage::Erasable,
     documents_max: 500,
     bytes_max: BYTES_MAX,
 };
@@ -30,7 +31,7 @@ pub static SHARED: Kind = Kind {
 pub static PRIVATE: Kind = Kind {
     name: "private-searches",
     singular: "private-search",
-    schema: Schema::Object { title: "name", check },
+    schema: Schema::Object { title: "name", check, usable: None },
     readers: Role::Reader,
     writers: Role::Reader,
     needs_activation: false,

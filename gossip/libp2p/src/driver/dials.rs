@@ -41,7 +41,9 @@ impl Driver {
     }
 
     fn drop_peer(&mut self, peer: &PeerId) {
-        if let (Some(bulk), Some(node)) = (&self.shared.bulk, node_of(peer)) {
+        if let Some(bulk) = &self.shared.bulk
+            && let Some(node) = node_of(peer)
+        {
             bulk.drop_peer(&node);
         }
         let mut linked = None;

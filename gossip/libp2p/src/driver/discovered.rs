@@ -117,7 +117,9 @@ impl Driver {
 
     /// Queries the other members for the address of an unreachable one.
     pub(super) fn seek(&mut self, node: &NodeId) {
-        if let (Some(kademlia), Some(peer)) = (self.swarm.behaviour_mut().finding.kademlia.as_mut(), peer_of(node)) {
+        if let Some(kademlia) = self.swarm.behaviour_mut().finding.kademlia.as_mut()
+            && let Some(peer) = peer_of(node)
+        {
             kademlia.inner().get_closest_peers(peer);
         }
     }

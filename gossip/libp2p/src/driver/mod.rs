@@ -212,7 +212,8 @@ impl Driver {
 
     fn on_ping(&mut self, event: ping::Event) {
         let link = node_of(&event.peer).and_then(|node| self.state.links.get(&node));
-        if let (Ok(time), Some(link)) = (event.result, link)
+        if let Ok(time) = event.result
+            && let Some(link) = link
             && link.open.connection == event.connection
         {
             let micros = u64::try_from(time.as_micros()).unwrap_or(u64::MAX);

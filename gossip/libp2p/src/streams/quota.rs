@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn there_are_never_too_many() {
+    fn the_total_number_of_streams_is_bounded() {
         let mut quota = Quota::default();
         let address = |number: u8| Some(IpAddr::from([10, 0, 0, number]));
         let let_in = (0..200).filter(|number| quota.admit(connection(*number), address(*number as u8))).count();

@@ -78,7 +78,7 @@ async fn a_starved_link_finds_the_bulk_lane_by_itself() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_bulk_lane_over_there_streams_carry_it() {
+async fn pulls_use_streams_if_the_peer_has_no_bulk_lane() {
     let (a, from_a, b, _) = pair_of(with(LaneChoice::Bulk, 1), with(LaneChoice::Streams, 2)).await;
     assert!(a.bulk && !b.bulk);
     tokio::spawn(answer_all(b));

@@ -53,7 +53,7 @@ async fn hole_punching_replaces_a_relayed_link() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn announcements_spread_when_they_are_good() {
+async fn valid_announcements_are_relayed() {
     let discovery = Discovery { gossipsub: true, ..Discovery::default() };
     let (mut a, mut b, mut c) = strung(discovery).await;
     linked_to(&mut a, b.id()).await;

@@ -14,7 +14,7 @@ use crate::support::{TIME_LIMIT, config, pair, pair_of, start};
 const FRAME_BYTES: usize = 512 * 1024;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn while_the_shell_is_slow_nothing_is_read_on_and_nothing_is_lost() {
+async fn a_slow_shell_pauses_reading_and_loses_nothing() {
     let (a, from_a, mut b, _) = pair().await;
     let total = 120u32;
     let mut sent = 0;
@@ -70,7 +70,7 @@ async fn a_non_member_is_refused_with_the_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn another_cluster_does_not_understand() {
+async fn a_node_of_another_cluster_cannot_connect() {
     let a = start(config(1)).await;
     let mut b =
         start(vigil_gossip_libp2p::TransportConfig { cluster: vigil_model::ClusterId([9; 32]), ..config(2) }).await;
@@ -174,7 +174,7 @@ async fn a_link_that_is_cut_ends_by_silence_and_comes_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn bandwidth_is_kept_to() {
+async fn the_bandwidth_limit_is_respected() {
     let limited = vigil_gossip_libp2p::TransportConfig { bandwidth: Some(2_000_000), ..config(1) };
     let (a, from_a, mut b, _) = pair_of(limited, config(2)).await;
     let start = std::time::Instant::now();

@@ -76,7 +76,7 @@ async fn a_reader_that_goes_away_ends_the_answer() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn hanging_up_sends_what_waits_and_says_why() {
+async fn closing_flushes_the_queue_and_gives_the_reason() {
     let (mut a, from_a, mut b, from_b) = pair().await;
     for number in 0..50u8 {
         a.transport.send(from_a, 1, &[number; 10_000], 0);

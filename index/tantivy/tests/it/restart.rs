@@ -51,7 +51,7 @@ fn many_days_at_once_need_few_writers() {
 }
 
 #[test]
-fn a_snapshot_answers_the_same_while_the_index_goes_on() {
+fn a_snapshot_is_stable_while_indexing_continues() {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let mut world = world(1, 2);
     let mut partitions = world.open(dir.path());

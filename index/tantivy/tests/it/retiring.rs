@@ -170,7 +170,8 @@ proptest! {
         const CLASSES: [Class; 2] = [Class::Logs, Class::Findings];
         let root = tempfile::tempdir().expect("a place for tests");
         let mut partitions = open(root.path(), Verify::AtOnce);
-        let (mut bodies, mut floors) = (Vec::new(), [0; 2]);
+        let mut bodies = Vec::new();
+        let mut floors = [0; 2];
         for (seq, (day, class, dropped, restarts)) in (1..).zip(steps) {
             add(&mut partitions, CLASSES[class], &records(day, 1, CLASSES[class].name()));
             bodies.push((seq, day, class));

@@ -20,7 +20,9 @@ pub(super) fn read(line: &str) -> Result<Part<'_>, Mismatch> {
     let (log, stream, time, mut others) = read.map_err(|error| Mismatch::Form(error.to_string()))?;
     let log = log.ok_or("no text `log`")?;
     let read_time = time.as_deref().and_then(|time| time::read(Value::Str(time), false, &TimeZone::UTC));
-    if let (None, Some(unread)) = (read_time, time) {
+    if read_time.is_none()
+        && let Some(unread) = time
+    {
         others.insert("time".to_owned(), Json::String(unread.into_owned()));
     }
     let members = if others.is_empty() { String::new() } else { Json::Object(others).to_string() };

@@ -238,10 +238,10 @@ pub(super) struct Bodies {
 impl Bodies {
     /// Parses the draft's message into fields.
     pub(super) fn read(&mut self, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
-        let (Some(Value::Str(message)), program) = (draft.fields.value(MESSAGE), draft.fields.value("process.name"))
-        else {
+        let Some(Value::Str(message)) = draft.fields.value(MESSAGE) else {
             return Ok(());
         };
+        let program = draft.fields.value("process.name");
         let program = if let Some(Value::Str(program)) = program { program } else { "" };
         let format = Defined::of_body(program, message);
         let object = message.strip_prefix("@cee:").unwrap_or(message).trim();

@@ -123,7 +123,10 @@ impl<'t> Scan<'t> {
                     // `WARNING:root:message`, Python's default format.
                     let named = before.strip_prefix(':').and_then(|rest| rest.split_once(':'));
                     match named.filter(|(name, _)| is_name(name)) {
-                        Some((name, message)) => (scan.head.logger, scan.rest) = (name, message),
+                        Some((name, message)) => {
+                            scan.head.logger = name;
+                            scan.rest = message;
+                        }
                         None => scan.rest = before.strip_prefix(':').unwrap_or(before),
                     }
                 }
@@ -347,7 +350,10 @@ impl<'t> Scan<'t> {
     fn element_before_level(&mut self) -> bool {
         if let Some((inner, after)) = self.rest.strip_prefix('{').and_then(|rest| rest.split_once('}')) {
             match file_and_line(inner) {
-                Some((file, line)) => (self.head.file, self.head.line) = (file, line),
+                Some((file, line)) => {
+                    self.head.file = file;
+                    self.head.line = line;
+                }
                 None => self.head.tag = inner,
             }
             self.rest = after;

@@ -100,9 +100,9 @@ impl<'a> Message<'a> {
         let parts = match reader.head() {
             Some(Head::Nil) => return Ok(None),
             Some(Head::List(parts @ 2..=4)) => parts,
-            _ => return Err(ForwardError::Form("it is no list of two to four parts")),
+            _ => return Err(ForwardError::Form("it is not a list of two to four parts")),
         };
-        let tag = reader.text().ok_or(ForwardError::Form("its tag is no text"))?;
+        let tag = reader.text().ok_or(ForwardError::Form("its tag is not text"))?;
         let (entries, bare, left) = body(&mut reader, parts)?;
         let options = if left > 0 { Options::read(&mut reader)? } else { Options::default() };
         if options.signal != 0 {
@@ -205,7 +205,7 @@ struct Options<'a> {
 
 impl<'a> Options<'a> {
     fn read(reader: &mut Reader<'a>) -> Result<Options<'a>, ForwardError> {
-        let form = ForwardError::Form("its options are no map");
+        let form = ForwardError::Form("its options are not a map");
         let mut options = Options::default();
         let count = match reader.head() {
             Some(Head::Map(count)) => count,

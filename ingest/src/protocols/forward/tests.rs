@@ -161,7 +161,7 @@ fn a_message_without_end_is_refused_by_what_it_announces() {
 
 proptest! {
     #[test]
-    fn no_bytes_are_a_panic(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
+    fn no_bytes_cause_a_panic(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
         let _ = read(&bytes);
         let _ = Ping::read(&bytes);
     }

@@ -145,7 +145,7 @@ mod tests {
     ];
 
     #[test]
-    fn a_broken_object_costs_no_other() {
+    fn a_broken_object_does_not_affect_others() {
         for broken in BROKEN {
             for between in ["", "\n", ",\n", " , "] {
                 let objects = [r#"{"event":"a"}"#, broken, r#"{"event":"b"}"#, r#"{"event":{"c":[{"d":1},{}]}}"#];
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn much_that_is_broken_is_several_texts() {
+    fn long_broken_input_is_split_into_several_texts() {
         let body = format!("{{\"event\":\"{}", "é".repeat(200_000));
         let pieces = pieces(&body);
         assert!(pieces.len() > 6 && pieces.iter().all(|piece| piece.len() <= 64 * 1024 + 1), "{}", pieces.len());

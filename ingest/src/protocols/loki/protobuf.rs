@@ -35,7 +35,9 @@ fn check(message: &[u8], shape: &Shape) -> Result<(), Malformed> {
     for field in Message(message) {
         let (number, value) = field?;
         let inner = shape.0.iter().find(|(known, _)| *known == number);
-        if let (Some((_, inner)), Wire::Bytes(bytes)) = (inner, value) {
+        if let Some((_, inner)) = inner
+            && let Wire::Bytes(bytes) = value
+        {
             check(bytes, inner)?;
         }
     }

@@ -1,9 +1,8 @@
 //! OTLP responses: partial success, or the status of a rejected request.
 
 use prost::Message;
-use serde::Serialize;
 
-use super::Encoding;
+use super::{Encoding, Signal};
 
 /// The values of `google.rpc.Code` that are used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,41 +23,42 @@ pub enum Code {
     Unauthenticated = 16,
 }
 
-/// `ExportLogsServiceResponse`.
-#[derive(Clone, PartialEq, Message, Serialize)]
-#[serde(rename_all = "camelCase")]
-struct ExportLogsResponse {
+/// `ExportLogsServiceResponse` or `ExportMetricsServiceResponse`, which differ only in a name.
+#[derive(Clone, PartialEq, Message)]
+struct ExportResponse {
     #[prost(message, optional, tag = "1")]
-    #[serde(skip_serializing_if = "Option::is_none")]
     partial_success: Option<PartialSuccess>,
 }
 
-#[derive(Clone, PartialEq, Message, Serialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Clone, PartialEq, Message)]
 struct PartialSuccess {
     #[prost(int64, tag = "1")]
-    #[serde(serialize_with = "as_text")]
-    rejected_log_records: i64,
+    rejected: i64,
     #[prost(string, tag = "2")]
     error_message: String,
 }
 
-/// OTLP's JSON encodes 64-bit integers as strings.
-fn as_text<S: serde::Serializer>(number: &i64, json: S) -> Result<S::Ok, S::Error> {
-    json.collect_str(number)
-}
-
-/// Encodes an `ExportLogsServiceResponse` with the number of rejected records and the reason. Full success is an empty
-/// message.
-pub fn export_answer(encoding: Encoding, rejected: u64, why: &str) -> Vec<u8> {
-    let partial = PartialSuccess {
-        rejected_log_records: i64::try_from(rejected).unwrap_or(i64::MAX),
-        error_message: why.to_owned(),
-    };
-    let answer = ExportLogsResponse { partial_success: (rejected > 0).then_some(partial) };
+/// Encodes a response with the number of rejected records or data points, and the reason. A reason without rejections
+/// is a warning. Full success is an empty message.
+pub fn export_answer(signal: Signal, encoding: Encoding, rejected: u64, why: &str) -> Vec<u8> {
+    let is_full_success = rejected == 0 && why.is_empty();
     match encoding {
-        Encoding::Protobuf => answer.encode_to_vec(),
-        Encoding::Json => serde_json::to_vec(&answer).expect("texts are JSON"),
+        Encoding::Protobuf if is_full_success => Vec::new(),
+        Encoding::Json if is_full_success => b"{}".to_vec(),
+        Encoding::Protobuf => {
+            let rejected = i64::try_from(rejected).unwrap_or(i64::MAX);
+            let partial = PartialSuccess { rejected, error_message: why.to_owned() };
+            ExportResponse { partial_success: Some(partial) }.encode_to_vec()
+        }
+        Encoding::Json => {
+            let name = match signal {
+                Signal::Logs => "rejectedLogRecords",
+                Signal::Metrics => "rejectedDataPoints",
+            };
+            let why = serde_json::Value::from(why);
+            // OTLP's JSON encodes 64-bit integers as strings.
+            format!(r#"{{"partialSuccess":{{"{name}":"{rejected}","errorMessage":{why}}}}}"#).into_bytes()
+        }
     }
 }
 
@@ -141,19 +141,19 @@ mod tests {
 
     #[test]
     fn full_success_is_empty() {
-        assert_eq!(export_answer(Encoding::Protobuf, 0, ""), b"");
-        assert_eq!(export_answer(Encoding::Json, 0, ""), b"{}");
+        assert_eq!(export_answer(Signal::Logs, Encoding::Protobuf, 0, ""), b"");
+        assert_eq!(export_answer(Signal::Logs, Encoding::Json, 0, ""), b"{}");
     }
 
     #[test]
     fn rejected_records_are_counted() {
-        assert_eq!(export_answer(Encoding::Protobuf, 2, "no"), b"\x0a\x06\x08\x02\x12\x02no");
+        assert_eq!(export_answer(Signal::Logs, Encoding::Protobuf, 2, "no"), b"\x0a\x06\x08\x02\x12\x02no");
         let json = br#"{"partialSuccess":{"rejectedLogRecords":"2","errorMessage":"no"}}"#;
-        assert_eq!(export_answer(Encoding::Json, 2, "no"), json);
+        assert_eq!(export_answer(Signal::Logs, Encoding::Json, 2, "no"), json);
     }
 
     #[test]
-    fn a_status_says_when_to_come_again() {
+    fn a_status_includes_the_retry_delay() {
         let status = Status { code: Code::Unavailable, message: "busy".to_owned(), retry_after: Some(3) };
         let url = b"type.googleapis.com/google.rpc.RetryInfo";
         let head = b"\x08\x0e\x12\x04busy\x1a\x30\x0a\x28";

@@ -6,12 +6,14 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 
-use super::{Encoding, Malformed};
-use crate::protocols::wire::{Message, Wire};
+use super::{Encoding, Malformed, Signal};
+use crate::protocols::wire::{self, Message, Wire};
 use crate::scan::Scanner;
 
+// The messages of metrics have the same numbers as those of logs.
+
 /// Field number of `resource_logs` in a request.
-const RESOURCE_LOGS: u32 = 1;
+const RESOURCES: u32 = 1;
 /// Field number of `resource` in `ResourceLogs`, and of `scope` in `ScopeLogs`.
 const OWN: u32 = 1;
 /// Field number of `scope_logs` in `ResourceLogs`, and of `log_records` in `ScopeLogs`.
@@ -37,35 +39,44 @@ pub(super) struct Walked<'b> {
 struct Request<'b> {
     #[serde(borrow)]
     resource_logs: Option<&'b RawValue>,
+    #[serde(borrow)]
+    resource_metrics: Option<&'b RawValue>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct ResourceLogs<'b> {
+struct OfResource<'b> {
     #[serde(borrow)]
     resource: Option<&'b RawValue>,
     #[serde(borrow)]
     scope_logs: Option<&'b RawValue>,
+    #[serde(borrow)]
+    scope_metrics: Option<&'b RawValue>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct ScopeLogs<'b> {
+struct OfScope<'b> {
     #[serde(borrow)]
     scope: Option<&'b RawValue>,
     #[serde(borrow)]
     log_records: Option<&'b RawValue>,
+    #[serde(borrow)]
+    metrics: Option<&'b RawValue>,
 }
 
-/// Returns the `ResourceLogs` of a body. An empty body is an empty request in either encoding.
-pub(super) fn request(encoding: Encoding, body: &[u8]) -> Result<Items<'_>, Malformed> {
+/// Returns the `ResourceLogs` or `ResourceMetrics` of a body. An empty body is an empty request in either encoding.
+pub(super) fn request(signal: Signal, encoding: Encoding, body: &[u8]) -> Result<Items<'_>, Malformed> {
     match encoding {
-        Encoding::Protobuf => Ok(Items::Protobuf { rest: body, number: RESOURCE_LOGS }),
+        Encoding::Protobuf => Ok(Items::Protobuf { rest: body, number: RESOURCES }),
         Encoding::Json if body.trim_ascii().is_empty() => Ok(Items::none()),
         Encoding::Json => {
             // This validates the whole body, so later steps can assume valid JSON.
             let request: Request<'_> = serde_json::from_slice(body).map_err(not_json)?;
-            array(request.resource_logs, "resourceLogs", body)
+            match signal {
+                Signal::Logs => array(request.resource_logs, "resourceLogs", body),
+                Signal::Metrics => array(request.resource_metrics, "resourceMetrics", body),
+            }
         }
     }
 }
@@ -84,28 +95,38 @@ impl<'b> Items<'b> {
         }
     }
 
-    /// Splits a `ResourceLogs`.
-    pub(super) fn walk_resource(&self, bytes: &'b [u8]) -> Result<Walked<'b>, Malformed> {
+    /// Splits a `ResourceLogs` or `ResourceMetrics`.
+    pub(super) fn walk_resource(&self, signal: Signal, bytes: &'b [u8]) -> Result<Walked<'b>, Malformed> {
         if matches!(self, Items::Protobuf { .. }) {
             return walk(bytes);
         }
-        let logs: ResourceLogs<'_> = serde_json::from_slice(bytes).map_err(not_json)?;
-        let inner = array(logs.scope_logs, "scopeLogs", bytes)?;
-        Ok(Walked { own: own(logs.resource), inner })
+        let parts: OfResource<'_> = serde_json::from_slice(bytes).map_err(not_json)?;
+        let inner = match signal {
+            Signal::Logs => array(parts.scope_logs, "scopeLogs", bytes)?,
+            Signal::Metrics => array(parts.scope_metrics, "scopeMetrics", bytes)?,
+        };
+        Ok(Walked { own: own(parts.resource), inner })
     }
 
-    /// Splits a `ScopeLogs`.
-    pub(super) fn walk_scope(&self, bytes: &'b [u8]) -> Result<Walked<'b>, Malformed> {
+    /// Splits a `ScopeLogs` or `ScopeMetrics`.
+    pub(super) fn walk_scope(&self, signal: Signal, bytes: &'b [u8]) -> Result<Walked<'b>, Malformed> {
         if matches!(self, Items::Protobuf { .. }) {
             return walk(bytes);
         }
-        let logs: ScopeLogs<'_> = serde_json::from_slice(bytes).map_err(not_json)?;
-        let inner = array(logs.log_records, "logRecords", bytes)?;
-        Ok(Walked { own: own(logs.scope), inner })
+        let parts: OfScope<'_> = serde_json::from_slice(bytes).map_err(not_json)?;
+        let inner = match signal {
+            Signal::Logs => array(parts.log_records, "logRecords", bytes)?,
+            Signal::Metrics => array(parts.metrics, "metrics", bytes)?,
+        };
+        Ok(Walked { own: own(parts.scope), inner })
     }
 }
 
-fn not_json(error: serde_json::Error) -> Malformed {
+pub(super) fn not_protobuf(error: wire::Malformed) -> Malformed {
+    Malformed(format!("protobuf: {error}"))
+}
+
+pub(super) fn not_json(error: serde_json::Error) -> Malformed {
     Malformed(format!("JSON: {error}"))
 }
 
@@ -128,7 +149,7 @@ fn walk(bytes: &[u8]) -> Result<Walked<'_>, Malformed> {
 fn next_field<'b>(rest: &mut &'b [u8], number: u32) -> Result<Option<&'b [u8]>, Malformed> {
     let mut message = Message(rest);
     while let Some(field) = message.next() {
-        match field.map_err(|error| Malformed(format!("protobuf: {error}")))? {
+        match field.map_err(not_protobuf)? {
             (found, Wire::Bytes(bytes)) if found == number => {
                 *rest = message.0;
                 return Ok(Some(bytes));
@@ -143,17 +164,18 @@ fn next_field<'b>(rest: &mut &'b [u8], number: u32) -> Result<Option<&'b [u8]>, 
     Ok(None)
 }
 
-/// Lists that may be sent instead of the log lists: those of other signals, and of logs before version 1.
-const OTHER_LISTS: [&str; 3] = ["resourceMetrics", "resourceSpans", "instrumentationLibraryLogs"];
+/// Lists that may be sent instead of the expected one: those of other signals, and those before version 1.
+const OTHER_LISTS: [&str; 5] =
+    ["resourceLogs", "resourceMetrics", "resourceSpans", "instrumentationLibraryLogs", "instrumentationLibraryMetrics"];
 
 /// Returns the elements of the array `name` in `object`; missing or null is empty. Unknown members are ignored, as the
 /// protocol requires, but a misspelt list is an error rather than silently lost.
-fn array<'b>(raw: Option<&'b RawValue>, name: &str, object: &[u8]) -> Result<Items<'b>, Malformed> {
+pub(super) fn array<'b>(raw: Option<&'b RawValue>, name: &str, object: &[u8]) -> Result<Items<'b>, Malformed> {
     let Some(raw) = raw else {
         let members: BTreeMap<String, IgnoredAny> = serde_json::from_slice(object).map_err(not_json)?;
-        let is_meant = |member: &String| member.replace('_', "").eq_ignore_ascii_case(name) && member != name;
-        let mut others = members.keys().filter(|member| is_meant(member) || OTHER_LISTS.contains(&member.as_str()));
-        return match others.next() {
+        let is_meant = |member: &String| member.replace('_', "").eq_ignore_ascii_case(name);
+        let mut others = members.keys().filter(|member| *member != name);
+        return match others.find(|member| is_meant(member) || OTHER_LISTS.contains(&member.as_str())) {
             Some(other) => Err(Malformed(format!("JSON: `{name}` is expected, and there is `{other}`"))),
             None => Ok(Items::none()),
         };

@@ -70,7 +70,8 @@ pub(super) struct AnyValue {
     bytes_value: Option<String>,
 }
 
-fn some_whole<'de, D: Deserializer<'de>>(json: D) -> Result<Option<i64>, D::Error> {
+/// Deserializes an integer that may be absent.
+pub(super) fn some_whole<'de, D: Deserializer<'de>>(json: D) -> Result<Option<i64>, D::Error> {
     // The wrapper distinguishes null from 0.
     #[derive(Deserialize)]
     struct Whole(#[serde(deserialize_with = "whole")] i64);
@@ -78,7 +79,7 @@ fn some_whole<'de, D: Deserializer<'de>>(json: D) -> Result<Option<i64>, D::Erro
 }
 
 /// Deserializes a number, or a string with one, which is how NaN and the infinities are encoded.
-fn double<'de, D: Deserializer<'de>>(json: D) -> Result<Option<f64>, D::Error> {
+pub(super) fn double<'de, D: Deserializer<'de>>(json: D) -> Result<Option<f64>, D::Error> {
     Ok(match Option::<Scalar>::deserialize(json)? {
         None => None,
         Some(Scalar::Signed(number)) => Some(number as f64),
@@ -88,6 +89,25 @@ fn double<'de, D: Deserializer<'de>>(json: D) -> Result<Option<f64>, D::Error> {
             Some(text.parse().map_err(|_| D::Error::custom(format!("`{text}` is not a number")))?)
         }
     })
+}
+
+/// Like [`double`], but absent is 0.
+pub(super) fn double_or_zero<'de, D: Deserializer<'de>>(json: D) -> Result<f64, D::Error> {
+    Ok(double(json)?.unwrap_or_default())
+}
+
+/// Deserializes a list of the values of [`double_or_zero`].
+pub(super) fn doubles<'de, D: Deserializer<'de>>(json: D) -> Result<Vec<f64>, D::Error> {
+    #[derive(Deserialize)]
+    struct Double(#[serde(deserialize_with = "double_or_zero")] f64);
+    Ok(list::<D, Double>(json)?.into_iter().map(|double| double.0).collect())
+}
+
+/// Deserializes a list of integers that are not negative.
+pub(super) fn counts<'de, D: Deserializer<'de>>(json: D) -> Result<Vec<u64>, D::Error> {
+    #[derive(Deserialize)]
+    struct Count(#[serde(deserialize_with = "whole")] u64);
+    Ok(list::<D, Count>(json)?.into_iter().map(|count| count.0).collect())
 }
 
 /// Decodes any variant of base64.

@@ -142,7 +142,7 @@ pub(super) fn scope(encoding: Encoding, bytes: &[u8]) -> Result<Scope, Refusal> 
     decode(encoding, bytes, "scope")
 }
 
-fn decode<T: Message + Default + DeserializeOwned>(
+pub(super) fn decode<T: Message + Default + DeserializeOwned>(
     encoding: Encoding,
     bytes: &[u8],
     what: &'static str,

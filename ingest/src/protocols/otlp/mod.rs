@@ -1,4 +1,5 @@
 //! Decodes OTLP's `ExportLogsServiceRequest`, in protobuf or JSON, into events, and builds the response.
+//! [`metrics`] decodes the requests of metrics.
 //!
 //! How a log record is mapped:
 //!
@@ -22,6 +23,7 @@ mod answer;
 mod items;
 mod json;
 mod messages;
+pub mod metrics;
 mod record;
 mod value;
 
@@ -46,9 +48,16 @@ pub enum Encoding {
     Json,
 }
 
+/// The kind of data in a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Signal {
+    Logs,
+    Metrics,
+}
+
 /// Why a body is not a valid request. Nothing of it was accepted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("invalid ExportLogsServiceRequest: {0}")]
+#[error("invalid OTLP request: {0}")]
 pub struct Malformed(pub(crate) String);
 
 impl From<&str> for Malformed {
@@ -72,10 +81,16 @@ impl<'b> Export<'b> {
     /// that record.
     pub fn open(encoding: Encoding, body: &'b [u8]) -> Result<Export<'b>, Malformed> {
         let mut total = 0;
-        for step in Walk::new(encoding, body)? {
+        for step in Walk::new(Signal::Logs, encoding, body)? {
             total += u64::from(matches!(step?, Step::Record(_)));
         }
-        Ok(Export { encoding, total, done: 0, walk: Walk::new(encoding, body)?, origin: Ok(Origin::default()) })
+        Ok(Export {
+            encoding,
+            total,
+            done: 0,
+            walk: Walk::new(Signal::Logs, encoding, body)?,
+            origin: Ok(Origin::default()),
+        })
     }
 
     /// Returns the number of log records.
@@ -140,34 +155,35 @@ enum Step<'b> {
     Resource(&'b [u8]),
     /// The start of a `ScopeLogs`, with the bytes of its scope, if any.
     Scope(&'b [u8]),
-    /// A `LogRecord`.
+    /// A `LogRecord` or a `Metric`.
     Record(&'b [u8]),
 }
 
 /// Iterates over a request's records, yielding each resource and scope before its records.
 struct Walk<'b> {
+    signal: Signal,
     resources: Items<'b>,
     scopes: Items<'b>,
     records: Items<'b>,
 }
 
 impl<'b> Walk<'b> {
-    fn new(encoding: Encoding, body: &'b [u8]) -> Result<Walk<'b>, Malformed> {
-        let resources = items::request(encoding, body)?;
-        Ok(Walk { resources, scopes: Items::none(), records: Items::none() })
+    fn new(signal: Signal, encoding: Encoding, body: &'b [u8]) -> Result<Walk<'b>, Malformed> {
+        let resources = items::request(signal, encoding, body)?;
+        Ok(Walk { signal, resources, scopes: Items::none(), records: Items::none() })
     }
 
     fn step(&mut self) -> Result<Option<Step<'b>>, Malformed> {
         if let Some(record) = self.records.next()? {
             return Ok(Some(Step::Record(record)));
         }
-        if let Some(scope_logs) = self.scopes.next()? {
-            let Walked { own, inner } = self.scopes.walk_scope(scope_logs)?;
+        if let Some(of_scope) = self.scopes.next()? {
+            let Walked { own, inner } = self.scopes.walk_scope(self.signal, of_scope)?;
             self.records = inner;
             return Ok(Some(Step::Scope(own)));
         }
-        let Some(resource_logs) = self.resources.next()? else { return Ok(None) };
-        let Walked { own, inner } = self.resources.walk_resource(resource_logs)?;
+        let Some(of_resource) = self.resources.next()? else { return Ok(None) };
+        let Walked { own, inner } = self.resources.walk_resource(self.signal, of_resource)?;
         self.scopes = inner;
         Ok(Some(Step::Resource(own)))
     }

@@ -187,7 +187,7 @@ fn times_and_severities() {
 }
 
 #[test]
-fn a_bad_record_costs_itself_alone() {
+fn a_bad_record_does_not_affect_others() {
     let good = LogRecord { body: text("good"), ..LogRecord::default() };
     // Field 3 of a record is a string, but this is a varint.
     let scope = [&b"\x12\x02\x18\x01"[..], b"\x12\x00", &sized_field(2, &good.encode_to_vec())].concat();

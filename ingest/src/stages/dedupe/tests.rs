@@ -79,7 +79,7 @@ fn beyond_the_limits_groups_end_early_and_sums_stay_right() {
 }
 
 #[test]
-fn faults_of_settings() {
+fn invalid_settings_are_reported() {
     let output = ["{by: [[a]]}", "{window: 2d}", "{window: 0s}", "{windw: 1s}", "[message]", "{by: [a, a]}"];
     expect![[r#"
         1:7: dedupe: `by` must be a list of strings
@@ -96,7 +96,9 @@ proptest! {
     #[test]
     fn passed_and_repeated_events_add_up(events in proptest::collection::vec((0..4, -3_i64..40, any::<bool>()), 1..80), window in 1..60) {
         let dedupe = stage("dedupe", &format!("{{by: n, window: {window}s}}"));
-        let (mut now, mut passed, mut output) = (0, 0, 0);
+        let mut now = 0;
+        let mut passed = 0;
+        let mut output = 0;
         for (n, step, ask) in &events {
             now += step;
             passed += i64::from(applied_at(&*dedupe, &format!(r#"{{"n":{n}}}"#), seconds(now)) != "dropped\n");

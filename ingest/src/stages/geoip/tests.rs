@@ -58,7 +58,7 @@ fn fields_from_the_database_are_added() {
 }
 
 #[test]
-fn faults_of_settings() {
+fn invalid_settings_are_reported() {
     let output = [
         "{field: a}",
         "{file: none.mmdb, field: a}",

@@ -66,7 +66,7 @@ fn keys_beyond_the_limit_share_one_bucket() {
 }
 
 #[test]
-fn faults_of_settings() {
+fn invalid_settings_are_reported() {
     let output = ["", "{rate: 5}", "{rate: 0/s}", "{rate: 5/d, burst: 0}", "{rate: 5/s, per: host}", "{rate: [a]}"];
     expect![[r#"
         1:1: limit: `rate` is missing
@@ -86,7 +86,9 @@ proptest! {
         events in proptest::collection::vec((0..3, -50_i64..700, any::<bool>()), 1..120), rate in 1_i64..20, burst in 1_i64..10,
     ) {
         let limit = stage("limit", &format!("{{rate: {rate}/s, burst: {burst}, by: n}}"));
-        let (mut now, mut output, mut passed) = (0, 0, BTreeMap::<i32, Vec<i64>>::new());
+        let mut now = 0;
+        let mut output = 0;
+        let mut passed = BTreeMap::<i32, Vec<i64>>::new();
         for (n, step, ask) in &events {
             now += step;
             if applied_at(&*limit, &format!(r#"{{"n":{n}}}"#), millis(now)) != "dropped\n" {
@@ -100,7 +102,8 @@ proptest! {
         let count: usize = passed.values().map(Vec::len).sum();
         prop_assert_eq!(count as i64 + output, events.len() as i64);
         for times in passed.values() {
-            let (first, last) = (times.iter().min(), times.iter().max());
+            let first = times.iter().min();
+            let last = times.iter().max();
             let span = last.zip(first).map_or(0, |(last, first)| last - first);
             prop_assert!(times.len() as i64 * 1_000 <= burst * 1_000 + rate * span, "{:?}", times);
         }

@@ -68,7 +68,7 @@ fn tables_as_publishers_and_windows_ship_them() {
 }
 
 #[test]
-fn faults_of_settings() {
+fn invalid_settings_are_reported() {
     let output = [
         "{}",
         "{file: none.csv, key: a, add: [a]}",
@@ -101,7 +101,7 @@ fn faults_of_settings() {
 
 proptest! {
     #[test]
-    fn as_if_every_row_were_tried(rows in proptest::collection::vec(("[a-c]{1,2}", "[x-z]{0,2}"), 0..20), key in "[a-c]{1,2}") {
+    fn lookup_matches_a_linear_search_of_rows(rows in proptest::collection::vec(("[a-c]{1,2}", "[x-z]{0,2}"), 0..20), key in "[a-c]{1,2}") {
         let file: String = rows.iter().map(|(key, value)| format!("{key},{value}\n")).collect();
         let file = format!("k,v\n{file}");
         let stage = made("lookup", "{file: f, key: k, add: [v]}", &[("f", file.as_bytes())]).expect("fine");

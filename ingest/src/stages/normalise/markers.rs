@@ -94,7 +94,10 @@ impl FieldMarkers {
             Mark::Message => self.message = Some(place),
             Mark::Xml => self.xml = Some(place),
             Mark::Program => self.program = Some(place),
-            Mark::Identifier => (self.syslog, self.program) = (true, Some(place)),
+            Mark::Identifier => {
+                self.syslog = true;
+                self.program = Some(place);
+            }
             Mark::WindowsAgent => self.windows_agent = true,
             Mark::AuditBeat => self.audit_beat = true,
             Mark::ProductTime => self.product_time = true,

@@ -174,7 +174,7 @@ fn it_has_no_options() {
 }
 
 #[test]
-fn an_event_that_just_fits_stays_one_that_fits() {
+fn an_event_at_the_size_limit_still_fits_afterwards() {
     let mut fields = RecordBuilder::new();
     fields.push("PRIORITY", Value::Int(3));
     fields.push("x", Value::Str(&"x".repeat(RECORD_BYTES_MAX - 40)));

@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_add_and_take_away() {
+    fn settings_add_and_remove_names() {
         let names = Names::new(&["employee_pin".into(), "x".into()], &["refresh-token".into(), "a.token".into()]);
         for (name, name_class) in [
             ("employeePIN", NameClass::Password),

@@ -129,7 +129,7 @@ fn names(key: &'static str, options: &mut Options<'_, '_>) -> Vec<String> {
     }
     for (at, text) in &texts {
         if !text.chars().any(char::is_alphabetic) {
-            options.fault(*at, format_args!("`{key}`: `{text}` is no name: it has no letter"));
+            options.fault(*at, format_args!("`{key}`: `{text}` is not a name: it has no letter"));
         }
     }
     texts.into_iter().take(SCRUB_NAMES_MAX).map(|(_, text)| text.to_owned()).collect()

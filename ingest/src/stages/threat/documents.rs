@@ -151,7 +151,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_pattern_is_a_panic(pattern in "(\\[|\\]|'|\\\\|=|!|é|:value|AND | |[a-z]){0,30}") {
+        fn no_pattern_causes_a_panic(pattern in "(\\[|\\]|'|\\\\|=|!|é|:value|AND | |[a-z]){0,30}") {
             indicators(&serde_json::json!({ "type": "indicator", "pattern": pattern }));
         }
     }

@@ -110,8 +110,11 @@ fn add_all(table: &mut Table, number: usize, spec: &Spec<'_>, bytes: &[u8]) -> R
     if found == 0 {
         return Err(ListError::Empty);
     }
-    let entries =
-        if unread == 1 { "1 entry is no indicator".to_owned() } else { format!("{unread} entries are no indicators") };
+    let entries = if unread == 1 {
+        "1 entry is not an indicator".to_owned()
+    } else {
+        format!("{unread} entries are not indicators")
+    };
     Ok((unread > 0).then(|| format!("{entries}: {first}")))
 }
 

@@ -61,7 +61,7 @@ fn the_default_fields_are_scanned() {
 }
 
 #[test]
-fn faults_of_settings() {
+fn invalid_settings_are_reported() {
     let output = [
         "",
         "{lists: none.txt}",
@@ -86,7 +86,7 @@ fn faults_of_settings() {
 
 proptest! {
     #[test]
-    fn as_if_every_line_were_tried(networks in proptest::collection::vec((0_u8..4, 8_u8..=32), 1..10), domains in proptest::collection::vec("[ab](\\.[ab]){1,2}", 1..6), ip in any::<[u8; 2]>(), host in "[ab](\\.[ab]){0,3}") {
+    fn lookup_matches_a_linear_search_of_lines(networks in proptest::collection::vec((0_u8..4, 8_u8..=32), 1..10), domains in proptest::collection::vec("[ab](\\.[ab]){1,2}", 1..6), ip in any::<[u8; 2]>(), host in "[ab](\\.[ab]){0,3}") {
         let lines = networks.iter().map(|(first, length)| format!("{first}.0.0.0/{length}\n"));
         let file: String = lines.chain(domains.iter().map(|domain| format!("{domain}\n"))).collect();
         let stage = made("threat", "{lists: f, fields: [ip, host]}", &[("f", file.as_bytes())]).expect("fine");
@@ -99,7 +99,7 @@ proptest! {
     }
 
     #[test]
-    fn no_value_is_a_panic(text in "\\PC{0,40}|(http|://|\\[|\\]|@|:|/|\\.|=|,|é|[0-9a-f]){0,30}") {
+    fn no_value_causes_a_panic(text in "\\PC{0,40}|(http|://|\\[|\\]|@|:|/|\\.|=|,|é|[0-9a-f]){0,30}") {
         let stage = threat("{lists: feeds/mixed.txt, fields: [x]}").expect("fine");
         applied(&*stage, &serde_json::json!({ "x": text }).to_string());
     }

@@ -95,7 +95,7 @@ proptest! {
     }
 
     #[test]
-    fn cuts_do_not_matter(line in mutated(), other in mutated(), at: prop::sample::Index) {
+    fn chunk_boundaries_do_not_matter(line in mutated(), other in mutated(), at: prop::sample::Index) {
         let body = format!("#Fields: a b time\n{line}\n{other}");
         let at = at.index(body.len());
         for format in FORMATS {

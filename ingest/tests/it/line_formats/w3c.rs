@@ -9,7 +9,7 @@ use crate::decode;
 pub(super) const SAMPLES: &str = "2026-11-21 09:00:00 before any fields\n#Software: Microsoft Internet Information Services 10.0\n#Version: 1.0\n#Date: 2026-11-21 10:00:00\n#Fields: date time s-ip cs-method cs-uri-stem cs-uri-query s-port cs-username c-ip cs(User-Agent) cs(Referer) sc-status sc-substatus time-taken\n2026-11-21 10:00:01 10.0.0.4 GET /a+b/ x=1+2 443 CORP\\jane+doe 192.0.2.9 Mozilla/5.0+(X11;+Linux) - 200 0 15\n2026-11-21 10:00:02 too few\n#Fields: time c-ip note note sc-status\n10:00:03.5 192.0.2.9 \"two words\" again ok\n#Fields: date\ttime\tx-edge-location\tcs(Host)\n2026-11-21\t10:00:04\tFRA 2\texample.org\n#Comment";
 
 #[test]
-fn columns_change_on_the_way() {
+fn columns_can_change_within_a_file() {
     expect![[r##"
         1970-01-01T00:00:01Z (arrived)
           message: Str("2026-11-21 09:00:00 before any fields")

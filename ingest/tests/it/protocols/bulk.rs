@@ -109,7 +109,7 @@ proptest! {
     }
 
     #[test]
-    fn no_bytes_break_it(body in prop::collection::vec(any::<u8>(), 0..300)) {
+    fn no_bytes_cause_a_panic(body in prop::collection::vec(any::<u8>(), 0..300)) {
         let (outcome, items) = decoded(decoder_config(Format::Detect), |writer, out| bulk(&body, None, writer, NOW, out));
         prop_assert!(items.is_ok() || outcome.accepted == 0);
     }

@@ -56,7 +56,7 @@ proptest! {
     }
 
     #[test]
-    fn no_bytes_break_it(body in prop::collection::vec(any::<u8>(), 0..100), json in "[\\[\\]{}\":a0-9,]{0,40}") {
+    fn no_bytes_cause_a_panic(body in prop::collection::vec(any::<u8>(), 0..100), json in "[\\[\\]{}\":a0-9,]{0,40}") {
         for body in [&body[..], json.as_bytes()] {
             let (outcome, answer) = decoded(decoder_config(Format::Detect), |writer, out| datadog(body, None, writer, NOW, out));
             answer.map_or_else(|_| assert_eq!(outcome.accepted, 0), |tally| agree(&outcome, tally));

@@ -181,7 +181,7 @@ proptest! {
     }
 
     #[test]
-    fn no_bytes_break_it(mut body in prop::collection::vec(any::<u8>(), 0..200), cut in 0_usize..400) {
+    fn no_bytes_cause_a_panic(mut body in prop::collection::vec(any::<u8>(), 0..200), cut in 0_usize..400) {
         for protobuf_like in [false, true] {
             if protobuf_like {
                 body = stream("{a=\"b\"}", &[entry(5, &body, &[("a", "b")]), entry(6, &body, &[])]);
@@ -196,7 +196,7 @@ proptest! {
     }
 
     #[test]
-    fn no_json_breaks_it(values in "[\\[\\]{}\",:a0-9 ]{0,60}") {
+    fn no_json_causes_a_panic(values in "[\\[\\]{}\",:a0-9 ]{0,60}") {
         let body = format!("{{\"streams\":[{{\"stream\":{{}},\"values\":[{values}]}}]}}");
         let (outcome, tally) = decoded(decoder_config(Format::Detect), |writer, out| json(body.as_bytes(), writer, NOW, out));
         tally.map_or_else(|_| assert_eq!(outcome.accepted, 0), |tally| agree(&outcome, tally));

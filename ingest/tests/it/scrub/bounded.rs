@@ -3,7 +3,7 @@
 use super::usual;
 
 #[test]
-fn texts_made_to_take_long_do_not() {
+fn pathological_texts_are_scrubbed_in_bounded_work() {
     let scrubber = usual();
     for piece in [
         "7",

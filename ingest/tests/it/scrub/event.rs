@@ -24,7 +24,7 @@ fn fields_are_judged_by_name_and_by_content() {
 }
 
 #[test]
-fn off_is_off() {
+fn disabled_scrubbing_changes_nothing() {
     let mut making = StageContext::bare();
     let pipeline = Pipeline::read(&list(vec![map([("scrub", scalar("off"))])]), &mut making);
     assert_eq!((making.faults, format!("{pipeline:?}").as_str()), (vec![], "[\"scrub\"]"));

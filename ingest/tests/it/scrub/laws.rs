@@ -273,7 +273,7 @@ proptest! {
     }
 
     #[test]
-    fn findings_are_what_changes(text in soup()) {
+    fn findings_match_the_masked_spans(text in soup()) {
         let scrubber = everything();
         let mut rebuilt = String::new();
         let mut at = 0;
@@ -309,7 +309,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(17), cases: 2_000, ..ProptestConfig::default() })]
 
     #[test]
-    fn scrubbing_comes_to_an_end(text in prop_oneof![soup(), any::<String>(), (around(), secret(), around()).prop_map(|(a, b, c)| a + &b.0 + &c)]) {
+    fn repeated_scrubbing_reaches_a_fixed_point(text in prop_oneof![soup(), any::<String>(), (around(), secret(), around()).prop_map(|(a, b, c)| a + &b.0 + &c)]) {
         // Rarely, a mask makes the surrounding text look like a secret, and a second pass masks more. A third pass
         // changes nothing.
         for scrubber in [usual(), everything()] {

@@ -94,7 +94,7 @@ fn headers() {
 }
 
 #[test]
-fn secrets_that_show_themselves() {
+fn secrets_are_recognised_by_their_shape() {
     let pem = "-----BEGIN RSA PRIVATE KEY-----\nMIIE\nabc=\n-----END RSA PRIVATE KEY-----";
     let escaped = pem.replace('\n', "\\n");
     let pem = format!("a {pem} b");
@@ -131,7 +131,7 @@ fn secrets_that_show_themselves() {
 }
 
 #[test]
-fn numbers_of_people_keep_a_part() {
+fn personal_numbers_are_partly_masked() {
     let texts = [
         "card 4111111111111111, 4111 1111 1111 1111, 5500-0000-0000-0004.",
         "amex 3782 822463 10005 and 378282246310005; diners 30569309025904",

@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
+use vigil_model::Cause;
+
 use super::{Fields, Pod, PodApi, PodDetails};
 use crate::control::Job;
 use crate::limits::{POD_LABELS_MAX, PODS_KEPT_MAX};
@@ -21,7 +23,7 @@ const REFRESH_AFTER: Duration = Duration::from_secs(300);
 const RETRY_AFTER_MIN: Duration = Duration::from_secs(1);
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);
 
-type Answer = (Pod, Result<Option<PodDetails>, String>);
+type Answer = (Pod, Result<Option<PodDetails>, Cause>);
 
 /// The pods of one source.
 pub(crate) struct Pods {

@@ -5,6 +5,8 @@ mod cache;
 use std::path::Path;
 use std::sync::Arc;
 
+use vigil_model::Cause;
+
 pub(crate) use cache::{Lookup, Pods};
 
 const NODE_FIELD: &str = "k8s.node.name";
@@ -35,7 +37,7 @@ pub struct PodDetails {
 /// A client of the Kubernetes API server.
 pub trait PodApi: Send {
     /// Returns the pod's details, or `None` if it no longer exists. Blocks for a limited time.
-    fn details(&mut self, pod: &Pod) -> Result<Option<PodDetails>, String>;
+    fn details(&mut self, pod: &Pod) -> Result<Option<PodDetails>, Cause>;
 }
 
 /// The container that writes a log file.

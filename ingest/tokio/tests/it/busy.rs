@@ -11,7 +11,7 @@ use crate::file::{Files, gzip};
 use crate::{RecordingIntake, TestSource, lines, until};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_the_node_refuses_is_read_again_also_of_a_deleted_file() {
+async fn refused_lines_are_read_again_even_from_a_deleted_file() {
     let files = Files::new();
     let kept = RecordingIntake::new();
     files.append("app.log", &lines(0..10));

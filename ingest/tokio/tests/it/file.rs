@@ -133,7 +133,7 @@ async fn a_packed_file_is_read_and_one_that_was_read_before_is_not() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn from_the_end_means_what_was_there_at_the_first_start_only() {
+async fn from_the_end_skips_only_content_present_at_the_first_start() {
     let files = Files::new();
     files.append("a.log", "old\n");
     let at = TestSource::start(files.source("*.log", true), &files.state()).await;
@@ -194,7 +194,7 @@ async fn events_that_were_not_kept_are_read_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_last_position_of_lines_that_belong_together_is_behind_what_is_kept() {
+async fn the_position_of_a_multiline_event_follows_what_is_stored() {
     let files = Files::new();
     let kept = RecordingIntake::new();
     let multiline = Some(Multiline { rule: Rule::Indent, lines: 100 });

@@ -172,7 +172,7 @@ async fn a_part_whose_rest_never_comes_is_an_event_after_a_while() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lines_that_belong_together_and_lines_that_are_cut_go_on_behind_a_rotation() {
+async fn multiline_events_and_split_lines_continue_after_a_rotation() {
     let with = |(glob, copied)| async move {
         let files = Files::new();
         let kept = RecordingIntake::new();

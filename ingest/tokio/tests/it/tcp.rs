@@ -116,7 +116,7 @@ async fn a_busy_node_makes_the_sender_wait_and_loses_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_was_read_is_kept_before_it_stops() {
+async fn read_lines_are_stored_before_shutdown() {
     let at = start(plain()).await;
     let mut client = connect(&at).await;
     client.write_all(b"begun and").await.expect("it reads");

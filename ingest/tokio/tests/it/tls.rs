@@ -85,7 +85,7 @@ async fn ten_thousand_lines_arrive() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_must_show_a_certificate_and_has_none_is_turned_away() {
+async fn a_client_without_a_required_certificate_is_refused() {
     let authority = Authority::new();
     let directory = tempfile::tempdir().expect("a directory");
     let ca = directory.path().join("ca.pem");

@@ -267,7 +267,7 @@ async fn a_log_that_is_truncated_while_its_events_are_stored_is_read_on_in_the_c
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_copy_that_has_less_than_what_was_read_brings_nothing() {
+async fn a_copy_shorter_than_the_read_position_adds_no_events() {
     let with = |(glob, packed)| async move {
         let files = Files::new();
         let kept = RecordingIntake::new();

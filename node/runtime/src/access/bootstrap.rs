@@ -3,12 +3,13 @@
 //! Only the founder does, so that replicas with the same settings do not each make their own. The control log remembers
 //! erased users and revoked tokens, so nothing is created twice.
 
-use std::io::ErrorKind;
-use std::path::Path;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use vigil_backend::{Backend, TOKEN_PREFIX, TokenOrder, TokenRequest, token_hash};
+use vigil_api::FirstAdminError;
+use vigil_backend::{Backend, ClusterFailure, TOKEN_PREFIX, TokenOrder, TokenRequest, token_hash};
 use vigil_crdt::control::Role;
 use vigil_settings::BootstrapSettings;
 
@@ -27,6 +28,44 @@ use crate::subsystem::Foundation;
 const SECRET_CHARS: std::ops::RangeInclusive<usize> = 32..=256;
 /// How long a durable record may take to come into effect.
 const SHOW_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Why the first credentials cannot be created.
+#[derive(Debug, thiserror::Error)]
+pub enum BootstrapError {
+    #[error("no one could manage the cluster: set bootstrap.admin, or list a token with the role admin")]
+    NoAdmin,
+    #[error("{path}: {source}")]
+    Unreadable { path: PathBuf, source: io::Error },
+    #[error("{path}: {source}")]
+    TokensFile { path: PathBuf, source: InvalidLine },
+    #[error("bootstrap.admin: {0}")]
+    Admin(#[from] FirstAdminError),
+    #[error("token {name}: {source}")]
+    Token { name: String, source: ClusterFailure },
+    #[error("token {name} does not take effect")]
+    TokenTimeout { name: String },
+}
+
+/// A mistake in the tokens file. It quotes nothing, because any word may be a misplaced secret.
+#[derive(Debug, thiserror::Error)]
+#[error("line {number}: {source}")]
+pub struct InvalidLine {
+    number: usize,
+    source: LineError,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum LineError {
+    #[error("expected NAME ROLE SECRET")]
+    Words,
+    #[error("a secret has {} to {} letters and digits", SECRET_CHARS.start(), SECRET_CHARS.end())]
+    Secret,
+    /// Only the refusal's hint is retained, because its message quotes the word.
+    #[error("expected {hint}")]
+    NameOrRole { hint: String },
+    #[error("an earlier line has the same name or secret")]
+    Duplicate,
+}
 
 /// A line of the tokens file.
 struct WantedToken {
@@ -86,14 +125,18 @@ async fn warn_of_missing(settings: BootstrapSettings, service: Arc<Tokens>, memb
     }
 }
 
-async fn create(settings: &BootstrapSettings, service: &Tokens, backend: &Arc<dyn Backend>) -> Result<(), String> {
+async fn create(
+    settings: &BootstrapSettings,
+    service: &Tokens,
+    backend: &Arc<dyn Backend>,
+) -> Result<(), BootstrapError> {
     let tokens = match &settings.tokens_file {
         Some(path) => read_tokens(path, service)?,
         None => Vec::new(),
     };
     let names_an_admin = settings.admin.is_some() || tokens.iter().any(|token| token.order.role == Role::Admin);
     if !names_an_admin && !service.any() {
-        return Err("no one could manage the cluster: set bootstrap.admin, or list a token with the role admin".into());
+        return Err(BootstrapError::NoAdmin);
     }
     // The administrator comes first: a weak password must not leave a cluster that has only a reader's token.
     if let Some((name, password_file)) = &settings.admin
@@ -113,17 +156,17 @@ async fn create_admin(
     password_file: &Path,
     service: &Tokens,
     backend: &Arc<dyn Backend>,
-) -> Result<(), String> {
-    let text = read_secrets(password_file).map_err(|error| format!("{}: {error}", password_file.display()))?;
+) -> Result<(), BootstrapError> {
+    let unreadable = |source| BootstrapError::Unreadable { path: password_file.to_owned(), source };
+    let text = read_secrets(password_file).map_err(unreadable)?;
     let password = text.trim_end_matches(['\r', '\n']);
-    let created = vigil_api::create_first_admin(backend, name, password).await;
-    let id = created.map_err(|why| format!("bootstrap.admin: {why}"))?.to_string();
+    let id = vigil_api::create_first_admin(backend, name, password).await?.to_string();
     tracing::info!("created the administrator of bootstrap.admin");
     service.admin.audit("user.setup", &[("user.name", "bootstrap"), ("user.target.id", &id)]).await;
     Ok(())
 }
 
-async fn create_token(WantedToken { order, secret }: WantedToken, service: &Tokens) -> Result<(), String> {
+async fn create_token(WantedToken { order, secret }: WantedToken, service: &Tokens) -> Result<(), BootstrapError> {
     let hash = token_hash(&secret);
     let name = order.name.clone();
     let role = order.role.name();
@@ -136,9 +179,12 @@ async fn create_token(WantedToken { order, secret }: WantedToken, service: &Toke
         return Ok(());
     }
     let mut changes = service.members.changes();
-    service.create_with(order, secret).await.map_err(|failure| format!("token {name}: {}", failure.message))?;
+    let created = service.create_with(order, secret).await;
+    created.map_err(|source| BootstrapError::Token { name: name.clone(), source })?;
     let in_effect = async { while !is_known() && changes.changed().await.is_ok() {} };
-    tokio::time::timeout(SHOW_TIMEOUT, in_effect).await.map_err(|_| format!("token {name} does not take effect"))?;
+    if tokio::time::timeout(SHOW_TIMEOUT, in_effect).await.is_err() {
+        return Err(BootstrapError::TokenTimeout { name });
+    }
     tracing::info!(name, role, "created a token of bootstrap.tokens_file");
     service
         .admin
@@ -147,49 +193,43 @@ async fn create_token(WantedToken { order, secret }: WantedToken, service: &Toke
     Ok(())
 }
 
-fn read_tokens(path: &Path, service: &Tokens) -> Result<Vec<WantedToken>, String> {
+fn read_tokens(path: &Path, service: &Tokens) -> Result<Vec<WantedToken>, BootstrapError> {
     match read_secrets(path) {
-        Ok(text) => parse_tokens(&text).map_err(|why| format!("{}: {why}", path.display())),
+        Ok(text) => parse_tokens(&text).map_err(|source| BootstrapError::TokensFile { path: path.to_owned(), source }),
         // An operator may delete the secrets once they have done their work.
         Err(error) if error.kind() == ErrorKind::NotFound && service.any() => {
             tracing::warn!(path = %path.display(), "bootstrap.tokens_file does not exist; no token is added");
             Ok(Vec::new())
         }
-        Err(error) => Err(format!("{}: {error}", path.display())),
+        Err(source) => Err(BootstrapError::Unreadable { path: path.to_owned(), source }),
     }
 }
 
-/// Errors quote nothing, because any word may be a misplaced secret.
-fn parse_tokens(text: &str) -> Result<Vec<WantedToken>, String> {
+fn parse_tokens(text: &str) -> Result<Vec<WantedToken>, InvalidLine> {
     let mut tokens: Vec<WantedToken> = Vec::new();
     for (number, line) in (1..).zip(text.lines().map(str::trim)) {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        let token = parse_token(line).map_err(|why| format!("line {number}: {why}"))?;
+        let token = parse_token(line).map_err(|source| InvalidLine { number, source })?;
         if tokens.iter().any(|earlier| earlier.order.name == token.order.name || earlier.secret == token.secret) {
-            return Err(format!("line {number}: an earlier line has the same name or secret"));
+            return Err(InvalidLine { number, source: LineError::Duplicate });
         }
         tokens.push(token);
     }
     Ok(tokens)
 }
 
-fn parse_token(line: &str) -> Result<WantedToken, String> {
+fn parse_token(line: &str) -> Result<WantedToken, LineError> {
     let [name, role, secret] = line.split_whitespace().collect::<Vec<_>>()[..] else {
-        return Err("expected NAME ROLE SECRET".to_owned());
+        return Err(LineError::Words);
     };
     let random_part = secret.strip_prefix(TOKEN_PREFIX).unwrap_or(secret);
     if !SECRET_CHARS.contains(&random_part.len()) || !random_part.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
-        return Err(format!("a secret has {} to {} letters and digits", SECRET_CHARS.start(), SECRET_CHARS.end()));
+        return Err(LineError::Secret);
     }
-    let request = TokenRequest {
-        name: name.to_owned(),
-        role: role.to_owned(),
-        for_s: None,
-        classes: None,
-        filter: String::new(),
-    };
-    let order = request.read(clock::now()).map_err(|failure| format!("expected {}", failure.hint))?;
+    let request =
+        TokenRequest { name: name.to_owned(), role: role.into(), for_s: None, classes: None, filter: String::new() };
+    let order = request.read(clock::now()).map_err(|failure| LineError::NameOrRole { hint: failure.hint })?;
     Ok(WantedToken { order, secret: secret.to_owned() })
 }

@@ -9,6 +9,7 @@ use super::accounts::Accounts;
 use super::leaked_secrets;
 use super::tokens::Tokens;
 use crate::RunError;
+use crate::retention::RetentionTracker;
 use crate::subsystem::{Foundation, Subsystem, Tasks};
 
 #[derive(Clone)]
@@ -20,11 +21,11 @@ pub(crate) struct AccessService {
 }
 
 impl AccessService {
-    pub(crate) fn new(foundation: &Foundation) -> AccessService {
+    pub(crate) fn new(foundation: &Foundation, retention: Arc<RetentionTracker>) -> AccessService {
         let Foundation { members, admin, .. } = foundation;
         AccessService {
             tokens: Arc::new(Tokens { members: members.clone(), admin: admin.clone(), used: Default::default() }),
-            accounts: Accounts::new(foundation),
+            accounts: Accounts::new(foundation, retention),
             leaks: Arc::default(),
         }
     }

@@ -65,7 +65,7 @@ impl Tokens {
         TokenStatus {
             id: token.id.to_string(),
             name: token.name.clone(),
-            role: token.role.name().to_owned(),
+            role: token.role.into(),
             classes: token.scope.visible().iter().map(|class| class.name().to_owned()).collect(),
             filter: token.scope.filter.clone(),
             limits_writes: token.scope.limits_writes,

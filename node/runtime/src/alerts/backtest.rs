@@ -3,12 +3,13 @@
 //! The events of a window rule, or of one with computed fields, and lines that were stored unread, are fetched and
 //! evaluated here, so nothing but queries is needed.
 
-use serde_json::{Map, Value, json};
+use serde_json::json;
+use vigil_backend::{BacktestIncident, BacktestResult};
 use vigil_client::row::Row;
 use vigil_detect::window::{Trial, TrialOutcome};
 use vigil_detect::{LogSource, Rule, RuleKind, RuleSet, as_query, candidates};
 use vigil_ingest::scrub::fields_of_json;
-use vigil_model::{Record, Records, Timestamp};
+use vigil_model::{Record, RecordError, Records, Timestamp};
 use vigil_query::Filter;
 
 use crate::alerts::forwarded::{self, RuleEvaluator};
@@ -35,13 +36,17 @@ pub struct Found {
 }
 
 impl Found {
-    pub fn json(&self, rule: &Rule, from: &str) -> Value {
-        let Found { events, rows, complete, outcome } = self;
-        let mut answer = json!({ "rule": rule.id, "from": from, "events": events, "complete": complete, "rows": rows });
-        if let Some(outcome) = outcome {
-            answer["incidents"] = incidents(rule, outcome).into();
+    /// Returns the result for the time range that starts at `from`.
+    pub fn result(&self, rule: &Rule, from: &str) -> BacktestResult {
+        BacktestResult {
+            rule: rule.id.clone(),
+            from: from.to_owned(),
+            query: None,
+            events: self.events,
+            complete: self.complete,
+            rows: self.rows.iter().map(|row| json!(row)).collect(),
+            incidents: self.outcome.as_ref().map(|outcome| incidents(rule, outcome)),
         }
-        answer
     }
 }
 
@@ -90,12 +95,14 @@ fn replayed<E: Events>(events: &E, rule: &Rule, query: &Filter, limit: usize) ->
     Ok(Found { complete: is_complete && outcome.as_ref().is_none_or(|outcome| !outcome.overflowing), outcome, ..found })
 }
 
-/// One JSON object for each incident.
-pub fn incidents(rule: &Rule, outcome: &TrialOutcome) -> Vec<Value> {
+/// Returns the incidents that a window rule would have opened.
+pub fn incidents(rule: &Rule, outcome: &TrialOutcome) -> Vec<BacktestIncident> {
     let RuleKind::Window(window) = &rule.kind else { return Vec::new() };
-    let incidents = outcome.episodes.iter().map(|(episode, values)| {
-        let group: Map<_, _> = window.group_by.iter().cloned().zip(values.iter().map(|value| json!(value))).collect();
-        json!({ "group": group, "from": episode.from.to_string(), "to": episode.to.to_string(), "count": episode.count })
+    let incidents = outcome.episodes.iter().map(|(episode, values)| BacktestIncident {
+        group: window.group_by.iter().cloned().zip(values.iter().cloned()).collect(),
+        from: episode.from.to_string(),
+        to: episode.to.to_string(),
+        count: episode.count,
     });
     incidents.collect()
 }
@@ -107,13 +114,26 @@ pub(crate) fn search_filter(rule: &Rule) -> Option<Filter> {
     Some(if *source == LogSource::default() { filter.clone() } else { as_query(source, filter) })
 }
 
+/// Why a row is not an event.
+#[derive(Debug, thiserror::Error)]
+pub enum RowError {
+    #[error("it has no time")]
+    NoTime,
+    #[error(transparent)]
+    Json(#[from] serde_json::Error),
+    #[error(transparent)]
+    Fields(#[from] vigil_ingest::Refusal),
+    #[error(transparent)]
+    Record(#[from] RecordError),
+}
+
 /// The event of a row, as the one record of the result.
-pub fn record_of(row: Row) -> Result<Records, String> {
-    let time = row.text("_time").and_then(|time| time.parse::<Timestamp>().ok()).ok_or("it has no time")?;
+pub fn record_of(row: Row) -> Result<Records, RowError> {
+    let time = row.text("_time").and_then(|time| time.parse::<Timestamp>().ok()).ok_or(RowError::NoTime)?;
     let event = row.without(|name, _| matches!(name, "_id" | "_time" | "_log" | "_class" | "_time_assumed"));
-    let event = serde_json::to_string(&event).map_err(|error| error.to_string())?;
-    let mut fields = fields_of_json(&event).map_err(|error| error.to_string())?;
+    let event = serde_json::to_string(&event)?;
+    let mut fields = fields_of_json(&event)?;
     let mut records = Records::new();
-    records.push(&mut fields, time, false).map_err(|error| error.to_string())?;
+    records.push(&mut fields, time, false)?;
     Ok(records)
 }

@@ -1,8 +1,9 @@
 //! Reads the records of class findings from the log, for both detection and notification.
 
+use std::collections::VecDeque;
 use std::ops::RangeInclusive;
 
-use vigil_crdt::{LogHead, LogStore, StoreError};
+use vigil_crdt::{BlockEntry, LogHead, LogStore, StoreError};
 use vigil_model::{BlockRef, Class, EventId, Record, Timestamp};
 
 use crate::follower::LogFollower;
@@ -12,56 +13,135 @@ use crate::retention;
 
 pub(super) const DAY_MS: i64 = 86_400_000;
 
+/// Pause between two attempts to read the bodies that were unreadable.
+const RETRY_EVERY_MS: i64 = 2_000;
+/// An attempt ends after this many failures, and the next one goes on with the other bodies.
+const RETRY_FAILURES_MAX: usize = 16;
+/// With this many unreadable bodies, the reader waits at the next one instead of reading on.
+const UNREADABLE_MAX: usize = 100_000;
+
 /// Takes a record, with the local sequence number of its block and its id.
 type Visitor<'a> = &'a mut dyn FnMut(u64, EventId, &Record<'_>);
 
-/// Visits every record within these local sequence numbers. Skips those written before `from` that concern events
-/// before `from`.
-pub(super) fn each_finding(
-    store: &dyn LogStore,
-    local_seqs: RangeInclusive<u64>,
-    from: Timestamp,
-    take: Visitor<'_>,
-) -> Result<(), StoreError> {
-    let (first, upto) = local_seqs.into_inner();
-    // No record is dated more than a few minutes after its block.
-    let first = first_sealed_since(store, from.plus_millis(-DAY_MS)).max(first);
-    follow_findings(store, &mut LogFollower::after(first - 1), upto, from, take)
+/// Visits each record of class findings once.
+///
+/// Waiting for the repair of an unreadable body would hold back every later acknowledgement. The reader goes on, and
+/// visits that body's records as soon as it can read them. No state that is built from findings depends on their order.
+#[derive(Default)]
+pub(super) struct FindingsReader {
+    follower: LogFollower,
+    /// In the order in which they are tried again.
+    unreadable: VecDeque<BlockEntry>,
+    retried_at: Option<Timestamp>,
 }
 
-/// Like [`each_finding`], from the position of a follower on.
-pub(super) fn follow_findings(
-    store: &dyn LogStore,
-    follower: &mut LogFollower,
-    upto: u64,
-    from: Timestamp,
-    take: Visitor<'_>,
-) -> Result<(), StoreError> {
-    while let Some(entries) = follower.next_blocks(store, upto)? {
-        for entry in entries.iter().filter(|entry| entry.classes().has(Class::Findings)) {
-            let span = spans(store, entry).into_iter().find(|span| span.class == Class::Findings);
-            let is_recent = span.is_none_or(|span| span.last >= from) || sealed(store, entry.block) >= Some(from);
-            if !is_recent {
-                continue;
-            }
-            let Some(log) = store.log_id(entry.block.log) else { continue };
-            let records = match store.body(entry.block, Class::Findings) {
-                Ok(Some((_, records))) => records,
-                Ok(None) => continue,
-                // Waiting for its repair would hold back every later acknowledgement.
-                Err(error) => {
-                    tracing::warn!(%error, %log, seq = entry.block.seq, "skipping unreadable findings; \
-                        acknowledgements and silences among them have no effect on this node until it restarts");
-                    continue;
-                }
-            };
-            for (offset, record) in (0..).zip(records.iter()) {
-                let Some(record) = record else { continue };
-                take(entry.local_seq, EventId { log, seq: entry.block.seq, class: Class::Findings, offset }, &record);
+impl FindingsReader {
+    /// Visits the records within these local sequence numbers, and returns a reader for those after them. Skips the
+    /// records written before `from` that concern events before `from`.
+    pub(super) fn replay(
+        store: &dyn LogStore,
+        local_seqs: RangeInclusive<u64>,
+        from: Timestamp,
+        take: Visitor<'_>,
+    ) -> Result<FindingsReader, StoreError> {
+        let (first, upto) = local_seqs.into_inner();
+        // No record is dated more than a few minutes after its block.
+        let first = first_sealed_since(store, from.plus_millis(-DAY_MS)).max(first);
+        let mut reader = FindingsReader { follower: LogFollower::after(first - 1), ..FindingsReader::default() };
+        reader.read_blocks(store, upto, |entry| is_recent(store, entry, from), take)?;
+        reader.follower = LogFollower::after(upto);
+        Ok(reader)
+    }
+
+    /// Visits the new records up to the local sequence number `upto`, and those that have become readable.
+    pub(super) fn follow(
+        &mut self,
+        store: &dyn LogStore,
+        upto: u64,
+        now: Timestamp,
+        take: Visitor<'_>,
+    ) -> Result<(), StoreError> {
+        self.retry(store, now, take);
+        self.read_blocks(store, upto, |_| true, take)
+    }
+
+    /// Visits the records of the bodies that have become readable, if an attempt is due.
+    pub(super) fn retry(&mut self, store: &dyn LogStore, now: Timestamp, take: Visitor<'_>) {
+        if self.unreadable.is_empty() || !is_retry_due(&mut self.retried_at, now) {
+            return;
+        }
+        let mut failed = Vec::new();
+        while failed.len() < RETRY_FAILURES_MAX
+            && let Some(entry) = self.unreadable.pop_front()
+        {
+            match visit(store, &entry, take) {
+                Ok(()) => tracing::info!(local_seq = entry.local_seq, "findings are no longer unreadable"),
+                Err(_) => failed.push(entry),
             }
         }
+        self.unreadable.extend(failed);
+    }
+
+    /// Returns the last local sequence number that the reader has passed.
+    pub(super) fn position(&self) -> u64 {
+        self.follower.position()
+    }
+
+    /// Returns the lowest local sequence number whose records are still to be visited because they were unreadable.
+    pub(super) fn first_unreadable(&self) -> Option<u64> {
+        self.unreadable.iter().map(|entry| entry.local_seq).min()
+    }
+
+    fn read_blocks(
+        &mut self,
+        store: &dyn LogStore,
+        upto: u64,
+        is_wanted: impl Fn(&BlockEntry) -> bool,
+        take: Visitor<'_>,
+    ) -> Result<(), StoreError> {
+        while let Some(entries) = self.follower.next_blocks(store, upto)? {
+            for entry in entries {
+                if !entry.classes().has(Class::Findings) || !is_wanted(&entry) {
+                    continue;
+                }
+                let Err(error) = visit(store, &entry, take) else { continue };
+                if self.unreadable.len() >= UNREADABLE_MAX {
+                    self.follower = LogFollower::after(entry.local_seq - 1);
+                    return Err(error);
+                }
+                tracing::warn!(%error, local_seq = entry.local_seq, "cannot read findings; acknowledgements and \
+                    silences among them take effect on this node once they are readable");
+                self.unreadable.push_back(entry);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns whether it is time for another attempt to read what was unreadable, and if so, notes the attempt.
+pub(super) fn is_retry_due(retried_at: &mut Option<Timestamp>, now: Timestamp) -> bool {
+    // A range, because the clock may have been set back.
+    if retried_at.is_some_and(|at| (at..at.plus_millis(RETRY_EVERY_MS)).contains(&now)) {
+        return false;
+    }
+    *retried_at = Some(now);
+    true
+}
+
+/// Visits the findings of one block. It has none if they were deleted, and gets a new entry if they arrive later.
+fn visit(store: &dyn LogStore, entry: &BlockEntry, take: Visitor<'_>) -> Result<(), StoreError> {
+    let Some(log) = store.log_id(entry.block.log) else { return Ok(()) };
+    let Some((_, records)) = store.body(entry.block, Class::Findings)? else { return Ok(()) };
+    for (offset, record) in (0..).zip(records.iter()) {
+        let Some(record) = record else { continue };
+        take(entry.local_seq, EventId { log, seq: entry.block.seq, class: Class::Findings, offset }, &record);
     }
     Ok(())
+}
+
+fn is_recent(store: &dyn LogStore, entry: &BlockEntry, from: Timestamp) -> bool {
+    let span = spans(store, entry).into_iter().find(|span| span.class == Class::Findings);
+    span.is_none_or(|span| span.last >= from) || sealed(store, entry.block) >= Some(from)
 }
 
 /// Returns the ingest time of one of this node's blocks. It is the same whenever the block is evaluated.
@@ -106,6 +186,37 @@ mod tests {
     use vigil_crdt::testing::{Author, records};
 
     use super::*;
+    use crate::damage_for_tests::Damage;
+
+    #[test]
+    fn unreadable_findings_are_visited_once_they_are_readable() {
+        let disk = MemoryDisk::new();
+        let store = MemoryStore::open(disk.clone()).expect("an empty disk");
+        let mut author = Author::new(1, 1);
+        for local_seq in 1..=4 {
+            let blocks = vec![author.seal(Class::Findings, &records(0..1)).pack(&store, local_seq)];
+            store.commit(&Commit { blocks, ..Commit::default() }, true).expect("there is room");
+        }
+        // One is met while the log is read back, the other while it is followed.
+        let damages = [0, 2].map(|seq| Damage::to_body(&disk, &store, seq, Class::Findings));
+        let mut replayed = Vec::new();
+        let reader =
+            FindingsReader::replay(&store, 1..=2, Timestamp(0), &mut |local_seq, _, _| replayed.push(local_seq));
+        let mut reader = reader.expect("one damaged body does not stop it");
+        assert_eq!(replayed, [2]);
+
+        let mut follow_at = |seconds: i64| {
+            let mut visited = Vec::new();
+            let now = Timestamp::from_millis(seconds * 1_000);
+            reader.follow(&store, 4, now, &mut |local_seq, _, _| visited.push(local_seq)).expect("it goes on");
+            (visited, reader.first_unreadable())
+        };
+        assert_eq!(follow_at(0), (vec![4], Some(1)));
+        assert_eq!(follow_at(10), (vec![], Some(1)));
+        damages.into_iter().for_each(Damage::repair);
+        assert_eq!(follow_at(20), (vec![1, 3], None));
+        assert_eq!(follow_at(30), (vec![], None));
+    }
 
     proptest! {
         #[test]

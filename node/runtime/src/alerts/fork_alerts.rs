@@ -32,8 +32,10 @@ impl ForkAlerts {
 /// Returns the log that a fork finding from any node refers to; `None` for other records.
 pub(crate) fn forked(record: &Record<'_>) -> Option<LogId> {
     let text = |name| record.get(name).and_then(|value| value.as_str());
-    let is_match = text("event.action") == Some(FORKED);
-    text("fork.log").filter(|_| is_match).and_then(LogId::parse)
+    if text("event.action") != Some(FORKED) {
+        return None;
+    }
+    LogId::parse(text("fork.log")?)
 }
 
 fn finding(fork: &ForkProof, now: Timestamp) -> (Submission, Records) {

@@ -112,7 +112,9 @@ impl Parser {
                 Pipeline::usual().scrub(&mut Event { fields, time, time_assumed: true, now: time });
             }
             // Next to the fields of a Beat, `process.name` alone does not identify syslog.
-            if let Some(program) = parsed.get("process.name").filter(|_| format == Format::Syslog) {
+            if format == Format::Syslog
+                && let Some(program) = parsed.get("process.name")
+            {
                 fields.push("log.syslog.appname", program);
             }
             stored.fields().filter(|(name, _)| *name != MESSAGE).for_each(|(name, value)| fields.push(name, value));

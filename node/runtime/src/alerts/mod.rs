@@ -7,6 +7,7 @@ mod findings;
 pub(crate) mod fork_alerts;
 pub mod forwarded;
 mod labels;
+pub(crate) mod metric_rules;
 pub(crate) mod notifying;
 mod outbox;
 pub(crate) mod overflow;

@@ -20,7 +20,7 @@ pub(super) type PeerWatermarks = BTreeMap<NodeId, Timestamp>;
 /// `watermarks` as of `upto`.
 pub(super) fn build(rows: &PeerRows, upto: Timestamp, watermarks: &mut PeerWatermarks) -> PeerView {
     let me = rows.members.me();
-    let snapshot = rows.shared.peers.snapshot();
+    let snapshot = rows.snapshots.snapshot();
     let members = rows.members.snapshot();
     let mut peer_view = PeerView { in_step: true, ..PeerView::default() };
     let before = std::mem::take(watermarks);

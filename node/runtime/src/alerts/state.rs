@@ -1,10 +1,11 @@
 //! What alerting shares with the rest of the node: its settings, and what it reports.
 
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use parking_lot::Mutex;
 use vigil_model::NodeId;
 use vigil_respond::MemberProblem;
+use vigil_respond::alerts::AlertBook;
 
 use super::overflow::OverflowTracker;
 use super::settings::Alerting;
@@ -17,6 +18,10 @@ pub(crate) struct AlertState {
     pub(crate) incident_revision: AtomicU64,
     /// The same for silences.
     pub(crate) silence_revision: AtomicU64,
+    /// The reports about alerts of metric rules and of Prometheus servers.
+    pub(super) book: Mutex<AlertBook>,
+    /// Whether the book has the reports that the log held at the start.
+    pub(super) is_book_loaded: AtomicBool,
     /// Memory use and overflow of detection.
     pub(super) overflow: OverflowTracker,
     /// Members with an open incident about them.

@@ -119,9 +119,11 @@ impl BackupRun<'_> {
             redundancy::note_backup(&self.service.data_dir, &path);
         }
         // With a warning, an earlier backup may be the only intact copy.
-        let Pruned { removed, kept_for_identity, warning } = match request.keep.filter(|_| warning.is_none()) {
-            Some(keep) => prune(self.service, &dest, (&path, &manifest), keep).map_err(|error| failed(&error))?,
-            None => Pruned { warning, ..Pruned::default() },
+        let Pruned { removed, kept_for_identity, warning } = match request.keep {
+            Some(keep) if warning.is_none() => {
+                prune(self.service, &dest, (&path, &manifest), keep).map_err(|error| failed(&error))?
+            }
+            _ => Pruned { warning, ..Pruned::default() },
         };
         tracing::info!(path = %path.display(), bytes = manifest.bytes(), new_bytes, "a backup was made");
         if let Some(warning) = &warning {
@@ -162,7 +164,7 @@ impl BackupRun<'_> {
         })?;
         let reported = Some(self.service.shared.damage.lock().clone()).filter(|damage| !damage.is_empty());
         let in_files = vigil_crdt_rocksdb::verify_checksums(&checkpoint).err();
-        let in_files = in_files.map(|why| why.replace(CHECKPOINT_DIR, LOG_DIR));
+        let in_files = in_files.map(|error| error.to_string().replace(CHECKPOINT_DIR, LOG_DIR));
         in_files.iter().for_each(|why| self.service.store.note_file_damage(why));
         manifest.damage = in_files.or(reported);
         let extras = self.extras(identity);
@@ -189,10 +191,11 @@ impl BackupRun<'_> {
 
     /// Lists the files to back up besides the log. Secrets are included only on request.
     fn extras(&self, identity: bool) -> Vec<Extra> {
-        let open = [NAME_FILE, HOME_FILE, encryption::FILE];
-        let secret = [KEY_FILE, vigil_api::GENERATED_KEY, vigil_api::GENERATED_CERTIFICATE];
-        let names = open.into_iter().chain(secret.into_iter().filter(|_| identity));
-        names.map(|name| Extra { from: self.service.data_dir.join(name), name }).collect()
+        let mut names = vec![NAME_FILE, HOME_FILE, encryption::FILE];
+        if identity {
+            names.extend([KEY_FILE, vigil_api::GENERATED_KEY, vigil_api::GENERATED_CERTIFICATE]);
+        }
+        names.into_iter().map(|name| Extra { from: self.service.data_dir.join(name), name }).collect()
     }
 
     /// Validates the destination directory and returns its path.
@@ -235,7 +238,9 @@ fn real(path: &Path) -> PathBuf {
 
 fn failed(error: &BackupError) -> ClusterFailure {
     let text = error.to_string();
-    if matches!(error, BackupError::File { kind: ErrorKind::StorageFull | ErrorKind::QuotaExceeded, .. }) {
+    if let BackupError::File { source, .. } = error
+        && matches!(source.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
+    {
         return fail(FailureKind::NoSpace, "no_space", &text, "free some space there, or name another directory");
     }
     fail(FailureKind::Internal, "backup_failed", &text, "no existing file was changed")
@@ -246,7 +251,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn links_are_followed_as_far_as_there_are_any() {
+    fn symlinks_are_resolved_as_far_as_the_path_exists() {
         let place = tempfile::tempdir().expect("a place for tests");
         let root = place.path().canonicalize().expect("it is there");
         std::fs::create_dir(root.join("data")).expect("writable");

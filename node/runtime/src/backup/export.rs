@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::Write;
+use std::io::{self, Write};
 use std::sync::Arc;
 
 use futures::StreamExt;
-use futures::stream::{self, BoxStream};
+use futures::stream;
 use tokio::sync::mpsc;
-use vigil_backend::{ArchiveSelection, ClusterFailure, FailureKind, fail};
+use vigil_backend::{ArchiveSelection, ClusterFailure, FailureKind, Pieces, fail};
 use vigil_crdt::archive::{Encoder, Manifest, Stretch};
 use vigil_crdt::limits::ARCHIVE_LOGS_MAX;
 use vigil_crdt::merkle::{self, Peaks};
@@ -26,26 +26,36 @@ const PIECE_BYTES: usize = 256 * 1024;
 /// Maximum number of chunks queued for the consumer.
 const PIECES_WAITING: usize = 4;
 
+/// Why an archive was not written to its file.
+#[derive(Debug, thiserror::Error)]
+pub enum ExportError {
+    #[error(transparent)]
+    Selection(#[from] ClusterFailure),
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    #[error(transparent)]
+    File(#[from] io::Error),
+}
+
 /// Writes the control records of a store that no node has open to an archive, as of its last block. Audit events are
 /// included because control records point to those that hold user data.
 pub fn control_of(
     store: Arc<dyn LogStore>,
     (cluster, node): (ClusterId, NodeId),
     file: &mut File,
-) -> Result<(), String> {
+) -> Result<(), ExportError> {
     let made = store.log_heads().iter().map(sealed).max();
     let classes = ClassSet::one(Class::Control).with(Class::Audit);
     let choice = ArchiveSelection { classes, logs: Vec::new(), nodes: Vec::new(), from: None, to: None };
-    let chosen = Selection::choose(store, cluster, node, &choice, &[]);
-    let mut selection = chosen.map_err(|failure| failure.message)?;
+    let mut selection = Selection::choose(store, cluster, node, &choice, &[])?;
     selection.manifest.made = made.expect("a store without a log has no blocks to choose");
     let mut wrote = Ok(());
-    let written = selection.write(|piece| {
+    selection.write(|piece| {
         wrote = file.write_all(&piece);
         wrote.is_ok()
-    });
-    written.map_err(|error| error.to_string())?;
-    wrote.and_then(|()| file.sync_all()).map_err(|error| error.to_string())
+    })?;
+    wrote?;
+    Ok(file.sync_all()?)
 }
 
 /// The blocks selected for an archive.
@@ -107,13 +117,13 @@ impl Selection {
     }
 
     /// Streams the archive. An error item ends the stream and leaves the archive without its end marker.
-    pub(crate) fn stream(self) -> BoxStream<'static, Result<Vec<u8>, String>> {
+    pub(crate) fn stream(self) -> Pieces {
         let (pieces, taken) = mpsc::channel(PIECES_WAITING);
         tokio::task::spawn_blocking(move || {
             if let Err(error) = self.write(|piece| pieces.blocking_send(Ok(piece)).is_ok()) {
                 tracing::warn!(%error, "an archive export was aborted");
                 // The consumer may have disconnected.
-                let _ = pieces.blocking_send(Err(error.to_string()));
+                let _ = pieces.blocking_send(Err(error));
             }
         });
         stream::unfold(taken, |mut taken| async move { Some((taken.recv().await?, taken)) }).boxed()

@@ -12,7 +12,7 @@ use vigil_model::{Class, ClassSet, LogId};
 
 use super::service::BackupService;
 use crate::backup::directory::{BackupError, LogEnd, Manifest, Verifier, known_damage, list, note_of, remove_dir};
-use crate::cold_storage::name;
+use crate::cold_storage::{ColdStorageError, name};
 use crate::retention::floor;
 
 /// The result of pruning surplus backups.
@@ -23,6 +23,19 @@ pub(crate) struct Pruned {
     pub(crate) kept_for_identity: Option<PathBuf>,
     /// Why some of them were not removed.
     pub(crate) warning: Option<String>,
+}
+
+/// Why an old backup may hold the last copy of events.
+#[derive(Debug, thiserror::Error)]
+enum MayBeLastCopy {
+    #[error("`{0}` is not a log")]
+    InvalidLogId(String),
+    #[error(transparent)]
+    ColdStorage(#[from] ColdStorageError),
+    #[error("object {0} of the archive is damaged or gone")]
+    DamagedObject(String),
+    #[error("this node lacks {class} of log {log} from block {seq} on")]
+    NotHere { log: LogId, class: Class, seq: u64 },
 }
 
 /// Keeps the backup that was just `made`, regardless of the clock, and the newest others up to `keep` in total. Backups
@@ -41,7 +54,11 @@ pub(crate) fn prune(
     // The new backup was just read back. The others are read only if it does not suffice.
     let all_sound = LazyCell::new(|| sound(kept).into_iter().chain([manifest]).collect::<Vec<_>>());
     let needs_identity = || !manifest.identity && !all_sound.iter().any(|kept| kept.identity);
-    pruned.kept_for_identity = newest_with_identity(surplus).filter(|_| needs_identity()).cloned();
+    if let Some(newest) = newest_with_identity(surplus)
+        && needs_identity()
+    {
+        pruned.kept_for_identity = Some(newest.clone());
+    }
     for (path, old) in surplus {
         if pruned.kept_for_identity.as_ref() == Some(path) {
             continue;
@@ -83,15 +100,20 @@ fn sound(backups: &[(PathBuf, Manifest)]) -> Vec<&Manifest> {
 }
 
 /// Like [`check_replaced`], for all logs and classes of an old backup.
-fn check_all(service: &BackupService, old: &Manifest, kept: &[&Manifest]) -> Result<(), String> {
+fn check_all(service: &BackupService, old: &Manifest, kept: &[&Manifest]) -> Result<(), MayBeLastCopy> {
     let mut bodies = old.logs.iter().flat_map(|end| ClassSet::ALL.iter().map(move |class| (end, class)));
     bodies.try_for_each(|(end, class)| check_replaced(service, end, class, kept))
 }
 
 /// Succeeds if every body of this class and log in an old backup is in a kept backup, is in an object that reads back
 /// intact, or was dropped on purpose.
-fn check_replaced(service: &BackupService, old: &LogEnd, class: Class, kept: &[&Manifest]) -> Result<(), String> {
-    let log = LogId::parse(&old.log).ok_or_else(|| format!("`{}` is not a log", old.log))?;
+fn check_replaced(
+    service: &BackupService,
+    old: &LogEnd,
+    class: Class,
+    kept: &[&Manifest],
+) -> Result<(), MayBeLastCopy> {
+    let log = LogId::parse(&old.log).ok_or_else(|| MayBeLastCopy::InvalidLogId(old.log.clone()))?;
     let ends = kept.iter().flat_map(|kept| &kept.logs).filter(|end| end.log == old.log);
     let here = service.store.log_head(&log).map_or(0, |head| floor(&head, class));
     // Earlier releases recorded no floors: such a backup may lack anything that has been dropped from disk by now.
@@ -103,15 +125,15 @@ fn check_replaced(service: &BackupService, old: &LogEnd, class: Class, kept: &[&
             continue;
         }
         // Other nodes may use their own cold storage.
-        if log.node == service.members.me() && !service.cold_storage.check(object).map_err(|error| error.to_string())? {
-            return Err(format!("object {} of the archive is damaged or gone", name(object)));
+        if log.node == service.members.me() && !service.cold_storage.check(object)? {
+            return Err(MayBeLastCopy::DamagedObject(name(object)));
         }
         left = without(left, object.from..object.until);
     }
     let dropped = service.store.log_head(&log).map(|head| head.dropped_seqs(class)).unwrap_or_default();
     let deleted = vigil_model::ranges::union(&dropped, &control.expired(&log, class));
     match deleted.into_iter().fold(left, without).first() {
-        Some(range) => Err(format!("this node lacks {class} of log {log} from block {} on", range.start)),
+        Some(range) => Err(MayBeLastCopy::NotHere { log, class, seq: range.start }),
         None => Ok(()),
     }
 }
@@ -126,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cut_leaves_what_is_on_either_side() {
+    fn removing_a_range_leaves_both_sides() {
         assert_eq!(without(vec![0..2, 3..9, 10..12], 4..6), [0..2, 3..4, 6..9, 10..12]);
         assert_eq!(without(vec![0..2, 3..9, 10..12], 1..11), [0..1, 11..12]);
         assert_eq!(without(vec![0..2, 3..9], 0..0), [0..2, 3..9]);

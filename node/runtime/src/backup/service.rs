@@ -4,11 +4,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use crossbeam_channel::Sender;
-use futures::stream::BoxStream;
 use parking_lot::Mutex;
 use vigil_backend::{
     ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, BackupSchedule, Boxed,
-    ClusterFailure, FailureKind, Metrics, RebuildRequest, RebuildStatus, Redundancy, Status, fail,
+    ClusterFailure, FailureKind, Metrics, Pieces, RebuildRequest, RebuildStatus, Redundancy, Status, fail,
 };
 use vigil_crdt::LogStore;
 use vigil_model::ClusterId;
@@ -113,10 +112,7 @@ impl BackupBackend for BackupService {
         Box::pin(async move { flat(blocking(move || Ok(crate::rebuild::status(&dir))).await) })
     }
 
-    fn export(
-        &self,
-        choice: ArchiveSelection,
-    ) -> Boxed<'static, Result<BoxStream<'static, Result<Vec<u8>, String>>, ClusterFailure>> {
+    fn export(&self, choice: ArchiveSelection) -> Boxed<'static, Result<Pieces, ClusterFailure>> {
         let service = self.clone();
         Box::pin(async move {
             let nodes = service.nodes(&choice.nodes)?;

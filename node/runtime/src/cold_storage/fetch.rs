@@ -100,6 +100,8 @@ pub(crate) struct FetchedData {
     bodies: BTreeMap<BlockRef, Arc<Fetched>>,
     postings: Vec<Posting>,
     objects: Vec<Hash>,
+    /// The blocks that these objects span.
+    seqs: BTreeMap<LogNumber, ranges::Ranges>,
     /// Errors for objects that could not be fetched.
     problems: Vec<String>,
 }
@@ -130,6 +132,11 @@ impl FetchedData {
         }
         self.unheld.insert(number, *log);
         number
+    }
+
+    /// Returns the seqs of a log that the fetched objects span.
+    pub(crate) fn seqs(&self, log: LogNumber) -> ranges::Ranges {
+        ranges::normalise(self.seqs.get(&log).cloned().unwrap_or_default())
     }
 
     /// Returns the postings of the fetched bodies.
@@ -176,6 +183,7 @@ impl ColdStorage {
             bodies: BTreeMap::new(),
             postings: Vec::new(),
             objects: Vec::new(),
+            seqs: BTreeMap::new(),
             problems: Vec::new(),
         };
         if !wanted {
@@ -269,6 +277,7 @@ impl ColdStorage {
     fn add(&self, data: &mut FetchedData, object: &ColdObject, fetched: &Arc<Fetched>) {
         data.objects.push(object.hash);
         let log = data.number(&object.log);
+        data.seqs.entry(log).or_default().push(object.from..object.until);
         for (seq, place) in &fetched.places {
             let block = BlockRef { log, seq: *seq };
             if let Ok(None) = self.store.erased(block, object.class) {

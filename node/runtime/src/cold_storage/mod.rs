@@ -8,6 +8,7 @@
 
 mod damaged_objects;
 mod erase;
+mod erased_series;
 mod error;
 mod fetch;
 mod legal_holds;
@@ -38,7 +39,7 @@ use vigil_crdt_object_store::{Objects, ObjectsError};
 use vigil_model::{Class, LogId};
 use vigil_settings::ColdStorageSettings;
 
-use self::error::ColdStorageError;
+pub(super) use self::error::ColdStorageError;
 use self::fetch::Cache;
 pub(super) use self::fetch::FetchedData;
 use self::object::Opened;
@@ -53,6 +54,7 @@ use super::engine::message::CoreMessage;
 use super::membership::changes::Admin;
 use super::membership::members::Members;
 use super::replication::peer_status::PeerRows;
+use super::retention::RetentionTracker;
 use super::shared::Shared;
 use super::subsystem::Foundation;
 
@@ -67,6 +69,7 @@ pub(crate) struct ColdStorage {
     admin: Admin,
     rows: Arc<PeerRows>,
     shared: Arc<Shared>,
+    retention: Arc<RetentionTracker>,
     core: Sender<CoreMessage>,
     runtime: Handle,
     dir: PathBuf,
@@ -82,7 +85,7 @@ pub(crate) struct ColdStorage {
 
 impl ColdStorage {
     /// Creates the handle without contacting the object store.
-    pub(super) fn new(foundation: &Foundation) -> Arc<ColdStorage> {
+    pub(super) fn new(foundation: &Foundation, retention: Arc<RetentionTracker>) -> Arc<ColdStorage> {
         let dir = foundation.settings.data_dir.clone();
         let broken = Mutex::new(damaged_objects::Broken::load(
             &dir,
@@ -97,6 +100,7 @@ impl ColdStorage {
             admin: foundation.admin.clone(),
             rows: foundation.rows.clone(),
             shared: foundation.shared.clone(),
+            retention,
             core: foundation.admin.core.clone(),
             runtime: foundation.runtime.clone(),
             dir,

@@ -100,7 +100,9 @@ pub(super) fn describe(store: &dyn LogStore, named: &ObjectName, bytes: &[u8]) -
     let opened = verified(bytes)?;
     let first = Timestamp::MAX;
     let last = Timestamp::MIN;
-    let (bytes, hash, ObjectName { log, class, from, until }) = (bytes.len() as u64, hash(bytes), *named);
+    let ObjectName { log, class, from, until } = *named;
+    let hash = hash(bytes);
+    let bytes = bytes.len() as u64;
     let mut listed = ColdObject { log, class, from, until, records: 0, erased: 0, first, last, bytes, hash };
     for (_, digest, packed) in opened.bodies(class) {
         let (_, records) = store.decode(class, packed)?;

@@ -91,7 +91,8 @@ impl Repairs {
         for (class, body) in &frame.bodies {
             let later = (frame.log, *class, frame.seq.saturating_add(1))..=(frame.log, *class, u64::MAX);
             let found = self.wanted.range_mut(later).next().filter(|(_, (object, _))| object.from <= frame.seq);
-            let (Some((&key, (object, bodies))), WireBody::Encoded(packed)) = (found, body) else { continue };
+            let Some((&key, (object, bodies))) = found else { continue };
+            let WireBody::Encoded(packed) = body else { continue };
             bodies.insert(frame.seq, packed.clone());
             if frame.seq + 1 == object.until {
                 self.due.extend(self.wanted.remove(&key));

@@ -6,10 +6,12 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
 use vigil_crdt::control::ColdObject;
-use vigil_model::{ClassSet, EventId, NodeId};
-use vigil_query::{Permission, TimeRange};
+use vigil_metrics::erasure::SeriesSweep;
+use vigil_model::{Class, ClassSet, EventId, NodeId, RequestId};
+use vigil_query::{Filter, Permission, Query, TimeRange};
 
 use super::ColdStorage;
+use super::erased_series::ColdOrphans;
 use super::error::ColdStorageError;
 use super::object::name;
 
@@ -29,6 +31,7 @@ impl ColdStorage {
     /// cannot be applied to single events.
     pub(crate) fn search(
         &self,
+        request: &RequestId,
         filter: Option<&Permission>,
         classes: ClassSet,
         time: &TimeRange,
@@ -40,26 +43,43 @@ impl ColdStorage {
             matches.unreadable.insert(self.members.me(), vec![why.to_owned()]);
         }
         let control = self.members.snapshot();
-        let objects = classes.iter().flat_map(|class| self.lacking(&control, class, time));
-        for object in objects.filter(|object| owners(&object.log.node)) {
+        let of_time = Query { time: *time, filter: Filter::All, pipes: Vec::new() };
+        let of_series = filter.and_then(|filter| filter.allow(of_time, Class::Metrics).ok());
+        let mut sweep = of_series.map(|permitted| SeriesSweep::new(permitted.query()));
+
+        let mut orphans = ColdOrphans::new(&*self.store);
+
+        // The definition of a series has the time of its arrival, and must be read before its samples.
+        let times = |class| if class == Class::Metrics { &TimeRange::ALL } else { time };
+        let mut objects: Vec<_> =
+            classes.iter().flat_map(|class| self.lacking(&control, class, times(class))).collect();
+        objects.sort_by_key(|object| (object.log, object.from));
+        for object in objects.into_iter().filter(|object| owners(&object.log.node)) {
             let owner = object.log.node;
             if matches.unreadable.get(&owner).is_some_and(|problems| problems.len() >= UNREADABLE_MAX) {
                 continue;
             }
-            match self.search_object(&object, filter) {
+            match self.search_object(request, &object, filter, sweep.as_mut(), &mut orphans) {
                 Ok(ids) => matches.ids.extend(ids),
                 Err(why) => {
                     matches.unreadable.entry(owner).or_default().push(format!("object {}: {why}", name(&object)))
                 }
             }
         }
+        matches.ids.extend(sweep.into_iter().flat_map(|sweep| sweep.finish().ids));
+        matches.ids.sort_unstable();
+        matches.ids.dedup();
         matches
     }
 
+    /// Returns the matching events. The bodies of metrics go to `sweep` instead, and yield only their orphans here.
     fn search_object(
         &self,
+        request: &RequestId,
         object: &ColdObject,
         filter: Option<&Permission>,
+        mut sweep: Option<&mut SeriesSweep>,
+        orphans: &mut ColdOrphans<'_>,
     ) -> Result<Vec<EventId>, ColdStorageError> {
         let ColdObject { log, class, .. } = *object;
         // The operator has declared it destroyed.
@@ -70,6 +90,11 @@ impl ColdStorage {
         let mut ids = Vec::new();
         for (seq, _, packed) in self.fetch(object)?.bodies(class) {
             let (_, records) = self.store.decode(class, packed)?;
+            if let (Class::Metrics, Some(sweep)) = (class, &mut sweep) {
+                sweep.add(log, seq, &records);
+                ids.extend(orphans.add(object, seq, &records, self.members.snapshot().erasures().request(request)));
+                continue;
+            }
             for (offset, record) in (0..).zip(records.iter()) {
                 if record.is_some_and(|record| filter.admits(class, &record)) {
                     ids.push(EventId { log, seq, class, offset });

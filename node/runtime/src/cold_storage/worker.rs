@@ -16,9 +16,10 @@ use super::error::ColdStorageError;
 use super::orphans::Orphans;
 use super::pack::{self, ErasureFilter, Limits};
 use crate::engine::message::CoreMessage;
+use crate::limits::NUMBERING_TIME_MAX;
 use crate::os::clock;
 use crate::retention::legal_holds::LegalHolds;
-use crate::retention::{Bodies, ClockGuard, floor, sealed};
+use crate::retention::{Bodies, ClockGuard, Numberings, floor, sealed};
 
 /// Bounds of the interval between passes, which is a tenth of `archive.after`.
 const PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(15 * 60));
@@ -238,6 +239,8 @@ impl ColdStorageWorker {
         let logs: BTreeSet<LogId> = control.cold_objects().map(|object| object.log).collect();
         for log in logs.into_iter().filter(|log| log.node == self.me) {
             for class in classes {
+                // The samples of the following objects may need the definitions in this one.
+                let before = if *class == Class::Metrics { before.minus(NUMBERING_TIME_MAX) } else { before };
                 let ends = control.cold_objects_of(&log, *class).take_while(|object| {
                     self.aged_from(object) < before && !legal_holds.may_keep(*class, object.first, object.last)
                 });
@@ -251,7 +254,7 @@ impl ColdStorageWorker {
         for positions in over.chunks(vigil_crdt::limits::RETIRE_POSITIONS_MAX) {
             self.cold_storage.change(Op::Retire { positions: positions.to_vec() })?;
         }
-        self.cold_storage.shared.retention.wake_up();
+        self.cold_storage.retention.wake_up();
         self.cold_storage.sweep()
     }
 
@@ -271,6 +274,9 @@ impl ColdStorageWorker {
             end = object.until;
             due.push(object);
         }
+        let numberings = Numberings { store: &*self.cold_storage.store, head, now: clock::now() };
+        let boundary = |seq| if class == Class::Metrics && seq > floor { numberings.boundary_before(seq) } else { seq };
+        let end = boundary(end);
         if Bodies::from(&*self.cold_storage.store, head.number, class, floor).next().is_none_or(|body| body.seq >= end)
         {
             return Ok(());
@@ -294,6 +300,7 @@ impl ColdStorageWorker {
             }
             Ok(())
         });
+        let until = boundary(until);
         if until > floor {
             self.retire(head.log, class, until);
         }

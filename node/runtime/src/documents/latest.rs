@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use vigil_crdt::control::{Authorship, Change};
@@ -11,7 +12,7 @@ use vigil_model::Hash;
 
 use super::parts;
 
-/// Every version and activation of a document.
+/// The versions and activations of a document: all of them, or only a [`Latest::excerpt`].
 #[derive(Debug, Default)]
 pub(crate) struct History {
     pub(crate) document: Document,
@@ -24,7 +25,9 @@ pub(crate) struct History {
 /// A version that is ready to be written.
 #[derive(Debug)]
 pub(crate) struct Revision {
+    pub(super) version: Hash,
     pub(super) parents: Vec<Hash>,
+    pub(super) depth: u64,
     pub(super) text: String,
     pub(super) change: Change,
     /// The pieces of a text that is too long for one change.
@@ -44,7 +47,14 @@ impl History {
         }
         match edit {
             Ok(edit) => {
-                let revision = Revision { parents: seen.to_vec(), text: text.to_owned(), change: edit.change, parts };
+                let revision = Revision {
+                    version: edit.version,
+                    parents: seen.to_vec(),
+                    depth: edit.depth,
+                    text: text.to_owned(),
+                    change: edit.change,
+                    parts,
+                };
                 Ok((edit.version, Some(revision)))
             }
             Err(EditError::Unchanged) => {
@@ -69,7 +79,7 @@ impl History {
 }
 
 /// The current state of a document, without superseded versions.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Latest {
     /// The versions without a successor, sorted by hash.
     pub(crate) heads: Vec<Version>,
@@ -80,8 +90,10 @@ pub(crate) struct Latest {
     pub(crate) conflicts: Vec<String>,
     /// The version in force.
     pub(crate) active: Option<Version>,
-    /// The newest text of a deleted document, which still describes it.
-    pub(crate) text_before_deletion: String,
+    /// If a head is a deletion: the newest version with a text, which still describes the document.
+    before_deletion: Option<Version>,
+    /// Whether some changes lack their parents, which may still arrive, or are invalid.
+    pub(super) has_unread_changes: bool,
     pub(crate) title: String,
     /// The newest edit.
     pub(crate) edited: Authorship,
@@ -100,16 +112,49 @@ impl Latest {
         candidates.retain(|version| texts.insert(version.text.clone()));
         let conflicts = if candidates.len() > 1 { merge(kind, document, &mut candidates) } else { Vec::new() };
 
-        let mut text_before_deletion = String::new();
-        let mut described_by = &candidates.first()?.text;
-        if described_by.is_empty() {
-            let last = document.versions().iter().rfind(|version| !version.text.is_empty());
-            text_before_deletion = last.map(|version| version.text.clone()).unwrap_or_default();
-            described_by = &text_before_deletion;
+        let mut before_deletion = None;
+        if heads.iter().any(|head| head.text.is_empty()) {
+            before_deletion = document.versions().iter().rfind(|version| !version.text.is_empty()).cloned();
         }
-        let title = kind.title(described_by);
         let active = history.active.and_then(|id| document.version(&id)).cloned();
-        Some(Latest { heads, candidates, conflicts, active, text_before_deletion, title, edited })
+        let has_unread_changes = document.unread() > 0;
+        let mut latest = Latest {
+            heads,
+            candidates,
+            conflicts,
+            active,
+            before_deletion,
+            has_unread_changes,
+            title: String::new(),
+            edited,
+        };
+        latest.title = kind.title(latest.describing_text());
+        Some(latest)
+    }
+
+    /// Like [`Latest::of`]. Any member may have written the texts, and a panic while merging one document must not hide
+    /// the others.
+    pub(super) fn of_untrusted(kind: &Kind, history: &History) -> Option<Latest> {
+        let latest = catch_unwind(AssertUnwindSafe(|| Latest::of(kind, history)));
+        latest.inspect_err(|_| tracing::error!(kind = kind.name, "a malformed document is left out")).ok()?
+    }
+
+    /// Returns the versions that are in memory. They are enough for an edit of the heads, and for the state after it.
+    pub(crate) fn excerpt(&self) -> History {
+        let superseded = self.active.iter().chain(&self.before_deletion).cloned();
+        History {
+            document: Document::excerpt(self.heads.clone(), superseded),
+            activations: Vec::new(),
+            active: self.active.as_ref().map(|version| version.id),
+        }
+    }
+
+    /// Returns the shown text, or the last one of a deleted document.
+    pub(crate) fn describing_text(&self) -> &str {
+        match &self.before_deletion {
+            Some(version) if self.is_deleted() => &version.text,
+            _ => &self.shown().text,
+        }
     }
 
     /// Applies activations, oldest first, without reading the history. One of a version that is not in memory is
@@ -167,7 +212,9 @@ fn merge(kind: &Kind, document: &Document, candidates: &mut [Version]) -> Vec<St
     // The heads are sorted by hash, so that every node writes the same merge.
     let Some(merged) = merge(document.heads()) else { return whole_document() };
     if merged.conflicts.is_empty() {
-        if kind.text_to_store(&kind.content(&merged.text)).is_err() {
+        let is_usable = |text: &str| kind.check_usable(text).is_ok();
+        let breaks_it = !is_usable(&merged.text) && candidates.iter().all(|candidate| is_usable(&candidate.text));
+        if breaks_it || kind.text_to_store(&kind.content(&merged.text)).is_err() {
             return whole_document();
         }
         candidates.iter_mut().for_each(|candidate| candidate.text.clone_from(&merged.text));
@@ -184,23 +231,12 @@ fn merge(kind: &Kind, document: &Document, candidates: &mut [Version]) -> Vec<St
 }
 
 #[cfg(test)]
-mod tests {
-    use vigil_documents::kinds::rules::KIND;
-    use vigil_model::{NodeId, Timestamp};
-
-    use super::*;
-
-    #[test]
-    fn activations_apply_without_the_history() {
-        let authorship = Authorship { at: Timestamp(0), by: NodeId([1; 32]) };
+impl Latest {
+    /// Returns the state of a document with one version.
+    pub(crate) fn of_text(kind: &Kind, text: &str) -> Latest {
+        let authorship = Authorship { at: vigil_model::Timestamp(0), by: vigil_model::NodeId([1; 32]) };
         let mut history = History::default();
-        let old = history.document.add("d", &[], "title: old", authorship).expect("it has no parents");
-        let new = history.document.add("d", &[old], "title: new", authorship).expect("the parent is known");
-        history.active = Some(old);
-        let latest = Arc::new(Latest::of(&KIND, &history).expect("it has a version"));
-        let active = |choice| latest.clone().with_choices([Some(old), choice].into_iter()).active.clone();
-        assert_eq!(active(None), None);
-        assert_eq!(active(Some(new)).map(|version| version.id), Some(new));
-        assert_eq!(active(Some(Hash([7; 32]))).map(|version| version.id), Some(old));
+        history.document.push(Version::restore(Hash([1; 32]), Vec::new(), 1, text.to_owned(), authorship));
+        Latest::of(kind, &history).expect("it has a version")
     }
 }

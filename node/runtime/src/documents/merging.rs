@@ -23,7 +23,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// How long to wait after a failure.
 const RETRY: Duration = Duration::from_secs(10);
 
-/// Merges the documents of the control log until the node stops.
+/// Merges the shared documents until the node stops.
 pub(super) async fn run(documents: Weak<Documents>, mut changes: watch::Receiver<()>) {
     changes.mark_changed();
     while changes.changed().await.is_ok() {
@@ -45,7 +45,7 @@ async fn take_turn(documents: &Weak<Documents>, collection: Collection) -> Resul
     let Some(service) = documents.upgrade() else { return Ok(()) };
     let me = service.log.members.me();
     let control = service.log.members.snapshot();
-    let listing = service.read(move |service| service.listing(collection)).await?;
+    let listing = service.read(move |service| Ok(service.listing(collection))).await?;
     // A stopping node must not wait for this task.
     drop(service);
     let mergeable = listing.values().filter(|latest| latest.is_mergeable());
@@ -68,7 +68,7 @@ impl Documents {
     /// Writes the merges that are due in a collection.
     pub(super) async fn merge(&self, collection: Collection) -> Result<(), ClusterFailure> {
         let _editing = self.lock(collection.kind).await;
-        let revisions = self.read(move |service| service.merges(collection)).await?;
+        let revisions = self.read(move |service| Ok(service.merges(collection))).await?;
         if revisions.is_empty() {
             return Ok(());
         }
@@ -76,18 +76,16 @@ impl Documents {
         self.write(collection, revisions).await
     }
 
-    fn merges(&self, collection: Collection) -> Result<Vec<Revision>, ClusterFailure> {
+    fn merges(&self, collection: Collection) -> Vec<Revision> {
         let mut revisions = Vec::new();
-        for (id, latest) in self.listing(collection)?.iter() {
+        for (id, latest) in self.listing(collection).iter() {
             if !self.can_merge(collection, id, latest) {
                 continue;
             }
-            for history in self.histories(collection, &[id])? {
-                let merged = history.revise(id, &latest.base(), &latest.shown().text);
-                revisions.extend(merged.ok().and_then(|(_, revision)| revision));
-            }
+            let merged = latest.excerpt().revise(id, &latest.base(), &latest.shown().text);
+            revisions.extend(merged.ok().and_then(|(_, revision)| revision));
         }
-        Ok(revisions)
+        revisions
     }
 
     /// Returns whether the edits of a document merge into a valid text. Two valid edits need not, for example if both

@@ -1,29 +1,32 @@
 //! The document service: one implementation of list, save, merge, activate and the rest, for every kind of document.
 //!
-//! A document is stored in the control log ([`control_log`]) or in the erasable store ([`personal`]). Both give a
-//! [`History`], which holds every version and is read for one operation only. What stays in memory is [`Latest`].
+//! A document is stored in the control log ([`control_log`]) or in the erasable store ([`erasable`]). What stays
+//! in memory is [`Latest`], which is enough to show, save and delete it. Its [`History`] is read for one operation only.
 
 pub(crate) mod control_log;
+mod erasable;
 mod latest;
-mod loader;
 mod merging;
 mod parts;
-mod personal;
 mod responses;
 mod service;
+mod switch;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use vigil_backend::{AccountStore, Boxed, ClusterFailure, Collection, DocumentValidation};
-use vigil_documents::{Kind, kinds};
+use vigil_documents::{Kind, Storage, kinds};
 
 use self::control_log::ControlLog;
+use self::erasable::ErasableStore;
 pub(crate) use self::latest::{History, Latest, Revision};
-use self::personal::PersonalStore;
 use crate::RunError;
 use crate::backend::{blocking, flat};
 use crate::subsystem::{Subsystem, Tasks};
+
+/// The code of the failure to read a version.
+const UNREADABLE: &str = "document_unreadable";
 
 /// The documents of a collection by id, including deleted ones.
 pub(crate) type Listing = Arc<BTreeMap<String, Arc<Latest>>>;
@@ -44,7 +47,7 @@ pub(crate) trait Runner: Send + Sync {
 #[derive(Clone)]
 pub(crate) struct Documents {
     log: Arc<ControlLog>,
-    personal: Arc<PersonalStore>,
+    erasable: Arc<ErasableStore>,
     runners: Arc<BTreeMap<&'static str, Arc<dyn Runner>>>,
     /// By kind. Held from the check of an edit until it is in effect, so that two edits cannot replace one version.
     editing: Arc<BTreeMap<&'static str, tokio::sync::Mutex<()>>>,
@@ -64,7 +67,7 @@ impl Documents {
         runners: Vec<(&'static Kind, Arc<dyn Runner>)>,
     ) -> Arc<Documents> {
         Arc::new(Documents {
-            personal: Arc::new(PersonalStore::new(accounts, log.members.clone())),
+            erasable: Arc::new(ErasableStore::new(accounts, log.members.clone())),
             log,
             runners: Arc::new(runners.into_iter().map(|(kind, runner)| (kind.name, runner)).collect()),
             editing: Arc::new(kinds::ALL.iter().map(|kind| (kind.name, tokio::sync::Mutex::default())).collect()),
@@ -85,24 +88,39 @@ impl Documents {
     }
 
     /// Returns the current state of all documents. It may block.
-    fn listing(&self, collection: Collection) -> Result<Listing, ClusterFailure> {
-        let Some(owner) = collection.owner else { return Ok(self.log.listing(collection.kind)) };
-        let histories = self.personal.histories(collection.kind, owner).into_iter();
-        let latest = histories.filter_map(|(id, history)| Some((id, Arc::new(Latest::of(collection.kind, &history)?))));
-        Ok(Arc::new(latest.collect()))
+    fn listing(&self, collection: Collection) -> Listing {
+        match collection.kind.storage {
+            Storage::ControlLog => self.log.listing(collection.kind),
+            Storage::Erasable | Storage::Personal => self.erasable.listing(collection),
+        }
     }
 
-    /// Reads the versions of these documents; there are none for an unknown id. It may block.
-    fn histories(&self, collection: Collection, ids: &[&str]) -> Result<Vec<History>, ClusterFailure> {
-        let Some(owner) = collection.owner else { return self.log.histories(collection.kind, ids) };
-        let mut all = self.personal.histories(collection.kind, owner);
-        Ok(ids.iter().map(|id| all.remove(*id).unwrap_or_default()).collect())
+    /// Returns the excerpts of these documents that an edit of their heads needs. An unknown id has no versions. It may
+    /// block.
+    fn excerpts(&self, collection: Collection, ids: &[&str]) -> Result<Vec<History>, ClusterFailure> {
+        if collection.kind.storage == Storage::ControlLog {
+            return self.log.to_edit(collection.kind, &ids.iter().map(|id| (*id, None)).collect::<Vec<_>>());
+        }
+        let listing = self.erasable.listing(collection);
+        Ok(ids.iter().map(|id| listing.get(*id).map(|latest| latest.excerpt()).unwrap_or_default()).collect())
+    }
+
+    /// Reads all versions of a document; there are none for an unknown id. It may block.
+    fn whole_history(&self, collection: Collection, id: &str) -> Result<History, ClusterFailure> {
+        match collection.kind.storage {
+            Storage::ControlLog => self.log.history(collection.kind, id),
+            Storage::Erasable | Storage::Personal => Ok(self.erasable.history(collection, id)),
+        }
     }
 
     async fn write(&self, collection: Collection, revisions: Vec<Revision>) -> Result<(), ClusterFailure> {
-        match collection.owner {
-            Some(owner) => self.personal.write(collection.kind, owner, revisions).await,
-            None => self.log.write(collection.kind, revisions).await,
+        if revisions.is_empty() {
+            return Ok(());
         }
+        if collection.kind.storage == Storage::ControlLog {
+            return self.log.write(collection.kind, revisions).await;
+        }
+        let entries = self.read(move |service| service.erasable.to_save(collection, revisions)).await?;
+        self.erasable.write(collection, entries).await
     }
 }

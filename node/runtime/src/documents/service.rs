@@ -8,30 +8,31 @@ use vigil_backend::{
 };
 use vigil_crdt::control::{Choice, is_document};
 use vigil_crdt_automerge::Version;
-use vigil_documents::{Kind, Problem};
+use vigil_documents::{Kind, Problem, Storage};
 use vigil_model::Hash;
 
-use super::loader::UNREADABLE;
-use super::{Documents, History, Latest, Revision, responses};
+use super::{Documents, History, Revision, responses};
 use crate::backend::{flat, spawned};
 
 const REVISION_DOMAIN: &str = "vigil documents revision v1";
+/// How much of an invalid id an error repeats.
+const ID_CHARS_SHOWN: usize = 64;
 
 type Answer<T> = Boxed<'static, Result<T, ClusterFailure>>;
 
 impl DocumentBackend for Documents {
     fn list(&self, collection: Collection) -> Answer<Vec<DocumentDetails>> {
         self.answer(collection, move |service| {
-            let listing = service.listing(collection)?;
+            let listing = service.listing(collection);
             let details = listing.iter().map(|(id, latest)| service.details(collection, id, latest));
             Ok(details.filter(|details| details.status.state != DocumentState::Deleted).collect())
         })
     }
 
     fn revision(&self, collection: Collection) -> String {
-        let parts = match collection.owner {
-            Some(owner) => self.personal.topics(collection.kind, owner),
-            None => {
+        let parts = match collection.kind.storage {
+            Storage::Erasable | Storage::Personal => self.erasable.topics(collection),
+            Storage::ControlLog => {
                 let records = self.log.members.snapshot().documents().of_kind(collection.kind.singular);
                 records.iter().map(|(id, written)| format!("{id}:{}", written.record_count())).collect()
             }
@@ -63,7 +64,8 @@ impl DocumentBackend for Documents {
             };
             let from = match from {
                 Some(prefix) => Some(by_prefix(kind, &id, &history, &prefix)?),
-                None => to.parents.first().and_then(|parent| history.document.version(parent)),
+                // Comparing a merge with one of its parents would hide that parent's edit.
+                None => history.document.fork_point(&to.parents),
             };
             Ok(responses::diff(kind, from, to))
         })
@@ -72,7 +74,8 @@ impl DocumentBackend for Documents {
     fn validate(&self, collection: Collection, id: Option<String>, text: String) -> Answer<DocumentValidation> {
         let kind = collection.kind;
         self.answer(collection, move |service| {
-            match kind.parse(&text).and_then(|content| kind.text_to_store(&content)) {
+            let stored = kind.parse(&text).and_then(|content| kind.text_to_store(&content));
+            match stored.and_then(|stored| kind.check_usable(&stored).map(|()| stored)) {
                 Ok(stored) => Ok(service.check(collection, &[(id.as_deref(), &stored)])),
                 Err(problem) => {
                     let at = problem.place(&text);
@@ -134,16 +137,16 @@ impl Documents {
         })
     }
 
-    fn find(&self, collection: Collection, id: &str) -> Result<DocumentDetails, ClusterFailure> {
-        let listing = self.listing(collection)?;
+    pub(super) fn find(&self, collection: Collection, id: &str) -> Result<DocumentDetails, ClusterFailure> {
+        let listing = self.listing(collection);
         let latest = listing.get(id).ok_or_else(|| unknown(collection.kind, id))?;
         Ok(self.details(collection, id, latest))
     }
 
     /// Reads the history of a document that must exist.
-    fn load(&self, collection: Collection, id: &str) -> Result<History, ClusterFailure> {
-        let history = self.histories(collection, &[id])?.pop();
-        history.filter(|it| !it.document.versions().is_empty()).ok_or_else(|| unknown(collection.kind, id))
+    pub(super) fn load(&self, collection: Collection, id: &str) -> Result<History, ClusterFailure> {
+        let history = self.whole_history(collection, id)?;
+        if history.document.versions().is_empty() { Err(unknown(collection.kind, id)) } else { Ok(history) }
     }
 
     /// Has stored texts checked by the subsystem that runs them, if there is one.
@@ -151,7 +154,7 @@ impl Documents {
         self.runners.get(collection.kind.name).map(|runner| runner.check(texts)).unwrap_or_default()
     }
 
-    async fn store(
+    pub(super) async fn store(
         &self,
         collection: Collection,
         edits: Vec<DocumentEdit>,
@@ -174,7 +177,7 @@ impl Documents {
         let ids: Vec<&str> = edits.iter().map(|edit| edit.id.as_str()).collect();
         let texts = self.valid_texts(collection, edits)?;
 
-        let listing = self.listing(collection)?;
+        let listing = self.listing(collection);
         let existing: BTreeSet<&str> = listing.iter().filter(|(_, it)| !it.is_deleted()).map(|(id, _)| &**id).collect();
         let added = ids.iter().filter(|id| !existing.contains(**id)).count();
         if added > 0 && existing.len() + added > kind.documents_max {
@@ -183,7 +186,7 @@ impl Documents {
         }
 
         let mut plan = Plan::default();
-        for ((edit, text), history) in edits.iter().zip(&texts).zip(self.histories(collection, &ids)?) {
+        for ((edit, text), history) in edits.iter().zip(&texts).zip(self.excerpts(collection, &ids)?) {
             check_base(kind, &history, edit.base.as_deref())?;
             let revised = history.revise(&edit.id, history.document.heads(), text);
             let (version, revision) = revised.map_err(|error| invalid(kind, &error.to_string()))?;
@@ -202,8 +205,9 @@ impl Documents {
         let mut texts = Vec::new();
         for DocumentEdit { id, content, .. } in edits {
             if !is_document(id) {
+                let shown: String = id.chars().take(ID_CHARS_SHOWN).collect();
                 let rule = "1 to 128 ASCII letters, digits, `-`, `_` or `.`";
-                return Err(invalid(kind, &format!("the id of a {} has {rule}", kind.singular)));
+                return Err(invalid(kind, &format!("the id of a {} has {rule}, unlike `{shown}`", kind.singular)));
             }
             if !ids.insert(id) {
                 return Err(invalid(kind, &format!("two documents have the id `{id}`")));
@@ -231,99 +235,10 @@ impl Documents {
             None => activation.await,
         }
     }
-
-    async fn change_state(
-        &self,
-        collection: Collection,
-        id: String,
-        switch: DocumentSwitch,
-    ) -> Result<DocumentDetails, ClusterFailure> {
-        let kind = collection.kind;
-        let name = id.clone();
-        let history = match self.read(move |service| service.load(collection, &name)).await {
-            Err(failure) if failure.code == UNREADABLE && kind.needs_activation => {
-                return self.stop_unreadable(collection, id, switch, failure).await;
-            }
-            loaded => loaded?,
-        };
-        let choice = |version| vec![Choice { document: id.clone(), version }];
-        match switch {
-            DocumentSwitch::Activate(prefix) => {
-                require_activation(kind)?;
-                let version = to_restore(kind, &id, &history, prefix.as_deref())?;
-                if prefix.is_none() {
-                    refuse_unseen_merge(kind, &id, &history, version)?;
-                }
-                self.choose(kind, choice(Some(version.id))).await?;
-            }
-            DocumentSwitch::Deactivate => {
-                require_activation(kind)?;
-                self.choose(kind, choice(None)).await?;
-            }
-            DocumentSwitch::RollBack(prefix) => {
-                let content = kind.content(&to_restore(kind, &id, &history, Some(&prefix))?.text);
-                let edit = DocumentEdit { id: id.clone(), content, base: None };
-                self.store(collection, vec![edit], history.active.is_some()).await?;
-            }
-            DocumentSwitch::Delete { base } => {
-                check_base(kind, &history, base.as_deref())?;
-                if collection.owner.is_some() {
-                    return self.delete_personal(collection, id, history).await;
-                }
-                let revised = history.revise(&id, history.document.heads(), "");
-                let (_, deletion) = revised.map_err(|error| invalid(kind, &error.to_string()))?;
-                self.write(collection, deletion.into_iter().collect()).await?;
-                self.choose(kind, choice(None)).await?;
-            }
-        }
-        self.read(move |service| service.find(collection, &id)).await
-    }
-
-    /// Deactivates a document whose history is unreadable, if `switch` is to stop it. That needs no version, whereas
-    /// a deletion must name those that it replaces.
-    async fn stop_unreadable(
-        &self,
-        collection: Collection,
-        id: String,
-        switch: DocumentSwitch,
-        unreadable: ClusterFailure,
-    ) -> Result<DocumentDetails, ClusterFailure> {
-        let is_deletion = match switch {
-            DocumentSwitch::Deactivate => false,
-            DocumentSwitch::Delete { .. } => true,
-            DocumentSwitch::Activate(_) | DocumentSwitch::RollBack(_) => return Err(unreadable),
-        };
-        self.choose(collection.kind, vec![Choice { document: id.clone(), version: None }]).await?;
-        let outcome = if is_deletion { "is deactivated, but not deleted" } else { "is deactivated" };
-        let message = format!("`{id}` {outcome}; {}", unreadable.message);
-        match self.read(move |service| service.find(collection, &id)).await {
-            Ok(details) if !is_deletion => Ok(details),
-            _ => Err(ClusterFailure { message, ..unreadable }),
-        }
-    }
-
-    /// Removes all versions of a personal document, so that they are erased.
-    async fn delete_personal(
-        &self,
-        collection: Collection,
-        id: String,
-        history: History,
-    ) -> Result<DocumentDetails, ClusterFailure> {
-        let kind = collection.kind;
-        let (Some(owner), Some(latest)) = (collection.owner, Latest::of(kind, &history)) else {
-            return Err(unknown(kind, &id));
-        };
-        let mut status = self.details(collection, &id, &latest).status;
-        status.state = DocumentState::Deleted;
-        status.base.clear();
-        let topics = self.read(move |service| Ok(service.personal.topics_of(kind, owner, &id))).await?;
-        self.personal.remove(owner, topics).await?;
-        Ok(DocumentDetails { status, content: serde_json::Value::Null, text: String::new(), alternatives: Vec::new() })
-    }
 }
 
 /// Refuses an edit whose author has not seen the latest versions. A deleted document may be treated as a new one.
-fn check_base(kind: &Kind, history: &History, base: Option<&[String]>) -> Result<(), ClusterFailure> {
+pub(super) fn check_base(kind: &Kind, history: &History, base: Option<&[String]>) -> Result<(), ClusterFailure> {
     let Some(base) = base else { return Ok(()) };
     let heads: BTreeSet<String> = history.document.heads().iter().map(Hash::to_hex).collect();
     let is_deleted = history.document.current().is_some_and(|version| version.text.is_empty());
@@ -334,7 +249,7 @@ fn check_base(kind: &Kind, history: &History, base: Option<&[String]>) -> Result
     Err(fail(FailureKind::Conflict, "edit_conflict", &message, "nothing was changed; load it again"))
 }
 
-fn require_activation(kind: &Kind) -> Result<(), ClusterFailure> {
+pub(super) fn require_activation(kind: &Kind) -> Result<(), ClusterFailure> {
     if kind.needs_activation {
         return Ok(());
     }
@@ -342,43 +257,12 @@ fn require_activation(kind: &Kind) -> Result<(), ClusterFailure> {
     Err(fail(FailureKind::Invalid, "no_activation", &message, "the latest version always counts"))
 }
 
-/// Returns the version to activate or roll back to: the one with this prefix, or else the latest. It is no deletion.
-fn to_restore<'h>(
+pub(super) fn by_prefix<'h>(
     kind: &Kind,
     id: &str,
     history: &'h History,
-    prefix: Option<&str>,
+    prefix: &str,
 ) -> Result<&'h Version, ClusterFailure> {
-    let version = match prefix {
-        Some(prefix) => by_prefix(kind, id, history, prefix)?,
-        None => history.document.current().ok_or_else(|| {
-            let message = format!("several people edited `{id}` at once, and no version is the latest");
-            fail(FailureKind::Conflict, "conflict", &message, &history_hint(kind, id))
-        })?,
-    };
-    match prefix {
-        _ if !version.text.is_empty() => Ok(version),
-        Some(prefix) => Err(unknown_version(kind, id, prefix)),
-        None => {
-            let hint = format!("name an earlier version, or import the {}", kind.singular);
-            Err(fail(FailureKind::Conflict, "deleted", &format!("`{id}` is deleted"), &hint))
-        }
-    }
-}
-
-/// Refuses to activate the `latest` version unnamed if a node wrote it, because then nobody may have seen it.
-fn refuse_unseen_merge(kind: &Kind, id: &str, history: &History, latest: &Version) -> Result<(), ClusterFailure> {
-    let active = history.active.and_then(|active| history.document.version(&active));
-    let is_active = active.is_some_and(|active| active.text == latest.text);
-    if is_active || !history.is_automatic_merge(kind, latest) {
-        return Ok(());
-    }
-    let message = format!("several people edited `{id}` at once, and the latest version is an automatic merge");
-    let hint = format!("review it, then: vigil documents {} activate {id} {}", kind.name, latest.id.to_hex());
-    Err(fail(FailureKind::Conflict, "conflict", &message, &hint))
-}
-
-fn by_prefix<'h>(kind: &Kind, id: &str, history: &'h History, prefix: &str) -> Result<&'h Version, ClusterFailure> {
     let mut found = history.document.versions().iter().filter(|version| version.id.to_hex().starts_with(prefix));
     match (found.next(), found.next()) {
         (Some(version), None) => Ok(version),
@@ -390,20 +274,20 @@ fn by_prefix<'h>(kind: &Kind, id: &str, history: &'h History, prefix: &str) -> R
     }
 }
 
-fn history_hint(kind: &Kind, id: &str) -> String {
+pub(super) fn history_hint(kind: &Kind, id: &str) -> String {
     format!("see: vigil documents {} history {id}", kind.name)
 }
 
-fn unknown_version(kind: &Kind, id: &str, prefix: &str) -> ClusterFailure {
+pub(super) fn unknown_version(kind: &Kind, id: &str, prefix: &str) -> ClusterFailure {
     let message = format!("`{id}` has no version `{prefix}`");
     fail(FailureKind::NotFound, "unknown_version", &message, &history_hint(kind, id))
 }
 
-fn unknown(kind: &Kind, id: &str) -> ClusterFailure {
+pub(super) fn unknown(kind: &Kind, id: &str) -> ClusterFailure {
     let message = format!("there is no {} `{id}`", kind.singular);
     fail(FailureKind::NotFound, &kind.code("unknown"), &message, &format!("see: vigil documents {} list", kind.name))
 }
 
-fn invalid(kind: &Kind, message: &str) -> ClusterFailure {
+pub(super) fn invalid(kind: &Kind, message: &str) -> ClusterFailure {
     fail(FailureKind::Invalid, &kind.code("bad"), message, "nothing was saved")
 }

@@ -32,7 +32,7 @@ impl MasterKey {
 
     /// Reads a file that contains only the key.
     pub fn read(path: &Path) -> Result<MasterKey, RunError> {
-        let text = std::fs::read_to_string(path).map_err(|error| RunError::file("read", path, &error))?;
+        let text = std::fs::read_to_string(path).map_err(|error| RunError::file("read", path, error))?;
         Ok(MasterKey::parse(&text).ok_or_else(|| EncryptionError::NoKey(path.display().to_string()))?)
     }
 

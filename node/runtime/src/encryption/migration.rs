@@ -13,6 +13,7 @@ use vigil_model::Class;
 
 use super::ring::mark_fully_encrypted;
 use super::subsystem::EncryptionProgress;
+use crate::RunError;
 use crate::shared::Shared;
 
 /// Maximum time by which this thread delays shutdown, except during a compaction.
@@ -20,6 +21,16 @@ const SLICE: Duration = Duration::from_millis(250);
 /// Delay before a retry, doubled after each further failure: a failure may force the store to reopen.
 const RETRY: Duration = Duration::from_secs(60);
 const RETRY_MAX: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Why an attempt to encrypt the older bodies failed.
+#[derive(Debug, thiserror::Error)]
+enum MigrationError {
+    #[error(transparent)]
+    Store(#[from] CommitError),
+    /// The key file does not say yet that all bodies are encrypted.
+    #[error(transparent)]
+    NotRecorded(#[from] RunError),
+}
 
 /// Encrypts existing plaintext bodies.
 pub(crate) struct BodyEncryptor {
@@ -35,7 +46,7 @@ impl BodyEncryptor {
             match self.run(shared, progress) {
                 Ok(()) => return,
                 Err(why) => {
-                    tracing::warn!(why, "older bodies are not all encrypted yet; retrying");
+                    tracing::warn!(%why, "older bodies are not all encrypted yet; retrying");
                     progress.set(format!("on, but not of all that was there before: {why}"));
                     wait(shared, backoff);
                     backoff = (backoff * 2).min(RETRY_MAX);
@@ -45,12 +56,12 @@ impl BodyEncryptor {
     }
 
     /// Makes one attempt, to completion or until the node stops.
-    fn run(&self, shared: &Shared, progress: &EncryptionProgress) -> Result<(), String> {
+    fn run(&self, shared: &Shared, progress: &EncryptionProgress) -> Result<(), MigrationError> {
         let mut passed = 0;
         let mut damaged = 0;
         let mut sound = Vec::new();
         for class in Class::ALL {
-            let found = self.class(class, &mut passed, shared, progress).map_err(|error| error.to_string())?;
+            let found = self.class(class, &mut passed, shared, progress)?;
             damaged += found;
             // A damaged file cannot be compacted: every attempt would fail.
             sound.extend((found == 0).then_some(class));
@@ -62,7 +73,7 @@ impl BodyEncryptor {
             if shared.is_stopping() {
                 return Ok(());
             }
-            self.store.purge_class(class).map_err(|error| error.to_string())?;
+            self.store.purge_class(class)?;
         }
         if damaged > 0 {
             tracing::warn!(damaged, "some older bodies are damaged: their files stay unchanged until the next start");
@@ -70,7 +81,7 @@ impl BodyEncryptor {
             progress.set(text);
             return Ok(());
         }
-        mark_fully_encrypted(&self.dir).map_err(|error| error.to_string())?;
+        mark_fully_encrypted(&self.dir)?;
         tracing::info!("all bodies are encrypted");
         progress.set("on");
         Ok(())
@@ -86,7 +97,9 @@ impl BodyEncryptor {
     ) -> Result<u64, CommitError> {
         let mut from = Some(Vec::new());
         let mut damaged = 0;
-        while let Some(key) = from.filter(|_| !shared.is_stopping()) {
+        while let Some(key) = from
+            && !shared.is_stopping()
+        {
             let began = Instant::now();
             let step = self.store.encrypt_some(class, &key)?;
             *passed += step.passed;

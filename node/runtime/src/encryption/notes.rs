@@ -40,7 +40,7 @@ impl Notes {
 
     /// Writes a note that only the owner of the process can read; durable on return.
     pub(crate) fn write(&self, path: &Path, text: &str) -> Result<(), RunError> {
-        fs::create_dir_all(&self.dir).map_err(|error| RunError::file("create", &self.dir, &error))?;
+        fs::create_dir_all(&self.dir).map_err(|error| RunError::file("create", &self.dir, error))?;
         let Some(cipher) = &self.cipher else { return write_private(path, text) };
         let mut encrypted = Vec::new();
         cipher::encrypt(&**cipher, EncryptionDomain::Notes, &context(path), text.as_bytes(), &mut encrypted);

@@ -128,7 +128,7 @@ impl WrittenKey {
 
 fn read(dir: &Path) -> Result<Written, RunError> {
     let path = dir.join(FILE);
-    let text = std::fs::read_to_string(&path).map_err(|error| RunError::file("read", &path, &error))?;
+    let text = std::fs::read_to_string(&path).map_err(|error| RunError::file("read", &path, error))?;
     let unlike = |why: String| EncryptionError::Ring(path.clone(), why);
     let written: Written = serde_json::from_str(&text).map_err(|error| unlike(error.to_string()))?;
     if written.format != FORMAT {

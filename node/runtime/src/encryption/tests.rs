@@ -28,7 +28,7 @@ fn a_key_is_read_in_every_usual_form() {
 }
 
 #[test]
-fn a_value_opens_in_its_place_alone() {
+fn a_value_decrypts_only_in_its_own_place() {
     let cipher = KeyRing::fresh(false).expect("randomness").cipher();
     let logs = EncryptionDomain::Bodies(Class::Logs);
     let plain = b"ada@example.org".as_slice();
@@ -58,7 +58,7 @@ fn only_the_right_key_opens_a_directory() {
 }
 
 #[test]
-fn what_was_written_before_a_change_of_keys_is_read_after_it() {
+fn data_stays_readable_after_key_rotation() {
     let dir = tempfile::tempdir().expect("a place for tests");
     let mut ring = KeyRing::fresh(false).expect("randomness");
     ring.save(dir.path(), &key(1)).expect("writable");

@@ -115,7 +115,7 @@ impl Core {
     /// Runs until the state machine reports that it has stopped.
     pub(crate) fn run(mut self, messages: &Receiver<CoreMessage>) {
         let mut effects = Effects::new();
-        self.shared.peers.refresh(&self.node);
+        self.replicator.snapshots.refresh(&self.node);
         let mut snapshot_is_current = true;
         while !self.stopped {
             // The last input of a burst must reach the snapshot soon, not with the next round.
@@ -128,7 +128,7 @@ impl Core {
             self.follow_ups.extend(input);
             self.decide(&mut effects);
             *self.shared.machine.lock() = self.node.status();
-            snapshot_is_current = self.shared.peers.refresh_if_due(&self.node);
+            snapshot_is_current = self.replicator.snapshots.refresh_if_due(&self.node);
         }
         self.shared.stopped.store(true, Ordering::Release);
     }
@@ -303,7 +303,7 @@ impl Core {
         }
         let has_same_members = control.has_rights_of(&before) && control.has_storage_policies_of(&before);
         if holds_changed || !control.has_marks_of(&before) || !has_same_members {
-            self.shared.retention.wake_up();
+            self.workers.retention.wake_up();
         }
         self.to_hide |=
             holds_changed || !control.erasures().is_same(before.erasures()) || !control.has_rights_of(&before);
@@ -374,7 +374,7 @@ impl Core {
     fn store_block(&mut self, ticket: Ticket, local_seq: u64, log: LogId, seq: u64, backfill: bool) {
         let time = self.blocks[&ticket].prepared.sealed;
         let prepared = self.place(ticket, Place { local_seq, log, seq, sealed: time });
-        self.shared.block_rate.count();
+        self.replicator.block_rate.count();
         let what = if backfill { Written::Bodies { log, seq } } else { Written::Foreign };
         self.write_block(WriteJob { ticket, local_seq, what, prepared, idempotency: Vec::new() });
     }

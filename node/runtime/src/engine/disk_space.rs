@@ -10,7 +10,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
 use vigil_crdt::{Deletion, LogStore, Retired};
 use vigil_model::ranges::Ranges;
 use vigil_model::{Class, LogId};
-use vigil_node::RetireWhy;
+use vigil_node::{NoRoom, RetireWhy};
 
 use super::message::CoreMessage;
 use crate::os::disk_usage::DiskUsage;
@@ -152,16 +152,15 @@ impl Space {
         free_bytes(&self.dir).is_some_and(|free| free < LAST_FREE_BYTES.min(self.min_free / 2))
     }
 
-    /// Checks whether writing is allowed with `used` bytes in use. The error gives the reason and the remedy.
-    fn check(&self, used: u64) -> Result<(), String> {
-        if let Some(max) = self.max_disk.filter(|max| used >= *max) {
-            return Err(format!("{used} bytes are used, storage.max_disk is {max}; raise it or free some space"));
+    /// Checks whether writing is allowed with `used` bytes in use.
+    fn check(&self, used: u64) -> Result<(), NoRoom> {
+        if let Some(max_disk) = self.max_disk
+            && used >= max_disk
+        {
+            return Err(NoRoom::MaxDisk { used, max_disk });
         }
         match free_bytes(&self.dir) {
-            Some(free) if free < self.min_free => Err(format!(
-                "{free} bytes are free on the disk, storage.min_free keeps {}; free some space",
-                self.min_free
-            )),
+            Some(free) if free < self.min_free => Err(NoRoom::MinFree { free, min_free: self.min_free }),
             _ => Ok(()),
         }
     }
@@ -201,7 +200,7 @@ mod tests {
         let check = |space: Space| space.check(space.usage.measure(&space.dir));
         assert_eq!(check(space(None, 0)), Ok(()));
         assert_eq!(check(space(Some(1001), 0)), Ok(()));
-        assert!(check(space(Some(1000), 0)).expect_err("full").contains("storage.max_disk"));
-        assert!(check(space(None, u64::MAX)).expect_err("full").contains("storage.min_free"));
+        assert!(check(space(Some(1000), 0)).expect_err("full").to_string().contains("storage.max_disk"));
+        assert!(check(space(None, u64::MAX)).expect_err("full").to_string().contains("storage.min_free"));
     }
 }

@@ -12,6 +12,7 @@ use super::hasher::{Job, Prepared};
 use super::message::{Denied, Reply};
 use super::writer::WriterMessage;
 use crate::erasure::worker::{EraserMessage, PurgeJob, PurgeQueue};
+use crate::retention::RetentionTracker;
 
 /// Records waiting for their receipt.
 pub(crate) struct Waiting {
@@ -61,4 +62,6 @@ pub(crate) struct Workers {
     pub(crate) purger: Sender<PurgeJob>,
     /// The index partitions that hold destroyed events.
     pub(crate) stale: Arc<PurgeQueue>,
+    /// Woken when the control records change what may be deleted.
+    pub(crate) retention: Arc<RetentionTracker>,
 }

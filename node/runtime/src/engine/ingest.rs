@@ -61,9 +61,13 @@ impl IngestBackend for Ingest {
         self.sync == Sync::Always
     }
 
-    fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<IdempotencyRow>, String>> {
+    fn idempotency(&self, key: Hash) -> Boxed<'static, Result<Option<IdempotencyRow>, Refusal>> {
         let store = self.store.clone();
-        Box::pin(async move { blocking(move || store.idempotency(&key).map_err(|error| error.to_string())).await? })
+        Box::pin(async move {
+            let read = blocking(move || store.idempotency(&key)).await;
+            let read = read.map_err(|error| Refusal::Store(error.to_string()))?;
+            read.map_err(|error| Refusal::Store(error.to_string()))
+        })
     }
 
     fn sources(&self) -> Arc<vigil_ingest::Sources> {

@@ -12,7 +12,8 @@ use vigil_gossip_libp2p::Serving;
 use vigil_model::ranges::Ranges;
 use vigil_model::{Class, LogId, Records, RequestId};
 use vigil_node::{
-    Destroyed, Node, Offer, OfferId, Receipt, Refusal, RetireWhy, Submission, SubmissionId, Ticket, WriteFailure,
+    Destroyed, NoRoom, Node, Offer, OfferId, Receipt, Refusal, RetireWhy, Submission, SubmissionId, Ticket,
+    WriteFailure,
 };
 
 use super::checker::Outcome;
@@ -51,7 +52,7 @@ pub(crate) enum CoreMessage {
     /// See [`Input::Indexed`].
     Indexed { local_seq: u64, lag_bytes: u64 },
     /// See [`Input::SpaceChecked`].
-    SpaceChecked { room: Result<(), String>, used: u64, exhausted: bool },
+    SpaceChecked { room: Result<(), NoRoom>, used: u64, exhausted: bool },
     /// See [`Input::Dropped`].
     Dropped { log: LogId, class: Class, floor: u64 },
     /// See [`Input::Erased`].

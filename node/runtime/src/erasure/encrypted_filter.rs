@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reference_is_no_valid_filter() {
+    fn a_reference_is_not_a_valid_filter() {
         assert!(Permission::new(ClassSet::ALL, &format!("{PREFIX}a.b.0.audit.0 00"), Timestamp(0)).is_err());
     }
 }

@@ -23,7 +23,7 @@ const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(2);
 
 /// The reason why the supplied control records cannot be applied.
 #[derive(Debug, thiserror::Error)]
-enum ImportError {
+pub enum ImportError {
     #[error(transparent)]
     Read(#[from] std::io::Error),
     #[error(transparent)]
@@ -41,9 +41,9 @@ pub(super) async fn apply(node: &ErasureSubsystem) -> Result<(), RunError> {
     let file = match File::open(&path) {
         Ok(file) => file,
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-        Err(error) => return Err(RunError::file("read", &path, &error)),
+        Err(error) => return Err(RunError::file("read", &path, error)),
     };
-    let refused = |error: ImportError| RunError::Erasures(path.clone(), error.to_string());
+    let refused = |error: ImportError| RunError::Erasures(path.clone(), error);
     let taken = import(node, file).await.map_err(refused)?;
     for (request, events) in open_erasures_after_import(node).await {
         let hidden = node.privacy.until_hidden(&request, events).await;
@@ -51,7 +51,7 @@ pub(super) async fn apply(node: &ErasureSubsystem) -> Result<(), RunError> {
     }
     if let Some(made) = taken {
         node.shared.restored.move_to(&made.to_string());
-        fs::remove_file(&path).map_err(|error| RunError::file("remove", &path, &error))?;
+        fs::remove_file(&path).map_err(|error| RunError::file("remove", &path, error))?;
     }
     Ok(())
 }

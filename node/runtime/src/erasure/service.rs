@@ -5,10 +5,12 @@ use std::sync::Arc;
 
 use crossbeam_channel::Sender;
 use vigil_backend::{
-    Access, Boxed, ClusterFailure, ErasureBackend, ErasureOrder, ErasureStarted, ErasureStatus, QueryFailure, Status,
+    Access, Boxed, ClusterFailure, ErasureBackend, ErasureOrder, ErasureStarted, ErasureStatus, QueryFailure,
+    SeriesMatches, Status,
 };
 use vigil_crdt::LogStore;
 use vigil_model::EventId;
+use vigil_query::{PermittedQuery, TimeRange};
 
 use super::requests::{Privacy, serve_searches, watch_late_events};
 use super::restore_marker::clear_when_synced;
@@ -84,9 +86,14 @@ impl ErasureBackend for ErasureSubsystem {
         let privacy = self.privacy.clone();
         let source = self.queries.source();
         Box::pin(async move {
-            let held = blocking(move || privacy.held(&source, &ids)).await.map_err(QueryFailure::Failed)?;
+            let held = blocking(move || privacy.held(&source, &ids)).await?;
             held.map_err(|error| QueryFailure::Failed(error.to_string()))
         })
+    }
+
+    fn find_series(&self, permitted: PermittedQuery) -> Boxed<'static, Result<SeriesMatches, QueryFailure>> {
+        let privacy = self.privacy.clone();
+        Box::pin(async move { privacy.find_series(permitted, TimeRange::ALL, Vec::new()).await })
     }
 
     fn erase(&self, order: ErasureOrder, _: Access) -> Boxed<'static, Result<ErasureStarted, ClusterFailure>> {

@@ -21,6 +21,7 @@ use vigil_index_tantivy::{
 use vigil_model::cipher::Cipher;
 
 use super::memory_buffer::{BufferedBlock, MemoryBuffer};
+use super::progress::IndexProgress;
 use super::replay::catch_up;
 use crate::engine::message::CoreMessage;
 use crate::erasure::worker::{Marks, Purge, PurgeQueue};
@@ -66,6 +67,7 @@ pub(crate) struct Follower {
     /// The index; `None` after an error, until it is reopened.
     pub(crate) partitions: Option<Partitions>,
     pub(crate) published: Arc<Published>,
+    pub(crate) progress: Arc<IndexProgress>,
     /// The index directory.
     pub(crate) dir: PathBuf,
     /// See [`PartitionOptions::writer_bytes`].
@@ -183,8 +185,8 @@ impl Follower {
     /// Continues with this index, from the block that it needs next.
     fn resume(&mut self, partitions: Partitions) {
         self.added = partitions.resume() - 1;
-        self.shared.indexed.store(self.added, Ordering::Relaxed);
-        self.shared.partitions.store(partitions.len() as u64, Ordering::Relaxed);
+        self.progress.indexed.store(self.added, Ordering::Relaxed);
+        self.progress.partitions.store(partitions.len() as u64, Ordering::Relaxed);
         self.partitions = Some(partitions);
     }
 
@@ -194,7 +196,7 @@ impl Follower {
         // An unreadable partition must not stop ingest.
         while self.partitions().verify_next().inspect_err(|_| self.shorten_buffer())? {
             self.added = self.partitions().resume() - 1;
-            self.shared.indexed.store(self.added, Ordering::Relaxed);
+            self.progress.indexed.store(self.added, Ordering::Relaxed);
             self.shorten_buffer();
             if is_ended(woken) {
                 return Ok(false);
@@ -205,7 +207,7 @@ impl Follower {
                 return Ok(false);
             }
         }
-        self.shared.rebuilt.store(100, Ordering::Relaxed);
+        self.progress.rebuilt_percent.store(100, Ordering::Relaxed);
         if std::mem::take(&mut self.is_rebuilding) && !self.has_retired {
             tracing::warn!(local_seq = self.added, "the index is whole again");
         }
@@ -257,7 +259,7 @@ impl Follower {
         let before = partitions.resume() - 1;
         // Any other replay only continues from the last commit.
         if before == 0 {
-            self.shared.rebuilds.fetch_add(1, Ordering::Relaxed);
+            self.progress.rebuilds.fetch_add(1, Ordering::Relaxed);
         }
         let begun = Instant::now();
         let mut logged = begun;
@@ -266,7 +268,7 @@ impl Follower {
             let percent = (before + done) * 100 / to.max(1);
             // A short replay after a crash is no reason for a warning in the status.
             if before == 0 || begun.elapsed() >= PROGRESS_EVERY {
-                self.shared.rebuilt.store(percent.min(99), Ordering::Relaxed);
+                self.progress.rebuilt_percent.store(percent.min(99), Ordering::Relaxed);
             }
             if logged.elapsed() >= PROGRESS_EVERY && !self.has_retired {
                 logged = Instant::now();
@@ -287,7 +289,7 @@ impl Follower {
     /// While the index is far behind, evicts durable blocks from memory so that they do not block ingest.
     fn shorten_buffer(&self) {
         let lag_bytes = self.buffer.shorten(REBUILD_BUFFER_BYTES);
-        let local_seq = self.shared.indexed.load(Ordering::Relaxed);
+        let local_seq = self.progress.indexed.load(Ordering::Relaxed);
         // As in `note_indexed`.
         let _ = self.core.send(CoreMessage::Indexed { local_seq, lag_bytes });
     }
@@ -379,15 +381,15 @@ impl Follower {
     /// because queries read the buffer first.
     fn note_indexed(&self, indexed: u64, partitions: usize) {
         let lag_bytes = self.buffer.trim(indexed);
-        self.shared.indexed.store(indexed, Ordering::Relaxed);
-        self.shared.partitions.store(partitions as u64, Ordering::Relaxed);
+        self.progress.indexed.store(indexed, Ordering::Relaxed);
+        self.progress.partitions.store(partitions as u64, Ordering::Relaxed);
         // If the core thread is gone, the process is exiting and the lag no longer matters.
         let _ = self.core.send(CoreMessage::Indexed { local_seq: indexed, lag_bytes });
     }
 
     /// Drops the index after a failure, because the state of its writers is unknown.
     fn fail(&mut self, why: &str, pause: Duration, dirty: &mut Option<Dirty>) {
-        let mut problem = self.shared.index_problem.lock();
+        let mut problem = self.progress.problem.lock();
         if *problem != why {
             tracing::error!(why, "the index does not follow the log; reopening it until it does");
             *problem = why.to_owned();
@@ -405,7 +407,7 @@ impl Follower {
     fn recovered(&mut self) {
         if self.retry_at.take().is_some() {
             tracing::warn!(local_seq = self.added, "the index follows the log again");
-            self.shared.index_problem.lock().clear();
+            self.progress.problem.lock().clear();
         }
     }
 }

@@ -2,4 +2,5 @@
 
 pub(crate) mod follower;
 pub(crate) mod memory_buffer;
+pub(crate) mod progress;
 pub(crate) mod replay;

@@ -5,11 +5,10 @@ use vigil_index_tantivy::{Body, BodySpan, IndexError, Partitions};
 use vigil_model::{Class, Records, Timestamp};
 
 use crate::error::RunError;
+use crate::follower::LogFollower;
 
 /// Record bytes between two commits.
 const COMMIT_BYTES: u64 = 128 * 1024 * 1024;
-/// Number of local sequence entries read per batch.
-const REPLAY_BLOCKS: usize = 256;
 
 /// Indexes the log up to the durable local sequence number `to`, and returns the number of blocks processed. Blocks
 /// that no partition needs are skipped based on their headers. `progress` receives (blocks done, total blocks) and
@@ -20,14 +19,10 @@ pub(crate) fn catch_up(
     to: u64,
     progress: &mut dyn FnMut(u64, u64) -> bool,
 ) -> Result<u64, RunError> {
-    let from = partitions.resume();
-    let mut next = from;
+    let start = partitions.resume() - 1;
+    let mut follower = LogFollower::after(start);
     let mut bytes = 0;
-    while next <= to {
-        let limit = usize::try_from(to - next + 1).unwrap_or(usize::MAX).min(REPLAY_BLOCKS);
-        let entries = store.local_seqs(next, limit)?;
-        let Some(last) = entries.last() else { break };
-        next = last.local_seq + 1;
+    while let Some(entries) = follower.next_blocks(store, to)? {
         for entry in &entries {
             bytes += replay(partitions, store, entry)?;
         }
@@ -35,14 +30,15 @@ pub(crate) fn catch_up(
             partitions.commit()?;
             bytes = 0;
         }
-        if !progress(next - from, to + 1 - from) {
+        if !progress(follower.position() - start, to - start) {
             break;
         }
     }
-    if next > from {
+    let done = follower.position() - start;
+    if done > 0 {
         partitions.commit()?;
     }
-    Ok(next - from)
+    Ok(done)
 }
 
 fn replay(partitions: &mut Partitions, store: &dyn LogStore, entry: &BlockEntry) -> Result<u64, IndexError> {

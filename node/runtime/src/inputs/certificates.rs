@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use vigil_api::Tls;
+use vigil_api::{Tls, TlsError};
 use vigil_backend::CertificateStatus;
-use vigil_ingest_tokio::{Presented, Running};
+use vigil_ingest_tokio::{Presented, Running, SourceError};
 use vigil_model::Timestamp;
 use vigil_model::units::span_round;
 use vigil_respond::MemberProblem;
@@ -30,6 +30,15 @@ enum Reload<'a> {
     Http(Vec<&'a Tls>),
     /// The listeners of the source with this name.
     Source(String),
+}
+
+/// Why changed files cannot be used.
+#[derive(Debug, thiserror::Error)]
+enum ReloadError {
+    #[error(transparent)]
+    Http(#[from] TlsError),
+    #[error(transparent)]
+    Source(#[from] SourceError),
 }
 
 /// The files of a certificate: the chain first, then the key and the authorities of clients.
@@ -70,7 +79,7 @@ impl Certificates {
 
     /// Compares contents, because a renewal may keep size and time, or only redirect a link. Files that cannot be used
     /// are tried again at every call.
-    fn reload_if_changed(&mut self, name: &str, holder: &Holder<'_>, listeners: &Running) -> Result<(), String> {
+    fn reload_if_changed(&mut self, name: &str, holder: &Holder<'_>, listeners: &Running) -> Result<(), ReloadError> {
         let mut contents = blake3::Hasher::new();
         for file in &holder.files {
             contents.update(&std::fs::read(file).unwrap_or_default());
@@ -87,10 +96,10 @@ impl Certificates {
 }
 
 impl Holder<'_> {
-    fn reload(&self, listeners: &Running) -> Result<(), String> {
+    fn reload(&self, listeners: &Running) -> Result<(), ReloadError> {
         match &self.reload {
-            Reload::Http(all) => all.iter().try_for_each(|tls| tls.reload()).map_err(|error| error.to_string()),
-            Reload::Source(name) => listeners.reload_certificate(name).map_err(|error| error.to_string()),
+            Reload::Http(all) => Ok(all.iter().try_for_each(|tls| tls.reload())?),
+            Reload::Source(name) => Ok(listeners.reload_certificate(name)?),
         }
     }
 

@@ -12,6 +12,8 @@ use vigil_api::{ListenerOptions, Server, Tls, TlsOptions};
 use vigil_ingest::{Source, Sources, Transport};
 use vigil_ingest_tokio::SpareSockets;
 
+use super::error::{HttpSourceError, InputError, SocketError};
+
 /// How long in-flight requests may take when a socket is closed.
 const DRAIN: Duration = Duration::from_secs(4);
 
@@ -72,7 +74,7 @@ impl ExtraSockets {
     }
 
     /// Opens the new and changed sockets of `sources`, without disturbing those in use.
-    pub(super) async fn plan(&self, sources: &Sources, mut spare: SpareSockets) -> Result<SocketPlan, Vec<String>> {
+    pub(super) async fn plan(&self, sources: &Sources, mut spare: SpareSockets) -> Result<SocketPlan, InputError> {
         let mut plan = SocketPlan { wanted: wanted(sources), new: BTreeMap::new() };
         let mut errors = Vec::new();
         for (address, want) in &plan.wanted {
@@ -81,10 +83,10 @@ impl ExtraSockets {
             }
             match self.prepare(*address, want, &mut spare).await {
                 Ok(new) => drop(plan.new.insert(*address, new)),
-                Err(why) => errors.push(format!("source `{}`: {why}", want.source)),
+                Err(source) => errors.push(HttpSourceError { source_name: want.source.clone(), source }),
             }
         }
-        if errors.is_empty() { Ok(plan) } else { Err(errors) }
+        if errors.is_empty() { Ok(plan) } else { Err(InputError::HttpSockets(errors)) }
     }
 
     /// Closes the sockets that are no longer configured, and serves the planned ones.
@@ -128,9 +130,14 @@ impl ExtraSockets {
         with_files.filter_map(|open| Some((open.wanted.source.as_str(), open.tls.as_ref()?)))
     }
 
-    async fn prepare(&self, address: SocketAddr, want: &Wanted, spare: &mut SpareSockets) -> Result<NewSocket, String> {
+    async fn prepare(
+        &self,
+        address: SocketAddr,
+        want: &Wanted,
+        spare: &mut SpareSockets,
+    ) -> Result<NewSocket, SocketError> {
         let tls = self.tls_of(address, want)?;
-        let cannot_open = |error: std::io::Error| format!("{address} cannot be opened: {error}");
+        let cannot_open = |source| SocketError::Open { address, source };
         let listener = match (self.open.get(&address), spare.remove(&address)) {
             (Some(open), _) => open.socket.try_clone().and_then(TcpListener::from_std),
             (None, Some(socket)) => TcpListener::from_std(socket),
@@ -141,19 +148,15 @@ impl ExtraSockets {
         Ok(NewSocket { wanted: want.clone(), socket, listener, tls })
     }
 
-    fn tls_of(&self, address: SocketAddr, want: &Wanted) -> Result<Option<Tls>, String> {
+    fn tls_of(&self, address: SocketAddr, want: &Wanted) -> Result<Option<Tls>, SocketError> {
         match (want.transport, &want.files) {
             (Transport::Tls, Some((cert, key))) => {
                 let files = TlsOptions::Files { cert: cert.into(), key: key.into() };
-                Tls::open(&files).map(Some).map_err(|error| error.to_string())
+                Ok(Some(Tls::open(&files)?))
             }
-            (Transport::Tls, None) => self
-                .tls
-                .clone()
-                .map(Some)
-                .ok_or_else(|| "tls:// needs `tls_cert` and `tls_key`, or a node with `tls`".into()),
+            (Transport::Tls, None) => self.tls.clone().map(Some).ok_or(SocketError::NoCertificate),
             _ if address.ip().is_loopback() || self.insecure => Ok(None),
-            _ => Err(format!("{address} is beyond loopback: use tls://, or set `insecure_http: true` for the node")),
+            _ => Err(SocketError::Exposed(address)),
         }
     }
 }

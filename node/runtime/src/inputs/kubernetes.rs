@@ -1,18 +1,57 @@
 //! Asks the Kubernetes API server about pods, with the credentials of a service account.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde::Deserialize;
-use vigil_client::{Client, Credentials, NoAnswer, Token, Trust};
+use vigil_client::{Client, Credentials, Failure, NoAnswer, Token, Trust};
 use vigil_ingest::Kubernetes;
 use vigil_ingest_tokio::{Pod, PodApi, PodDetails};
+use vigil_model::Cause;
 
 /// Timeout of a request.
 const TIME_LIMIT: Duration = Duration::from_secs(10);
 /// The annotation of a static pod that holds the id by which the kubelet names its log directory.
 const STATIC_POD_ID: &str = "kubernetes.io/config.mirror";
+
+/// Why the details of a pod are not known.
+#[derive(Debug, thiserror::Error)]
+enum ApiError {
+    #[error("KUBERNETES_SERVICE_HOST is not set; outside a pod, set `kubernetes.api`")]
+    NoAddress,
+    #[error("{path}: {source}")]
+    Unreadable { path: PathBuf, source: io::Error },
+    /// The address, the token or the certificate authority is invalid.
+    #[error("{}", .0.message)]
+    Client(Failure),
+    #[error("{server} {source}")]
+    Request { server: String, source: RequestError },
+}
+
+/// What the server did instead of describing the pod. Each message follows the server's address.
+#[derive(Debug, thiserror::Error)]
+enum RequestError {
+    #[error("{}", describe(.0))]
+    NoAnswer(NoAnswer),
+    #[error("answers with something that is not a pod")]
+    NotAPod(#[from] serde_json::Error),
+    #[error("rejects the service account's token (401)")]
+    TokenRejected,
+    #[error("refuses (403): allow the service account to `get` `pods`")]
+    Forbidden,
+    #[error("answers {0}")]
+    Status(u16),
+}
+
+fn describe(why: &NoAnswer) -> String {
+    match why {
+        NoAnswer::Absent(why) | NoAnswer::Gone(why) => format!("does not answer: {why}"),
+        NoAnswer::TimedOut => "does not answer in time".to_owned(),
+        NoAnswer::Distrusted(why) => format!("is not trusted by ca.crt: {why}"),
+    }
+}
 
 /// The API server of one source.
 pub(super) struct ApiServer {
@@ -66,48 +105,44 @@ impl ApiServer {
     }
 
     /// Returns a client with the current credentials. The kubelet replaces the token about every hour.
-    fn client(&mut self) -> Result<&Client, String> {
-        let url = self.url.as_ref().ok_or("KUBERNETES_SERVICE_HOST is not set; outside a pod, set `kubernetes.api`")?;
-        let read = |file: &Path| std::fs::read(file).map_err(|error| format!("{}: {error}", file.display()));
+    fn client(&mut self) -> Result<&Client, ApiError> {
+        let url = self.url.as_ref().ok_or(ApiError::NoAddress)?;
+        let read =
+            |file: &Path| std::fs::read(file).map_err(|source| ApiError::Unreadable { path: file.to_owned(), source });
         let made_from = [read(&self.token_file)?, read(&self.ca_file)?];
         let connection = match self.connection.take() {
             Some(connection) if connection.made_from == made_from => connection,
             _ => {
-                let token = Token::read(&self.token_file).map_err(|failure| failure.message)?;
+                let token = Token::read(&self.token_file).map_err(ApiError::Client)?;
                 let credentials = Credentials { token: Some(token), trust: Trust::File(self.ca_file.clone()) };
-                let client = Client::new(url, TIME_LIMIT, &credentials).map_err(|failure| failure.message)?;
+                let client = Client::new(url, TIME_LIMIT, &credentials).map_err(ApiError::Client)?;
                 Connection { client, made_from }
             }
         };
         Ok(&self.connection.insert(connection).client)
     }
 
-    fn fetch(&mut self, pod: &Pod) -> Result<Option<PodDetails>, String> {
+    fn fetch(&mut self, pod: &Pod) -> Result<Option<PodDetails>, ApiError> {
         let client = self.client()?;
-        let path = format!("/api/v1/namespaces/{}/pods/{}", pod.namespace, pod.name);
-        // Version 0 lets the server answer from its cache instead of asking etcd.
-        let reply = client.get(&path, &[("resourceVersion", "0".to_owned())]);
-        let server = client.base();
-        let reply = reply.map_err(|why| match why {
-            NoAnswer::Absent(why) | NoAnswer::Gone(why) => format!("{server} does not answer: {why}"),
-            NoAnswer::TimedOut => format!("{server} does not answer in time"),
-            NoAnswer::Distrusted(why) => format!("{server} is not trusted by ca.crt: {why}"),
-        })?;
-        match reply.status {
-            200 => match serde_json::from_slice::<PodObject>(&reply.body) {
-                Ok(object) => Ok(object.details_if_it_is(pod)),
-                Err(_) => Err(format!("{server} answers with something that is not a pod")),
-            },
-            404 => Ok(None),
-            401 => Err(format!("{server} rejects the service account's token (401)")),
-            403 => Err(format!("{server} refuses (403): allow the service account to `get` `pods`")),
-            status => Err(format!("{server} answers {status}")),
-        }
+        request_pod(client, pod).map_err(|source| ApiError::Request { server: client.base().to_string(), source })
+    }
+}
+
+fn request_pod(client: &Client, pod: &Pod) -> Result<Option<PodDetails>, RequestError> {
+    let path = format!("/api/v1/namespaces/{}/pods/{}", pod.namespace, pod.name);
+    // Version 0 lets the server answer from its cache instead of asking etcd.
+    let reply = client.get(&path, &[("resourceVersion", "0".to_owned())]).map_err(RequestError::NoAnswer)?;
+    match reply.status {
+        200 => Ok(serde_json::from_slice::<PodObject>(&reply.body)?.details_if_it_is(pod)),
+        404 => Ok(None),
+        401 => Err(RequestError::TokenRejected),
+        403 => Err(RequestError::Forbidden),
+        status => Err(RequestError::Status(status)),
     }
 }
 
 impl PodApi for ApiServer {
-    fn details(&mut self, pod: &Pod) -> Result<Option<PodDetails>, String> {
+    fn details(&mut self, pod: &Pod) -> Result<Option<PodDetails>, Cause> {
         let fetched = self.fetch(pod);
         match (&fetched, self.is_failing) {
             (Err(why), false) => tracing::warn!(%pod, "cannot get pod labels, so events may lack them: {why}"),
@@ -115,7 +150,7 @@ impl PodApi for ApiServer {
             _ => {}
         }
         self.is_failing = fetched.is_err();
-        fetched
+        fetched.map_err(Cause::new)
     }
 }
 

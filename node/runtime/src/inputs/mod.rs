@@ -2,6 +2,7 @@
 //! their stages' summaries once a second.
 
 mod certificates;
+mod error;
 mod http_sockets;
 mod intake;
 mod kubernetes;
@@ -12,7 +13,7 @@ mod state;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use tokio::signal::unix::Signal;
 use tokio::sync::watch;
@@ -22,15 +23,19 @@ use vigil_ingest::{Batch, Resolver, Sources};
 use vigil_ingest_tokio::{Running, SpareSockets};
 use vigil_model::Class;
 use vigil_settings::Settings;
-use vigil_settings::{Layers, Loaded, Problem, Severity, alerts, inputs, load};
+use vigil_settings::{Layers, Loaded, Problem, Severity, alerts, inputs, load, scrape};
 
 use self::certificates::Certificates;
+pub(crate) use self::error::InputError;
 use self::http_sockets::ExtraSockets;
 use self::intake::NodeIntake;
 use self::reverse_dns::Names;
 pub(crate) use self::state::InputState;
 use super::alerts::state::AlertState;
+use super::os::files::FileVersion;
 use super::os::{clock, service_manager};
+use super::retention::RetentionTracker;
+use super::scraping::Scraping;
 use super::shared::Shared;
 
 /// How often stage summaries are collected.
@@ -43,8 +48,8 @@ const TIME_LIMIT: Duration = Duration::from_secs(3);
 const POSITIONS: &str = "positions";
 
 /// The warning about changed settings that cannot be reloaded.
-const NEEDS_RESTART: &str = "settings other than `sources`, `pipeline`, `retention` and `alerts` have changed; \
-    they take effect at the next start";
+const NEEDS_RESTART: &str = "settings other than `sources`, `pipeline`, `scrape`, `retention` and `alerts` have \
+    changed; they take effect at the next start";
 
 /// The open inputs, and the settings files that they were read from.
 pub(super) struct Inputs {
@@ -54,6 +59,8 @@ pub(super) struct Inputs {
     shared: Arc<Shared>,
     state: Arc<InputState>,
     alert_state: Arc<AlertState>,
+    retention: Arc<RetentionTracker>,
+    scraping: Scraping,
     backend: Arc<dyn Backend>,
     resolver: Arc<dyn Resolver>,
     watched: Vec<Watched>,
@@ -71,6 +78,9 @@ pub(super) struct Opening<'a> {
     pub(super) shared: &'a Arc<Shared>,
     pub(super) state: Arc<InputState>,
     pub(super) alert_state: Arc<AlertState>,
+    /// Takes the reloaded rules of `retention`.
+    pub(super) retention: Arc<RetentionTracker>,
+    pub(super) scraping: Scraping,
     pub(super) backend: &'a Arc<dyn Backend>,
     /// Serves the additional HTTP sockets.
     pub(super) server: &'a Server,
@@ -80,46 +90,62 @@ pub(super) struct Opening<'a> {
     pub(super) reload_requests: Signal,
 }
 
-/// A file with its size and modification time when it was read.
+/// A file with its version when it was read.
 #[derive(PartialEq)]
 struct Watched {
     path: PathBuf,
-    seen: Option<(u64, SystemTime)>,
+    seen: Option<FileVersion>,
 }
 
 impl Watched {
     fn now(path: PathBuf) -> Watched {
-        let seen = std::fs::metadata(&path).ok().and_then(|meta| Some((meta.len(), meta.modified().ok()?)));
+        let seen = FileVersion::of(&path);
         Watched { path, seen }
     }
 }
 
 impl Inputs {
     /// Opens all configured inputs, or reports which cannot be opened.
-    pub(super) async fn open(opening: Opening<'_>) -> Result<Inputs, String> {
-        let Opening { loaded, layers, settings, shared, state, alert_state, backend, server, tls, reload_requests } =
-            opening;
+    pub(super) async fn open(opening: Opening<'_>) -> Result<Inputs, InputError> {
+        let Opening {
+            loaded,
+            layers,
+            settings,
+            shared,
+            state,
+            alert_state,
+            retention,
+            scraping,
+            backend,
+            server,
+            tls,
+            reload_requests,
+        } = opening;
         let resolver: Arc<dyn Resolver> = Arc::new(Names::start());
         let read = inputs(&loaded.sections, Arc::clone(&resolver));
         let mut alerts = alerts(&loaded.sections);
-        let files = read.files.into_iter().chain(std::mem::take(&mut alerts.files));
+        let scrape = scrape(&loaded.sections, &layers.variables);
+        let files = read.files.into_iter().chain(std::mem::take(&mut alerts.files)).chain(scrape.files);
         let watched = watch_all(loaded, files.collect());
         if !read.problems.is_empty() {
-            return Err(listed(&read.problems));
+            return Err(InputError::Settings(read.problems));
+        }
+        if scrape.problems.iter().any(|problem| problem.severity == Severity::Error) {
+            return Err(InputError::Settings(scrape.problems));
         }
         alert_state.alerting.replace(alerts);
         *state.config_file.lock() = loaded.files.first().and_then(|file| std::path::absolute(file).ok());
         let mut sockets = ExtraSockets::new(server.clone(), tls, settings.insecure_http);
-        let plan = sockets.plan(&read.sources, SpareSockets::new()).await.map_err(|errors| listed(&errors))?;
+        let plan = sockets.plan(&read.sources, SpareSockets::new()).await?;
         let shared = Arc::clone(shared);
         let backend = Arc::clone(backend);
         let node_intake = Arc::new(NodeIntake(Arc::clone(&backend)));
         let positions = settings.data_dir.join(POSITIONS);
-        let listeners = vigil_ingest_tokio::start(&read.sources, node_intake, &positions)
-            .await
-            .map_err(|errors| listed(&errors))?;
+        let listeners =
+            vigil_ingest_tokio::start(&read.sources, node_intake, &positions).await.map_err(InputError::Listeners)?;
         *shared.sources.write() = Arc::new(read.sources);
         sockets.apply(plan).await;
+        scraping.configure(scrape.settings);
         let mut certificates = Certificates::new(settings.certificate_warning);
         certificates.refresh(&sockets, &listeners, &shared.health, &state);
         Ok(Inputs {
@@ -128,6 +154,8 @@ impl Inputs {
             shared,
             state,
             alert_state,
+            retention,
+            scraping,
             backend,
             resolver,
             watched,
@@ -189,7 +217,7 @@ impl Inputs {
             Err(why) => {
                 // A field, because it may quote a misplaced secret, and support bundles mask it by name.
                 tracing::warn!(settings_problem = %why, "cannot reload the settings, they stay unchanged");
-                *self.state.settings_problem.lock() = why;
+                *self.state.settings_problem.lock() = why.to_string();
                 service_manager::ready(
                     "serving with the previous settings; `vigil status` shows why the reload failed",
                 );
@@ -197,32 +225,35 @@ impl Inputs {
         }
     }
 
-    async fn read_again(&mut self) -> Result<(), String> {
+    async fn read_again(&mut self) -> Result<(), InputError> {
         let loaded = load(&self.layers);
         let mut read = inputs(&loaded.sections, Arc::clone(&self.resolver));
         let mut alerts = alerts(&loaded.sections);
+        let scrape = scrape(&loaded.sections, &self.layers.variables);
         let files = std::mem::take(&mut read.files).into_iter().chain(std::mem::take(&mut alerts.files));
-        self.watched = watch_all(&loaded, files.collect());
+        self.watched = watch_all(&loaded, files.chain(scrape.files).collect());
         let is_error = |problem: &&Problem| problem.severity == Severity::Error;
         let mut wrong: Vec<Problem> = loaded.problems.iter().filter(is_error).cloned().collect();
         if wrong.is_empty() {
             // A file that the sections name may have changed since `load` checked it.
-            wrong.extend(read.problems.iter().chain(&alerts.problems).filter(is_error).cloned());
+            wrong
+                .extend(read.problems.iter().chain(&alerts.problems).chain(&scrape.problems).filter(is_error).cloned());
         }
         if !wrong.is_empty() {
-            return Err(listed(&wrong));
+            return Err(InputError::Settings(wrong));
         }
         let before = self.sources();
         let sources = read.sources.counting_on(&before);
         let from_listeners = self.listeners.spare_sockets(&sources);
-        let socket_plan = self.sockets.plan(&sources, from_listeners).await.map_err(|errors| listed(&errors))?;
+        let socket_plan = self.sockets.plan(&sources, from_listeners).await?;
         let from_sockets = self.sockets.spare_sockets(&sources);
-        let listener_plan = self.listeners.plan(&sources, from_sockets).map_err(|errors| listed(&errors))?;
+        let listener_plan = self.listeners.plan(&sources, from_sockets).map_err(InputError::Listeners)?;
 
         // Nothing has changed so far, and nothing fails from here on.
         let settings = loaded.settings();
-        self.shared.retention.set_rules(settings.retention.clone());
+        self.retention.set_rules(settings.retention.clone());
         self.alert_state.alerting.replace(alerts);
+        self.scraping.configure(scrape.settings);
         self.sockets.apply(socket_plan).await;
         self.listeners.apply(listener_plan).await;
         *self.shared.sources.write() = Arc::new(sources);
@@ -247,10 +278,6 @@ async fn summarise(sources: &Sources, backend: &dyn Backend, last: bool) {
             tracing::warn!("cannot store the summary of dropped events: the node is not accepting events");
         }
     }
-}
-
-fn listed<T: ToString>(problems: &[T]) -> String {
-    problems.iter().map(T::to_string).collect::<Vec<_>>().join("; ")
 }
 
 fn watch_all(loaded: &Loaded, of_stages: Vec<PathBuf>) -> Vec<Watched> {

@@ -1,7 +1,9 @@
 //! Scrubs a text or an event and says which rule masked what, for `vigil scrub test` and `POST /v1/scrub/test`.
 
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
+use vigil_backend::{ScrubFinding, ScrubbedText};
 use vigil_client::row::json_of;
+use vigil_ingest::Refusal;
 use vigil_ingest::scrub::{Finding, Scrubber, fields_of_json};
 use vigil_model::tree::{Content, Entry, Node, Place};
 
@@ -23,21 +25,24 @@ impl Scrubbed {
     }
 
     /// Fails unless `input` is a JSON object.
-    pub fn event<'s>(scrubbers: impl Iterator<Item = &'s Scrubber>, input: &str) -> Result<Scrubbed, String> {
-        let mut fields = fields_of_json(input).map_err(|why| why.to_string())?;
+    pub fn event<'s>(scrubbers: impl Iterator<Item = &'s Scrubber>, input: &str) -> Result<Scrubbed, Refusal> {
+        let mut fields = fields_of_json(input)?;
         let found = scrubbers.flat_map(|scrubber| scrubber.explain_event(&mut fields));
         let findings = found.map(|found| (Some(found.field), found.finding)).collect();
         let event: Map<String, Value> = fields.iter().map(|(name, value)| (name.to_owned(), json_of(&value))).collect();
         Ok(Scrubbed { text: Value::Object(event).to_string(), findings })
     }
 
-    pub fn json(&self) -> Value {
-        let row = |(field, finding): &(Option<String>, Finding)| {
-            let Finding { kind, span, with, .. } = finding;
-            let rule = rule_name(finding);
-            json!({"kind": kind.name(), "rule": rule, "field": field, "from": span.start, "to": span.end, "with": with})
-        };
-        json!({"text": self.text, "findings": self.findings.iter().map(row).collect::<Vec<_>>()})
+    pub fn report(&self) -> ScrubbedText {
+        let findings = self.findings.iter().map(|(field, finding)| ScrubFinding {
+            kind: finding.kind.name().to_owned(),
+            rule: rule_name(finding),
+            field: field.clone(),
+            from: finding.span.start,
+            to: finding.span.end,
+            with: finding.with.clone(),
+        });
+        ScrubbedText { text: self.text.clone(), findings: findings.collect() }
     }
 }
 

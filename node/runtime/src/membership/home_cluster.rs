@@ -71,7 +71,7 @@ impl Home {
         match fs::read_to_string(&path) {
             Ok(text) => parse(&text).ok_or(RunError::Home(path)),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Home::founded(node)),
-            Err(error) => Err(RunError::file("read", &path, &error)),
+            Err(error) => Err(RunError::file("read", &path, error)),
         }
     }
 

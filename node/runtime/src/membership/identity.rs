@@ -39,7 +39,7 @@ impl Identity {
         let (key, new) = match fs::read_to_string(&path) {
             Ok(text) => (parse_key(&path, &text)?, false),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => (make_key(&path)?, true),
-            Err(error) => return Err(RunError::file("read", &path, &error)),
+            Err(error) => return Err(RunError::file("read", &path, error)),
         };
         let node = NodeId(key.verifying_key().to_bytes());
         let home = Home::load(dir, node)?;
@@ -57,7 +57,7 @@ pub(crate) fn retire_identity(dir: &Path) -> Result<(), RunError> {
         let path = dir.join(file);
         match fs::rename(&path, dir.join(format!("{file}{LEFT_MARK}{stamp}"))) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                return Err(RunError::file("rename", &path, &error));
+                return Err(RunError::file("rename", &path, error));
             }
             _ => {}
         }
@@ -68,14 +68,14 @@ pub(crate) fn retire_identity(dir: &Path) -> Result<(), RunError> {
 /// Returns whether the node in `dir` has ever left a cluster.
 pub(crate) fn has_left(dir: &Path) -> Result<bool, RunError> {
     let retired_key = format!("{KEY_FILE}{LEFT_MARK}");
-    let entries = fs::read_dir(dir).map_err(|error| RunError::file("list", dir, &error))?;
+    let entries = fs::read_dir(dir).map_err(|error| RunError::file("list", dir, error))?;
     Ok(entries.flatten().any(|entry| entry.file_name().to_string_lossy().starts_with(&retired_key)))
 }
 
 /// Returns random bytes from the operating system.
 pub(crate) fn random<const N: usize>() -> Result<[u8; N], RunError> {
     let mut bytes = [0; N];
-    getrandom::fill(&mut bytes).map_err(|error| RunError::Random(error.to_string()))?;
+    getrandom::fill(&mut bytes).map_err(RunError::Random)?;
     Ok(bytes)
 }
 

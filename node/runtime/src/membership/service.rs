@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use vigil_backend::{
-    ClusterFailure, Departure, FailureKind, Handover, Invite, InviteRequest, JoinStatus, Status, fail,
+    ClusterFailure, Departure, FailureKind, Handover, Invite, InviteRequest, JoinStatus, ProfileName, Status, fail,
 };
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Member, MemberState, Op};
@@ -78,6 +78,12 @@ impl Subsystem for Membership {
             status.warnings.push(REMOVED.to_owned());
         }
         status.warnings.extend(self.join_state.warning.lock().clone());
+        // The node's own name may denote another member, such as the one whose lost volume it replaces.
+        let node = self.identity.log.node;
+        let is_name_taken = self.members.free_name(&status.name, &node) != status.name;
+        if is_name_taken && self.knows_its_admission() {
+            status.name = self.members.name(&node);
+        }
     }
 }
 
@@ -97,7 +103,11 @@ impl Membership {
             members: members.clone(),
             store: store.clone(),
             transport: rows.transport.clone(),
-            running: Some(RunningNode { core: admin.core.clone(), shared: shared.clone() }),
+            running: Some(RunningNode {
+                core: admin.core.clone(),
+                shared: shared.clone(),
+                peers: rows.snapshots.clone(),
+            }),
             data_dir: settings.data_dir.clone(),
             busy: Default::default(),
         };
@@ -135,7 +145,7 @@ impl Membership {
     /// Creates a join ticket.
     pub(super) fn create_ticket(&self, request: &InviteRequest) -> Result<Invite, ClusterFailure> {
         let wrong = |message: &str, hint: &str| Err(fail(FailureKind::Invalid, "invite", message, hint));
-        if !matches!(request.profile.as_str(), "full" | "edge") {
+        if matches!(request.profile, ProfileName::Other(_)) {
             return wrong(&format!("`{}` is not a profile", request.profile), "the profiles are full and edge");
         }
         if !(1..=INVITE_SECONDS_MAX).contains(&request.for_s) {
@@ -143,15 +153,16 @@ impl Membership {
         }
         let expires = clock::now().plus_millis(request.for_s as i64 * 1_000);
         let made = self.endpoint.invite(expires, request);
-        let secret =
-            made.map_err(|why| fail(FailureKind::NoSpace, "not_written", &why, "free some space, then try again"))?;
+        let secret = made.map_err(|why| {
+            fail(FailureKind::NoSpace, "not_written", &why.to_string(), "free some space, then try again")
+        })?;
         let ticket = Ticket {
             cluster: self.identity.home.cluster,
             inviter: self.identity.log.node,
             addresses: self.addresses.clone(),
             secret,
             expires,
-            edge: request.profile == "edge",
+            edge: request.profile == ProfileName::Edge,
         };
         Ok(Invite { ticket: ticket.to_string(), expires: expires.to_string(), id: shown_id(&ticket.id().to_hex()) })
     }

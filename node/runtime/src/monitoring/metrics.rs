@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use vigil_backend::{
-    BackupSchedule, CertificateStatus, Metrics, PeerState, PeerStatus, ResourceStatus, SourceStatus, Status,
+    BackupSchedule, CertificateStatus, Metrics, ModeCode, PeerState, PeerStatus, ResourceStatus, SourceStatus, Status,
 };
 use vigil_model::Timestamp;
 
 /// Adds the metrics of `status`.
 pub(crate) fn collect_status(metrics: &mut Metrics, status: &Status) {
     metrics.gauge("vigil_up_seconds", "Seconds since the process started.", status.uptime_s);
-    metrics.gauge("vigil_accepting", "1 while events are accepted.", status.mode == "ok");
+    metrics.gauge("vigil_accepting", "1 while events are accepted.", status.mode_code == ModeCode::Ok);
     metrics.gauge("vigil_warnings", "Warnings that `vigil status` shows.", status.warnings.len());
 
     let ingest = &status.ingest;

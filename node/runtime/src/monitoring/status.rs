@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use crate::backend::LiveNode;
-use vigil_backend::{Backend, IndexStatus, IngestStatus, ModeCode, SourceStatus, StorageStatus};
+use vigil_backend::{Backend, IngestStatus, ModeCode, SourceStatus, StorageStatus, SyncMode};
 use vigil_crdt::StoreStats;
 use vigil_model::Class;
 use vigil_node::Mode;
@@ -38,18 +38,8 @@ impl LiveNode {
 
     /// Returns the warnings about the engine and the index. Each subsystem adds its own.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let mut warnings = Vec::new();
-        let index = self.shared.index_problem.lock().clone();
-        if !index.is_empty() {
-            warnings.push(format!("the index does not follow the log: {index}; retrying automatically"));
-        }
-        let rebuilt = self.shared.rebuilt.load(Ordering::Relaxed);
-        if rebuilt < 100 {
-            warnings.push(format!(
-                "index: rebuilding, {rebuilt} %; answers are exact, and slow where they read the log instead"
-            ));
-        }
-        if self.mode() != "ok" {
+        let mut warnings = self.index_progress.warnings();
+        if self.mode_code() != ModeCode::Ok {
             warnings.push(format!("events are refused: {}", self.mode()));
         }
         if let Some(why) = self.shared.sync_failure.lock().as_ref() {
@@ -84,22 +74,12 @@ impl LiveNode {
             disk_bytes: self.shared.disk_usage.measure(&self.settings.data_dir),
             max_disk: self.settings.storage.max_disk,
             sync: match self.settings.storage.sync {
-                Sync::Always => "always",
-                Sync::Interval => "interval",
-            }
-            .to_owned(),
+                Sync::Always => SyncMode::Always,
+                Sync::Interval => SyncMode::Interval,
+            },
             // The encryption subsystem fills this in.
             encryption: String::new(),
             cut: self.recovered.cut.iter().map(|(log, seq, why)| format!("block {seq} of {log}: {why}")).collect(),
-        }
-    }
-
-    pub(crate) fn index_status(&self) -> IndexStatus {
-        IndexStatus {
-            local_seq: self.shared.indexed.load(Ordering::Relaxed),
-            lag_bytes: self.buffer.bytes(),
-            rebuilds: self.shared.rebuilds.load(Ordering::Relaxed),
-            partitions: self.shared.partitions.load(Ordering::Relaxed),
         }
     }
 

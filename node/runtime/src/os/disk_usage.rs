@@ -9,6 +9,7 @@ use std::time::{Duration, SystemTime};
 use parking_lot::Mutex;
 
 use crate::backup::create::CHECKPOINT_DIR;
+use crate::series::SERIES_DIR;
 
 /// The checkpoints of a backup, of the repair of a file, and of a rebuild.
 const LINK_DIRS: [&str; 3] = [CHECKPOINT_DIR, "log.repair", "log.reading"];
@@ -31,13 +32,20 @@ impl DiskUsage {
         let mut known = self.known.lock();
         let before = std::mem::take(&mut *known);
         let size = |(entry, data): (DirEntry, Metadata)| match entry.file_name() == "index" && data.is_dir() {
-            true => {
-                entries(&entry.path()).map(|(entry, data)| partition_size(&before, &mut known, &entry, &data)).sum()
-            }
+            true => partitions_size(&before, &mut known, &entry.path()),
             false => size(&entry, &data),
         };
         entries(data_dir).map(size).sum()
     }
+}
+
+/// The folders of the series index are remembered like partitions.
+fn partitions_size(before: &Partitions, known: &mut Partitions, dir: &Path) -> u64 {
+    let size = |(entry, data): (DirEntry, Metadata)| match entry.file_name() == SERIES_DIR && data.is_dir() {
+        true => partitions_size(before, known, &entry.path()),
+        false => partition_size(before, known, &entry, &data),
+    };
+    entries(dir).map(size).sum()
 }
 
 fn partition_size(before: &Partitions, known: &mut Partitions, entry: &DirEntry, data: &Metadata) -> u64 {
@@ -75,8 +83,13 @@ mod tests {
 
     #[test]
     fn only_quiet_index_partitions_are_not_measured_again() {
+        measures_only_what_is_not_quiet("index/2026-01-01", "index/2026-01-02");
+        measures_only_what_is_not_quiet("index/series/00000", "index/series/00001");
+    }
+
+    fn measures_only_what_is_not_quiet(old: &str, new: &str) {
         let place = tempfile::tempdir().expect("a place for tests");
-        let [log, old, new] = ["log", "index/2026-01-01", "index/2026-01-02"].map(|dir| place.path().join(dir));
+        let [log, old, new] = ["log", old, new].map(|dir| place.path().join(dir));
         let write = |dir: &Path, name: &str, bytes: usize| {
             fs::create_dir_all(dir).expect("writable");
             fs::write(dir.join(name), vec![0; bytes]).expect("writable");

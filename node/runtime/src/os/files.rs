@@ -2,12 +2,30 @@
 
 use std::fs;
 use std::io::{self, Read, Write};
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
+use std::time::SystemTime;
 
 use crate::RunError;
 
 /// Maximum size of a file with secrets. A larger one is the wrong file.
 const SECRET_FILE_BYTES_MAX: u64 = 64 * 1024;
+
+/// Differs after a file was changed or replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct FileVersion {
+    inode: u64,
+    bytes: u64,
+    modified: SystemTime,
+}
+
+impl FileVersion {
+    /// Returns `None` if the file is missing or inaccessible.
+    pub(crate) fn of(path: &Path) -> Option<FileVersion> {
+        let metadata = fs::metadata(path).ok()?;
+        Some(FileVersion { inode: metadata.ino(), bytes: metadata.len(), modified: metadata.modified().ok()? })
+    }
+}
 
 /// Reads a file with secrets that a setting names.
 pub(crate) fn read_secrets(path: &Path) -> io::Result<String> {
@@ -22,7 +40,7 @@ pub(crate) fn read_secrets(path: &Path) -> io::Result<String> {
 /// Writes a file that only its owner can read, syncing it before renaming it into place.
 pub(crate) fn write_private(path: &Path, text: &str) -> Result<(), RunError> {
     let fresh = path.with_extension("new");
-    let failed = |error: std::io::Error| RunError::file("write", path, &error);
+    let failed = |error: std::io::Error| RunError::file("write", path, error);
     let mut options = fs::OpenOptions::new();
     options.write(true).create(true).truncate(true);
     #[cfg(unix)]
@@ -36,5 +54,5 @@ pub(crate) fn write_private(path: &Path, text: &str) -> Result<(), RunError> {
 /// Syncs the parent directory so that the file's name survives a power cut.
 pub(crate) fn sync_dir(path: &Path) -> Result<(), RunError> {
     let dir = path.parent().expect("a file of the data directory has a parent");
-    fs::File::open(dir).and_then(|dir| dir.sync_all()).map_err(|error| RunError::file("sync", dir, &error))
+    fs::File::open(dir).and_then(|dir| dir.sync_all()).map_err(|error| RunError::file("sync", dir, error))
 }

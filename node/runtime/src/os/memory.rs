@@ -48,7 +48,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lowest_of_the_machine_the_group_and_its_parents_counts() {
+    fn the_lowest_limit_of_machine_and_cgroups_applies() {
         assert_eq!(limit(&[]), Some(4_096_000));
         let service = ("/proc/self/cgroup", "0::/system.slice/vigil.service\n");
         let unlimited = ("/sys/fs/cgroup/system.slice/vigil.service/memory.max", "max\n");

@@ -13,7 +13,7 @@ use crate::{RunError, threads};
 /// Starts receiving SIGHUP, the request to reload. Until then it ends the process, so a node calls this first.
 pub(crate) fn listen_for_reload(runtime: &tokio::runtime::Runtime) -> Result<Signal, RunError> {
     let _context = runtime.enter();
-    signal(SignalKind::hangup()).map_err(|error| RunError::Threads(error.to_string()))
+    signal(SignalKind::hangup()).map_err(RunError::Threads)
 }
 
 /// The handlers of the signals that stop a node. They stay until the process ends.
@@ -27,18 +27,20 @@ pub(crate) struct Signals {
 
 impl Signals {
     pub(crate) fn listen() -> Result<Signals, RunError> {
-        let failed = |error: std::io::Error| RunError::Threads(error.to_string());
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(RunError::Threads)?;
         // Registered here, not in the thread: until then a signal kills the process.
         let (mut terminate, mut interrupt) = {
             let _context = runtime.enter();
-            (signal(SignalKind::terminate()).map_err(failed)?, signal(SignalKind::interrupt()).map_err(failed)?)
+            (
+                signal(SignalKind::terminate()).map_err(RunError::Threads)?,
+                signal(SignalKind::interrupt()).map_err(RunError::Threads)?,
+            )
         };
         let (sender, stop_requested) = watch::channel(false);
         let signals = Signals { stop_requested, received: Arc::default(), exit_at_once: Arc::default() };
         for number in [SIGTERM, SIGINT] {
-            flag::register(number, signals.received.clone()).map_err(failed)?;
-            flag::register_conditional_shutdown(number, 0, signals.exit_at_once.clone()).map_err(failed)?;
+            flag::register(number, signals.received.clone()).map_err(RunError::Threads)?;
+            flag::register_conditional_shutdown(number, 0, signals.exit_at_once.clone()).map_err(RunError::Threads)?;
         }
         threads::spawn("vigil-signals", move || {
             runtime.block_on(async {

@@ -10,6 +10,7 @@ use vigil_crdt::salvage::{Remains, Salvaged};
 use vigil_crdt_rocksdb::{Options, RocksEngine, RocksStore, Wreck, ZstdCodec};
 use vigil_settings::Settings;
 
+use super::error::RebuildError;
 use super::journal::Journal;
 use super::rescue::DRAFT_DIR;
 use crate::RunError;
@@ -42,19 +43,18 @@ pub fn rebuild_store(settings: &Settings, on_progress: impl FnMut(u64, u64)) -> 
     let log = dir.join(LOG_DIR);
     let new = dir.join(NEW_DIR);
     if !log.is_dir() {
-        return Err(RunError::Rebuild(format!("{} holds no store", dir.display())));
+        return Err(RebuildError::NoStore(dir.clone()).into());
     }
     let cipher = unlock(dir, &settings.storage.keys)?.map(|unlocked| unlocked.cipher);
     let _lock = Wreck::lock(&log)?;
     if has_remains(dir) {
-        let why = "the last rebuild still waits for peers; start the node, or run `vigil rebuild --accept-loss` first";
-        return Err(RunError::Rebuild(why.to_owned()));
+        return Err(RebuildError::Unfinished.into());
     }
     let options = Options { cipher, max_disk: None, ..store_options(settings) };
     remove_dir(&new)?;
     let copied = copy(dir, &options, on_progress).and_then(|copied| {
         // Proves that a node can start on it.
-        let store = RocksStore::open(&new, &options).map_err(|error| error.to_string())?;
+        let store = RocksStore::open(&new, &options)?;
         Ok((copied, store))
     });
     let (copied, store) = copied.or_else(|why| remove_dir(&new).and(Err(RunError::Rebuild(why))))?;
@@ -66,13 +66,13 @@ pub fn rebuild_store(settings: &Settings, on_progress: impl FnMut(u64, u64)) -> 
     Ok(status)
 }
 
-fn copy(dir: &Path, options: &Options, on_progress: impl FnMut(u64, u64)) -> Result<Copied, String> {
-    let wreck = Wreck::open(&dir.join(LOG_DIR), &dir.join(SCRATCH_DIR), options).map_err(|error| error.to_string())?;
+fn copy(dir: &Path, options: &Options, on_progress: impl FnMut(u64, u64)) -> Result<Copied, RebuildError> {
+    let wreck = Wreck::open(&dir.join(LOG_DIR), &dir.join(SCRATCH_DIR), options)?;
     let ends_unknown =
         wreck.has_write_ahead_damage() || wreck.is_damaged(Table::Headers) && wreck.is_damaged(Table::Frontier);
-    let engine = RocksEngine::open(&dir.join(NEW_DIR), options).map_err(|error| error.to_string())?;
-    let salvaged = Remains::new(wreck, &ZstdCodec).copy_to(&engine, on_progress).map_err(|error| error.to_string())?;
-    engine.flush().map_err(|error| error.to_string())?;
+    let engine = RocksEngine::open(&dir.join(NEW_DIR), options)?;
+    let salvaged = Remains::new(wreck, &ZstdCodec).copy_to(&engine, on_progress)?;
+    engine.flush()?;
     Ok(Copied { salvaged, ends_unknown })
 }
 
@@ -96,7 +96,7 @@ fn swap(dir: &Path, keeps_remains: bool) -> Result<(), RunError> {
     remove_dir(&dir.join("index"))?;
     for name in [SCRUB_FILE, SILENCES_FILE, LAST_FILE] {
         ignore_absent(fs::remove_file(dir.join(name)))
-            .map_err(|error| RunError::file("remove", &dir.join(name), &error))?;
+            .map_err(|error| RunError::file("remove", &dir.join(name), error))?;
     }
     rename(&dir.join(LOG_DIR), &dir.join(if keeps_remains { REMAINS_DIR } else { OLD_DIR }))?;
     finish_swap(dir)
@@ -142,12 +142,12 @@ pub(super) fn remove_remains(dir: &Path) -> Result<(), RunError> {
 }
 
 pub(super) fn rename(from: &Path, to: &Path) -> Result<(), RunError> {
-    fs::rename(from, to).map_err(|error| RunError::file("rename", from, &error))?;
+    fs::rename(from, to).map_err(|error| RunError::file("rename", from, error))?;
     sync_dir(to)
 }
 
 pub(super) fn remove_dir(path: &Path) -> Result<(), RunError> {
-    ignore_absent(fs::remove_dir_all(path)).map_err(|error| RunError::file("remove", path, &error))
+    ignore_absent(fs::remove_dir_all(path)).map_err(|error| RunError::file("remove", path, error))
 }
 
 fn ignore_absent(removed: std::io::Result<()>) -> std::io::Result<()> {

@@ -90,7 +90,7 @@ impl Journal {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Journal::default()),
             read => read.and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)),
         };
-        read.map_err(|error| RunError::file("read", &path, &error))
+        read.map_err(|error| RunError::file("read", &path, error))
     }
 
     /// Changes the file durably, and returns the new status.
@@ -133,7 +133,8 @@ impl Journal {
         let heads = store.log_heads();
         let heads: std::collections::BTreeMap<String, _> = heads.iter().map(|it| (it.log.to_string(), it)).collect();
         self.bodies.retain(|body| {
-            let (Some(head), Ok(class)) = (heads.get(&body.log), body.class.parse::<Class>()) else { return false };
+            let Some(head) = heads.get(&body.log) else { return false };
+            let Ok(class) = body.class.parse::<Class>() else { return false };
             head.missing[usize::from(class.number())].iter().any(|range| range.contains(&body.seq))
         });
         // Reading a damaged header also starts its repair.

@@ -11,6 +11,7 @@
 mod closed;
 mod contacts;
 mod copy;
+mod error;
 mod gaps;
 mod journal;
 mod refill;
@@ -27,6 +28,7 @@ pub(crate) use closed::{ClosedDoor, settings_while_recovering};
 pub(crate) use contacts::contacts_while_recovering;
 pub(crate) use copy::finish_swap;
 pub use copy::rebuild_store;
+pub use error::RebuildError;
 pub(crate) use gaps::RebuildGaps;
 use journal::Journal;
 pub(crate) use refill::Refill;
@@ -72,10 +74,10 @@ pub(crate) fn perform_requested(settings: &Settings, door: &ClosedDoor) -> Resul
         |done, total| door.close("rebuilding", &format!("the node is rebuilding its store: {done} of {total} blocks"));
     match rebuild_store(settings, on_progress) {
         Err(RunError::Rebuild(why)) => {
-            tracing::error!(why, "the store was not rebuilt, and is unchanged");
+            tracing::error!(%why, "the store was not rebuilt, and is unchanged");
             Journal::change(dir, |journal| {
                 journal.status.stage = RebuildStage::Failed;
-                journal.status.error = why;
+                journal.status.error = why.to_string();
             })
             .map(drop)
         }
@@ -102,11 +104,10 @@ pub fn accept_loss_of_stopped(settings: &Settings) -> Result<RebuildStatus, RunE
 /// Stops waiting for what the last rebuild has not got back, and deletes what is left of the damaged store.
 fn accept_loss(dir: &Path, rescued: Option<Rescued>) -> Result<RebuildStatus, RunError> {
     if Journal::load(dir)?.status.stage == RebuildStage::None {
-        return Err(RunError::Rebuild(format!("{} has no rebuild whose loss could be accepted", dir.display())));
+        return Err(RebuildError::NothingToAccept(dir.to_owned()).into());
     }
     if rescued.is_none() && copy::has_remains(dir) {
-        let why = "the damaged store may have readable events; stop the node and add --data-dir to save them";
-        return Err(RunError::Rebuild(why.to_owned()));
+        return Err(RebuildError::UnsavedEvents.into());
     }
     let status = Journal::change(dir, |journal| {
         *journal = Journal { status: journal.status.clone(), ..Journal::default() };

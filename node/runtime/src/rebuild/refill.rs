@@ -6,10 +6,10 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::Sender;
-use vigil_backend::{ArchiveImport, RebuildStage, RebuildStatus};
-use vigil_crdt::LogStore;
+use vigil_backend::{ArchiveImport, ClusterFailure, RebuildStage, RebuildStatus};
 use vigil_crdt::salvage::{LostBody, Remains};
 use vigil_crdt::transfer::{BlockFrame, WireBody};
+use vigil_crdt::{CommitError, LogStore};
 use vigil_crdt_rocksdb::{Options, Wreck};
 use vigil_model::Class;
 use vigil_model::units::{count_text, events_text};
@@ -17,7 +17,7 @@ use vigil_model::units::{count_text, events_text};
 use super::contacts::remember_contacts;
 use super::journal::{Journal, WantedEnd};
 use crate::RunError;
-use crate::backend::blocking;
+use crate::backend::{TaskError, blocking};
 use crate::backup::import::Importer;
 use crate::engine::message::CoreMessage;
 use crate::integrity::audit::AuditTracker;
@@ -31,6 +31,20 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause after an import that failed. It doubles up to the maximum, since each attempt reads the damaged store.
 const RETRY_FIRST: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(15 * 60);
+
+/// Why the last blocks of the damaged store were not imported.
+#[derive(Debug, thiserror::Error)]
+enum RemainsError {
+    /// The damaged store does not open, or the journal cannot be written.
+    #[error(transparent)]
+    Files(#[from] RunError),
+    #[error(transparent)]
+    Store(#[from] CommitError),
+    #[error(transparent)]
+    Refused(#[from] ClusterFailure),
+    #[error(transparent)]
+    Interrupted(#[from] TaskError),
+}
 
 /// The subsystem that follows a rebuild, and prepares for the next one.
 #[derive(Clone)]
@@ -89,15 +103,15 @@ impl Refill {
                         retry_at = None;
                         let this = refill.clone();
                         let imported = blocking(move || this.import_remains(&journal.ends)).await;
-                        if let Err(why) = imported.and_then(|imported| imported) {
-                            tracing::warn!(why, "cannot import the last blocks from the damaged store; retrying");
+                        if let Err(why) = imported.unwrap_or_else(|error| Err(error.into())) {
+                            tracing::warn!(%why, "cannot import the last blocks from the damaged store; retrying");
                             retry_at = Some(Instant::now() + pause);
                             pause = (2 * pause).min(RETRY_MAX);
                         }
                     }
                 }
                 Ok(Err(error)) => tracing::warn!(%error, "cannot record the progress of the rebuild; retrying"),
-                Err(why) => tracing::warn!(why, "cannot check the progress of the rebuild; retrying"),
+                Err(why) => tracing::warn!(%why, "cannot check the progress of the rebuild; retrying"),
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -160,9 +174,9 @@ impl Refill {
     }
 
     /// Imports what only the damaged store has, as far as peers have returned the headers that it lacks. Blocks.
-    fn import_remains(&self, ends: &[WantedEnd]) -> Result<(), String> {
+    fn import_remains(&self, ends: &[WantedEnd]) -> Result<(), RemainsError> {
         let Refill { data_dir, store, .. } = self;
-        let remains = super::copy::open_remains(data_dir, &self.options).map_err(|error| error.to_string())?;
+        let remains = super::copy::open_remains(data_dir, &self.options)?;
         // A log that is refused must not hold up the others, which may admit its author.
         let mut outcome = Ok(());
         for end in ends {
@@ -174,9 +188,8 @@ impl Refill {
             match imported {
                 Ok(Some(lost_bodies)) => {
                     // The damaged store is deleted once the journal no longer needs it.
-                    store.sync().map_err(|error| error.to_string())?;
-                    let closed = Journal::change(data_dir, |journal| journal.close_end(end, &lost_bodies));
-                    closed.map_err(|error| error.to_string())?;
+                    store.sync()?;
+                    Journal::change(data_dir, |journal| journal.close_end(end, &lost_bodies))?;
                 }
                 Ok(None) => {}
                 Err(why) => outcome = Err(why),
@@ -186,22 +199,22 @@ impl Refill {
     }
 
     /// Returns the unreadable bodies of a cut log once all the rest is stored, or `None` while a header is missing.
-    fn import_end(&self, end: &WantedEnd, remains: &Remains<Wreck>) -> Result<Option<Vec<LostBody>>, String> {
+    fn import_end(&self, end: &WantedEnd, remains: &Remains<Wreck>) -> Result<Option<Vec<LostBody>>, RemainsError> {
         let Refill { store, core, members, .. } = self;
         let runtime = tokio::runtime::Handle::current();
         let mut importer = Importer::new(store.clone(), core.clone(), members.me());
         let mut lost_bodies = Vec::new();
         let mut next = end.seqs.start;
         while next < end.seqs.end {
-            let block = end.read(next, remains, &**store).map_err(|error| error.to_string())?;
+            let block = end.read(next, remains, &**store)?;
             let Some(header) = block.header else { break };
             let bodies = block.bodies.into_iter().map(|(class, body)| (class, WireBody::Encoded(body.0)));
             let frame = BlockFrame::block(header, bodies.collect());
-            runtime.block_on(importer.block(frame)).map_err(|failure| failure.message)?;
+            runtime.block_on(importer.block(frame))?;
             lost_bodies.extend(block.lost_bodies);
             next += 1;
         }
-        runtime.block_on(importer.finish()).map_err(|failure| failure.message)?;
+        runtime.block_on(importer.finish())?;
         Ok((next == end.seqs.end).then_some(lost_bodies))
     }
 }

@@ -63,7 +63,7 @@ pub(super) fn save(
     let written = Rescue { remains, store, ends }.write(&draft);
     let mut rescued = written.or_else(|error| {
         remove_dir(&draft)?;
-        Err(RunError::file("write", &draft, &error))
+        Err(RunError::file("write", &draft, error))
     })?;
     if rescued.saved == 0 {
         return remove_dir(&draft).map(|()| rescued);
@@ -97,7 +97,9 @@ impl Rescue<'_> {
                 let records = self.remains.records(class, &body).map_err(io::Error::other)?;
                 for (offset, record) in (0..).zip(records.iter()) {
                     let id = EventId { log, seq, class, offset };
-                    let record = record.filter(|_| !erased.contains(&id));
+                    if erased.contains(&id) {
+                        continue;
+                    }
                     if let Some(row) = record.and_then(|record| Row::event(id, &record, &permission)) {
                         files.add(class, &row)?;
                         rescued.saved += 1;

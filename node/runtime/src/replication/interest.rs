@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_counts_more_than_the_front_of_a_key() {
+    fn a_name_takes_precedence_over_a_key_prefix() {
         let zeros = NodeId([0; 32]);
         let ones = NodeId([1; 32]);
         let last = NodeId([255; 32]);

@@ -9,8 +9,8 @@ use parking_lot::Mutex;
 use vigil_model::{NodeId, Timestamp};
 
 use super::peer_snapshot::PeersSnapshot;
+use super::peer_status::PeerRows;
 use crate::os::files::write_private;
-use crate::shared::Shared;
 
 /// In the data directory: for each member, a line with its key and the time in Unix milliseconds.
 const FILE: &str = "last-contact";
@@ -20,10 +20,10 @@ const CHECK_EVERY: Duration = Duration::from_secs(1);
 const SAVE_EVERY: Duration = Duration::from_secs(30);
 
 /// The saved times of the last contacts.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct LastContacts(Mutex<Saved>);
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Saved {
     path: PathBuf,
     times: BTreeMap<NodeId, Timestamp>,
@@ -31,11 +31,11 @@ struct Saved {
 
 impl LastContacts {
     /// Reads the file of a data directory. The times are only shown, so unreadable lines are skipped.
-    pub(crate) fn open(&self, dir: &Path) {
+    pub(crate) fn open(dir: &Path) -> LastContacts {
         let path = dir.join(FILE);
         let text = std::fs::read_to_string(&path).unwrap_or_default();
         let times = text.lines().filter_map(parse_line).collect();
-        *self.0.lock() = Saved { path, times };
+        LastContacts(Mutex::new(Saved { path, times }))
     }
 
     /// Returns the last saved contact with a member.
@@ -65,18 +65,18 @@ fn parse_line(line: &str) -> Option<(NodeId, Timestamp)> {
 }
 
 /// Saves the contacts whenever a peer comes or goes, and periodically in between.
-pub(crate) async fn keep_saved(shared: Weak<Shared>) {
+pub(crate) async fn keep_saved(rows: Weak<PeerRows>) {
     let mut connected_before = BTreeSet::new();
     let mut saved_at = Instant::now();
     loop {
         tokio::time::sleep(CHECK_EVERY).await;
-        let Some(shared) = shared.upgrade().filter(|shared| !shared.is_stopping()) else { return };
-        let snapshot = shared.peers.snapshot();
+        let Some(rows) = rows.upgrade().filter(|rows| !rows.shared.is_stopping()) else { return };
+        let snapshot = rows.snapshots.snapshot();
         let linked = snapshot.peers.iter().filter(|(_, peer)| peer.view.link.is_some());
         let connected: BTreeSet<NodeId> = linked.map(|(node, _)| *node).collect();
         let is_due = !connected.is_empty() && saved_at.elapsed() >= SAVE_EVERY;
         if is_due || connected != connected_before {
-            tokio::task::block_in_place(|| shared.last_contacts.save(&snapshot));
+            tokio::task::block_in_place(|| rows.last_contacts.save(&snapshot));
             saved_at = Instant::now();
             connected_before = connected;
         }

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use vigil_backend::{
     ClusterStatus, Coverage, ForkStatus, LogEnd, LogLag, LogState, Missing, MissingKind, PeerCause, PeerState,
     PeerStatus,
@@ -19,8 +20,10 @@ use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp};
 use vigil_node::Mode;
 use vigil_respond::MemberProblem;
 
+use super::block_rate::BlockRate;
+use super::last_contact::LastContacts;
 use super::link_status::{LinkTracker, PeerLinkState};
-use super::peer_snapshot::{Peer, PeersSnapshot};
+use super::peer_snapshot::{Peer, PeerTracker, PeersSnapshot};
 use crate::membership::identity::Identity;
 use crate::membership::join::Pending;
 use crate::membership::members::Members;
@@ -43,12 +46,20 @@ pub(crate) struct PeerRows {
     pub(crate) shared: Arc<Shared>,
     pub(crate) tracker: Arc<LinkTracker>,
     pub(crate) store: Arc<dyn LogStore>,
+    /// The replication state of the peers, which the core thread refreshes.
+    pub(crate) snapshots: Arc<PeerTracker>,
+    /// The rate of incoming peer blocks, which the core thread counts.
+    pub(crate) block_rate: Arc<BlockRate>,
+    /// When members were last heard from, also before this start.
+    pub(crate) last_contacts: LastContacts,
     /// The peer port.
     pub(crate) listen: SocketAddr,
     /// The classes and nodes that this node replicates.
     pub(crate) interest: Interest,
     /// Provides the byte counts of links.
     pub(crate) transport: Transport,
+    /// The members that have reported a full disk. The notifying thread takes them from the open incidents.
+    pub(crate) full_members: Mutex<Vec<NodeId>>,
 }
 
 /// A peer's state and the reason for it.
@@ -78,7 +89,7 @@ fn sync_state(peer: Option<&Peer>, seen: &PeerLinkState, now: Timestamp) -> Peer
         Progress::InStep => state_of(PeerState::InStep, "", false),
         Progress::NotFollowed => state_of(PeerState::InStep, "what differs is not followed here", false),
         Progress::Bounded => {
-            state_of(PeerState::InStep, "what differs lies behind the end of a forked or removed log", false)
+            state_of(PeerState::InStep, "the logs differ only after the end of a forked or removed log", false)
         }
         Progress::PeerBehind => state_of(PeerState::Behind, "it lacks what this node has, and fetches it", false),
         Progress::LinkSlow => state_of(PeerState::Behind, "data for it is queuing up: the link is slow", false),
@@ -87,7 +98,7 @@ fn sync_state(peer: Option<&Peer>, seen: &PeerLinkState, now: Timestamp) -> Peer
             state_of(PeerState::CatchingUp, "the missing blocks are being requested from other peers", true)
         }
         Progress::Auditing => state_of(PeerState::CatchingUp, "two chains of a log are being compared", true),
-        Progress::Greeting => state_of(PeerState::Connecting, "it has not reported yet what it holds", true),
+        Progress::Greeting => state_of(PeerState::Connecting, "it has not yet reported what it holds", true),
         Progress::WaitingForCapacity => state_of(
             PeerState::CatchingUp,
             "this node cannot accept more now: its queues, disk or index are full",
@@ -144,7 +155,7 @@ impl PeerRows {
     /// Returns the problems of members as seen from this node.
     pub(crate) fn member_problems(&self) -> Vec<(NodeId, MemberProblem)> {
         let members = self.members.snapshot();
-        let snapshot = self.shared.peers.snapshot();
+        let snapshot = self.snapshots.snapshot();
         let now = clock::now();
         let me = self.identity.log.node;
         let others = members.active_members().filter(|node| **node != me);
@@ -196,7 +207,7 @@ impl PeerRows {
         let base = PeerStatus {
             node: member.node.to_string(),
             name: self.members.name(&member.node),
-            profile: member.profile.name().to_owned(),
+            profile: member.profile.into(),
             addresses: member.addresses.clone(),
             since: Some(member.since.to_string()),
             behind_exact: true,
@@ -217,7 +228,7 @@ impl PeerRows {
     }
 
     fn peer_row(&self, member: &Member, base: PeerStatus) -> PeerStatus {
-        let snapshot = self.shared.peers.snapshot();
+        let snapshot = self.snapshots.snapshot();
         let peer = snapshot.peers.get(&member.node);
         let seen = self.tracker.seen(&member.node);
         let PeerSyncState { state, reason, .. } = self.sync_state(&member.node, &snapshot);
@@ -260,7 +271,7 @@ impl PeerRows {
     /// Estimates the seconds until this node has caught up, at the recent rate.
     fn eta(&self, behind: Lag) -> Option<u64> {
         let blocks = behind.blocks.max(behind.bodies);
-        let block_rate = self.shared.block_rate.blocks_per_second();
+        let block_rate = self.block_rate.blocks_per_second();
         (blocks > 0 && block_rate > 0.0).then(|| (blocks as f64 / block_rate).ceil() as u64)
     }
 
@@ -289,22 +300,22 @@ impl PeerRows {
 
     /// Whether a member is connected and has sent something lately.
     pub(crate) fn is_reachable(&self, node: &NodeId) -> bool {
-        self.sync_state(node, &self.shared.peers.snapshot()).state != PeerState::Offline
+        self.sync_state(node, &self.snapshots.snapshot()).state != PeerState::Offline
     }
 
     /// Returns the time of a member's last message.
     pub(crate) fn last_contact(&self, node: &NodeId) -> Option<Timestamp> {
-        self.last_heard(node, self.shared.peers.snapshot().peers.get(node))
+        self.last_heard(node, self.snapshots.snapshot().peers.get(node))
     }
 
     /// Returns the number of connected peers.
     pub(crate) fn connected(&self) -> usize {
-        self.shared.peers.snapshot().peers.values().filter(|peer| peer.view.link.is_some()).count()
+        self.snapshots.snapshot().peers.values().filter(|peer| peer.view.link.is_some()).count()
     }
 
     /// Returns the longest round-trip time to a connected peer.
     pub(crate) fn longest_round_trip(&self) -> Duration {
-        let snapshot = self.shared.peers.snapshot();
+        let snapshot = self.snapshots.snapshot();
         let micros = snapshot.peers.keys().filter_map(|node| self.tracker.seen(node).rtt_us).max();
         Duration::from_micros(micros.unwrap_or(0))
     }
@@ -312,7 +323,7 @@ impl PeerRows {
     /// Returns what a query of `class` covers if it reads its data after this call.
     pub(crate) fn coverage(&self, class: Class) -> Coverage {
         // In this order, so that every member whose admission the snapshot vouches for is known.
-        let snapshot = self.shared.peers.snapshot();
+        let snapshot = self.snapshots.snapshot();
         let members = self.members.snapshot();
         let coverage = snapshot.freshness.coverage(&members, class, clock::now());
         let mut missing: Vec<Missing> = coverage.missing.iter().map(|node| self.describe(node, &snapshot)).collect();
@@ -350,7 +361,8 @@ impl PeerRows {
 
     /// For a restored node that has not synced with a member yet, returns the time up to which erasures are known.
     pub(crate) fn restored(&self) -> Option<String> {
-        self.shared.restored.known_until().filter(|_| self.others() > 0)
+        let known_until = self.shared.restored.known_until()?;
+        if self.others() > 0 { Some(known_until) } else { None }
     }
 
     /// Returns whether this node has everything that some other member holds, in particular its control records.
@@ -361,7 +373,7 @@ impl PeerRows {
     /// Returns whether some other member has delivered all its control records, or there is no other member. Headers
     /// and control records arrive before other data.
     pub(crate) fn has_control_of_a_peer(&self) -> bool {
-        let snapshot = self.shared.peers.snapshot();
+        let snapshot = self.snapshots.snapshot();
         let has_delivered = |peer: &Peer| {
             let view = &peer.view;
             view.link.is_some() && !matches!(view.progress, Progress::Greeting) && view.behind.blocks == 0
@@ -376,7 +388,7 @@ impl PeerRows {
 
     /// Returns the members that may hold data that this node lacks at this instant, optionally `only` one.
     pub(crate) fn missing(&self, only: Option<&NodeId>) -> Vec<Missing> {
-        let snapshot = self.shared.peers.snapshot();
+        let snapshot = self.snapshots.snapshot();
         let members = self.members.snapshot();
         let is_wanted = |node: &&NodeId| **node != self.identity.log.node && only.is_none_or(|only| only == *node);
         let others = members.active_members().filter(is_wanted);
@@ -391,7 +403,7 @@ impl PeerRows {
         if state.incomplete || snapshot.freshness.caught_up_at(node, Class::Control, now).is_some() {
             return state;
         }
-        let reason = "it has not confirmed lately what it holds".to_owned();
+        let reason = "it has not recently confirmed what it holds".to_owned();
         PeerSyncState { state: PeerState::CatchingUp, reason, incomplete: true }
     }
 
@@ -403,11 +415,13 @@ impl PeerRows {
             true => format!("{state}: {reason}"),
             false => "unavailable: it cannot deliver some of its events; run `vigil audit verify` there".to_owned(),
         };
+        let behind_events = match peer {
+            Some(peer) if incomplete && state != PeerState::Offline => Some(self.events(peer.view.behind)),
+            _ => None,
+        };
         Missing {
             node: self.members.name(node),
-            behind_events: peer
-                .filter(|_| incomplete && state != PeerState::Offline)
-                .map(|peer| self.events(peer.view.behind)),
+            behind_events,
             oldest_missing: peer.and_then(|peer| self.oldest_missing(peer)).map(|at| at.to_string()),
             last_heard: self.last_heard(node, peer).map(|at| at.to_string()),
             reason,
@@ -417,7 +431,7 @@ impl PeerRows {
 
     /// Returns the time of a member's last message, to this process or an earlier one.
     fn last_heard(&self, node: &NodeId, peer: Option<&Peer>) -> Option<Timestamp> {
-        peer.and_then(|peer| peer.last_message).or_else(|| self.shared.last_contacts.of(node))
+        peer.and_then(|peer| peer.last_message).or_else(|| self.last_contacts.of(node))
     }
 
     /// Returns the difference between this node and a peer for each log.
@@ -426,7 +440,7 @@ impl PeerRows {
         let mut logs: Vec<LogId> = heads.keys().chain(theirs.keys()).copied().collect();
         logs.sort_unstable();
         logs.dedup();
-        let snapshot = self.shared.peers.snapshot();
+        let snapshot = self.snapshots.snapshot();
         let peer_state = self.sync_state(peer, &snapshot);
         let row = |log: LogId| {
             let head = heads.get(&log);
@@ -448,7 +462,7 @@ impl PeerRows {
     /// Returns the cluster status.
     pub(crate) fn cluster(&self, full: bool) -> ClusterStatus {
         let members = self.members.snapshot();
-        let snapshot = self.shared.peers.snapshot();
+        let snapshot = self.snapshots.snapshot();
         ClusterStatus {
             cluster: self.identity.home.cluster.to_string(),
             node: self.identity.log.node.to_string(),

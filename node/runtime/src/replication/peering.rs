@@ -9,10 +9,13 @@ use vigil_crdt::LogStore;
 use vigil_gossip::Interest;
 use vigil_gossip_libp2p::Transport;
 
+use super::block_rate::BlockRate;
 use super::copies::Copies;
+use super::last_contact::LastContacts;
 use super::link_status::LinkTracker;
 use super::links::Links;
 use super::network::Network;
+use super::peer_snapshot::PeerTracker;
 use super::peer_status::PeerRows;
 use super::replicator::Replicator;
 use crate::engine::message::CoreMessage;
@@ -31,6 +34,8 @@ pub(crate) struct Peering {
     pub(crate) tracker: Arc<LinkTracker>,
     pub(crate) copies: Arc<Copies>,
     pub(crate) capacity: Arc<Semaphore>,
+    pub(crate) snapshots: Arc<PeerTracker>,
+    pub(crate) block_rate: Arc<BlockRate>,
 }
 
 impl Peering {
@@ -49,6 +54,8 @@ impl Peering {
             tracker: Arc::default(),
             copies: Arc::new(Copies::new(identity.log)),
             capacity: Arc::new(Semaphore::new(OFFERED_BYTES_MAX)),
+            snapshots: Arc::default(),
+            block_rate: Arc::default(),
         }
     }
 
@@ -62,6 +69,8 @@ impl Peering {
             copies: self.copies.clone(),
             members: self.members.clone(),
             capacity: self.capacity.clone(),
+            snapshots: self.snapshots.clone(),
+            block_rate: self.block_rate.clone(),
             pending_pulls: Default::default(),
             last_serve: 0,
         }
@@ -73,6 +82,7 @@ impl Peering {
         transport: &Transport,
         listen: SocketAddr,
         interest: Interest,
+        last_contacts: LastContacts,
     ) -> PeerRows {
         PeerRows {
             identity: self.identity.clone(),
@@ -80,9 +90,13 @@ impl Peering {
             shared: shared.clone(),
             tracker: self.tracker.clone(),
             store: self.store.clone(),
+            snapshots: self.snapshots.clone(),
+            block_rate: self.block_rate.clone(),
+            last_contacts,
             listen,
             interest,
             transport: transport.clone(),
+            full_members: parking_lot::Mutex::default(),
         }
     }
 

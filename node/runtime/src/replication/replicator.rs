@@ -14,8 +14,10 @@ use vigil_gossip::{Event, GossipEffect, Link, Pull, PullId, ServeId};
 use vigil_gossip_libp2p::{Serving, Transport};
 use vigil_model::{BlockRef, BodyDigest, ClassSet, LogId, SignedHeader};
 
+use super::block_rate::BlockRate;
 use super::copies::Copies;
 use super::link_status::LinkTracker;
+use super::peer_snapshot::PeerTracker;
 use super::pulls::PullReader;
 use super::serve::{self, Answer};
 use super::{trace, wire};
@@ -36,6 +38,8 @@ pub(crate) struct Replicator {
     pub(crate) copies: Arc<Copies>,
     pub(crate) members: Arc<Members>,
     pub(crate) capacity: Arc<Semaphore>,
+    pub(crate) snapshots: Arc<PeerTracker>,
+    pub(crate) block_rate: Arc<BlockRate>,
     /// Pulls from peers that the state machine has not decided on yet.
     pub(crate) pending_pulls: BTreeMap<ServeId, Box<Serving>>,
     pub(crate) last_serve: u64,

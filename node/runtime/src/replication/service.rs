@@ -38,8 +38,8 @@ impl Replication {
 
     /// Refreshes the snapshot of the peers; a stopping node keeps its last one.
     fn refresh(&self) {
-        let shared = self.rows.shared.clone();
-        self.admin.inspect(move |machine| shared.peers.refresh(machine));
+        let snapshots = self.rows.snapshots.clone();
+        self.admin.inspect(move |machine| snapshots.refresh(machine));
     }
 
     /// Starts a sync round and waits until this node has everything that connected peers have.
@@ -63,7 +63,7 @@ impl Replication {
 
 impl Subsystem for Replication {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        tasks.task(last_contact::keep_saved(Arc::downgrade(&self.rows.shared)));
+        tasks.task(last_contact::keep_saved(Arc::downgrade(&self.rows)));
         Ok(())
     }
 

@@ -8,14 +8,19 @@ use std::time::Duration;
 
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Control, Hold};
-use vigil_model::{BlockRef, Class, ClassSet, Record, Timestamp};
+use vigil_metrics::rows::LabelFilter;
+use vigil_model::{BlockRef, Class, ClassSet, LogNumber, Record, Timestamp};
 use vigil_query::{Permission, TimeRange};
 use vigil_settings::retention_rules::{KeepRule, Rules};
 
 use super::bodies::BodyInfo;
 use super::legal_holds::hold_filter;
+use super::numberings::Numbering;
 use crate::access::accounts;
 use crate::erasure::requests::search_filter;
+
+/// What protects the metrics whose definitions new samples may still need.
+const OPEN_NUMBERING: &str = "the current hour of metrics";
 
 /// All guards at one moment.
 pub(super) struct Guards {
@@ -139,6 +144,40 @@ impl Guards {
     pub(super) fn may_hold(&self, class: Class, body: &BodyInfo) -> Option<Protection> {
         let mut holds = self.touching(class, body).filter(|(guard, _)| matches!(guard.span, Span::Within(_)));
         holds.next().map(|(guard, until)| guard.presumed(body, until))
+    }
+
+    /// Returns the protection of all bodies of a numbering of metrics. A guard protects them if it covers some of their
+    /// times, and one of their series.
+    pub(super) fn protecting_numbering(
+        &self,
+        store: &dyn LogStore,
+        log: LogNumber,
+        numbering: &Numbering,
+    ) -> Option<Protection> {
+        let whole = &numbering.whole;
+        let protection =
+            |by: &Arc<str>, until| Protection { by: by.clone(), until, first: whole.first, was_read: true };
+        if numbering.is_open {
+            return Some(protection(&OPEN_NUMBERING.into(), self.now));
+        }
+        for (guard, until) in self.touching(Class::Metrics, whole) {
+            let Some(labels) = guard.filter.as_ref().map(LabelFilter::of_guard) else {
+                return Some(protection(&guard.name, until));
+            };
+            if numbering.is_incomplete {
+                return Some(guard.presumed(whole, self.now));
+            }
+            for body in &numbering.bodies {
+                match store.body(BlockRef { log, seq: body.seq }, Class::Metrics) {
+                    Ok(Some((_, records))) if records.iter().flatten().any(|it| labels.admits_definition(&it)) => {
+                        return Some(protection(&guard.name, until));
+                    }
+                    Ok(_) => {}
+                    Err(error) => return Some(protection(&format!("{} ({error})", guard.name).into(), self.now)),
+                }
+            }
+        }
+        None
     }
 
     /// Returns the protection of a stored body. An unreadable body is protected until the next pass.

@@ -7,6 +7,8 @@ pub(crate) mod hold_filter;
 
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Hold, Holds};
+use vigil_metrics::format::{is_batch, is_definition};
+use vigil_metrics::rows::LabelFilter;
 use vigil_model::{Class, ClassSet, Record, Records, Timestamp};
 use vigil_query::Permission;
 
@@ -20,6 +22,8 @@ struct LegalHold {
     classes: ClassSet,
     /// The filter; `None` if it is unreadable on this node, in which case the hold protects everything.
     filter: Option<Permission>,
+    /// What the filter asks of the labels of a series.
+    labels: Option<LabelFilter>,
 }
 
 impl LegalHolds {
@@ -34,7 +38,9 @@ impl LegalHolds {
 
     /// Returns whether a hold may cover this class within this inclusive time range, without reading any record.
     pub(crate) fn may_keep(&self, class: Class, first: Timestamp, last: Timestamp) -> bool {
-        self.0.iter().any(|legal_hold| legal_hold.overlaps(class, first, last))
+        // A definition has the time of its arrival, and may serve samples of any time.
+        let may_define = |legal_hold: &LegalHold| class == Class::Metrics && legal_hold.classes.has(class);
+        self.0.iter().any(|legal_hold| may_define(legal_hold) || legal_hold.overlaps(class, first, last))
     }
 
     /// Returns the offsets that no hold protects. Already erased records count as unprotected.
@@ -45,6 +51,14 @@ impl LegalHolds {
 
     /// Returns whether a hold protects this record.
     pub(crate) fn keep(&self, class: Class, record: &Record<'_>) -> bool {
+        if class == Class::Metrics && is_definition(record) {
+            let admits = |labels: &LabelFilter| labels.admits_definition(record);
+            return self.0.iter().any(|hold| hold.classes.has(class) && hold.labels.as_ref().is_none_or(admits));
+        }
+        // A batch does not say whose samples or exemplar it has, so any hold on metrics may be meant for it.
+        if class == Class::Metrics && is_batch(record) {
+            return self.0.iter().any(|hold| hold.classes.has(class));
+        }
         let time = record.time();
         let admits = |filter: &Permission| filter.admits(class, record);
         let keeps = |legal_hold: &&LegalHold| legal_hold.overlaps(class, time, time);
@@ -59,7 +73,8 @@ impl LegalHold {
         if let Err(error) = &filter {
             tracing::warn!(hold = %hold.id, %error, "the filter of a legal hold cannot be read: it keeps everything");
         }
-        LegalHold { from: hold.from, to: hold.to, classes: hold.classes, filter: filter.ok() }
+        let labels = filter.as_ref().ok().map(LabelFilter::of_guard);
+        LegalHold { from: hold.from, to: hold.to, classes: hold.classes, filter: filter.ok(), labels }
     }
 
     fn overlaps(&self, class: Class, first: Timestamp, last: Timestamp) -> bool {
@@ -90,7 +105,7 @@ mod tests {
     fn legal_hold(from: Option<i64>, to: Option<i64>, filter: &str) -> LegalHolds {
         let filter = Permission::new(ClassSet::ALL, filter, Timestamp(0)).ok();
         let classes = ClassSet::one(Class::Logs);
-        LegalHolds(vec![LegalHold { from: from.map(Timestamp), to: to.map(Timestamp), classes, filter }])
+        LegalHolds(vec![LegalHold { from: from.map(Timestamp), to: to.map(Timestamp), classes, filter, labels: None }])
     }
 
     #[test]

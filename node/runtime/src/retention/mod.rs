@@ -13,6 +13,7 @@ pub(crate) mod gaps;
 mod grace_period;
 mod guards;
 pub(crate) mod legal_holds;
+mod numberings;
 mod pass;
 mod plan;
 mod policy;
@@ -43,6 +44,7 @@ pub(crate) use self::clock_guard::{ClockGuard, ClockJump};
 use self::grace_period::GracePeriod;
 use self::guards::Guards;
 use self::legal_holds::hold_filter;
+pub(crate) use self::numberings::Numberings;
 use self::pass::{ClusterView, Limit, LogPlan, RetentionPass, data_classes};
 use self::stalls::{Stall, Stalls};
 pub(crate) use self::status::RetentionTracker;
@@ -68,6 +70,7 @@ const PEER_FLOORS_INTERVAL: Duration = Duration::from_secs(2);
 pub(super) struct RetentionWorker {
     pub(super) store: Arc<dyn LogStore>,
     pub(super) shared: Arc<Shared>,
+    pub(super) tracker: Arc<RetentionTracker>,
     pub(super) members: Arc<Members>,
     pub(super) core: Sender<CoreMessage>,
     pub(super) dir: PathBuf,
@@ -101,7 +104,7 @@ impl RetentionWorker {
         let mut next_pass = Instant::now();
         let mut next_lookup = Instant::now();
         while !self.shared.is_stopping() {
-            let woken = self.shared.retention.wait(SLICE);
+            let woken = self.tracker.wait(SLICE);
             let now = Instant::now();
             if woken || now >= next_pass {
                 next_pass = now + self.run_guarded_pass(&mut memory);
@@ -117,7 +120,7 @@ impl RetentionWorker {
     fn run_guarded_pass(&self, memory: &mut Memory) -> Duration {
         let _span = tracing::debug_span!("retention_pass").entered();
         let begun = Instant::now();
-        let rules = self.shared.retention.rules();
+        let rules = self.tracker.rules();
         let outcome = catch_unwind(AssertUnwindSafe(|| self.run_pass(&rules, memory)));
         // A pass that panicked would probably do so again.
         let mut pause = if outcome.is_ok() { pause(&rules) } else { INTERVAL_MAX };
@@ -154,7 +157,7 @@ impl RetentionWorker {
                 return vec![Stall::Clock(jump)];
             }
         }
-        *self.shared.retention.problem.lock() = why_paused.unwrap_or_default();
+        *self.tracker.problem.lock() = why_paused.unwrap_or_default();
 
         let guards = Guards::new(rules, &view.control, &*self.store, now);
         let is_stopping = &|| self.shared.is_stopping();
@@ -175,12 +178,12 @@ impl RetentionWorker {
             tracing::debug!("declaring a new storage policy");
             self.write(op);
         }
-        *self.shared.retention.gaps.policy.write() = policy;
+        *self.tracker.gaps.policy.write() = policy;
     }
 
     /// Shows the jump in the status, and logs it unless the status has a problem already.
     fn show_clock_jump(&self, jump: ClockJump) {
-        let mut problem = self.shared.retention.problem.lock();
+        let mut problem = self.tracker.problem.lock();
         if problem.is_empty() {
             tracing::warn!("{jump}");
         }
@@ -189,7 +192,7 @@ impl RetentionWorker {
 
     /// Chooses the bodies to delete and hands them to the state machine.
     fn apply(&self, retention_pass: &RetentionPass<'_>) -> Vec<Stall> {
-        let mut survey = self.shared.retention.survey.lock();
+        let mut survey = self.tracker.survey.lock();
         let mut stalls = Vec::new();
         let mut plans = Vec::new();
         // Age, then size, then free disk: each takes into account what the earlier ones have chosen.
@@ -206,7 +209,7 @@ impl RetentionWorker {
         if stalls.iter().any(Stall::may_end_soon) {
             self.ask_for_copies(retention_pass.view);
         }
-        if self.shared.retention.take_retry() {
+        if self.tracker.take_retry() {
             retention_pass.heads.iter().for_each(|head| self.propose_again(head));
         }
         for plan in plans {
@@ -220,7 +223,7 @@ impl RetentionWorker {
     fn propose_plan(&self, plan: &LogPlan<'_>, holds: &Holds) -> Option<Stall> {
         let log = plan.log.head.log;
         let class = plan.log.class;
-        let tracker = &self.shared.retention;
+        let tracker = &self.tracker;
         let selections = [
             (RetireWhy::Age, &plan.expired, &tracker.retired),
             (RetireWhy::Size, &plan.oversize, &tracker.retired),
@@ -276,7 +279,7 @@ impl RetentionWorker {
         let message =
             format!("{now}: {free} bytes of the disk were free, retention.free_disk keeps {required}; {done}");
         tracing::warn!("{message}");
-        *self.shared.retention.last_cleanup.lock() = message;
+        *self.tracker.last_cleanup.lock() = message;
         (!has_freed).then_some(Stall::DiskLow)
     }
 
@@ -296,7 +299,7 @@ impl RetentionWorker {
     }
 
     fn look_up_peer_floors(&self) {
-        let gaps = &self.shared.retention.gaps;
+        let gaps = &self.tracker.gaps;
         let holders = gaps.possible_holders(&*self.store, &self.members, clock::now());
         let floors = match holders.is_empty() {
             true => None,

@@ -128,11 +128,21 @@ impl Expiry<'_> {
         }
     }
 
+    /// Whether all bodies that must go together with this one have expired or are marked.
+    fn is_numbering_due(&self, log: &mut LogSurvey<'_>, body: &Body) -> bool {
+        if self.check == GuardCheck::KnownOnly || body.is_protected {
+            return true;
+        }
+        let Some(numbering) = log.numbering(body) else { return true };
+        // Marks grow from the front, so the last body stands for all.
+        numbering.aged_from < self.cutoff.before || ranges::containing(self.marked, numbering.whole.seq).is_some()
+    }
+
     /// Takes or keeps the next body.
     fn decide(&mut self, log: &mut LogSurvey<'_>, body: &mut Body) {
         let is_marked = ranges::containing(self.marked, body.info.seq).is_some();
         let has_expired = body.info.aged_from() < self.cutoff.before;
-        let is_due = is_marked || (has_expired && !self.is_waiting);
+        let is_due = (is_marked || (has_expired && !self.is_waiting)) && self.is_numbering_due(log, body);
 
         if is_marked && body.presence == Presence::Missing {
             // Its author no longer has it, and giving up on it destroys nothing.
@@ -220,8 +230,23 @@ impl<'s, 'a> Eviction<'s, 'a> {
         }
     }
 
-    /// Selects the body that [`Eviction::peek`] found, unless it is protected. Returns the bytes freed.
+    /// Selects the body that [`Eviction::peek`] found, with the rest of its numbering. Returns the bytes freed.
     fn take(&mut self) -> u64 {
+        let body = self.bodies[self.next];
+        let last = self.log.numbering(&body).map_or(body.info.seq, |numbering| numbering.whole.seq);
+        if last >= self.until {
+            self.until = body.info.seq;
+            return 0;
+        }
+        let mut freed = self.take_body();
+        while last > body.info.seq && self.peek().is_some() && self.bodies[self.next].info.seq <= last {
+            freed += self.take_body();
+        }
+        freed
+    }
+
+    /// Selects the body that [`Eviction::peek`] found, unless it is protected. Returns the bytes freed.
+    fn take_body(&mut self) -> u64 {
         let body = &mut self.bodies[self.next];
         self.log.check_guards(body);
         if body.is_protected {

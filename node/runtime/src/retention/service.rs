@@ -13,7 +13,7 @@ use vigil_model::{HoldId, Timestamp};
 use vigil_respond::MemberProblem;
 
 use super::legal_holds::hold_filter;
-use super::{RetentionWorker, cluster_view};
+use super::{RetentionTracker, RetentionWorker, cluster_view};
 use crate::RunError;
 use crate::backend::blocking;
 use crate::membership::changes::Admin;
@@ -29,6 +29,7 @@ pub(crate) struct Retention {
     members: Arc<Members>,
     admin: Admin,
     shared: Arc<Shared>,
+    tracker: Arc<RetentionTracker>,
     data_dir: PathBuf,
     /// The newest seal time in the headers when the store was opened.
     last_sealed: Option<Timestamp>,
@@ -37,14 +38,19 @@ pub(crate) struct Retention {
 }
 
 impl Retention {
-    pub(crate) fn new(foundation: &Foundation, last_sealed: Option<Timestamp>) -> Retention {
+    pub(crate) fn new(
+        foundation: &Foundation,
+        tracker: Arc<RetentionTracker>,
+        last_sealed: Option<Timestamp>,
+    ) -> Retention {
         let settings = &foundation.settings;
-        foundation.shared.retention.set_rules(settings.retention.clone());
+        tracker.set_rules(settings.retention.clone());
         Retention {
             store: foundation.store.clone(),
             members: foundation.members.clone(),
             admin: foundation.admin.clone(),
             shared: foundation.shared.clone(),
+            tracker,
             data_dir: settings.data_dir.clone(),
             last_sealed,
             relies_on_copies: settings.storage.drop_replicated_limit().is_some(),
@@ -57,6 +63,7 @@ impl Subsystem for Retention {
         let worker = RetentionWorker {
             store: self.store.clone(),
             shared: self.shared.clone(),
+            tracker: self.tracker.clone(),
             core: self.admin.core.clone(),
             dir: self.data_dir.clone(),
             members: self.members.clone(),
@@ -67,13 +74,13 @@ impl Subsystem for Retention {
     }
 
     fn status(&self, status: &mut Status) {
-        let tracker = &self.shared.retention;
+        let tracker = &self.tracker;
         let texts = [&tracker.problem, &tracker.last_cleanup].map(|text| text.lock().clone());
         status.warnings.extend(texts.into_iter().filter(|text| !text.is_empty()));
     }
 
     fn metrics(&self, metrics: &mut Metrics) {
-        self.shared.retention.collect_metrics(metrics);
+        self.tracker.collect_metrics(metrics);
     }
 }
 
@@ -134,17 +141,19 @@ impl RetentionBackend for Retention {
     fn report(&self) -> Boxed<'static, Result<RetentionStatus, ClusterFailure>> {
         let store = self.store.clone();
         let shared = self.shared.clone();
+        let tracker = self.tracker.clone();
         let core = self.admin.core.clone();
         Box::pin(async move {
             let report = blocking(move || {
-                let view = cluster_view(&core, &shared, &shared.retention.rules())?;
-                let mut report = shared.retention.report(&*store, &view, clock::now());
+                let view = cluster_view(&core, &shared, &tracker.rules())?;
+                let mut report = tracker.report(&*store, &view, clock::now());
                 if let Some(stall) = shared.health.detail(MemberProblem::RetentionStalled) {
                     report.problem = stall;
                 }
                 Some(report)
             });
-            let report = report.await.map_err(|why| fail(FailureKind::Internal, "internal", &why, "try again"))?;
+            let report =
+                report.await.map_err(|why| fail(FailureKind::Internal, "internal", &why.to_string(), "try again"))?;
             report.ok_or_else(|| {
                 fail(FailureKind::Unavailable, "stopping", "the node is stopping", "try again after its restart")
             })

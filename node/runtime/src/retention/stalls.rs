@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn steady_deletion_is_no_stall_but_the_same_bodies_staying_is() {
+    fn only_bodies_that_stay_expired_count_as_a_stall() {
         let log = LogId { node: NodeId([1; 32]), epoch: Epoch([2; 16]) };
         let due = |first_seq| vec![Stall::NotDeleted { log, class: Class::Logs, first_seq }];
         let start = Instant::now();

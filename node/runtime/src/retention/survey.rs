@@ -12,6 +12,7 @@ use vigil_model::{BlockRef, Class, LogId, Timestamp};
 
 use super::bodies::BodyInfo;
 use super::guards::{Guards, Protection};
+use super::numberings::{Numbering, Numberings};
 
 /// Number of blocks in a segment.
 const SEGMENT_BLOCKS: u64 = 256;
@@ -100,6 +101,10 @@ pub(super) struct LogSurvey<'a> {
     /// The seqs that need no more attention.
     finished: Ranges,
     segments: Segments,
+    /// The numbering of metrics that was looked up last.
+    numbering: Option<Numbering>,
+    /// The start of the numbering whose guards were checked last, and their verdict.
+    checked_numbering: Option<(u64, Option<Protection>)>,
 }
 
 impl Segment {
@@ -153,7 +158,18 @@ impl Survey {
         let finished = ranges::subtract(&dropped, &unmarked);
         let segments = self.logs.remove(&(head.log, class)).unwrap_or_default();
         let archived = own.map(|own| own.archived).unwrap_or_default();
-        LogSurvey { store, guards, head, class, dropped, archived, finished, segments }
+        LogSurvey {
+            store,
+            guards,
+            head,
+            class,
+            dropped,
+            archived,
+            finished,
+            segments,
+            numbering: None,
+            checked_numbering: None,
+        }
     }
 
     /// Keeps what was learned about a log for the next pass.
@@ -269,9 +285,7 @@ impl LogSurvey<'_> {
         }
         let seq = body.info.seq;
         let protection = match body.presence {
-            Presence::Stored => {
-                self.guards.protecting(self.store, BlockRef { log: self.head.number, seq }, self.class, &body.info)
-            }
+            Presence::Stored => self.protection_of_stored(body),
             // The keep rules spared it then, but a hold may have been placed since.
             Presence::Dropped if self.was_checked_when_dropped(seq) => self.guards.may_hold(self.class, &body.info),
             Presence::Missing | Presence::Dropped => self.guards.may_protect(self.class, &body.info),
@@ -282,6 +296,30 @@ impl LogSurvey<'_> {
         if let Some(segment) = self.segments.0.get_mut(&(seq - seq % SEGMENT_BLOCKS)) {
             segment.protected.insert(seq, protection);
         }
+    }
+
+    fn protection_of_stored(&mut self, body: &Body) -> Option<Protection> {
+        let block = BlockRef { log: self.head.number, seq: body.info.seq };
+        let Some(start) = self.numbering(body).map(|numbering| numbering.seqs.start) else {
+            return self.guards.protecting(self.store, block, self.class, &body.info);
+        };
+        if self.checked_numbering.as_ref().is_none_or(|(checked, _)| *checked != start) {
+            let protection = self.guards.protecting_numbering(self.store, block.log, self.numbering.as_ref()?);
+            self.checked_numbering = Some((start, protection));
+        }
+        self.checked_numbering.as_ref()?.1.clone()
+    }
+
+    /// Returns the numbering with which a body of metrics stays or goes.
+    pub(super) fn numbering(&mut self, body: &Body) -> Option<&Numbering> {
+        if self.class != Class::Metrics || body.presence != Presence::Stored {
+            return None;
+        }
+        let seq = body.info.seq;
+        if self.numbering.as_ref().is_none_or(|known| !known.seqs.contains(&seq)) {
+            self.numbering = Numberings { store: self.store, head: self.head, now: self.guards.now() }.containing(seq);
+        }
+        self.numbering.as_ref()
     }
 
     /// Edge nodes and cold storage drop the front of a log without consulting the guards.

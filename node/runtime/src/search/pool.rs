@@ -21,9 +21,14 @@ use crate::error::RunError;
 use crate::os::cpu;
 
 /// Niceness of the workers: they get a third of the CPU under contention.
-const NICE: i32 = 5;
+pub(crate) const NICE: i32 = 5;
 /// The workers count as held up if none has begun a slice for this long.
 const HELD_UP: Duration = Duration::from_millis(40);
+
+/// A worker panicked while it read for a query.
+#[derive(Debug, thiserror::Error)]
+#[error("internal error in a query; see the node's log for details")]
+pub(crate) struct QueryPanicked;
 
 /// The worker threads and their queue of queries.
 pub(crate) struct Pool {
@@ -74,21 +79,20 @@ impl Pool {
         for _ in 0..threads {
             let queue = pool.queue.clone();
             let spawned = Builder::new().name("vigil-query".to_owned()).spawn(move || queue.work());
-            pool.threads.push(spawned.map_err(|error| RunError::Threads(error.to_string()))?);
+            pool.threads.push(spawned.map_err(RunError::Threads)?);
         }
         Ok(pool)
     }
 
-    /// Runs `execution` and blocks until its result is ready or its supervisor has stopped it. Fails with a
-    /// human-readable message if reading panicked.
-    pub(crate) fn run(&self, execution: Execution, bodies: Arc<dyn BodySource>) -> Result<Answer, String> {
+    /// Runs `execution` and blocks until its result is ready or its supervisor has stopped it.
+    pub(crate) fn run(&self, execution: Execution, bodies: Arc<dyn BodySource>) -> Result<Answer, QueryPanicked> {
         let _postings = execution.supervisor().reserve(execution.postings_bytes());
         let state = State { work: execution.work(), ..State::default() };
         let job = Arc::new(Job { execution, bodies, state: Mutex::new(state), done: Condvar::new() });
         self.queue.join(&job);
         let State { work, mut partials, cpu, panicked, .. } = job.wait(&self.queue);
         if panicked {
-            return Err("internal error in a query; see the node's log for details".to_owned());
+            return Err(QueryPanicked);
         }
         let mut all = partials.pop().unwrap_or_else(|| job.execution.evaluator.partial());
         partials.into_iter().for_each(|partial| all.merge(partial));

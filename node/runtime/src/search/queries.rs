@@ -7,20 +7,20 @@ use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use vigil_backend::{Coverage, QueryAnswer, QueryFailure, QueryRequest};
 use vigil_crdt::LogStore;
-use vigil_index::{
-    Answer, Execution, Options, Postings, QueryError, QueryMemory, Resolved, Row, Sources, Supervisor, resolve,
-};
-use vigil_model::NodeId;
+use vigil_index::{Options, Postings, QueryMemory, Sources, Supervisor};
+use vigil_model::{Class, NodeId};
 use vigil_settings::QuerySettings;
 
 use super::first_pages::FirstPages;
 use super::pool::Pool;
 use super::query_metrics::{QueryTime, Tally};
+use super::samples;
+use super::snapshot::Snapshot;
 use super::source::Source;
 use super::trace;
 use super::unindexed::{IndexView, Unindexed};
 use crate::backend::blocking;
-use crate::cold_storage::ColdStorage;
+use crate::cold_storage::{ColdStorage, FetchedData};
 use crate::erasure::worker::{ErasureMask, read_whole};
 use crate::indexing::follower::Published;
 use crate::indexing::memory_buffer::MemoryBuffer;
@@ -28,6 +28,7 @@ use crate::limits::QUERIES_WAITING_MAX;
 use crate::membership::members::Members;
 use crate::os::{cpu, memory};
 use crate::replication::peer_status::PeerRows;
+use crate::retention::RetentionTracker;
 use crate::shared::Shared;
 
 /// How long a query may wait for a slot before it is refused.
@@ -57,6 +58,8 @@ pub(crate) struct Queries {
     pub(crate) rows: Arc<PeerRows>,
     pub(crate) shared: Arc<Shared>,
     pub(crate) cold_storage: Arc<ColdStorage>,
+    /// Knows what was deleted here, which results report.
+    pub(crate) retention: Arc<RetentionTracker>,
     /// This node.
     pub(crate) node: NodeId,
     pub(crate) limits: QuerySettings,
@@ -84,7 +87,7 @@ impl Queries {
             drop(permit);
             answer
         });
-        let answer = answer.await.map_err(QueryFailure::Failed).and_then(|answer| answer);
+        let answer = answer.await.unwrap_or_else(|error| Err(error.into()));
         if let Some(damage) = answer.as_ref().ok().and_then(|answer| answer.answer.problems.last()) {
             self.shared.damage.lock().clone_from(damage);
         }
@@ -93,7 +96,7 @@ impl Queries {
     }
 
     /// Acquires a permit, with a timeout.
-    async fn admit(&self) -> Result<OwnedSemaphorePermit, QueryFailure> {
+    pub(crate) async fn admit(&self) -> Result<OwnedSemaphorePermit, QueryFailure> {
         let permits = self.permits.clone();
         if let Ok(permit) = permits.clone().try_acquire_owned() {
             return Ok(permit);
@@ -140,26 +143,45 @@ impl Queries {
         Source { hidden, buffer: self.buffer.view(), store: self.store.clone(), cold: None }
     }
 
-    /// Snapshots the data and runs the query. The in-memory buffer is taken before the index, so that no block can
-    /// leave the buffer before it is visible in the index.
+    /// Runs the query on a snapshot of the data.
     fn run(&self, request: &QueryRequest, supervisor: &Supervisor) -> Result<QueryAnswer, QueryFailure> {
         let class = request.permitted.class();
-        let time = request.permitted.query().time;
+        let asked = request.permitted.query().time;
+        let time = if class == Class::Metrics { vigil_metrics::rows::record_times(&asked) } else { asked };
+        let fetched = if class == Class::Metrics { samples::body_times(&asked) } else { asked };
         // Taken before the data, which can only grow meanwhile. A privacy search has no `as_of` that could excuse a lag.
         let rows = &self.rows;
         let coverage = if request.sensitive { rows.strict_coverage(class) } else { rows.coverage(class) };
         let stop = supervisor.stop_flag();
-        let cold = Arc::new(self.cold_storage.fetch_for_query(request.cold_storage, class, &time, &stop));
+        let cold = Arc::new(self.cold_storage.fetch_for_query(request.cold_storage, class, &fetched, &stop));
+        let frontier = self.shared.machine.lock().frontier;
+        let mut answer = self.on_snapshot(request, &cold, supervisor, |snapshot| snapshot.answer(request))?;
+        let Coverage { as_of, mut missing } = self.first_pages.coverage(request, &mut answer, coverage);
+        // Last, so that data dropped in the meantime is reported.
+        let gaps = &self.retention.gaps;
+        missing.extend(gaps.missing(&*self.store, &self.members, class, &time));
+        missing.extend(self.cold_storage.missing(&cold, &time));
+        let local_seq = answer.local_seq;
+        Ok(QueryAnswer { answer, frontier, local_seq, as_of, missing })
+    }
+
+    /// Snapshots the data for a request. The in-memory buffer is taken before the index, so that no block can leave
+    /// the buffer before it is visible in the index.
+    pub(crate) fn on_snapshot<T>(
+        &self,
+        request: &QueryRequest,
+        cold: &Arc<FetchedData>,
+        supervisor: &Supervisor,
+        work: impl FnOnce(&Snapshot<'_>) -> T,
+    ) -> T {
         // Taken before the index: events that are no longer hidden are no longer in it.
         let source = Arc::new(Source { cold: Some(cold.clone()), ..self.source() });
         let snapshot = self.index.snapshot();
         let buffer_after = source.buffer.after;
         let unindexed = &self.unindexed;
         let hidden = &*source.hidden;
-        let index =
-            IndexView { snapshot, unindexed, store: &*self.store, buffer_after, hidden, cold: &cold, supervisor };
-        let frontier = self.shared.machine.lock().frontier;
-        let mut buffer = source.buffer.postings(index.local_seq(), class);
+        let index = IndexView { snapshot, unindexed, store: &*self.store, buffer_after, hidden, cold, supervisor };
+        let mut buffer = source.buffer.postings(index.local_seq(), request.permitted.class());
         read_whole(&source.hidden, &mut buffer);
         let options = Options {
             node: self.node,
@@ -169,51 +191,14 @@ impl Queries {
             bytes_max: Some(self.limits.max_bytes),
         };
         let sources = Sources { index: &index, tail: &buffer, bodies: &*source };
-        let mut subquery_rows = supervisor.reserve(0);
-        let resolved = resolve(&request.permitted, &mut |inner, limit| {
-            let answer = self.nested(inner, limit, &options, sources, &source, supervisor)?;
-            subquery_rows.grow(answer.rows.iter().map(Row::size).sum());
-            Ok(answer)
-        })?;
-        let execution = Execution::of(&resolved, &options, sources)?.supervised(supervisor);
-        let mut answer = self.pool.run(execution, source.clone()).map_err(QueryFailure::Failed)?;
-        supervisor.check()?;
-        if request.hints && request.cursor.is_none() {
-            let hints = vigil_index::hints(&request.permitted, &answer, &mut |inner, limit, bytes_max| {
-                let bytes_max = Some(bytes_max.unwrap_or(u64::MAX).min(self.limits.max_bytes));
-                let options = Options { bytes_max, cursor: None, ..options };
-                self.nested(inner, limit, &options, sources, &source, supervisor)
-            });
-            answer.hints.extend(hints);
-        }
-        let Coverage { as_of, mut missing } = self.first_pages.coverage(request, &mut answer, coverage);
-        // Last, so that data dropped in the meantime is reported.
-        let gaps = &self.shared.retention.gaps;
-        missing.extend(gaps.missing(&*self.store, &self.members, class, &time));
-        missing.extend(self.cold_storage.missing(&cold, &time));
-        let local_seq = answer.local_seq;
-        Ok(QueryAnswer { answer, frontier, local_seq, as_of, missing })
-    }
-}
-
-impl Queries {
-    /// Runs another query for the same caller on the same snapshot.
-    fn nested(
-        &self,
-        inner: &Resolved,
-        limit: usize,
-        options: &Options,
-        sources: Sources<'_>,
-        source: &Arc<Source>,
-        supervisor: &Supervisor,
-    ) -> Result<Answer, QueryError> {
-        supervisor.check()?;
-        let options = options.nested(inner.permitted(), limit);
-        let execution = Execution::of(inner, &options, sources)?.supervised(supervisor);
-        let failed = |why| Answer { complete: false, partial_reason: Some(why), ..Answer::default() };
-        let answer = self.pool.run(execution, source.clone()).unwrap_or_else(failed);
-        supervisor.check()?;
-        Ok(answer)
+        work(&Snapshot {
+            pool: &self.pool,
+            sources,
+            source: &source,
+            options,
+            is_about_person: request.sensitive,
+            supervisor,
+        })
     }
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use vigil_backend::{DurationHistogram, Metrics, SLOW_QUERY_TARGET};
 use vigil_index::{QueryMemory, QueryStats};
+use vigil_model::Class;
 use vigil_query::PermittedQuery;
 
 /// Upper bounds of the histogram buckets, in seconds.
@@ -60,12 +61,10 @@ impl Tally {
         limit: usize,
         stats: &QueryStats,
     ) {
-        self.durations.lock().observe(took.wall);
-        self.cpu_us.fetch_add(took.cpu.as_micros() as u64, Ordering::Relaxed);
+        self.observe(took, slow_ms);
         if !took.is_slow(slow_ms) {
             return;
         }
-        self.slow.fetch_add(1, Ordering::Relaxed);
         let text = |question: &PermittedQuery| question.query().to_string().chars().take(TEXT_MAX).collect();
         let text: String = question.map_or_else(|| "(about a person)".to_owned(), text);
         tracing::warn!(
@@ -80,6 +79,27 @@ impl Tally {
             bodies = stats.bodies_read,
             "slow query"
         );
+    }
+
+    /// Like [`Tally::note`], for a read of series.
+    pub(crate) fn note_promql(&self, took: &QueryTime, slow_ms: u64, text: &str) {
+        self.observe(took, slow_ms);
+        if took.is_slow(slow_ms) {
+            tracing::warn!(
+                target: SLOW_QUERY_TARGET,
+                query = text.chars().take(TEXT_MAX).collect::<String>(),
+                class = Class::Metrics.name(),
+                wall_ms = took.wall.as_millis() as u64,
+                cpu_ms = took.cpu.as_millis() as u64,
+                "slow query"
+            );
+        }
+    }
+
+    fn observe(&self, took: &QueryTime, slow_ms: u64) {
+        self.durations.lock().observe(took.wall);
+        self.cpu_us.fetch_add(took.cpu.as_micros() as u64, Ordering::Relaxed);
+        self.slow.fetch_add(u64::from(took.is_slow(slow_ms)), Ordering::Relaxed);
     }
 
     /// Adds the metrics of queries and of their memory.
@@ -112,7 +132,7 @@ fn get(counter: &AtomicU64) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use vigil_model::{Class, Timestamp};
+    use vigil_model::Timestamp;
     use vigil_query::{Permission, parse};
 
     use super::*;

@@ -7,10 +7,12 @@ use vigil_backend::{
     Boxed, Metrics, Missing, QueryAnswer, QueryFailure, QueryRequest, SearchBackend, TailBatch, TailReceiver,
 };
 use vigil_index::Row;
-use vigil_model::{EventId, LogId};
+use vigil_metrics::rows::is_sample_offset;
+use vigil_model::{Class, EventId, LogId};
 use vigil_query::Permission;
 
 use super::queries::Queries;
+use super::samples;
 use super::source::FoundEvent;
 use crate::backend::blocking;
 use crate::subsystem::Subsystem;
@@ -47,14 +49,20 @@ impl SearchBackend for SearchService {
         Box::pin(async move {
             let source = queries.source_when_ready().await;
             let rows = move || {
-                let found = source.find_all(&ids).map_err(|error| QueryFailure::Failed(error.to_string()))?;
+                let failed = |error: vigil_index::SourceError| QueryFailure::Failed(error.to_string());
+                let found = source.find_all(&ids).map_err(failed)?;
                 let row = |(id, found): (EventId, Option<FoundEvent>)| match found.as_ref().map(FoundEvent::record) {
+                    _ if id.class == Class::Metrics && is_sample_offset(id.offset) => {
+                        samples::find(&source, id, &permission).map_err(failed)
+                    }
+                    // A record of metrics has samples of many series, so a filter cannot decide who may see it.
+                    _ if id.class == Class::Metrics && !permission.admits_all(id.class) => Ok(None),
                     Some(None) if permission.admits_all(id.class) => Err(QueryFailure::Erased),
                     record => Ok(record.flatten().and_then(|record| Row::event(id, &record, &permission))),
                 };
                 ids.into_iter().zip(found).map(row).collect()
             };
-            blocking(rows).await.map_err(QueryFailure::Failed)?
+            blocking(rows).await?
         })
     }
 
@@ -69,7 +77,7 @@ impl SearchBackend for SearchService {
         Box::pin(async move {
             let source = queries.source_when_ready().await;
             let rows = blocking(move || vigil_index::context(&source, id, before as u64, after as u64, &permission));
-            rows.await.map_err(QueryFailure::Failed)?.map_err(|error| QueryFailure::Failed(error.to_string()))
+            rows.await?.map_err(|error| QueryFailure::Failed(error.to_string()))
         })
     }
 
@@ -82,12 +90,12 @@ impl SearchBackend for SearchService {
         Box::pin(async move {
             let source = queries.source_when_ready().await;
             let batches = blocking(move || source.batches_after(local_seq, bytes));
-            batches.await.map_err(QueryFailure::Failed)?.map_err(|error| QueryFailure::Failed(error.to_string()))
+            batches.await?.map_err(|error| QueryFailure::Failed(error.to_string()))
         })
     }
 
-    fn deleted_within(&self, log: &LogId, class: vigil_model::Class, seqs: std::ops::Range<u64>) -> Option<Missing> {
+    fn deleted_within(&self, log: &LogId, class: Class, seqs: std::ops::Range<u64>) -> Option<Missing> {
         let queries = &self.queries;
-        queries.shared.retention.gaps.missing_blocks(&*queries.store, &queries.members, log, class, seqs)
+        queries.retention.gaps.missing_blocks(&*queries.store, &queries.members, log, class, seqs)
     }
 }

@@ -12,10 +12,11 @@ use vigil_node::HiddenEvents;
 use super::dropped::DroppedBodies;
 use crate::cold_storage::FetchedData;
 use crate::erasure::worker::masked;
+use crate::follower::LogFollower;
 use crate::indexing::memory_buffer::{BufferSnapshot, BufferedBlock, BufferedBody};
 
-/// Number of local sequence entries read per batch.
-const READ_BLOCKS: usize = 16;
+/// Number of local sequence entries read per batch. It is small, because the caller may have enough after one block.
+const READ_BLOCKS: u64 = 16;
 
 /// The in-memory buffer layered over the store.
 pub(crate) struct Source {
@@ -122,13 +123,12 @@ impl Source {
     /// block. Unreadable bodies are logged and skipped.
     pub(crate) fn batches_after(&self, local_seq: u64, bytes: usize) -> Result<Vec<TailBatch>, SourceError> {
         let mut batches = Vec::new();
-        let mut next = local_seq.saturating_add(1);
+        let mut follower = LogFollower::after(local_seq);
         let mut left = bytes as u64;
-        while next <= self.buffer.after && left > 0 {
-            let entries = self.store.local_seqs(next, READ_BLOCKS).map_err(source_error)?;
-            let Some(last) = entries.last() else { break };
-            next = last.local_seq + 1;
-            for entry in entries.iter().filter(|entry| entry.local_seq <= self.buffer.after) {
+        while left > 0 {
+            let upto = follower.position().saturating_add(READ_BLOCKS).min(self.buffer.after);
+            let Some(entries) = follower.next_blocks(&*self.store, upto).map_err(source_error)? else { break };
+            for entry in &entries {
                 if left == 0 {
                     return Ok(batches);
                 }
@@ -182,9 +182,11 @@ impl Source {
 pub(crate) fn source_error(error: StoreError) -> SourceError {
     match error {
         StoreError::Corrupt { .. } => SourceError::Corrupt(error.to_string()),
-        StoreError::Newer { .. } | StoreError::InUse(_) | StoreError::Damaged(_) | StoreError::Io(_) => {
-            SourceError::Failed(error.to_string())
-        }
+        StoreError::Newer { .. }
+        | StoreError::InUse(_)
+        | StoreError::Damaged(_)
+        | StoreError::Full(_)
+        | StoreError::Io(_) => SourceError::Failed(error.to_string()),
     }
 }
 

@@ -17,10 +17,8 @@ use super::dropped::DroppedBodies;
 use super::source::source_error;
 use crate::cold_storage::FetchedData;
 use crate::erasure::worker::read_whole;
+use crate::follower::LogFollower;
 use crate::indexing::replay::spans;
-
-/// Number of local sequence entries read per batch.
-const READ_BLOCKS: usize = 1_024;
 
 /// Header data read for queries, cached until the blocks are indexed: 72 bytes per body.
 #[derive(Default)]
@@ -121,11 +119,9 @@ impl Spans {
         }
         self.from = from;
         self.bodies.drain(..self.bodies.partition_point(|body| body.local_seq < from));
-        while self.upto < upto {
-            let limit = usize::try_from(upto - self.upto).unwrap_or(usize::MAX).min(READ_BLOCKS);
-            let entries = store.local_seqs(self.upto + 1, limit)?;
-            let Some(last) = entries.last() else { break };
-            self.upto = last.local_seq;
+        let mut follower = LogFollower::after(self.upto);
+        while let Some(entries) = follower.next_blocks(store, upto)? {
+            self.upto = follower.position();
             self.bodies.extend(entries.iter().flat_map(|entry| spans(store, entry)));
         }
         Ok(())

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use serde_json::Value;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
-use vigil_backend::{BacktestOrder, ClusterFailure, FailureKind, QueryAnswer, QueryFailure, QueryRequest, fail};
+use vigil_backend::{
+    BacktestOrder, BacktestResult, ClusterFailure, FailureKind, QueryAnswer, QueryFailure, QueryRequest, fail,
+};
 use vigil_client::row::Row;
 use vigil_index::Cursor;
 use vigil_index::limits::ANSWER_ROWS_MAX;
@@ -26,7 +27,7 @@ pub(super) async fn run(
     queries: Arc<Queries>,
     places: Arc<Semaphore>,
     order: BacktestOrder,
-) -> Result<Vec<Value>, ClusterFailure> {
+) -> Result<Vec<BacktestResult>, ClusterFailure> {
     let place = places.acquire_owned().await.expect("it is never closed");
     let (_wanted, caller) = watch::channel(());
     let events = Local { queries, order, asked: clock::now(), runtime: Handle::current(), caller };
@@ -48,7 +49,7 @@ struct Local {
 }
 
 impl Local {
-    fn test(&self) -> Result<Vec<Value>, ClusterFailure> {
+    fn test(&self) -> Result<Vec<BacktestResult>, ClusterFailure> {
         let (rules, refused) = vigil_detect::read("rule", &self.order.text);
         if let Some(fault) = refused.first() {
             return Err(fail(
@@ -66,8 +67,8 @@ impl Local {
         for rule in &rules {
             let found = backtest::run(self, rule, limit)?;
             if let Some((found, filter)) = found.zip(backtest::search_filter(rule)) {
-                let mut result = found.json(rule, &self.order.from.to_string());
-                result["query"] = filter.to_string().into();
+                let mut result = found.result(rule, &self.order.from.to_string());
+                result.query = Some(filter.to_string());
                 results.push(result);
             }
         }

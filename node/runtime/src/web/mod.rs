@@ -6,12 +6,13 @@ mod watch;
 use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
-use serde_json::Value;
 use tokio::sync::Semaphore;
 use vigil_api::Assets;
 use vigil_backend::{
-    BacktestOrder, Boxed, ClusterFailure, FailureKind, Provenance, ScrubRequest, Watcher, WebBackend, fail,
+    BacktestOrder, BacktestResult, Boxed, ClusterFailure, FailureKind, Provenance, ScrubRequest, ScrubTest, Watcher,
+    WebBackend, fail,
 };
+use vigil_ingest::Refusal;
 use vigil_ingest::{InputKind, Sources};
 use vigil_model::EventId;
 use vigil_settings::Settings;
@@ -40,7 +41,10 @@ pub(super) fn assets() -> Assets {
 /// A new setup code, if browsers of other machines can reach the node and would be refused without one.
 pub(super) fn setup_code(settings: &Settings, has_tokens: bool) -> Option<String> {
     let is_reachable = !settings.http.ip().is_loopback() || settings.public_url.is_some();
-    let bytes = identity::random::<20>().ok().filter(|_| is_reachable && !settings.insecure_http && !has_tokens)?;
+    if !is_reachable || settings.insecure_http || has_tokens {
+        return None;
+    }
+    let bytes = identity::random::<20>().ok()?;
     Some(BASE32_NOPAD.encode(&bytes).to_ascii_lowercase())
 }
 
@@ -76,11 +80,11 @@ impl WebBackend for Web {
         watch::watcher(self.members.clone(), self.alert_state.clone())
     }
 
-    fn backtest(&self, order: BacktestOrder) -> Answer<Vec<Value>> {
+    fn backtest(&self, order: BacktestOrder) -> Answer<Vec<BacktestResult>> {
         Box::pin(backtest::run(self.queries.clone(), self.backtests.clone(), order))
     }
 
-    fn scrub_test(&self, request: ScrubRequest) -> Answer<Value> {
+    fn scrub_test(&self, request: ScrubRequest) -> Answer<ScrubTest> {
         let sources = self.shared.sources.read().clone();
         Box::pin(async move { flat(blocking(move || scrub_test(&sources, &request)).await) })
     }
@@ -90,7 +94,7 @@ impl WebBackend for Web {
     }
 }
 
-fn scrub_test(sources: &Sources, request: &ScrubRequest) -> Result<Value, ClusterFailure> {
+fn scrub_test(sources: &Sources, request: &ScrubRequest) -> Result<ScrubTest, ClusterFailure> {
     let unknown =
         || fail(FailureKind::NotFound, "unknown_source", "there is no source of this name", "/v1/status lists them");
     let source = match &request.source {
@@ -103,12 +107,11 @@ fn scrub_test(sources: &Sources, request: &ScrubRequest) -> Result<Value, Cluste
         None => source.decoder_config.pipeline.scrubbers().collect(),
     };
     let scrubbed = if request.event {
-        let invalid = |why: String| fail(FailureKind::Invalid, "bad_event", &why, "an event is one JSON object");
+        let invalid =
+            |why: Refusal| fail(FailureKind::Invalid, "bad_event", &why.to_string(), "an event is one JSON object");
         Scrubbed::event(scrubbers.iter().copied(), &request.text).map_err(invalid)?
     } else {
         Scrubbed::text(scrubbers.iter().copied(), &request.text)
     };
-    let mut answer = scrubbed.json();
-    answer["enabled"] = (!scrubbers.is_empty()).into();
-    Ok(answer)
+    Ok(ScrubTest { scrubbed: scrubbed.report(), enabled: !scrubbers.is_empty() })
 }

@@ -34,7 +34,10 @@ fn differences(before: &Control, now: &Control) -> Vec<Topic> {
     let topics = [
         (Topic::Rules, differ(rules::KIND.singular)),
         (Topic::Dashboards, differ(dashboards::KIND.singular)),
-        (Topic::Documents, kinds::ALL.iter().any(|kind| differ(kind.singular)) || differ(personal::KIND)),
+        (
+            Topic::Documents,
+            kinds::ALL.iter().any(|kind| differ(kind.singular)) || personal::KINDS.into_iter().any(differ),
+        ),
         (Topic::Accounts, differ(FACTS_KIND) || differ(personal::KIND) || before.tokens() != now.tokens()),
         (Topic::Privacy, !before.erasures().is_same(now.erasures()) || !before.holds().is_same(now.holds())),
     ];

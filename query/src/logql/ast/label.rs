@@ -27,28 +27,38 @@ pub enum TextTest {
 
 /// A regular expression that must match the whole text.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Whole(Pattern);
-
-const OPEN: &str = "^(?s:";
-const CLOSE: &str = ")$";
+pub struct Whole {
+    /// The source text, without anchors.
+    text: String,
+    anchored: Pattern,
+}
 
 impl Whole {
     /// Compiles the pattern.
     pub fn new(text: &str) -> Result<Whole, BadPattern> {
         // Compile it alone first, so that the wrapper cannot make `a)|(b` valid.
         let alone = crate::logql::re2::compile(text)?;
-        Pattern::new(&format!("{OPEN}{}{CLOSE}", alone.text())).map(Whole)
+        Whole::anchoring(alone.text(), alone.text())
+    }
+
+    /// Like [`Whole::new`], but `\d`, `\s`, `\w` and `\b` know only ASCII, as in Prometheus.
+    pub fn with_ascii_classes(text: &str) -> Result<Whole, BadPattern> {
+        let alone = crate::logql::re2::compile_with_ascii_classes(text)?;
+        Whole::anchoring(text, alone.text())
+    }
+
+    fn anchoring(text: &str, pattern: &str) -> Result<Whole, BadPattern> {
+        Ok(Whole { text: text.to_owned(), anchored: Pattern::new(&format!("^(?s:{pattern})$"))? })
     }
 
     /// Returns the source text, without anchors.
     pub fn text(&self) -> &str {
-        let text = self.0.text();
-        &text[OPEN.len()..text.len() - CLOSE.len()]
+        &self.text
     }
 
     /// Returns the anchored pattern.
     pub fn pattern(&self) -> &Pattern {
-        &self.0
+        &self.anchored
     }
 }
 
@@ -58,8 +68,8 @@ impl TextTest {
         match self {
             TextTest::Equal(own) => own == text,
             TextTest::NotEqual(own) => own != text,
-            TextTest::Matches(whole) => whole.0.regex().is_match(text),
-            TextTest::NotMatches(whole) => !whole.0.regex().is_match(text),
+            TextTest::Matches(whole) => whole.anchored.regex().is_match(text),
+            TextTest::NotMatches(whole) => !whole.anchored.regex().is_match(text),
         }
     }
 }

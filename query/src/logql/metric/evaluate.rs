@@ -71,6 +71,7 @@ fn aggregate(
     steps: &Steps,
 ) -> Vec<DenseSeries> {
     let reduce = |reduction| series::reduce(&vector, reduction, grouping, steps);
+    let select = |vector, direction| series::select(vector, |_| count, f64::clone, direction, grouping, steps);
     match function {
         VectorFunction::Sum => reduce(Reduction::Sum),
         VectorFunction::Avg => reduce(Reduction::Avg),
@@ -79,11 +80,9 @@ fn aggregate(
         VectorFunction::Count => reduce(Reduction::Count),
         VectorFunction::Stddev => reduce(Reduction::Stddev),
         VectorFunction::Stdvar => reduce(Reduction::Stdvar),
-        VectorFunction::Topk | VectorFunction::ApproxTopk => {
-            series::select(vector, count, Direction::Descending, grouping, steps)
-        }
-        VectorFunction::Bottomk => series::select(vector, count, Direction::Ascending, grouping, steps),
-        VectorFunction::Sort => series::sort(vector, Direction::Ascending),
-        VectorFunction::SortDesc => series::sort(vector, Direction::Descending),
+        VectorFunction::Topk | VectorFunction::ApproxTopk => select(vector, Direction::Descending),
+        VectorFunction::Bottomk => select(vector, Direction::Ascending),
+        VectorFunction::Sort => series::sort(vector, f64::clone, Direction::Ascending),
+        VectorFunction::SortDesc => series::sort(vector, f64::clone, Direction::Descending),
     }
 }

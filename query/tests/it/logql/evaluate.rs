@@ -143,7 +143,7 @@ fn numbers() {
 }
 
 #[test]
-fn series_become_fewer() {
+fn aggregations_reduce_series() {
     check(
         "
         avg(ONE)
@@ -207,7 +207,7 @@ fn series_become_fewer() {
 }
 
 #[test]
-fn series_meet_numbers_and_each_other() {
+fn series_combine_with_scalars_and_other_series() {
     check(
         "
         ONE * 2

@@ -1,7 +1,8 @@
 //! Checks that whatever a node drops is on another node's disk, and is not fetched again.
 //!
 //! Not verified: data held only by disks that were rolled back, by members that were removed, or by a member whose key
-//! turned out to be used by two processes, after they had reported holding it; and what an equivocator drops.
+//! turned out to be used by two processes, after they had reported holding it; what an equivocator drops; and the
+//! branches of an equivocator's log, which are no part of the log once the fork is known.
 
 use vigil_crdt::memory::MemoryStore;
 use vigil_crdt::{Layout, LogStore};
@@ -33,6 +34,11 @@ impl Cluster<'_> {
     ) -> CheckResult {
         if self.sites[who.site].trust == Trust::Equivocator {
             // It does not know of its other half, whose blocks its peers may hold.
+            return Ok(());
+        }
+        if self.sites.iter().any(|site| site.node == log.node && site.trust == Trust::Equivocator) {
+            // Peers report how many blocks they hold, not of which branch.
+            self.forgive_lost_within(log, class, &seqs);
             return Ok(());
         }
         let process = self.alive(who);

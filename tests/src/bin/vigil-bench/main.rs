@@ -1,10 +1,13 @@
-//! Benchmarks real nodes and prints the figures as JSON, or for `search` as a table: `vigil-bench NAME [--json FILE]`.
+//! Benchmarks real nodes and prints the figures as JSON, or for `search` and `metrics` as a table:
+//! `vigil-bench NAME [--json FILE]`.
 
 mod alerts;
 mod ingest;
 mod latency;
 mod load;
 mod machine;
+mod metrics;
+mod peer;
 mod program;
 mod replicate;
 mod search;
@@ -21,10 +24,12 @@ struct Bench {
     run: fn() -> anyhow::Result<Value>,
 }
 
-/// The one benchmark that `all` leaves out, because it takes hours.
+/// `all` leaves it out, because it takes hours.
 const STEADY: &str = "steady";
+/// `all` leaves it out, because it needs files of samples.
+const METRICS: &str = "metrics";
 
-const BENCHES: [Bench; 12] = [
+const BENCHES: [Bench; 13] = [
     Bench { name: "append", about: "durable signed append of 300-byte records, no index", run: program::append },
     Bench { name: "index", about: "terms and partitions alone, no log", run: program::index },
     Bench { name: "ingest", about: "formats, scrubbing and stages alone, on one thread", run: program::parse },
@@ -35,6 +40,11 @@ const BENCHES: [Bench; 12] = [
         name: "search",
         about: "ingest, disk and queries of 1 M log lines, next to VictoriaLogs",
         run: search::all,
+    },
+    Bench {
+        name: METRICS,
+        about: "remote write, disk and PromQL, next to Prometheus and VictoriaMetrics",
+        run: metrics::all,
     },
     Bench { name: "visible", about: "acknowledged to visible in a query at 5,000 events/s", run: latency::visible },
     Bench { name: "single", about: "one event in a request, on an idle node", run: latency::single },
@@ -64,7 +74,8 @@ fn run(arguments: &[String]) -> anyhow::Result<()> {
         [name, flag, file] if flag == "--json" => (name, Some(file)),
         _ => anyhow::bail!("usage: vigil-bench NAME|all [--json FILE], or --list"),
     };
-    let is_chosen = |bench: &&Bench| bench.name == names || (names == "all" && bench.name != STEADY);
+    let is_chosen =
+        |bench: &&Bench| bench.name == names || (names == "all" && ![STEADY, METRICS].contains(&bench.name));
     let chosen: Vec<_> = BENCHES.iter().filter(is_chosen).collect();
     anyhow::ensure!(!chosen.is_empty(), "there is no bench `{names}`; --list names them");
     let mut results = serde_json::Map::new();
@@ -76,6 +87,8 @@ fn run(arguments: &[String]) -> anyhow::Result<()> {
     let text = serde_json::to_string_pretty(&report)?;
     if names == "search" {
         print(&search::table(&report["benches"]["search"]));
+    } else if names == METRICS {
+        print(&metrics::table(&report["benches"][METRICS]));
     } else if file.is_none() {
         print(&text);
     }

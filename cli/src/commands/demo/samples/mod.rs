@@ -1,6 +1,8 @@
-//! The kinds of sample data. To add one, such as metrics, write a module with a [`Sample`] and list it in [`SAMPLES`].
+//! The kinds of sample data. To add one, write a module with a [`Sample`] and list it in [`SAMPLES`].
 
+mod hosts;
 mod logins;
+mod otlp;
 mod shop;
 
 use std::ops::Range;
@@ -28,7 +30,7 @@ pub(super) struct Sample {
     pub(super) commands: &'static [&'static str],
 }
 
-pub(super) static SAMPLES: [Sample; 2] = [shop::SAMPLE, logins::SAMPLE];
+pub(super) static SAMPLES: [Sample; 3] = [shop::SAMPLE, logins::SAMPLE, hosts::SAMPLE];
 
 /// Stores the rules and dashboards on the first node, and waits until all nodes apply the rules. A rule sees only the
 /// events that arrive after it.

@@ -16,7 +16,7 @@ fn batches(text: &[u8], format: Format, size: usize, piece: usize) -> Vec<Batch>
 }
 
 #[test]
-fn no_line_is_lost_or_moved_whatever_the_pieces() {
+fn chunking_loses_and_reorders_no_line() {
     let text: String = (1..=500).map(|n| format!("line {n}{}\n", "x".repeat(n % 37))).collect();
     for (size, piece) in [(1, 1), (100, 7), (64, 4_096), (1_000, 100), (1 << 20, 333), (50, 100_000)] {
         let batches = batches(text.as_bytes(), Format::Lines, size, piece);
@@ -42,7 +42,7 @@ fn the_last_line_needs_no_end_and_too_long_lines_are_named() {
 }
 
 #[test]
-fn arrays_become_lines_that_know_where_they_were() {
+fn array_elements_keep_their_line_numbers() {
     let batches = batches(b"[\n{\"a\":1},\n{\"a\":\n2},\n{\"a\":3}]", Format::Detect, 12, 3);
     let lines: Vec<u64> = batches.iter().map(|batch| batch.lines.of(1)).collect();
     assert_eq!(lines, [2, 5]);
@@ -50,7 +50,7 @@ fn arrays_become_lines_that_know_where_they_were() {
 }
 
 #[test]
-fn formats_go_by_the_first_bytes() {
+fn the_format_is_detected_from_the_first_bytes() {
     let table = [
         ("{\"a\":1}\n", Format::Ndjson),
         ("\n {\"a\":1}", Format::Ndjson),

@@ -72,7 +72,7 @@ impl<'c> Walk<'c, '_, '_> {
             0x04 => self.flattener.close(self.draft),
             0x05 => match at.u8()? {
                 1 => at.text().and_then(|text| self.text(&text)),
-                _ => Err(damaged("a value is no text")),
+                _ => Err(damaged("a value is not text")),
             },
             0x06 => {
                 self.end_attribute()?;

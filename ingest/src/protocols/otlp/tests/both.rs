@@ -83,13 +83,13 @@ proptest! {
     }
 
     #[test]
-    fn no_bytes_are_a_panic(body in prop::collection::vec(any::<u8>(), 0..200)) {
+    fn no_bytes_cause_a_panic(body in prop::collection::vec(any::<u8>(), 0..200)) {
         let _ = decode(Encoding::Protobuf, &body);
         let _ = decode(Encoding::Json, &body);
     }
 
     #[test]
-    fn no_damage_is_a_panic(request in request(), at: prop::sample::Index, byte: u8, cut: prop::sample::Index) {
+    fn no_damage_causes_a_panic(request in request(), at: prop::sample::Index, byte: u8, cut: prop::sample::Index) {
         let json = json_encoder::request(&request).to_string().into_bytes();
         for (encoding, mut body) in [(Encoding::Protobuf, request.encode_to_vec()), (Encoding::Json, json)] {
             if !body.is_empty() {

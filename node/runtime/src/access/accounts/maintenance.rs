@@ -77,11 +77,14 @@ impl Store {
             }
             self.share().await?;
         }
-        self.copy_forward(control, &me, sweeps).await?;
+        for kind in personal::KINDS {
+            self.copy_forward(kind, control, &me, sweeps).await?;
+        }
         // Versions of an erased person are erased immediately: a partitioned node may have written more.
         let control = self.members.snapshot();
-        let documents = control.documents().of_kind(personal::KIND);
-        let topics = personal::topics(&documents).filter(|topic| sweeps || topic.is_erased);
+        let documents = personal::KINDS.map(|kind| control.documents().of_kind(kind));
+        let topics = documents.iter().flat_map(|pointers| personal::topics(pointers));
+        let topics = topics.filter(|topic| sweeps || topic.is_erased);
         let old = topics.flat_map(|topic| outdated(&topic)).filter(|version| is_ours(version, &control, &me));
         let events: Vec<_> = old.filter_map(|version| version.location).map(|location| location.event).collect();
         if events.iter().any(|event| !control.erasures().contains(event)) {
@@ -102,16 +105,22 @@ impl Store {
     /// would retain all later audit events. A former member's values are copied immediately: the removal may have
     /// voided a later version, because of which other nodes have already destroyed this one. The copy becomes current
     /// and has an active author, so each node makes at most one.
-    async fn copy_forward(&self, control: &Control, me: &NodeId, sweeps: bool) -> Result<(), ClusterFailure> {
+    async fn copy_forward(
+        &self,
+        kind: &str,
+        control: &Control,
+        me: &NodeId,
+        sweeps: bool,
+    ) -> Result<(), ClusterFailure> {
         let now = clock::now();
-        let retention_age = self.retention_age().filter(|_| sweeps);
+        let retention_age = if sweeps { self.retention_age() } else { None };
         let before = retention_age.map(|age| now.0.saturating_sub(i64::try_from(age.as_nanos()).unwrap_or(i64::MAX)));
         let is_due = |version: &Pointer| match control.active(&version.authorship.by) {
             true => version.authorship.by == *me && before.is_some_and(|before| version.authorship.at.0 < before),
             // A copy would not supersede a version from a clock that was ahead, and would be repeated endlessly.
             false => version.authorship.at < now,
         };
-        let documents = control.documents().of_kind(personal::KIND);
+        let documents = control.documents().of_kind(kind);
         let mut changes = Vec::new();
         for topic in personal::topics(&documents).collect::<Vec<_>>() {
             if let Some(current) = topic.current().filter(is_due)
@@ -121,7 +130,7 @@ impl Store {
                 changes.push(personal::point(topic.owner, topic.name, current.order, Some(location)));
             }
         }
-        self.change(personal::KIND, changes).await
+        self.change(kind, changes).await
     }
 }
 

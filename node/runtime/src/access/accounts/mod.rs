@@ -24,6 +24,7 @@ use self::store::{Entry, Store};
 use crate::backend::{flat, spawned};
 use crate::os::clock;
 use crate::replication::peer_status::PeerRows;
+use crate::retention::RetentionTracker;
 use crate::subsystem::{Foundation, Tasks};
 
 /// Retry interval for an unreadable profile, whose key or event may not have replicated yet.
@@ -85,11 +86,11 @@ impl Cache {
 
 impl Accounts {
     /// Creates the account store. Call it before the core thread runs, so that no change of rights goes unseen.
-    pub(crate) fn new(foundation: &Foundation) -> Arc<Accounts> {
+    pub(crate) fn new(foundation: &Foundation, retention: Arc<RetentionTracker>) -> Arc<Accounts> {
         let changes = foundation.members.changes();
         let snapshot = foundation.members.snapshot();
         let accounts = Arc::new(Accounts {
-            store: Arc::new(Store::new(foundation)),
+            store: Arc::new(Store::new(foundation, retention)),
             rows: foundation.rows.clone(),
             cache: Mutex::default(),
         });
@@ -129,9 +130,10 @@ pub(crate) fn is_in_use(control: &Control) -> bool {
     !control.documents().of_kind(keys::KIND).is_empty()
 }
 
-/// Returns the audit events that hold current user data.
+/// Returns the audit events that hold current values, of users or shared.
 pub(crate) fn events(control: &Control) -> BTreeSet<EventId> {
-    personal::current_events(&control.documents().of_kind(personal::KIND)).collect()
+    let pointers = personal::KINDS.map(|kind| control.documents().of_kind(kind));
+    pointers.iter().flat_map(|pointers| personal::current_events(pointers)).collect()
 }
 
 // Writes are spawned so that a client disconnect does not leave them half done.
@@ -155,8 +157,8 @@ impl AccountStore for Accounts {
     }
 
     fn topics(&self, owner: PersonId) -> Vec<String> {
-        let documents = self.store.members.snapshot().documents().of_kind(personal::KIND);
-        let own = personal::topics(&documents).filter(|topic| topic.owner == owner && topic.location().is_some());
+        let documents = self.store.members.snapshot().documents().of_kind(personal::kind_of(owner));
+        let own = personal::topics_starting_with(&documents, owner, "").filter(|topic| topic.location().is_some());
         own.map(|topic| topic.name.to_owned()).collect()
     }
 

@@ -44,11 +44,11 @@ pub(super) struct Store {
 }
 
 impl Store {
-    pub(super) fn new(foundation: &Foundation) -> Store {
+    pub(super) fn new(foundation: &Foundation, retention: Arc<RetentionTracker>) -> Store {
         Store {
             identity: foundation.identity.clone(),
             members: foundation.members.clone(),
-            retention: foundation.shared.retention.clone(),
+            retention,
             logs: foundation.store.clone(),
             admin: foundation.admin.clone(),
             keys: Mutex::default(),
@@ -69,14 +69,17 @@ impl Store {
     /// Returns the current value of a topic.
     pub(super) fn read(&self, owner: PersonId, topic: &str) -> Result<Option<Vec<u8>>, ClusterFailure> {
         let control = self.members.snapshot();
-        let documents = control.documents().of_kind(personal::KIND);
+        let documents = control.documents().of_kind(personal::kind_of(owner));
         let Some(topic) = personal::topic(&documents, owner, topic) else { return Ok(None) };
         topic.location().map(|at| self.decrypt(&control, &topic, &at).ok_or_else(unreadable)).transpose()
     }
 
     /// Returns `None` if the event or the key is missing locally, or the event is erased.
     pub(super) fn decrypt(&self, control: &Control, topic: &Topic<'_>, at: &Location) -> Option<Vec<u8>> {
-        let key = *self.keys(control).get(&at.key).filter(|_| !control.erasures().contains(&at.event))?;
+        if control.erasures().contains(&at.event) {
+            return None;
+        }
+        let key = *self.keys(control).get(&at.key)?;
         let block = BlockRef { log: self.logs.log_number(&at.event.log)?, seq: at.event.seq };
         let (_, records) = self.logs.body(block, Class::Audit).ok()??;
         let record = records.get(at.event.offset as usize)?;
@@ -88,7 +91,7 @@ impl Store {
 
     /// Writes new values of one owner. They become visible together.
     pub(super) async fn write(&self, owner: PersonId, entries: Vec<Entry>) -> Result<(), ClusterFailure> {
-        let documents = self.members.snapshot().documents().of_kind(personal::KIND);
+        let documents = self.members.snapshot().documents().of_kind(personal::kind_of(owner));
         let mut changes = Vec::new();
         for (topic, value) in entries {
             let latest = personal::topic(&documents, owner, &topic).and_then(|topic| topic.versions().max());
@@ -99,7 +102,7 @@ impl Store {
             };
             changes.push(personal::point(owner, &topic, order, location));
         }
-        self.change(personal::KIND, changes).await
+        self.change(personal::kind_of(owner), changes).await
     }
 
     /// Writes the event that holds a value; nothing points to it yet.

@@ -18,13 +18,13 @@ use vigil_backend::TailBatch;
 use vigil_crdt::StoreError;
 use vigil_detect::RuleSet;
 use vigil_detect::correlate::Revision;
-use vigil_model::{BlockRef, Class, EventId, Hash, Timestamp};
+use vigil_model::{BlockRef, Hash, Timestamp};
 use vigil_respond::Case;
 
 use self::episodes::{EpisodeBuilder, FindingsRecord};
 use self::evaluation::LogEvaluator;
 use super::context::AlertContext;
-use super::findings::{arrived, received};
+use super::findings::{FindingsReader, arrived, received};
 use super::labels::labels;
 use super::outbox::{BUSY, IDLE, Outbox};
 use super::overflow::Overflow;
@@ -56,8 +56,8 @@ struct Detector {
     outbox: Outbox,
     /// The last local sequence number processed.
     seen: u64,
-    /// Findings up to this local sequence number were loaded at startup.
-    read: u64,
+    /// It feeds `episode_builder`. After the start it is ahead of `seen`, until the older events are evaluated.
+    findings: FindingsReader,
     /// Time up to which this node's events have been processed; the current time when none are pending.
     upto: Timestamp,
     watermarks: PeerWatermarks,
@@ -95,7 +95,7 @@ impl Detector {
             episode_builder: EpisodeBuilder::new(active, now, context.window_bytes),
             outbox: Outbox::new(context.admin.core.clone()),
             seen: context.begins_after,
-            read: context.begins_after,
+            findings: FindingsReader::default(),
             upto: Timestamp::MIN,
             watermarks: PeerWatermarks::new(),
             rules,
@@ -119,6 +119,7 @@ impl Detector {
         // Backpressure: while the log accepts no writes, findings would only pile up here.
         if self.outbox.is_empty() {
             self.follow_log(now);
+            self.follow_findings(now);
             self.evaluator.flush_if_due(now, &mut self.outbox);
         }
         let cases = self.changed_cases(now);
@@ -147,7 +148,7 @@ impl Detector {
 
     fn change_rules(&mut self, active: ActiveRules, now: Timestamp) -> Result<(), StoreError> {
         let mut episode_builder = EpisodeBuilder::new(active.clone(), now, self.context.window_bytes);
-        self.read_findings(&mut episode_builder, now)?;
+        self.findings = self.read_findings(&mut episode_builder, now)?;
         self.evaluator.finish(now, &mut self.outbox);
         let log = self.context.log;
         let next = self.evaluator.next();
@@ -157,7 +158,7 @@ impl Detector {
         Ok(())
     }
 
-    /// Processes newly durable blocks.
+    /// Evaluates this node's newly durable events.
     fn follow_log(&mut self, now: Timestamp) {
         let durable = self.context.shared.durable.load(Ordering::Acquire);
         if self.seen >= durable {
@@ -173,13 +174,12 @@ impl Detector {
         let own = self.context.log;
         let number = store.log_number(&own);
         for batch in &held {
-            if let Some(log) = number.filter(|_| batch.log == own) {
+            if batch.log == own
+                && let Some(log) = number
+            {
                 let received = received(&*store, BlockRef { log, seq: batch.seq }, now);
                 self.evaluator.take(batch, received, &mut self.outbox);
                 self.upto = self.upto.max(received);
-            }
-            if batch.class == Class::Findings && batch.local_seq > self.read {
-                self.apply_findings(batch);
             }
         }
         // No batch means that there is no body up to `durable`.
@@ -189,16 +189,18 @@ impl Detector {
         }
     }
 
-    fn apply_findings(&mut self, batch: &TailBatch) {
-        let control = self.context.members.snapshot();
-        for (offset, record) in (0..).zip(batch.records.iter()) {
-            let Some(record) = record else { continue };
-            let id = EventId { log: batch.log, seq: batch.seq, class: batch.class, offset };
-            match episodes::read(id, &record) {
-                Some(FindingsRecord::Finding(finding)) => self.episode_builder.add_finding(&finding, &control),
-                Some(FindingsRecord::Partial(partial)) => self.episode_builder.add_partial(&partial),
+    /// Adds the findings of all nodes, as far as [`Detector::follow_log`] has come.
+    fn follow_findings(&mut self, now: Timestamp) {
+        let Detector { context, episode_builder, findings, seen, .. } = self;
+        let control = context.members.snapshot();
+        let followed =
+            findings.follow(&*context.store, *seen, now, &mut |_, id, record| match episodes::read(id, record) {
+                Some(FindingsRecord::Finding(finding)) => episode_builder.add_finding(&finding, &control),
+                Some(FindingsRecord::Partial(partial)) => episode_builder.add_partial(&partial),
                 Some(FindingsRecord::Cursor(_)) | None => {}
-            }
+            });
+        if let Err(error) = followed {
+            tracing::error!(%error, "detection cannot read findings; retrying");
         }
     }
 

@@ -4,13 +4,13 @@ use std::sync::atomic::Ordering;
 
 use vigil_backend::TailBatch;
 use vigil_crdt::StoreError;
-use vigil_model::{BlockRef, Class, Timestamp};
+use vigil_model::{BlockRef, Class, EventId, Record, Timestamp};
 use vigil_respond::limits::INCIDENT_DAYS_MAX;
 
 use super::Detector;
 use super::episodes::{EpisodeBuilder, FindingsRecord, read};
 use super::own_progress::OwnProgress;
-use crate::alerts::findings::{DAY_MS, each_finding, received};
+use crate::alerts::findings::{DAY_MS, FindingsReader, received};
 
 impl Detector {
     /// Loads the findings from the log, then evaluates the events that the previous process left unprocessed.
@@ -18,13 +18,13 @@ impl Detector {
         let log = self.context.log;
         let control = self.context.members.snapshot();
         // After a panic, this process has already written some findings; they must not be produced again.
-        self.read = self.context.shared.durable.load(Ordering::Acquire);
+        let durable = self.context.shared.durable.load(Ordering::Acquire);
         let from = self.episode_builder.reads_from(now).min(now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS));
         let mut own = OwnProgress::default();
         // Block seq and local sequence number of each cursor in the current log.
         let mut cursors: Vec<(u64, u64)> = Vec::new();
         let episode_builder = &mut self.episode_builder;
-        each_finding(&*self.context.store, 1..=self.read, from, &mut |local_seq, id, record| match read(id, record) {
+        let mut restore = |local_seq, id: EventId, record: &Record<'_>| match read(id, record) {
             Some(FindingsRecord::Finding(finding)) => episode_builder.replay_finding(&finding, &control, now),
             Some(FindingsRecord::Partial(partial)) => {
                 episode_builder.add_partial(&partial);
@@ -39,19 +39,24 @@ impl Detector {
                 }
             }
             Some(FindingsRecord::Cursor(_)) | None => {}
-        })?;
+        };
+        self.findings = FindingsReader::replay(&*self.context.store, 1..=durable, from, &mut restore)?;
         let next = own.next(&log);
         let passed = cursors.into_iter().filter(|(seq, _)| *seq < next).map(|(_, local_seq)| local_seq);
         self.seen = passed.fold(self.seen, u64::max);
         self.finish_earlier_logs(&own, now)
     }
 
-    /// Loads the findings that are relevant to these rules.
-    pub(super) fn read_findings(&self, episode_builder: &mut EpisodeBuilder, now: Timestamp) -> Result<(), StoreError> {
+    /// Loads the findings that are relevant to these rules, and returns the reader of the later ones.
+    pub(super) fn read_findings(
+        &self,
+        episode_builder: &mut EpisodeBuilder,
+        now: Timestamp,
+    ) -> Result<FindingsReader, StoreError> {
         let control = self.context.members.snapshot();
         let from = episode_builder.reads_from(now);
-        let upto = self.seen.max(self.read);
-        each_finding(&*self.context.store, 1..=upto, from, &mut |_, id, record| match read(id, record) {
+        let upto = self.seen.max(self.findings.position());
+        FindingsReader::replay(&*self.context.store, 1..=upto, from, &mut |_, id, record| match read(id, record) {
             Some(FindingsRecord::Finding(finding)) => episode_builder.replay_finding(&finding, &control, now),
             Some(FindingsRecord::Partial(partial)) => episode_builder.add_partial(&partial),
             Some(FindingsRecord::Cursor(_)) | None => {}

@@ -67,7 +67,7 @@ impl IncidentService {
         let receipt = self.admin.append(Class::Findings, records).await.map_err(|refusal| not_written(&refusal))?;
         let local_seq = receipt.local_seq;
         let begun = std::time::Instant::now();
-        while !self.call(move |responder| responder.follower.position() >= local_seq).await?
+        while !self.call(move |responder| responder.findings.position() >= local_seq).await?
             && begun.elapsed() < APPLY_TIMEOUT
         {
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -115,10 +115,13 @@ fn tests(texts: &[String]) -> Answer<Vec<LabelMatcher>> {
 }
 
 fn matches_filter(filter: &IncidentFilter, tests: &[LabelMatcher], incident: &IncidentStatus) -> bool {
-    let severity = incident.severity.parse::<Severity>().unwrap_or_default();
+    let severity = incident.severity.as_str().parse::<Severity>().unwrap_or_default();
     let changed: Option<Timestamp> = incident.changed.parse().ok();
+    // The id of a file of metric rules stands for all of its alerts.
+    let file = incident.rule.split_once('/').map(|(file, _)| file);
+    let is_of_rule = |rule: &String| *rule == incident.rule || Some(rule.as_str()) == file;
     (filter.states.is_empty() || filter.states.contains(&incident.state))
-        && (filter.rules.is_empty() || filter.rules.contains(&incident.rule))
+        && (filter.rules.is_empty() || filter.rules.iter().any(is_of_rule))
         && severity >= filter.severity
         && tests.iter().all(|test| test.passes(&incident.labels))
         && filter.since.is_none_or(|since| changed.is_some_and(|changed| changed >= since))

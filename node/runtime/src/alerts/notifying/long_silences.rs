@@ -12,7 +12,7 @@ use vigil_respond::limits::SILENCE_DAYS_MAX;
 use vigil_respond::{Recorded, SilenceState, Silences};
 
 use super::records::{IncidentRecord, read};
-use crate::alerts::findings::{DAY_MS, each_finding};
+use crate::alerts::findings::{DAY_MS, FindingsReader, is_retry_due};
 use crate::follower::Bookmark;
 
 pub(crate) const FILE: &str = "silences";
@@ -23,15 +23,24 @@ const WRITE_EVERY_MS: i64 = 60 * 60 * 1_000;
 pub(super) struct LongSilences {
     /// Its state has one id per line.
     bookmark: Bookmark,
-    /// Listed records that could not be read. They stay listed for the next start.
+    /// Listed records that could not be read. They stay listed, and are tried again.
     unreadable: Vec<EventId>,
+    retried_at: Option<Timestamp>,
+    /// It has read the blocks that the list does not cover, and knows those that were unreadable.
+    unlisted: FindingsReader,
     /// When this process last wrote the file, and with which local sequence number.
     written: Option<(Timestamp, u64)>,
 }
 
 impl LongSilences {
     pub(super) fn new(data_dir: &Path) -> LongSilences {
-        LongSilences { bookmark: Bookmark { path: data_dir.join(FILE) }, unreadable: Vec::new(), written: None }
+        LongSilences {
+            bookmark: Bookmark { path: data_dir.join(FILE) },
+            unreadable: Vec::new(),
+            retried_at: None,
+            unlisted: FindingsReader::default(),
+            written: None,
+        }
     }
 
     /// Returns the actions on silences up to local sequence number `upto`, except erased and deleted ones.
@@ -42,21 +51,41 @@ impl LongSilences {
         now: Timestamp,
     ) -> Result<Vec<Recorded>, StoreError> {
         let (position, listed) = self.listed(upto).unwrap_or_default();
+        let mut actions = self.read_listed(store, listed);
+        if !self.unreadable.is_empty() {
+            let records = self.unreadable.len();
+            tracing::warn!(
+                records,
+                "cannot read the records of some silences; they take effect once they are readable"
+            );
+        }
+        let from = now.plus_millis(-SILENCE_DAYS_MAX * DAY_MS);
+        self.unlisted = FindingsReader::replay(store, position + 1..=upto, from, &mut |_, id, record| {
+            actions.extend(read(id, record).and_then(on_silence));
+        })?;
+        Ok(actions)
+    }
+
+    /// Returns the actions that [`LongSilences::load`] could not read, and that have become readable.
+    pub(super) fn retry(&mut self, store: &dyn LogStore, now: Timestamp) -> Vec<Recorded> {
+        let mut actions = Vec::new();
+        if !self.unreadable.is_empty() && is_retry_due(&mut self.retried_at, now) {
+            let listed = std::mem::take(&mut self.unreadable);
+            actions = self.read_listed(store, listed);
+        }
+        self.unlisted.retry(store, now, &mut |_, id, record| actions.extend(read(id, record).and_then(on_silence)));
+        actions
+    }
+
+    fn read_listed(&mut self, store: &dyn LogStore, listed: Vec<EventId>) -> Vec<Recorded> {
         let mut actions = Vec::new();
         for id in listed {
             match find(store, id) {
                 Ok(found) => actions.extend(found),
-                Err(error) => {
-                    tracing::warn!(%error, "the record of a silence is unreadable and ignored until the next start");
-                    self.unreadable.push(id);
-                }
+                Err(_) => self.unreadable.push(id),
             }
         }
-        let from = now.plus_millis(-SILENCE_DAYS_MAX * DAY_MS);
-        each_finding(store, position + 1..=upto, from, &mut |_, id, record| {
-            actions.extend(read(id, record).and_then(on_silence));
-        })?;
-        Ok(actions)
+        actions
     }
 
     /// Returns the local sequence number up to which the list is complete, and the list.
@@ -66,11 +95,15 @@ impl LongSilences {
         Some((position, ids))
     }
 
-    /// Updates the file if that is due. `silences` must reflect the log up to the local sequence number `upto`.
-    pub(super) fn write_if_due(&mut self, silences: &Silences, upto: u64, now: Timestamp) {
-        let is_current =
-            |(at, before): (Timestamp, u64)| before == upto || (at..at.plus_millis(WRITE_EVERY_MS)).contains(&now);
-        if self.written.is_some_and(is_current) {
+    /// Updates the file if that is due. `silences` must include all that `findings` has visited.
+    pub(super) fn write_if_due(&mut self, silences: &Silences, findings: &FindingsReader, now: Timestamp) {
+        if self.written.is_some_and(|(at, _)| (at..at.plus_millis(WRITE_EVERY_MS)).contains(&now)) {
+            return;
+        }
+        // An unreadable body may hold a silence, so the list is complete only before it.
+        let unreadable = [findings, &self.unlisted].into_iter().filter_map(FindingsReader::first_unreadable).min();
+        let upto = unreadable.map_or(findings.position(), |local_seq| local_seq - 1);
+        if self.written.is_some_and(|(_, before)| before == upto) {
             return;
         }
         self.written = Some((now, upto));
@@ -85,7 +118,7 @@ impl LongSilences {
 /// Returns the records to list for a silence, whatever the time, because the clock may be wrong. Those of an expired
 /// silence omit its creation, which would revive it if the expiry were erased.
 fn records(state: &SilenceState) -> impl Iterator<Item = EventId> {
-    let made = state.made.as_ref().filter(|_| state.expired.is_none()).map(|(signature, _)| signature);
+    let made = if state.expired.is_some() { None } else { state.made.as_ref().map(|(signature, _)| signature) };
     let ended = state.end.as_ref().map(|(_, signature)| signature);
     [made, ended, state.expired.as_ref()].into_iter().flatten().map(|signature| signature.record)
 }
@@ -112,6 +145,7 @@ mod tests {
     use vigil_respond::{Action, ActionKind, Incidents, Silence};
 
     use super::*;
+    use crate::damage_for_tests::Damage;
 
     fn day(number: i64) -> Timestamp {
         Timestamp((20_000 + number) * Timestamp::DAY)
@@ -122,8 +156,8 @@ mod tests {
     }
 
     /// Returns a store with one block for each action, all written on day 0.
-    fn store(kinds: Vec<ActionKind>) -> MemoryStore {
-        let store = MemoryStore::open(MemoryDisk::new()).expect("an empty disk");
+    fn store(disk: &MemoryDisk, kinds: Vec<ActionKind>) -> MemoryStore {
+        let store = MemoryStore::open(disk.clone()).expect("an empty disk");
         let mut author = Author::new(1, 1);
         author.set_clock(day(0));
         for (local_seq, kind) in (1..).zip(kinds) {
@@ -143,7 +177,8 @@ mod tests {
         let mut file = LongSilences::new(dir);
         let mut incidents = Incidents::default();
         file.load(store, upto, day(today)).expect("readable").into_iter().for_each(|action| incidents.act(action));
-        file.write_if_due(incidents.silences(), upto, day(today));
+        let recent = FindingsReader::replay(store, 1..=upto, day(today), &mut |_, _, _| {}).expect("readable");
+        file.write_if_due(incidents.silences(), &recent, day(today));
         let mut ends: Vec<_> = incidents.silences().active(day(today)).iter().map(|(_, until, _)| *until).collect();
         ends.sort_unstable();
         ends
@@ -151,13 +186,16 @@ mod tests {
 
     #[test]
     fn silences_survive_restarts_and_a_wrong_clock_but_not_an_erasure() {
-        let store = store(vec![
-            ActionKind::Silence(silence(100)),
-            ActionKind::Silence(silence(101)),
-            ActionKind::EndSilence(silence(101).id(day(0)), day(90)),
-            ActionKind::Silence(silence(102)),
-            ActionKind::ExpireSilence(silence(102).id(day(0))),
-        ]);
+        let store = store(
+            &MemoryDisk::new(),
+            vec![
+                ActionKind::Silence(silence(100)),
+                ActionKind::Silence(silence(101)),
+                ActionKind::EndSilence(silence(101).id(day(0)), day(90)),
+                ActionKind::Silence(silence(102)),
+                ActionKind::ExpireSilence(silence(102).id(day(0))),
+            ],
+        );
         let place = tempfile::tempdir().expect("a place for tests");
         let start = |upto, today| start(place.path(), &store, upto, today);
         assert_eq!(start(1, 40), [day(100)], "without a file");
@@ -169,5 +207,23 @@ mod tests {
         }
         assert_eq!(start(5, 70), [day(90)], "the expired one stays over");
         assert_eq!(start(2, 70), [day(101)], "the log has lost its end");
+    }
+
+    #[test]
+    fn a_silence_that_is_unreadable_at_the_start_takes_effect_after_its_repair() {
+        let disk = MemoryDisk::new();
+        let store = store(&disk, vec![ActionKind::Silence(silence(100)), ActionKind::Silence(silence(101))]);
+        let place = tempfile::tempdir().expect("a place for tests");
+        // First the file does not list the silence, then it does.
+        for today in [40, 50] {
+            let damage = Damage::to_body(&disk, &store, 0, Class::Findings);
+            assert_eq!(start(place.path(), &store, 2, today), [day(101)]);
+            let mut running = LongSilences::new(place.path());
+            running.load(&store, 2, day(today)).expect("one damaged body does not stop it");
+            assert_eq!(running.retry(&store, day(today + 1)).len(), 0);
+            damage.repair();
+            assert_eq!(running.retry(&store, day(today + 2)).len(), 1, "without a restart");
+            assert_eq!(start(place.path(), &store, 2, today + 3), [day(100), day(101)], "after a restart");
+        }
     }
 }

@@ -126,9 +126,10 @@ pub(super) fn write_detail(detail: &str, fields: &mut RecordBuilder) {
 /// Returns the member and problem that such a finding from any node refers to; `None` for other records.
 pub(super) fn read(record: &Record<'_>) -> Option<(NodeId, MemberProblem)> {
     let text = |name| record.get(name).and_then(|value| value.as_str());
-    let is_match = text("event.action") == Some(ACTION);
-    let rule = text(RULE).filter(|_| is_match)?;
-    let problem = MemberProblem::of_rule(rule)?;
+    if text("event.action") != Some(ACTION) {
+        return None;
+    }
+    let problem = MemberProblem::of_rule(text(RULE)?)?;
     Some((NodeId::parse(text(MEMBER)?)?, problem))
 }
 

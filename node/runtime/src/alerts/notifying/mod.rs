@@ -4,6 +4,7 @@
 //! Everything else (acknowledgements, silences, what other nodes have sent, problems of members) this thread reads from
 //! the log itself and writes through its own outbox, so that slow rules delay only new cases.
 
+mod alert_cases;
 mod delivery;
 mod incident_service;
 mod long_silences;
@@ -14,6 +15,7 @@ mod responses;
 mod risks;
 mod supervisor;
 mod test_notification;
+mod withheld;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
@@ -34,15 +36,15 @@ use self::long_silences::LongSilences;
 use self::member_problems::MemberProblems;
 use self::records::IncidentRecord;
 pub(super) use self::supervisor::work;
+use self::withheld::WithheldLog;
 use super::context::AlertContext;
 use super::detection::Detected;
-use super::findings::{DAY_MS, each_finding, follow_findings};
+use super::findings::{DAY_MS, FindingsReader};
 use super::labels::labels;
 use super::outbox::{BUSY, IDLE, Outbox};
 use super::overflow::Overflow;
 use super::peer_view::{self, PeerWatermarks};
 use super::rules::ActiveRules;
-use crate::follower::LogFollower;
 use crate::os::clock;
 
 /// How often the peer view is refreshed.
@@ -66,7 +68,7 @@ pub(crate) struct Responder {
     notifier: Notifier,
     effects: Vec<Effect>,
     outbox: Outbox,
-    follower: LogFollower,
+    findings: FindingsReader,
     /// The rules that detection last reported, and the position of each among them by its id.
     rules: ActiveRules,
     rule_indexes: BTreeMap<String, usize>,
@@ -78,6 +80,7 @@ pub(crate) struct Responder {
     peer_view_at: Timestamp,
     member_problems: MemberProblems,
     long_silences: LongSilences,
+    withheld: WithheldLog,
     /// Logs of clones of this node that it has already reported.
     reported_clones: BTreeSet<LogId>,
     /// Version of the alert settings in effect.
@@ -98,7 +101,7 @@ impl Responder {
             notifier: Notifier::new(context.log.node, settings),
             effects: Vec::new(),
             outbox: Outbox::new(context.admin.core.clone()),
-            follower: LogFollower::after(durable),
+            findings: FindingsReader::default(),
             rules: ActiveRules::default(),
             rule_indexes: BTreeMap::new(),
             overflow: Overflow::default(),
@@ -107,6 +110,7 @@ impl Responder {
             peer_view_at: Timestamp::MIN,
             member_problems: MemberProblems::default(),
             long_silences: LongSilences::new(&context.data_dir),
+            withheld: WithheldLog::default(),
             reported_clones: BTreeSet::new(),
             settings: version,
             broadcast_state: None,
@@ -117,11 +121,12 @@ impl Responder {
             responder.feed_notifier(Input::Action(action));
         }
         let from = now.plus_millis(-INCIDENT_DAYS_MAX * DAY_MS);
-        each_finding(&*store, 1..=durable, from, &mut |_, id, record| {
+        let findings = FindingsReader::replay(&*store, 1..=durable, from, &mut |_, id, record| {
             if let Some(record) = records::read(id, record) {
                 responder.apply(record);
             }
         })?;
+        responder.findings = findings;
         Ok(responder)
     }
 
@@ -139,7 +144,8 @@ impl Responder {
                     Ok(Call::Outcome(id, outcome)) => {
                         // A failure may be retried at once, which an acknowledgement must prevent.
                         self.catch_up();
-                        self.feed_notifier(Input::Outcome(id, outcome));
+                        self.notifier.handle_outcome(id, outcome, clock::now(), &mut self.effects);
+                        self.perform_effects();
                     }
                     Ok(Call::Stop) | Err(_) => break,
                 },
@@ -164,11 +170,12 @@ impl Responder {
             self.note_overflow(now);
             self.report_member_problems(now);
             self.report_clone(now);
-            self.long_silences.write_if_due(self.notifier.memory().silences(), self.follower.position(), now);
+            self.long_silences.write_if_due(self.notifier.memory().silences(), &self.findings, now);
         }
         if self.notifier.wake_at().is_some_and(|at| at <= now) {
             self.feed_notifier(Input::Wake);
         }
+        self.withheld.log_changes(&self.notifier);
         self.broadcast_changes(now);
         self.outbox.advance();
     }
@@ -182,15 +189,17 @@ impl Responder {
         }
         self.follow_erasures();
         self.follow_log();
+        self.follow_alerts();
     }
 
     fn follow_log(&mut self) {
         let durable = self.context.shared.durable.load(Ordering::Acquire);
-        let mut found = Vec::new();
-        let followed =
-            follow_findings(&*self.context.store, &mut self.follower, durable, Timestamp::MIN, &mut |_, id, record| {
-                found.extend(records::read(id, record));
-            });
+        let store = &*self.context.store;
+        let now = clock::now();
+        let mut found: Vec<_> = self.long_silences.retry(store, now).into_iter().map(IncidentRecord::Action).collect();
+        let followed = self.findings.follow(store, durable, now, &mut |_, id, record| {
+            found.extend(records::read(id, record));
+        });
         if let Err(error) = followed {
             tracing::error!(%error, "cannot read acknowledgements and silences from the log; retrying");
         }
@@ -201,6 +210,7 @@ impl Responder {
         let members = &self.context.members;
         let input = match record {
             IncidentRecord::Action(action) => Input::Action(action),
+            IncidentRecord::Alert(report) => return self.context.state.book.lock().add(&report, clock::now()),
             IncidentRecord::Fork { log, at, id } => {
                 Input::Report(Case::of_fork(&log, &members.name(&log.node), at, id))
             }
@@ -231,7 +241,7 @@ impl Responder {
     fn change_rules(&mut self, rules: ActiveRules) {
         self.rule_indexes = rules.rules.iter().enumerate().map(|(index, rule)| (rule.id.clone(), index)).collect();
         self.rules = rules;
-        let stays = |case: &Case| case.is_reported() || self.rule(&case.episode.rule).is_some();
+        let stays = |case: &Case| case.is_reported() || case.alert.is_some() || self.rule(&case.episode.rule).is_some();
         let known = self.notifier.memory().cases().filter(|case| !case.episode.withdrawn);
         let removed: Vec<Case> = known.filter(|case| !stays(case)).map(|case| (**case).clone()).collect();
         for mut case in removed {
@@ -255,7 +265,9 @@ impl Responder {
         // Other cases keep their labels: the rest of their evidence may have expired since.
         let is_newly_erased =
             |id: &EventId| id.class == Class::Logs && self.erasures.contains(id) && !before.contains(id);
-        let touched = self.notifier.memory().cases().filter(|case| case.episode.evidence.iter().any(is_newly_erased));
+        self.context.state.book.lock().relabel(is_newly_erased);
+        let of_detection = self.notifier.memory().cases().filter(|case| case.alert.is_none());
+        let touched = of_detection.filter(|case| case.episode.evidence.iter().any(is_newly_erased));
         let relabelled: Vec<Case> = touched.map(|case| self.relabelled((**case).clone())).collect();
         relabelled.into_iter().for_each(|case| self.inform_notifier(Input::Case(case)));
     }
@@ -284,21 +296,26 @@ impl Responder {
     /// Tells the notifier a case, report or action, without letting it send before it has all others.
     fn inform_notifier(&mut self, input: Input) {
         self.note_revisions(&input);
-        // Only an outcome has effects of its own.
-        self.notifier.apply(input, clock::now(), &mut Vec::new());
+        self.notifier.apply(input, clock::now());
     }
 
     /// Feeds an input to the notifier and performs its effects.
     fn feed_notifier(&mut self, input: Input) {
+        self.note_revisions(&input);
+        self.notifier.handle(input, clock::now(), &mut self.effects);
+        self.perform_effects();
+    }
+
+    fn perform_effects(&mut self) {
         let mut effects = std::mem::take(&mut self.effects);
         // A fenced node cannot record that it sent a notification, and would send it repeatedly.
         let fenced = !self.context.shared.fenced.lock().is_empty();
-        self.note_revisions(&input);
-        self.notifier.handle(input, clock::now(), &mut effects);
         for effect in effects.drain(..) {
             match effect {
                 Effect::Append(action) => self.append(&action),
-                Effect::Send { .. } if fenced => {}
+                Effect::Send { receiver, notice, .. } if fenced => {
+                    tracing::debug!(incidents = ?notice.incidents, receiver, "not notifying: this node is fenced");
+                }
                 Effect::Send { receiver, first, id, notice } => {
                     let receivers = self.context.state.alerting.receivers();
                     delivery::deliver(receivers, receiver, id, *notice, first, &self.context.calls);

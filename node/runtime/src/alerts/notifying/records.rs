@@ -1,6 +1,7 @@
 //! Parses the records of class findings that concern incidents directly, without a rule.
 
 use vigil_model::{EventId, LogId, NodeId, Record, Timestamp};
+use vigil_respond::alerts::AlertReport;
 use vigil_respond::{Action, MemberProblem, Recorded};
 
 use super::member_problems;
@@ -9,6 +10,8 @@ use crate::alerts::fork_alerts::forked;
 pub(super) enum IncidentRecord {
     /// An action on an incident or a silence.
     Action(Recorded),
+    /// An alert fires or has ended.
+    Alert(AlertReport),
     /// A log is forked.
     Fork { log: LogId, at: Timestamp, id: EventId },
     /// A member has a problem.
@@ -23,6 +26,9 @@ pub(super) fn read(id: EventId, record: &Record<'_>) -> Option<IncidentRecord> {
     }
     if let Some((node, problem)) = member_problems::read(record) {
         return Some(IncidentRecord::MemberProblem { node, problem, at, id });
+    }
+    if let Some(report) = AlertReport::read(record, id.log.node) {
+        return Some(IncidentRecord::Alert(report));
     }
     let action = Action::read(record).ok().flatten()?;
     Some(IncidentRecord::Action(Recorded { record: id, action }))

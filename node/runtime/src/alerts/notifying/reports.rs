@@ -20,6 +20,8 @@ impl Responder {
         found
             .retain(|(node, problem)| *problem != MemberProblem::Behind || !of.contains(&(*node, MemberProblem::Full)));
         context.state.member_problems.lock().clone_from(&of);
+        let full = of.iter().filter(|(_, problem)| *problem == MemberProblem::Full);
+        *context.rows.full_members.lock() = full.map(|(node, _)| *node).collect();
         let index = members.active_members().position(|node| *node == context.log.node).unwrap_or_default();
         let cases = self.notifier.memory();
         let is_reported = |node: &NodeId, problem: MemberProblem, since: Timestamp| {

@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 
 use vigil_backend::{
-    DestinationStatus, IncidentStatus, IncidentStory, NotificationFailure, NotificationStatus, SilenceStatus,
-    TimelineEntryStatus, TimelineEvent,
+    DestinationStatus, IncidentAlert, IncidentStatus, IncidentStory, NotificationFailure, NotificationStatus,
+    SilenceStatus, TimelineEntryStatus, TimelineEvent,
 };
 use vigil_model::tree::Content;
 use vigil_model::{IncidentId, SilenceId, Timestamp};
+use vigil_respond::alerts::AlertDetails;
 use vigil_respond::{
-    Action, ActionKind, Decision, Destination, Incident, Labels, Notifier, Recorded, Settings, SilenceState, State,
-    TimelineEntry,
+    Action, ActionKind, Decision, Destination, Ending, Incident, Labels, Notifier, Recorded, Settings, SilenceState,
+    State, TimelineEntry,
 };
 
 use crate::membership::members::Members;
@@ -42,7 +43,7 @@ pub(super) fn with_timeline(
         let TimelineEntry::Done(recorded) = moment else { return None };
         let (ActionKind::Attempt(sent) | ActionKind::Sent(sent)) = &recorded.action.kind else { return None };
         let is_attempt = matches!(recorded.action.kind, ActionKind::Attempt(_));
-        let failure = failures.get(&(sent.notice, &sent.via, recorded.author()));
+        let failure = if is_attempt { failures.get(&(sent.notice, &sent.via, recorded.author())) } else { None };
         let others = sent.notified.iter().filter(|item| !incident.names.contains(&item.incident));
         Some(NotificationStatus {
             notice: sent.notice.to_string(),
@@ -50,19 +51,19 @@ pub(super) fn with_timeline(
             status: sent.status.to_string(),
             repeat: sent.repeat,
             grouped: others.take(GROUPED_MAX).map(|item| item.incident.to_string()).collect(),
-            failed: failure.filter(|_| is_attempt).map(|(recorded, failure)| NotificationFailure {
+            failed: failure.map(|(recorded, failure)| NotificationFailure {
                 tries: failure.tries,
                 refused: failure.refused,
                 error: recorded.action.note.clone(),
             }),
         })
     };
-    let line =
+    let entry =
         |moment| Some(TimelineEntryStatus { notification: notification(moment), ..timeline_entry(moment, members)? });
     Some(IncidentStory {
         incident: shown,
         evidence: incident.evidence().iter().map(ToString::to_string).collect(),
-        timeline: moments.iter().filter_map(line).collect(),
+        timeline: moments.iter().filter_map(entry).collect(),
         why: notifier.why(id, now),
     })
 }
@@ -88,13 +89,13 @@ fn status(notifier: &Notifier, incident: &Incident, by: Option<IncidentId>, now:
         rule: episode.rule.clone(),
         title: episode.title.clone(),
         description: incident.case.description.clone(),
-        severity: episode.severity.to_string(),
+        severity: episode.severity.into(),
         state: incident.state.name().into(),
         labels: labels.clone(),
         from: episode.from.to_string(),
         to: episode.to.to_string(),
         changed: incident.changed.to_string(),
-        ends: goes_on.then(|| ends.to_string()),
+        ends: (goes_on && incident.case.ending != Ending::WhenReported).then(|| ends.to_string()),
         events: episode.count,
         assigned: incident.assigned.clone().filter(|name| !name.is_empty()),
         taken_by: incident.taken_by.clone(),
@@ -102,7 +103,18 @@ fn status(notifier: &Notifier, incident: &Incident, by: Option<IncidentId>, now:
         silenced_by,
         inhibited_by: by.iter().map(ToString::to_string).collect(),
         receivers: notifier.settings().destinations(labels, now).into_iter().filter_map(|to| to.receiver).collect(),
+        alert: incident.case.alert.as_deref().map(|details| alert(details, &episode.rule)),
     }
+}
+
+fn alert(details: &AlertDetails, rule: &str) -> IncidentAlert {
+    let AlertDetails { labels, annotations, expr, generator_url } = details.clone();
+    if expr.is_empty() {
+        let expr = vigil_metrics::rules::expr_of_url(&generator_url).unwrap_or_default();
+        return IncidentAlert { expr, labels, annotations, file: String::new(), generator_url };
+    }
+    let file = rule.split_once('/').map_or(rule, |(file, _)| file).to_owned();
+    IncidentAlert { expr, labels, annotations, file, generator_url }
 }
 
 fn timeline_entry(moment: &TimelineEntry, members: &Members) -> Option<TimelineEntryStatus> {

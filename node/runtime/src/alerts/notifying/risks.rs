@@ -26,9 +26,11 @@ pub(super) fn risks(responder: &Responder, now: Timestamp) -> Vec<RiskStatus> {
     risks
 }
 
-/// Returns the labels that come from events. Incidents that a node reports by itself have none.
+/// Returns the labels that come from events. Incidents that a node reports by itself have none, nor have alerts.
 fn entities(incident: &Incident) -> impl Iterator<Item = Entity<'_>> {
-    let labels = incident.case.labels.iter().filter(|_| !incident.case.is_reported());
+    let case = &incident.case;
+    let labels = if case.is_reported() || case.alert.is_some() { None } else { Some(&case.labels) };
+    let labels = labels.into_iter().flatten();
     labels.map(|(name, value)| (name.as_str(), value.as_str())).filter(|(name, _)| !OWN_LABELS.contains(name))
 }
 
@@ -43,7 +45,7 @@ fn status((label, value): Entity<'_>, cases: &[&Case], responder: &Responder) ->
         score: risk.score.round() as u64,
         tactics: risk.tactics as u64,
         incidents: cases.len() as u64,
-        worst: worst.to_string(),
+        worst: worst.into(),
         last: last.to_string(),
     }
 }

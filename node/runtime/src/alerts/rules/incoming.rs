@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use vigil_backend::{RuleFault, RuleStored, RuleText, RulesStored};
+use vigil_backend::{RuleFault, RuleOutcome, RuleStored, RuleText, RulesStored};
 use vigil_crdt::control::{Choice, is_document};
 use vigil_crdt_automerge::EditError;
-use vigil_detect::{Heading, Refused, RuleReader};
+use vigil_detect::Heading;
 use vigil_model::Hash;
 
+use super::reading::read_rules;
 use super::snapshot::{Entry, RulesSnapshot};
 use crate::alerts::rules::faults;
 use crate::documents::{History, Revision};
@@ -71,8 +72,9 @@ pub(super) fn accept(snapshot: &RulesSnapshot, texts: &[RuleText]) -> Accepted {
     accepted
 }
 
-pub(super) fn ids(texts: &[ValidText]) -> Vec<&str> {
-    texts.iter().map(|text| text.id.as_str()).collect()
+/// Returns the id of each text, with the versions that its author has seen.
+pub(super) fn bases(texts: &[ValidText]) -> Vec<(&str, Option<&[String]>)> {
+    texts.iter().map(|text| (text.id.as_str(), text.text.base.as_deref())).collect()
 }
 
 /// Returns an error of a whole text.
@@ -95,23 +97,17 @@ fn named(at: usize, text: &RuleText) -> RuleText {
 /// Returns the errors and warnings for the texts. They are first parsed alone; the stored rules are added if that
 /// fails, because a correlation may refer to them.
 fn validate(others: &[(&String, &Arc<Entry>)], texts: &[RuleText]) -> RulesStored {
-    let (mut warnings, mut refused) = read(texts, []);
-    if !refused.is_empty() {
-        (warnings, refused) = read(texts, others.iter().flat_map(|(_, entry)| entry.latest_texts()));
+    let new = || texts.iter().map(|text| (text.name.as_str(), text.text.as_str()));
+    let mut read = read_rules(new());
+    if !read.refused.is_empty() {
+        let stored = others.iter().flat_map(|(_, entry)| entry.latest_texts());
+        read = read_rules(new().chain(stored.map(|text| ("", text))));
     }
     RulesStored {
         stored: Vec::new(),
-        refused: faults::of_texts(texts, &refused),
-        warnings: faults::of_texts(texts, &warnings),
+        refused: faults::of_texts(texts, &read.refused),
+        warnings: faults::of_texts(texts, &read.warnings),
     }
-}
-
-fn read<'t>(texts: &[RuleText], others: impl IntoIterator<Item = &'t str>) -> (Vec<Refused>, Vec<Refused>) {
-    let mut reader = RuleReader::default();
-    texts.iter().for_each(|text| reader.read(&text.name, &text.text));
-    let warnings = reader.warnings().to_vec();
-    others.into_iter().for_each(|text| reader.read("", text));
-    (warnings, reader.finish().1)
 }
 
 /// Returns the id under which a text is stored, and adds it to those `taken` by this request.
@@ -151,11 +147,10 @@ pub(super) fn revise(texts: Vec<ValidText>, histories: Vec<History>, response: &
             }
         };
         let outcome = match revision {
-            None => "unchanged",
-            Some(_) if history.document.versions().is_empty() => "new",
-            Some(_) => "edited",
+            None => RuleOutcome::Unchanged,
+            Some(_) if history.document.versions().is_empty() => RuleOutcome::New,
+            Some(_) => RuleOutcome::Edited,
         };
-        let outcome = outcome.to_owned();
         response.stored.push(RuleStored { id: id.clone(), name: text.name, version: version.to_hex(), outcome });
         edits.choices.push(Choice { document: id, version: Some(version) });
         edits.revisions.extend(revision);
@@ -171,9 +166,7 @@ fn seen(history: &History, base: Option<&[String]>) -> Result<Vec<Hash>, Unstora
 
 #[cfg(test)]
 mod tests {
-    use vigil_crdt::control::Authorship;
     use vigil_documents::kinds::rules::KIND;
-    use vigil_model::{NodeId, Timestamp};
 
     use super::*;
     use crate::documents::Latest;
@@ -191,12 +184,7 @@ mod tests {
         let texts: Vec<RuleText> = texts.iter().map(|one| text(one)).collect();
         let accepted = accept(&RulesSnapshot::default(), &texts);
         assert_eq!(accepted.response.refused, []);
-        let latest = |ValidText { id, text }| {
-            let mut history = History::default();
-            let authorship = Authorship { at: Timestamp(0), by: NodeId([1; 32]) };
-            history.document.add(&id, &[], &text.text, authorship).expect("a first version");
-            (id, Arc::new(Latest::of(&KIND, &history).expect("it has a version")))
-        };
+        let latest = |ValidText { id, text }| (id, Arc::new(Latest::of_text(&KIND, &text.text)));
         RulesSnapshot::default().next(Arc::new(accepted.texts.into_iter().map(latest).collect()))
     }
 

@@ -4,6 +4,7 @@
 
 pub mod faults;
 mod incoming;
+mod reading;
 mod responses;
 mod runner;
 mod service;
@@ -11,6 +12,7 @@ mod snapshot;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
@@ -20,9 +22,13 @@ use vigil_documents::kinds::rules::KIND;
 use crate::backend::blocking;
 use crate::documents::control_log::ControlLog;
 
+pub use reading::{ReadRules, read_rules};
 pub(crate) use runner::RuleRunner;
 pub(crate) use snapshot::ActiveRules;
 use snapshot::RulesSnapshot;
+
+/// Pause between two attempts to read a change of a rule from a damaged log.
+const RETRY: Duration = Duration::from_secs(2);
 
 /// The rules stored in the log.
 pub(crate) struct Rules {
@@ -104,14 +110,29 @@ pub(crate) async fn follow(rules: Weak<Rules>) {
     let Some((mut changes, released)) = signals else { return };
     loop {
         let Some(now) = rules.upgrade() else { return };
-        if !now.is_held()
-            && let Err(why) = blocking(move || drop(now.snapshot())).await
-        {
-            tracing::error!(why, "the rules in force are not up to date");
-        }
+        let is_outdated = update(now).await;
         tokio::select! {
             changed = changes.changed() => if changed.is_err() { return },
             () = released.notified() => {}
+            // The repair of the log is no change of the control records.
+            () = tokio::time::sleep(RETRY), if is_outdated => {}
         }
     }
+}
+
+/// Applies the changes of rules, unless a [`Hold`] will ask for that later. Returns whether some are unreadable.
+async fn update(rules: Arc<Rules>) -> bool {
+    if rules.is_held() {
+        return false;
+    }
+    let updated = blocking(move || {
+        // Asked first, so that the snapshot is at least as new as the answer.
+        let is_outdated = rules.log.is_outdated(&KIND);
+        rules.snapshot();
+        is_outdated
+    });
+    updated.await.unwrap_or_else(|why| {
+        tracing::error!(%why, "the rules in force are not up to date");
+        true
+    })
 }

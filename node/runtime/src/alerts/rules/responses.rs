@@ -1,6 +1,8 @@
 //! Converts rules to their API form.
 
-use vigil_backend::{DocumentVersion, DocumentVersions, RuleDetails, RuleFault, RuleStatus, RuleVersion};
+use vigil_backend::{
+    DocumentVersion, DocumentVersions, RuleDetails, RuleFault, RuleState, RuleStatus, RuleVersion, SeverityName,
+};
 use vigil_detect::{Keys, Refused};
 use vigil_query::Filter;
 
@@ -14,17 +16,17 @@ impl Rules {
         let current = entry.latest.current();
         let problems = snapshot.problems.get(id).map_or(&[][..], Vec::as_slice);
         let state = match (entry.active(), current) {
-            (Some(_), _) if !problems.is_empty() => "broken",
-            (Some(_), _) => "active",
-            (None, Some(version)) if version.text.is_empty() => "deleted",
-            (None, _) => "off",
+            (Some(_), _) if !problems.is_empty() => RuleState::Broken,
+            (Some(_), _) => RuleState::Active,
+            (None, Some(version)) if version.text.is_empty() => RuleState::Deleted,
+            (None, _) => RuleState::Off,
         };
         RuleStatus {
             id: id.to_owned(),
             title: entry.heading.title.clone(),
-            level: entry.heading.severity.map(|severity| severity.to_string()).unwrap_or_default(),
+            level: entry.heading.severity.map(SeverityName::from).unwrap_or_default(),
             tags: entry.heading.tags.iter().cloned().collect(),
-            state: state.to_owned(),
+            state,
             version: current.map(|version| version.id.to_hex()),
             active_version: entry.active().map(|id| id.to_hex()),
             latest: entry.latest.candidates.len(),

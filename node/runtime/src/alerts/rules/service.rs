@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use vigil_backend::{
     Boxed, ClusterFailure, Collection, DocumentBackend, DocumentSwitch, FailureKind, RuleBackend, RuleDetails,
-    RuleList, RuleStatus, RuleSwitch, RuleText, RulesRequest, RulesStored, fail,
+    RuleList, RuleOutcome, RuleStatus, RuleSwitch, RuleText, RulesRequest, RulesStored, fail,
 };
 use vigil_documents::kinds::rules::KIND;
 
@@ -42,10 +42,9 @@ impl RuleBackend for LiveNode {
         Box::pin(run_blocking(move || {
             let snapshot = if alone { Arc::default() } else { rules.snapshot() };
             let Accepted { texts, mut response } = incoming::accept(&snapshot, &texts);
-            let ids = incoming::ids(&texts);
-            let histories = if alone { Vec::new() } else { rules.log.histories(&KIND, &ids)? };
+            let histories = if alone { Vec::new() } else { rules.log.to_edit(&KIND, &incoming::bases(&texts))? };
             incoming::revise(texts, histories, &mut response);
-            response.stored.iter_mut().for_each(|stored| stored.outcome = "read".to_owned());
+            response.stored.iter_mut().for_each(|stored| stored.outcome = RuleOutcome::Read);
             Ok(response)
         }))
     }
@@ -57,7 +56,7 @@ impl RuleBackend for LiveNode {
             let log = rules.log.clone();
             let (edits, response) = run_blocking(move || {
                 let Accepted { texts, mut response } = incoming::accept(&rules.snapshot(), &request.rules);
-                let histories = rules.log.histories(&KIND, &incoming::ids(&texts))?;
+                let histories = rules.log.to_edit(&KIND, &incoming::bases(&texts))?;
                 Ok((incoming::revise(texts, histories, &mut response), response))
             })
             .await?;

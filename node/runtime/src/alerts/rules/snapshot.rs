@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use vigil_detect::{Heading, Refused, Rule, RuleReader};
+use vigil_detect::{Heading, Refused, Rule};
+use vigil_metrics::rules::Group;
 use vigil_model::Hash;
 
+use super::reading::{ReadRules, read_rules};
 use crate::documents::{Latest, Listing};
 
 const SET_DOMAIN: &str = "vigil rules in force v1";
@@ -13,8 +15,10 @@ const SET_DOMAIN: &str = "vigil rules in force v1";
 /// The active rules.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ActiveRules {
-    /// The parsed, valid rules.
+    /// The parsed, valid rules for events.
     pub(crate) rules: Arc<[Rule]>,
+    /// Those for metrics.
+    pub(crate) groups: Arc<[Arc<Group>]>,
     /// Hash of the active versions; nodes with the same hash run the same rules.
     pub(crate) set: Hash,
 }
@@ -28,8 +32,7 @@ pub(super) struct Entry {
 
 impl Entry {
     fn of(latest: &Arc<Latest>) -> Entry {
-        let text = if latest.is_deleted() { &latest.text_before_deletion } else { &latest.shown().text };
-        Entry { latest: latest.clone(), heading: Heading::of(text) }
+        Entry { latest: latest.clone(), heading: Heading::of(latest.describing_text()) }
     }
 
     /// Returns the active version.
@@ -93,15 +96,12 @@ fn set(entries: &BTreeMap<String, Arc<Entry>>) -> Hash {
 
 /// Parses all texts together, because a correlation refers to rules in other texts.
 fn read(entries: &BTreeMap<String, Arc<Entry>>, set: Hash) -> (ActiveRules, Arc<BTreeMap<String, Vec<Refused>>>) {
-    let mut reader = RuleReader::default();
-    for (name, text) in entries.iter().filter_map(|(name, entry)| Some((name, entry.active_text()?))) {
-        reader.read(name, text);
-    }
-    let (rules, refused) = reader.finish();
+    let texts = entries.iter().filter_map(|(name, entry)| Some((name.as_str(), entry.active_text()?)));
+    let ReadRules { rules, groups, refused, .. } = read_rules(texts);
     let mut problems: BTreeMap<String, Vec<Refused>> = BTreeMap::new();
     for fault in refused {
         tracing::warn!(%fault, "a rule in force is not used");
         problems.entry(fault.text.clone()).or_default().push(fault);
     }
-    (ActiveRules { rules: rules.into(), set }, Arc::new(problems))
+    (ActiveRules { rules: rules.into(), groups: groups.into(), set }, Arc::new(problems))
 }

@@ -6,14 +6,12 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
     /// An operation on a file or directory failed.
-    #[error("cannot {verb} {path}: {why}")]
+    #[error("cannot {verb} {path}: {source}")]
     File {
         /// The operation that failed.
         verb: &'static str,
         path: PathBuf,
-        kind: std::io::ErrorKind,
-        /// The operating system's error message.
-        why: String,
+        source: std::io::Error,
     },
     /// A copy differs from its source.
     #[error("{0} does not read back as it was written; is the disk healthy?")]
@@ -46,7 +44,7 @@ pub enum BackupError {
 
 impl BackupError {
     /// Wraps an I/O error on a file.
-    pub(super) fn file(verb: &'static str, path: &Path, error: &std::io::Error) -> BackupError {
-        BackupError::File { verb, path: path.to_owned(), kind: error.kind(), why: error.to_string() }
+    pub(super) fn file(verb: &'static str, path: &Path, source: std::io::Error) -> BackupError {
+        BackupError::File { verb, path: path.to_owned(), source }
     }
 }

@@ -22,14 +22,14 @@ pub(super) fn copy(from: &Path, to: &Path) -> Result<(Hash, u64), BackupError> {
     options.write(true).create_new(true);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let mut file = options.open(to).map_err(|error| BackupError::file("write", to, &error))?;
+    let mut file = options.open(to).map_err(|error| BackupError::file("write", to, error))?;
     let read = copy_into(from, &mut file, to)?;
-    file.sync_all().map_err(|error| BackupError::file("sync", to, &error))?;
+    file.sync_all().map_err(|error| BackupError::file("sync", to, error))?;
     Ok(read)
 }
 
 fn copy_into(from: &Path, out: &mut impl Write, to: &Path) -> Result<(Hash, u64), BackupError> {
-    let unreadable = |error: std::io::Error| BackupError::file("read", from, &error);
+    let unreadable = |error: std::io::Error| BackupError::file("read", from, error);
     let mut file = File::open(from).map_err(unreadable)?;
     let mut hasher = blake3::Hasher::new();
     let mut length = 0;
@@ -41,7 +41,7 @@ fn copy_into(from: &Path, out: &mut impl Write, to: &Path) -> Result<(Hash, u64)
         }
         hasher.update(&piece[..read]);
         length += read as u64;
-        out.write_all(&piece[..read]).map_err(|error| BackupError::file("write", to, &error))?;
+        out.write_all(&piece[..read]).map_err(|error| BackupError::file("write", to, error))?;
     }
 }
 
@@ -51,7 +51,7 @@ pub(super) fn write(path: &Path, text: &str) -> Result<(), BackupError> {
         file.write_all(text.as_bytes())?;
         file.sync_all()
     });
-    written.map_err(|error| BackupError::file("write", path, &error))
+    written.map_err(|error| BackupError::file("write", path, error))
 }
 
 /// Creates a directory and its parents, accessible only to the owner.
@@ -60,12 +60,12 @@ pub(super) fn make_dir(path: &Path) -> Result<(), BackupError> {
     builder.recursive(true);
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    builder.create(path).map_err(|error| BackupError::file("create", path, &error))
+    builder.create(path).map_err(|error| BackupError::file("create", path, error))
 }
 
 /// Syncs a directory so that its entries survive a power cut.
 pub(super) fn sync_dir(path: &Path) -> Result<(), BackupError> {
-    File::open(path).and_then(|dir| dir.sync_all()).map_err(|error| BackupError::file("sync", path, &error))
+    File::open(path).and_then(|dir| dir.sync_all()).map_err(|error| BackupError::file("sync", path, error))
 }
 
 /// Returns the sorted relative paths of all entries below a directory, except directories. Does not follow links.
@@ -73,7 +73,7 @@ pub(super) fn below(dir: &Path) -> Result<Vec<String>, BackupError> {
     let mut found = Vec::new();
     let mut open = vec![(dir.to_owned(), String::new())];
     while let Some((at, prefix)) = open.pop() {
-        let unreadable = |error: std::io::Error| BackupError::file("read", &at, &error);
+        let unreadable = |error: std::io::Error| BackupError::file("read", &at, error);
         for entry in fs::read_dir(&at).map_err(unreadable)? {
             let entry = entry.map_err(unreadable)?;
             let name = format!("{prefix}{}", entry.file_name().to_string_lossy());
@@ -90,7 +90,7 @@ pub(super) fn below(dir: &Path) -> Result<Vec<String>, BackupError> {
 /// Removes a directory recursively, if it exists.
 pub(crate) fn remove_dir(path: &Path) -> Result<(), BackupError> {
     match fs::remove_dir_all(path) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(BackupError::file("remove", path, &error)),
+        Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(BackupError::file("remove", path, error)),
         _ => Ok(()),
     }
 }
@@ -100,7 +100,7 @@ pub(super) fn names(dir: &Path) -> Result<Vec<String>, BackupError> {
     let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Vec::new()),
-        Err(error) => return Err(BackupError::file("read", dir, &error)),
+        Err(error) => return Err(BackupError::file("read", dir, error)),
     };
     let mut names: Vec<String> = entries.flatten().map(|it| it.file_name().to_string_lossy().into_owned()).collect();
     names.sort();

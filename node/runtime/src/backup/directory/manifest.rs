@@ -146,7 +146,7 @@ impl Manifest {
     pub fn load(dir: &Path) -> Result<Manifest, BackupError> {
         let path = dir.join(FILE);
         let wrong = |why: String| BackupError::Manifest { path: path.clone(), why };
-        let unreadable = |error: std::io::Error| BackupError::file("read", &path, &error);
+        let unreadable = |error: std::io::Error| BackupError::file("read", &path, error);
         if fs::metadata(&path).map_err(unreadable)?.len() > BYTES_MAX {
             return Err(wrong("it is too long".to_owned()));
         }

@@ -46,7 +46,7 @@ pub fn restore(
         return Err(BackupError::Damaged(named.join("; ")));
     }
     for path in leftovers {
-        fs::remove_file(&path).map_err(|error| BackupError::file("remove", &path, &error))?;
+        fs::remove_file(&path).map_err(|error| BackupError::file("remove", &path, error))?;
     }
     files::make_dir(to)?;
     let draft = to.join(UNFINISHED);
@@ -71,11 +71,11 @@ pub fn restore(
         files::copy(key, &to.join(KEY_FILE))?;
     }
     files::write(&to.join(RESTORED_FILE), &format!("{}\n", manifest.made))?;
-    let backup = from.canonicalize().map_err(|error| BackupError::file("read", from, &error))?;
+    let backup = from.canonicalize().map_err(|error| BackupError::file("read", from, error))?;
     files::write(&to.join(LAST_FILE), &format!("{}\n", backup.display()))?;
     files::sync_dir(&draft)?;
     let log = to.join(LOG_DIR);
-    fs::rename(&draft, &log).map_err(|error| BackupError::file("name", &log, &error))?;
+    fs::rename(&draft, &log).map_err(|error| BackupError::file("name", &log, error))?;
     files::sync_dir(to)?;
     Ok(restored)
 }
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_that_began_beside_a_broken_restore_goes_on() {
+    fn a_node_started_after_an_interrupted_restore_keeps_running() {
         let place = tempfile::tempdir().expect("a place for tests");
         let dir = place.path();
         assert!(!is_unfinished(dir));

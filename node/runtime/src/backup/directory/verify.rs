@@ -60,7 +60,7 @@ impl Verifier {
     fn fault(&mut self, dir: &Path, row: &FileRow) -> Option<String> {
         let Some(path) = files::inside(dir, &row.path) else { return Some("it lies outside of the backup".to_owned()) };
         match self.hash(&path) {
-            Err(BackupError::File { why, .. }) => Some(format!("cannot be read: {why}")),
+            Err(BackupError::File { source, .. }) => Some(format!("cannot be read: {source}")),
             Err(error) => Some(error.to_string()),
             Ok((_, bytes)) if bytes != row.bytes => Some(format!("has {bytes} bytes, the manifest says {}", row.bytes)),
             Ok((hash, _)) if hash.to_hex() != row.blake3 => Some("its contents do not match the manifest".to_owned()),
@@ -69,10 +69,10 @@ impl Verifier {
     }
 
     fn hash(&mut self, path: &Path) -> Result<(Hash, u64), BackupError> {
-        let data = std::fs::symlink_metadata(path).map_err(|error| BackupError::file("read", path, &error))?;
+        let data = std::fs::symlink_metadata(path).map_err(|error| BackupError::file("read", path, error))?;
         if !data.is_file() {
             let error = std::io::Error::other("it is not a regular file");
-            return Err(BackupError::file("read", path, &error));
+            return Err(BackupError::file("read", path, error));
         }
         let place = place(&data);
         if let Some(seen) = self.seen.get(&place) {

@@ -85,7 +85,7 @@ impl Job<'_> {
             let _ = files::remove_dir(&part);
         })?;
         let path = self.dest.join(self.stamp.as_str());
-        fs::rename(&part, &path).map_err(|error| BackupError::file("name", &path, &error))?;
+        fs::rename(&part, &path).map_err(|error| BackupError::file("name", &path, error))?;
         files::sync_dir(self.dest)?;
         let previous = self.previous.and_then(|previous| Manifest::load(&previous).ok());
         let changed = previous.map_or_else(Vec::new, |previous| changed(&previous, &self.manifest));

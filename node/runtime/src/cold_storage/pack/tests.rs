@@ -84,7 +84,7 @@ fn objects_follow_one_another_and_hold_all_that_is_old() {
 /// Of two objects with the same blocks, the higher hash is listed. When that was the damaged one, it used to be
 /// rewritten forever.
 #[test]
-fn what_takes_the_place_of_a_damaged_object_is_listed() {
+fn the_replacement_of_a_damaged_object_is_listed() {
     let dir = tempfile::tempdir().expect("a place for tests");
     let (store, author) = log(dir.path());
     let limits = Limits { before: Timestamp::MAX, waited: Timestamp::MAX, bytes: 1 << 20 };
@@ -176,7 +176,7 @@ fn requested_erasures(author: &Author, seq: u64, offsets: &[u32]) -> Erasures {
 
 /// Otherwise the list would prefer the object that the new one replaces.
 #[test]
-fn what_was_erased_before_counts_though_its_request_does_not_any_more() {
+fn earlier_erasures_count_after_their_request_is_void() {
     let dir = tempfile::tempdir().expect("a place for tests");
     let (store, author) = log(dir.path());
     let limits = Limits { before: Timestamp::MAX, waited: Timestamp::MAX, bytes: 1 << 20 };

@@ -38,7 +38,7 @@ impl Core {
 
     /// See [`vigil_node::Effect::Erase`].
     pub(super) fn erase(&mut self, request: RequestId, targets: Vec<Target>) {
-        self.shared.sources.read().all().for_each(|source| source.counts().forget_sample());
+        self.shared.forget_quoted_input();
         let holds = self.node.control().holds().clone();
         let job = EraserMessage::Erase(Box::new(EraseJob { request, targets, holds }));
         if self.workers.eraser.try_send(job).is_err() {

@@ -3,6 +3,7 @@
 use vigil_backend::ClusterFailure;
 use vigil_query::Denied;
 
+use crate::backend::TaskError;
 use crate::error::RunError;
 
 /// A failed search. Its message goes to the log and into permanent records, so it never quotes the filter.
@@ -15,9 +16,9 @@ pub(super) enum SearchError {
     /// The cause is left out, because it may quote the filter.
     #[error("the query failed")]
     Query,
-    /// The thread that searched cold storage ended with this message.
-    #[error("{0}")]
-    Interrupted(String),
+    /// The thread that searched cold storage ended early.
+    #[error(transparent)]
+    Interrupted(TaskError),
     /// No id could be drawn for a new request.
     #[error(transparent)]
     NoRequestId(#[from] RunError),

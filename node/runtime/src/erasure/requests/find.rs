@@ -3,8 +3,8 @@
 use vigil_backend::QueryRequest;
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_index::{Cursor, OwnedValue};
-use vigil_model::{ClassSet, EventId};
-use vigil_query::{Permission, Pipe, Query};
+use vigil_model::{Class, ClassSet, EventId, RequestId};
+use vigil_query::{Permission, Pipe, Query, TimeRange};
 
 use super::error::SearchError;
 use super::{Privacy, search_filter};
@@ -31,22 +31,37 @@ impl Matches {
 }
 
 impl Privacy {
-    /// Returns the matching events on this disk that are `wanted`. Events that hold accounts or filters in use are left
-    /// out. Error messages may quote the filter, so they are not passed on.
+    /// Returns the matching events on this disk that are `wanted`, among the records of the times `stored`. Events that
+    /// hold accounts or filters in use are left out. Error messages may quote the filter, so they are not passed on.
+    ///
+    /// `earlier` are the requests that were made for the same filter, whose definitions of series may be gone.
     pub(super) async fn find(
         &self,
-        mut query: Query,
+        query: Query,
+        stored: TimeRange,
         classes: ClassSet,
+        earlier: &[RequestId],
         wanted: impl Fn(&EventId) -> bool,
     ) -> Result<Matches, SearchError> {
         let now = clock::now();
-        query.pipes.push(Pipe::Fields(vec!["_id".to_owned()]));
+        let mut of_events = Query { time: query.time.intersect(&stored), ..query.clone() };
+        of_events.pipes.push(Pipe::Fields(vec!["_id".to_owned()]));
         let control = self.members.snapshot();
         let mut spared = accounts::events(&control);
         spared.extend(search_filter::events_in_use(&control));
         let mut matches = Matches::default();
         for class in classes.iter() {
-            let permitted = Permission::everything().allow(query.clone(), class)?;
+            if class == Class::Metrics {
+                let permitted = Permission::everything().allow(query.clone(), class)?;
+                let series =
+                    self.find_series(permitted, stored, earlier.to_vec()).await.map_err(|_| SearchError::Query)?;
+                matches.ids.extend(series.ids.into_iter().filter(&wanted));
+                if series.partial_reason.is_some() {
+                    matches.problem = Some("some metrics could not be searched; run: vigil audit verify".to_owned());
+                }
+                continue;
+            }
+            let permitted = Permission::everything().allow(of_events.clone(), class)?;
             let mut cursor: Option<Cursor> = None;
             loop {
                 let request = QueryRequest {

@@ -136,6 +136,11 @@ fn any_of(filters: &[&LateFilter], now: Timestamp) -> Option<Query> {
     })
 }
 
+/// Returns how the reason of a request for the late events of `first` begins.
+fn reason_prefix(first: &RequestId) -> String {
+    format!("arrived late, of {first}: ")
+}
+
 /// Searches periodically until the node stops.
 pub(crate) async fn watch_late_events(privacy: Weak<Privacy>) {
     let mut schedule = Schedule::default();
@@ -185,8 +190,9 @@ impl Privacy {
     /// Late events are rare, so one combined search usually makes the individual ones unnecessary.
     async fn search(&self, filters: &[&(RequestId, LateFilter)], times: TimeRange, schedule: &mut Schedule) {
         let all: Vec<&LateFilter> = filters.iter().map(|(_, late)| late).collect();
+        let firsts: Vec<RequestId> = filters.iter().map(|(request, _)| *request).collect();
         let finds_nothing = |matches: Matches| matches.ids.is_empty() && matches.is_complete();
-        let is_empty = all.len() > 1 && self.find_late(&all, times).await.is_ok_and(finds_nothing);
+        let is_empty = all.len() > 1 && self.find_late(&firsts, &all, times).await.is_ok_and(finds_nothing);
         for (request, late) in filters {
             let search = if is_empty { Ok(Search::Empty) } else { self.erase_late(request, late, times).await };
             let search = search.unwrap_or_else(|error| {
@@ -199,7 +205,7 @@ impl Privacy {
     }
 
     async fn erase_late(&self, first: &RequestId, late: &LateFilter, times: TimeRange) -> Result<Search, SearchError> {
-        let found = self.find_late(&[late], times).await?;
+        let found = self.find_late(&[*first], &[late], times).await?;
         let events = found.ids.len();
         let search = if !found.is_complete() {
             Search::Incomplete
@@ -216,7 +222,7 @@ impl Privacy {
             Some(_) => (*first, late.reason.clone()),
             None => {
                 let request = RequestId(random()?);
-                (request, format!("arrived late, of {first}: {}", late.reason))
+                (request, format!("{}{}", reason_prefix(first), late.reason))
             }
         };
         tracing::info!(%first, %request, events, "events arrived late and are erased");
@@ -225,12 +231,20 @@ impl Privacy {
     }
 
     /// Returns the matching events that no request covers yet.
-    async fn find_late(&self, filters: &[&LateFilter], times: TimeRange) -> Result<Matches, SearchError> {
-        let mut query = any_of(filters, clock::now()).ok_or(SearchError::UnreadableFilter)?;
-        query.time = query.time.intersect(&times);
+    async fn find_late(
+        &self,
+        firsts: &[RequestId],
+        filters: &[&LateFilter],
+        times: TimeRange,
+    ) -> Result<Matches, SearchError> {
+        let query = any_of(filters, clock::now()).ok_or(SearchError::UnreadableFilter)?;
         let classes = filters.iter().flat_map(|late| late.classes.iter().copied()).collect();
         let erasures = self.members.snapshot().erasures().clone();
-        self.find(query, classes, |id| !erasures.contains(id)).await
+        let prefixes: Vec<String> = firsts.iter().map(reason_prefix).collect();
+        let is_follow_up = |reason: &str| prefixes.iter().any(|prefix| reason.starts_with(prefix));
+        let mut earlier = firsts.to_vec();
+        earlier.extend(erasures.requests().filter(|(_, request)| is_follow_up(&request.reason)).map(|(id, _)| *id));
+        self.find(query, times, classes, &earlier, |id| !erasures.contains(id)).await
     }
 }
 

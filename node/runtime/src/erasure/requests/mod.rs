@@ -1,12 +1,15 @@
 //! The erasure service: requests, receipts, legal holds and late events.
 
+mod arrivals;
 mod error;
 mod find;
 mod late;
+mod orphans;
 mod progress;
 mod schedule;
 mod search;
 pub(crate) mod search_filter;
+mod series;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -100,6 +103,8 @@ impl Privacy {
         );
         let ErasureOrder { mut ids, reason, late, search } = order;
         search.iter().try_for_each(|search| self.check_searchable(search))?;
+        // Input that was refused is in no event, so the request may name nothing.
+        self.queries.shared.forget_quoted_input();
         let late = late.and_then(|order| LateFilter::new(order, &reason, self.settings.late_ms));
         if let Some(late) = &late {
             let hint = "free some space, or set no_late";

@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_request_is_as_far_as_the_slowest_member() {
+    fn a_request_has_the_progress_of_the_slowest_member() {
         let of = |states: &[&str]| -> Vec<MemberErasure> {
             let member = |state: &&str| MemberErasure { state: (*state).into(), ..MemberErasure::default() };
             states.iter().map(member).collect()

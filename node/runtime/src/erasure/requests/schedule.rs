@@ -12,6 +12,7 @@ use vigil_crdt::LogStore;
 use vigil_model::{Class, RequestId, Timestamp};
 use vigil_query::TimeRange;
 
+use crate::follower::LogFollower;
 use crate::indexing::replay::spans;
 
 /// The pause after a hit is the time for which events have kept arriving, divided by this.
@@ -19,8 +20,6 @@ const PAUSE_DIVISOR: u32 = 4;
 const PAUSE_MAX: Duration = Duration::from_secs(60 * 60);
 /// After this long without a hit, the pause is reset to zero.
 const QUIET: Duration = Duration::from_secs(2 * 60 * 60);
-/// Number of local sequence entries read per batch.
-const READ_BLOCKS: usize = 1_024;
 
 /// The outcome of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,13 +105,17 @@ impl Schedule {
 /// Returns a range that covers all event times of these local sequence numbers; all times if the log is unreadable.
 pub(super) fn event_times(store: &dyn LogStore, local_seqs: Range<u64>) -> Option<TimeRange> {
     let mut times = None;
-    for from in local_seqs.step_by(READ_BLOCKS) {
-        let Ok(entries) = store.local_seqs(from, READ_BLOCKS) else { return Some(TimeRange::ALL) };
+    let mut follower = LogFollower::after(local_seqs.start - 1);
+    loop {
+        let entries = match follower.next_blocks(store, local_seqs.end - 1) {
+            Ok(Some(entries)) => entries,
+            Ok(None) => return times,
+            Err(_) => return Some(TimeRange::ALL),
+        };
         let bodies = entries.iter().flat_map(|entry| spans(store, entry)).filter(|body| body.class != Class::Control);
         let ranges = bodies.map(|body| TimeRange { from: body.first, to: Timestamp(body.last.0.saturating_add(1)) });
         times = ranges.chain(times).reduce(union);
     }
-    times
 }
 
 fn union(a: TimeRange, b: TimeRange) -> TimeRange {

@@ -278,7 +278,7 @@ impl Privacy {
         loop {
             let control = self.members.snapshot();
             let is_wanted = |id: &EventId| self.is_wanted(&control, request, filter, id);
-            let matches = self.find(query.clone(), search.classes, is_wanted).await?;
+            let matches = self.find(query.clone(), TimeRange::ALL, search.classes, &[*request], is_wanted).await?;
             self.add(request, matches.ids, filter).await?;
             if !matches.has_more {
                 return Ok(matches.problem);
@@ -299,9 +299,10 @@ impl Privacy {
         let matching = Permission::new(classes, &filter.filter, clock::now()).ok();
         let cold_storage = self.queries.cold_storage.clone();
         let me = self.members.me();
+        let id = *request;
         let task = task.clone();
         let is_searched = move |owner: &NodeId| *owner == me || task.holds_everything || task.removed.contains(owner);
-        let mut cold = blocking(move || cold_storage.search(matching.as_ref(), classes, &time, &is_searched))
+        let mut cold = blocking(move || cold_storage.search(&id, matching.as_ref(), classes, &time, &is_searched))
             .await
             .map_err(SearchError::Interrupted)?;
         let control = self.members.snapshot();

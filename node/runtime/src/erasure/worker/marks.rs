@@ -33,7 +33,7 @@ impl Marks {
     pub(crate) fn left(&self) -> Result<BTreeSet<PartitionName>, RunError> {
         let mut partitions = BTreeSet::new();
         for path in self.files()? {
-            let text = fs::read_to_string(&path).map_err(|error| RunError::file("read", &path, &error))?;
+            let text = fs::read_to_string(&path).map_err(|error| RunError::file("read", &path, error))?;
             partitions.extend(text.lines().filter_map(PartitionName::parse));
         }
         Ok(partitions)
@@ -56,7 +56,7 @@ impl Marks {
             // The directory itself may be new.
             self.dir.parent().map_or(Ok(()), |parent| File::open(parent)?.sync_all())
         });
-        wrote.map_err(|error| RunError::file("write", &path, &error))
+        wrote.map_err(|error| RunError::file("write", &path, error))
     }
 
     /// Removes the marks of all batches up to `batch`, whose partitions were purged.
@@ -73,7 +73,7 @@ impl Marks {
         let entries = match fs::read_dir(&self.dir) {
             Ok(entries) => entries,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-            Err(error) => return Err(RunError::file("list", &self.dir, &error)),
+            Err(error) => return Err(RunError::file("list", &self.dir, error)),
         };
         Ok(entries.flatten().map(|entry| entry.path()).collect())
     }
@@ -81,7 +81,7 @@ impl Marks {
 
 fn remove(path: &Path) -> Result<(), RunError> {
     match fs::remove_file(path) {
-        Err(error) if error.kind() != ErrorKind::NotFound => Err(RunError::file("remove", path, &error)),
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(RunError::file("remove", path, error)),
         _ => Ok(()),
     }
 }
@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn marks_outlive_the_process_and_go_one_by_one() {
+    fn marks_survive_a_restart_and_are_removed_one_by_one() {
         let dir = tempfile::tempdir().expect("a place for tests");
         let partition = |name: &str| PartitionName::parse(name).expect("a name");
         let marks = Marks::new(dir.path());

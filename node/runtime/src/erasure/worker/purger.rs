@@ -16,6 +16,7 @@ use crate::cold_storage::ColdStorage;
 use crate::engine::message::CoreMessage;
 use crate::engine::writer::failure;
 use crate::membership::members::Members;
+use crate::series::IndexFollower;
 use crate::shared::Shared;
 
 /// How often to check for shutdown.
@@ -42,6 +43,7 @@ pub(crate) struct Purger {
     pub(crate) shared: Arc<Shared>,
     pub(crate) members: Arc<Members>,
     pub(crate) cold_storage: Arc<ColdStorage>,
+    pub(crate) series_index: Arc<IndexFollower>,
     pub(crate) core: Sender<CoreMessage>,
 }
 
@@ -147,6 +149,7 @@ impl Purger {
             retries.note_store_purged(job);
         }
         self.wait_for_index(job, retries)?;
+        self.series_index.purge().map_err(|error| PurgeFailure::io(Step::Index, error))?;
         let held = self.cold_storage.erase(&job.requests).map_err(|why| PurgeFailure::io(Step::ColdStorage, why))?;
         if is_retry {
             // Bodies that a legal hold kept may have been dropped meanwhile.

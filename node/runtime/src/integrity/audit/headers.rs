@@ -29,7 +29,10 @@ impl HeaderFetcher {
     /// Repairs the damaged header at `seq` and the unreadable ones that follow it, as far as a peer has them.
     pub(super) fn repair(&self, store: &RocksStore, log: LogId, seq: u64) {
         let links = self.transport.links();
-        let Some(head) = store.log_head(&log).filter(|_| !links.is_empty()) else { return };
+        if links.is_empty() {
+            return;
+        }
+        let Some(head) = store.log_head(&log) else { return };
         let is_readable = |seq: &u64| store.header(BlockRef { log: head.number, seq: *seq }).is_ok();
         let mut until = (seq + 1..=head.seq).find(is_readable).unwrap_or(head.seq + 1);
         // Each header is checked against the next one, so a long run is repaired from its end.

@@ -155,7 +155,9 @@ impl Auditor {
     fn publish(&self) {
         let engine = self.store.engine();
         let mut files = engine.damaged_files();
-        if let Some(why) = engine.compaction_damage().filter(|_| files.is_empty()) {
+        if files.is_empty()
+            && let Some(why) = engine.compaction_damage()
+        {
             files.insert("unknown".to_owned(), why);
         }
         self.tracker.set_files(files);

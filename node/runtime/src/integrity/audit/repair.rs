@@ -84,7 +84,8 @@ fn row_of(damage: &Damage) -> Option<u64> {
 
 /// Requests a damaged body from peers. The state machine deduplicates the requests.
 fn fetch(auditor: &Auditor, damage: &Damage) {
-    let (Some(log), Part::Body(class)) = (damage.log, damage.part) else { return };
+    let Some(log) = damage.log else { return };
+    let Part::Body(class) = damage.part else { return };
     // If the queue is full, the next recheck retries.
     let _ = auditor.core.try_send(CoreMessage::Damaged { log, seq: damage.seq, class });
 }

@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn one_runs_at_a_time_and_goes_on_where_it_was_stopped() {
+    fn one_verification_runs_at_a_time_and_can_be_resumed() {
         let (disk, store, _) = store();
         disk.flip_bit(3);
         let verification = Verification::default();
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn one_log_alone_must_be_known() {
+    fn verifying_an_unknown_log_is_refused() {
         let (_disk, store, log) = store();
         let verification = Verification::default();
         assert_eq!(start(&verification, &store, "nonsense", false), Err("bad_log".to_owned()));

@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use vigil_backend::ClusterFailure;
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{LogPrefix, Op, RecordPosition};
-use vigil_model::{Class, NodeId, RecordBuilder, Records, Timestamp, Value};
+use vigil_model::{Class, LogId, NodeId, RecordBuilder, Records, Timestamp, Value};
 use vigil_node::{Submission, SubmissionId};
 
 use super::EvidenceService;
@@ -34,6 +34,18 @@ struct Compared {
     disputed: Vec<(RecordPosition, String)>,
 }
 
+/// How another node's checkpoint relates to the local copy of its logs.
+enum Comparison {
+    Agreed,
+    /// Some of its headers are not here yet, or are unreadable, which does not count against its author.
+    Undecided,
+    /// The root over the first `blocks` headers of `log` differs.
+    Disputed {
+        log: LogId,
+        blocks: u64,
+    },
+}
+
 /// Maintains checkpoints until the node stops, writing its own every `every_ms` milliseconds.
 pub(crate) async fn maintain(evidence: EvidenceService, every_ms: u64) {
     while !evidence.shared.stopping.load(Ordering::Relaxed) {
@@ -47,7 +59,7 @@ pub(crate) async fn maintain(evidence: EvidenceService, every_ms: u64) {
         let service = evidence.clone();
         match blocking(move || compare_all(&service)).await {
             Ok(compared) => act(&evidence, compared).await,
-            Err(why) => tracing::warn!(why, "checkpoints of others were not compared"),
+            Err(why) => tracing::warn!(%why, "checkpoints of others were not compared"),
         }
     }
 }
@@ -75,38 +87,37 @@ fn compare_all(evidence: &EvidenceService) -> Compared {
             continue;
         }
         match compare(store, checkpoint, tracker) {
-            Ok(true) => compared.agreed.push((checkpoint.by, checkpoint.positions.clone())),
-            Ok(false) => {}
-            Err(why) => compared.disputed.push((checkpoint.place, why)),
+            Comparison::Agreed => compared.agreed.push((checkpoint.by, checkpoint.positions.clone())),
+            Comparison::Undecided => {}
+            Comparison::Disputed { log, blocks } => {
+                let why = format!(
+                    "the checkpoint of {} by {} has another root for {blocks} blocks of log {log} than this node \
+                     holds; one of the two was rewritten",
+                    checkpoint.at, checkpoint.by
+                );
+                compared.disputed.push((checkpoint.place, why));
+            }
         }
     }
     compared
 }
 
-/// Returns whether the checkpoint is fully held locally and matches; an error on a mismatch. Locally unreadable headers
-/// do not count against its author.
-fn compare(store: &dyn LogStore, checkpoint: &Unwitnessed, tracker: &EvidenceTracker) -> Result<bool, String> {
+fn compare(store: &dyn LogStore, checkpoint: &Unwitnessed, tracker: &EvidenceTracker) -> Comparison {
     let is_held = |(log, blocks, _): &LogPrefix| store.log_head(log).is_some_and(|head| head.seq + 1 >= *blocks);
     if !checkpoint.positions.iter().all(is_held) {
-        return Ok(false);
+        return Comparison::Undecided;
     }
     for (log, blocks, root) in &checkpoint.positions {
         match tracker.trees.lock().root(store, log, *blocks) {
             Ok(found) if found == *root => {}
-            Ok(_) => {
-                return Err(format!(
-                    "the checkpoint of {} by {} has another root for {blocks} blocks of log {log} than this node \
-                     holds; one of the two was rewritten",
-                    checkpoint.at, checkpoint.by
-                ));
-            }
+            Ok(_) => return Comparison::Disputed { log: *log, blocks: *blocks },
             Err(why) => {
-                tracing::warn!(why, "a checkpoint cannot be compared");
-                return Ok(false);
+                tracing::warn!(%why, "a checkpoint cannot be compared");
+                return Comparison::Undecided;
             }
         }
     }
-    Ok(true)
+    Comparison::Agreed
 }
 
 async fn act(evidence: &EvidenceService, compared: Compared) {

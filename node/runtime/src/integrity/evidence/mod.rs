@@ -1,6 +1,7 @@
 //! The log as evidence: proofs for outsiders, this node's checkpoints, and checks of other nodes' checkpoints.
 
 mod checkpoints;
+mod error;
 mod provenance;
 mod prover;
 mod responses;

@@ -9,6 +9,7 @@ use vigil_model::{BlockRef, ClassSet, EventId, NodeId};
 use vigil_node::Node;
 
 use super::EvidenceService;
+use super::error::ProofError;
 use super::prover::Prover;
 use crate::backend::{blocking, flat};
 use crate::engine::message::{CoreMessage, send_to_core};
@@ -68,14 +69,14 @@ fn checked(evidence: &EvidenceService, id: &EventId) -> Option<Provenance> {
     let control = evidence.members.snapshot();
     let prover = Prover { store: &*evidence.store, control: &control, tracker: &evidence.tracker };
     let bundle = prover.bundle(id, None).transpose()?;
-    match bundle.and_then(|bundle| bundle.check().map_err(|fault| fault.to_string())) {
+    match bundle.and_then(|bundle| bundle.check().map_err(ProofError::Unproved)) {
         Ok(outcome) => {
             let witnesses = outcome.vouched.iter().flat_map(|vouched| &vouched.witnesses);
             provenance.witnesses = witnesses.map(|witness| evidence.members.name(&witness.node)).collect();
             provenance.checkpoint = outcome.vouched.map(|vouched| vouched.at.to_string());
             provenance.verified = true;
         }
-        Err(problem) => provenance.problem = problem,
+        Err(problem) => provenance.problem = problem.to_string(),
     }
     Some(provenance)
 }

@@ -9,6 +9,7 @@ use vigil_verify::limits::PROOF_WITNESSES_MAX;
 use vigil_verify::{Bundle, Proved, Vouchers};
 
 use super::EvidenceTracker;
+use super::error::ProofError;
 
 /// The inputs of a proof.
 pub(super) struct Prover<'a> {
@@ -20,26 +21,28 @@ pub(super) struct Prover<'a> {
 impl Prover<'_> {
     /// Returns the proof of an event under the checkpoint that covers `blocks` blocks of its log, or else under the one
     /// with the most witnesses. `None` if the event is not stored locally.
-    pub(super) fn bundle(&self, id: &EventId, blocks: Option<u64>) -> Result<Option<Bundle>, String> {
+    pub(super) fn bundle(&self, id: &EventId, blocks: Option<u64>) -> Result<Option<Bundle>, ProofError> {
         let Some(event) = self.proved(id)? else { return Ok(None) };
         let checkpoints = self.control.checkpoints();
         let stated = checkpoints.iter().filter_map(|checkpoint| Some((checkpoint, covered(checkpoint, id)?)));
         let chosen = stated
             .filter(|(_, covers)| blocks.is_none_or(|blocks| blocks == *covers))
             .max_by_key(|(checkpoint, covers)| (checkpoint.witnesses.len().min(PROOF_WITNESSES_MAX), Reverse(*covers)));
-        if let (None, Some(blocks)) = (chosen, blocks) {
-            return Err(format!("no checkpoint states {blocks} blocks of the event's log"));
+        if chosen.is_none()
+            && let Some(blocks) = blocks
+        {
+            return Err(ProofError::NoCheckpoint { blocks });
         }
         let vouched = match chosen {
             Some((checkpoint, covers)) => self.vouchers(id, checkpoint, covers)?,
             None => None,
         };
         let bundle = Bundle { event, vouched };
-        bundle.check().map_err(|fault| format!("the local data does not prove it: {fault}"))?;
+        bundle.check().map_err(ProofError::Unproved)?;
         Ok(Some(bundle))
     }
 
-    fn vouchers(&self, id: &EventId, by: &Checkpoint<'_>, blocks: u64) -> Result<Option<Vouchers>, String> {
+    fn vouchers(&self, id: &EventId, by: &Checkpoint<'_>, blocks: u64) -> Result<Option<Vouchers>, ProofError> {
         let Some(checkpoint) = self.proved(&named(&by.place))? else { return Ok(None) };
         let path = self.tracker.trees.lock().path(self.store, &id.log, id.seq, blocks)?;
         let path = path.expect("the checkpoint was chosen because it covers the block");
@@ -49,11 +52,11 @@ impl Prover<'_> {
     }
 
     /// Returns a record with its Merkle path to the header; `None` if it is not stored locally.
-    fn proved(&self, id: &EventId) -> Result<Option<Proved>, String> {
+    fn proved(&self, id: &EventId) -> Result<Option<Proved>, ProofError> {
         let Some(log) = self.store.log_number(&id.log) else { return Ok(None) };
         let block = BlockRef { log, seq: id.seq };
-        let header = self.store.header(block).map_err(|error| error.to_string())?;
-        let body = self.store.body(block, id.class).map_err(|error| error.to_string())?;
+        let header = self.store.header(block)?;
+        let body = self.store.body(block, id.class)?;
         let (Some(header), Some((salts, records))) = (header, body) else { return Ok(None) };
         let record = records.raw(id.offset as usize).filter(|raw| !raw.is_empty()).map(<[u8]>::to_vec);
         let proof = body::prove(&records, &salts, id.offset);

@@ -8,6 +8,7 @@ use vigil_model::{EventId, Timestamp};
 
 use super::EvidenceService;
 use super::checkpoints;
+use super::error::ProofError;
 use super::prover::Prover;
 use crate::backend::blocking;
 
@@ -16,34 +17,31 @@ impl Evidence for EvidenceService {
         let evidence = self.clone();
         Box::pin(async move {
             let made = blocking(move || prove(&evidence, &id, blocks)).await;
-            made.unwrap_or_else(Err)
-                .map_err(|why| fail(FailureKind::Conflict, "not_proved", &why, "see: vigil audit checkpoints"))
+            made.unwrap_or_else(|error| Err(error.into())).map_err(|why| {
+                fail(FailureKind::Conflict, "not_proved", &why.to_string(), "see: vigil audit checkpoints")
+            })
         })
     }
 
     fn checkpoints(&self) -> Boxed<'static, Result<Vec<CheckpointStatus>, ClusterFailure>> {
         let evidence = self.clone();
-        Box::pin(async move { blocking(move || list(&evidence, Timestamp::MIN)).await.map_err(|why| broken(&why)) })
+        Box::pin(async move { Ok(blocking(move || list(&evidence, Timestamp::MIN)).await?) })
     }
 
     fn checkpoint(&self) -> Boxed<'static, Result<Vec<CheckpointStatus>, ClusterFailure>> {
         let evidence = self.clone();
         Box::pin(async move {
             let since = checkpoints::write_checkpoints(&evidence).await?;
-            blocking(move || list(&evidence, since)).await.map_err(|why| broken(&why))
+            Ok(blocking(move || list(&evidence, since)).await?)
         })
     }
 }
 
-fn broken(why: &str) -> ClusterFailure {
-    fail(FailureKind::Internal, "internal", why, "the node keeps running; see its log for the cause")
-}
-
-fn prove(evidence: &EvidenceService, id: &EventId, blocks: Option<u64>) -> Result<Option<String>, String> {
+fn prove(evidence: &EvidenceService, id: &EventId, blocks: Option<u64>) -> Result<Option<String>, ProofError> {
     let control = evidence.members.snapshot();
     let prover = Prover { store: &*evidence.store, control: &control, tracker: &evidence.tracker };
     let Some(bundle) = prover.bundle(id, blocks)? else { return Ok(None) };
-    bundle.write().map(Some).map_err(|fault| fault.to_string())
+    bundle.write().map(Some).map_err(ProofError::Unwritable)
 }
 
 /// Lists all checkpoints or, unless `since` is `Timestamp::MIN`, only this node's from `since` on.

@@ -6,6 +6,7 @@ use vigil_crdt::subtrees::Subtrees;
 use vigil_crdt::{LogStore, merkle};
 use vigil_model::{BlockRef, Hash, LogId};
 
+use super::error::ProofError;
 use crate::limits::PROOF_LOGS_MAX;
 
 /// LRU cache of subtrees by log.
@@ -17,7 +18,7 @@ pub(super) struct Trees {
 
 impl Trees {
     /// Returns the root over the first `blocks` headers of a log, which must be stored locally.
-    pub(super) fn root(&mut self, store: &dyn LogStore, log: &LogId, blocks: u64) -> Result<Hash, String> {
+    pub(super) fn root(&mut self, store: &dyn LogStore, log: &LogId, blocks: u64) -> Result<Hash, ProofError> {
         let leaf = leaves(store, log)?;
         self.of(log).root(blocks, leaf)
     }
@@ -30,7 +31,7 @@ impl Trees {
         log: &LogId,
         seq: u64,
         blocks: u64,
-    ) -> Result<Option<Vec<Hash>>, String> {
+    ) -> Result<Option<Vec<Hash>>, ProofError> {
         let leaf = leaves(store, log)?;
         self.of(log).path(seq, blocks, leaf)
     }
@@ -47,12 +48,15 @@ impl Trees {
     }
 }
 
-fn leaves<'a>(store: &'a dyn LogStore, log: &LogId) -> Result<impl FnMut(u64) -> Result<Hash, String> + 'a, String> {
-    let number = store.log_number(log).ok_or_else(|| format!("log {log} is not here"))?;
+fn leaves<'a>(
+    store: &'a dyn LogStore,
+    log: &LogId,
+) -> Result<impl FnMut(u64) -> Result<Hash, ProofError> + 'a, ProofError> {
+    let number = store.log_number(log).ok_or(ProofError::UnknownLog(*log))?;
     let log = *log;
     Ok(move |seq| {
-        let header = store.header(BlockRef { log: number, seq }).map_err(|error| error.to_string())?;
-        let header = header.ok_or_else(|| format!("the header of block {seq} of log {log} is not here"))?;
+        let header = store.header(BlockRef { log: number, seq })?;
+        let header = header.ok_or(ProofError::MissingHeader { log, seq })?;
         Ok(merkle::leaf(&header.hash.0))
     })
 }
@@ -79,7 +83,7 @@ mod tests {
         }
         let log = author.log();
         for size in [1, 255, 256, 257, 599] {
-            assert_eq!(trees.root(&store, &log, size), Ok(heads[size as usize]));
+            assert_eq!(trees.root(&store, &log, size).expect("held"), heads[size as usize]);
             let path = trees.path(&store, &log, size - 1, size).expect("held").expect("it is one of these");
             let header = store.header(BlockRef { log: store.log_number(&log).expect("known"), seq: size - 1 });
             let leaf = merkle::leaf(&header.expect("held").expect("held").hash.0);

@@ -60,7 +60,7 @@ impl Discovery {
         let mut survey = Survey::default();
         let mut offers = Vec::new();
         for (client, response) in self.clients.iter().zip(futures::future::join_all(asking).await) {
-            match response.unwrap_or_else(Response::Unclear) {
+            match response.unwrap_or_else(|error| Response::Unclear(error.to_string())) {
                 Response::Member(offer) => offers.push(offer),
                 Response::NoMember(why) => survey.no_member.push(format!("{}: {why}", client.base())),
                 Response::Unclear(why) => survey.unclear.push(format!("{}: {why}", client.base())),

@@ -8,12 +8,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use vigil_backend::{ClusterFailure, FailureKind, InviteRequest, JoinOffer, JoinOfferRequest, fail};
+use vigil_backend::{ClusterFailure, FailureKind, InviteRequest, JoinOffer, JoinOfferRequest, ProfileName, fail};
 use vigil_crdt::control::{Adopted, MemberState, Op, Profile};
 use vigil_model::ticket::{self, JoinContext, JoinSide};
 use vigil_model::{Hash, NodeId, Timestamp};
 
-use super::invites::{Invites, shown_id};
+use super::invites::{InviteError, Invites, shown_id};
 use super::messages::{Answer, Hello, Refused, Request, VERSION, WrittenLog, decode, encode};
 use super::shared_secret::{Offer, SharedSecret};
 use super::words;
@@ -361,7 +361,7 @@ impl JoinEndpoint {
             return Ok(profile);
         }
         let profile = self.invites.lock().redeem(&invite, peer, name, clock::now())?;
-        Ok(if profile == "edge" { Profile::Edge } else { Profile::Full })
+        Ok(if profile == ProfileName::Edge { Profile::Edge } else { Profile::Full })
     }
 
     fn name(&self) -> String {
@@ -376,8 +376,8 @@ impl JoinEndpoint {
     }
 
     /// Creates a ticket and returns its secret.
-    pub(crate) fn invite(&self, expires: Timestamp, request: &InviteRequest) -> Result<[u8; 16], String> {
-        let secret = random().map_err(|error| error.to_string())?;
+    pub(crate) fn invite(&self, expires: Timestamp, request: &InviteRequest) -> Result<[u8; 16], InviteError> {
+        let secret = random()?;
         self.invites.lock().add(&secret, expires, request, clock::now())?;
         Ok(secret)
     }
@@ -422,7 +422,7 @@ fn check_clock(theirs_ms: i64) -> Result<(), Refused> {
     if off_ms.unsigned_abs() <= JOIN_CLOCK_OFF_MAX_MS {
         return Ok(());
     }
-    let way = if off_ms > 0 { "ahead of" } else { "behind" };
-    let message = format!("your clock is {} min {way} this node's", off_ms.unsigned_abs().div_ceil(60_000));
+    let direction = if off_ms > 0 { "ahead of" } else { "behind" };
+    let message = format!("your clock is {} min {direction} this node's", off_ms.unsigned_abs().div_ceil(60_000));
     Err(Refused::new("clock_off", message, "set the clock (chrony, systemd-timesyncd), then join again"))
 }

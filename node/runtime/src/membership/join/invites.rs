@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde::{Deserialize, Serialize};
-use vigil_backend::{ClusterFailure, FailureKind, InviteRequest, InviteState, InviteStatus, Uses, fail};
+use vigil_backend::{ClusterFailure, FailureKind, InviteRequest, InviteState, InviteStatus, ProfileName, Uses, fail};
 use vigil_model::ticket::ticket_id;
 use vigil_model::{Hash, NodeId, Timestamp};
 
@@ -24,6 +24,16 @@ const SHOWN_ID_CHARS: usize = 16;
 /// Minimum length of a prefix that names a ticket.
 const ID_PREFIX_CHARS_MIN: usize = 4;
 
+/// Why no ticket was issued.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum InviteError {
+    #[error("{INVITES_MAX} tickets are remembered; wait until some have expired")]
+    TooMany,
+    /// Its secret could not be drawn or written.
+    #[error(transparent)]
+    NotStored(#[from] RunError),
+}
+
 /// A stored ticket.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Invite {
@@ -31,8 +41,7 @@ pub(super) struct Invite {
     secret: String,
     /// Milliseconds since 1970.
     pub(super) expires_ms: i64,
-    /// `full` or `edge`.
-    pub(super) profile: String,
+    pub(super) profile: ProfileName,
     /// The name for the new node; empty lets it keep its own.
     pub(super) name: String,
     /// The latest use.
@@ -132,11 +141,9 @@ impl Invites {
     pub(crate) fn load(dir: &Path) -> Result<Invites, RunError> {
         let path = dir.join(FILE);
         let invites = match std::fs::read_to_string(&path) {
-            Ok(text) => {
-                serde_json::from_str(&text).map_err(|error| RunError::Invites(path.clone(), error.to_string()))?
-            }
+            Ok(text) => serde_json::from_str(&text).map_err(|error| RunError::Invites(path.clone(), error))?,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Vec::new(),
-            Err(error) => return Err(RunError::file("read", &path, &error)),
+            Err(error) => return Err(RunError::file("read", &path, error)),
         };
         Ok(Invites { path, invites })
     }
@@ -148,10 +155,10 @@ impl Invites {
         expires: Timestamp,
         request: &InviteRequest,
         now: Timestamp,
-    ) -> Result<(), String> {
+    ) -> Result<(), InviteError> {
         self.invites.retain(|invite| invite.expires_ms + REMEMBER_MS > now.millis());
         if self.invites.len() >= INVITES_MAX {
-            return Err(format!("{INVITES_MAX} tickets are remembered; wait until some have expired"));
+            return Err(InviteError::TooMany);
         }
         self.invites.push(Invite {
             id: ticket_id(secret).to_hex(),
@@ -167,7 +174,8 @@ impl Invites {
         });
         self.save().inspect_err(|_| {
             self.invites.pop();
-        })
+        })?;
+        Ok(())
     }
 
     /// Returns the ticket if `peer` may use it now, otherwise the reason for refusal.
@@ -193,14 +201,20 @@ impl Invites {
 
     /// Marks a ticket as used by `peer`, durable on return, and returns its profile. Validates it again, because it may
     /// have been used in the meantime.
-    pub(super) fn redeem(&mut self, id: &Hash, peer: &NodeId, name: &str, now: Timestamp) -> Result<String, Refused> {
+    pub(super) fn redeem(
+        &mut self,
+        id: &Hash,
+        peer: &NodeId,
+        name: &str,
+        now: Timestamp,
+    ) -> Result<ProfileName, Refused> {
         let profile = self.valid(id, peer, now)?.profile.clone();
         let id = id.to_hex();
         let at = self.invites.iter().position(|invite| invite.id == id).expect("it was just found");
         if !self.invites[at].was_used_by(peer) {
             let used = Used { node: peer.to_string(), name: name.to_owned(), at_ms: now.millis() };
             self.change(at, |invite| invite.add_use(used)).map_err(|why| {
-                Refused::new("not_written", why, "free some space on the node that invited, then try again")
+                Refused::new("not_written", why.to_string(), "free some space on the node that invited, then try again")
             })?;
         }
         Ok(profile)
@@ -240,7 +254,7 @@ impl Invites {
                 fail(
                     FailureKind::NoSpace,
                     "not_written",
-                    &why,
+                    &why.to_string(),
                     "the ticket is still valid; free some space, then try again",
                 )
             })?;
@@ -249,15 +263,15 @@ impl Invites {
     }
 
     /// Changes one ticket durably, or not at all.
-    fn change(&mut self, at: usize, change: impl FnOnce(&mut Invite)) -> Result<(), String> {
+    fn change(&mut self, at: usize, change: impl FnOnce(&mut Invite)) -> Result<(), RunError> {
         let before = self.invites[at].clone();
         change(&mut self.invites[at]);
         self.save().inspect_err(|_| self.invites[at] = before)
     }
 
-    fn save(&self) -> Result<(), String> {
+    fn save(&self) -> Result<(), RunError> {
         let text = serde_json::to_string_pretty(&self.invites).expect("plain data");
-        write_private(&self.path, &format!("{text}\n")).map_err(|error| error.to_string())
+        write_private(&self.path, &format!("{text}\n"))
     }
 }
 

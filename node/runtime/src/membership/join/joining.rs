@@ -25,6 +25,7 @@ use crate::membership::home_cluster::{Contact, Home};
 use crate::membership::identity::{Identity, random};
 use crate::membership::members::Members;
 use crate::os::clock;
+use crate::replication::peer_snapshot::PeerTracker;
 use crate::shared::Shared;
 
 /// How long the node may take to write the events that it has accepted.
@@ -50,6 +51,7 @@ pub(crate) struct Joining {
 pub(crate) struct RunningNode {
     pub(crate) core: Sender<CoreMessage>,
     pub(crate) shared: Arc<Shared>,
+    pub(crate) peers: Arc<PeerTracker>,
 }
 
 /// The peer and cluster whose verification words the operator was shown. Only their approval counts.
@@ -159,7 +161,7 @@ impl Joining {
 
     /// Returns whether the ticket is for this node's own cluster while no member is connected.
     fn is_cut_off(&self, ticket: &Ticket) -> bool {
-        let peers = self.running.as_ref().map(|node| node.shared.peers.snapshot());
+        let peers = self.running.as_ref().map(|node| node.peers.snapshot());
         let linked = peers.is_some_and(|snapshot| snapshot.peers.values().any(|peer| peer.view.link.is_some()));
         ticket.cluster == self.identity.home.cluster && ticket.inviter != self.identity.log.node && !linked
     }

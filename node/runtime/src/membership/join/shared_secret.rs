@@ -41,7 +41,7 @@ impl SharedSecret {
     /// Reads `join.secret_file`, if it is set.
     pub(crate) fn load(settings: &JoinSettings) -> Result<Option<SharedSecret>, RunError> {
         let Some(path) = &settings.secret_file else { return Ok(None) };
-        let text = read_secrets(path).map_err(|error| RunError::file("read join.secret_file", path, &error))?;
+        let text = read_secrets(path).map_err(|error| RunError::file("read join.secret_file", path, error))?;
         let secret = text.trim();
         if secret.chars().count() < SECRET_CHARS_MIN {
             return Err(RunError::Join(format!(

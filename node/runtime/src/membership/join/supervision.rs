@@ -45,7 +45,9 @@ pub(crate) fn start(
         service.join_state.awaits_admission.store(true, Ordering::Relaxed);
         runtime.spawn(await_admission(service.clone()));
     }
-    if let Some(secret) = service.endpoint.shared_secret.clone().filter(|_| !settings.join.urls.is_empty()) {
+    if let Some(secret) = service.endpoint.shared_secret.clone()
+        && !settings.join.urls.is_empty()
+    {
         runtime.spawn(watch_for_split(service.clone(), Discovery::new(&settings.join.urls, secret)?));
     }
     Ok(())
@@ -103,7 +105,9 @@ async fn watch_for_split(service: Membership, discovery: Discovery) {
 /// Sets or clears the warning in the node's status, and logs a new one.
 fn warn(service: &Membership, warning: Option<String>) {
     let mut shown = service.join_state.warning.lock();
-    if let Some(text) = warning.as_ref().filter(|_| *shown != warning) {
+    if let Some(text) = &warning
+        && *shown != warning
+    {
         tracing::warn!("{text}");
     }
     *shown = warning;

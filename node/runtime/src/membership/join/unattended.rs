@@ -89,7 +89,7 @@ pub(crate) struct Start<'a> {
 }
 
 /// How a node gets into a cluster.
-enum Way {
+enum JoinMethod {
     Ticket(Ticket),
     Secret { discovery: Discovery, is_founder: bool },
 }
@@ -105,14 +105,14 @@ enum Outcome {
 impl Start<'_> {
     /// Gives the data directory back if the node is to run now. Otherwise it has joined and must restart, or was stopped.
     pub(crate) fn join(&self, opened: Opened) -> Result<ControlFlow<Ended, Opened>, RunError> {
-        let Some(way) = self.way(&opened)? else { return Ok(ControlFlow::Continue(opened)) };
+        let Some(method) = self.method(&opened)? else { return Ok(ControlFlow::Continue(opened)) };
         let (reason, shown_reason) = watch::channel("it has only just started".to_owned());
         let (stopper, stop) = Stop::pair();
         let options = HttpOptions { tls: self.tls.clone(), stop, ..HttpOptions::default() };
         let server = Server::waiting_to_join(shown_reason, options);
         let listener = self.second_listener()?;
         let refusing = self.runtime.spawn(async move { server.serve(listener, DRAIN).await });
-        let outcome = self.wait(opened, &way, &mut Progress { reason, logged: None });
+        let outcome = self.wait(opened, &method, &mut Progress { reason, logged: None });
         stopper.stop();
         // It only refuses requests, so it does not matter how it ends.
         let _ = self.runtime.block_on(refusing);
@@ -124,24 +124,27 @@ impl Start<'_> {
     }
 
     /// Returns `None` if the node has nothing to join.
-    fn way(&self, opened: &Opened) -> Result<Option<Way>, RunError> {
+    fn method(&self, opened: &Opened) -> Result<Option<JoinMethod>, RunError> {
         if Standing::of(&opened.identity, &opened.membership, self.settings)? != Standing::Alone {
             return Ok(None);
         }
         if let Some(ticket) = self.ticket()? {
             // The issuer may have the same settings as the nodes that it invites.
-            return Ok((ticket.inviter != opened.identity.log.node).then_some(Way::Ticket(ticket)));
+            return Ok((ticket.inviter != opened.identity.log.node).then_some(JoinMethod::Ticket(ticket)));
         }
         let join = &self.settings.join;
-        let Some(secret) = SharedSecret::load(join)?.filter(|_| !join.urls.is_empty()) else { return Ok(None) };
+        let Some(secret) = SharedSecret::load(join)? else { return Ok(None) };
+        if join.urls.is_empty() {
+            return Ok(None);
+        }
         let is_founder = join.founder.as_ref() == Some(&opened.identity.name);
-        Ok(Some(Way::Secret { discovery: Discovery::new(&join.urls, secret)?, is_founder }))
+        Ok(Some(JoinMethod::Secret { discovery: Discovery::new(&join.urls, secret)?, is_founder }))
     }
 
     fn ticket(&self) -> Result<Option<Ticket>, RunError> {
         let (origin, text) = match (&self.settings.join.ticket_file, ticket_variable(self.variables)) {
             (Some(path), _) => {
-                let text = read_secrets(path).map_err(|error| RunError::file("read join.ticket_file", path, &error))?;
+                let text = read_secrets(path).map_err(|error| RunError::file("read join.ticket_file", path, error))?;
                 (path.display().to_string(), text)
             }
             (None, Some(text)) => (JOIN_TICKET_VARIABLE.to_owned(), text.clone()),
@@ -155,11 +158,11 @@ impl Start<'_> {
         let _inside = self.runtime.enter();
         let socket = self.listener.as_fd().try_clone_to_owned();
         let listener = socket.and_then(|socket| TcpListener::from_std(socket.into()));
-        listener.map_err(|error| RunError::Bind(self.settings.http, error.to_string()))
+        listener.map_err(|error| RunError::Bind(self.settings.http, error))
     }
 
-    fn wait(&self, opened: Opened, way: &Way, progress: &mut Progress) -> Result<Outcome, RunError> {
-        if let Way::Secret { discovery, is_founder: true } = way {
+    fn wait(&self, opened: Opened, method: &JoinMethod, progress: &mut Progress) -> Result<Outcome, RunError> {
+        if let JoinMethod::Secret { discovery, is_founder: true } = method {
             match self.unless_stopped(must_found(discovery, &opened, progress)) {
                 None => return Ok(Outcome::Stopped),
                 Some(true) => return Ok(Outcome::Founds(Box::new(opened))),
@@ -169,7 +172,7 @@ impl Start<'_> {
         let joining = self.joining(opened)?;
         let profile = if self.settings.join.edge { Profile::Edge } else { Profile::Full };
         let joined = self.unless_stopped(async {
-            while let ControlFlow::Continue(why) = attempt(&joining, way, profile).await? {
+            while let ControlFlow::Continue(why) = attempt(&joining, method, profile).await? {
                 progress.report(why);
                 tokio::time::sleep(RETRY).await;
             }
@@ -237,15 +240,19 @@ async fn must_found(discovery: &Discovery, opened: &Opened, progress: &mut Progr
 }
 
 /// Tries to join once. Continues with the reason if a later attempt may succeed.
-async fn attempt(joining: &Joining, way: &Way, profile: Profile) -> Result<ControlFlow<(), String>, RunError> {
-    match way {
-        Way::Ticket(ticket) => match join_with(joining, ticket.clone()).await {
+async fn attempt(
+    joining: &Joining,
+    method: &JoinMethod,
+    profile: Profile,
+) -> Result<ControlFlow<(), String>, RunError> {
+    match method {
+        JoinMethod::Ticket(ticket) => match join_with(joining, ticket.clone()).await {
             Ok(()) => Ok(ControlFlow::Break(())),
             Err(failure) if FINAL_REFUSALS.contains(&failure.code.as_str()) => Err(RunError::Join(explain(&failure))),
             Err(failure) => Ok(ControlFlow::Continue(explain(&failure))),
         },
         // No refusal is final here, because another member may decide otherwise.
-        Way::Secret { discovery, .. } => {
+        JoinMethod::Secret { discovery, .. } => {
             let Survey { offers, unclear, no_member, .. } = discovery.survey().await;
             let mut reasons = Vec::new();
             for offer in &offers {

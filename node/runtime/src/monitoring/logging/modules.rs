@@ -10,16 +10,23 @@ pub(super) fn targets(module: LogModule) -> &'static [&'static str] {
         // The underscore leaves out `vigil::dry_run`, which shows the content of events.
         LogModule::All => &["vigil_"],
         LogModule::Replication => &["vigil_runtime::replication", "vigil_runtime::membership", "vigil_gossip_libp2p"],
-        LogModule::Ingest => {
-            &["vigil_runtime::inputs", "vigil_ingest_tokio", "vigil_api::inputs", "vigil_api::routes::ingest"]
+        LogModule::Ingest => &[
+            "vigil_runtime::inputs",
+            "vigil_runtime::scraping",
+            "vigil_ingest_tokio",
+            "vigil_api::inputs",
+            "vigil_api::routes::ingest",
+        ],
+        LogModule::Queries => {
+            &["vigil_runtime::search", "vigil_runtime::promql", "vigil_api::routes::query", "vigil_api::routes::tail"]
         }
-        LogModule::Queries => &["vigil_runtime::search", "vigil_api::routes::query", "vigil_api::routes::tail"],
         LogModule::Notification => &["vigil_runtime::alerts"],
         LogModule::Retention => &["vigil_runtime::retention", "vigil_runtime::engine::disk_space"],
         LogModule::Erasure => &["vigil_runtime::erasure"],
         LogModule::Storage => &[
             "vigil_runtime::engine",
             "vigil_runtime::indexing",
+            "vigil_runtime::series",
             "vigil_runtime::integrity",
             "vigil_runtime::cold_storage",
             "vigil_runtime::backup",

@@ -78,7 +78,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(12))]
 
     #[test]
-    fn exactly_the_expired_and_unprotected_bodies_go(blocks in blocks()) {
+    fn exactly_the_expired_and_unprotected_bodies_are_deleted(blocks in blocks()) {
         let (store, start) = stored(&blocks);
         let mut survey = Survey::default();
         // The last pass is late enough for the events in the future, which age from their arrival.
@@ -97,11 +97,12 @@ proptest! {
     }
 
     #[test]
-    fn the_first_unprotected_bodies_go_for_their_size(blocks in blocks(), counts in [0u64..300, 0u64..300], until in 0u64..900) {
+    fn a_size_limit_deletes_the_oldest_unprotected_bodies(blocks in blocks(), counts in [0u64..300, 0u64..300], until in 0u64..900) {
         let (store, now) = stored(&blocks);
         let mut survey = Survey::default();
         for count in counts {
-            let (guards, head) = (guards(&store, now), head(&store));
+            let guards = guards(&store, now);
+            let head = head(&store);
             let mut log = survey.open(&store, &guards, &head, Class::Logs, None);
             let total = log.total().0;
             let mut expected = left(&store);

@@ -62,7 +62,7 @@ fn execution_of(text: &str, bodies: &Bodies, postings: &[Posting]) -> Execution 
 }
 
 #[test]
-fn many_queries_at_once_are_answered_as_alone() {
+fn concurrent_queries_get_the_same_answers() {
     let (bodies, postings) = world(40);
     let bodies = Arc::new(bodies);
     let pool = Pool::start(3).expect("threads");
@@ -83,7 +83,7 @@ fn many_queries_at_once_are_answered_as_alone() {
 }
 
 #[test]
-fn a_query_of_nothing_is_answered() {
+fn a_query_without_data_is_answered() {
     let (bodies, _) = world(1);
     let execution = execution_of("*", &bodies, &[]);
     let answer = Pool::start(1).expect("threads").run(execution, Arc::new(bodies));
@@ -99,7 +99,7 @@ fn a_query_that_panics_harms_no_other() {
     let pool = Pool::start(2).expect("threads");
     for _ in 0..3 {
         let answer = pool.run(execution_of("n:1", &bodies, &postings), bodies.clone());
-        assert!(answer.is_err_and(|why| why.contains("internal error")));
+        assert!(answer.is_err_and(|why| why.to_string().contains("internal error")));
     }
     let others: Vec<_> = postings.iter().copied().filter(|posting| posting.at != trap).collect();
     let answer = pool.run(execution_of("n:499", &bodies, &others), bodies.clone()).expect("no trap");

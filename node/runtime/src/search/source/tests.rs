@@ -43,7 +43,7 @@ fn later_batches_come_in_local_sequence_order() {
 }
 
 #[test]
-fn a_bound_ends_it_and_the_next_call_goes_on() {
+fn a_byte_limit_ends_a_call_and_the_next_resumes() {
     let source = source(40);
     let mut seen = Vec::new();
     let mut after = 0;

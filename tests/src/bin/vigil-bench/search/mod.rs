@@ -14,7 +14,7 @@ mod vigil;
 use serde_json::{Value, json};
 
 use data::Data;
-pub(crate) use table::table;
+pub(crate) use table::{number, table};
 
 /// Measures one system after the other, so that they do not compete for the cores.
 pub(crate) fn all() -> anyhow::Result<Value> {

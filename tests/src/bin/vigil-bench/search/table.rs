@@ -68,7 +68,7 @@ fn found(question: &Value) -> String {
 }
 
 /// Formats a number with thousands separators, or a dash if it was not measured.
-fn number(value: &Value, decimals: usize) -> String {
+pub(crate) fn number(value: &Value, decimals: usize) -> String {
     let Some(value) = value.as_f64() else { return "-".to_owned() };
     let mut text = format!("{value:.decimals$}");
     let whole_digits = text.find('.').unwrap_or(text.len());

@@ -1,11 +1,9 @@
 //! Runs the search benchmark against VictoriaLogs: a program that is started here, or a server at a URL.
 
-use std::fs::{self, File};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::process::Command;
+use std::time::Duration;
 
-use anyhow::Context;
 use serde_json::{Value, json};
 use vigil_tests::{Answer, Client, Usage, dir_size, free_port};
 
@@ -14,18 +12,15 @@ use super::during;
 use super::queries::{Question, Wanted};
 use super::system::{self, Phase, Request, Storing, System};
 use crate::ingest::{requests, round};
+use crate::peer::Peer;
 
 /// Names the fields of log lines, then those of Windows events.
 const INSERT: &str =
     "/insert/jsonline?_msg_field=message,Message&_time_field=ts,@timestamp&_stream_fields=host,service,Hostname";
-const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// A little longer than VictoriaLogs caches its metrics.
 const METRICS_EVERY: Duration = Duration::from_millis(1_100);
 
 struct VictoriaLogs(Client);
-
-/// A child process, which is killed on drop.
-struct Process(Child);
 
 /// Returns the figures. Those about CPU time, memory and disk need a program rather than a URL.
 pub(super) fn measure(program_or_url: &str, data: &Data) -> anyhow::Result<Value> {
@@ -45,62 +40,39 @@ fn measure_program(program: &Path, data: &Data) -> anyhow::Result<Value> {
     let dir = place.path().join("data");
     let (process, victoria) = start(program, &dir)?;
     let loaded = system::load(&victoria, data)?;
-    let loading = process.finish(&dir)?;
+    let loading = finish(process, &dir)?;
 
     let (process, victoria) = start(program, &dir)?;
     victoria.merge()?;
-    let merging = process.finish(&dir)?;
+    let merging = finish(process, &dir)?;
 
     let (process, victoria) = start(program, &dir)?;
     let questions = system::ask_all(&victoria, &loaded)?;
     Ok(json!({
         "storing": Storing::new(&loaded, &loading, &merging),
         "questions": questions,
-        "query_rss_peak_mib": round(Usage::of(process.0.id()).rss_peak_mib),
+        "query_rss_peak_mib": round(Usage::of(process.pid()).rss_peak_mib),
         "during_ingest": during::measure(&victoria, data, &loaded)?,
     }))
 }
 
 /// Starts the program on a free loopback port and waits until it is ready.
-fn start(program: &Path, dir: &Path) -> anyhow::Result<(Process, VictoriaLogs)> {
+fn start(program: &Path, dir: &Path) -> anyhow::Result<(Peer, VictoriaLogs)> {
     let address = format!("127.0.0.1:{}", free_port());
-    let log = dir.with_extension("out");
-    let child = Command::new(program)
-        .args([format!("-httpListenAddr={address}"), format!("-storageDataPath={}", dir.display())])
-        // By default it drops events that are dated more than a week back or two days ahead.
-        .args(["-retentionPeriod=100y", "-futureRetention=100y"])
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(File::create(&log)?)
-        .spawn();
-    let mut process = Process(child.with_context(|| format!("{} cannot be started", program.display()))?);
-    let victoria = VictoriaLogs(Client::new(&format!("http://{address}")));
-    let begun = Instant::now();
-    while victoria.get("/health").is_err() {
-        let is_starting = process.0.try_wait()?.is_none() && begun.elapsed() < START_TIMEOUT;
-        anyhow::ensure!(is_starting, "VictoriaLogs did not start: {}", fs::read_to_string(&log)?);
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    let mut command = Command::new(program);
+    command.args([format!("-httpListenAddr={address}"), format!("-storageDataPath={}", dir.display())]);
+    // By default it drops events that are dated more than a week back or two days ahead.
+    command.args(["-retentionPeriod=100y", "-futureRetention=100y"]);
+    let process = Peer::start(&mut command, &address, "/health", dir)?;
+    let victoria = VictoriaLogs(process.client.clone());
     Ok((process, victoria))
 }
 
-impl Process {
-    /// Stops it gracefully, which writes what it holds in memory, and measures it.
-    fn finish(mut self, dir: &Path) -> anyhow::Result<Phase> {
-        let usage = Usage::of(self.0.id());
-        Command::new("kill").args(["-TERM", &self.0.id().to_string()]).status()?;
-        let status = self.0.wait()?;
-        anyhow::ensure!(status.success(), "VictoriaLogs ended with {status}");
-        Ok(Phase { usage, disk_bytes: dir_size(dir) })
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        // It may have exited already.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+/// Stops it and measures it.
+fn finish(process: Peer, dir: &Path) -> anyhow::Result<Phase> {
+    let usage = Usage::of(process.pid());
+    process.stop()?;
+    Ok(Phase { usage, disk_bytes: dir_size(dir) })
 }
 
 impl VictoriaLogs {

@@ -1,6 +1,6 @@
 //! Delivers a notification by e-mail.
 
-use lettre::address::Envelope;
+use lettre::address::{Address, AddressError, Envelope};
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::client::{Tls, TlsParameters};
 use lettre::transport::smtp::extension::ClientId;
@@ -9,34 +9,50 @@ use vigil_respond::channel::{Mail, Relay, Security};
 
 use super::{DeliveryResponse, TIME_LIMIT};
 
+/// Why a message cannot be submitted at all.
+#[derive(Debug, thiserror::Error)]
+enum Unsendable {
+    #[error("`{text}` is not a valid address: {source}")]
+    Address { text: String, source: AddressError },
+    #[error(transparent)]
+    Envelope(#[from] lettre::error::Error),
+    #[error(transparent)]
+    Tls(#[from] lettre::transport::smtp::Error),
+}
+
 /// Submits a message to its mail server.
 pub(super) fn send(mail: &Mail) -> DeliveryResponse {
-    match envelope(mail).and_then(|envelope| Ok((envelope, transport(&mail.relay)?))) {
-        Ok((envelope, transport)) => match transport.send_raw(&envelope, &mail.bytes) {
-            Ok(response) => DeliveryResponse::Smtp { code: code(response.code()), text: response.message().collect() },
-            Err(error) => match error.status() {
-                Some(status) => DeliveryResponse::Smtp { code: code(status), text: error.to_string() },
-                None => DeliveryResponse::Nothing(error.to_string()),
-            },
+    submit(mail).unwrap_or_else(|error| DeliveryResponse::Nothing(error.to_string()))
+}
+
+fn submit(mail: &Mail) -> Result<DeliveryResponse, Unsendable> {
+    let envelope = envelope(mail)?;
+    Ok(match transport(&mail.relay)?.send_raw(&envelope, &mail.bytes) {
+        Ok(response) => DeliveryResponse::Smtp { code: code(response.code()), text: response.message().collect() },
+        Err(error) => match error.status() {
+            Some(status) => DeliveryResponse::Smtp { code: code(status), text: error.to_string() },
+            None => DeliveryResponse::Nothing(error.to_string()),
         },
-        Err(why) => DeliveryResponse::Nothing(why),
-    }
+    })
 }
 
 fn code(code: lettre::transport::smtp::response::Code) -> u16 {
     u16::from(code)
 }
 
-fn envelope(mail: &Mail) -> Result<Envelope, String> {
-    let address = |text: &String| text.parse().map_err(|error| format!("`{text}` is not a valid address: {error}"));
-    let to: Result<Vec<_>, String> = mail.to.iter().map(address).collect();
-    Envelope::new(Some(address(&mail.from)?), to?).map_err(|error| error.to_string())
+fn envelope(mail: &Mail) -> Result<Envelope, Unsendable> {
+    let address = |text: &String| text.parse().map_err(|source| Unsendable::Address { text: text.clone(), source });
+    let from = address(&mail.from)?;
+    let to = mail.to.iter().map(address).collect::<Result<Vec<Address>, _>>()?;
+    Ok(Envelope::new(Some(from), to)?)
 }
 
-fn transport(relay: &Relay) -> Result<SmtpTransport, String> {
+fn transport(relay: &Relay) -> Result<SmtpTransport, Unsendable> {
+    // They use the system's trust roots.
+    let parameters = || TlsParameters::new(relay.host.clone());
     let tls = match relay.security {
-        Security::Tls => Tls::Wrapper(parameters(&relay.host)?),
-        Security::StartTls => Tls::Required(parameters(&relay.host)?),
+        Security::Tls => Tls::Wrapper(parameters()?),
+        Security::StartTls => Tls::Required(parameters()?),
         Security::Plain => Tls::None,
     };
     let mut builder = SmtpTransport::builder_dangerous(&relay.host)
@@ -50,11 +66,6 @@ fn transport(relay: &Relay) -> Result<SmtpTransport, String> {
         builder = builder.credentials(Credentials::new(user.clone(), password.reveal().to_owned()));
     }
     Ok(builder.build())
-}
-
-/// Returns TLS parameters that use the system's trust roots.
-fn parameters(host: &str) -> Result<TlsParameters, String> {
-    TlsParameters::new(host.to_owned()).map_err(|error| error.to_string())
 }
 
 #[cfg(test)]

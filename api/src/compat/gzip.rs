@@ -19,7 +19,9 @@ pub(super) async fn compress(request: Request, next: Next) -> Response {
     let accepted = accepts_gzip(request.headers());
     let mut response = next.run(request).await;
     response.headers_mut().append(header::VARY, HeaderValue::from_static("accept-encoding"));
-    if !accepted || response.body().size_hint().exact().is_none_or(|bytes| bytes < BYTES_MIN) {
+    // The guard may still replace the body of a failure.
+    let is_final = response.status().is_success();
+    if !accepted || !is_final || response.body().size_hint().exact().is_none_or(|bytes| bytes < BYTES_MIN) {
         return response;
     }
     let (mut parts, body) = response.into_parts();

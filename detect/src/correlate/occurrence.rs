@@ -8,10 +8,10 @@ use vigil_model::{EventId, Timestamp};
 use super::plan::Onward;
 use crate::finding::Measure;
 
-/// An event matched by rules of a correlation. Merging two sightings of one event gives the same result in either
+/// An event matched by rules of a correlation. Merging two occurrences of one event gives the same result in either
 /// order.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Sighting {
+pub(super) struct Occurrence {
     pub(super) time: Timestamp,
     pub(super) event: EventId,
     /// 0 if matched by single-event rules; otherwise identifies the inner correlation and group that it triggered.
@@ -25,15 +25,15 @@ pub(super) struct Sighting {
     pub(super) onward: Option<Arc<[Onward]>>,
 }
 
-impl Sighting {
+impl Occurrence {
     /// Sort key: event time, then event id. The same on every node.
     pub(super) fn key(&self) -> (Timestamp, &EventId, u64) {
         (self.time, &self.event, self.origin)
     }
 
-    /// Merges another sighting of the same event. They differ only if aliases name different fields; then the rule that
+    /// Merges another occurrence of the same event. They differ only if aliases name different fields; then the rule that
     /// the correlation lists first wins.
-    pub(super) fn join(&mut self, other: &Sighting) {
+    pub(super) fn join(&mut self, other: &Occurrence) {
         if other.precedes(self) {
             self.measure = other.measure;
             self.onward.clone_from(&other.onward);
@@ -42,8 +42,8 @@ impl Sighting {
         self.counts |= other.counts;
     }
 
-    fn precedes(&self, other: &Sighting) -> bool {
-        let place = |sighting: &Sighting| sighting.rules.trailing_zeros();
+    fn precedes(&self, other: &Occurrence) -> bool {
+        let place = |occurrence: &Occurrence| occurrence.rules.trailing_zeros();
         let measures = || self.measure.partial_cmp(&other.measure).unwrap_or(Ordering::Equal);
         let onward = || self.onward().partial_cmp(other.onward()).unwrap_or(Ordering::Equal);
         place(self).cmp(&place(other)).then_with(measures).then_with(onward).is_lt()
@@ -54,12 +54,12 @@ impl Sighting {
     }
 }
 
-/// Sorts and deduplicates sightings, of which the first `settled` already are.
-pub(super) fn settle(seen: &mut Vec<Sighting>, settled: usize) {
-    let Some(first) = seen[settled..].iter().map(Sighting::key).min() else { return };
-    let from = seen[..settled].partition_point(|sighting| sighting.key() < first);
+/// Sorts and deduplicates occurrences, of which the first `settled` already are.
+pub(super) fn settle(seen: &mut Vec<Occurrence>, settled: usize) {
+    let Some(first) = seen[settled..].iter().map(Occurrence::key).min() else { return };
+    let from = seen[..settled].partition_point(|occurrence| occurrence.key() < first);
     let mut moved = seen.split_off(from);
-    // The old sightings and the new ones form two runs, which the stable sort exploits.
+    // The old occurrences and the new ones form two runs, which the stable sort exploits.
     moved.sort_by(|a, b| a.key().cmp(&b.key()));
     moved.dedup_by(|next, kept| {
         let same = next.key() == kept.key();

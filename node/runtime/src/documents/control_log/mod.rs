@@ -1,18 +1,21 @@
 //! Reads and writes the documents that are stored in control records.
 
+mod cache;
+mod loader;
+
 use std::collections::BTreeMap;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::LogStore;
-use vigil_crdt::control::{Choice, DocumentHistory, DocumentsOfKind, Op, PARTS_KIND};
+use vigil_crdt::control::{Choice, DocumentHistory, Op, PARTS_KIND};
 use vigil_documents::Kind;
 
-use super::loader::Loader;
-use super::{History, Latest, Listing, Revision};
+use self::cache::Cache;
+use self::loader::{Loader, unreadable};
+use super::{History, Listing, Revision};
 use crate::membership::changes::Admin;
 use crate::membership::members::Members;
 use crate::os::clock;
@@ -27,14 +30,7 @@ pub(crate) struct ControlLog {
     admin: Admin,
     store: Arc<dyn LogStore>,
     /// By kind.
-    cache: Mutex<BTreeMap<&'static str, Arc<Mutex<Cached>>>>,
-}
-
-/// The documents of a kind, and the records that they were computed from.
-#[derive(Default)]
-struct Cached {
-    records: Arc<DocumentsOfKind>,
-    listing: Listing,
+    cache: Mutex<BTreeMap<&'static str, Arc<Mutex<Cache>>>>,
 }
 
 impl ControlLog {
@@ -49,40 +45,49 @@ impl ControlLog {
 
     /// Returns the current state of all documents; the same `Arc` as long as none changes. It may block.
     pub(crate) fn listing(&self, kind: &'static Kind) -> Listing {
-        let cache = self.cache.lock().entry(kind.name).or_default().clone();
-        let mut cached = cache.lock();
-        let control = self.members.snapshot();
-        let mut records = control.documents().of_kind(kind.singular);
-        if Arc::ptr_eq(&records, &cached.records) || (records.is_empty() && cached.records.is_empty()) {
-            return cached.listing.clone();
-        }
-        let mut loader = Loader::new(&*self.store, &control);
-        let mut listing = BTreeMap::new();
-        for (id, written) in records.clone().iter() {
-            let mut latest = cached.listing.get(id).cloned();
-            if cached.records.get(id) != Some(written) {
-                match loader.history(written) {
-                    Ok(history) => latest = latest_of(kind, &history),
-                    Err(failure) => {
-                        // A damaged disk must neither switch off a rule nor keep it on. The next call tries again.
-                        tracing::error!(kind = kind.name, id, why = failure.message, "a document is not up to date");
-                        Arc::make_mut(&mut records).remove(id);
-                        latest = latest.map(|known| known.with_choices(written.choices().map(|(_, version)| version)));
-                    }
-                }
-            }
-            listing.extend(latest.map(|latest| (id.clone(), latest)));
-        }
-        *cached = Cached { records, listing: Arc::new(listing) };
-        cached.listing.clone()
+        self.with_cache(kind, Cache::listing)
     }
 
-    /// Reads the versions of these documents; there are none for an unknown id. It may block.
-    pub(crate) fn histories(&self, kind: &Kind, ids: &[&str]) -> Result<Vec<History>, ClusterFailure> {
+    /// Returns whether the listing lacks a change because it is unreadable. It may block.
+    pub(crate) fn is_outdated(&self, kind: &'static Kind) -> bool {
+        self.with_cache(kind, |cache| !cache.outdated().is_empty())
+    }
+
+    /// Returns what is needed to edit each of these documents, given with the versions that the edit is based on if
+    /// those may be superseded. Only such an edit reads from the log. It may block.
+    pub(crate) fn to_edit(
+        &self,
+        kind: &'static Kind,
+        edits: &[(&str, Option<&[String]>)],
+    ) -> Result<Vec<History>, ClusterFailure> {
+        let listing = self.with_cache(kind, |cache| {
+            let is_outdated = edits.iter().any(|(id, _)| cache.outdated().contains(*id));
+            if is_outdated { Err(unreadable()) } else { Ok(cache.listing()) }
+        })?;
+        let mut histories = Vec::new();
+        for (id, base) in edits {
+            let excerpt = listing.get(*id).map(|latest| latest.excerpt()).unwrap_or_default();
+            let is_head = |version: &String| excerpt.document.heads().iter().any(|head| head.to_hex() == *version);
+            let edits_heads = base.is_none_or(|base| base.iter().all(is_head));
+            histories.push(if edits_heads { excerpt } else { self.history(kind, id)? });
+        }
+        Ok(histories)
+    }
+
+    /// Reads all versions of a document; there are none for an unknown id. It may block.
+    pub(super) fn history(&self, kind: &Kind, id: &str) -> Result<History, ClusterFailure> {
         let control = self.members.snapshot();
-        let records = control.documents().of_kind(kind.singular);
-        let mut loader = Loader::new(&*self.store, &control);
-        ids.iter().map(|id| records.get(*id).map_or_else(|| Ok(History::default()), |it| loader.history(it))).collect()
+        match control.documents().of_kind(kind.singular).get(id) {
+            Some(written) => Loader::new(&*self.store, &control).history(written),
+            None => Ok(History::default()),
+        }
+    }
+
+    fn with_cache<T>(&self, kind: &'static Kind, read: impl FnOnce(&Cache) -> T) -> T {
+        let cache = self.cache.lock().entry(kind.name).or_default().clone();
+        let mut cache = cache.lock();
+        cache.update(kind, &*self.store, &self.members.snapshot());
+        read(&cache)
     }
 
     /// Writes versions. Resolves once they are durable and show on this node.
@@ -129,10 +134,4 @@ impl ControlLog {
             fail(FailureKind::Timeout, "slow", "the change is written but not yet in effect", "check again in a moment")
         })
     }
-}
-
-/// Any member may have written the texts, and a panic while merging one document must not hide the others.
-fn latest_of(kind: &Kind, history: &History) -> Option<Arc<Latest>> {
-    let latest = catch_unwind(AssertUnwindSafe(|| Latest::of(kind, history)));
-    latest.inspect_err(|_| tracing::error!(kind = kind.name, "a malformed document is left out")).ok()?.map(Arc::new)
 }

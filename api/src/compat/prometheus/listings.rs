@@ -1,0 +1,158 @@
+//! `series`, `labels`, `label/NAME/values`, `metadata` and `query_exemplars`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::extract::rejection::PathRejection;
+use axum::extract::{Path, Request, State};
+use axum::response::Response;
+use serde::Serialize;
+use vigil_backend::Covered;
+use vigil_metrics::SeriesExemplars;
+use vigil_metrics::query::SeriesSearch;
+use vigil_promql::LabelSet;
+
+use super::args::Args;
+use super::envelope;
+use super::values::{Float, Seconds};
+use crate::app::App;
+use crate::http::failure::Failure;
+use crate::limits::{LISTED_SERIES_MAX, SERIES_SELECTORS_MAX};
+
+/// How far back `metadata` looks. Prometheus describes only the metrics of its current targets.
+const METADATA_MS: i64 = 24 * 3_600_000;
+
+/// Lists the labels of the selected series.
+pub(super) async fn series(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    let mut args = Args::read(app, request).await?;
+    if !args.has_selector() {
+        return Err(Failure::parameter("match[]", "is missing; give a selector such as `up`"));
+    }
+    let search = args.search(None)?;
+    let limit = args.limit("limit")?.unwrap_or(usize::MAX).min(LISTED_SERIES_MAX);
+    // One more shows whether the list is cut.
+    let found = args.run(|backend, scope| backend.series(scope, search, limit + 1)).await?;
+    Ok(list(found, Some(limit)))
+}
+
+/// Lists the label names of the selected series.
+pub(super) async fn labels(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    let mut args = Args::read(app, request).await?;
+    let search = args.search(None)?;
+    let limit = args.limit("limit")?;
+    Ok(list(args.run(|backend, scope| backend.label_names(scope, search)).await?, limit))
+}
+
+/// Lists the values of one label in the selected series.
+pub(super) async fn label_values(
+    State(app): State<Arc<App>>,
+    name: Result<Path<String>, PathRejection>,
+    request: Request,
+) -> Result<Response, Failure> {
+    let mut args = Args::read(app, request).await?;
+    let Path(name) = name.map_err(|rejection| Failure::parameter("name", rejection.body_text()))?;
+    let name = unescaped(&name).unwrap_or(name);
+    let search = args.search(None)?;
+    let limit = args.limit("limit")?;
+    Ok(list(args.run(|backend, scope| backend.label_values(scope, name, search)).await?, limit))
+}
+
+fn list<T: Serialize>(mut found: Covered<Vec<T>>, limit: Option<usize>) -> Response {
+    envelope::truncate(&mut found.value, limit, &mut found.warnings);
+    envelope::annotated(found.value, &found.warnings, &found.infos)
+}
+
+/// Decodes a name such as `U__http_2e_method`, in which `_2e_` is a code point and `__` an underscore. Returns `None`
+/// for any other name.
+fn unescaped(name: &str) -> Option<String> {
+    let mut rest = name.strip_prefix("U__")?;
+    let mut decoded = String::new();
+    while let Some((plain, escaped)) = rest.split_once('_') {
+        let (code, after) = escaped.split_once('_')?;
+        decoded.push_str(plain);
+        decoded.push(if code.is_empty() { '_' } else { char::from_u32(u32::from_str_radix(code, 16).ok()?)? });
+        rest = after;
+    }
+    Some(decoded + rest)
+}
+
+#[derive(Serialize)]
+struct Description {
+    #[serde(rename = "type")]
+    metric_type: &'static str,
+    help: String,
+    unit: String,
+}
+
+/// Describes the families of metrics, or the one named by `metric`.
+pub(super) async fn metadata(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    let mut args = Args::read(app, request).await?;
+    let search = args.search(Some(METADATA_MS))?;
+    let wanted = args.text("metric");
+    let limit = args.limit("limit")?.unwrap_or(usize::MAX);
+    let limit_per_metric = args.limit("limit_per_metric")?.unwrap_or(usize::MAX);
+    let found = args.run(|backend, scope| backend.metadata(scope, search)).await?;
+    let mut families: BTreeMap<String, Vec<Description>> = BTreeMap::new();
+    for metadata in found.value {
+        let is_wanted = wanted.as_ref().is_none_or(|wanted| *wanted == metadata.family);
+        let has_room = families.len() < limit || families.contains_key(&metadata.family);
+        if !(is_wanted && has_room) {
+            continue;
+        }
+        let descriptions = families.entry(metadata.family).or_default();
+        if descriptions.len() < limit_per_metric {
+            let metric_type = metadata.metric_type.name();
+            descriptions.push(Description { metric_type, help: metadata.help, unit: metadata.unit });
+        }
+    }
+    Ok(envelope::annotated(families, &found.warnings, &found.infos))
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ExemplarList<'a> {
+    series_labels: &'a LabelSet,
+    exemplars: Vec<ExemplarEntry<'a>>,
+}
+
+#[derive(Serialize)]
+struct ExemplarEntry<'a> {
+    labels: &'a LabelSet,
+    value: Float,
+    timestamp: Seconds,
+}
+
+impl ExemplarList<'_> {
+    fn of(found: &SeriesExemplars) -> ExemplarList<'_> {
+        let entries = found.exemplars.iter().map(|exemplar| ExemplarEntry {
+            labels: &exemplar.labels,
+            value: Float(exemplar.value),
+            timestamp: Seconds(exemplar.time),
+        });
+        ExemplarList { series_labels: &found.series, exemplars: entries.collect() }
+    }
+}
+
+/// Lists the exemplars of all series that the selectors of a query select.
+pub(super) async fn exemplars(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    let mut args = Args::read(app, request).await?;
+    let selectors: Vec<_> = args.query()?.selectors().into_iter().map(<[_]>::to_vec).collect();
+    if selectors.len() > SERIES_SELECTORS_MAX {
+        return Err(Failure::parameter("query", format!("has more than {SERIES_SELECTORS_MAX} selectors")));
+    }
+    let search = SeriesSearch { selectors, times: args.times(None)? };
+    let found = args.run(|backend, scope| backend.exemplars(scope, search)).await?;
+    Ok(envelope::annotated(found.value.iter().map(ExemplarList::of).collect::<Vec<_>>(), &found.warnings, &found.infos))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn escaped_label_names_are_decoded() {
+        assert_eq!(unescaped("U__http_2e_status__code").as_deref(), Some("http.status_code"));
+        assert_eq!(unescaped("U___1f600_").as_deref(), Some("😀"));
+        assert_eq!(["job", "U__a_b", "U__a_zz_", "U___d800_"].map(unescaped), [None, None, None, None]);
+    }
+}

@@ -1,0 +1,142 @@
+//! Lists the types that are the body of a request or a response. The types within them need no entry.
+
+use super::generator::{Generator, Schemas};
+use super::{query_parameters, rows};
+use crate::{auth, http, routes, web};
+
+/// Returns the schemas of all bodies.
+pub(super) fn all() -> Schemas {
+    let mut bodies = Generator::new();
+    requests(&mut bodies);
+    responses(&mut bodies);
+    bodies.finish()
+}
+
+fn requests(bodies: &mut Generator) {
+    bodies.request::<query_parameters::QueryParameters>();
+    bodies.request::<routes::local_accounts::account::Confirmation>();
+    bodies.request::<routes::local_accounts::account::NewPasskey>();
+    bodies.request::<routes::local_accounts::account::NewPassword>();
+    bodies.request::<routes::local_accounts::account::Removal>();
+    bodies.request::<routes::local_accounts::invitation::Accept>();
+    bodies.request::<routes::local_accounts::invitation::Invite>();
+    bodies.request::<routes::local_accounts::invitation::Setup>();
+    bodies.request::<routes::local_accounts::login::Login>();
+    bodies.request::<routes::local_accounts::proof::GivenCredentials>();
+    bodies.request::<routes::peers::Rename>();
+    bodies.request::<routes::sso::CertificateRequest>();
+    bodies.request::<routes::sso::TestRequest>();
+    bodies.request::<routes::sso::ldap_routes::Login>();
+    bodies.request::<routes::sso::oidc_routes::Poll>();
+    bodies.request::<vigil_backend::BackupRequest>();
+    bodies.request::<vigil_backend::DecisionRequest>();
+    bodies.request::<vigil_backend::DocumentImportRequest>();
+    bodies.request::<vigil_backend::DocumentSaveRequest>();
+    bodies.request::<vigil_backend::DocumentValidationRequest>();
+    bodies.request::<vigil_backend::DocumentVersionRequest>();
+    bodies.request::<vigil_backend::ErasureRequest>();
+    bodies.request::<vigil_backend::GroupRequest>();
+    bodies.request::<vigil_backend::HoldRequest>();
+    bodies.request::<vigil_backend::InviteRequest>();
+    bodies.request::<vigil_backend::JoinOfferRequest>();
+    bodies.request::<vigil_backend::JoinRequest>();
+    bodies.request::<vigil_backend::LogLevelRequest>();
+    bodies.request::<vigil_backend::ProfileRequest>();
+    bodies.request::<vigil_backend::RebuildRequest>();
+    bodies.request::<vigil_backend::RoleRequest>();
+    bodies.request::<vigil_backend::RuleEdit>();
+    bodies.request::<vigil_backend::RuleEnable>();
+    bodies.request::<vigil_backend::RulesRequest>();
+    bodies.request::<vigil_backend::ScrubRequest>();
+    bodies.request::<vigil_backend::SilenceRequest>();
+    bodies.request::<vigil_backend::TokenRequest>();
+    bodies.request::<vigil_backend::UserRequest>();
+    bodies.request::<vigil_backend::VerifyObject>();
+    bodies.request::<vigil_backend::VerifyRequest>();
+    bodies.request::<web::dashboards::DashboardSaveRequest>();
+    bodies.request::<web::tools::BacktestRequest>();
+}
+
+fn responses(bodies: &mut Generator) {
+    bodies.response::<auth::sign_in_answer::SignInAnswer>();
+    bodies.response::<http::failure::Envelope>();
+    bodies.response::<routes::accounts::groups::Groups>();
+    bodies.response::<routes::accounts::sessions::SignedOut>();
+    bodies.response::<routes::accounts::users::ErasedUser>();
+    bodies.response::<routes::accounts::users::Me>();
+    bodies.response::<routes::accounts::users::Users>();
+    bodies.response::<routes::alerts::incidents::Incidents>();
+    bodies.response::<routes::alerts::receivers::Deliveries>();
+    bodies.response::<routes::alerts::receivers::Destinations>();
+    bodies.response::<routes::alerts::receivers::Receivers>();
+    bodies.response::<routes::alerts::risks::Risks>();
+    bodies.response::<routes::alerts::silences::Silences>();
+    bodies.response::<routes::discover::fields::Fields>();
+    bodies.response::<routes::discover::hits::Hits>();
+    bodies.response::<routes::discover::values::Values>();
+    bodies.response::<routes::evidence::Listed>();
+    bodies.response::<routes::ingest::response::IngestAnswer>();
+    bodies.response::<routes::local_accounts::account::FactorsStatus>();
+    bodies.response::<routes::local_accounts::account::RecoveryCodes>();
+    bodies.response::<routes::local_accounts::account::TotpOffer>();
+    bodies.response::<routes::local_accounts::invitation::AcceptedInvitation>();
+    bodies.response::<routes::local_accounts::invitation::FirstAdmin>();
+    bodies.response::<routes::local_accounts::invitation::NewInvitation>();
+    bodies.response::<routes::local_accounts::proof::CredentialsRefused>();
+    bodies.response::<routes::membership::Invites>();
+    bodies.response::<routes::membership::Left>();
+    bodies.response::<routes::peers::Lag>();
+    bodies.response::<routes::peers::Peers>();
+    bodies.response::<routes::peers::Rejected>();
+    bodies.response::<routes::privacy::status::Erasures>();
+    bodies.response::<routes::retention::holds::Holds>();
+    bodies.response::<routes::sso::SsoMethods>();
+    bodies.response::<routes::sso::oidc::Device>();
+    bodies.response::<routes::sso::oidc_routes::DevicePending>();
+    bodies.response::<routes::sso::shown_settings::SsoSettings>();
+    bodies.response::<routes::sync::Synced>();
+    bodies.response::<routes::tokens::Tokens>();
+    bodies.response::<rows::EventContext>();
+    bodies.response::<rows::QueryAnswer>();
+    bodies.response::<vigil_backend::AccountReport>();
+    bodies.response::<vigil_backend::BackupDone>();
+    bodies.response::<vigil_backend::BackupProgress>();
+    bodies.response::<vigil_backend::ClusterStatus>();
+    bodies.response::<vigil_backend::DocumentDetails>();
+    bodies.response::<vigil_backend::DocumentDiff>();
+    bodies.response::<vigil_backend::DocumentKinds>();
+    bodies.response::<vigil_backend::DocumentList>();
+    bodies.response::<vigil_backend::DocumentValidation>();
+    bodies.response::<vigil_backend::DocumentVersions>();
+    bodies.response::<vigil_backend::DocumentsSaved>();
+    bodies.response::<vigil_backend::ErasureStarted>();
+    bodies.response::<vigil_backend::Found>();
+    bodies.response::<vigil_backend::Imported>();
+    bodies.response::<vigil_backend::IncidentStory>();
+    bodies.response::<vigil_backend::Invite>();
+    bodies.response::<vigil_backend::JoinOffer>();
+    bodies.response::<vigil_backend::JoinStatus>();
+    bodies.response::<vigil_backend::LeakedSecrets>();
+    bodies.response::<vigil_backend::LogLevels>();
+    bodies.response::<vigil_backend::LogLines>();
+    bodies.response::<vigil_backend::PeerStatus>();
+    bodies.response::<vigil_backend::Provenance>();
+    bodies.response::<vigil_backend::RebuildStatus>();
+    bodies.response::<vigil_backend::Redundancy>();
+    bodies.response::<vigil_backend::Removed>();
+    bodies.response::<vigil_backend::RetentionStatus>();
+    bodies.response::<vigil_backend::RuleDetails>();
+    bodies.response::<vigil_backend::RuleList>();
+    bodies.response::<vigil_backend::RulesStored>();
+    bodies.response::<vigil_backend::ScrubTest>();
+    bodies.response::<vigil_backend::SsoReport>();
+    bodies.response::<vigil_backend::Status>();
+    bodies.response::<vigil_backend::TierReport>();
+    bodies.response::<vigil_backend::VerifyStatus>();
+    bodies.response::<web::dashboards::DashboardDetails>();
+    bodies.response::<web::dashboards::Dashboards>();
+    bodies.response::<web::dashboards::DeletedDashboard>();
+    bodies.response::<web::live::LiveUpdate>();
+    bodies.response::<web::setup::AuthState>();
+    bodies.response::<web::tools::BacktestResults>();
+}

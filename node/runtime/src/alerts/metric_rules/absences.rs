@@ -1,0 +1,114 @@
+//! Finds the series that a rule is missing because members are out of reach.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use vigil_metrics::index::IndexReader;
+use vigil_metrics::query::TimeSpan;
+use vigil_metrics::rules::{Doubt, Doubts, Rule, abandoned_series};
+use vigil_model::{Class, NodeId};
+use vigil_promql::{LabelSet, METRIC_NAME, StorageError};
+
+use super::MetricRules;
+use crate::promql::IncompleteMember;
+
+/// How long the series of a member that is back may take to go on. If it was down, so were its scrapes, and its senders
+/// are waiting to retry.
+const RESUMING_MS: i64 = 2 * 60_000;
+
+/// The members that are missing, or were a moment ago.
+#[derive(Default)]
+pub(super) struct Absences(BTreeMap<NodeId, Absence>);
+
+#[derive(Clone)]
+struct Absence {
+    name: String,
+    /// Up to when this node had its samples; `None` if it has none.
+    cut_off: Option<i64>,
+    last_missing: i64,
+    /// Whether it may have series that this node has never seen.
+    is_unseen: bool,
+}
+
+/// What is missing at one time.
+pub(super) struct MissingSeries {
+    time: i64,
+    /// Each with a reader of the samples that came through it.
+    members: Vec<(Absence, IndexReader)>,
+    all: IndexReader,
+    /// The metrics that rules write. Any node continues them, so it does not matter who wrote them last.
+    derived: BTreeSet<String>,
+}
+
+impl Absences {
+    /// Returns what is missing for the evaluations at `time`, or `None` if nothing is.
+    pub(super) async fn observe(&mut self, shared: &MetricRules, time: i64) -> Option<MissingSeries> {
+        self.0.retain(|_, absence| time < absence.last_missing + RESUMING_MS);
+        self.0.values_mut().for_each(|absence| absence.is_unseen = false);
+        for member in shared.promql.incomplete_members(time) {
+            self.0.insert(member.node, Absence::of(shared, member, time).await);
+        }
+        if self.0.is_empty() {
+            return None;
+        }
+        let mut members = Vec::new();
+        for (node, absence) in &self.0 {
+            members.push((absence.clone(), reader_of(shared, node).await));
+        }
+        let groups = shared.active_groups();
+        let derived = groups.iter().flat_map(|group| &group.rules).flat_map(Rule::outputs).map(str::to_owned).collect();
+        Some(MissingSeries { time, members, all: shared.series.index_reader().await, derived })
+    }
+}
+
+impl Absence {
+    async fn of(shared: &MetricRules, member: IncompleteMember, time: i64) -> Absence {
+        let queries = &shared.queries;
+        let mut heads = queries.store.log_heads();
+        heads.retain(|head| head.log.node == member.node);
+        let is_unseen = heads.is_empty()
+            || heads.iter().any(|head| !head.missing[usize::from(Class::Metrics.number())].is_empty())
+            || !queries.rows.interest.follows(&queries.node, &member.node).has(Class::Metrics)
+            // A node lacks its own samples after a restore or a rebuild.
+            || member.node == queries.node;
+        let latest = reader_of(shared, &member.node).await.latest_time();
+        let cut_off = latest.map(|latest| member.complete_until.map_or(latest, |until| until.millis()).min(time));
+        Absence { name: member.name, cut_off, last_missing: time, is_unseen }
+    }
+}
+
+async fn reader_of(shared: &MetricRules, node: &NodeId) -> IndexReader {
+    let heads = shared.queries.store.log_heads();
+    let logs = heads.iter().filter(|head| head.log.node == *node).map(|head| head.number).collect();
+    shared.series.index_reader().await.of_logs(logs)
+}
+
+impl MissingSeries {
+    /// Whether this node may lack series of which it does not even know the labels.
+    pub(super) fn has_unseen(&self) -> bool {
+        self.members.iter().any(|(absence, _)| absence.is_unseen)
+    }
+
+    /// Returns the results of a rule that the missing series can influence. It may block.
+    pub(super) fn doubts(&self, rule: &Rule) -> Result<Doubts, StorageError> {
+        let mut doubts = Doubts::default();
+        let inherited = rule.inherited_labels();
+        let is_derived = |labels: &LabelSet| labels.get(METRIC_NAME).is_some_and(|name| self.derived.contains(name));
+        for dependency in rule.expr.dependencies() {
+            for (absence, reader) in &self.members {
+                let reason = format!("missing data: this node lacks samples of {}", absence.name);
+                if absence.is_unseen
+                    && let Some(doubt) = Doubt::of_unseen_series(&dependency, reason.clone(), self.time)
+                {
+                    doubts.insert(doubt);
+                }
+                let Some(start) = absence.cut_off else { continue };
+                // Once it is back, its own new samples show that a series goes on.
+                let end = if absence.last_missing == self.time { self.time } else { start };
+                let mut series = abandoned_series(reader, &self.all, &dependency, TimeSpan { start, end }, self.time)?;
+                series.retain(|labels| !is_derived(labels));
+                doubts.add(&Doubt::of_series(series, reason, self.time), &dependency, &inherited);
+            }
+        }
+        Ok(doubts)
+    }
+}

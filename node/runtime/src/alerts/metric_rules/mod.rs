@@ -1,0 +1,108 @@
+//! Evaluates Prometheus's recording and alerting rules, and takes in the alerts of Prometheus servers.
+//!
+//! Each group of rules is a task ([`group`]). What the tasks find goes into the log as reports about alerts
+//! ([`reporter`]), from which the notifying thread makes incidents.
+
+mod absences;
+mod group;
+mod received;
+mod reporter;
+mod round;
+mod status;
+mod supervisor;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+
+use parking_lot::Mutex;
+use tokio::sync::Semaphore;
+use vigil_backend::{Boxed, MetricRuleBackend, MetricRuleGroup, Metrics, Status};
+use vigil_crdt::PlacedBlock;
+use vigil_metrics::rules::{Doubts, Group};
+use vigil_model::{GroupKey, LogId, Timestamp};
+use vigil_node::Refusal;
+
+use self::reporter::Reporter;
+use self::status::Outcome;
+use super::rules::Rules;
+use super::state::AlertState;
+use crate::RunError;
+use crate::limits::RULE_GROUPS_AT_ONCE_MAX;
+use crate::os::clock;
+use crate::promql::Promql;
+use crate::search::queries::Queries;
+use crate::series::SeriesStore;
+use crate::subsystem::{Foundation, Subsystem, Tasks};
+
+/// What the tasks of all groups share.
+pub(crate) struct MetricRules {
+    rules: Arc<Rules>,
+    series: SeriesStore,
+    promql: Promql,
+    queries: Arc<Queries>,
+    reporter: Reporter,
+    started: Timestamp,
+    /// All groups are due at once, and must leave query slots to people.
+    turns: Semaphore,
+    /// Of the last evaluation, by the identity of the rule.
+    outcomes: Mutex<BTreeMap<GroupKey, Outcome>>,
+    /// The series that each rule has left unwritten, which rules that read them must doubt too.
+    withheld: Mutex<BTreeMap<GroupKey, Arc<Doubts>>>,
+    evaluations: AtomicU64,
+    missed_rounds: AtomicU64,
+}
+
+impl MetricRules {
+    pub(crate) fn new(
+        foundation: &Foundation,
+        rules: Arc<Rules>,
+        series: SeriesStore,
+        queries: Arc<Queries>,
+        state: Arc<AlertState>,
+    ) -> Arc<MetricRules> {
+        Arc::new(MetricRules {
+            rules,
+            // With a queue of their own, rules do not wait behind the queries of a dashboard.
+            promql: Promql::new(series.clone(), queries.clone()),
+            series,
+            queries,
+            reporter: Reporter { admin: foundation.admin.clone(), state },
+            started: clock::now(),
+            turns: Semaphore::new(RULE_GROUPS_AT_ONCE_MAX),
+            outcomes: Mutex::default(),
+            withheld: Mutex::default(),
+            evaluations: AtomicU64::new(0),
+            missed_rounds: AtomicU64::new(0),
+        })
+    }
+
+    fn active_groups(&self) -> Arc<[Arc<Group>]> {
+        self.rules.active().borrow().groups.clone()
+    }
+}
+
+impl Subsystem for Arc<MetricRules> {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        tasks.task(supervisor::run(self.clone()));
+        Ok(())
+    }
+
+    fn status(&self, status: &mut Status) {
+        status.warnings.extend(self.warnings());
+    }
+
+    fn metrics(&self, metrics: &mut Metrics) {
+        self.collect_metrics(metrics);
+    }
+}
+
+impl MetricRuleBackend for MetricRules {
+    fn groups(&self) -> Vec<MetricRuleGroup> {
+        self.group_statuses()
+    }
+
+    fn receive_alerts(&self, log: LogId, events: Vec<PlacedBlock>) -> Boxed<'_, Result<(), Refusal>> {
+        Box::pin(received::report(self.reporter.clone(), self.queries.clone(), log, events))
+    }
+}

@@ -1,0 +1,71 @@
+//! Reports the alerts that clients have sent to the Alertmanager API, from their events.
+
+use std::sync::Arc;
+
+use vigil_crdt::PlacedBlock;
+use vigil_model::{EventId, LogId, Record, Timestamp};
+use vigil_node::Refusal;
+use vigil_respond::alerts::{ALERT_NAME, AlertBook, AlertDetails, AlertKey, AlertReport, AlertSource, ReportedState};
+
+use super::reporter::Reporter;
+use crate::os::clock;
+use crate::search::queries::Queries;
+
+/// The part of an incident's rule id that stands for all senders.
+const ORIGIN: &str = "alertmanager";
+/// How long an alert without `endsAt` lasts unless it is repeated, as in an Alertmanager's default settings.
+const DEFAULT_LIFE_MS: i64 = 5 * 60_000;
+
+pub(super) async fn report(
+    reporter: Reporter,
+    queries: Arc<Queries>,
+    log: LogId,
+    blocks: Vec<PlacedBlock>,
+) -> Result<(), Refusal> {
+    let ids: Vec<EventId> = blocks.iter().flat_map(|block| event_ids(log, block)).collect();
+    let read = reporter.with_book(move |book| {
+        let events = queries.source().find_all(&ids).map_err(|error| Refusal::Store(error.to_string()))?;
+        let now = clock::now();
+        let reports = ids.iter().zip(events).filter_map(|(id, event)| report_of(*id, &event?.record()?, book, now));
+        Ok::<_, Refusal>(reports.collect())
+    });
+    reporter.write_reports(read.await??).await
+}
+
+pub(super) fn event_ids(log: LogId, block: &PlacedBlock) -> impl Iterator<Item = EventId> + use<> {
+    let PlacedBlock { seq, class, first, count, .. } = *block;
+    (first..first + count).map(move |offset| EventId { log, seq, class, offset })
+}
+
+/// Returns `None` if the event is no alert, or says nothing new.
+fn report_of(id: EventId, event: &Record<'_>, book: &AlertBook, now: Timestamp) -> Option<AlertReport> {
+    let details = AlertDetails::read(event);
+    if details.labels.is_empty() {
+        return None;
+    }
+    let name = details.labels.get(ALERT_NAME).map_or("unnamed", String::as_str);
+    let key = AlertKey::new(AlertSource::Received, ORIGIN, name, AlertKey::hash_of(&details.labels));
+    // A time that is not set may be sent as the year 1.
+    let time = |name: &str| event.get(name)?.to_string().parse().ok().filter(|time: &Timestamp| time.0 > 0);
+    let standing = book.standing(&key);
+    let open_since = standing.as_ref().filter(|standing| standing.ended.is_none()).map(|standing| standing.since);
+    // A sender whose clock is ahead would otherwise begin anew with every repetition.
+    let starts = time("startsAt").filter(|starts| *starts <= now);
+    let since = starts.or(open_since).unwrap_or(now);
+    let state = match time("endsAt") {
+        Some(ended) if ended <= now => {
+            // Prometheus repeats the end of an alert for a quarter of an hour.
+            let is_known =
+                open_since.is_none() && standing.is_some_and(|known| starts.is_none() || since == known.since);
+            if is_known {
+                return None;
+            }
+            ReportedState::Resolved { ended }
+        }
+        ends => {
+            let expires = Some(ends.unwrap_or(now.plus_millis(DEFAULT_LIFE_MS)));
+            ReportedState::Firing { event: id, severity: details.severity(), expires }
+        }
+    };
+    Some(AlertReport { key, since, at: now, state })
+}

@@ -1,0 +1,91 @@
+//! Writes the events and findings that say that alerts fire or have ended.
+
+use std::sync::Arc;
+
+use vigil_model::limits::{BODY_BYTES_MAX, SUBMISSION_RECORDS_MAX};
+use vigil_model::{Class, EventId, RecordBuilder, Records, Timestamp};
+use vigil_node::Refusal;
+use vigil_respond::alerts::{AlertBook, AlertDetails, AlertReport, truncated};
+
+use crate::alerts::state::AlertState;
+use crate::backend::blocking;
+use crate::membership::changes::Admin;
+use crate::os::clock;
+
+/// Bytes of a label's value in an alert that would otherwise not fit in an event.
+const SHORT_LABEL_BYTES: usize = 128;
+
+#[derive(Clone)]
+pub(super) struct Reporter {
+    pub(super) admin: Admin,
+    pub(super) state: Arc<AlertState>,
+}
+
+impl Reporter {
+    /// Runs `work` off the async threads, because the notifying thread holds the book while it reads events.
+    pub(super) async fn with_book<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&mut AlertBook) -> T + Send + 'static,
+    ) -> Result<T, Refusal> {
+        let state = self.state.clone();
+        blocking(move || work(&mut state.book.lock())).await.map_err(|error| Refusal::Store(error.to_string()))
+    }
+
+    /// Writes an event for each alert, and returns their ids in the same order.
+    pub(super) async fn write_events(&self, alerts: &[&AlertDetails], at: Timestamp) -> Result<Vec<EventId>, Refusal> {
+        let event = |details: &&AlertDetails| {
+            record(at, |fields| details.write(fields))
+                .or_else(|_| record(at, |fields| shortened(details).write(fields)))
+        };
+        let events = alerts.iter().map(event).collect::<Result<_, _>>()?;
+        self.append(Class::Logs, events).await
+    }
+
+    /// Writes reports. They are in the book when it returns, so that the next evaluation does not repeat them.
+    pub(super) async fn write_reports(&self, reports: Vec<AlertReport>) -> Result<(), Refusal> {
+        if reports.is_empty() {
+            return Ok(());
+        }
+        let finding = |report: &AlertReport| record(report.at, |fields| report.write(fields));
+        let findings = reports.iter().map(finding).collect::<Result<_, _>>()?;
+        self.append(Class::Findings, findings).await?;
+        self.with_book(move |book| reports.iter().for_each(|report| book.add(report, clock::now()))).await
+    }
+
+    async fn append(&self, class: Class, records: Vec<Records>) -> Result<Vec<EventId>, Refusal> {
+        let mut ids = Vec::new();
+        for submission in submissions(records) {
+            let receipt = self.admin.append(class, submission).await?;
+            ids.extend(super::received::event_ids(receipt.log, &receipt.placed));
+        }
+        Ok(ids)
+    }
+}
+
+fn record(time: Timestamp, write: impl FnOnce(&mut RecordBuilder)) -> Result<Records, Refusal> {
+    let mut fields = RecordBuilder::new();
+    let mut records = Records::new();
+    write(&mut fields);
+    records.push(&mut fields, time, false).map_err(|error| Refusal::Store(error.to_string()))?;
+    Ok(records)
+}
+
+fn shortened(details: &AlertDetails) -> AlertDetails {
+    let short = |(name, value): (&String, &String)| (name.clone(), truncated(value, SHORT_LABEL_BYTES).to_owned());
+    AlertDetails { labels: details.labels.iter().map(short).collect(), ..AlertDetails::default() }
+}
+
+/// Joins single records into as few submissions as possible.
+fn submissions(records: Vec<Records>) -> Vec<Records> {
+    let mut all: Vec<Records> = Vec::new();
+    for record in records {
+        let has_room = |last: &&mut Records| {
+            last.len() < SUBMISSION_RECORDS_MAX && last.bytes().len() + record.bytes().len() <= BODY_BYTES_MAX
+        };
+        match all.last_mut().filter(has_room) {
+            Some(last) => last.append(&record),
+            None => all.push(record),
+        }
+    }
+    all
+}

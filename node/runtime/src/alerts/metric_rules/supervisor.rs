@@ -1,0 +1,143 @@
+//! Keeps a task running for each enabled group, and ends the alerts that nothing else would end.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use tokio::sync::watch;
+use vigil_metrics::rules::{Group, REPEAT_EVERY_MS};
+use vigil_model::{GroupKey, NodeId, Timestamp};
+use vigil_respond::alerts::{AlertBook, AlertKey, AlertReport, AlertSource, ReportedState, Standing};
+
+use super::{MetricRules, group};
+use crate::backend::blocking;
+use crate::os::clock;
+
+const SWEEP_EVERY: Duration = Duration::from_secs(2);
+/// How long after its removal a rule may still report, from an evaluation that had begun.
+const RETIRING_MS: i64 = 2 * 60_000;
+/// How long after this node's start a sender may need to repeat its alerts.
+const RESEND_MS: i64 = 2 * 60_000;
+
+struct Supervisor {
+    shared: Arc<MetricRules>,
+    /// By file and name. A task ends when its sender is dropped.
+    tasks: BTreeMap<(String, String), watch::Sender<Arc<Group>>>,
+    /// The identities of the enabled rules.
+    enabled: BTreeSet<GroupKey>,
+    /// The rules that were enabled until recently, and until when.
+    retiring: BTreeMap<GroupKey, Timestamp>,
+}
+
+/// Decides which alerts nobody is going to end.
+struct Sweep {
+    me: NodeId,
+    now: Timestamp,
+    started: Timestamp,
+    enabled: BTreeSet<GroupKey>,
+    retiring: BTreeSet<GroupKey>,
+}
+
+/// Runs until the node stops.
+pub(super) async fn run(shared: Arc<MetricRules>) {
+    // Before the rules and the reports are loaded, every alert would seem new, and every rule removed.
+    let rules = shared.rules.clone();
+    if let Err(error) = blocking(move || rules.now()).await {
+        tracing::error!(%error, "cannot load the metric rules");
+    }
+    while !shared.reporter.state.is_book_loaded.load(Ordering::Acquire) {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    let mut active = shared.rules.active();
+    active.mark_changed();
+    let mut supervisor =
+        Supervisor { shared, tasks: BTreeMap::new(), enabled: BTreeSet::new(), retiring: BTreeMap::new() };
+    loop {
+        tokio::select! {
+            changed = active.changed() => {
+                if changed.is_err() {
+                    return;
+                }
+                supervisor.follow_rules();
+            }
+            () = tokio::time::sleep(SWEEP_EVERY) => {}
+        }
+        supervisor.restart_failed_tasks();
+        supervisor.sweep().await;
+    }
+}
+
+impl Supervisor {
+    fn follow_rules(&mut self) {
+        let groups = self.shared.active_groups();
+        let mut before = std::mem::take(&mut self.tasks);
+        for group in groups.iter() {
+            let key = (group.file.clone(), group.name.clone());
+            let task = before.remove(&key).unwrap_or_else(|| start_task(&self.shared, group.clone()));
+            task.send_replace(group.clone());
+            self.tasks.insert(key, task);
+        }
+        let enabled = groups.iter().flat_map(|group| &group.rules).map(|rule| rule.identity).collect();
+        self.retiring.extend(self.enabled.difference(&enabled).map(|identity| (*identity, clock::now())));
+        self.enabled = enabled;
+    }
+
+    fn restart_failed_tasks(&mut self) {
+        for task in self.tasks.values_mut().filter(|task| task.is_closed()) {
+            let group = task.borrow().clone();
+            tracing::error!(file = group.file, "the evaluation of metric rules panicked; starting it again");
+            *task = start_task(&self.shared, group);
+        }
+    }
+
+    async fn sweep(&mut self) {
+        let now = clock::now();
+        self.retiring.retain(|_, removed| now < removed.plus_millis(RETIRING_MS));
+        let sweep = Sweep {
+            me: self.shared.queries.node,
+            now,
+            started: self.shared.started,
+            enabled: self.enabled.clone(),
+            retiring: self.retiring.keys().copied().collect(),
+        };
+        let reporter = &self.shared.reporter;
+        let swept = async { reporter.write_reports(reporter.with_book(move |book| sweep.run(book)).await?).await };
+        if let Err(refusal) = swept.await {
+            tracing::debug!(%refusal, "cannot end alerts; trying again");
+        }
+    }
+}
+
+fn start_task(shared: &Arc<MetricRules>, group: Arc<Group>) -> watch::Sender<Arc<Group>> {
+    let (sender, versions) = watch::channel(group);
+    tokio::spawn(group::run(shared.clone(), versions));
+    sender
+}
+
+impl Sweep {
+    fn run(&self, book: &mut AlertBook) -> Vec<AlertReport> {
+        book.forget(self.now);
+        book.retry_unlabelled();
+        let state = ReportedState::Resolved { ended: self.now };
+        let abandoned = book.open().filter(|(key, standing)| self.is_abandoned(key, standing));
+        abandoned.map(|(key, open)| AlertReport { key: key.clone(), since: open.since, at: self.now, state }).collect()
+    }
+
+    fn is_abandoned(&self, key: &AlertKey, standing: &Standing) -> bool {
+        let Some(last) = standing.last_firing.filter(|last| last.at <= self.now) else { return false };
+        match key.source {
+            // Only the node that its sender talks to can tell silence from a partition.
+            AlertSource::Received => {
+                let had_time_to_repeat = last.at >= self.started || self.now >= self.started.plus_millis(RESEND_MS);
+                let has_expired = last.expires.is_some_and(|expires| expires <= self.now);
+                last.event.log.node == self.me && has_expired && had_time_to_repeat
+            }
+            AlertSource::Rule(identity) if self.enabled.contains(&identity) => false,
+            // A rule that this node has never seen may be on its way to it, and then other nodes keep reporting.
+            AlertSource::Rule(identity) => {
+                self.retiring.contains(&identity) || self.now >= last.at.plus_millis(2 * REPEAT_EVERY_MS)
+            }
+        }
+    }
+}

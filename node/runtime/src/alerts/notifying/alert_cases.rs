@@ -1,0 +1,34 @@
+//! Turns the reports about alerts of metric rules and of Prometheus servers into cases.
+
+use std::cell::LazyCell;
+use std::sync::atomic::Ordering;
+
+use vigil_model::EventId;
+use vigil_respond::Input;
+use vigil_respond::alerts::AlertDetails;
+
+use super::Responder;
+
+impl Responder {
+    /// Tells the notifier of the alerts that have changed, with the labels of their events.
+    pub(super) fn follow_alerts(&mut self) {
+        let state = self.context.state.clone();
+        let cases = {
+            let source = LazyCell::new(|| self.context.queries.source());
+            state.book.lock().changed_cases(|id: &EventId| {
+                if self.erasures.contains(id) {
+                    return None;
+                }
+                let event = source.find(id).ok()??;
+                Some(AlertDetails::read(&event.record()?))
+            })
+        };
+        for case in cases {
+            // An event that is still missing is looked for again and again.
+            if !self.notifier.memory().has(&case) {
+                self.inform_notifier(Input::Case(case));
+            }
+        }
+        state.is_book_loaded.store(true, Ordering::Release);
+    }
+}

@@ -1,0 +1,43 @@
+//! The reasons why inputs cannot be opened, at the start or when their settings are reloaded.
+
+use std::io;
+use std::net::SocketAddr;
+
+use vigil_api::TlsError;
+use vigil_ingest_tokio::StartError;
+use vigil_settings::Problem;
+
+/// Every mistake of the first step that failed.
+#[derive(Debug, thiserror::Error)]
+pub enum InputError {
+    #[error("{}", listed(.0))]
+    Settings(Vec<Problem>),
+    #[error("{}", listed(.0))]
+    HttpSockets(Vec<HttpSourceError>),
+    #[error("{}", listed(.0))]
+    Listeners(Vec<StartError>),
+}
+
+/// A source whose HTTP socket cannot be opened.
+#[derive(Debug, thiserror::Error)]
+#[error("source `{source_name}`: {source}")]
+pub struct HttpSourceError {
+    pub(super) source_name: String,
+    pub(super) source: SocketError,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SocketError {
+    #[error("{address} cannot be opened: {source}")]
+    Open { address: SocketAddr, source: io::Error },
+    #[error(transparent)]
+    Tls(#[from] TlsError),
+    #[error("tls:// needs `tls_cert` and `tls_key`, or a node with `tls`")]
+    NoCertificate,
+    #[error("{0} is beyond loopback: use tls://, or set `insecure_http: true` for the node")]
+    Exposed(SocketAddr),
+}
+
+fn listed<T: ToString>(problems: &[T]) -> String {
+    problems.iter().map(T::to_string).collect::<Vec<_>>().join("; ")
+}

@@ -1,0 +1,124 @@
+//! Metric samples: writes them into this node's log, and keeps the series index of all logs for queries.
+
+mod files;
+mod follower;
+mod inheritance;
+mod losses;
+mod manifest;
+mod status;
+mod writing;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use vigil_backend::{Boxed, Metrics, SeriesBackend, Status};
+use vigil_index::Supervisor;
+use vigil_metrics::index::IndexReader;
+use vigil_metrics::{Samples, WriteReport};
+use vigil_model::cipher::Cipher;
+use vigil_model::{Class, ranges};
+use vigil_node::Refusal;
+use vigil_promql::StorageError;
+
+pub(crate) use self::files::SERIES_DIR;
+pub(crate) use self::follower::IndexFollower;
+use self::writing::SampleWriter;
+use crate::RunError;
+use crate::backend::{blocking, spawned};
+use crate::erasure::worker::ErasureMask;
+use crate::membership::members::Members;
+use crate::subsystem::{Foundation, Subsystem, Tasks};
+
+/// How often the index looks for new blocks. A query does not wait for this.
+const FOLLOW_EVERY: Duration = Duration::from_millis(250);
+
+/// The handle through which samples are written and read.
+#[derive(Clone)]
+pub(crate) struct SeriesStore {
+    writer: Arc<SampleWriter>,
+    follower: Arc<IndexFollower>,
+    members: Arc<Members>,
+}
+
+impl SeriesStore {
+    pub(crate) fn new(foundation: &Foundation, mask: Arc<ErasureMask>, cipher: Option<Arc<dyn Cipher>>) -> SeriesStore {
+        let follower = Arc::new(IndexFollower::new(foundation, mask, cipher));
+        let writer = Arc::new(SampleWriter::new(foundation, follower.clone()));
+        SeriesStore { writer, follower, members: foundation.members.clone() }
+    }
+
+    pub(crate) fn follower(&self) -> Arc<IndexFollower> {
+        self.follower.clone()
+    }
+
+    /// Returns a reader of what the index has now, without waiting for it and without warnings.
+    pub(crate) fn current_reader(&self) -> IndexReader {
+        self.follower.current_reader()
+    }
+
+    /// Returns the stages that scrub the labels of series.
+    pub(crate) fn label_pipeline(&self) -> Arc<vigil_ingest::Pipeline> {
+        writing::pipeline(&self.follower.shared.sources.read())
+    }
+
+    /// Returns once the accepted samples are durable. After an error, some may be; writing them again is harmless.
+    pub(crate) async fn write(&self, samples: Samples) -> Result<WriteReport, Refusal> {
+        // A write that its sender gives up must still end before a new numbering begins.
+        let written = spawned(self.writer.clone().write(samples)).await;
+        written.unwrap_or_else(|error| Err(Refusal::Store(error.to_string())))
+    }
+
+    /// Like [`SeriesStore::index_reader`], for a query. Its selectors count against `query.memory`, and end with it.
+    pub(crate) async fn reader(&self, supervisor: Supervisor) -> IndexReader {
+        let held = Mutex::new(supervisor.reserve(0));
+        let meter = move |bytes| {
+            held.lock().set(bytes);
+            supervisor.check().map_err(StorageError::from)
+        };
+        self.index_reader().await.with_meter(Box::new(meter))
+    }
+
+    /// Returns a reader that sees every write that has returned, or else says so in its warnings.
+    pub(crate) async fn index_reader(&self) -> IndexReader {
+        self.follower.shared.startup_barrier.wait().await;
+        let follower = self.follower.clone();
+        let warnings = blocking(move || follower.catch_up()).await.unwrap_or_else(|error| vec![error.to_string()]);
+        let store = self.follower.store.clone();
+        let members = self.members.clone();
+        let author_if_absent = move |log, seqs| {
+            let head = store.log_head(&store.log_id(log)?)?;
+            ranges::touches(&head.absent_seqs(Class::Metrics), &seqs).then(|| members.name(&head.log.node))
+        };
+        IndexReader::new(self.follower.index.clone(), Box::new(author_if_absent), warnings)
+    }
+}
+
+impl SeriesBackend for SeriesStore {
+    fn write_samples(&self, samples: Samples) -> Boxed<'_, Result<WriteReport, Refusal>> {
+        Box::pin(self.write(samples))
+    }
+}
+
+impl Subsystem for SeriesStore {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        let follower = self.follower.clone();
+        tasks.thread("vigil-series", move || {
+            while !follower.shared.is_stopping() {
+                if !follower.work() {
+                    std::thread::sleep(FOLLOW_EVERY);
+                }
+            }
+            follower.close();
+        })
+    }
+
+    fn status(&self, status: &mut Status) {
+        status.series = self.series_status();
+        status.warnings.extend(self.warnings());
+    }
+
+    fn metrics(&self, metrics: &mut Metrics) {
+        self.collect_metrics(metrics);
+    }
+}

@@ -1,0 +1,131 @@
+//! All alerts that the nodes have reported.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use vigil_model::{Episode, EventId, GroupKey, IncidentId, Timestamp};
+
+use super::history::History;
+use super::{AlertDetails, AlertKey, AlertReport, AlertSource, Standing};
+use crate::limits::{ALERTS_MAX, INCIDENT_DAYS_MAX};
+use crate::{Case, Labels};
+
+/// The reports of all nodes, by alert.
+#[derive(Debug, Default)]
+pub struct AlertBook {
+    alerts: BTreeMap<AlertKey, Alert>,
+    /// The alerts whose cases are out of date, with the earliest run that has changed.
+    changed: BTreeMap<AlertKey, Timestamp>,
+}
+
+#[derive(Debug, Default)]
+struct Alert {
+    history: History,
+    /// Those of its latest episode.
+    details: Option<Arc<AlertDetails>>,
+    /// The runs that have been handed out as the beginning of a case.
+    with_case: BTreeSet<Timestamp>,
+}
+
+impl Alert {
+    fn standing(&self) -> Option<Standing> {
+        Some(self.history.spells().last()?.standing(self.details.clone()))
+    }
+
+    fn is_open(&self) -> bool {
+        self.standing().is_some_and(|standing| standing.ended.is_none())
+    }
+}
+
+impl AlertBook {
+    /// Adds a report. Duplicates are ignored.
+    pub fn add(&mut self, report: &AlertReport, now: Timestamp) {
+        if report.is_from_the_future(now) {
+            return;
+        }
+        self.alerts.entry(report.key.clone()).or_default().history.add(report);
+        let earliest = self.changed.entry(report.key.clone()).or_insert(report.since);
+        *earliest = report.since.min(*earliest);
+        if self.alerts.len() > ALERTS_MAX {
+            self.make_room();
+        }
+    }
+
+    /// Drops a tenth of the alerts: those that have ended before the others, and the oldest first.
+    fn make_room(&mut self) {
+        let rank = |(key, alert): (&AlertKey, &Alert)| (alert.is_open(), alert.history.last_at(), key.clone());
+        let mut ranked: Vec<_> = self.alerts.iter().map(rank).collect();
+        ranked.sort_unstable();
+        for (_, _, key) in ranked.into_iter().take(ALERTS_MAX / 10) {
+            self.alerts.remove(&key);
+            self.changed.remove(&key);
+        }
+    }
+
+    /// Drops the alerts whose incidents have expired.
+    pub fn forget(&mut self, now: Timestamp) {
+        let oldest = now.plus_millis(-INCIDENT_DAYS_MAX * 86_400_000);
+        self.alerts.retain(|_, alert| alert.history.last_at() >= oldest);
+    }
+
+    pub fn standing(&self, key: &AlertKey) -> Option<Standing> {
+        self.alerts.get(key)?.standing()
+    }
+
+    /// Returns the alerts of one source, including those that have ended.
+    pub fn of_source(&self, source: AlertSource) -> impl Iterator<Item = (&AlertKey, Standing)> {
+        let first = AlertKey { source, labels: GroupKey::default(), rule: String::new() };
+        let alerts = self.alerts.range(first..).take_while(move |(key, _)| key.source == source);
+        alerts.filter_map(|(key, alert)| Some((key, alert.standing()?)))
+    }
+
+    /// Returns the alerts that fire.
+    pub fn open(&self) -> impl Iterator<Item = (&AlertKey, Standing)> {
+        let all = self.alerts.iter().filter_map(|(key, alert)| Some((key, alert.standing()?)));
+        all.filter(|(_, standing)| standing.ended.is_none())
+    }
+
+    /// Makes [`AlertBook::changed_cases`] look again for the events of firing alerts that it did not find. A node that
+    /// catches up gets findings before events.
+    pub fn retry_unlabelled(&mut self) {
+        for (key, alert) in self.alerts.iter().filter(|(_, alert)| alert.details.is_none()) {
+            if let Some(standing) = alert.standing().filter(|standing| standing.ended.is_none()) {
+                self.changed.entry(key.clone()).or_insert(standing.since);
+            }
+        }
+    }
+
+    /// Makes [`AlertBook::changed_cases`] read the details again of the alerts that have such an event.
+    pub fn relabel(&mut self, is_affected: impl Fn(&EventId) -> bool) {
+        for (key, alert) in &self.alerts {
+            if alert.history.spells().iter().any(|spell| spell.evidence().any(|event| is_affected(&event))) {
+                self.changed.insert(key.clone(), Timestamp::MIN);
+            }
+        }
+    }
+
+    /// Returns the cases that are new or may have changed, with the details of their latest readable event.
+    pub fn changed_cases(&mut self, mut read: impl FnMut(&EventId) -> Option<AlertDetails>) -> Vec<Case> {
+        let mut cases = Vec::new();
+        for (key, earliest) in std::mem::take(&mut self.changed) {
+            let Some(alert) = self.alerts.get_mut(&key) else { continue };
+            alert.with_case.retain(|since| alert.history.has_run(*since));
+            for spell in alert.history.spells().iter().filter(|spell| spell.last_run() >= earliest) {
+                alert.details = spell.evidence().rev().find_map(|event| read(&event)).map(Arc::new);
+                let Some(case) = spell.case(&key, alert.details.clone()) else { continue };
+                let absorbed = spell.later_runs.iter().filter(|since| alert.with_case.remove(since));
+                cases.extend(absorbed.map(|since| superseded(&case, key.incident(*since))));
+                cases.push(case);
+                alert.with_case.insert(spell.since);
+            }
+        }
+        cases
+    }
+}
+
+/// Returns what replaces the case `id` now that `by` includes it. The old one must not keep its aliases, which may
+/// belong to another incident by now, nor its labels, which no erasure would reach.
+fn superseded(by: &Case, id: IncidentId) -> Case {
+    let episode = Episode { id, aliases: Vec::new(), withdrawn: true, ..by.episode.clone() };
+    Case { alert: Some(Arc::default()), ..Case::new(episode, Labels::new(), String::new()) }
+}

@@ -1,0 +1,193 @@
+//! Divides the reports about one alert into episodes. Neither their order nor duplicates change the result.
+//!
+//! Reports that agree on when the alert began form a *run*. Two nodes, or two Prometheus servers, often disagree about
+//! that by an interval. So a run that begins before the previous ones have ended belongs to the same episode, and gives
+//! its incident another name. The latest report of an episode decides whether it has ended.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use vigil_model::{Episode, EventId, Severity, Timestamp};
+
+use super::{ALERT_NAME, AlertDetails, AlertKey, AlertReport, AlertSource, ReportedState};
+use crate::limits::{ALERT_EVIDENCE_MAX, ALERT_RUNS_MAX};
+use crate::{Case, Ending};
+
+/// The state of an alert's latest episode.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Standing {
+    pub since: Timestamp,
+    /// The latest report that it fires.
+    pub last_firing: Option<Firing>,
+    pub ended: Option<Timestamp>,
+    /// `None` while its event is not readable on this node.
+    pub details: Option<Arc<AlertDetails>>,
+}
+
+/// A report that an alert fires.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Firing {
+    pub at: Timestamp,
+    pub event: EventId,
+    pub expires: Option<Timestamp>,
+    severity: Severity,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Resolution {
+    at: Timestamp,
+    ended: Timestamp,
+}
+
+/// The reports of a run, or of an episode.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct Reports {
+    /// The first and the last ones.
+    firings: BTreeSet<Firing>,
+    last_resolution: Option<Resolution>,
+}
+
+/// An episode.
+pub(super) struct Spell {
+    pub(super) since: Timestamp,
+    /// When its other runs began, in ascending order.
+    pub(super) later_runs: Vec<Timestamp>,
+    reports: Reports,
+}
+
+/// The runs of one alert, by their beginning.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct History {
+    runs: BTreeMap<Timestamp, Reports>,
+}
+
+impl Reports {
+    fn add_firing(&mut self, firing: Firing) {
+        self.firings.insert(firing);
+        if self.firings.len() > ALERT_EVIDENCE_MAX
+            && let Some(middle) = self.firings.iter().nth(ALERT_EVIDENCE_MAX / 2).copied()
+        {
+            self.firings.remove(&middle);
+        }
+    }
+
+    fn merge(&mut self, other: &Reports) {
+        other.firings.iter().for_each(|firing| self.add_firing(*firing));
+        self.last_resolution = self.last_resolution.max(other.last_resolution);
+    }
+
+    fn last_firing_at(&self) -> Timestamp {
+        self.firings.last().map_or(Timestamp::MIN, |firing| firing.at)
+    }
+
+    fn last_at(&self) -> Timestamp {
+        self.last_firing_at().max(self.last_resolution.map_or(Timestamp::MIN, |resolution| resolution.at))
+    }
+
+    fn ended(&self) -> Option<Timestamp> {
+        let resolution = self.last_resolution.filter(|resolution| resolution.at >= self.last_firing_at())?;
+        Some(resolution.ended.max(self.last_firing_at()))
+    }
+}
+
+impl History {
+    pub(super) fn add(&mut self, report: &AlertReport) {
+        let run = self.runs.entry(report.since).or_default();
+        let at = report.at;
+        match report.state {
+            ReportedState::Firing { event, severity, expires } => {
+                run.add_firing(Firing { at, event, expires, severity });
+            }
+            ReportedState::Resolved { ended } => {
+                run.last_resolution = run.last_resolution.max(Some(Resolution { at, ended }));
+            }
+        }
+        if self.runs.len() > ALERT_RUNS_MAX {
+            self.drop_old_run();
+        }
+    }
+
+    /// The first run of an open episode stays, because it names the incident.
+    fn drop_old_run(&mut self) {
+        let Some(first) = self.spells().into_iter().next() else { return };
+        let is_only_spell = first.later_runs.len() + 1 == self.runs.len();
+        if is_only_spell {
+            self.runs.remove(&first.later_runs[0]);
+        } else {
+            self.runs.retain(|since, _| *since > first.last_run());
+        }
+    }
+
+    pub(super) fn has_run(&self, since: Timestamp) -> bool {
+        self.runs.contains_key(&since)
+    }
+
+    /// Returns the time of the latest report.
+    pub(super) fn last_at(&self) -> Timestamp {
+        self.runs.values().map(Reports::last_at).max().unwrap_or(Timestamp::MIN)
+    }
+
+    /// Returns the episodes, earliest first.
+    pub(super) fn spells(&self) -> Vec<Spell> {
+        let mut spells: Vec<Spell> = Vec::new();
+        for (since, run) in &self.runs {
+            match spells.last_mut() {
+                Some(spell) if spell.reports.ended().is_none_or(|ended| *since < ended) => {
+                    spell.later_runs.push(*since);
+                    spell.reports.merge(run);
+                }
+                _ => spells.push(Spell { since: *since, later_runs: Vec::new(), reports: run.clone() }),
+            }
+        }
+        spells
+    }
+}
+
+impl Spell {
+    pub(super) fn last_run(&self) -> Timestamp {
+        self.later_runs.last().copied().unwrap_or(self.since)
+    }
+
+    pub(super) fn standing(&self, details: Option<Arc<AlertDetails>>) -> Standing {
+        let last_firing = self.reports.firings.last().copied();
+        Standing { since: self.since, last_firing, ended: self.reports.ended(), details }
+    }
+
+    /// Returns the events of its reports, earliest first.
+    pub(super) fn evidence(&self) -> impl DoubleEndedIterator<Item = EventId> {
+        self.reports.firings.iter().map(|firing| firing.event)
+    }
+
+    /// Returns `None` while only its end is known.
+    pub(super) fn case(&self, key: &AlertKey, details: Option<Arc<AlertDetails>>) -> Option<Case> {
+        let last = self.reports.firings.last()?;
+        let mut aliases: Vec<_> = self.later_runs.iter().map(|since| key.incident(*since)).collect();
+        aliases.sort_unstable();
+        let evidence: Vec<EventId> = self.evidence().collect();
+        let details = details.unwrap_or_default();
+        let episode = Episode {
+            id: key.incident(self.since),
+            aliases,
+            rule: key.rule.clone(),
+            title: details.labels.get(ALERT_NAME).map_or(key.name(), String::as_str).to_owned(),
+            severity: last.severity,
+            group: key.labels,
+            from: self.since,
+            to: last.at,
+            due: last.at,
+            count: evidence.len() as u64,
+            evidence,
+            unheard: Vec::new(),
+            withdrawn: false,
+        };
+        let ending = match (self.reports.ended(), key.source) {
+            (Some(ended), _) => Ending::Ended(ended),
+            (None, AlertSource::Rule(_)) => Ending::WhenReported,
+            // The only node that hears from its sender may be gone.
+            (None, AlertSource::Received) => Ending::WhenQuiet,
+        };
+        let case = Case::new(episode, details.labels.clone(), details.description());
+        let at_least = self.reports.firings.len() == ALERT_EVIDENCE_MAX;
+        Some(Case { at_least, ending, alert: Some(details), ..case })
+    }
+}

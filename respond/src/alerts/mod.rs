@@ -1,0 +1,18 @@
+//! Alerts in the sense of Prometheus: conditions with labels that fire until their source says that they have ended.
+//!
+//! The source is a metric rule that the nodes evaluate, or a Prometheus that sends to the Alertmanager API. Either way,
+//! a node writes the labels and annotations as an ordinary event ([`AlertDetails`]), which can be erased, and then a
+//! finding that names the event and holds only a hash of the labels ([`AlertReport`]). Every node folds the reports of
+//! all nodes into the same cases ([`AlertBook`]).
+
+mod book;
+mod details;
+mod history;
+mod report;
+#[cfg(test)]
+mod tests;
+
+pub use book::AlertBook;
+pub use details::{ALERT_NAME, AlertDetails, truncated};
+pub use history::{Firing, Standing};
+pub use report::{AlertKey, AlertReport, AlertSource, ReportedState};

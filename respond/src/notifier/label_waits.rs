@@ -1,0 +1,49 @@
+//! Decides how long a node leaves an alert whose labels it lacks to the other nodes.
+//!
+//! Without the labels it would apply the wrong routes and silences. But the nodes that have them may be gone, or have
+//! no receivers, and a page to the wrong receiver is better than none.
+
+use std::collections::BTreeMap;
+
+use vigil_model::{IncidentId, NodeId, Timestamp};
+
+use crate::incidents::{Incident, Incidents};
+use crate::limits::ALERT_LABELS_WAIT_MS_MAX;
+use crate::settings::Settings;
+
+/// The ongoing alerts whose labels this node lacks, and of which no other node has notified anyone.
+#[derive(Debug, Default)]
+pub(super) struct LabelWaits {
+    ends: BTreeMap<IncidentId, Timestamp>,
+}
+
+impl LabelWaits {
+    /// Begins and ends waits. They count from now, because a node that catches up gets old findings before their events.
+    pub(super) fn update(
+        &mut self,
+        surveyed: &[Incident],
+        incidents: &Incidents,
+        settings: &Settings,
+        me: NodeId,
+        now: Timestamp,
+    ) {
+        // The other half remains for notifying before the incident counts as late.
+        let latest_end = now.plus_millis((settings.page_within / 2).min(ALERT_LABELS_WAIT_MS_MAX));
+        let is_waiting = |incident: &&Incident| {
+            incident.case.lacks_labels()
+                && !incident.state.is_over()
+                && !incidents.is_announced_by_another(&incident.names, me)
+        };
+        let end_of = |id: IncidentId| self.ends.get(&id).map_or(latest_end, |end| latest_end.min(*end));
+        self.ends = surveyed.iter().filter(is_waiting).map(|incident| (incident.id, end_of(incident.id))).collect();
+    }
+
+    /// Whether this node must not notify of an incident for lack of its labels.
+    pub(super) fn holds_back(&self, incident: &Incident, now: Timestamp) -> bool {
+        incident.case.lacks_labels() && self.ends.get(&incident.id).is_none_or(|end| now < *end)
+    }
+
+    pub(super) fn next_end(&self, now: Timestamp) -> Option<Timestamp> {
+        self.ends.values().copied().filter(|end| now < *end).min()
+    }
+}

@@ -1,0 +1,2 @@
+start_node
+cp "$(grep -l '^groups:' blocks/*.yaml)" hosts.yml

@@ -1,0 +1,52 @@
+//! Calls the routes that store, find, prove and erase events.
+
+use serde_json::json;
+
+use super::{Checker, NO_BODY, text};
+
+/// Stores some events, and returns the id of one.
+pub(super) fn search(api: &mut Checker) -> String {
+    let lines = "{\"user\":\"root\",\"host\":\"a\"}\n{oops\n{\"user\":\"eve\",\"host\":\"b\"}\n";
+    api.call("POST /v1/ingest?replicas=1&timeout=120", json!(lines));
+    let found = api.get("/v1/query?q=user:root&explain=true");
+    api.call("POST /v1/query", json!({"q": "* | stats count() by host"}));
+    api.refused("POST /v1/query", json!({"q": "* | stast"}), 400);
+    for path in ["/v1/fields", "/v1/values/host", "/v1/hits"] {
+        api.get(&format!("{path}?q=*"));
+        api.call(&format!("POST {path}"), json!({"q": "*"}));
+    }
+    let event = text(&found["rows"][0]["_id"]).to_owned();
+    for part in ["", "/context", "/provenance"] {
+        api.get(&format!("/v1/events/{event}{part}"));
+    }
+    event
+}
+
+pub(super) fn evidence(api: &mut Checker, event: &str) {
+    api.call("POST /v1/audit/checkpoints", NO_BODY);
+    api.get("/v1/audit/checkpoints");
+    api.get(&format!("/v1/audit/proof/{event}"));
+    api.get("/v1/audit/secrets");
+    // A verification of so few events may end before it can be stopped.
+    let was_stopped = (0..200).any(|_| {
+        api.call("POST /v1/audit/verify", json!({}));
+        api.status_of("DELETE /v1/audit/verify") == 200
+    });
+    assert!(was_stopped, "every verification ended at once");
+    api.get("/v1/audit/verify");
+}
+
+pub(super) fn tools(api: &mut Checker) {
+    api.call("POST /v1/scrub/test", json!({"text": "password=hunter2"}));
+    api.call("POST /v1/scrub/test", json!({"text": r#"{"password":"hunter2"}"#, "event": true}));
+}
+
+pub(super) fn privacy(api: &mut Checker) {
+    api.call("POST /v1/privacy/holds", json!({"name": "case-7", "filter": "user:root"}));
+    api.get("/v1/privacy/holds");
+    api.get("/v1/privacy/retention");
+    api.call("DELETE /v1/privacy/holds/case-7", NO_BODY);
+    api.get("/v1/privacy/report?subject=eve");
+    api.call("POST /v1/privacy/erase", json!({"where": "user:eve", "reason": "asked for"}));
+    api.get("/v1/privacy/erasures");
+}

@@ -1,0 +1,35 @@
+//! Calls the routes that operate one node.
+
+use std::path::Path;
+
+use serde_json::json;
+use vigil_tests::Site;
+
+use super::{Checker, NO_BODY};
+
+pub(super) fn status(api: &mut Checker) {
+    for path in ["status", "rebuild", "sso", "sso/settings", "auth/state"] {
+        api.get(&format!("/v1/{path}"));
+    }
+    api.call("POST /v1/sso/test", json!({}));
+    api.call("PUT /v1/logging", json!({"level": "debug", "modules": ["queries"]}));
+    api.get("/v1/logging");
+    api.get("/v1/logging/lines");
+    api.call("DELETE /v1/logging", NO_BODY);
+}
+
+/// Calls the routes of backups, archives and cold storage.
+pub(super) fn copies(api: &mut Checker, site: &Site, backups: &Path) {
+    api.call("POST /v1/backup", json!({"path": backups}));
+    api.get("/v1/backup");
+    api.get("/v1/redundancy");
+
+    let archive = api.download("/v1/export?class=logs");
+    api.upload("POST /v1/import", "application/vnd.vigil.archive", archive);
+
+    site.wait("events are in cold storage", |site| {
+        site.client().get("/v1/archive", &[]).is_ok_and(|answer| answer.json()["objects"].as_u64() > Some(0))
+    });
+    let listed = api.get("/v1/archive?objects=true");
+    api.call("POST /v1/archive/verify", json!({"object": listed["list"][0]["name"]}));
+}

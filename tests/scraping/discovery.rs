@@ -1,0 +1,75 @@
+//! Tests files of targets, and changes of the settings while the node runs.
+
+use serde_json::{Value, json};
+use vigil_tests::{Cluster, Site};
+
+use crate::exporter::Exporter;
+use crate::{beside_settings, get, query, start, targets, wait_for, wait_for_error, wait_until_absent, write_file};
+
+fn wait_for_warning(site: &Site, text: &str) {
+    site.wait(text, |site| get(site, "/api/v1/targets", &[])["warnings"].to_string().contains(text));
+}
+
+#[test]
+fn targets_follow_their_files_and_outlast_an_invalid_version() {
+    let exporter = Exporter::of("a 1\n");
+    let address = &exporter.address;
+    let files = json!([{"files": ["*.targets.json", "more.yml"]}]);
+    let cluster = start(&[json!({"job_name": "app", "file_sd_configs": files, "target_limit": 2})]);
+    let site = &cluster.sites[0];
+    let group = |team: &str| {
+        format!("{{\n\t\t\"targets\": [\"{address}\", \"{address}\"],\n\t\t\"labels\": {{\"team\":\"{team}\"}}\n\t}}")
+    };
+    wait_for_warning(site, "more.yml: No such file");
+
+    write_file(site, "blue.targets.json", &format!("[\n\t{}\n]\n", group("blue")));
+    write_file(
+        site,
+        "more.yml",
+        &format!("- targets: ['{address}', 'http://me:hunter2@{address}']\n  labels: {{team: red}}"),
+    );
+    wait_for(site, r#"a{team="blue"} and on() a{team="red"}"#);
+    assert_eq!(targets(site).len(), 2);
+    wait_for_warning(site, &format!("job `app`: `***@{address}` is not scraped"));
+
+    write_file(site, "blue.targets.json", "[{\"targets\": [");
+    wait_for_warning(site, "its previous targets are still scraped");
+    assert_eq!(targets(site).len(), 2);
+    assert_eq!(get(site, "/v1/status", &[])["scraping"]["discovery_problems"], 2);
+
+    write_file(site, "blue.targets.json", &format!("[{}, {}]", group("blue"), group("green")));
+    wait_for_error(site, "app", "more targets than its `target_limit` (2)");
+    std::fs::remove_file(beside_settings(site, "blue.targets.json")).expect("it exists");
+    wait_until_absent(site, r#"{team=~"blue|green"}"#);
+    wait_for(site, r#"a{team="red"}"#);
+    write_file(site, "more.yml", "");
+    wait_until_absent(site, r#"{job="app"}"#);
+    assert_eq!(get(site, "/api/v1/targets", &[])["warnings"], Value::Null);
+}
+
+#[test]
+fn a_prometheus_file_is_reloaded_and_an_invalid_one_changes_nothing() {
+    let exporter = Exporter::of("a 1\nb 1\n");
+    let cluster = Cluster::with_settings(&[("site-a", "")]);
+    let site = &cluster.sites[0];
+    let prometheus = |keys: &str| {
+        let job = format!("- job_name: app\n  static_configs: [{{targets: ['{}']}}]\n  {keys}", exporter.address);
+        write_file(site, "prometheus.yml", &format!("global: {{scrape_interval: 500ms}}\nscrape_configs:\n{job}\n"));
+    };
+    prometheus("");
+    site.write_settings("scrape: {config_file: prometheus.yml}");
+    wait_for(site, "b");
+
+    prometheus("metric_relabel_configs: [{source_labels: [__name__], regex: b, action: drop}]");
+    wait_for(site, "a unless on() b");
+    let gaps = query(site, "changes((count(up) or vector(0))[5m:50ms]) > 1");
+    assert_eq!(gaps, [Value::Null; 0], "the target was not ended and started anew");
+
+    prometheus("dns_sd_configs: []");
+    site.wait("the reload fails", |site| {
+        let problem = get(site, "/v1/status", &[])["settings_problem"].to_string();
+        problem.contains("prometheus.yml:5:3") && problem.contains("`dns_sd_configs` is not supported")
+    });
+    let before = exporter.requests().len();
+    site.wait("scraping goes on", |_| exporter.requests().len() > before + 1);
+}

@@ -1,0 +1,125 @@
+//! Tests documents and metrics in a cluster with a node of the last release. They need its program in
+//! `VIGIL_RELEASED_BIN`, and are skipped without it.
+
+use serde_json::{Value, json};
+use vigil_tests::remote_write::{Series, now_millis};
+use vigil_tests::{Cluster, Site};
+
+const BOARD: &str = "/v1/dashboards/board";
+const SEARCH: &str = "/v1/documents/searches/errors";
+
+/// Starts two sites of this program, and a third of the release.
+#[expect(clippy::print_stderr, reason = "a skipped test must say so")]
+fn mixed_cluster() -> Option<Cluster> {
+    let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") else {
+        eprintln!("skipped: VIGIL_RELEASED_BIN is not set");
+        return None;
+    };
+    let mut cluster = Cluster::start(2);
+    let ticket = cluster.sites[0].invite();
+    let site = cluster.add("released", &[]);
+    site.use_program(released.into());
+    site.start();
+    site.join_by(&ticket);
+    cluster.wait_in_step();
+    Some(cluster)
+}
+
+fn get(site: &Site, path: &str) -> Value {
+    site.client().get(path, &[]).expect("the node is reachable").json()
+}
+
+fn board(queries: [&str; 3]) -> Value {
+    let panels = ["A", "B", "C"].iter().zip(queries).map(|(title, query)| json!({"title": title, "query": query}));
+    json!({"title": "Board", "panels": panels.collect::<Vec<_>>()})
+}
+
+fn save_board(site: &Site, dashboard: &Value) {
+    let base = get(site, BOARD)["base"].as_array().cloned().unwrap_or_default();
+    site.put(BOARD, &json!({"dashboard": dashboard, "base": base}));
+}
+
+fn wait_for_board(cluster: &Cluster, dashboard: &Value) {
+    for site in &cluster.sites {
+        site.wait("it shows the dashboard as one version", |site| {
+            let shown = get(site, BOARD);
+            shown["dashboard"] == *dashboard && shown["base"].as_array().is_some_and(|base| base.len() == 1)
+        });
+        assert_eq!(get(site, BOARD)["conflicts"], json!([]));
+    }
+}
+
+#[test]
+fn edits_of_different_panels_on_disconnected_sites_survive_on_old_and_new_nodes() {
+    let Some(mut cluster) = mixed_cluster() else { return };
+    let original = ["a", "b", "c"];
+    save_board(&cluster.sites[2], &board(original));
+    wait_for_board(&cluster, &board(original));
+
+    let edited = ["first", "second", "released"];
+    cluster.each_alone(|index, site| {
+        let mut queries = original;
+        queries[index] = edited[index];
+        save_board(site, &board(queries));
+    });
+    wait_for_board(&cluster, &board(edited));
+
+    let on_top_of_the_merge = board(["first", "second", "again"]);
+    save_board(&cluster.sites[2], &on_top_of_the_merge);
+    wait_for_board(&cluster, &on_top_of_the_merge);
+}
+
+#[test]
+fn an_old_node_passes_on_a_shared_search_and_does_not_take_it_for_an_account() {
+    let Some(mut cluster) = mixed_cluster() else { return };
+    cluster.sites[1].stop();
+    cluster.sites[0].put(SEARCH, &json!({"text": "name: Errors\nquery: level:error\n"}));
+    cluster.wait_in_step();
+    assert_eq!(get(&cluster.sites[2], "/v1/dashboards")["dashboards"], json!([]), "it asks for no credentials");
+    cluster.sites[0].stop();
+    cluster.sites[1].start();
+    cluster.sites[1].wait("it has the search", |site| get(site, SEARCH)["content"]["query"] == "level:error");
+}
+
+#[test]
+fn an_old_node_passes_samples_on_and_answers_for_them_after_its_upgrade() {
+    let Some(mut cluster) = mixed_cluster() else { return };
+    let up = [r#"up{job="node"} 1"#];
+    cluster.sites[1].stop();
+    cluster.sites[0].client().remote_write(&[Series::new("up", &[("job", "node")]).sample(now_millis(), 1.0)]);
+    cluster.sites[0].client().ingest(r#"{"message":"after the samples"}"#);
+    cluster.wait_in_step();
+    assert_eq!(cluster.same_rows("* | fields message"), [json!({"message": "after the samples"})]);
+
+    cluster.sites[0].stop();
+    cluster.sites[1].start();
+    cluster.sites[1].wait("it has the samples from the old node", |site| site.client().promql("up") == up);
+
+    cluster.sites[1].stop();
+    let old = &mut cluster.sites[2];
+    old.stop();
+    old.use_program(vigil_tests::vigil_bin());
+    old.start();
+    old.wait("it has indexed the samples", |site| site.client().promql("up") == up);
+}
+
+#[test]
+fn an_old_node_keeps_its_rules_beside_metric_rules_and_does_not_make_them_unknown() {
+    let Some(cluster) = mixed_cluster() else { return };
+    let [new, _, old] = &cluster.sites[..] else { unreachable!("there are three sites") };
+    let store = |site: &Site, text: &str| {
+        let (_, answer) = site.post("/v1/rules", &json!({"rules": [{"text": text}], "activate": true}).to_string());
+        assert_eq!(answer["refused"], json!([]), "{answer}");
+    };
+    let has_incident = |site: &Site, rule: &str| {
+        let all = get(site, "/v1/incidents");
+        all["incidents"].as_array().is_some_and(|all| all.iter().any(|incident| incident["rule"] == rule))
+    };
+    store(new, "groups: [{name: hosts, interval: 1s, rules: [{alert: NoneUp, expr: absent(up)}]}]");
+    new.wait("the metric rule fires", |site| has_incident(site, "metrics.hosts/NoneUp"));
+    cluster.wait_in_step();
+
+    store(old, "title: Tries\nid: tries\ndetection: {words: [failed], condition: words}\nlogsource: {}\n");
+    old.client().ingest(r#"{"message":"failed"}"#);
+    cluster.sites.iter().for_each(|site| site.wait("the other rule fires", |site| has_incident(site, "tries")));
+}
