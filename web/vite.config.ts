@@ -20,10 +20,12 @@ const sharedChunk: Plugin = {
   },
 };
 
+// The node accepts a change only if its Origin and Host headers agree.
+const node = { target: process.env.VIGIL_URL ?? 'http://127.0.0.1:8080', changeOrigin: false };
+
 export default defineConfig({
   plugins: [announcerClass, sharedChunk, sveltekit()],
   build: { assetsInlineLimit: 0, reportCompressedSize: false },
-  // The node accepts a change only if its Origin and Host headers agree.
-  server: { proxy: { '/v1': { target: process.env.VIGIL_URL ?? 'http://127.0.0.1:8080', changeOrigin: false } } },
+  server: { proxy: { '/v1': node, '/api/v1': node } },
   test: { include: ['src/**/*.test.ts'] },
 });

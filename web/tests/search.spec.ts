@@ -21,7 +21,7 @@ async function search(page: Page, params: Record<string, string> = {}, at = node
 }
 
 test.beforeAll(async ({ sharedNodes }) => {
-  node = await sharedNodes.start();
+  node = await sharedNodes.start({ name: 'site-a' });
   const start = Date.now() - 30 * 60_000;
   await node.ingest(
     Array.from({ length: 500 }, (_, n) => ({

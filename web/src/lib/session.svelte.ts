@@ -1,4 +1,5 @@
 // Who is signed in and what they may do. The layout loads this before any page renders.
+import type * as Api from '$lib/api/types';
 import { api, request, toApiError, type ApiError } from './api';
 import { hasSessionCookie } from './api/client';
 import { href } from './nav';
@@ -7,9 +8,11 @@ const READERS = ['reader', 'operator', 'admin'];
 const OPERATORS = ['operator', 'admin'];
 const ALL_EVENTS = ['logs', 'audit', 'findings'];
 
-/** Each needs one of `roles`, and access without a filter to all of `classes`. */
+/** Each needs one of `roles`, and access to all of `classes`: without a filter, or with any after a `?`. */
 const PERMISSIONS = {
   read: { roles: READERS, classes: [] },
+  readMetrics: { roles: READERS, classes: ['?metrics'] },
+  readAllMetrics: { roles: READERS, classes: ['metrics'] },
   readIncidents: { roles: READERS, classes: ['logs', 'findings'] },
   readAll: { roles: READERS, classes: ALL_EVENTS },
   operate: { roles: OPERATORS, classes: [] },
@@ -20,24 +23,10 @@ const PERMISSIONS = {
 export type Permission = keyof typeof PERMISSIONS;
 
 /** `GET /v1/auth/state` */
-export interface AuthState {
-  has_users: boolean;
-  has_tokens: boolean;
-  anonymous_access: boolean;
-  node?: string;
-  public_url?: string | null;
-  tls_fingerprint?: string | null;
-}
+export type AuthState = Api.AuthState;
 
 /** `GET /v1/me` */
-export interface Me {
-  user: { id: string; name: string; full_name: string; email: string; provider: string };
-  groups: string[];
-  grants: { role: string; classes: string[]; filter: string }[];
-  method: string;
-  expires: string;
-  ends: string;
-}
+export type Me = Api.Me;
 
 class Session {
   state = $state.raw<AuthState>();
@@ -55,7 +44,11 @@ class Session {
   // A string, so that a refresh that changes nothing does not rerun what depends on permissions.
   readonly #rights = $derived(
     (this.me?.grants ?? [])
-      .flatMap(({ role, classes, filter }) => [role, ...(filter ? [] : classes.map((name) => `${role}:${name}`))])
+      .flatMap(({ role, classes, filter }) => [
+        role,
+        ...classes.map((name) => `${role}:?${name}`),
+        ...(filter ? [] : classes.map((name) => `${role}:${name}`)),
+      ])
       .join(),
   );
 

@@ -3,6 +3,7 @@ import { test as base, expect } from '@playwright/test';
 import { Nodes } from './node';
 
 export { expectAccessible, screenshot, settled } from './accessibility';
+export { sendSeries, type Series } from './metrics';
 export { ADMIN, freePort, VigilNode, type User } from './node';
 export { expect };
 

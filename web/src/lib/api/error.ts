@@ -1,22 +1,16 @@
 // Failed requests, with the node's own message and hint.
-
-interface Details {
-  code: string;
-  message: string;
-  hint?: string;
-  span?: { start: number; end: number };
-}
+import type * as Api from '$lib/api/types';
 
 export class ApiError extends Error {
   readonly code: string;
   readonly hint?: string;
   /** Where a query is wrong, in bytes. */
-  readonly span?: Details['span'];
+  readonly span?: Api.Error['span'];
 
   constructor(
     /** The HTTP status, or 0 without a response. */
     readonly status: number,
-    details: Details,
+    details: Api.Error,
     readonly body?: unknown,
   ) {
     super(details.message);
@@ -26,8 +20,19 @@ export class ApiError extends Error {
   }
 }
 
+/** How the routes under `/api/v1` fail. */
+interface PrometheusError {
+  errorType: string;
+  error: string;
+}
+
+const isPrometheusError = (body: { error?: unknown } | undefined): body is PrometheusError =>
+  typeof body?.error === 'string' && 'errorType' in body;
+
 export async function errorFromResponse(response: Response): Promise<ApiError> {
-  const body: { error?: Details } | undefined = await response.json().catch(() => undefined);
+  const body: Partial<Api.ErrorAnswer> | PrometheusError | undefined = await response.json().catch(() => undefined);
+  if (isPrometheusError(body))
+    return new ApiError(response.status, { code: body.errorType, message: body.error }, body);
   if (body?.error?.message) return new ApiError(response.status, body.error, body);
   // Not one of the node's errors: usually a proxy answered.
   const code = response.status >= 502 && response.status <= 504 ? 'node_unreachable' : 'http_error';

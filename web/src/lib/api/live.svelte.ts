@@ -5,8 +5,9 @@ import { createSubscriber } from 'svelte/reactivity';
 import { request } from './client';
 import { toApiError } from './error';
 import { readLines } from './stream';
+import type { LiveUpdate, Topic } from './types';
 
-export type Topic = 'incidents' | 'silences' | 'rules' | 'dashboards' | 'documents' | 'peers' | 'accounts' | 'privacy';
+export type { Topic };
 
 /** The node sends a heartbeat every 15 seconds. */
 const SILENCE_MS = 40_000;
@@ -69,8 +70,10 @@ class Live {
           if (!connected) this.#events.dispatchEvent(new Event('connect'));
           [connected, failures, this.unreachableSince] = [true, 0, undefined];
           // Each message is one `data:` line; the other lines are heartbeats.
-          const messages = lines.filter((line) => line.startsWith('data:')).map((line) => JSON.parse(line.slice(5)));
-          const detail = messages.flatMap(({ changed }): Topic[] => changed ?? []);
+          const messages: LiveUpdate[] = lines
+            .filter((line) => line.startsWith('data:'))
+            .map((line) => JSON.parse(line.slice(5)));
+          const detail = messages.flatMap(({ changed }) => changed ?? []);
           this.#events.dispatchEvent(new CustomEvent('change', { detail }));
           this.starting = false;
         }

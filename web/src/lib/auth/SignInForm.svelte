@@ -1,6 +1,7 @@
 <!-- Signs in with a name and a password, of a local account (with its second factor) or of the LDAP directory. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action } from '$lib/api/resource.svelte';
   import { ErrorMessage, Field } from '$lib/ui';
   import { Credentials } from './credentials.svelte';
@@ -20,7 +21,7 @@
     if (ldap) {
       await api.post('/v1/sso/ldap', { ...body, password: credentials.password }, { keep401: true });
     } else {
-      const answer = await credentials.post<{ recovery_codes?: string[] }>('/v1/auth/login', body, withPasskey);
+      const answer = await credentials.post<Api.SignInAnswer>('/v1/auth/login', body, withPasskey);
       recoveryCodes = answer?.recovery_codes;
       if (!answer || recoveryCodes) return;
     }

@@ -1,10 +1,11 @@
 // A password and, once the node asks for it, a second factor: used to sign in and before changing either of them.
 import { api, ApiError } from '$lib/api';
+import type * as Api from '$lib/api/types';
 import { getPasskey } from './passkey';
 
-export type TotpOffer = { secret: string; uri: string };
-type Challenge = { totp: boolean; passkey: PublicKeyCredentialRequestOptionsJSON | null };
-type NextStep = { second_factor?: Challenge; totp?: TotpOffer };
+export type TotpOffer = Api.TotpOffer;
+type Challenge = Api.SecondFactors & { passkey: PublicKeyCredentialRequestOptionsJSON | null };
+type NextStep = Api.CredentialsRefused & { second_factor?: Challenge };
 
 export class Credentials {
   password = $state('');

@@ -3,9 +3,14 @@
   import { formatNumber } from '$lib/format';
   import { truncate } from '$lib/search/row';
 
-  let { bars }: { bars: { label: string; value: number }[] } = $props();
+  interface Props {
+    bars: { label: string; value: number }[];
+    format?: (value: number) => string;
+  }
+  let { bars, format = formatNumber }: Props = $props();
 
-  const largest = $derived(Math.max(...bars.map(({ value }) => Math.abs(value))) || 1);
+  const lengthOf = (value: number) => (Number.isFinite(value) ? Math.abs(value) : 0);
+  const largest = $derived(Math.max(0, ...bars.map(({ value }) => lengthOf(value))) || 1);
 </script>
 
 <ol>
@@ -13,9 +18,9 @@
     <li>
       <span>{truncate(label, 120) || '(none)'}</span>
       <svg height="12" aria-hidden="true">
-        <rect class:negative={value < 0} width="{(100 * Math.abs(value)) / largest}%" height="12" rx="2" />
+        <rect class:negative={value < 0} width="{(100 * lengthOf(value)) / largest}%" height="12" rx="2" />
       </svg>
-      <strong class="num">{formatNumber(value)}</strong>
+      <strong class="num">{format(value)}</strong>
     </li>
   {/each}
 </ol>

@@ -9,7 +9,7 @@
   import PanelDialog from './PanelDialog.svelte';
   import PanelGrid from './PanelGrid.svelte';
   import PanelView from './PanelView.svelte';
-  import { PANELS_MAX, type Dashboard, type Panel } from './schema';
+  import { PANELS_MAX, withVersion, type Dashboard, type Panel } from './schema';
   import SettingsDialog from './SettingsDialog.svelte';
   import { loadDashboard, newId, saveDashboard } from './store';
   import Toolbar from './Toolbar.svelte';
@@ -30,7 +30,7 @@
   let finished = false;
   const view = createView(() => draft);
 
-  const setDraft = (changed: Dashboard) => (draft = changed);
+  const setDraft = (changed: Dashboard) => (draft = withVersion(changed));
   const setPanels = (panels: Panel[]) => setDraft({ ...draft, panels });
   const close = () => (dialog = undefined);
 

@@ -30,6 +30,7 @@
     gap: var(--s4);
   }
   .cell {
+    container: panel / inline-size;
     display: grid;
     grid-template-columns: minmax(0, 1fr);
     grid-column: span var(--span, 12);

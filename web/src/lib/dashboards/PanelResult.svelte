@@ -6,14 +6,15 @@
   import { get, text, truncate } from '$lib/search/row';
   import { Notice } from '$lib/ui';
   import BarChart from './BarChart.svelte';
+  import BigNumber from './BigNumber.svelte';
   import LogList from './LogList.svelte';
   import { panelTypes } from './panel-types';
-  import type { Panel } from './schema';
+  import type { EventPanel } from './schema';
   import { labelOf, shortestGap, splitColumns, toTimeChart } from './series';
   import TimeSeries from './TimeSeries.svelte';
   import { intervalOf, scopeOf, type Context } from './variables';
 
-  let { panel, context, answer, asTable }: { panel: Panel; context: Context; answer: Answer; asTable: boolean } =
+  let { panel, context, answer, asTable }: { panel: EventPanel; context: Context; answer: Answer; asTable: boolean } =
     $props();
 
   const TABLE_ROWS_MAX = 1000;
@@ -47,7 +48,7 @@
 {:else}
   <div class="padded stack">
     {#if type === 'number' && !('_id' in rows[0])}
-      <p class="number">{formatValue()}</p>
+      <BigNumber text={formatValue()} />
     {:else if type === 'bar' && numbers.length > 0}
       <BarChart bars={rows.map((row) => ({ label: labelOf(row, labels), value: Number(get(row, numbers[0]) ?? 0) }))} />
     {:else if chart?.series.length}
@@ -88,17 +89,5 @@
   }
   .lines {
     padding-block: var(--s2);
-  }
-  .number {
-    font-size: 2rem;
-    font-weight: var(--bold);
-    line-height: 1.5;
-    letter-spacing: -0.02em;
-    overflow-wrap: anywhere;
-  }
-  @media (max-width: 699px) {
-    .number {
-      font-size: var(--size-title);
-    }
   }
 </style>

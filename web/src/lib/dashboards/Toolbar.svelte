@@ -1,8 +1,10 @@
 <!-- Variables, time range and refresh of a dashboard. Every change goes to the URL. -->
 <script lang="ts">
   import { setParams } from '$lib/nav';
+  import { moveRange } from '$lib/search/url';
   import { shortcuts } from '$lib/shortcuts.svelte';
   import { Icon, Notice, TimeRangePicker } from '$lib/ui';
+  import { dependentsOf } from './label-values';
   import type { Panel } from './schema';
   import VariableInput from './VariableInput.svelte';
   import { REFRESH_INTERVALS, variableParam, type View } from './view.svelte';
@@ -10,10 +12,23 @@
   let { view, panels }: { view: View; panels: Panel[] } = $props();
 
   let picking = $state(false);
-  shortcuts('Dashboard', [{ keys: 't', label: 'Choose the time range', run: () => (picking = true) }]);
+  const move = (start: number, end: number) => setParams({ ...moveRange(view.range, start, end) });
+  const zoomOut = () => move(-1, 1);
+  shortcuts('Time range', [
+    { keys: 't', label: 'Choose the time range', run: () => (picking = true) },
+    { keys: '[', label: 'Earlier time range', run: () => move(-1, -1) },
+    { keys: '-', label: 'Zoom out', run: zoomOut },
+    { keys: ']', label: 'Later time range', run: () => move(1, 1) },
+  ]);
+
+  /** The values of variables that depend on this one may no longer exist. */
+  function setVariable(name: string, value: string) {
+    const cleared = dependentsOf(name, view.context?.bindings ?? []).map((other) => [variableParam(other), null]);
+    void setParams({ ...Object.fromEntries(cleared), [variableParam(name)]: value });
+  }
 
   function classesUsing(name: string): string[] {
-    const users = panels.filter(({ query }) => query.includes(`$${name}`));
+    const users = panels.filter((panel) => panel.class !== 'metrics' && panel.query.includes(`$${name}`));
     return users.length > 0 ? [...new Set(users.map((panel) => panel.class))] : ['logs'];
   }
 </script>
@@ -25,12 +40,15 @@
         {binding}
         context={view.context}
         classes={classesUsing(binding.name)}
-        onchange={(value) => setParams({ [variableParam(binding.name)]: value })}
+        onchange={(value) => setVariable(binding.name, value)}
       />
     {/each}
   {/if}
   <div class="row time">
     <TimeRangePicker range={view.range} onchange={({ from, to }) => setParams({ from, to })} bind:open={picking} />
+    <button class="button" type="button" title="Zoom out" aria-label="Zoom out" onclick={zoomOut}>
+      <Icon name="zoom-out" />
+    </button>
     <button class="button" type="button" onclick={view.refresh}><Icon name="refresh" />Refresh</button>
     <select
       class="input"
@@ -43,7 +61,7 @@
     </select>
   </div>
 </div>
-{#if !view.context}<Notice tone="warn">The time range in the URL is not valid. Choose another one.</Notice>{/if}
+{#if !view.isValid}<Notice tone="warn">The time range in the URL is not valid. Choose another one.</Notice>{/if}
 
 <style>
   .toolbar {

@@ -1,8 +1,9 @@
-<!-- The control of one variable: a list of the field's values in the time range, or a text box. -->
+<!-- The control of one variable: a list of a field's or label's values in the time range, or a text box. -->
 <script lang="ts">
   import { resource } from '$lib/api/resource.svelte';
   import { fetchValues } from '$lib/search/query';
   import { truncate } from '$lib/search/row';
+  import { valuesOfLabel } from './label-values';
   import { scopeOf, type Binding, type Context } from './variables';
 
   interface Props {
@@ -18,6 +19,7 @@
   const id = $props.id();
 
   const found = resource(async (signal) => {
+    if (binding.label) return valuesOfLabel(binding.label, binding.series, context, signal);
     const scopes = classes.map((name) => scopeOf({ query: '*', class: name }, context));
     const answers = await Promise.all(
       scopes.flatMap((scope) => binding.fields.map((field) => fetchValues(scope, field, VALUES_MAX, signal))),
@@ -30,17 +32,19 @@
   // The current value stays selectable when the time range has no event with it.
   const options = $derived([...new Set([binding.value, ...(found.data?.values ?? [])])].filter(Boolean).sort());
   // A list that is incomplete would make some values unreachable.
-  const isText = $derived(binding.fields.length === 0 || found.data?.more || found.error);
+  const isText = $derived((binding.fields.length === 0 && !binding.label) || found.data?.more || found.error);
+  // Such as `vigil_node` for a host whose series do not have that label.
+  const isUnused = $derived(binding.required && options.length === 0);
 </script>
 
-<div>
+<div hidden={isUnused}>
   <label for={id}>{binding.name}</label>
   {#if isText}
     <input
       {id}
       class="input"
       value={binding.value}
-      placeholder="All"
+      placeholder={binding.required ? undefined : 'All'}
       list="{id}-values"
       onchange={(event) => onchange(event.currentTarget.value)}
     />
@@ -49,7 +53,7 @@
     </datalist>
   {:else}
     <select {id} class="input" value={binding.value} onchange={(event) => onchange(event.currentTarget.value)}>
-      <option value="">All</option>
+      {#if !binding.required}<option value="">All</option>{/if}
       {#each options as value (value)}<option {value}>{truncate(value, 80)}</option>{/each}
     </select>
   {/if}
@@ -70,6 +74,11 @@
   .input {
     width: 160px;
   }
+  select.input {
+    width: auto;
+    min-width: 160px;
+    max-width: min(100%, 320px);
+  }
   @media (max-width: 479px) {
     div {
       display: grid;
@@ -77,7 +86,8 @@
       grid-template-columns: 8ch minmax(0, 1fr);
       margin: 0;
     }
-    .input {
+    .input,
+    select.input {
       width: 100%;
     }
   }

@@ -2,9 +2,10 @@
 <script lang="ts">
   import { untrack, type Snippet } from 'svelte';
   import { SvelteMap } from 'svelte/reactivity';
+  import NoMetrics from '$lib/metrics/NoMetrics.svelte';
   import Completeness from '$lib/search/Completeness.svelte';
   import type { Envelope } from '$lib/search/query';
-  import { Empty, Page } from '$lib/ui';
+  import { Card, Empty, Page } from '$lib/ui';
   import PanelGrid from './PanelGrid.svelte';
   import PanelView from './PanelView.svelte';
   import type { Dashboard, Panel } from './schema';
@@ -15,6 +16,9 @@
 
   const view = createView(() => dashboard);
   const answers = new SvelteMap<Panel, Envelope>();
+
+  /** Every panel would be empty, as on the dashboard of hosts before the first exporter reports. */
+  const lacksMetrics = $derived(view.lacksFirstValue && dashboard.panels.every((panel) => panel.class === 'metrics'));
 
   /** A dashboard is as complete, and as recent, as its worst panel. */
   const overall = $derived.by((): Envelope => {
@@ -39,6 +43,8 @@
   <Toolbar {view} panels={dashboard.panels} />
   {#if dashboard.panels.length === 0}
     <Empty title="No panels yet">An operator or administrator can add some with Edit.</Empty>
+  {:else if lacksMetrics}
+    <Card flush><NoMetrics title="No {view.context?.bindings[0].name} has metrics in this time range" /></Card>
   {:else if view.context}
     {@const context = view.context}
     <PanelGrid panels={dashboard.panels}>
@@ -50,6 +56,8 @@
         />
       {/snippet}
     </PanelGrid>
+  {:else if view.isValid}
+    <p class="muted" aria-busy="true">Loading…</p>
   {/if}
 </Page>
 

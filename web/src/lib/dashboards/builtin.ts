@@ -1,6 +1,7 @@
 // The dashboards that ship with Vigil. Shippers name hosts, services and levels differently, so each has alternatives.
 import { USUAL_FIELDS } from '$lib/search/row';
-import type { Dashboard, Panel } from './schema';
+import { hosts } from './hosts';
+import type { Dashboard, EventPanel } from './schema';
 
 const { host: HOST, service: SERVICE, level: LEVEL } = USUAL_FIELDS;
 
@@ -21,8 +22,8 @@ const top = (fields: string[], column: string) => `${countBy(fields, column)}\n|
 const distinct = (fields: string[]) => `${countBy(fields, 'events')}\n| where ${fields[0]}:* | stats count() as n`;
 
 const panelsOf =
-  (eventClass: Panel['class']) =>
-  (title: string, type: Panel['type'], width: number, query: string): Panel => ({
+  (eventClass: EventPanel['class']) =>
+  (title: string, type: EventPanel['type'], width: number, query: string): EventPanel => ({
     title,
     type,
     query,
@@ -129,5 +130,6 @@ const vigil: Dashboard = {
 export const builtins = new Map([
   ['builtin:overview', overview],
   ['builtin:errors', errors],
+  ['builtin:hosts', hosts],
   ['builtin:vigil', vigil],
 ]);

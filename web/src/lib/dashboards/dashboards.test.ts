@@ -1,9 +1,10 @@
 // Unit tests of variable substitution, document validation and chart data.
 import { describe, expect, test } from 'vitest';
 import { builtins } from './builtin';
-import { linePaths, stack, valueTicks } from './scale';
+import { areaPath, countAxis, linePaths, stack, unitAxis } from './scale';
 import { parseDashboard } from './schema';
 import { sum, toTimeChart } from './series';
+import { formatValue, type Unit } from './units';
 import { expand } from './variables';
 
 describe('variables', () => {
@@ -34,9 +35,26 @@ describe('documents', () => {
     for (const dashboard of builtins.values()) expect(parseDashboard(dashboard)).toEqual(dashboard);
   });
 
+  test('only a dashboard that uses metrics needs a newer release', () => {
+    const panel = { title: 'p', type: 'line', class: 'metrics', queries: [{ query: 'up' }] };
+    expect(parseDashboard({ title: 'x', panels: [panel] }).version).toBe(2);
+    expect(parseDashboard({ title: 'x', variables: [{ name: 'a', label: 'job' }] }).version).toBe(2);
+    const plain = parseDashboard({ version: 2, title: 'x', variables: [{ name: 'a' }] });
+    expect(plain).toStrictEqual({
+      version: 1,
+      title: 'x',
+      description: '',
+      from: '-1h',
+      variables: [{ name: 'a', fields: [] }],
+      panels: [],
+    });
+  });
+
   test.each([
+    [{ title: 'x', panels: [{ title: 'p', type: 'line', class: 'metrics', queries: [] }] }, 'at least one query'],
+    [{ title: 'x', variables: [{ name: 'a', series: 'up' }] }, '`variables[0].label` must be given'],
     [null, '`dashboard` must be an object'],
-    [{ title: 'x', version: 2, rows: [] }, 'a newer version'],
+    [{ title: 'x', version: 3, rows: [] }, 'a newer version'],
     [{ title: 'x', panel: [] }, 'unknown key `panel`'],
     [{ title: 'x', from: 'soon' }, '`from` must be a time'],
     [{ title: 'x', panels: [{ title: 'p', type: 'pie', query: '*' }] }, '`panels[0].type` must be one of'],
@@ -58,9 +76,41 @@ describe('charts', () => {
   });
 
   test('a line breaks at a missing bucket', () => {
-    const frame = { times: [0, 2, 8], step: 2, x: (time: number) => time, y: (value: number) => value };
+    const frame = { times: [0, 2, 8], step: 2, span: 2, x: (time: number) => time, y: (value: number) => value };
     expect(linePaths([5, 6, 7], frame)).toEqual({ line: 'M1 5L3 6', dots: 'M9 7h0' });
   });
+
+  test('a stacked area ends at a gap', () => {
+    const frame = { times: [0, 1, 2, 3], step: 1, span: 0, x: (time: number) => time, y: (value: number) => value };
+    const values = [5, 6, undefined, 7];
+    expect(areaPath(values, stack([{ name: '', values }])[0], frame)).toBe('M0 5L1 6L1 0L0 0zM3 0h-2V7h2z');
+  });
+
+  test.each<[number[], Unit, string]>([
+    [[0.1, 1.002], 'ratio', '0, 20%, 40%, 60%, 80%, 100%'],
+    [[1e6, 3e6], 'bytes', '0, 1 MiB, 2 MiB, 3 MiB'],
+    [[1_000_001, 1_000_003], 'none', '1.000001M, 1.000002M, 1.000003M'],
+    [[1, 1], 'none', '0, 1'],
+    [[0], 'bytes', '0, 1 B'],
+    [[-0.004, 0.002], 'seconds', '-4 ms, -2 ms, 0, 2 ms'],
+  ])('the axis for %j in %s', (values, unit, labels) => {
+    expect(
+      unitAxis(values, unit, 5)
+        .map(({ label }) => label)
+        .join(', '),
+    ).toBe(labels);
+  });
+
+  test.each<[number, Unit, string]>([
+    [1023, 'bytes', '1023 B'],
+    [-1536, 'bytes/s', '-1.5 KiB/s'],
+    [2.5e9, 'bits/s', '2.5 Gbit/s'],
+    [0, 'seconds', '0 s'],
+    [90_000, 'milliseconds', '1.5 min'],
+    [0.1234, 'ratio', '12.3%'],
+    [1e-9, 'none', '1e-9'],
+    [-Infinity, 'bytes', '-Inf'],
+  ])('%d in %s is %s', (value, unit, text) => expect(formatValue(value, unit)).toBe(text));
 
   test('negative values stack downwards', () => {
     const series = [2, -1, 3].map((value) => ({ name: '', values: [value] }));
@@ -72,6 +122,7 @@ describe('charts', () => {
   });
 
   test('axes are round and include zero', () => {
+    const valueTicks = (values: number[]) => countAxis(values).map(({ value }) => value);
     expect(valueTicks([0])).toEqual([0, 1]);
     expect(valueTicks([3, 170])).toEqual([0, 50, 100, 150, 200]);
     expect(valueTicks([-3])).toEqual([-3, -2, -1, 0]);

@@ -1,5 +1,5 @@
 // What each panel type is called, what it expects of a query, and how many rows it fetches.
-import type { Panel } from './schema';
+import { METRIC_TYPES, type Panel } from './schema';
 
 interface PanelType {
   label: string;
@@ -22,3 +22,8 @@ export const panelTypes: Record<Panel['type'], PanelType> = {
   table: { label: 'Table', expects: 'any rows', example: '* | stats by (level) count() as events', limit: 100 },
   logs: { label: 'Log lines', expects: 'events', example: '*', limit: 12 },
 };
+
+export const METRIC_TYPE_OPTIONS = METRIC_TYPES.map((value) => ({
+  value,
+  label: value === 'column' ? 'Time series (stacked)' : panelTypes[value].label,
+}));

@@ -1,27 +1,14 @@
 // Dashboards as replicated documents on the node.
 import { api } from '$lib/api';
+import type * as Api from '$lib/api/types';
 
-export interface Listing {
-  id: string;
-  title: string;
-  description?: string;
-  edited: string;
-  /** The site where it was saved. */
-  by: string;
-  /** The versions that a change replaces. */
-  base: string[];
-}
-
-export interface Stored extends Listing {
-  dashboard: unknown;
-  /** Versions that other sites saved at the same time; null where it was deleted. */
-  conflicts: { edited: string; by: string; dashboard: unknown }[];
-}
+export type Listing = Api.DashboardSummary;
+export type Stored = Api.DashboardDetails;
 
 const pathOf = (id: string) => `/v1/dashboards/${encodeURIComponent(id)}`;
 
 export const listDashboards = async (signal: AbortSignal) =>
-  (await api.get<{ dashboards: Listing[] }>('/v1/dashboards', { signal })).dashboards;
+  (await api.get<Api.Dashboards>('/v1/dashboards', { signal })).dashboards;
 
 export const loadDashboard = (id: string, signal?: AbortSignal) => api.get<Stored>(pathOf(id), { signal });
 

@@ -14,6 +14,11 @@ export interface Context {
   bindings: Binding[];
 }
 
+/** Widens the time range to multiples of `ms`. As text, so that what is derived from it outlasts most refreshes. */
+export function coarseJson(context: Context, ms: number): string {
+  return JSON.stringify({ ...context, from: Math.floor(context.from / ms) * ms, to: Math.ceil(context.to / ms) * ms });
+}
+
 const INTERVALS = '1s 5s 10s 30s 1m 2m 5m 10m 15m 30m 1h 2h 3h 6h 12h 1d 2d 7d 30d 365d'.split(' ');
 const BUCKETS_MAX = 90;
 

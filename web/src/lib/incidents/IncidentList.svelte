@@ -56,7 +56,7 @@
         </span>
         <span class="pair end">
           <Time value={incident.from} format="ago" />
-          <span class="note">{plural(incident.events, 'event')}</span>
+          <span class="note">{incident.alert ? 'metric alert' : plural(incident.events, 'event')}</span>
         </span>
       </a>
     </li>

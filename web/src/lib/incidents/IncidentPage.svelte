@@ -1,12 +1,14 @@
-<!-- One incident: its state, actions, timeline, evidence and labels. -->
+<!-- One incident: its state, actions, timeline, evidence or graph, and labels. -->
 <script lang="ts">
   import { page } from '$app/state';
   import { action, resource } from '$lib/api/resource.svelte';
   import { capitalize, plural } from '$lib/format';
   import { href } from '$lib/nav';
-  import { isBuiltIn, rulePath } from '$lib/rules/api';
+  import { isBuiltIn, ruleIdOf, rulePath } from '$lib/rules/api';
   import { session } from '$lib/session.svelte';
   import { Card, CopyButton, Empty, ErrorMessage, Loaded, Page, Time, toast } from '$lib/ui';
+  import AlertGraph from './AlertGraph.svelte';
+  import Annotations from './Annotations.svelte';
   import { decide, getIncident } from './api';
   import CommentForm from './CommentForm.svelte';
   import DecisionDialog from './DecisionDialog.svelte';
@@ -49,7 +51,7 @@
         <strong role="status">{capitalize(incident.state)}</strong>
         {#if labels}<span class="mono">{labels}</span>{/if}
         <span>Started <Time value={incident.from} format="ago" /></span>
-        <span>{plural(incident.events, 'event')}</span>
+        {#if !incident.alert}<span>{plural(incident.events, 'event')}</span>{/if}
       </div>
     {/if}
   {/snippet}
@@ -74,11 +76,15 @@
   {:else}
     <Loaded resource={details}>
       {#snippet children(data)}
-        {@const { description, rule, labels } = data.incident}
+        {@const { description, rule, labels, alert } = data.incident}
+        {@const ruleId = ruleIdOf(data.incident)}
         {#if description}<p class="prose description">{description}</p>{/if}
         <div class="columns">
           <div class="stack">
-            {#if !isBuiltIn(rule)}<Evidence details={data} />{/if}
+            {#if alert}
+              {#if alert.expr && session.can('readMetrics')}<AlertGraph incident={data.incident} {alert} />{/if}
+              <Annotations incident={data.incident} {alert} />
+            {:else if !isBuiltIn(rule)}<Evidence details={data} />{/if}
             <Card title="Timeline">
               {#snippet actions()}<span class="note">UTC</span>{/snippet}
               <Timeline details={data} />
@@ -94,7 +100,7 @@
             <NotificationsCard details={data} onchange={details.reload} />
             <Card title="Labels">
               {#snippet actions()}
-                {#if !isBuiltIn(rule)}<a class="link" href={href(rulePath(rule))}>View rule</a>{/if}
+                {#if ruleId}<a class="link" href={href(rulePath(ruleId))}>View rule</a>{/if}
               {/snippet}
               <dl class="kv">
                 {#each Object.entries(labels) as [name, value] (name)}

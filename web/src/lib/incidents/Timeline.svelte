@@ -9,7 +9,7 @@
 
   let { details }: { details: IncidentDetails } = $props();
 
-  const entries = $derived(buildTimeline(details.timeline));
+  const entries = $derived(buildTimeline(details.timeline, details.incident.alert ? 'alert' : 'events'));
   // The node records no entry when an incident ends without anybody's action.
   const endedByItself = $derived(
     details.incident.state === 'resolved' && entries.findLast((entry) => entry.mark)?.mark !== 'good',

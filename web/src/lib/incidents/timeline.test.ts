@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Moment } from './api';
 import { buildTimeline } from './timeline';
 
-function moment(minute: number, what: string, rest: Partial<Moment> = {}): Moment {
+function moment(minute: number, what: Moment['what'], rest: Partial<Moment> = {}): Moment {
   return { at: new Date(minute * 60_000).toISOString(), what, about: '', by: 'site-a', note: '', ...rest };
 }
 
@@ -30,7 +30,8 @@ test('each receiver has one line with its final delivery state', () => {
 });
 
 test('events after a resolution reopen the incident', () => {
-  const titles = (...whats: string[]) => buildTimeline(whats.map((what, at) => moment(at, what))).map((e) => e.title);
+  const titles = (...whats: Moment['what'][]) =>
+    buildTimeline(whats.map((what, at) => moment(at, what))).map((e) => e.title);
   expect(titles('began', 'resolved', 'evidence')).toEqual(['Detected', 'Resolved', 'Reopened']);
   expect(titles('resolved', 'reopened', 'evidence')).toEqual(['Resolved', 'Reopened', 'Latest event']);
 });

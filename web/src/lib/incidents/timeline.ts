@@ -37,7 +37,18 @@ const MARKS: Record<string, Entry['mark']> = { resolved: 'good', reopened: 'bad'
 /** Notifications that start within this time of each other share an entry. */
 const SAME_ENTRY_MS = 60_000;
 
-export function buildTimeline(moments: Moment[]): Entry[] {
+/** What the evidence is called: events for a rule on logs, and evaluations for an alert on metrics. */
+const WORDS = {
+  events: { began: 'at its first event', again: 'by new events', latest: 'Latest event' },
+  alert: {
+    began: 'when the alert became active',
+    again: 'since the alert fired again',
+    latest: 'Last report of the alert',
+  },
+};
+
+export function buildTimeline(moments: Moment[], evidence: keyof typeof WORDS = 'events'): Entry[] {
+  const words = WORDS[evidence];
   const entries: Entry[] = [];
   const deliveries = new Map<string, Delivery>();
   const grouped = new Set<string>();
@@ -68,11 +79,9 @@ export function buildTimeline(moments: Moment[]): Entry[] {
       if (what === 'told') Object.assign(delivery, { state: 'delivered', delivered: at, node: moment.by });
       else if (moment.failed) Object.assign(delivery, { state: 'failed', failure: moment.failed, node: moment.by });
     } else if (what === 'began') {
-      entries.push({ at, title: 'Detected', mark: 'bad', text: 'at its first event' });
+      entries.push({ at, title: 'Detected', mark: 'bad', text: words.began });
     } else if (what === 'evidence') {
-      entries.push(
-        resolved ? { at, title: 'Reopened', mark: 'bad', text: 'by new events' } : { at, title: 'Latest event' },
-      );
+      entries.push(resolved ? { at, title: 'Reopened', mark: 'bad', text: words.again } : { at, title: words.latest });
     } else {
       if (what in MARKS) resolved = what === 'resolved';
       entries.push(decisionEntry(moment));

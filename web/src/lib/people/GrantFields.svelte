@@ -9,6 +9,7 @@
 
   const CLASSES = [
     { value: 'logs', label: 'Logs' },
+    { value: 'metrics', label: 'Metrics' },
     { value: 'findings', label: 'Findings' },
     { value: 'audit', label: 'Audit events' },
   ];

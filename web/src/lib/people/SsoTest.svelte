@@ -6,18 +6,18 @@
 
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action } from '$lib/api/resource.svelte';
   import { ErrorMessage, Field, Status } from '$lib/ui';
 
   let { ldap }: { ldap: boolean } = $props();
 
-  type Check = { method: Method; ok: boolean; detail: string };
   let user = $state('');
-  let checks = $state.raw<Check[]>([]);
+  let checks = $state.raw<Api.SsoCheck[]>([]);
 
   const test = action(async () => {
     checks = [];
-    ({ checks } = await api.post<{ checks: Check[] }>('/v1/sso/test', { ldap_user: user.trim() || undefined }));
+    ({ checks } = await api.post<Api.SsoReport>('/v1/sso/test', { ldap_user: user.trim() || undefined }));
   });
 
   function onsubmit(event: SubmitEvent) {

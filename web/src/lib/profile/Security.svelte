@@ -1,6 +1,7 @@
 <!-- The password, second factors and recovery codes of a local account. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { passkeysSupported } from '$lib/auth/passkey';
   import RecoveryCodes from '$lib/auth/RecoveryCodes.svelte';
@@ -12,21 +13,16 @@
   import TotpDialog from './TotpDialog.svelte';
   import VerifyDialog from './VerifyDialog.svelte';
 
-  type Factors = {
-    totp: boolean;
-    passkeys: { id: string; label: string; host: string }[];
-    recovery_codes_left: number;
-  };
   type Step =
     | { kind: 'password' | 'totp' | 'passkey' | 'renew' }
     | { kind: 'remove'; factor: string; name: string }
     | { kind: 'codes'; codes: string[] };
 
-  const factors = resource((signal) => api.get<Factors>('/v1/account/factors', { signal }));
+  const factors = resource((signal) => api.get<Api.FactorsStatus>('/v1/account/factors', { signal }));
   let step = $state.raw<Step>();
   const onclose = () => (step = undefined);
 
-  const done = (message: string) => (answer: { recovery_codes?: string[] }) => {
+  const done = (message: string) => (answer: Partial<Api.RecoveryCodes>) => {
     step = answer.recovery_codes?.length ? { kind: 'codes', codes: answer.recovery_codes } : undefined;
     toast(message);
     void factors.reload();

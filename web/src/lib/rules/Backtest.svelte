@@ -2,6 +2,7 @@
 <script lang="ts">
   import { api } from '$lib/api';
   import { action } from '$lib/api/resource.svelte';
+  import type * as Api from '$lib/api/types';
   import { plural } from '$lib/format';
   import EventLines from '$lib/incidents/EventLines.svelte';
   import { describeLabels } from '$lib/incidents/labels';
@@ -10,15 +11,7 @@
   import { Card, ErrorMessage, Field, Notice, Time } from '$lib/ui';
   import { linkableQuery } from './api';
 
-  type Result = {
-    rule: string;
-    events: number;
-    complete: boolean;
-    query?: string;
-    rows: Row[];
-    /** Only threshold rules have it; oldest first. */
-    incidents?: { group: Record<string, string>; from: string; count: number }[];
-  };
+  type Result = Api.BacktestResult & { rows: Row[] };
 
   let { text }: { text: string } = $props();
 

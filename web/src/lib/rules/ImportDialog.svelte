@@ -51,7 +51,7 @@
 
 <button type="button" class="button" onclick={show}><Icon name="upload" />Import…</button>
 <Dialog bind:open title="Import rules" wide error={check.error ?? store.error}>
-  <p>Choose Sigma or Vigil rules in <code>.yml</code> files. They are checked before anything is stored.</p>
+  <p>Choose Sigma, Prometheus or Vigil rules in <code>.yml</code> files. They are checked before anything is stored.</p>
   <div class="row">
     <button type="button" class="button" disabled={store.busy} onclick={() => files?.click()}>Choose files</button>
     <button type="button" class="button" disabled={store.busy} onclick={() => folder?.click()}>Choose a folder</button>
@@ -70,7 +70,7 @@
       {check.busy ? 'Checking…' : 'Importing…'}
     {:else if imported}
       <strong>Imported: {count('new')} new, {count('edited')} updated, {count('unchanged')} unchanged.</strong>
-      {enable ? 'They apply to events that arrive from now on.' : 'New rules and versions are not enabled.'}
+      {enable ? 'They apply from now on.' : 'New rules and versions are not enabled.'}
     {:else if report}
       {@const updates = report.stored.filter(({ id }) => known.has(id)).length}
       <strong>{plural(report.stored.length, 'valid rule')} found.</strong>

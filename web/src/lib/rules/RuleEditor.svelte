@@ -8,7 +8,7 @@
   import { keepOnSignIn, setParams } from '$lib/nav';
   import { session } from '$lib/session.svelte';
   import { Card, confirm, ErrorMessage, Notice, toast } from '$lib/ui';
-  import { rulePath, type RuleDetails } from './api';
+  import { isMetricFile, rulePath, type RuleDetails } from './api';
   import Backtest from './Backtest.svelte';
   import Conflict from './Conflict.svelte';
 
@@ -81,4 +81,4 @@
     <p class="muted">Changing rules requires the operator role.</p>
   {/if}
 </Card>
-<Backtest {text} />
+{#if !isMetricFile(rule)}<Backtest {text} />{/if}

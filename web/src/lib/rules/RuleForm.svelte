@@ -2,6 +2,7 @@
 <script lang="ts">
   import { capitalize, plural } from '$lib/format';
   import { SEVERITIES } from '$lib/incidents/api';
+  import { vql } from '$lib/search/language';
   import QueryEditor from '$lib/search/QueryEditor.svelte';
   import { Field } from '$lib/ui';
   import { groupFields, type Draft } from './draft';
@@ -22,7 +23,7 @@
 <Field label="Title" bind:value={draft.title} required hint="The title of the rule's incidents and notifications." />
 <div>
   <strong aria-hidden="true">Query</strong>
-  <QueryEditor bind:value={draft.query} />
+  <QueryEditor bind:value={draft.query} language={vql()} />
 </div>
 <div class="fields">
   <Field label="Severity" bind:value={draft.level} options={LEVELS} />

@@ -7,7 +7,7 @@
   import { href } from '$lib/nav';
   import { session } from '$lib/session.svelte';
   import { Card, Empty, Loaded, Time } from '$lib/ui';
-  import type { RuleDetails } from './api';
+  import { isMetricFile, type RuleDetails } from './api';
   import { eventsNeeded } from './draft';
   import TestEvent from './TestEvent.svelte';
 
@@ -32,6 +32,8 @@
     {#snippet children({ incidents })}
       {#if incidents.length}
         <IncidentList {incidents} />
+      {:else if rule.state === 'active' && isMetricFile(rule)}
+        <Empty title="No incidents">Each series for which an alerting rule fires gets an incident.</Empty>
       {:else if rule.state === 'active' && since}
         <Empty title="Waiting for new events">
           The rule applies to events that arrive after <Time value={since} /> UTC.

@@ -7,7 +7,8 @@
   import { href } from '$lib/nav';
   import { session } from '$lib/session.svelte';
   import { confirm, Empty, ErrorMessage, Loaded, Notice, Page, toast } from '$lib/ui';
-  import { getRule, rulePath, severityOf } from './api';
+  import { getRule, isMetricFile, rulePath, severityOf } from './api';
+  import MetricRules from './MetricRules.svelte';
   import RuleEditor from './RuleEditor.svelte';
   import RuleIncidents from './RuleIncidents.svelte';
   import RuleState from './RuleState.svelte';
@@ -21,7 +22,7 @@
   let editor = $state<RuleEditor>();
 
   const remove = action(async () => {
-    const message = 'It stops matching events on every site, and its incidents are resolved. Its versions are kept.';
+    const message = 'It stops running on every site, and its incidents are resolved. Its versions are kept.';
     if (!(await confirm({ title: 'Delete this rule?', message, action: 'Delete', danger: true }))) return;
     await api.delete(`/v1${rulePath(id)}`);
     toast('Rule deleted');
@@ -33,7 +34,7 @@
   {#snippet status()}
     {#if details.data}
       <RuleState rule={details.data} />
-      <IncidentSeverity severity={severityOf(details.data)} />
+      {#if !isMetricFile(details.data)}<IncidentSeverity severity={severityOf(details.data)} />{/if}
     {/if}
   {/snippet}
   {#snippet actions()}
@@ -64,6 +65,7 @@
         {/if}
         <div class="columns">
           <div class="stack">
+            {#if isMetricFile(rule) && session.can('readAllMetrics')}<MetricRules file={id} />{/if}
             <RuleIncidents {rule} />
             <RuleEditor bind:this={editor} {rule} onchange={details.reload} />
           </div>

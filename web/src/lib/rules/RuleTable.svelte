@@ -5,7 +5,7 @@
   import { href } from '$lib/nav';
   import { session } from '$lib/session.svelte';
   import { Table, Time } from '$lib/ui';
-  import { rulePath, severityOf, type Rule } from './api';
+  import { isMetricFile, rulePath, severityOf, type Rule } from './api';
   import RuleState from './RuleState.svelte';
   import RuleToggle from './RuleToggle.svelte';
 
@@ -23,7 +23,11 @@
   {#snippet row(rule)}
     {@const match = lastMatch(rule.id)}
     <th scope="row"><a class="link" href={href(rulePath(rule.id))}>{rule.title || rule.id}</a></th>
-    <td><IncidentSeverity severity={severityOf(rule)} /></td>
+    <td>
+      {#if isMetricFile(rule)}<span class="muted">Per alert</span>{:else}<IncidentSeverity
+          severity={severityOf(rule)}
+        />{/if}
+    </td>
     <td><span class="row"><RuleState {rule} /></span></td>
     <td>
       {#if typeof match === 'number'}<Time value={match} format="ago" />{:else}<span class="muted">{match}</span>{/if}

@@ -1,41 +1,18 @@
 // Types and requests for detection rules.
 import { api } from '$lib/api';
+import type * as Api from '$lib/api/types';
 
-export type Fault = { name: string; line: number; column: number; field: string; message: string };
-export type RuleText = { name: string; text: string };
+export type Fault = Api.RuleFault;
+export type RuleText = Api.RuleText;
 
-export type Rule = {
-  id: string;
-  title: string;
-  /** Empty if the rule does not set one. */
-  level: string;
-  state: 'active' | 'off' | 'broken' | 'deleted';
-  /** The latest version; null while several conflict. */
-  version: string | null;
-  active_version: string | null;
-  latest: number;
-  problems: Fault[];
-  edited: string;
-  by: string;
-  tags?: string[];
-};
+export type Rule = Api.RuleStatus;
 
 /** `text` is empty in a version that deletes the rule. */
-export type Version = { version: string; latest: boolean; at: string; by: string; text: string };
+export type Version = Api.RuleVersion;
 
-export type RuleDetails = Rule & {
-  text: string | null;
-  /** The rule's filter as VQL; correlations have none. */
-  query?: string;
-  versions: Version[];
-  activations: { version: string | null; at: string; by: string }[];
-};
+export type RuleDetails = Api.RuleDetails;
 
-export type Report = {
-  stored: { id: string; outcome: 'new' | 'edited' | 'unchanged' | 'read' }[];
-  refused: Fault[];
-  warnings: Fault[];
-};
+export type Report = Api.RulesStored;
 
 export const rulePath = (id: string) => `/rules/${encodeURIComponent(id)}`;
 export const severityOf = (rule: Rule) => rule.level || 'medium';
@@ -43,6 +20,15 @@ export const shortVersion = (version: string) => version.slice(0, 8);
 
 /** The node reports its own problems under these ids. They have no rule document and no evidence events. */
 export const isBuiltIn = (id: string) => /^vigil\.(log|receiver|member)\./.test(id);
+
+/** A file of Prometheus's alerting and recording rules, which is stored and enabled as one rule. */
+export const isMetricFile = (rule: Rule) => !rule.level && rule.tags?.join() === 'metrics';
+
+/** The stored rule behind an incident. The node's own problems, and alerts that a Prometheus sends, have none. */
+export function ruleIdOf({ rule, alert }: Api.Incident): string | undefined {
+  if (alert) return alert.file || undefined;
+  return isBuiltIn(rule) ? undefined : rule;
+}
 
 /** A Sigma rule as VQL is often many kilobytes long: too much for a URL and for the query bar. */
 export const linkableQuery = (query = '') => (query.length <= 1000 ? query : '');

@@ -1,6 +1,6 @@
 // The filters of the rule list.
 import { capitalize, formatNumber } from '$lib/format';
-import { severityOf, type Rule } from './api';
+import { isMetricFile, severityOf, type Rule } from './api';
 
 export const needsAttention = (rule: Rule) => rule.problems.length > 0 || rule.latest > 1;
 
@@ -35,7 +35,7 @@ export function filterRules(rules: Rule[], params: URLSearchParams): Rule[] {
   const [severity, tactic] = [params.get('severity'), params.get('tactic')];
   const words = (params.get('q') ?? '').toLowerCase().split(' ');
   return rules.filter((rule) => {
-    if (!state.test(rule) || (severity && severityOf(rule) !== severity)) return false;
+    if (!state.test(rule) || (severity && (isMetricFile(rule) || severityOf(rule) !== severity))) return false;
     if (tactic && !tacticsOf(rule).includes(tactic)) return false;
     const text = [rule.title, rule.id, ...(rule.tags ?? [])].join(' ').toLowerCase();
     return words.every((word) => text.includes(word));

@@ -50,7 +50,7 @@
         {/each}
       </ul>
       {#if answer.missing.length}
-        <p class="note">Events that only these sites hold are not included. They arrive when replication catches up.</p>
+        <p class="note">Data that only these sites hold is not included. It arrives when replication catches up.</p>
         {#if session.can('operate')}<a class="link" href={href('/sites')}>Show replication status</a>{/if}
       {/if}
     </Popover>

@@ -1,23 +1,12 @@
 <!-- Who signed an event, whether the signature holds, which sites have a replica, and the downloadable proof. -->
 <script lang="ts">
   import { api, download } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action, resource } from '$lib/api/resource.svelte';
   import { formatNumber, formatTime, sentence } from '$lib/format';
   import { ErrorMessage, Icon, Loaded, Site, Status } from '$lib/ui';
   import LongText from './LongText.svelte';
   import { eventPath } from './query';
-
-  interface Provenance {
-    author: string;
-    block: number;
-    offset: number;
-    signature: string;
-    verified: boolean;
-    problem: string;
-    checkpoint: string | null;
-    witnesses: string[];
-    replicas: { name: string; this_node: boolean; state: keyof typeof STATES }[];
-  }
 
   let { id }: { id: string } = $props();
 
@@ -29,7 +18,7 @@
   } as const;
 
   const provenance = resource(
-    async (signal) => ({ id, ...(await api.get<Provenance>(`${eventPath(id)}/provenance`, { signal })) }),
+    async (signal) => ({ id, ...(await api.get<Api.Provenance>(`${eventPath(id)}/provenance`, { signal })) }),
     { live: ['peers'] },
   );
   const saveProof = action(() =>

@@ -1,20 +1,23 @@
 <!-- The visible text of the query editor: coloured tokens, and a wavy line under a syntax error. -->
 <script lang="ts">
-  import { indexOfByte, tokenize } from './lexer';
+  import { indexOfByte, type Token } from './lexer';
 
-  let { query, span }: { query: string; span?: { start: number; end: number } } = $props();
+  interface Props {
+    query: string;
+    tokens: Token[];
+    span?: { start: number; end: number };
+  }
+  let { query, tokens, span }: Props = $props();
 
   const pieces = $derived.by(() => {
     const from = span ? indexOfByte(query, span.start) : 0;
     const to = span ? Math.max(indexOfByte(query, span.end), from + 1) : 0;
     // The added character keeps an empty last line open, and carries the mark of an error at the very end.
-    return [...tokenize(query), { kind: 'space', text: '\u00a0', start: query.length }].flatMap(
-      ({ kind, text, start }) => {
-        const [a, b] = [Math.max(from - start, 0), Math.max(to - start, 0)];
-        const parts = [text.slice(0, a), text.slice(a, b), text.slice(b)];
-        return parts.map((part, at) => ({ kind, text: part, wrong: at === 1 })).filter((piece) => piece.text);
-      },
-    );
+    return [...tokens, { kind: 'space', text: '\u00a0', start: query.length }].flatMap(({ kind, text, start }) => {
+      const [a, b] = [Math.max(from - start, 0), Math.max(to - start, 0)];
+      const parts = [text.slice(0, a), text.slice(a, b), text.slice(b)];
+      return parts.map((part, at) => ({ kind, text: part, wrong: at === 1 })).filter((piece) => piece.text);
+    });
   });
 </script>
 

@@ -6,6 +6,7 @@
   import type { Params } from '$lib/nav';
   import type { TimeRange } from '$lib/time-range';
   import { Icon, Popover, TimeRangePicker } from '$lib/ui';
+  import { vql } from './language';
   import QueryEditor from './QueryEditor.svelte';
   import SavedSearches from './SavedSearches.svelte';
   import SyntaxHelp from './SyntaxHelp.svelte';
@@ -22,12 +23,13 @@
 
   let { draft = $bindable(), url, running, onrun, onrange, oncancel }: Props = $props();
 
-  let editor: QueryEditor;
+  let editor: { focus(): void };
   let classesOpen = $state(false);
   let pickerOpen = $state(false);
 
   const { from, to, class: eventClass } = $derived(url);
   const scope = $derived({ from, to, class: eventClass });
+  const language = $derived(vql(scope));
 
   function chooseClass(name: string) {
     classesOpen = false;
@@ -48,7 +50,7 @@
 
 <div class="bar" role="search">
   <div class="query">
-    <QueryEditor bind:this={editor} bind:value={draft} {scope} onrun={() => onrun()} />
+    <QueryEditor bind:this={editor} bind:value={draft} {language} onrun={() => onrun()} />
     <SyntaxHelp onchoose={edit} />
   </div>
   <SavedSearches search={{ query: draft, ...scope }} {onrun} />

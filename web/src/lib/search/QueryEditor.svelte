@@ -1,25 +1,24 @@
-<!-- A VQL input with highlighting, completion, and syntax errors marked at their position. -->
-<script lang="ts">
+<!-- A query input with highlighting, completion, and syntax errors marked at their position. -->
+<script lang="ts" generics="Position extends Place">
   import { tick } from 'svelte';
   import type { ApiError } from '$lib/api';
   import { announce } from '$lib/ui';
-  import { completer, positionAt, type Position, type Suggestion } from './completion';
+  import type { Suggestion } from './completion';
   import Highlighted from './Highlighted.svelte';
-  import { checkSyntax, type Scope } from './query';
+  import type { Language, Place } from './language';
   import Suggestions from './Suggestions.svelte';
 
   interface Props {
     value: string;
     label?: string;
-    /** The events that field and value suggestions come from. */
-    scope?: Omit<Scope, 'q'>;
-    /** False for a template that is not yet valid VQL. */
+    language: Language<Position>;
+    /** False for a template that is not yet a valid query. */
     validate?: boolean;
     /** Called on Enter. Without it Enter inserts a line break. */
     onrun?: () => void;
   }
 
-  let { value = $bindable(), label = 'Query', scope = { from: '-1h' }, validate = true, onrun }: Props = $props();
+  let { value = $bindable(), label = 'Query', language, validate = true, onrun }: Props = $props();
 
   const CHECK_DELAY_MS = 400;
   const SUGGEST_DELAY_MS = 100;
@@ -34,7 +33,6 @@
   let chosen = $state(-1);
   let checked = $state.raw<{ query: string; error?: ApiError }>();
 
-  const suggest = $derived(completer(scope));
   const error = $derived(checked?.query === value ? checked.error : undefined);
   const suggestions = $derived(position ? offered : []);
   const open = $derived(focused && !dismissed && (suggestions.length > 0 || error !== undefined));
@@ -57,7 +55,7 @@
     const query = value;
     if (!validate || !query.trim()) return;
     return debounce(CHECK_DELAY_MS, async (signal) => {
-      const found = await checkSyntax(query, signal);
+      const found = await language.check(query, signal);
       if (signal.aborted) return;
       checked = { query, error: found };
       if (found && focused) announce(found.message);
@@ -65,30 +63,31 @@
   });
 
   $effect(() => {
-    const [at, load] = [position, suggest];
+    const at = position;
     if (!at) return;
     return debounce(at.kind === 'value' ? SUGGEST_DELAY_MS : 0, async (signal) => {
       // Completion is optional: if the node cannot answer, running the query reports why.
-      const found = await load(at, signal).catch(() => []);
+      const found = await language.suggest(at, signal).catch(() => []);
       if (!signal.aborted) [offered, chosen] = [found, -1];
     });
   });
 
   function complete() {
-    const next = positionAt(input.value, input.selectionStart);
+    const next = language.positionAt(input.value, input.selectionStart);
     if (next?.kind !== position?.kind || next?.start !== position?.start) offered = [];
     [position, chosen, dismissed] = [next, -1, false];
   }
 
-  async function accept({ insert }: Suggestion) {
+  async function accept(suggestion: Suggestion) {
     if (!position) return;
-    const { start, end, kind } = position;
+    const { start, end } = position;
+    const { insert } = suggestion;
+    const continues = language.continues(position, suggestion);
     value = value.slice(0, start) + insert + value.slice(end);
     position = undefined;
     await tick();
     input.setSelectionRange(start + insert.length, start + insert.length);
-    // After a field comes its value, and after a pipe its arguments.
-    if (kind !== 'value' && kind !== 'column') complete();
+    if (continues) complete();
   }
 
   function onkeydown(event: KeyboardEvent) {
@@ -118,7 +117,7 @@
     bind:this={input}
     bind:value
     rows="1"
-    placeholder="level:error timeout | stats count() by host"
+    placeholder={language.placeholder}
     spellcheck="false"
     autocomplete="off"
     autocapitalize="off"
@@ -133,7 +132,7 @@
     onfocus={() => ([focused, dismissed] = [true, false])}
     onblur={() => ([focused, position] = [false, undefined])}
     {onkeydown}></textarea>
-  <Highlighted query={value} span={error?.span} />
+  <Highlighted query={value} tokens={language.tokenize(value)} span={error?.span} />
   {#if open}
     <Suggestions {id} {suggestions} {chosen} {error} onaccept={accept} />
   {/if}

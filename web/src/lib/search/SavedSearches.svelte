@@ -40,7 +40,8 @@
 
   const save = action(async () => {
     const content = JSON.stringify({ ...search, query: search.query.trim() || '*', name });
-    await saveDocument(shared ? SHARED : PRIVATE, newId(name), content, []);
+    // The id is not made from the name, because it stays in the audit log after the search is deleted.
+    await saveDocument(shared ? SHARED : PRIVATE, newId('search'), content, []);
     saving = false;
     toast('Search saved');
   });
@@ -68,6 +69,6 @@
     label="Share with everyone"
     bind:checked={shared}
     disabled={!session.user || !canShare}
-    hint="A shared search cannot be erased, so keep personal data out of it. Private searches need an account."
+    hint="Private searches need an account."
   />
 </Dialog>

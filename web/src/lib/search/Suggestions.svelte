@@ -53,7 +53,7 @@
     position: absolute;
     z-index: 6;
     top: calc(100% + var(--s1));
-    width: min(100%, 28rem);
+    width: min(100%, 34rem);
     overflow: hidden;
     border-radius: var(--round);
     background: var(--float);

@@ -61,7 +61,7 @@ function expectsFunction(stage: Token[]): boolean {
 }
 
 /** Suggestions that contain the prefix, those that begin with it first. */
-function matching(all: Suggestion[], prefix: string): Suggestion[] {
+export function matching(all: Suggestion[], prefix: string): Suggestion[] {
   const typed = prefix.toLowerCase();
   const found = all.filter(({ label }) => label.toLowerCase().includes(typed));
   const rank = ({ label }: Suggestion) => (label.toLowerCase().startsWith(typed) ? 0 : 1);

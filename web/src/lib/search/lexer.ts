@@ -10,11 +10,14 @@ export interface Token {
   depth: number;
 }
 
+/** A kind of token, and a sticky pattern for it. */
+export type Rule = [TokenKind, RegExp];
+
 const STRING = String.raw`"(?:[^"\\]|\\[^])*"?|'(?:[^'\\]|\\[^])*'?|\x60[^\x60]*\x60?`;
 export const PLAIN_NAME = String.raw`[\p{L}_@$.][\p{L}\d_@$./-]*`;
 
 const sticky = (source: string) => new RegExp(source, 'uy');
-const RULES: [TokenKind, RegExp][] = [
+const RULES: Rule[] = [
   ['space', /\s+/y],
   ['comment', /(?<=^|\s)#.*/y],
   // Inside a value a colon is text, as in `addr:host:80`.
@@ -27,11 +30,14 @@ const RULES: [TokenKind, RegExp][] = [
   ['word', /[^\s()[\]{}|,]+/y],
 ];
 
-export function tokenize(query: string): Token[] {
+export const tokenize = (query: string) => tokenizeWith(RULES, query);
+
+/** At each position, the first rule that matches makes the token. */
+export function tokenizeWith(rules: Rule[], query: string): Token[] {
   const tokens: Token[] = [];
   let depth = 0;
   for (let start = 0; start < query.length;) {
-    const [kind, text] = tokenAt(query, start);
+    const [kind, text] = tokenAt(rules, query, start);
     if (kind === 'bracket' && ')]}'.includes(text)) depth = Math.max(0, depth - 1);
     tokens.push({ kind, text, start, depth });
     if (kind === 'bracket' && '([{'.includes(text)) depth += 1;
@@ -40,13 +46,13 @@ export function tokenize(query: string): Token[] {
   return tokens;
 }
 
-function tokenAt(query: string, start: number): [TokenKind, string] {
-  for (const [kind, pattern] of RULES) {
+function tokenAt(rules: Rule[], query: string, start: number): [TokenKind, string] {
+  for (const [kind, pattern] of rules) {
     pattern.lastIndex = start;
     const match = pattern.exec(query);
     if (match) return [kind, match[0]];
   }
-  return ['word', query.charAt(start)];
+  return ['word', String.fromCodePoint(query.codePointAt(start) ?? 0)];
 }
 
 /** The node reports positions in UTF-8 bytes; strings count UTF-16 units. */

@@ -1,5 +1,6 @@
 // The query API: rows, field names, field values and histogram counts, each with its completeness.
 import { ApiError, request } from '$lib/api';
+import type * as Api from '$lib/api/types';
 import { parseExact, type Row } from './row';
 
 /** Which events a request is about. */
@@ -18,29 +19,16 @@ export interface QueryRequest extends Scope {
 }
 
 /** A site that may hold events which this node lacks. */
-export interface MissingSite {
-  node: string;
-  behind_events: number | null;
-  oldest_missing: string | null;
-  last_heard: string | null;
-  reason: string;
-  kind?: 'offline' | 'archived' | 'deleted';
-}
+export type MissingSite = Api.Missing;
 
 export const missingSince = (site: MissingSite) => site.oldest_missing ?? site.last_heard;
 
 /** What every answer says about itself. */
-export interface Envelope {
-  complete: boolean;
-  missing: MissingSite[];
-  /** A complete answer holds every event that was stored by `time`. */
-  as_of?: { time?: string };
-  partial_reason?: string;
+export interface Envelope extends Omit<Api.EventContext, 'rows' | 'as_of'> {
+  /** Absent in the summary of several answers. */
+  as_of?: Api.EventContext['as_of'];
   /** Whether some events of the time range are only in the archive. */
   archived?: boolean;
-  problems?: string[];
-  hints?: string[];
-  stats?: { elapsed_ms: number; rows_read: number; bytes_read: number };
   /** When the node answered, in milliseconds by its own clock: the browser's may be wrong. */
   answeredAt: number;
 }
@@ -52,28 +40,13 @@ export function completeUntil({ missing, as_of, answeredAt }: Envelope): number 
   return Number.isNaN(until) ? undefined : until;
 }
 
-export interface Answer extends Envelope {
-  rows: Row[];
-  /** Fetches the next page; null on the last one. */
-  cursor: string | null;
-  explain?: { lines: string[] };
-}
+export type Answer = Envelope & Omit<Api.QueryAnswer, 'rows'> & { rows: Row[] };
 
-export interface Hits extends Envelope {
-  step_s: number;
-  total: number;
-  series: { fields: Record<string, string>; timestamps: string[]; values: number[] }[];
-}
+export type Hits = Envelope & Api.Hits;
 
-export interface FieldCounts extends Envelope {
-  fields: { name: string; hits: number }[];
-  more: boolean;
-}
+export type FieldCounts = Envelope & Api.Fields;
 
-export interface ValueCounts extends Envelope {
-  values: { value: string; hits: number }[];
-  more: boolean;
-}
+export type ValueCounts = Envelope & Api.Values;
 
 async function ask<T extends Envelope>(path: string, body: Scope, signal?: AbortSignal): Promise<T> {
   const response = await request('POST', path, { ...body, q: body.q.trim() ? body.q : '*' }, { signal });

@@ -1,6 +1,7 @@
 <!-- The receivers of notifications with their channels, and a test message to each. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { Loaded, Table } from '$lib/ui';
   import ConfigDialog from './ConfigDialog.svelte';
@@ -11,8 +12,7 @@
 
   let { status }: { status: NodeStatus } = $props();
 
-  type Receivers = { receivers: string[]; channels: Record<string, string[]> };
-  const list = resource((signal) => api.get<Receivers>('/v1/receivers', { signal }), { everyMs: RELOAD_MS });
+  const list = resource((signal) => api.get<Api.Receivers>('/v1/receivers', { signal }), { everyMs: RELOAD_MS });
 </script>
 
 <p class="prose">

@@ -1,17 +1,17 @@
 <!-- Shows which receivers would be notified of an incident with given labels. It sends nothing. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action } from '$lib/api/resource.svelte';
   import { ErrorMessage, Field } from '$lib/ui';
 
-  type Destination = { receiver: string | null; route: string[]; muted_by: string | null };
   let labels = $state('severity=critical');
-  let destinations = $state.raw<Destination[]>();
+  let destinations = $state.raw<Api.DestinationStatus[]>();
 
   const test = action(async () => {
     destinations = undefined;
     const params = { label: labels.split('\n').flatMap((label) => label.trim() || []) };
-    ({ destinations } = await api.get<{ destinations: Destination[] }>('/v1/receivers/test', { params }));
+    ({ destinations } = await api.get<Api.Destinations>('/v1/receivers/test', { params }));
   });
 
   function onsubmit(event: SubmitEvent) {

@@ -2,18 +2,16 @@
 <script lang="ts">
   import { api } from '$lib/api';
   import { action } from '$lib/api/resource.svelte';
+  import type * as Api from '$lib/api/types';
   import { plural } from '$lib/format';
   import { CodeBlock, ErrorMessage, Field, Status, Table } from '$lib/ui';
   import type { NodeStatus } from './status';
-
-  type Finding = { rule: string; field: string | null; with: string };
-  type Result = { text: string; findings: Finding[]; enabled?: boolean };
 
   let { status }: { status: NodeStatus } = $props();
 
   let text = $state('curl -u user1:tulip2031 https://shop.example/pay?card=4111111111111111');
   let source = $state('');
-  let result = $state.raw<Result>();
+  let result = $state.raw<Api.ScrubTest>();
   const sources = $derived([
     { value: '', label: 'Default pipeline' },
     ...status.ingest.sources.map(({ name }) => ({ value: name, label: name })),
@@ -30,7 +28,11 @@
 
   const test = action(async () => {
     result = undefined;
-    result = await api.post<Result>('/v1/scrub/test', { text, event: isEvent(text), source: source || undefined });
+    result = await api.post<Api.ScrubTest>('/v1/scrub/test', {
+      text,
+      event: isEvent(text),
+      source: source || undefined,
+    });
   });
 
   function onsubmit(event: SubmitEvent) {

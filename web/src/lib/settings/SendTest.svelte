@@ -1,18 +1,18 @@
 <!-- Sends a test notification to one receiver and shows the outcome for each of its channels. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action } from '$lib/api/resource.svelte';
   import { confirm, ErrorMessage, Status } from '$lib/ui';
 
   let { receiver }: { receiver: string } = $props();
 
-  type Delivery = { channel: string; error: string | null };
-  let deliveries = $state.raw<Delivery[]>([]);
+  let deliveries = $state.raw<Api.DeliveryStatus[]>([]);
 
   const send = action(async () => {
     deliveries = [];
     const params = { receiver };
-    ({ deliveries } = await api.post<{ deliveries: Delivery[] }>('/v1/receivers/test', undefined, { params }));
+    ({ deliveries } = await api.post<Api.Deliveries>('/v1/receivers/test', undefined, { params }));
   });
 
   async function onclick() {

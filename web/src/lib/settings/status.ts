@@ -1,30 +1,11 @@
 // The parts of `/v1/status` that show which settings are in effect.
 import { api } from '$lib/api';
+import type * as Api from '$lib/api/types';
 import { resource } from '$lib/api/resource.svelte';
 
-export type Source = {
-  name: string;
-  door: string;
-  enabled: boolean;
-  listen: string[];
-  events: number;
-  bytes: number;
-  rejected: number;
-  parse_errors: number;
-  dropped: Record<string, number>;
-  turned_away: number;
-  last: string;
-  last_error: string;
-  last_error_at: string;
-  last_error_sample: string;
-};
+export type Source = Api.SourceStatus;
 
-export type NodeStatus = {
-  name: string;
-  config_file?: string | null;
-  settings_problem?: string;
-  ingest: { sources: Source[] };
-};
+export type NodeStatus = Api.Status;
 
 /** How often the node checks its configuration file for changes. */
 export const RELOAD_MS = 2000;

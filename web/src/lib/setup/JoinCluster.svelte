@@ -1,19 +1,19 @@
 <!-- Joins a cluster with a ticket, or by address after a member has compared four words. -->
 <script lang="ts">
   import { api, type Options } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action } from '$lib/api/resource.svelte';
   import { autofocus } from '$lib/ui/focus';
   import { session } from '$lib/session.svelte';
   import { ErrorMessage, Field } from '$lib/ui';
   import { onDestroy, type Snippet } from 'svelte';
 
-  type JoinStatus = { state: 'joined' | 'pending'; by: string; words: string };
   type Props = { options: Options; onjoined: (member: string) => void; children: Snippet };
   let { options, onjoined, children }: Props = $props();
 
   const RETRY_MS = 2000;
   let target = $state('');
-  let pending = $state<JoinStatus>();
+  let pending = $state<Api.JoinStatus>();
   let timer: ReturnType<typeof setTimeout> | undefined;
   let waiting = false;
 
@@ -21,7 +21,7 @@
     // The Sites page offers the ticket as a whole command.
     const body = { target: target.trim().replace(/^vigil join\s+/, '') };
     try {
-      const status = await api.post<JoinStatus>('/v1/join', body, options);
+      const status = await api.post<Api.JoinStatus>('/v1/join', body, options);
       if (status.state === 'joined') return onjoined(status.by);
       if (!waiting) return;
       pending = status;

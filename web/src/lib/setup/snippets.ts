@@ -82,12 +82,12 @@ const openTelemetry = ({ url, token, selfSigned }: Target): Snippet[] => [
       'export OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf',
       `export OTEL_EXPORTER_OTLP_HEADERS="Authorization=Bearer%20${token}"`,
       selfSigned && 'export OTEL_EXPORTER_OTLP_CERTIFICATE=tls.crt',
-      'export OTEL_LOGS_EXPORTER=otlp OTEL_METRICS_EXPORTER=none OTEL_TRACES_EXPORTER=none',
+      'export OTEL_LOGS_EXPORTER=otlp OTEL_METRICS_EXPORTER=otlp OTEL_TRACES_EXPORTER=none',
     ),
   },
   {
     label: 'Collector configuration',
-    instruction: 'For a Collector, add this exporter to its logs pipeline.',
+    instruction: 'For a Collector, add this exporter to its pipelines.',
     code: lines(
       'exporters:',
       '  otlphttp/vigil:',
@@ -97,6 +97,7 @@ const openTelemetry = ({ url, token, selfSigned }: Target): Snippet[] => [
       'service:',
       '  pipelines:',
       '    logs: { receivers: [otlp], exporters: [otlphttp/vigil] }',
+      '    metrics: { receivers: [otlp], exporters: [otlphttp/vigil] }',
     ),
   },
 ];

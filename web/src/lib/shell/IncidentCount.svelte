@@ -1,13 +1,13 @@
 <!-- The number of open incidents, for the navigation. Nothing is shown to users who may not list them. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
 
   const params = { state: 'open', limit: 20 };
-  const open = resource(
-    (signal) => api.get<{ incidents: unknown[]; more: boolean }>('/v1/incidents', { params, signal }),
-    { live: ['incidents'] },
-  );
+  const open = resource((signal) => api.get<Api.Incidents>('/v1/incidents', { params, signal }), {
+    live: ['incidents'],
+  });
 </script>
 
 {#if open.data?.incidents.length && !open.error}

@@ -1,6 +1,7 @@
 <!-- The cluster at a glance: a letter for each site, and how many are connected. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { plural } from '$lib/format';
   import { href } from '$lib/nav';
@@ -14,10 +15,7 @@
     offline: 'missing',
   };
 
-  const list = resource(
-    (signal) => api.get<{ peers: { node: string; name: string; state: string }[] }>('/v1/peers', { signal }),
-    { live: ['peers'] },
-  );
+  const list = resource((signal) => api.get<Api.Peers>('/v1/peers', { signal }), { live: ['peers'] });
   const members = $derived(
     (list.data?.peers ?? [])
       .filter(({ state }) => !['pending', 'removed'].includes(state))

@@ -17,6 +17,14 @@ export interface Section {
 const SECTIONS: Section[] = [
   { label: 'Search', pages: [{ label: 'Search', path: '/search', needs: 'read', key: 'e' }] },
   {
+    label: 'Metrics',
+    pages: [
+      { label: 'Explore', path: '/explore', needs: 'readMetrics', key: 'm' },
+      { label: 'Cardinality', path: '/explore/cardinality', needs: 'readMetrics' },
+      { label: 'Targets', path: '/explore/targets', needs: 'operate' },
+    ],
+  },
+  {
     label: 'Incidents',
     pages: [
       { label: 'Incidents', path: '/incidents', needs: 'readIncidents', key: 'i' },

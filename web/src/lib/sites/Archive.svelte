@@ -1,14 +1,13 @@
 <!-- The state of the archive that old events move to. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { formatBytes, formatNumber, plural } from '$lib/format';
   import { Card, Loaded, Notice } from '$lib/ui';
   import { readable } from './text';
 
-  type Archive = { to: string; problem: string; objects: number; bytes: number; events: number; damaged: number };
-
-  const archive = resource((signal) => api.get<Archive>('/v1/archive', { signal }), { everyMs: 30_000 });
+  const archive = resource((signal) => api.get<Api.Archive>('/v1/archive', { signal }), { everyMs: 30_000 });
 </script>
 
 <Card title="Archive">

@@ -1,22 +1,12 @@
 <!-- Signed checkpoints, newest first, and the sites that witnessed each. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { formatNumber } from '$lib/format';
   import { session } from '$lib/session.svelte';
   import { Card, Empty, Loaded, Status, Table, Time, toast } from '$lib/ui';
   import { readable, shortId } from './text';
-
-  type Checkpoint = {
-    by: string;
-    node: string;
-    at: string;
-    logs: { log: string; blocks: number; root: string }[];
-    witnesses: { name: string }[];
-    members: number;
-    dispute: string;
-  };
-  type Listed = { checkpoints: Checkpoint[] };
 
   const PATH = '/v1/audit/checkpoints';
   const PAGE = 10;
@@ -25,14 +15,16 @@
   // Disputed checkpoints come first, so that none is hidden behind "Show more".
   const checkpoints = resource(
     async (signal) =>
-      (await api.get<Listed>(PATH, { signal })).checkpoints.reverse().sort((a, b) => +!a.dispute - +!b.dispute),
+      (await api.get<Api.Checkpoints>(PATH, { signal })).checkpoints
+        .reverse()
+        .sort((a, b) => +!a.dispute - +!b.dispute),
     { everyMs: 3000 },
   );
   let shown = $state(PAGE);
 
   async function create() {
     try {
-      const written = (await api.post<Listed>(PATH)).checkpoints;
+      const written = (await api.post<Api.Checkpoints>(PATH)).checkpoints;
       toast(written.length > 0 ? 'Checkpoint created' : 'Nothing was written since the last checkpoint');
       await checkpoints.reload();
     } catch (error) {

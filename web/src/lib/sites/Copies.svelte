@@ -1,24 +1,12 @@
 <!-- How many of this node's events would survive the loss of its disk. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { formatNumber, plural } from '$lib/format';
   import { Card, Loaded, Notice, Status, Time } from '$lib/ui';
   import Meter from './Meter.svelte';
   import { readable } from './text';
-
-  type Redundancy = {
-    events: number;
-    members: number;
-    backup: number;
-    archive: number;
-    only_here: number;
-    oldest_only_here: string | null;
-    damaged: number;
-    backup_made: string;
-    backup_problem: string;
-    archive_problem: string;
-  };
 
   const PLACES = [
     ['members', 'On another site'],
@@ -26,7 +14,7 @@
     ['archive', 'In the archive'],
   ] as const;
 
-  const redundancy = resource((signal) => api.get<Redundancy>('/v1/redundancy', { signal }), { everyMs: 10_000 });
+  const redundancy = resource((signal) => api.get<Api.Redundancy>('/v1/redundancy', { signal }), { everyMs: 10_000 });
 </script>
 
 <Card title="Redundancy">

@@ -1,6 +1,7 @@
 <!-- Disk use and the warnings of the node that serves this page. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { formatBytes, formatDuration, formatNumber } from '$lib/format';
   import { session } from '$lib/session.svelte';
@@ -8,14 +9,7 @@
   import Meter from './Meter.svelte';
   import { readable } from './text';
 
-  type NodeStatus = {
-    uptime_s: number;
-    warnings: string[];
-    storage: { events: number; disk_bytes: number; max_disk: number | null; encryption: string };
-    index: { lag_bytes: number };
-  };
-
-  const status = resource((signal) => api.get<NodeStatus>('/v1/status', { signal }), { everyMs: 10_000 });
+  const status = resource((signal) => api.get<Api.Status>('/v1/status', { signal }), { everyMs: 10_000 });
 </script>
 
 <Card title="Storage on {session.node}">

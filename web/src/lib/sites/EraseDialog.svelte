@@ -1,6 +1,7 @@
 <!-- Erasure in two steps: a dry run that shows what matches, then the confirmation with a reason. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action } from '$lib/api/resource.svelte';
   import { formatNumber, plural } from '$lib/format';
   import { Checkbox, Dialog, Field, Notice, Time, toast } from '$lib/ui';
@@ -8,34 +9,28 @@
   import { bounds, emptySelection } from './selection';
   import SelectionFields from './SelectionFields.svelte';
 
-  type Found = {
-    events: number;
-    classes: Record<string, { events: number }>;
-    nodes: Record<string, number>;
-    oldest: string | null;
-    newest: string | null;
-    held: number;
-    missing: { node: string; reason: string }[];
-    partial_reason?: string;
-    members_search?: boolean;
-    accounts?: { name: string }[];
-  };
-
   let { onchange, onclose }: { onchange: () => void; onclose: () => void } = $props();
 
   let selection = $state(emptySelection());
   let reason = $state('');
   let eraseLate = $state(true);
   // The request is kept with its result, so that what is confirmed is what was previewed.
-  let preview = $state.raw<{ request: { where: string }; found: Found }>();
+  let preview = $state.raw<{ request: { where: string }; found: Api.ErasureStarted }>();
 
   const submit = action(async () => {
     if (!preview) {
       const request = { where: selection.filter, ...bounds(selection) };
-      preview = { request, found: await api.post<Found>('/v1/privacy/erase', { ...request, dry_run: true }) };
+      preview = {
+        request,
+        found: await api.post<Api.ErasureStarted>('/v1/privacy/erase', { ...request, dry_run: true }),
+      };
       return;
     }
-    const erased = await api.post<Found>('/v1/privacy/erase', { ...preview.request, reason, no_late: !eraseLate });
+    const erased = await api.post<Api.ErasureStarted>('/v1/privacy/erase', {
+      ...preview.request,
+      reason,
+      no_late: !eraseLate,
+    });
     toast(`Erasure requested for ${plural(erased.events, 'event')}`);
     onchange();
     onclose();
@@ -92,6 +87,14 @@
     {#each found.accounts ?? [] as account, index (index)}
       <Notice tone="bad">The user account <strong>{account.name}</strong> will be erased too.</Notice>
     {/each}
+    {#if found.series?.series}
+      {@const { series, samples, samples_of_other_times: otherTimes, unlabelled_values: unlabelled } = found.series}
+      <Notice tone="bad">
+        This erases <strong>{plural(series, 'series', 'series')}</strong> of metrics, with {plural(samples, 'sample')}.
+        {#if otherTimes}Of these, {formatNumber(otherTimes)} lie outside the chosen times, but arrived in the same hour.{/if}
+        {#if unlabelled}The values of {formatNumber(unlabelled)} share records with other series, and stay there without labels.{/if}
+      </Notice>
+    {/if}
     {#if found.held > 0}
       <Notice tone="info">A legal hold keeps {formatNumber(found.held)} of them until it is released.</Notice>
     {/if}

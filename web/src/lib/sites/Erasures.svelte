@@ -1,6 +1,7 @@
 <!-- Erasure requests, newest first, with their progress across the cluster. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { formatNumber } from '$lib/format';
   import { session } from '$lib/session.svelte';
@@ -20,7 +21,7 @@
   ];
 
   const erasures = resource(
-    async (signal) => (await api.get<{ erasures: Erasure[] }>('/v1/privacy/erasures', { signal })).erasures.reverse(),
+    async (signal) => (await api.get<Api.Erasures>('/v1/privacy/erasures', { signal })).erasures.reverse(),
     { live: ['privacy'], everyMs: 10_000 },
   );
 

@@ -1,31 +1,18 @@
 <!-- Legal holds, active ones first, with the actions to place and release them. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { formatTime } from '$lib/format';
   import { session } from '$lib/session.svelte';
   import { Card, Empty, Loaded, Status, Table, Time, confirm, toast } from '$lib/ui';
   import HoldDialog from './HoldDialog.svelte';
 
-  type Hold = {
-    id: string;
-    name: string;
-    from: string | null;
-    to: string | null;
-    classes: string[];
-    filter: string;
-    clear_text: boolean;
-    reason: string;
-    placed: string;
-    by: string;
-    active: boolean;
-  };
-
   const columns = ['Name', 'State', 'Filter', 'Placed (UTC)', 'From site', { label: 'Actions', hidden: true }];
 
   const holds = resource(
     async (signal) => {
-      const { holds } = await api.get<{ holds: Hold[] }>('/v1/privacy/holds', { signal });
+      const { holds } = await api.get<Api.Holds>('/v1/privacy/holds', { signal });
       return holds.sort((a, b) => +b.active - +a.active || b.placed.localeCompare(a.placed));
     },
     { live: ['privacy'] },
@@ -33,12 +20,12 @@
 
   let placing = $state(false);
 
-  function describeScope({ classes, from, to }: Hold): string {
+  function describeScope({ classes, from, to }: Api.HoldStatus): string {
     const times = [from && `from ${formatTime(from, 'datetime')}`, to && `until ${formatTime(to, 'datetime')}`];
     return `Covers ${classes.join(', ')} ${times.filter(Boolean).join(' ') || 'of any time'}.`;
   }
 
-  async function release(hold: Hold) {
+  async function release(hold: Api.HoldStatus) {
     const message =
       'Retention and pending erasures will then destroy the events that it protects. This cannot be undone.';
     if (!(await confirm({ title: `Release ${hold.name}?`, message, action: 'Release hold', danger: true }))) return;

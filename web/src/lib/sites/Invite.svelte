@@ -1,11 +1,10 @@
 <!-- Creates a one-time ticket for a new site and shows it as a command and a QR code. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action } from '$lib/api/resource.svelte';
   import { Card, CodeBlock, CopyButton, Dialog, Field, QrCode, Time } from '$lib/ui';
   import { autofocus } from '$lib/ui/focus';
-
-  type Invitation = { ticket: string; expires: string };
 
   const LIFETIMES = [
     { value: '900', label: '15 minutes' },
@@ -21,10 +20,10 @@
   let name = $state('');
   let lifetime = $state('3600');
   let profile = $state('full');
-  let invitation = $state<Invitation>();
+  let invitation = $state<Api.Invite>();
 
   const create = action(async () => {
-    invitation = await api.post<Invitation>('/v1/invites', { name: name.trim(), for_s: Number(lifetime), profile });
+    invitation = await api.post<Api.Invite>('/v1/invites', { name: name.trim(), for_s: Number(lifetime), profile });
   });
 
   function start() {

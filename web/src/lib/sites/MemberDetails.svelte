@@ -1,18 +1,18 @@
 <!-- Everything known about one member, and its lag per log. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { formatBytes, formatNumber } from '$lib/format';
   import { Loaded, Status, Table, Time } from '$lib/ui';
-  import { appearance, isUnreachable, peerPath, type LogLag, type Peer } from './peers';
+  import { appearance, isUnreachable, peerPath, type Peer } from './peers';
   import { readable, shortLog } from './text';
 
   let { peer }: { peer: Peer } = $props();
 
   const isRemote = $derived(peer.state !== 'this node' && peer.state !== 'removed');
   const lagPath = $derived(isRemote ? peerPath(peer, 'lag') : '');
-  const loadLag = async (signal: AbortSignal) =>
-    lagPath ? (await api.get<{ logs: LogLag[] }>(lagPath, { signal })).logs : [];
+  const loadLag = async (signal: AbortSignal) => (lagPath ? (await api.get<Api.Lag>(lagPath, { signal })).logs : []);
   const lag = resource(loadLag, { live: ['peers'] });
   const faults = $derived(Object.entries(peer.faults).map(([kind, count]) => `${kind}: ${count}`));
 </script>

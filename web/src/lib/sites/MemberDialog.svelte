@@ -1,6 +1,7 @@
 <!-- A member's details, and the forms to rename or remove it. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action } from '$lib/api/resource.svelte';
   import { sentence } from '$lib/format';
   import { session } from '$lib/session.svelte';
@@ -31,7 +32,7 @@
 
   async function remove(): Promise<string> {
     const params = { reason, now: String(atOnce) };
-    return (await api.delete<{ warning?: string }>(peerPath(peer), { params })).warning ?? '';
+    return (await api.delete<Api.RemovedPeer>(peerPath(peer), { params })).warning ?? '';
   }
 
   const steps = $derived({

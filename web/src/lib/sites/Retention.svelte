@@ -1,31 +1,12 @@
 <!-- Retention rules per event class: what is stored, what expires next and what protects it. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { capitalize, formatBytes, formatDuration, formatNumber, plural } from '$lib/format';
   import { Card, CodeBlock, Loaded, Notice, Table, Time } from '$lib/ui';
   import Meter from './Meter.svelte';
   import { readable } from './text';
-
-  type ClassRetention = {
-    class: string;
-    age_s: number | null;
-    size: number | null;
-    held_from: string | null;
-    records: number;
-    bytes: number;
-    retired: number;
-    next_24h: { records: number };
-    next_7d: { records: number };
-    protected: { by: string; from: string }[];
-  };
-  type Retention = {
-    classes: ClassRetention[];
-    keep: { name: string; filter: string; age_s: number }[];
-    free_disk: string | null;
-    made_room: string;
-    problem: string;
-  };
 
   const DAY_S = 86_400;
   const EXAMPLE = 'retention:\n  logs: {age: 30d, size: 200GiB}\n  audit: {age: 6y}\n  free_disk: 5%';
@@ -39,9 +20,9 @@
   ];
 
   // The node reads block headers for this, so it is not polled.
-  const retention = resource((signal) => api.get<Retention>('/v1/privacy/retention', { signal }));
+  const retention = resource((signal) => api.get<Api.Retention>('/v1/privacy/retention', { signal }));
 
-  const isUsed = (rule: ClassRetention) =>
+  const isUsed = (rule: Api.ClassRetention) =>
     rule.class === 'logs' || rule.records + rule.retired > 0 || rule.age_s !== null || rule.size !== null;
 
   function formatAge(seconds: number): string {

@@ -15,6 +15,7 @@
     { value: 'logs', label: 'Logs' },
     { value: 'audit', label: 'Audit' },
     { value: 'findings', label: 'Findings' },
+    { value: 'metrics', label: 'Metrics' },
   ];
 </script>
 

@@ -1,32 +1,17 @@
 <!-- Checks stored events against their signatures: the latest result, progress, and any damage. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action, resource } from '$lib/api/resource.svelte';
   import { formatBytes, formatDuration, formatNumber, plural } from '$lib/format';
   import { Card, ErrorMessage, Loaded, Notice, Status, Time } from '$lib/ui';
   import Meter from './Meter.svelte';
   import { readable, shortLog } from './text';
 
-  type Damage = { log: string; seq: number; part: string; why: string };
-  type Run = {
-    state: 'none' | 'running' | 'stopped' | 'done' | 'failed';
-    only: string;
-    finished: string | null;
-    done: number;
-    total: number;
-    blocks: number;
-    events: number;
-    bytes: number;
-    damaged: number;
-    damages: Damage[];
-    error: string;
-  };
-  type Verification = { verify: Run; scrub_every_s: number; last_whole: string | null; open: Damage[]; healed: number };
-
   const PATH = '/v1/audit/verify';
   const DAMAGES_SHOWN = 10;
 
-  const status = resource((signal) => api.get<Verification>(PATH, { signal }), { everyMs: 2000 });
+  const status = resource((signal) => api.get<Api.VerifyStatus>(PATH, { signal }), { everyMs: 2000 });
   const running = $derived(status.data?.verify.state === 'running');
 
   const toggle = action(async (resume: boolean) => {

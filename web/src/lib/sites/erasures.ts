@@ -1,29 +1,9 @@
 // Erasure requests and their per-site receipts as the API reports them.
+import type * as Api from '$lib/api/types';
 
-export type Receipt = {
-  node: string;
-  state: string;
-  since: string;
-  destroyed: number;
-  absent: number;
-  held: number;
-  /** The row describes the cold storage of a removed site. */
-  removed?: boolean;
-  searching?: boolean;
-  unreached?: string[];
-};
+export type Receipt = Api.MemberErasure;
 
-export type Erasure = {
-  request: string;
-  by: string;
-  at: string;
-  reason: string;
-  events: number;
-  deadline: string;
-  state: string;
-  late_until: string | null;
-  members: Receipt[];
-};
+export type Erasure = Api.ErasureStatus;
 
 type Appearance = { label: string; tone: 'good' | 'warn' | 'bad' | 'neutral' };
 

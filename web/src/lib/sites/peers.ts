@@ -1,38 +1,13 @@
 // Cluster members as the API reports them, and how their state is presented.
+import type * as Api from '$lib/api/types';
 import { plural } from '$lib/format';
 import type { Tone } from '$lib/ui';
 
-export type Peer = {
-  node: string;
-  name: string;
-  state: string;
-  reason: string;
-  profile: string;
-  behind_events: number | null;
-  behind_exact: boolean;
-  ahead_events: number | null;
-  oldest_missing: string | null;
-  last_heard: string | null;
-  last_heard_ms: number | null;
-  rtt_ms: number | null;
-  path: string;
-  addresses: string[];
-  version: string;
-  received_bytes: number;
-  sent_bytes: number;
-  eta_s: number | null;
-  faults: Record<string, number>;
-  words: string;
-  since: string | null;
-};
+export type Peer = Api.PeerStatus;
 
-export type LogLag = { author: string; log: string; ours: number; theirs: number | null; explanation: string };
+export type LogLag = Api.LogLag;
 
-export type Cluster = {
-  logs?: { log: string; author: string; blocks: number; hash: string; state: string }[];
-  forks: { log: string; author: string; seq: number }[];
-  fenced: string;
-};
+export type Cluster = Api.ClusterStatus;
 
 type Appearance = { label: string; tone: Tone; mark: 'self' | 'ok' | 'behind' | 'missing' };
 

@@ -34,6 +34,6 @@ test('text has 7:1', () => {
 });
 
 test('borders, marks and chart series have 3:1', () => {
-  const series = [1, 2, 3, 4, 5, 6].map((index) => `series-${index}`);
+  const series = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10].map((index) => `series-${index}`);
   expectContrast(3, ['edge', 'bad-mark', 'warn-mark', 'good-mark', 'neutral-mark', ...series], SURFACES);
 });

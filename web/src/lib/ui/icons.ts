@@ -5,6 +5,7 @@ const lens = 'M2.5 7a4.5 4.5 0 1 0 9 0a4.5 4.5 0 1 0-9 0M10.5 10.5l3 3';
 export const icons = {
   'arrow-up': 'M8 13V3M4 7l4-4 4 4',
   bell: 'M3 11.5h10l-1.2-2V6.5a3.8 3.8 0 0 0-7.6 0v3zM6.8 13.8h2.4',
+  chart: 'M2.5 2.5v11h11M5 10l2.5-3.5 2.5 2 3-4.5',
   check: 'm3.5 8.5 3 3 6-7',
   clock: `${circle}M8 5v3l2 1.5`,
   close: 'm4 4 8 8M12 4l-8 8',

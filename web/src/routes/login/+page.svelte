@@ -3,6 +3,7 @@
   import { page } from '$app/state';
   import { api } from '$lib/api';
   import { action, resource } from '$lib/api/resource.svelte';
+  import type * as Api from '$lib/api/types';
   import AuthPanel from '$lib/auth/AuthPanel.svelte';
   import SignInForm from '$lib/auth/SignInForm.svelte';
   import { href, navigate, safeNext } from '$lib/nav';
@@ -20,9 +21,7 @@
     { value: 'local', label: 'Local account' },
   ];
 
-  const methods = resource((signal) =>
-    api.get<Record<'oidc' | 'ldap' | 'certificate', boolean>>('/v1/sso', { signal }),
-  );
+  const methods = resource((signal) => api.get<Api.SsoMethods>('/v1/sso', { signal }));
   const next = $derived(safeNext(page.url.searchParams.get('next')));
   // The node refuses more than 2,048 bytes, which a query or an unsaved rule can exceed.
   const returnTo = $derived(next.length > 2048 ? next.split('?')[0] : next);

@@ -1,6 +1,7 @@
 <!-- People: all accounts, with invitations and password resets. -->
 <script lang="ts">
   import { absoluteUrl, api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { href } from '$lib/nav';
   import { watchList, type User } from '$lib/people/api';
   import GrantSummary from '$lib/people/GrantSummary.svelte';
@@ -39,7 +40,7 @@
 
   async function invite(user: User, remove_second_factors = false) {
     const path = `/v1/users/${user.id}/invitation`;
-    const { invitation, expires } = await api.post<Record<'invitation' | 'expires', string>>(path, {
+    const { invitation, expires } = await api.post<Api.NewInvitation>(path, {
       remove_second_factors,
     });
     const root = session.state?.public_url ?? absoluteUrl('');

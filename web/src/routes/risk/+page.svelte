@@ -2,6 +2,7 @@
 <script lang="ts">
   import { page } from '$app/state';
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { formatNumber } from '$lib/format';
   import type { Risk } from '$lib/incidents/api';
@@ -25,7 +26,7 @@
   ];
 
   const risks = resource(
-    async (signal) => (await api.get<{ risks: Risk[] }>('/v1/risks', { params: { limit: LIMIT }, signal })).risks,
+    async (signal) => (await api.get<Api.Risks>('/v1/risks', { params: { limit: LIMIT }, signal })).risks,
     { live: ['incidents'] },
   );
   const types = $derived([

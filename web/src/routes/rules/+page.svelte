@@ -2,6 +2,7 @@
 <script lang="ts">
   import { page } from '$app/state';
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { capitalize, formatNumber, plural } from '$lib/format';
   import { listIncidents, SEVERITIES } from '$lib/incidents/api';
@@ -9,7 +10,7 @@
   import FilterField from '$lib/incidents/FilterField.svelte';
   import Pager from '$lib/incidents/Pager.svelte';
   import { href } from '$lib/nav';
-  import type { Rule } from '$lib/rules/api';
+  import { ruleIdOf } from '$lib/rules/api';
   import { filterRules, needsAttention, STATES, tacticOptions } from '$lib/rules/filter';
   import ImportDialog from '$lib/rules/ImportDialog.svelte';
   import RuleTable from '$lib/rules/RuleTable.svelte';
@@ -22,7 +23,7 @@
 
   const rules = resource(
     async (signal) => {
-      const list = await api.get<{ rules: Rule[] }>('/v1/rules', { signal });
+      const list = await api.get<Api.RuleList>('/v1/rules', { signal });
       return list.rules.sort((a, b) => collator.compare(a.title, b.title));
     },
     { live: ['rules'] },
@@ -31,7 +32,9 @@
   const incidents = resource((signal) => listIncidents({ limit: 2000 }, signal));
 
   const matched = $derived.by(() => {
-    const times = (incidents.data?.incidents ?? []).map(({ rule, to }) => [rule, Date.parse(to)] as const);
+    const times = (incidents.data?.incidents ?? []).map(
+      (incident) => [ruleIdOf(incident), Date.parse(incident.to)] as const,
+    );
     return new Map(times.sort((a, b) => a[1] - b[1]));
   });
   const noMatch = $derived(!incidents.data ? 'Unknown' : incidents.data.more ? 'None recently' : 'None in 30 days');
@@ -79,7 +82,8 @@
           </Empty>
         {:else}
           <Empty title="No rules yet">
-            A rule opens an incident when new events match it. Create one from a query, or import Sigma rules.
+            A rule opens an incident when new events match it. Create one from a query, or import Sigma or Prometheus
+            rules.
           </Empty>
         {/if}
       </Card>

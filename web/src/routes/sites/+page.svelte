@@ -1,6 +1,7 @@
 <!-- Sites: cluster members and their lag, join requests and invitations. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
   import { session } from '$lib/session.svelte';
   import Copies from '$lib/sites/Copies.svelte';
@@ -9,12 +10,12 @@
   import JoinRequest from '$lib/sites/JoinRequest.svelte';
   import MemberDialog from '$lib/sites/MemberDialog.svelte';
   import Members from '$lib/sites/Members.svelte';
-  import { summarize, type Cluster, type Peer } from '$lib/sites/peers';
+  import { summarize, type Cluster } from '$lib/sites/peers';
   import Verification from '$lib/sites/Verification.svelte';
   import { Card, Loaded, Notice, Page, Status } from '$lib/ui';
   import { readable } from '$lib/sites/text';
 
-  const peers = resource(async (signal) => (await api.get<{ peers: Peer[] }>('/v1/peers', { signal })).peers, {
+  const peers = resource(async (signal) => (await api.get<Api.Peers>('/v1/peers', { signal })).peers, {
     live: ['peers'],
     everyMs: 5000,
   });

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { page } from '$app/state';
   import { api } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action } from '$lib/api/resource.svelte';
   import AuthPanel from '$lib/auth/AuthPanel.svelte';
   import NewPassword from '$lib/auth/NewPassword.svelte';
@@ -19,7 +20,7 @@
 
   const accept = action(async () => {
     const body = { invitation: linked || pasted.slice(pasted.indexOf('#') + 1), password };
-    ({ name } = await api.post<{ name: string }>('/v1/auth/accept', body, { keep401: true }));
+    ({ name } = await api.post<Api.AcceptedInvitation>('/v1/auth/accept', body, { keep401: true }));
     await tick();
     await form?.submit(password);
   });

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { absoluteUrl, api } from '$lib/api';
   import { resource } from '$lib/api/resource.svelte';
+  import type * as Api from '$lib/api/types';
   import { href } from '$lib/nav';
   import { watchList } from '$lib/people/api';
   import GrantSummary from '$lib/people/GrantSummary.svelte';
@@ -12,8 +13,7 @@
   import { SSO_METHODS } from '$lib/settings/templates';
   import { Card, Empty, Loaded, Page } from '$lib/ui';
 
-  type Settings = Record<Method, Record<string, string | string[] | boolean | null> | null>;
-  const settings = resource((signal) => api.get<Settings>('/v1/sso/settings', { signal }));
+  const settings = resource((signal) => api.get<Api.SsoSettings>('/v1/sso/settings', { signal }));
   const nodeStatus = resource((signal) => api.get<NodeStatus>('/v1/status', { signal }));
   const groups = watchList('groups');
 

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { page } from '$app/state';
   import { api, toApiError } from '$lib/api';
+  import type * as Api from '$lib/api/types';
   import { action, resource } from '$lib/api/resource.svelte';
   import { href, keepOnSignIn, navigate } from '$lib/nav';
   import { getRule, lintRules, rulePath, storeRules, type Report } from '$lib/rules/api';
@@ -33,7 +34,7 @@
   guardUnsaved(() => (created ? undefined : edited));
   keepOnSignIn(() => ({ ...draft, query: null, q: draft.query }));
 
-  const receivers = resource((signal) => api.get<{ receivers: string[] }>('/v1/receivers', { signal }));
+  const receivers = resource((signal) => api.get<Api.Receivers>('/v1/receivers', { signal }));
 
   function idsOf({ stored, refused }: Report): string[] {
     if (refused.length) throw new Error(`The rule has an error in line ${refused[0].line}: ${refused[0].message}`);

@@ -1,1 +1,0 @@
-import{$t as e,Mn as t,O as n,Pn as r,Qt as i,an as a,en as o,hn as s,jn as c,q as l,tn as u,xn as d}from"./Cu1QqcKU.js";function f(f,p){t(p,!0);var m=u(),h=d(m),g=t=>{n(t,{tone:`warn`,children:(t,n)=>{r();var i=a();s(t=>e(i,t),[()=>l(p.status.settings_problem)]),o(t,i)},$$slots:{default:!0}})};i(h,e=>{p.status.settings_problem&&e(g)}),o(f,m),c()}export{f as t};

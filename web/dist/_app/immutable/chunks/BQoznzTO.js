@@ -1,1 +1,0 @@
-import{$t as e,Cn as t,Fn as n,Gt as r,Jt as i,Sn as a,bn as o,en as s,hn as c,nn as l,pn as u,vn as d}from"./Cu1QqcKU.js";var f=l(`<div class="stack panel svelte-1d2xuhy"><h1> </h1> <!></div>`);function p(l,p){var m=f();r(`1d2xuhy`,e=>{u(()=>{d.title=`${p.title??``} · Vigil`})});var h=o(m),g=a(h,!0),_=t(h,2);i(_,()=>p.children),n(m),c(()=>e(g,p.title)),s(l,m)}export{p as t};

@@ -1,1 +1,0 @@
-import{En as e,Tn as t,gn as n,un as r}from"./Cu1QqcKU.js";function i(i,a=250){let o=e(i());return n(()=>{let e=i(),n=setTimeout(()=>t(o,e),a);return()=>clearTimeout(n)}),{get value(){return r(o)}}}export{i as t};

@@ -1,0 +1,2735 @@
+// The bodies of the HTTP API. Generated from the Rust types by `cargo xtask golden vigil-api`; do not edit.
+
+export type AcceptRequest = {
+  invitation: string;
+  password: string;
+};
+
+/** Response of `POST /v1/auth/accept`. */
+export type AcceptedInvitation = {
+  /** The name to sign in with. */
+  name: string;
+  /** The user's id. */
+  user: string;
+};
+
+/** All personal data stored about a user. */
+export type Account = {
+  /** Creation time, RFC 3339. */
+  created: string;
+  /** Data by topic. Null for secrets and for data that this node cannot read. */
+  data: Record<string, unknown>;
+  /** The e-mail address. */
+  email: string;
+  /** The full name. */
+  full_name: string;
+  /** The user's own role. */
+  grant: Grant | null;
+  /** Groups to which an administrator added the user. */
+  groups: string[];
+  /** Random id that identifies the user in logs. */
+  id: string;
+  /** The login name. Empty after erasure, like `full_name`, `email` and `provider`. */
+  name: string;
+  /** `local`, or the company's identity provider. */
+  provider: string;
+  state: UserState;
+};
+
+/** `GET /v1/archive` */
+export type Archive = {
+  /** Their total size in bytes. */
+  bytes: number;
+  /** Number of objects that this process found not to match their listing. */
+  damaged: number;
+  /** Number of events in them. */
+  events: number;
+  /** Number of failed cold storage operations of this process. */
+  failures: number;
+  /** Bytes downloaded by this process. */
+  fetched: number;
+  /** All objects, if `objects=true`. */
+  list?: ArchivedObject[];
+  /** Number of objects from all nodes. */
+  objects: number;
+  /** Why uploads are currently not happening; empty if there is no problem. */
+  problem: string;
+  /** The setting `archive.to`; empty if this node has no cold storage. */
+  to: string;
+  /** Bytes uploaded since the process started. */
+  uploaded: number;
+};
+
+/** One object: the bodies of one class from consecutive blocks. */
+export type ArchivedObject = {
+  /** Size in bytes. */
+  bytes: number;
+  class: string;
+  /** Number of its events that were erased. */
+  erased: number;
+  /** Number of events. */
+  events: number;
+  /** The earliest event time, RFC 3339. */
+  from: string;
+  /** Object path below `archive.to`. */
+  name: string;
+  /** The node whose log it belongs to. */
+  node: string;
+  /** The latest event time, RFC 3339. */
+  to: string;
+};
+
+/** The state of the log that was queried. */
+export type AsOf = {
+  arrival: number;
+  frontier: string;
+  /** A complete result holds every event sealed up to this time. */
+  time: string;
+};
+
+/** What a browser needs to know before it signs in. */
+export type AuthState = {
+  /** Whether the caller needs no credentials. */
+  anonymous_access: boolean;
+  has_tokens: boolean;
+  has_users: boolean;
+  /** The node's name. */
+  node: string;
+  /** The value of `web.public_url`. */
+  public_url: string | null;
+  /** The fingerprint of the node's certificate, if the node generated it. */
+  tls_fingerprint: string | null;
+};
+
+export type AuthenticatorResponse = {
+  authenticatorData?: string;
+  clientDataJSON?: string;
+  publicKey?: string;
+  publicKeyAlgorithm?: number;
+  signature?: string;
+};
+
+/** An incident that a window rule would have opened. */
+export type BacktestIncident = {
+  /** What the rule counted. */
+  count: number;
+  /** Its start, RFC 3339. */
+  from: string;
+  /** The values of the fields by which the rule groups. */
+  group: Record<string, string>;
+  /** Its end, RFC 3339. */
+  to: string;
+};
+
+export type BacktestRequest = {
+  /** Start of the time range; defaults to `-7d`. */
+  from?: string | null;
+  /** Number of matching events to return, shared by all rules; defaults to 5. */
+  limit?: number | null;
+  /** Rules in YAML, in Sigma or Vigil format; at most 16. */
+  text: string;
+};
+
+/** What one rule would have found. */
+export type BacktestResult = {
+  /** False if there may be more. */
+  complete: boolean;
+  /** Number of matching events. */
+  events: number;
+  /** The start of the time range. */
+  from: string;
+  /** The incidents that it would have opened, oldest first; only for a window rule. */
+  incidents?: BacktestIncident[];
+  /** VQL that searches for the events of the rule. */
+  query?: string;
+  /** The newest matching events. */
+  rows: unknown[];
+  /** The id of the rule. */
+  rule: string;
+};
+
+export type BacktestResults = {
+  /** One result for each rule that matches on events. */
+  results: BacktestResult[];
+};
+
+/** A completed and verified backup. */
+export type BackupDone = {
+  /** Number of events that are only in cold storage and therefore not in the backup. */
+  archived: number;
+  /** Their total size in bytes. */
+  bytes: number;
+  /** Lower bound on the number of events of all classes. */
+  events: number;
+  /** Number of files. */
+  files: number;
+  /** Whether it includes the node's secret key. */
+  identity: boolean;
+  /** An older backup that was not removed, because no kept one has the node's secret key. */
+  kept_for_identity?: string;
+  /** Bytes that no earlier backup there contained. */
+  new_bytes: number;
+  /** The backup's directory. */
+  path: string;
+  /** Why the backup may not survive a failure of the node's disk. */
+  remark?: string;
+  /** Older backups that were removed because of `keep`. */
+  removed: string[];
+  /** Duration in milliseconds. */
+  took_ms: number;
+  /** Why the copied data may be damaged, or why an earlier backup that may hold the last copy of events was kept. */
+  warning?: string;
+};
+
+/** `GET /v1/backup`. */
+export type BackupProgress = {
+  /** Total bytes. */
+  bytes: number;
+  /** Bytes completed so far. */
+  bytes_done: number;
+  /** All erasure requests known to this node. A backup made before a request was completed here still contains its events. */
+  erasures: KnownErasure[];
+  /** Total number of files. */
+  files: number;
+  /** Files completed so far. */
+  files_done: number;
+  /** Whether a backup is running. */
+  running: boolean;
+};
+
+/** `POST /v1/backup`. */
+export type BackupRequest = {
+  /** Number of this node's newest backups to keep there; defaults to all. */
+  keep?: number | null;
+  /** Absolute path on the node's machine, outside its data directory; the backup becomes a subdirectory. */
+  path: string;
+  /** Include the node's secret key and its certificate's key. */
+  with_identity?: boolean;
+};
+
+/** The state of scheduled backups. */
+export type BackupSchedule = {
+  /** `backup.every`, in seconds. */
+  every_s: number;
+  /** Failed attempts since the process started. */
+  failures: number;
+  /** `backup.keep` */
+  keep: number;
+  /** When the newest backup there began, RFC 3339; absent before the first. */
+  last?: string;
+  /** When the next attempt is due, RFC 3339. */
+  next: string;
+  /** Why the newest backup may not survive a failure of the node's disk. */
+  remark?: string;
+  /** `backup.to` */
+  to: string;
+};
+
+export type CertificateLogin = {
+  /** Set session cookies instead of returning the secret. */
+  cookie?: boolean;
+};
+
+/** The files against which client certificates are checked. */
+export type CertificateSettings = {
+  ca: string;
+  crl: string | null;
+};
+
+/** A certificate that a listener presents. */
+export type CertificateStatus = {
+  /** The earliest expiry in its chain, in Unix seconds. */
+  expires_s: number;
+  /** The file from which it was loaded. */
+  file: string;
+  /** `http` for the node's own, or `source:NAME`. */
+  listener: string;
+};
+
+/** The state of a log in a checkpoint. */
+export type CheckpointLog = {
+  /** Number of blocks in the log. */
+  blocks: number;
+  /** `node.epoch` */
+  log: string;
+  /** Merkle root over the hashes of the block headers, hexadecimal. */
+  root: string;
+};
+
+/** A checkpoint: its author's statement of the state of some logs. */
+export type CheckpointStatus = {
+  /** Creation time by the author's clock, RFC 3339. */
+  at: string;
+  /** Name of the node that created the checkpoint. */
+  by: string;
+  /** Why this node disputes the checkpoint; empty if it agrees or has not compared it yet. */
+  dispute: string;
+  /** The logs that it covers. */
+  logs: CheckpointLog[];
+  /** Number of possible witnesses: all active members except the author. */
+  members: number;
+  /** The author's public key. */
+  node: string;
+  /** The members that confirmed it against their own copies. */
+  witnesses: WitnessStatus[];
+};
+
+export type Checkpoints = {
+  checkpoints: CheckpointStatus[];
+};
+
+/** A class of records. */
+export type Class = "control" | "audit" | "findings" | "logs" | "metrics" | "traces";
+
+/** Retention status of one class. */
+export type ClassRetention = {
+  /** Maximum age of events in seconds; null for unlimited. */
+  age_s: number | null;
+  /** Their size in bytes as ingested. */
+  bytes: number;
+  /** The class name. */
+  class: string;
+  /** The earliest time among the oldest stored data of each log, RFC 3339; null if nothing is stored. */
+  held_from: string | null;
+  /** Data due for deletion at the next pass. */
+  next: RetentionAmount;
+  /** Data that expires by age within 24 hours, including what is due now. */
+  next_24h: RetentionAmount;
+  /** Data that expires by age within seven days. */
+  next_7d: RetentionAmount;
+  /** Data that is due now but protected. */
+  protected: Protected[];
+  /** Number of stored records. */
+  records: number;
+  /** Number of records deleted by retention rules. */
+  retired: number;
+  /** Maximum total size in bytes; null for unlimited. */
+  size: number | null;
+};
+
+/** Summary of a replica: the response of `GET /v1/cluster`. */
+export type ClusterStatus = {
+  /** The cluster's id. */
+  cluster: string;
+  /** Number of open peer connections. */
+  connected: number;
+  /** Why this node stopped writing; empty otherwise. */
+  fenced: string;
+  /** Forked logs. */
+  forks: ForkStatus[];
+  /** Digest of the frontier, equal on nodes that hold the same data. */
+  frontier: string;
+  /** Address of the peer port. */
+  listen: string;
+  /** Every log and its head, for comparison. Only with `?full=true`. */
+  logs?: LogEnd[];
+  /** Number of members, excluding removed ones. */
+  members: number;
+  /** This node's name. */
+  name: string;
+  /** This node's key. */
+  node: string;
+};
+
+/** An error of a request that needs a password. */
+export type CredentialsRefused = {
+  error: Error;
+  /** Present with the code `second_factor_needed`. */
+  second_factor?: SecondFactors;
+  /** Present with the code `second_factor_setup`. */
+  totp?: TotpOffer;
+};
+
+/** Stored data that does not match what was signed. */
+export type Damage = {
+  /** The log, as `node.epoch`; empty if it can no longer be determined. */
+  log: string;
+  /** `header`, `body CLASS`, `head`, or `order of arrival, row N`. */
+  part: string;
+  /** The seq of the block. */
+  seq: number;
+  /** What is wrong. */
+  why: string;
+};
+
+/** An edit that contradicts the one that is shown. */
+export type DashboardConflict = {
+  /** The name of the node on which it was edited. */
+  by: string;
+  /** The content if this edit wins; null if it deletes the dashboard. */
+  dashboard: unknown;
+  /** Time of the edit, RFC 3339. */
+  edited: string;
+};
+
+/** A dashboard with its content. */
+export type DashboardDetails = {
+  /** The latest versions, which the next edit names. */
+  base: string[];
+  /** The name of the node on which it was edited. */
+  by: string;
+  /** Contradicting edits that other nodes accepted at the same time. The next save resolves them. */
+  conflicts: DashboardConflict[];
+  dashboard: unknown;
+  description: string;
+  /** When it was last edited, RFC 3339. */
+  edited: string;
+  id: string;
+  title: string;
+};
+
+export type DashboardSaveRequest = {
+  /** The `base` that was read; empty for a new dashboard. */
+  base?: string[];
+  /** The content, at most 64 KiB, with a `title` of at most 200 bytes. */
+  dashboard: Record<string, unknown>;
+};
+
+/** A dashboard without its content. */
+export type DashboardSummary = {
+  /** The latest versions, which the next edit names. */
+  base: string[];
+  /** The name of the node on which it was edited. */
+  by: string;
+  description: string;
+  /** When it was last edited, RFC 3339. */
+  edited: string;
+  id: string;
+  title: string;
+};
+
+export type Dashboards = {
+  dashboards: DashboardSummary[];
+};
+
+/** `POST /v1/incidents/{id}` */
+export type Decision = {
+  /** Name of the person acting, if the token is not their own. */
+  by?: string | null;
+  /** What to do. */
+  decision: DecisionKind;
+  /** An optional note. */
+  note?: string;
+  /** For `assign`: the assignee. */
+  to?: string | null;
+  /** For `acknowledge`: the expiry, as `now+2h` or a timestamp. */
+  until?: string | null;
+};
+
+/** What a person can do with an incident. */
+export type DecisionKind = "acknowledge" | "unacknowledge" | "resolve" | "reopen" | "assign" | "note";
+
+export type DeletedDashboard = {
+  deleted: boolean;
+};
+
+/** Response of `POST /v1/receivers/test`. */
+export type Deliveries = {
+  deliveries: DeliveryStatus[];
+};
+
+/** The outcome of a test notification on one channel. */
+export type DeliveryStatus = {
+  /** The receiver, with the channel type if it has several: `night/slack`. */
+  channel: string;
+  /** Why delivery failed; null on success. */
+  error: string | null;
+};
+
+/** A destination that an incident would be routed to. */
+export type DestinationStatus = {
+  /** The time interval that currently mutes it. */
+  muted_by: string | null;
+  /** The receiver; null if the route notifies no one. */
+  receiver: string | null;
+  /** The label tests of the matching route; empty for the root. */
+  route: string[];
+};
+
+/** Response of `GET /v1/receivers/test`. */
+export type Destinations = {
+  destinations: DestinationStatus[];
+};
+
+/** A device authorization: what the user needs to approve it on another device, and the code that the CLI polls with. */
+export type DeviceAuthorization = {
+  device_code: string;
+  expires_in: number;
+  interval: number | null;
+  user_code: string;
+  verification_uri: string;
+  verification_uri_complete: string | null;
+};
+
+/** The user has not approved the device yet. */
+export type DevicePending = {
+  /** Whether the identity provider asks for longer pauses between requests. */
+  slow_down: boolean;
+};
+
+export type DevicePoll = {
+  device_code: string;
+};
+
+/** A document with its content. */
+export type DocumentDetails = {
+  /** The version in force. */
+  active_version: string | null;
+  /** In a conflict, the result if each of the other edits wins. */
+  alternatives: DocumentVersion[];
+  /** The latest versions, which the next edit names. */
+  base: string[];
+  /** The name of the node on which it was edited. */
+  by: string;
+  /** The parts that were changed in contradicting ways, such as `panels[1].query`. The next edit resolves them. */
+  conflicts: string[];
+  /** An object or a text; null if the document is deleted. In a conflict, the newest edit wins. */
+  content: unknown;
+  /** When it was last edited, RFC 3339. */
+  edited: string;
+  id: string;
+  state: DocumentState;
+  /** The content as YAML. */
+  text: string;
+  title: string;
+};
+
+/** The differences between two versions. */
+export type DocumentDiff = {
+  /** The differences between their YAML texts, in unified format. */
+  diff: string;
+  /** The earlier version; null if `to` is the first. */
+  from: string | null;
+  to: string;
+};
+
+/** A request to import documents. */
+export type DocumentImportRequest = {
+  /** Put the new versions in force. */
+  activate?: boolean;
+  /** An exported file: YAML documents with an `id` and a `content`. */
+  text?: string;
+};
+
+/** A kind of document. */
+export type DocumentKind = {
+  /** The name in routes and commands. */
+  name: string;
+  /** A version has no effect until it is activated. */
+  needs_activation: boolean;
+  /** Each user has their own documents, which are kept in the erasable store. */
+  personal: boolean;
+  /** The lowest role that may read. */
+  readers: RoleName;
+  /** The lowest role that may write. */
+  writers: RoleName;
+};
+
+/** The kinds of document that a node knows. */
+export type DocumentKinds = {
+  kinds: DocumentKind[];
+};
+
+/** The documents of one kind. */
+export type DocumentList = {
+  /** The documents that are not deleted, sorted by id. */
+  documents: DocumentStatus[];
+  /** Pass it as `after` to wait for the next change. */
+  revision: string;
+};
+
+/** A request to save a document. */
+export type DocumentSaveRequest = {
+  /** Put the new version in force. */
+  activate?: boolean;
+  /** The latest versions that the caller has seen; empty for a new document. If absent, any version is replaced. */
+  base?: string[] | null;
+  /** The content, as YAML or JSON. */
+  text?: string;
+};
+
+/** A saved document. */
+export type DocumentSaved = {
+  /** False if the document had this content already. */
+  changed: boolean;
+  id: string;
+  /** The version that has the content. */
+  version: string;
+};
+
+/** What a document does now. `saved`: Its kind needs no activation. `active`: Its latest version is in force. `pending`: Another version than the latest is in force. `off`: No version is in force. `deleted`: It is deleted. */
+export type DocumentState = "saved" | "active" | "pending" | "off" | "deleted";
+
+/** The summary of a document. */
+export type DocumentStatus = {
+  /** The version in force. */
+  active_version: string | null;
+  /** The latest versions, which the next edit names. */
+  base: string[];
+  /** The name of the node on which it was edited. */
+  by: string;
+  /** The parts that were changed in contradicting ways, such as `panels[1].query`. The next edit resolves them. */
+  conflicts: string[];
+  /** When it was last edited, RFC 3339. */
+  edited: string;
+  id: string;
+  state: DocumentState;
+  title: string;
+};
+
+/** The result of checking a text. */
+export type DocumentValidation = {
+  /** Why the text would be refused. */
+  errors: RuleFault[];
+  /** Constructs that are valid but may be unintended. */
+  warnings: RuleFault[];
+};
+
+/** A request to check a text without saving it. */
+export type DocumentValidationRequest = {
+  /** The id under which it is to be saved. */
+  id?: string | null;
+  /** The content, as YAML or JSON. */
+  text?: string;
+};
+
+/** A version of a document. */
+export type DocumentVersion = {
+  /** Time of the edit, RFC 3339. */
+  at: string;
+  /** The versions that it is based on. A merge has several. */
+  base: string[];
+  /** The name of the node on which it was edited. */
+  by: string;
+  /** The content as an object, if the kind has objects. */
+  content?: unknown;
+  /** No later edit is based on this version. */
+  latest: boolean;
+  /** The content as YAML; empty if this version deletes the document. */
+  text: string;
+  /** The version's hash. */
+  version: string;
+};
+
+/** The version to activate, or to roll back to. */
+export type DocumentVersionRequest = {
+  /** A prefix of the version. An activation defaults to the latest. */
+  version?: string | null;
+};
+
+/** The history of a document. */
+export type DocumentVersions = {
+  /** The activations, newest last. */
+  activations: RuleActivation[];
+  /** All versions, each after those that it is based on. */
+  versions: DocumentVersion[];
+};
+
+/** The result of saving or importing. */
+export type DocumentsSaved = {
+  /** The documents, in request order. */
+  saved: DocumentSaved[];
+};
+
+/** Whether the records are on this node's disk (`reached` is 1 of 1) and, if requested, how many peers hold them. */
+export type Durable = {
+  asked: number;
+  peers_asked?: number;
+  peers_reached?: number;
+  reached: number;
+};
+
+/** Response of `DELETE /v1/users/{user}`. */
+export type ErasedUser = {
+  id: string;
+  /** The ids of the erasure requests. */
+  requests: string[];
+};
+
+/** `POST /v1/privacy/erase`: selects events by id or by filter, or series by a selector. */
+export type ErasureRequest = {
+  /** Only events of these classes. Defaults to all erasable classes, which is all but control. */
+  classes?: Class[];
+  /** Only count the events. */
+  dry_run?: boolean;
+  /** Only events from this time on; same syntax as a query's `from`. */
+  from?: string;
+  /** Select events by `_id`. */
+  ids?: string[];
+  /** Do not keep the filter; matching events that arrive later are not erased. */
+  no_late?: boolean;
+  /** Stored with the request on every node permanently, so do not name anyone in it. */
+  reason?: string;
+  /** A PromQL selector, such as `logins_total{user="anna"}`. It is kept as secret as `where`. */
+  series?: string;
+  /** Only events before this time. */
+  to?: string;
+  /** A VQL filter. It leaves this node only encrypted, if other members must search too. */
+  where?: string;
+};
+
+/** Response of `POST /v1/privacy/erase`: what the request matched and what was started. */
+export type ErasureStarted = {
+  /** The requests that erase the data of user accounts. */
+  account_requests?: string[];
+  /** User accounts that the filter names; for admins only. */
+  accounts?: Account[];
+  /** Counts by class. */
+  classes: Record<string, FoundClass>;
+  /** Number of events. */
+  events: number;
+  /** Number of matching events under a legal hold. */
+  held: number;
+  /** Until when late events are searched for, RFC 3339; null if they are not. */
+  late_until: string | null;
+  /** This node may lack matching events, so every member searches for more. */
+  members_search: boolean;
+  /** Data that this node may lack, so there may be more events. */
+  missing: Missing[];
+  /** Time of the newest event, RFC 3339. */
+  newest: string | null;
+  /** Event counts by the node that wrote them. */
+  nodes: Record<string, number>;
+  /** Time of the oldest event, RFC 3339. */
+  oldest: string | null;
+  /** Why the count is incomplete. */
+  partial_reason?: string;
+  /** Number of control records that list the events. */
+  records: number;
+  /** Request id; null for a dry run or if there was nothing to erase. */
+  request: string | null;
+  /** A sample of the event ids. */
+  samples: string[];
+  /** The series that an erasure matches. The other counts have their records as events of class `metrics`. */
+  series?: FoundSeries;
+  /** Number of events in `ids` that this node does not hold. */
+  unknown: number;
+};
+
+/** The progress of an erasure on all members. `held`: It is done except for events under a legal hold. `late`: It is past its deadline. */
+export type ErasureState = "done" | "held" | "under way" | "late";
+
+/** One erasure request in `GET /v1/privacy/erasures`. */
+export type ErasureStatus = {
+  /** Time of the request, RFC 3339. */
+  at: string;
+  /** The node that made the request. */
+  by: string;
+  /** The time by which every member should be done, RFC 3339. */
+  deadline: string;
+  /** Number of events that it lists. */
+  events: number;
+  /** Until when this node searches for late events, RFC 3339; null if it does not. */
+  late_until: string | null;
+  /** Progress of each member. */
+  members: MemberErasure[];
+  /** Free-text reason. */
+  reason: string;
+  /** The request id. */
+  request: string;
+  state: ErasureState;
+};
+
+/** The response body. */
+export type Erasures = {
+  erasures: ErasureStatus[];
+};
+
+/** The body of every error response: `{"error": …}`. */
+export type Error = {
+  code: string;
+  hint?: string;
+  message: string;
+  /** The query with the error underlined, for a terminal. */
+  rendered?: string;
+  /** Byte range of the error in `q`. */
+  span?: Span;
+};
+
+export type ErrorAnswer = {
+  error: Error;
+};
+
+/** The events around an event. */
+export type EventContext = {
+  /** The queried state. Two nodes with the same `frontier` hold the same events; `arrival` is the local sequence number. A complete answer holds every event that a member had sealed by `time`, which is less than five seconds before the query. */
+  as_of: AsOf;
+  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. */
+  complete: boolean;
+  /** Probable mistakes in the query; absent if there are none. */
+  hints?: string[];
+  missing: Missing[];
+  partial_reason?: string;
+  problem_count?: number;
+  problems?: string[];
+  rows: Row[];
+  stats?: QueryStats;
+};
+
+/** The query plan, without the token's scope. Filters and pipes are written in VQL. */
+export type Explanation = {
+  /** Subqueries in pipes, which run first. Subqueries in filters appear in `filter`. */
+  asks_first: string[];
+  /** The filter applied to each event, including every directly following `where`. */
+  filter: string;
+  /** Start of the time range, inclusive; null if unbounded. */
+  from: string | null;
+  /** Operation that collects the rows of `steps`. */
+  head: string;
+  /** Human-readable plan, one step per line. */
+  lines: string[];
+  /** The condition that a body's terms must meet for it to be read. */
+  prune: string;
+  /** Pipes that run in memory on the output of the head. */
+  rest: string[];
+  /** Pipes that run on each matching event as it is read. */
+  steps: string[];
+  /** Whether rows are streamed newest first, so that reading stops when the page is full. */
+  streams: boolean;
+  /** End of the time range, exclusive; null if unbounded. */
+  to: string | null;
+};
+
+/** The credentials in a request. */
+export type FactorRemoval = {
+  /** One-time code or recovery code, if the account has a second factor. */
+  code?: string;
+  /** `totp`, or the id of a passkey. */
+  factor: string;
+  /** Alternative to `code`: the result of PublicKeyCredential.toJSON(). */
+  passkey?: PasskeyCredential | null;
+  password: string;
+};
+
+/** The second factors of an account. */
+export type FactorsStatus = {
+  passkeys: PasskeyStatus[];
+  recovery_codes_left: number;
+  /** Whether an authenticator app is set up. */
+  totp: boolean;
+};
+
+export type FieldCount = {
+  hits: number;
+  name: string;
+};
+
+/** Response of `/v1/fields`. */
+export type Fields = {
+  /** The queried state. Two nodes with the same `frontier` hold the same events; `arrival` is the local sequence number. A complete answer holds every event that a member had sealed by `time`, which is less than five seconds before the query. */
+  as_of: AsOf;
+  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. */
+  complete: boolean;
+  fields: FieldCount[];
+  /** Probable mistakes in the query; absent if there are none. */
+  hints?: string[];
+  missing: Missing[];
+  more: boolean;
+  partial_reason?: string;
+  problem_count?: number;
+  problems?: string[];
+  stats?: QueryStats;
+};
+
+/** Response of `POST /v1/auth/setup`. */
+export type FirstAdmin = {
+  /** The id of the new user. */
+  user: string;
+};
+
+/** A fork: two different headers for one position in a log. */
+export type ForkStatus = {
+  /** The author's name. */
+  author: string;
+  /** The two header hashes. */
+  hashes: string[];
+  /** The forked log's id. */
+  log: string;
+  /** The sequence number that was used twice. */
+  seq: number;
+};
+
+/** Summary of the events that match an erasure request or a report. */
+export type Found = {
+  /** User accounts that the filter names; for admins only. */
+  accounts?: Account[];
+  /** Counts by class. */
+  classes: Record<string, FoundClass>;
+  /** Number of events. */
+  events: number;
+  /** Number of matching events under a legal hold. */
+  held: number;
+  /** Data that this node may lack, so there may be more events. */
+  missing: Missing[];
+  /** Time of the newest event, RFC 3339. */
+  newest: string | null;
+  /** Event counts by the node that wrote them. */
+  nodes: Record<string, number>;
+  /** Time of the oldest event, RFC 3339. */
+  oldest: string | null;
+  /** Why the count is incomplete. */
+  partial_reason?: string;
+  /** A sample of the event ids. */
+  samples: string[];
+  /** The series that an erasure matches. The other counts have their records as events of class `metrics`. */
+  series?: FoundSeries;
+  /** Number of events in `ids` that this node does not hold. */
+  unknown: number;
+};
+
+/** Counts for one class. */
+export type FoundClass = {
+  /** Number of events. */
+  events: number;
+  /** Counts by the field that contains the subject (reports only). */
+  fields?: Record<string, number>;
+  /** Counts by source (reports only). */
+  sources?: Record<string, number>;
+};
+
+/** What an erasure takes of metrics. */
+export type FoundSeries = {
+  /** Number of samples that no query finds afterwards. */
+  samples: number;
+  /** How many of them lie outside the requested times, but arrived in the same hour as one within. */
+  samples_of_other_times: number;
+  /** Number of series. */
+  series: number;
+  /** How many of their values stay in the log without labels, because they share a record with other series. */
+  unlabelled_values: number;
+};
+
+/** A role with its scope. */
+export type Grant = {
+  /** The classes that may be queried. */
+  classes: string[];
+  /** Filter applied to every query; empty if there is none. */
+  filter: string;
+  role: RoleName;
+  /** Set if the scope may not do what its creator intended. */
+  warning?: string;
+};
+
+/** A group. */
+export type Group = {
+  /** Identity provider groups whose members belong to this group. */
+  external: string[];
+  /** The role granted to its members. */
+  grant: Grant | null;
+  /** The group's id. */
+  id: string;
+  /** Ids of the users that an administrator added. */
+  members: string[];
+  /** The group's name. */
+  name: string;
+};
+
+/** Request of `PUT /v1/groups/{group}`, which replaces everything except the members. */
+export type GroupRequest = {
+  /** Allowed classes, as for a token. */
+  classes?: string[] | null;
+  /** Identity provider groups whose members belong to this group. */
+  external?: string[];
+  /** Filter, as for a token; stored in the control log permanently. */
+  filter?: string;
+  /** `reader`, `writer`, `operator`, `admin` or `none`. */
+  role?: "reader" | "writer" | "operator" | "admin" | "none" | null;
+};
+
+/** Response of `GET /v1/groups`. */
+export type Groups = {
+  groups: Group[];
+};
+
+/** Counts of the events with these field values. Among several series, one with empty `fields` combines all remaining events. */
+export type HitSeries = {
+  fields: Record<string, string>;
+  timestamps: string[];
+  total: number;
+  values: number[];
+};
+
+/** Response of `/v1/hits`. */
+export type Hits = {
+  /** The queried state. Two nodes with the same `frontier` hold the same events; `arrival` is the local sequence number. A complete answer holds every event that a member had sealed by `time`, which is less than five seconds before the query. */
+  as_of: AsOf;
+  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. */
+  complete: boolean;
+  /** Probable mistakes in the query; absent if there are none. */
+  hints?: string[];
+  missing: Missing[];
+  partial_reason?: string;
+  problem_count?: number;
+  problems?: string[];
+  series: HitSeries[];
+  stats?: QueryStats;
+  step_s: number;
+  total: number;
+};
+
+/** `POST /v1/privacy/holds` */
+export type HoldRequest = {
+  /** Class names; defaults to all but control. */
+  classes?: string[] | null;
+  /** Replicate the filter unencrypted, for members that run an earlier release; it is then stored permanently. */
+  clear_text?: boolean;
+  /** VQL filter without pipes; empty matches every event. */
+  filter?: string;
+  /** Start of the event time range (inclusive), RFC 3339; unbounded if absent. */
+  from?: string | null;
+  /** The hold's name: letters, digits, `-`, `_`, `.`. */
+  name: string;
+  /** Free-text reason. */
+  reason?: string;
+  /** End of the event time range (exclusive); unbounded if absent. */
+  to?: string | null;
+};
+
+/** The state of a legal hold. */
+export type HoldStatus = {
+  /** Whether it is in force; false once it is released. */
+  active: boolean;
+  /** The name of the node that placed it. */
+  by: string;
+  /** Class names. */
+  classes: string[];
+  /** Whether the filter is stored unencrypted in the control log, where it stays after a release. */
+  clear_text: boolean;
+  /** The filter; empty for every event, `(erased)` after the release of an encrypted one. */
+  filter: string;
+  /** Start of the event time range (inclusive), RFC 3339; null if unbounded. */
+  from: string | null;
+  id: string;
+  name: string;
+  /** When it was placed, RFC 3339. */
+  placed: string;
+  /** Free-text reason. */
+  reason: string;
+  /** End of the event time range (exclusive); null if unbounded. */
+  to: string | null;
+};
+
+/** Response of `GET /v1/privacy/holds`. */
+export type Holds = {
+  holds: HoldStatus[];
+};
+
+/** `POST /v1/import`. */
+export type Imported = {
+  /** Number of blocks in the archive. */
+  blocks: number;
+  /** Why other such objects, for which the archive has events, were not rewritten. */
+  failed_repairs: string[];
+  /** Number of those blocks that added new data. */
+  new_blocks: number;
+  /** Number of events of all classes in the new blocks. */
+  new_events: number;
+  /** Number of damaged or missing cold storage objects that were rewritten from the imported events. */
+  repaired_objects: number;
+};
+
+/** The current state of an incident. */
+export type Incident = {
+  /** Present if a metric rule or a client of the Alertmanager API has raised it. */
+  alert?: IncidentAlert;
+  /** Other ids under which it was notified or may be known on other nodes. */
+  aliases: string[];
+  /** The assignee. */
+  assigned: string | null;
+  /** Time of the last evidence or of the last decision that changed its state. */
+  changed: string;
+  /** What the rule is about and what to do; may be empty. */
+  description: string;
+  /** When it resolves automatically unless more evidence arrives; null if that does not depend on time. */
+  ends: string | null;
+  /** Number of events in its evidence. */
+  events: number;
+  /** Event time of the first evidence. */
+  from: string;
+  id: string;
+  /** The incidents that inhibit its notifications. */
+  inhibited_by: string[];
+  /** The labels that silences and routes match on. */
+  labels: Record<string, string>;
+  /** The receivers that are notified of it. */
+  receivers: string[];
+  /** The id of the rule. */
+  rule: string;
+  /** How urgent it is. */
+  severity: SeverityName;
+  /** The silences that cover it. */
+  silenced_by: string[];
+  state: IncidentState;
+  /** The people who acknowledged or resolved it, in order. */
+  taken_by: string[];
+  /** A summary of the problem. */
+  title: string;
+  /** Event time of the last evidence. */
+  to: string;
+  /** Until when it is acknowledged or silenced; null means for as long as it lasts. */
+  until: string | null;
+};
+
+/** The alert behind an incident, as Prometheus would describe it. */
+export type IncidentAlert = {
+  annotations: Record<string, string>;
+  /** The PromQL expression of its rule; empty if that is unknown. */
+  expr: string;
+  /** The id under which its rule is stored; empty if it was received. */
+  file: string;
+  /** Where its sender shows it. The sender chooses this text, which need not be a safe link. */
+  generator_url: string;
+  /** The labels of its series and of its rule, and `alertname`. */
+  labels: Record<string, string>;
+};
+
+/** The state of an incident. */
+export type IncidentState = "open" | "acknowledged" | "silenced" | "historical" | "resolved";
+
+/** `GET /v1/incidents/{id}` */
+export type IncidentStory = {
+  /** Ids of the first events that triggered the incident. */
+  evidence: string[];
+  /** The current state. */
+  incident: Incident;
+  /** The incident's history, in order. */
+  timeline: TimelineEntryStatus[];
+  /** Which receivers were or were not notified and why, one sentence each. */
+  why: string[];
+};
+
+/** Response of `GET /v1/incidents`. */
+export type Incidents = {
+  incidents: Incident[];
+  /** Whether more incidents match than the limit allowed. */
+  more: boolean;
+};
+
+/** State of the index. */
+export type IndexStatus = {
+  /** Everything up to this local sequence number is indexed. */
+  arrival: number;
+  /** Durable bytes that are not indexed yet. Queries scan them. */
+  lag_bytes: number;
+  /** Rebuilds of the index or of some of its partitions since the process started. */
+  rebuilds: number;
+  /** Number of index partitions. */
+  shelves: number;
+};
+
+/** The response body. */
+export type IngestAnswer = {
+  /** Number of events that are durable. */
+  accepted: number;
+  error?: Error;
+  /** The blocks of the node's signed log that hold the events. */
+  receipt: Receipt | null;
+  /** The first 100 rejected lines; `rejected_total` counts all of them. */
+  rejected: RejectedLine[];
+  rejected_total: number;
+  /** Present and true if an earlier request had already stored all events. */
+  replayed?: boolean;
+  /** Number of events that had no time and got their arrival time. */
+  time_assumed: number;
+};
+
+/** Ingest counters since the process started. */
+export type IngestStatus = {
+  /** Acknowledged events of class logs. */
+  accepted: number;
+  /** Events accepted, not yet durable. */
+  pending: number;
+  /** Size of the pending events in bytes. */
+  pending_bytes: number;
+  /** Events refused because a queue or the disk was full. */
+  refused: number;
+  /** All sources that are named in the settings or have received input. */
+  sources: SourceStatus[];
+};
+
+export type InvitationRequest = {
+  for_s?: number | null;
+  /** For users who lost their second factors. Otherwise the factors are kept, and the invitation alone does not allow signing in. */
+  remove_second_factors?: boolean;
+};
+
+/** A new ticket. */
+export type Invite = {
+  /** Expiry time, RFC 3339. */
+  expires: string;
+  /** Names the ticket without revealing it. Earlier releases send none. */
+  id: string;
+  /** The text to give to the joining node. */
+  ticket: string;
+};
+
+/** Request of `POST /v1/invites`. */
+export type InviteRequest = {
+  /** Validity of the ticket in seconds. */
+  for_s?: number;
+  /** Name for the new node; if empty, it keeps its own. */
+  name?: string;
+  /** The profile of a node that joins with the ticket. */
+  profile?: ProfileName;
+  /** Left out if it is 1, because earlier releases refuse the field. */
+  uses?: Uses;
+};
+
+/** Whether a ticket is accepted. `used`: It has no use left. */
+export type InviteState = "good" | "used" | "expired" | "revoked";
+
+/** A ticket as `GET /v1/invites` lists it, without its secret. */
+export type InviteStatus = {
+  /** Expiry time, RFC 3339. */
+  expires: string;
+  id: string;
+  /** The name of the node that used it last. */
+  last_used_by: string | null;
+  /** Name for the new node. If empty, it keeps its own. */
+  name: string;
+  /** The profile of a node that joins with the ticket. */
+  profile: ProfileName;
+  state: InviteState;
+  /** How many nodes have used it. */
+  used: number;
+  uses: Uses;
+};
+
+/** Response of `GET /v1/invites`. */
+export type Invites = {
+  invites: InviteStatus[];
+};
+
+/** Where a member admits the holders of the shared secret. */
+export type JoinOffer = {
+  /** Its peer addresses. */
+  addresses: string[];
+  /** The cluster's id. */
+  cluster: string;
+  /** Number of nodes that the cluster has ever admitted, including its founder. */
+  members: number;
+  /** The member's key. */
+  node: string;
+  /** A hash of the request's nonce and the fields above, keyed with the secret. */
+  proof: string;
+};
+
+/** Request of `POST /v1/join/offer`, by a node that holds the shared secret. */
+export type JoinOfferRequest = {
+  /** 32 fresh random bytes, in hexadecimal. */
+  nonce: string;
+  /** A hash of the nonce, keyed with the secret. */
+  proof: string;
+};
+
+/** Request of `POST /v1/join`. */
+export type JoinRequest = {
+  /** A ticket or `host:port`. */
+  target: string;
+};
+
+/** Whether a node was admitted. `pending`: The other side has not approved yet. */
+export type JoinState = "joined" | "pending";
+
+/** The state of a join request. */
+export type JoinStatus = {
+  /** The member that admits the node. */
+  by: string;
+  /** The cluster's id. */
+  cluster: string;
+  /** Human-readable description of what happens next. */
+  message: string;
+  /** For `joined`: a bearer secret for `GET /v1/cluster` and `POST /v1/sync` on this node, valid for a day. With it the caller may watch the node catch up, although it has no credentials of the new cluster. */
+  pass?: string;
+  /** To poll while it is `pending`, repeat the request with the same target. */
+  state: JoinState;
+  /** Which of the node's events the cluster does not receive; absent if it receives all. */
+  warning?: string;
+  /** For `pending`: four words that both sides show. */
+  words: string;
+};
+
+/** A rule that keeps some events longer. */
+export type KeepStatus = {
+  /** How long they are kept, in seconds. */
+  age_s: number;
+  /** A VQL filter that selects the events. */
+  filter: string;
+  name: string;
+};
+
+/** An erasure request. */
+export type KnownErasure = {
+  /** Time of the request, RFC 3339. */
+  at: string;
+  /** Whether this node has destroyed its copies of the events. */
+  done: boolean;
+  /** Number of events that it lists. */
+  events: number;
+  /** The request id. */
+  request: string;
+};
+
+/** Response of `GET /v1/peers/{peer}/lag`. */
+export type Lag = {
+  logs: LogLag[];
+};
+
+export type LdapLogin = {
+  /** Set session cookies instead of returning the secret. */
+  cookie?: boolean;
+  /** Device token from an earlier sign-in; with it, failed attempts by others do not rate-limit this client. */
+  device?: string | null;
+  name: string;
+  password: string;
+};
+
+/** The settings under `sso.ldap`. */
+export type LdapSettings = {
+  bind_dn: string | null;
+  group_base: string | null;
+  offline_sign_in: boolean;
+  url: string;
+  user_base: string;
+  user_filter: string;
+};
+
+/** An occurrence of a token secret in an event. The secret itself is not included. */
+export type LeakedSecret = {
+  /** The `_id` of the event. */
+  event: string;
+  /** The field that contains the secret. */
+  field: string;
+  state: LeakedTokenState;
+  /** The event time, RFC 3339. */
+  time: string;
+  /** Token name; empty if no token of this cluster has this secret. */
+  token: string;
+};
+
+/** `GET /v1/audit/secrets` */
+export type LeakedSecrets = {
+  /** Why the list may be incomplete; absent if it is complete. */
+  partial_reason?: string;
+  /** One entry per field that contains a secret, newest event first. */
+  secrets: LeakedSecret[];
+};
+
+/** Whether a leaked secret is still accepted. `unknown`: No token of this cluster has this secret. */
+export type LeakedTokenState = "good" | "expired" | "revoked" | "unknown";
+
+/** Response of `POST /v1/leave`. */
+export type Left = {
+  /** Whether the remaining members are known to hold every event that it accepted. */
+  drained: boolean;
+  left: boolean;
+  /** Events that only it is known to hold, partly estimated. There may be more if it was not drained. */
+  lost_events: number;
+  /** What is or may be lost, in words; empty if nothing is. */
+  warning: string;
+};
+
+/** The data of one server-sent event. */
+export type LiveUpdate = {
+  changed: Topic[];
+};
+
+/** The head of one log. */
+export type LogEnd = {
+  /** The author's name. */
+  author: string;
+  /** Number of blocks. */
+  blocks: number;
+  /** Hash of the last header. */
+  hash: string;
+  /** The log's id. */
+  log: string;
+  state: LogState;
+};
+
+/** The difference in one log between this node and a peer: `GET /v1/peers/{peer}/lag`. */
+export type LogLag = {
+  /** The author's name. */
+  author: string;
+  /** What is being done about the difference, or why replication is stalled. */
+  explanation: string;
+  /** The log's id. */
+  log: string;
+  /** Blocks with a body that is missing here. */
+  missing_bodies: number;
+  /** Blocks held here. */
+  ours: number;
+  /** Blocks that the peer reported holding. Null if it reported nothing for this log. */
+  theirs: number | null;
+};
+
+/** How much is logged. Each level includes those before it. */
+export type LogLevel = "error" | "warn" | "info" | "debug" | "trace";
+
+/** The body of `PUT /v1/logging`. */
+export type LogLevelRequest = {
+  /** Seconds after which the modules return to their level at the start; 900 if absent. */
+  for_s?: number | null;
+  /** The new level. */
+  level: LogLevel;
+  /** The modules to change; `all` if there are none. */
+  modules?: LogModule[];
+  /** Keep the level until the node restarts. */
+  until_restart?: boolean;
+};
+
+/** The response of `/v1/logging`. */
+export type LogLevels = {
+  /** The filter with which the process started: `RUST_LOG`, or `warn`. */
+  default: string;
+  /** The levels that were set since, and have not ended. */
+  overrides: LogOverride[];
+};
+
+/** The response of `GET /v1/logging/lines`. */
+export type LogLines = {
+  /** Number of earlier lines that are no longer in memory. */
+  dropped: number;
+  /** The most recent lines, oldest first, without secrets and the text of queries. */
+  lines: string[];
+};
+
+/** A part of the node with its own log level. */
+export type LogModule = "all" | "replication" | "ingest" | "queries" | "notification" | "retention" | "erasure" | "storage" | "http";
+
+/** A level that was set on the running node. */
+export type LogOverride = {
+  /** Its level. */
+  level: LogLevel;
+  /** The module. */
+  module: LogModule;
+  /** When the level ends, RFC 3339. Absent if it lasts until the node restarts. */
+  until?: string;
+};
+
+/** Whether a log can still grow. `ended`: Its author is no longer a member. `frozen`: It has a fork. */
+export type LogState = "open" | "ended" | "frozen";
+
+/** The credentials in a request. */
+export type Login = {
+  /** One-time code or recovery code, if the account has a second factor. */
+  code?: string;
+  /** Set cookies instead of returning `session` and `device`. */
+  cookie?: boolean;
+  /** Device token from an earlier sign-in; with it, failed attempts by others do not rate-limit this client. */
+  device?: string | null;
+  name: string;
+  /** Alternative to `code`: the result of PublicKeyCredential.toJSON(). */
+  passkey?: PasskeyCredential | null;
+  password: string;
+};
+
+/** The signed-in user and their session. */
+export type Me = {
+  /** Absolute expiry time, RFC 3339. */
+  ends: string;
+  /** Expiry time unless the session is renewed, RFC 3339. */
+  expires: string;
+  /** The user's own role and those of the groups. */
+  grants: Grant[];
+  /** The user's groups, including those from the identity provider. */
+  groups: string[];
+  /** How the user signed in. */
+  method: string;
+  user: User;
+};
+
+/** Erasure progress of one member. */
+export type MemberErasure = {
+  /** Number of events that it did not hold. */
+  absent: number;
+  /** Number of events that it destroyed. */
+  destroyed: number;
+  /** Number of events that a legal hold retains there. */
+  held: number;
+  /** The node name. */
+  node: string;
+  /** The member was removed, and the row describes its objects in cold storage. */
+  removed: boolean;
+  /** Whether it has erased the events named so far, but has not searched for further ones. */
+  searching: boolean;
+  /** When the member finished, or when the wait for it started. */
+  since: string;
+  state: MemberErasureState;
+  /** What the erasure has not reached there, such as unreadable objects. */
+  unreached: string[];
+};
+
+/** The progress of an erasure on one member. `held`: It is done except for events under a legal hold. */
+export type MemberErasureState = "done" | "held" | "waiting";
+
+/** A member that may hold events which this node lacks; `behind_events` is null if their number is unknown. */
+export type Missing = {
+  /** Events known to exist but not held here. Null if unknown. */
+  behind_events: number | null;
+  /** What `reason` says, for programs; absent for other reasons. */
+  kind?: MissingKind;
+  /** When the member was last seen, RFC 3339. */
+  last_heard: string | null;
+  /** The member's name. */
+  node: string;
+  /** Seal time of the oldest missing block, RFC 3339. */
+  oldest_missing: string | null;
+  /** Why the data may be missing. */
+  reason: string;
+};
+
+/** The reasons for missing data that callers treat specially. */
+export type MissingKind = "offline" | "archived" | "deleted" | "other";
+
+/** Whether the node accepts events, and if not, why. */
+export type ModeCode = "ok" | "no_space" | "store" | "fenced" | "stopping" | "unknown";
+
+/** An invitation to set a password. */
+export type NewInvitation = {
+  /** Expiry time, RFC 3339. */
+  expires: string;
+  /** The secret, which is shown only once. */
+  invitation: string;
+  /** The page on which the user accepts it. */
+  url: string;
+  /** The id of the invited user. */
+  user: string;
+};
+
+export type NewPasskey = {
+  /** The result of PublicKeyCredential.toJSON(). */
+  credential: PasskeyCredential;
+  label?: string;
+};
+
+/** The credentials in a request. */
+export type NewPassword = {
+  /** One-time code or recovery code, if the account has a second factor. */
+  code?: string;
+  new_password: string;
+  /** Alternative to `code`: the result of PublicKeyCredential.toJSON(). */
+  passkey?: PasskeyCredential | null;
+  password: string;
+};
+
+/** Why a notification did not arrive. */
+export type NotificationFailure = {
+  /** The reason. */
+  error: string;
+  /** The receiver rejected it, so trying again does not help. */
+  refused: boolean;
+  /** How often it had been tried by then. */
+  tries: number;
+};
+
+/** The settings under `sso.oidc`. */
+export type OidcSettings = {
+  client_id: string;
+  device_flow: boolean;
+  groups_claim: string;
+  issuer: string;
+  /** The address to register with the identity provider. */
+  redirect_uri: string;
+  scopes: string[];
+};
+
+/** The result of `navigator.credentials.create` or `get`. */
+export type PasskeyCredential = {
+  id: string;
+  response: AuthenticatorResponse;
+};
+
+/** A registered passkey. */
+export type PasskeyStatus = {
+  /** The host name that it is bound to. */
+  host: string;
+  id: string;
+  /** The name chosen by its owner. */
+  label: string;
+};
+
+/** The credentials in a request. */
+export type PasswordProof = {
+  /** One-time code or recovery code, if the account has a second factor. */
+  code?: string;
+  /** Alternative to `code`: the result of PublicKeyCredential.toJSON(). */
+  passkey?: PasskeyCredential | null;
+  password: string;
+};
+
+/** A cause of a member's state. */
+export type PeerCause = "reports_removal" | "unknown_to_peer" | "wrong_key" | "connection_replaced" | "clock_off" | "other";
+
+/** A member's replication state, as this node sees it. `catching up`: This node lacks what the member has. `behind`: The member lacks what this node has. `pending`: It waits for approval to join. */
+export type PeerState = "this node" | "in step" | "catching up" | "behind" | "connecting" | "offline" | "pending" | "removed";
+
+/** A member, as listed by `GET /v1/peers`. */
+export type PeerStatus = {
+  /** The addresses that the peer advertises. */
+  addresses: string[];
+  /** Blocks that this node holds and the peer lacks. */
+  ahead_blocks: number | null;
+  /** Events that this node holds and the peer lacks. */
+  ahead_events: number | null;
+  /** Blocks that the peer is known to hold and this node lacks. */
+  behind_blocks: number | null;
+  /** Events that the peer is known to hold and this node lacks. Estimated from blocks if `behind_exact` is false. Null if unknown. */
+  behind_events: number | null;
+  /** Whether `behind_events` is exact. */
+  behind_exact: boolean;
+  /** What `reason` says, for programs, as far as it has a remedy of its own. */
+  causes?: PeerCause[];
+  /** Estimated seconds until in sync, at the current rate. */
+  eta_s: number | null;
+  /** Number of protocol violations, by kind. */
+  faults: Record<string, number>;
+  /** When the peer was last seen, RFC 3339. */
+  last_heard: string | null;
+  /** Milliseconds since the peer was last seen. */
+  last_heard_ms: number | null;
+  /** The member's name. */
+  name: string;
+  /** The member's public key. */
+  node: string;
+  /** Seal time of the oldest block that is missing here, RFC 3339. */
+  oldest_missing: string | null;
+  /** Transport and address of the connection: `quic 10.0.0.5:7701`. */
+  path: string;
+  /** Its profile; empty while it waits for approval. */
+  profile: ProfileName | "";
+  /** Why the member is not in sync; empty if it is. */
+  reason: string;
+  /** Bytes received from the peer over the current connection, including block ranges. */
+  received_bytes: number;
+  /** Round-trip time in milliseconds. */
+  rtt_ms: number | null;
+  /** Bytes sent to the peer over the current connection, including block ranges. */
+  sent_bytes: number;
+  /** When it became a member or requested to join, RFC 3339. */
+  since: string | null;
+  state: PeerState;
+  /** The peer's program version. */
+  version: string;
+  /** For a `pending` node: the words to compare on both sides. */
+  words: string;
+};
+
+/** Response of `GET /v1/peers`. */
+export type Peers = {
+  peers: PeerStatus[];
+};
+
+/** A problem that the node found in itself. It opens an incident if it lasts. */
+export type ProblemStatus = {
+  /** What is wrong. The same sentence is among the warnings. */
+  detail: string;
+  /** Whether something has stopped working, as opposed to being about to. */
+  failed: boolean;
+  /** What an operator does about it. */
+  fix: string;
+  /** The built-in rule of the incident, such as `vigil.member.damaged`. */
+  rule: string;
+};
+
+/** How much of the cluster's data a member stores. `full`: It replicates the events of other members. `edge`: It stores only its own events. */
+export type ProfileName = "full" | "edge";
+
+/** Request of `POST /v1/users/{user}/profile`. Omitted fields are unchanged. */
+export type ProfileRequest = {
+  /** The e-mail address. */
+  email?: string | null;
+  /** The full name. */
+  full_name?: string | null;
+  /** The login name. */
+  name?: string | null;
+};
+
+/** Data at the start of logs that a hold or keep rule protects. */
+export type Protected = {
+  /** `hold NAME` or `keep NAME`. */
+  by: string;
+  /** The earliest time of that data, RFC 3339. */
+  from: string;
+  /** Number of logs whose oldest data it protects. */
+  logs: number;
+};
+
+/** Who signed an event, and who holds it. */
+export type Provenance = {
+  /** The name of the node that signed the event. */
+  author: string;
+  /** Its key. */
+  author_key: string;
+  /** The number of the block in its log. */
+  block: number;
+  /** The hash of the block's header, hexadecimal. */
+  block_hash: string;
+  /** The time of a checkpoint that covers the event, RFC 3339. */
+  checkpoint: string | null;
+  /** The place of the event in the block. */
+  offset: number;
+  /** Why they do not hold; empty when they do. */
+  problem: string;
+  /** Every member, this node first. */
+  replicas: ReplicaStatus[];
+  /** The signature of the header, hexadecimal. */
+  signature: string;
+  /** Signature and Merkle path were checked just now. */
+  verified: boolean;
+  /** The members that confirmed this checkpoint. */
+  witnesses: string[];
+};
+
+/** The result of a query. */
+export type QueryAnswer = {
+  /** The queried state. Two nodes with the same `frontier` hold the same events; `arrival` is the local sequence number. A complete answer holds every event that a member had sealed by `time`, which is less than five seconds before the query. */
+  as_of: AsOf;
+  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. */
+  complete: boolean;
+  cursor: string | null;
+  explain?: Explanation;
+  /** Probable mistakes in the query; absent if there are none. */
+  hints?: string[];
+  missing: Missing[];
+  partial_reason?: string;
+  problem_count?: number;
+  problems?: string[];
+  rows: Row[];
+  stats?: QueryStats;
+};
+
+export type QueryParameters = {
+  archive?: boolean;
+  class?: Class;
+  cursor?: string | null;
+  explain?: boolean;
+  extra_filters?: string | string[];
+  format?: "json" | "ndjson" | "csv";
+  from?: string | number;
+  lang?: "vql" | "logsql";
+  limit?: number;
+  /** VQL query; required unless `query` is given */
+  q?: string;
+  /** The query as a JSON tree, instead of `q` */
+  query?: Record<string, unknown>;
+  timeout?: string | number;
+  to?: string | number;
+};
+
+/** The cost of a query. */
+export type QueryStats = {
+  bytes_read: number;
+  candidates: number;
+  /** CPU time across all threads, in microseconds. */
+  cpu_us: number;
+  elapsed_ms: number;
+  /** Number of block bodies read. */
+  frames_read: number;
+  /** Number of rows aggregated from columns, without rebuilding them. */
+  rows_by_columns: number;
+  rows_matched: number;
+  rows_read: number;
+  /** Number of index partitions. */
+  shelves: number;
+  /** Number of index partitions that were skipped. */
+  shelves_pruned: number;
+};
+
+/** `POST /v1/rebuild`. */
+export type RebuildRequest = {
+  /** Do not rebuild, but stop waiting for what the last rebuild has not got back. */
+  accept_loss: boolean;
+};
+
+/** The stage of a rebuild. */
+export type RebuildStage = "done" | "none" | "requested" | "failed" | "recovering" | "refilling";
+
+/** The last rebuild: the response of `/v1/rebuild`. */
+export type RebuildStatus = {
+  /** Whether the damage hid where logs ended, so that events that no peer has may be lost uncounted. */
+  ends_unknown: boolean;
+  /** Why it failed; otherwise empty. */
+  error: string;
+  /** Events of all classes that were readable. */
+  kept: number;
+  /** Those of them that are not back. */
+  missing: number;
+  /** Blocks whose headers are not back. Their events are not counted in the other fields. */
+  missing_blocks: number;
+  /** Those of them that were saved as NDJSON when the loss was accepted. */
+  saved: number;
+  /** The directory of those files, on the node's machine; empty if there are none. */
+  saved_to: string;
+  /** Readable events that only the damaged store has, because they follow a lost header. */
+  set_aside: number;
+  stage: RebuildStage;
+  /** Events that were not. */
+  unreadable: number;
+};
+
+export type Receipt = {
+  blocks: ReceiptBlock[];
+  /** `reached` is 1 if the events are on this node's disk, and 0 if `storage.sync: interval` has not synced them yet. Peers are counted only if `replicas` was given. */
+  durable: Durable;
+  log: string;
+};
+
+export type ReceiptBlock = {
+  class: Class;
+  count: number;
+  /** Offset of the first record. */
+  first: number;
+  /** Hash of the block header. */
+  hash: string;
+  seq: number;
+};
+
+/** Response of `GET /v1/receivers`. */
+export type Receivers = {
+  /** The kinds of the channels of each. */
+  channels: Record<string, string[]>;
+  receivers: string[];
+};
+
+/** Response to a change of second factors. */
+export type RecoveryCodes = {
+  /** New recovery codes, which are shown only once; empty if there are no new ones. */
+  recovery_codes: string[];
+};
+
+/** `GET /v1/redundancy`: counts events of the classes logs, metrics and traces. An event may be in several places. */
+export type Redundancy = {
+  /** How many are in cold storage. */
+  archive: number;
+  /** Why cold storage provides no redundancy; empty if it does. */
+  archive_problem: string;
+  /** How many are in the newest backup. */
+  backup: number;
+  /** When it was made, RFC 3339. */
+  backup_made: string;
+  /** Path of the newest backup; empty if none is known. */
+  backup_path: string;
+  /** Why the backup provides no redundancy; empty if it does. */
+  backup_problem: string;
+  /** Events whose only known copy is in a damaged or missing cold storage object. */
+  damaged: number;
+  /** Events on this node's disk, plus those that it moved to cold storage. */
+  events: number;
+  /** Events that another full member reports holding. */
+  members: number;
+  /** The earliest time of those, RFC 3339. */
+  oldest_only_here: string | null;
+  /** Events that would be lost with the disk, because they have no copy or only one on the same disk. */
+  only_here: number;
+};
+
+/** One rejected line, or a run of events that the node refused. */
+export type RejectedLine = {
+  /** Line number in the body, or element number if the body is an array, from 1. If the node refused a run of events, the position of its first among the valid events. */
+  line: number;
+  reason: string;
+};
+
+/** Response of `POST /v1/peers/{peer}/reject`. */
+export type RejectedPeer = {
+  rejected: string;
+};
+
+/** Response of `DELETE /v1/peers/{peer}`. */
+export type RemovedPeer = {
+  /** The addresses that the peer advertises. */
+  addresses: string[];
+  /** Blocks that this node holds and the peer lacks. */
+  ahead_blocks: number | null;
+  /** Events that this node holds and the peer lacks. */
+  ahead_events: number | null;
+  /** Blocks that the peer is known to hold and this node lacks. */
+  behind_blocks: number | null;
+  /** Events that the peer is known to hold and this node lacks. Estimated from blocks if `behind_exact` is false. Null if unknown. */
+  behind_events: number | null;
+  /** Whether `behind_events` is exact. */
+  behind_exact: boolean;
+  /** What `reason` says, for programs, as far as it has a remedy of its own. */
+  causes?: PeerCause[];
+  /** Whether the remaining members are known to hold every event that it accepted. */
+  drained: boolean;
+  /** Estimated seconds until in sync, at the current rate. */
+  eta_s: number | null;
+  /** Number of protocol violations, by kind. */
+  faults: Record<string, number>;
+  /** When the peer was last seen, RFC 3339. */
+  last_heard: string | null;
+  /** Milliseconds since the peer was last seen. */
+  last_heard_ms: number | null;
+  /** Events that only it is known to hold, partly estimated. There may be more if it was not drained. */
+  lost_events: number;
+  /** The member's name. */
+  name: string;
+  /** The member's public key. */
+  node: string;
+  /** Seal time of the oldest block that is missing here, RFC 3339. */
+  oldest_missing: string | null;
+  /** Transport and address of the connection: `quic 10.0.0.5:7701`. */
+  path: string;
+  /** Its profile; empty while it waits for approval. */
+  profile: ProfileName | "";
+  /** Why the member is not in sync; empty if it is. */
+  reason: string;
+  /** Bytes received from the peer over the current connection, including block ranges. */
+  received_bytes: number;
+  /** Round-trip time in milliseconds. */
+  rtt_ms: number | null;
+  /** Bytes sent to the peer over the current connection, including block ranges. */
+  sent_bytes: number;
+  /** When it became a member or requested to join, RFC 3339. */
+  since: string | null;
+  state: PeerState;
+  /** The peer's program version. */
+  version: string;
+  /** What is or may be lost, in words; empty if nothing is. */
+  warning: string;
+  /** For a `pending` node: the words to compare on both sides. */
+  words: string;
+};
+
+/** Request body of `POST /v1/peers/{peer}/rename`. */
+export type Rename = {
+  name: string;
+};
+
+/** What a member has reported of an event. */
+export type ReplicaState = "held" | "pending" | "unknown" | "not_kept";
+
+/** Whether one member has an event. */
+export type ReplicaStatus = {
+  /** Its name. */
+  name: string;
+  /** What it has reported. */
+  state: ReplicaState;
+  /** It is the node that answers. */
+  this_node: boolean;
+};
+
+/** A node's resource usage. */
+export type ResourceStatus = {
+  /** Number of control records, which are never removed. */
+  control_records: number;
+  /** CPU time since the process started. */
+  cpu_ms: number;
+  /** Number of findings in memory. */
+  findings: number;
+  /** Number of incidents in memory. */
+  incidents: number;
+  /** Resident memory. */
+  memory_bytes: number;
+  /** Number of open files and sockets. */
+  open_files: number;
+  /** Maximum number of open files and sockets. */
+  open_files_limit: number;
+  /** Number of erasure requests that are unfinished or lack a receipt on this node. Those that wait only for a legal hold do not count. */
+  pending_erasures: number;
+  /** Size of the log store. The rest of the data directory is mostly the index. */
+  store_bytes: number;
+  /** Number of files in the log store. */
+  store_files: number;
+  /** Number of blocks whose events have not been merged into packs yet. */
+  unmerged_blocks: number;
+  /** Estimated memory used by the counters of window rules. */
+  window_bytes: number;
+  /** Memory limit for those counters: `rules.memory`. */
+  window_bytes_limit: number;
+  /** Bytes written to disk since the process started. */
+  written_bytes: number;
+};
+
+/** `GET /v1/privacy/retention` */
+export type Retention = {
+  /** Retention status of each class. */
+  classes: ClassRetention[];
+  /** `retention.free_disk` as configured; null if unset. */
+  free_disk: string | null;
+  /** Rules that keep some events longer. */
+  keep: KeepStatus[];
+  /** The last action taken to free disk space; empty if none. */
+  made_room: string;
+  /** Why retention is currently not deleting what the rules require; empty if there is no problem. */
+  problem: string;
+};
+
+/** An amount of data due for deletion. */
+export type RetentionAmount = {
+  /** Their size in bytes as ingested. */
+  bytes: number;
+  /** Number of records. */
+  records: number;
+};
+
+/** The risk of a host, user or other event value that incidents refer to. */
+export type RiskStatus = {
+  /** Number of incidents within 30 days, regardless of decisions about them. */
+  incidents: number;
+  /** The name of the label: `host`, or a field by which a rule groups. */
+  label: string;
+  /** Time of the last evidence. */
+  last: string;
+  /** 0 to 100. The worst incident weighs most, and many mild ones never weigh as much as a few severe ones. */
+  score: number;
+  /** Number of distinct ATT&CK tactics named by the rules of its incidents. */
+  tactics: number;
+  /** The label's value. */
+  value: string;
+  /** The highest severity among them. */
+  worst: SeverityName;
+};
+
+export type Risks = {
+  risks: RiskStatus[];
+};
+
+/** What a token or a user may do. */
+export type RoleName = "reader" | "writer" | "operator" | "admin";
+
+/** `POST /v1/users/{user}/role` */
+export type RoleRequest = {
+  /** Classes that queries may see, as for a token. */
+  classes?: string[] | null;
+  /** Filter, as for a token; stored in the control log permanently. */
+  filter?: string;
+  /** `reader`, `writer`, `operator`, `admin` or `none`. */
+  role: "reader" | "writer" | "operator" | "admin" | "none";
+};
+
+/** Values by column name; events have `_time` and `_id`. */
+export type Row = Record<string, unknown>;
+
+/** A record that a version was enabled or the rule was disabled. */
+export type RuleActivation = {
+  /** Time of the change, RFC 3339. */
+  at: string;
+  /** The name of the node on which it was made. */
+  by: string;
+  /** The enabled version; null if the rule was disabled. */
+  version: string | null;
+};
+
+/** `GET /v1/rules/{rule}` */
+export type RuleDetails = {
+  /** The activation history, newest last. */
+  activations: RuleActivation[];
+  /** The version in force. */
+  active_version: string | null;
+  /** The name of the node on which it was edited. */
+  by: string;
+  /** When it was last edited, RFC 3339. */
+  edited: string;
+  id: string;
+  /** Number of latest versions. More than one is a conflict, which an edit resolves. */
+  latest: number;
+  /** The severity of its findings; empty if unspecified. */
+  level: SeverityName | "";
+  /** Why this node cannot use it. */
+  problems: RuleFault[];
+  /** VQL for the events that the rule matches; absent for a correlation. */
+  query?: string;
+  /** Whether it runs. */
+  state: RuleState;
+  /** Its tags, such as techniques of ATT&CK. */
+  tags?: string[];
+  /** The latest text; null while there are several. */
+  text: string | null;
+  /** A one-line summary. */
+  title: string;
+  /** The latest version; null while there are several. */
+  version: string | null;
+  /** All versions, in causal order. */
+  versions: RuleVersion[];
+};
+
+/** `PUT /v1/rules/{rule}` */
+export type RuleEdit = {
+  /** Enable the new version. */
+  activate?: boolean;
+  /** Full hashes of the versions that the editor read; null for the latest that the node knows. */
+  base?: string[] | null;
+  /** YAML in Sigma or Vigil's own format. Its `id` must match the path. */
+  text: string;
+};
+
+/** `POST /v1/rules/{rule}/enable` */
+export type RuleEnable = {
+  /** The version to enable. Defaults to the latest, if there is only one. */
+  version?: string | null;
+};
+
+/** An error or warning in a rule text. */
+export type RuleFault = {
+  /** Column number, from 1. */
+  column: number;
+  /** Dotted key path; empty for the whole text. */
+  field: string;
+  /** Line number, from 1. */
+  line: number;
+  /** What is wrong, and what to do. */
+  message: string;
+  /** The name of the text. */
+  name: string;
+};
+
+/** `GET /v1/rules` */
+export type RuleList = {
+  /** All rules, sorted by id. */
+  rules: RuleStatus[];
+  /** A hash of the versions in force: nodes with the same hash run the same rules. */
+  set: string;
+};
+
+/** What a request did with the text of a rule. `read`: The text was only checked. */
+export type RuleOutcome = "new" | "edited" | "unchanged" | "read";
+
+/** What a rule does now. `broken`: It is enabled, but unusable on this node. */
+export type RuleState = "active" | "off" | "deleted" | "broken";
+
+/** The current state of a rule. */
+export type RuleStatus = {
+  /** The version in force. */
+  active_version: string | null;
+  /** The name of the node on which it was edited. */
+  by: string;
+  /** When it was last edited, RFC 3339. */
+  edited: string;
+  id: string;
+  /** Number of latest versions. More than one is a conflict, which an edit resolves. */
+  latest: number;
+  /** The severity of its findings; empty if unspecified. */
+  level: SeverityName | "";
+  /** Why this node cannot use it. */
+  problems: RuleFault[];
+  /** Whether it runs. */
+  state: RuleState;
+  /** Its tags, such as techniques of ATT&CK. */
+  tags?: string[];
+  /** A one-line summary. */
+  title: string;
+  /** The latest version; null while there are several. */
+  version: string | null;
+};
+
+/** A stored rule. */
+export type RuleStored = {
+  id: string;
+  /** The name of its text. */
+  name: string;
+  /** What happened to it. */
+  outcome: RuleOutcome;
+  /** The version of this text. */
+  version: string;
+};
+
+/** A text that holds a rule, or several that belong together. */
+export type RuleText = {
+  /** Full hashes of the versions that the editor read; null for the latest that the node knows. */
+  base?: string[] | null;
+  /** The name used in error messages, such as a file path. */
+  name?: string;
+  /** YAML in Sigma or Vigil's own format. */
+  text?: string;
+};
+
+/** A version of a rule. */
+export type RuleVersion = {
+  /** Time of the edit, RFC 3339. */
+  at: string;
+  /** The versions that this edit was based on. */
+  base: string[];
+  /** The name of the node on which it was edited. */
+  by: string;
+  /** No later edit is based on this version. */
+  latest: boolean;
+  /** The text; empty if this version deletes the rule. */
+  text: string;
+  /** The version's hash. */
+  version: string;
+};
+
+/** `POST /v1/rules`, `POST /v1/lint/rules` */
+export type RulesRequest = {
+  /** Enable the stored rules. */
+  activate?: boolean;
+  rules: RuleText[];
+};
+
+/** The outcome of storing or linting rule texts. */
+export type RulesStored = {
+  /** Errors in the rejected texts. */
+  refused: RuleFault[];
+  /** The stored rules, in request order. */
+  stored: RuleStored[];
+  /** Constructs that are valid but may be unintended. */
+  warnings: RuleFault[];
+};
+
+/** The state of scraping. */
+export type ScrapeStatus = {
+  /** Number of files and addresses that yield no targets because of an error. */
+  discovery_problems: number;
+  /** Those whose last scrape failed, on whichever node. */
+  down: number;
+  /** Those of which this node could not store all samples. */
+  not_stored: number;
+  /** Those that this node leaves to another. */
+  standby: number;
+  /** Number of targets in this node's settings. */
+  targets: number;
+};
+
+/** A part of a text that a scrubbing rule masks. */
+export type ScrubFinding = {
+  /** The field; null unless the text is an event. */
+  field: string | null;
+  /** Offset of the first masked byte. */
+  from: number;
+  /** The switch that turns the rule on, such as `tokens`. */
+  kind: string;
+  /** The switch and the rule within it, such as `tokens/github`. */
+  rule: string;
+  /** Offset after the last masked byte. */
+  to: number;
+  /** The replacement. */
+  with: string;
+};
+
+/** A text on which to try the scrubbing rules. */
+export type ScrubRequest = {
+  /** The text is one JSON event, so that the rules for fields apply. */
+  event?: boolean;
+  /** Source whose rules apply; defaults to the rules of /v1/ingest. */
+  source?: string | null;
+  /** Use the `strict` preset instead of the node's settings. */
+  strict?: boolean;
+  /** What is scrubbed. */
+  text: string;
+};
+
+/** What the scrubbing rules of a source make of a text. */
+export type ScrubTest = {
+  /** False if the source does not scrub. */
+  enabled: boolean;
+  /** What was masked. */
+  findings: ScrubFinding[];
+  /** The text with its secrets masked. */
+  text: string;
+};
+
+/** The second factors with which an account can answer. */
+export type SecondFactors = {
+  /** Options for PublicKeyCredential.parseRequestOptionsFromJSON; null if it has no passkey for this node. */
+  passkey: unknown;
+  /** The account has an authenticator app. */
+  totp: boolean;
+};
+
+/** State of a node's metrics. */
+export type SeriesStatus = {
+  /** Series that were written through this node in this hour or the last. */
+  active: number;
+  /** The setting `metrics.max_series`. */
+  active_limit: number;
+  /** Size of the files of the series index. */
+  index_bytes: number;
+  /** Blocks that the series index has yet to read, or to read again. */
+  index_lag_blocks: number;
+  /** Memory of the recent samples that are in no file of the series index yet. */
+  index_memory_bytes: number;
+  /** Samples and exemplars of all members in the series index, including repeated ones. */
+  indexed_samples: number;
+  /** Samples that this node has refused since the process started. */
+  refused_samples: number;
+  /** Samples that this node has written to its log since the process started. */
+  written_samples: number;
+};
+
+/** How long a node may accept a session that was revoked on another. */
+export type SessionStatus = {
+  /** Seconds for which this node may accept a session that a member in `unheard` has revoked; 0 if no member is offline. */
+  exposure_s: number;
+  /** Seconds for which a session is valid unless it is renewed. */
+  idle_s: number;
+  /** Maximum lifetime of a session, in seconds. */
+  max_s: number;
+  /** The members that are offline. */
+  unheard: string[];
+  /** Since when they are offline, RFC 3339. Null if one has not been seen since this node started. */
+  unheard_since: string | null;
+};
+
+export type SetupRequest = {
+  email?: string;
+  full_name?: string;
+  name: string;
+  password: string;
+};
+
+/** How urgent a finding or an incident is. */
+export type SeverityName = "informational" | "low" | "medium" | "high" | "critical";
+
+/** A new or renewed session. */
+export type SignInAnswer = {
+  /** After a sign-in with a password: the token to send with the next one. Absent if it is in a cookie. */
+  device?: string;
+  /** Absolute expiry time, RFC 3339. */
+  ends: string;
+  /** Expiry time unless the session is renewed, RFC 3339. */
+  expires: string;
+  /** New recovery codes, which are shown only once. */
+  recovery_codes?: string[];
+  /** The session secret, sent like a token's secret. Absent if the session is in a cookie. */
+  session?: string;
+  /** The id of the user. */
+  user: string;
+};
+
+/** Response of `POST /v1/auth/logout`. */
+export type SignedOut = {
+  signed_out: boolean;
+};
+
+/** The current state of a silence. */
+export type Silence = {
+  /** The author. */
+  by: string;
+  /** When it was created or ended. */
+  changed: string;
+  /** The reason for the silence. */
+  comment: string;
+  /** Who ended it early. */
+  expired_by: string | null;
+  /** Start time. */
+  from: string;
+  id: string;
+  state: SilenceState;
+  /** It covers incidents that pass all of these label tests, each written as `host="web1"`, `!=`, `=~` or `!~`. */
+  tests: string[];
+  /** End time; if it was ended early, the time of that. */
+  until: string;
+};
+
+/** `POST /v1/silences` */
+export type SilenceRequest = {
+  /** The author, if the token is not that person's own. */
+  by?: string | null;
+  /** The reason for the silence. */
+  comment: string;
+  /** Start time, RFC 3339 or `now+2h`. Defaults to now. */
+  from?: string | null;
+  /** Label matchers, such as `host="web1"`, with `=`, `!=`, `=~` or `!~`; an incident must match all of them. */
+  tests: string[];
+  /** End time, as `now+2h` or a timestamp. */
+  until: string;
+};
+
+/** Whether a silence applies. `pending`: It has not begun. */
+export type SilenceState = "pending" | "active" | "expired";
+
+/** Response of `GET /v1/silences`. */
+export type Silences = {
+  silences: Silence[];
+};
+
+/** Counters of one source since the process started. */
+export type SourceStatus = {
+  /** Bytes received, after decompression. */
+  bytes: number;
+  /** The input type: `loki`, `syslog`, `file`, … */
+  door: string;
+  /** Number of events dropped, by pipeline stage. */
+  dropped: Record<string, number>;
+  /** Whether the source accepts input. */
+  enabled: boolean;
+  /** Number of events stored. */
+  events: number;
+  /** Delay of the last event in milliseconds; negative if the sender's clock is ahead. */
+  lag_ms: number;
+  /** Arrival time of the last event, RFC 3339; empty before the first. */
+  last: string;
+  /** Most recent error; empty if there was none. */
+  last_error: string;
+  /** Time of the most recent error, RFC 3339. */
+  last_error_at: string;
+  /** Start of the input that could not be parsed, scrubbed. */
+  last_error_sample: string;
+  /** Addresses that it listens on besides the HTTP port, as written in the settings. */
+  listen: string[];
+  /** The source's name. */
+  name: string;
+  /** Number of events stored as plain text because they did not match their format. */
+  parse_errors: number;
+  /** Number of input items that produced no event. */
+  rejected: number;
+  /** Number of datagrams and connections that could not be accepted. */
+  turned_away: number;
+};
+
+export type Span = {
+  end: number;
+  start: number;
+};
+
+/** The test result of one method. */
+export type SsoCheck = {
+  /** What was found, or what is wrong. */
+  detail: string;
+  method: SsoMethod;
+  /** Whether it works, as far as can be tested without a user. */
+  ok: boolean;
+};
+
+/** A method of single sign-on. */
+export type SsoMethod = "oidc" | "ldap" | "certificate";
+
+/** The methods of single sign-on that are set up. */
+export type SsoMethods = {
+  certificate: boolean;
+  ldap: boolean;
+  oidc: boolean;
+};
+
+/** Response of `POST /v1/sso/test`. */
+export type SsoReport = {
+  /** One entry per configured method. */
+  checks: SsoCheck[];
+};
+
+/** The settings of single sign-on, without secrets. A method that is not set up is null. */
+export type SsoSettings = {
+  certificate: CertificateSettings | null;
+  ldap: LdapSettings | null;
+  oidc: OidcSettings | null;
+};
+
+export type SsoTestRequest = {
+  /** Look up this user and return their groups. */
+  ldap_user?: string | null;
+};
+
+/** A node's identity and health: the response of `GET /v1/status`. */
+export type Status = {
+  /** Scheduled backups; absent without `backup.to`. */
+  backup?: BackupSchedule;
+  /** The certificates that listeners present; absent if there are none. */
+  certificates?: CertificateStatus[];
+  /** The cluster's id. */
+  cluster: string;
+  /** The settings file that takes precedence; absent if there is none. */
+  config_file?: string;
+  /** Path of the data directory. */
+  data_dir: string;
+  /** State of the index. */
+  index: IndexStatus;
+  /** Ingest counters since the process started. */
+  ingest: IngestStatus;
+  /** The log that the node writes: `node.epoch`. */
+  log: string;
+  /** `ok`, `no space: …`, `store: …` or `stopping`. */
+  mode: string;
+  /** What `mode` says, for programs. */
+  mode_code: ModeCode;
+  /** The node's name. */
+  name: string;
+  /** The node's id. */
+  node: string;
+  /** The node's own problems, which open incidents if they last; absent if there are none. */
+  problems?: ProblemStatus[];
+  /** Resource usage of the process. Older nodes do not report it. */
+  resources: ResourceStatus;
+  /** Scraping of metrics; absent without jobs in the setting `scrape`. */
+  scraping?: ScrapeStatus;
+  /** Series and their index; absent if the node has no metrics. */
+  series?: SeriesStatus;
+  /** How long the node may accept a revoked session. Absent while there are no users. */
+  sessions?: SessionStatus;
+  /** Why the last change of the settings was not applied; absent if it was. */
+  settings_problem?: string;
+  /** Start time of the process, RFC 3339. */
+  started: string;
+  /** State of the log store. */
+  storage: StorageStatus;
+  /** Seconds since the process started. */
+  uptime_s: number;
+  /** Program version. */
+  version: string;
+  /** Conditions that need an operator's attention, one sentence each. */
+  warnings: string[];
+};
+
+/** State of the log store. */
+export type StorageStatus = {
+  /** The latest local sequence number. */
+  arrival: number;
+  /** Number of stored blocks. */
+  blocks: number;
+  /** Torn blocks that were truncated at the last start. */
+  cut: string[];
+  /** Size of log and index on disk. */
+  disk_bytes: number;
+  /** `off`, or `on` with the progress of encrypting existing data. */
+  encryption: string;
+  /** Number of stored events of class logs. */
+  events: number;
+  /** `storage.max_disk`. */
+  max_disk: number | null;
+  /** The setting `storage.sync`. */
+  sync: SyncMode;
+};
+
+/** When a node syncs events to its disk. `always`: Before it acknowledges them. `interval`: At regular times, after it has acknowledged them. */
+export type SyncMode = "always" | "interval";
+
+/** The response body. */
+export type Synced = {
+  /** Number of members currently connected. */
+  connected: number;
+  in_step: boolean;
+  missing: Missing[];
+};
+
+/** One entry in an incident's timeline. */
+export type TimelineEntryStatus = {
+  /** Detail for `what`: `until 2026-…`, `to anna`, or a receiver's name; may be empty. */
+  about: string;
+  /** The time of the entry. */
+  at: string;
+  /** The person, or the node if it acted automatically; empty for evidence. */
+  by: string;
+  /** With `telling`: the last recorded failure of this attempt. */
+  failed?: NotificationFailure;
+  /** Up to 20 other incidents in the notification; absent if there are none. */
+  grouped?: string[];
+  /** The attached note. */
+  note: string;
+  /** Notification id. This and the following fields occur only with `telling` and `told`. */
+  notice?: string;
+  /** The intended receiver; `about` names the channel that was used. */
+  receiver?: string;
+  /** Number of earlier notifications in its thread. */
+  repeat?: number;
+  /** The incident status that the notification reports. */
+  status?: string;
+  what: TimelineEvent;
+};
+
+/** What happened in an entry of an incident's timeline. `telling`: A notification is being sent. `told`: A notification was delivered. */
+export type TimelineEvent = "began" | "evidence" | "acknowledged" | "unacknowledged" | "resolved" | "reopened" | "assigned" | "noted" | "telling" | "told";
+
+/** Request of `POST /v1/tokens`, validated by [`TokenRequest::read`]. */
+export type TokenRequest = {
+  /** Classes that the token may query. Defaults to all except `control`, or to `logs` if there is a filter, because a filter such as `NOT team:red` would match every audit event. */
+  classes?: Class[] | null;
+  /** VQL filter without pipes, applied to each of the token's queries. Relative times such as `_time:7d` are evaluated on each request. */
+  filter?: string;
+  /** Validity in seconds. If absent, the token never expires. */
+  for_s?: number | null;
+  /** The token's name. */
+  name: string;
+  /** The role that it grants. */
+  role: RoleName;
+};
+
+/** Whether a token is accepted. */
+export type TokenState = "good" | "expired" | "revoked";
+
+/** A token as listed. The secret is shown only once, on creation. */
+export type TokenStatus = {
+  /** Classes that it may query. */
+  classes: string[];
+  /** Creation time, RFC 3339. */
+  created: string;
+  /** Expiry time, RFC 3339. */
+  expires: string | null;
+  /** Filter applied to each of its queries. */
+  filter: string;
+  /** The token's id. */
+  id: string;
+  /** When it was last used on this node, RFC 3339. */
+  last_used: string | null;
+  /** Whether the filter also limits the events that the token may write. */
+  limits_writes: boolean;
+  /** The token's name. */
+  name: string;
+  /** The role that it grants. */
+  role: RoleName;
+  /** The secret. Only present in the response to its creation. */
+  secret?: string;
+  state: TokenState;
+  /** Present if the scope may be wider or narrower than intended. */
+  warning?: string;
+};
+
+/** Response of `GET /v1/tokens`. */
+export type Tokens = {
+  tokens: TokenStatus[];
+};
+
+/** What a page may have to fetch again. */
+export type Topic = "incidents" | "silences" | "rules" | "dashboards" | "peers" | "accounts" | "privacy" | "documents";
+
+export type TotpConfirmation = {
+  code: string;
+};
+
+/** A secret for an authenticator app, which takes effect once a code confirms it. */
+export type TotpOffer = {
+  secret: string;
+  /** The same secret as an `otpauth:` URI, for a QR code. */
+  uri: string;
+};
+
+/** A user. */
+export type User = {
+  /** Creation time, RFC 3339. */
+  created: string;
+  /** The e-mail address. */
+  email: string;
+  /** The full name. */
+  full_name: string;
+  /** The user's own role. */
+  grant: Grant | null;
+  /** Groups to which an administrator added the user. */
+  groups: string[];
+  /** Random id that identifies the user in logs. */
+  id: string;
+  /** The login name. Empty after erasure, like `full_name`, `email` and `provider`. */
+  name: string;
+  /** `local`, or the company's identity provider. */
+  provider: string;
+  state: UserState;
+};
+
+/** Request of `POST /v1/users`, which creates a local account. */
+export type UserRequest = {
+  /** Allowed classes, as for a token. */
+  classes?: string[] | null;
+  /** The e-mail address; may be empty. */
+  email?: string;
+  /** Filter, as for a token; stored in the control log permanently. */
+  filter?: string;
+  /** The full name; may be empty. */
+  full_name?: string;
+  /** Names of the groups to add the user to. */
+  groups?: string[];
+  /** The login name. */
+  name?: string;
+  /** `reader`, `writer`, `operator`, `admin` or `none`. */
+  role?: "reader" | "writer" | "operator" | "admin" | "none" | null;
+};
+
+/** Whether a user can sign in. `unreadable`: This node cannot read the profile. */
+export type UserState = "active" | "disabled" | "erased" | "unreadable";
+
+/** Response of `GET /v1/users`. */
+export type Users = {
+  users: User[];
+};
+
+/** How many nodes may join with a ticket. */
+export type Uses = number | "unlimited";
+
+export type ValueCount = {
+  hits: number;
+  value: string;
+};
+
+/** Response of `/v1/values/{field}`. */
+export type Values = {
+  /** The queried state. Two nodes with the same `frontier` hold the same events; `arrival` is the local sequence number. A complete answer holds every event that a member had sealed by `time`, which is less than five seconds before the query. */
+  as_of: AsOf;
+  /** False if this node did not read something that it holds (`partial_reason` and `problems` say why), or if the members in `missing` may hold more. */
+  complete: boolean;
+  /** Probable mistakes in the query; absent if there are none. */
+  hints?: string[];
+  missing: Missing[];
+  more: boolean;
+  partial_reason?: string;
+  problem_count?: number;
+  problems?: string[];
+  stats?: QueryStats;
+  values: ValueCount[];
+};
+
+/** `POST /v1/archive/verify` */
+export type VerifyObject = {
+  /** Object name, as listed by `GET /v1/archive?objects=true`. */
+  object: string;
+};
+
+/** What to verify: the body of `POST /v1/audit/verify`. */
+export type VerifyRequest = {
+  /** Verify only this log, as `node.epoch`; empty for all logs and the local sequence. */
+  log?: string;
+  /** Attach to the running verification, or continue the last stopped one. */
+  resume?: boolean;
+};
+
+/** `GET /v1/audit/verify`: the integrity status of the log. */
+export type VerifyStatus = {
+  /** Number of damaged items found since the process started, including by queries. */
+  found: number;
+  /** Number of items repaired since then. */
+  healed: number;
+  /** When the last full pass ended, RFC 3339. */
+  last_whole: string | null;
+  /** Known damage that is not repaired yet. */
+  open: Damage[];
+  /** The slow background scrub. */
+  scrub: Walk;
+  /** Duration of a full background scrub in seconds; 0 if disabled. */
+  scrub_every_s: number;
+  /** The most recently requested verification. */
+  verify: Walk;
+};
+
+/** The progress of a pass over the log. */
+export type Walk = {
+  /** Number of bodies that are legitimately absent: dropped, retired or not replicated. */
+  absent: number;
+  /** Number of blocks checked. */
+  blocks: number;
+  /** Their uncompressed size in bytes. */
+  bytes: number;
+  /** Number of damaged items found. */
+  damaged: number;
+  /** The first damaged items, in the order found. */
+  damages: Damage[];
+  /** Number of blocks and local sequence entries checked. */
+  done: number;
+  /** Why it failed; empty when it did not. */
+  error: string;
+  /** Number of events that match what was signed. */
+  events: number;
+  /** When it ended, RFC 3339. */
+  finished: string | null;
+  /** The log that is verified next; empty for the local sequence. */
+  log: string;
+  /** The log that it is limited to; empty for all. */
+  only: string;
+  /** The next block or row. */
+  seq: number;
+  /** When it started, RFC 3339. */
+  started: string | null;
+  state: WalkState;
+  /** Total number to check. */
+  total: number;
+};
+
+/** The state of a pass over the log. `none`: There has been no pass. */
+export type WalkState = "none" | "running" | "stopped" | "done" | "failed";
+
+/** A member that confirmed a checkpoint. */
+export type WitnessStatus = {
+  /** Time of the confirmation by the witness's clock, RFC 3339. */
+  at: string;
+  /** The witness's name. */
+  name: string;
+  /** The witness's public key. */
+  node: string;
+};

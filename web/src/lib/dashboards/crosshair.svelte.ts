@@ -1,0 +1,3 @@
+// The time under the cursor of one chart, which all other charts of the page mark too.
+
+export const crosshair = $state<{ time?: number }>({});

@@ -1,0 +1,28 @@
+// What the graph of a metric incident shows: which period, and which series.
+import type { Labels, Period } from '$lib/metrics/api';
+import type { Incident } from './api';
+
+export type Alert = NonNullable<Incident['alert']>;
+
+type Times = Pick<Incident, 'from' | 'changed' | 'state'>;
+
+const MARGIN_MIN = 30 * 60_000;
+
+/** The time in which the alert was active. An incident's `to` is only its last report, which may be minutes earlier. */
+export function firingPeriod({ from, changed, state }: Times, now: number): Period {
+  const isOver = state === 'resolved' || state === 'historical';
+  return { from: Date.parse(from), to: isOver ? Date.parse(changed) : now };
+}
+
+/** The firing period with enough around it to show what is normal. */
+export function surroundings(firing: Period, now: number): Period {
+  const margin = Math.max(MARGIN_MIN, (firing.to - firing.from) / 2);
+  return { from: firing.from - margin, to: Math.min(now, firing.to + margin) };
+}
+
+/** An alert has the labels of its series, apart from the name, and those of its rule. */
+export const isSeriesOf = (alert: Pick<Alert, 'labels'>, labels: Labels) =>
+  Object.entries(labels).every(([name, value]) => name === '__name__' || alert.labels[name] === value);
+
+/** Annotations come from senders, so only web addresses become links. */
+export const isWebAddress = (text: string) => /^https?:\/\/\S+$/.test(text);

@@ -1,0 +1,120 @@
+<!-- Draws the answer to PromQL queries as a chart, numbers or a table, with its warnings. -->
+<script lang="ts">
+  import type { Snippet } from 'svelte';
+  import BarChart from '$lib/dashboards/BarChart.svelte';
+  import BigNumber from '$lib/dashboards/BigNumber.svelte';
+  import type { MetricPanel } from '$lib/dashboards/schema';
+  import TimeSeries from '$lib/dashboards/TimeSeries.svelte';
+  import { formatValue, type Unit } from '$lib/dashboards/units';
+  import { plural, sentence } from '$lib/format';
+  import { truncate } from '$lib/search/row';
+  import type { Period } from './api';
+  import type { MetricAnswer } from './load';
+  import { DRAWN_MAX, hasHistograms, latestValues, toChart, toSummary, toTable } from './series';
+  import SeriesTable from './SeriesTable.svelte';
+  import Warnings from './Warnings.svelte';
+  import { cutOffSite, missingFrom } from './warnings';
+
+  interface Props {
+    label: string;
+    type: MetricPanel['type'];
+    unit: Unit;
+    answer: MetricAnswer;
+    /** Of the chart or table, in pixels. */
+    height?: number;
+    marked?: Period;
+    threshold?: number;
+    /** For a dashboard, whose header names the missing sites once, and whose readers need no hints on the query. */
+    brief?: boolean;
+    /** Replaces the sentence that there are no series. */
+    empty?: Snippet;
+  }
+  let { label, type, unit, answer, height, marked, threshold, brief = false, empty }: Props = $props();
+
+  const VALUES_MAX = { number: 12, bar: 20 };
+  const INFOS_MAX = 3;
+
+  const { grid, series } = $derived(answer);
+  const warnings = $derived(answer.warnings.filter((warning) => !(brief && cutOffSite(warning))));
+  const infos = $derived(brief ? [] : answer.infos.slice(0, INFOS_MAX));
+  const histograms = $derived(series.filter(hasHistograms).length);
+  const format = (value: number) => formatValue(value, unit);
+</script>
+
+<Warnings {warnings} />
+{#if series.length === 0}
+  {#if empty}{@render empty()}{:else}<p class="padded muted">No data in this time range.</p>{/if}
+{:else if type === 'table'}
+  <SeriesTable label="{label}: table" table={grid ? toSummary(answer, unit) : toTable(answer, unit)} tall={!!height} />
+{:else}
+  <div class="padded stack">
+    {#if type === 'number' || type === 'bar'}
+      {@const values = latestValues(answer)}
+      {@const shown = values.slice(0, VALUES_MAX[type])}
+      {#if type === 'bar'}
+        <BarChart bars={shown} {format} />
+      {:else}
+        <ul>
+          {#each shown as { label, value }, index (index)}
+            <li>
+              <BigNumber text={format(value)} />
+              {#if series.length > 1}<span class="note">{truncate(label, 120)}</span>{/if}
+            </li>
+          {/each}
+        </ul>
+      {/if}
+      {#if shown.length < values.length}<p class="note">The largest {shown.length} of {values.length} series.</p>{/if}
+    {:else if grid}
+      {@const chart = toChart(answer, grid)}
+      {#if chart.series.length > 0}
+        <TimeSeries
+          {label}
+          {chart}
+          stacked={type === 'column'}
+          range={answer.range}
+          step={grid.step}
+          {unit}
+          {height}
+          {marked}
+          {threshold}
+          missingFrom={missingFrom(answer.warnings)}
+        />
+      {:else if histograms === 0}
+        <p class="muted">Nothing to draw: every value is NaN or infinite, as after a division by zero.</p>
+      {/if}
+      {#if chart.omitted > 0}
+        <p class="note">
+          Only the {DRAWN_MAX} series with the highest peaks are drawn; {plural(
+            chart.omitted,
+            'other is',
+            'others are',
+          )}
+          in the table. Combine series with <code>sum by (…)</code>.
+        </p>
+      {/if}
+    {/if}
+    {#if histograms > 0}
+      <p class="note">
+        {plural(histograms, 'series is a native histogram', 'series are native histograms')}, whose buckets are in the
+        table. To draw one, use <code>histogram_quantile</code>, <code>histogram_avg</code> or
+        <code>histogram_count</code>.
+      </p>
+    {/if}
+  </div>
+{/if}
+{#each infos as info, index (index)}<p class="note padded info">{sentence(info)}</p>{/each}
+
+<style>
+  .padded {
+    padding: var(--s3) var(--s4);
+    overflow-wrap: anywhere;
+  }
+  .info {
+    padding-top: 0;
+  }
+  ul {
+    display: flex;
+    flex-wrap: wrap;
+    gap: var(--s2) var(--s6);
+  }
+</style>

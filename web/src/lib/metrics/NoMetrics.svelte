@@ -1,0 +1,34 @@
+<!-- Says how metrics get here. -->
+<script lang="ts">
+  import { absoluteUrl } from '$lib/api';
+  import { session } from '$lib/session.svelte';
+  import { CodeBlock, Empty } from '$lib/ui';
+  import { SCRAPE_EXAMPLE } from './examples';
+
+  let { title = 'No metrics in this time range' }: { title?: string } = $props();
+
+  const authorization = $derived(
+    session.open ? '' : '\n    authorization: {credentials_file: /etc/prometheus/vigil.token}',
+  );
+  const remoteWrite = $derived(`remote_write:\n  - url: ${absoluteUrl('/api/v1/write')}${authorization}`);
+  const otlp = `OTEL_EXPORTER_OTLP_METRICS_ENDPOINT=${absoluteUrl('/v1/metrics')}`;
+</script>
+
+<Empty {title}>Choose a longer one, or send metrics in one of these ways.</Empty>
+<div class="stack">
+  <h2>Let this node scrape an exporter, in vigil.yaml</h2>
+  <CodeBlock code={SCRAPE_EXAMPLE} label="the scrape settings" />
+  <h2>Forward from Prometheus, in prometheus.yml</h2>
+  <CodeBlock code={remoteWrite} label="the remote write settings" />
+  <h2>Send from an OpenTelemetry SDK, over HTTP</h2>
+  <CodeBlock code={otlp} label="the OpenTelemetry variable" />
+  {#if !session.open}<p class="note">Senders need an API token with the role writer.</p>{/if}
+</div>
+
+<style>
+  .stack {
+    max-width: 720px;
+    margin-inline: auto;
+    padding: 0 var(--s4) var(--s6);
+  }
+</style>
