@@ -2,12 +2,13 @@
 
 pub mod dashboards;
 pub mod rules;
+pub mod schedules;
 pub mod searches;
 
 use crate::Kind;
 
 /// Every kind.
-pub static ALL: &[&Kind] = &[&dashboards::KIND, &rules::KIND, &searches::SHARED, &searches::PRIVATE];
+pub static ALL: &[&Kind] = &[&dashboards::KIND, &rules::KIND, &schedules::KIND, &searches::SHARED, &searches::PRIVATE];
 
 /// Returns the kind with this name.
 pub fn named(name: &str) -> Option<&'static Kind> {

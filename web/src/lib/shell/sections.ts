@@ -33,6 +33,10 @@ const SECTIONS: Section[] = [
       { label: 'Rules', path: '/rules', needs: 'readAll', key: 'r' },
     ],
   },
+  {
+    label: 'On-call',
+    pages: [{ label: 'Schedules', path: '/oncall', needs: 'readAll', key: 'o' }],
+  },
   { label: 'Dashboards', pages: [{ label: 'Dashboards', path: '/dashboards', needs: 'read', key: 'd' }] },
   {
     label: 'Sites',

@@ -1,0 +1,64 @@
+//! On-call schedules. They name people, so they are erasable. They need no activation, so an override counts at once.
+
+use serde_json::Value;
+use vigil_crdt::control::Role;
+use vigil_oncall::Schedule;
+use vigil_oncall::import::{self, ImportError, Imported, Options};
+
+use crate::{Kind, Problem, Schema, Storage};
+
+/// On-call schedules.
+pub static KIND: Kind = Kind {
+    name: "schedules",
+    singular: "schedule",
+    schema: Schema::Object { title: "name", check, usable: None },
+    readers: Role::Reader,
+    writers: Role::Operator,
+    needs_activation: false,
+    storage: Storage::Erasable,
+    documents_max: 500,
+    bytes_max: 128 * 1024,
+};
+
+fn check(content: &Value) -> Result<(), Problem> {
+    Schedule::from_json(content).map(drop).map_err(|error| Problem::of_field(error.field, error))
+}
+
+/// Why files do not hold a schedule.
+#[derive(Debug, thiserror::Error)]
+pub enum FileError {
+    #[error(transparent)]
+    Import(#[from] ImportError),
+    #[error("{at}: {problem}")]
+    Syntax { at: vigil_model::tree::Place, problem: Problem },
+    #[error("the file is a schedule of Vigil; rename its people there")]
+    CannotRename,
+}
+
+/// Reads one schedule from the files of another system, or from one file in Vigil's own form.
+pub fn from_files(files: &[String], options: &Options) -> Result<Imported, FileError> {
+    let files: Vec<&str> = files.iter().map(|file| file.trim_start_matches('\u{feff}')).collect();
+    let text = match (import::import(&files, options), &files[..]) {
+        (Err(ImportError::UnknownFormat), [only]) => *only,
+        (imported, _) => return Ok(imported?),
+    };
+    // YAML lacks the surrogate pairs of JSON.
+    let parsed = serde_json::from_str(text).or_else(|_| KIND.parse(text));
+    let mut content: Value = parsed.map_err(|problem| FileError::Syntax { at: problem.place(text), problem })?;
+    if ["zone", "layers", "events"].iter().all(|field| content.get(field).is_none()) {
+        return Err(ImportError::UnknownFormat.into());
+    }
+    if !options.people.is_empty() {
+        return Err(FileError::CannotRename);
+    }
+    let mut warnings = Vec::new();
+    match &options.zone {
+        Some(zone) if content["zone"].is_null() => content["zone"] = zone.name().into(),
+        Some(zone) if content["zone"] != zone.name() => {
+            warnings.push("the file names its own zone, which is used".to_owned())
+        }
+        _ => {}
+    }
+    let schedule = Schedule::from_json(&content).map_err(ImportError::from)?;
+    Ok(Imported { content, schedule, warnings })
+}
