@@ -70,5 +70,7 @@ pub const REQUEST_FIELD_NAMES_MAX: usize = 64;
 pub const FILTER_PATHS_MAX: usize = 32;
 /// Bytes of a HEC acknowledgement request.
 pub const HEC_ACKS_BYTES_MAX: usize = 1024 * 1024;
+/// Bytes of a callback from a notification service.
+pub const CALLBACK_BYTES_MAX: usize = 256 * 1024;
 
 const _: () = assert!(LOKI_ENTRIES_MAX <= ANSWER_ROWS_MAX, "the lines of an answer are one page");

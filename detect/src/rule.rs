@@ -18,6 +18,8 @@ pub struct Rule {
     pub title: String,
     /// What the rule detects, and how to respond.
     pub description: String,
+    /// The address of the instructions for whoever is notified.
+    pub runbook: Option<String>,
     pub severity: Severity,
     /// Such as `attack.t1059`.
     pub tags: Vec<String>,

@@ -13,7 +13,7 @@ mod silence;
 mod template;
 
 pub use action::{
-    Action, ActionError, ActionKey, ActionKind, Decision, Failure, NoticeRecord, NotifiedIncident, Recorded,
+    Action, ActionError, ActionKey, ActionKind, Decision, Failure, FollowUp, NoticeRecord, NotifiedIncident, Recorded,
 };
 pub use incidents::{
     Acknowledged, Case, Ending, Incident, IncidentTimeouts, Incidents, LastNotified, MemberProblem, OWN_LABELS,
@@ -21,6 +21,6 @@ pub use incidents::{
 };
 pub use label_matcher::{LabelMatcher, LabelMatcherError, Labels};
 pub use notice::{Notice, Status};
-pub use notifier::{Effect, Input, Member, Notifier, Outcome, PeerView, Withheld, WithheldReason};
+pub use notifier::{Effect, Input, Member, Notifier, Outcome, PeerView, Shortfall, Withheld, WithheldReason};
 pub use settings::{Destination, GroupBy, Inhibition, Period, Receiver, Route, Settings, Times};
 pub use silence::{Signature, Silence, SilenceError, SilenceState, Silences};

@@ -52,6 +52,10 @@ pub const NOTICE_LABEL_SHOWN_CHARACTERS_MAX: usize = 200;
 pub const NOTICE_LABELS_SHOWN_CHARACTERS_MAX: usize = 1_000;
 /// Characters of a label in machine-readable notifications.
 pub const NOTICE_LABEL_CHARACTERS_MAX: usize = 1_000;
+/// Bytes of a runbook's address; a longer one is not linked.
+pub const NOTICE_LINK_BYTES_MAX: usize = 1_000;
+/// Recipients of one mail.
+pub const RECIPIENTS_MAX: usize = 100;
 /// Labels, incidents and events that a notification lists; all are counted.
 pub const NOTICE_ITEMS_MAX: usize = 100;
 

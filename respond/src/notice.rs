@@ -1,12 +1,14 @@
 //! The channel-independent content of a notification.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use vigil_model::{EventId, IncidentId, NodeId, Severity, Timestamp};
 
+use crate::channel::RecipientKey;
+
 /// One notification, the same whichever node sends it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Notice {
     /// Identifies the notification: a second one with this id is a duplicate. At most 64 letters and digits.
     pub id: String,
@@ -44,13 +46,32 @@ pub struct Notice {
     pub url: Option<String>,
     /// Number of earlier notifications in this thread.
     pub repeat: u32,
+    /// `alerts.url`
+    pub base_url: Option<String>,
+    /// The address of the rule's runbook. An alert's comes from its sender and is untrusted.
+    pub runbook: Option<String>,
+    /// A signed link to a page on which the incidents can be acknowledged.
+    pub acknowledge_url: Option<String>,
+    /// The address of the one person that it is for. It replaces the recipients in the channel's settings.
+    pub address: Option<String>,
+    /// In a retry, those of the channel's recipients that do not have it yet.
+    pub remaining: Option<BTreeSet<RecipientKey>>,
+    /// The first incidents, each as if it were notified alone. Empty if it is about no real incident.
+    pub members: Vec<Notice>,
+    /// Whether it stands for several notifications that exceeded the receiver's pace.
+    pub is_bundle: bool,
+    /// Whether the receiver holds the thread as acknowledged. It pages no one until the thread is closed and opened again.
+    pub reopens: bool,
 }
 
 /// Whether the notified incidents are ongoing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Status {
     /// They are ongoing.
+    #[default]
     Firing,
+    /// Someone has taken them. Only sent to receivers that escalate on their own, and never stored as a status.
+    Acknowledged,
     /// They are over.
     Resolved,
 }
@@ -60,6 +81,7 @@ impl Status {
     pub fn name(self) -> &'static str {
         match self {
             Status::Firing => "firing",
+            Status::Acknowledged => "acknowledged",
             Status::Resolved => "resolved",
         }
     }

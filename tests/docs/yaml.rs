@@ -9,7 +9,22 @@ use crate::sandbox::Sandbox;
 const FOREIGN: [&str; 8] =
     ["output.elasticsearch", "api_key", "apiVersion", "clients", "exporters", "alerting", "remote_write", "vigil"];
 /// First keys of blocks that show one channel of a receiver.
-const CHANNELS: [&str; 8] = ["slack", "pagerduty", "opsgenie", "telegram", "teams", "email", "command", "webhook"];
+const CHANNELS: [&str; 14] = [
+    "discord",
+    "mattermost",
+    "matrix",
+    "ntfy",
+    "sms",
+    "voice",
+    "slack",
+    "pagerduty",
+    "opsgenie",
+    "telegram",
+    "teams",
+    "email",
+    "command",
+    "webhook",
+];
 
 pub(crate) fn check(page: &Page) -> Vec<String> {
     let mut sandbox = Sandbox::new();

@@ -50,8 +50,36 @@ pub trait AlertBackend: Send + Sync {
         receiver: Option<String>,
     ) -> Boxed<'static, Result<Vec<DeliveryStatus>, ClusterFailure>>;
 
+    /// Checks the signature of a notification service's request, and does what it asks for.
+    fn callback(&self, request: CallbackRequest) -> Boxed<'static, Result<CallbackResponse, ClusterFailure>>;
+
     /// Subscribes to changes of incidents and silences. A receiver that lags loses the oldest.
     fn changes(&self) -> broadcast::Receiver<Change>;
+}
+
+/// A notification service that calls back.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CallbackService {
+    Twilio,
+    PagerDuty,
+}
+
+/// A request from a notification service, as it was signed.
+pub struct CallbackRequest {
+    pub service: CallbackService,
+    /// The query string, without `?`.
+    pub query: String,
+    pub signature: String,
+    pub body: Vec<u8>,
+}
+
+/// The result of a [`CallbackRequest`].
+#[derive(Debug, Default)]
+pub struct CallbackResponse {
+    /// The number of incidents that it has changed.
+    pub changed: usize,
+    /// The answer to a caller or to the sender of a text message.
+    pub twiml: Option<String>,
 }
 
 /// The current state of an incident.

@@ -7,14 +7,15 @@ use ureq::Agent;
 use ureq::http::{HeaderValue, Method, Request, Response, header};
 use vigil_crdt_object_store::{HttpTransport, HttpTransportError, TIME_LIMIT};
 
-use super::{Trust, agent, never_connected};
+use super::{Outbound, never_connected};
 use crate::exit::Failure;
 
 /// Maximum size of a response: an object, or a page of a listing.
 const RESPONSE_BYTES_MAX: u64 = 1 << 30;
 
-/// Sends requests to any address, trusting the system's certificate authorities.
+/// Sends requests to any address, as the section `outbound` says.
 pub struct ColdStorageTransport {
+    outbound: Outbound,
     plain: Agent,
     /// Created lazily, because a store on this machine needs no certificate authorities.
     tls: OnceLock<Result<Agent, Failure>>,
@@ -22,15 +23,15 @@ pub struct ColdStorageTransport {
 
 impl ColdStorageTransport {
     /// Creates the transport without connecting.
-    pub fn new() -> Result<ColdStorageTransport, Failure> {
-        Ok(ColdStorageTransport { plain: agent(TIME_LIMIT, None)?, tls: OnceLock::new() })
+    pub fn new(outbound: Outbound) -> Result<ColdStorageTransport, Failure> {
+        Ok(ColdStorageTransport { plain: outbound.agent(false, TIME_LIMIT)?, outbound, tls: OnceLock::new() })
     }
 
     fn agent(&self, scheme: Option<&str>) -> Result<&Agent, HttpTransportError> {
         if scheme != Some("https") {
             return Ok(&self.plain);
         }
-        let tls = self.tls.get_or_init(|| agent(TIME_LIMIT, Some(&Trust::System)));
+        let tls = self.tls.get_or_init(|| self.outbound.agent(true, TIME_LIMIT));
         tls.as_ref().map_err(|failure| HttpTransportError { sent: false, why: failure.message.clone() })
     }
 }

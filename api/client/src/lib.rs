@@ -3,6 +3,7 @@
 mod cold_storage;
 mod exit;
 pub mod limits;
+mod outbound;
 mod reply;
 pub mod row;
 mod session;
@@ -26,9 +27,10 @@ use ureq::unversioned::transport::{Connector, TcpConnector};
 
 pub use cold_storage::ColdStorageTransport;
 pub use exit::{Exit, Failure};
+pub use outbound::{InvalidProxy, Outbound, ProxyAddress};
 pub use reply::{Refusal, Reply};
 pub use session::SavedSession;
-pub use sso::SettingsDirectory;
+pub use sso::SsoContext;
 pub use token::Token;
 pub use trust::{ClientCertificate, Fingerprint, InvalidFingerprint, Trust};
 use url::Url;
@@ -71,12 +73,6 @@ pub enum NoAnswer {
     Distrusted(rustls::Error),
     /// The request timed out.
     TimedOut,
-}
-
-/// Creates an HTTP agent for any server named in the settings, not only nodes. It uses the system's trust store and
-/// follows no redirects.
-pub fn external_agent(https: bool, time_limit: Duration) -> Result<Agent, Failure> {
-    agent(time_limit, https.then_some(&Trust::System))
 }
 
 impl Client {
@@ -258,14 +254,17 @@ fn agent(time_limit: Duration, trust: Option<&Trust>) -> Result<Agent, Failure> 
     Ok(agent_with(time_limit, trust.map(Trust::config).transpose()?))
 }
 
-fn agent_with(time_limit: Duration, tls: Option<rustls::ClientConfig>) -> Agent {
-    let config = Agent::config_builder()
+fn agent_config(time_limit: Duration) -> ureq::config::ConfigBuilder<ureq::typestate::AgentScope> {
+    Agent::config_builder()
         .http_status_as_error(false)
         .max_redirects(0)
         .proxy(None)
         .timeout_connect(Some(CONNECT_TIMEOUT.min(time_limit)))
         .user_agent(concat!("vigil/", env!("CARGO_PKG_VERSION")))
-        .build();
+}
+
+fn agent_with(time_limit: Duration, tls: Option<rustls::ClientConfig>) -> Agent {
+    let config = agent_config(time_limit).build();
     let plain = ().chain(TcpConnector::default());
     let Some(tls) = tls else { return Agent::with_parts(config, plain, DefaultResolver::default()) };
     Agent::with_parts(config, plain.chain(trust::TlsConnector(Arc::new(tls))), DefaultResolver::default())

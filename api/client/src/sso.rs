@@ -6,24 +6,28 @@ use rustls::ClientConfig;
 use ureq::Agent;
 use vigil_api::SsoEnvironment;
 
-use super::{CONNECT_TIMEOUT, Client, ClientCertificate, Trust, agent_with};
+use super::{CONNECT_TIMEOUT, Client, ClientCertificate, Outbound, Trust, agent_with};
 use crate::exit::{Exit, Failure};
 
-/// The directory of the settings file, which its paths are relative to.
-pub struct SettingsDirectory(pub PathBuf);
+/// What the section `sso` depends on.
+pub struct SsoContext<'a> {
+    /// The directory of the settings file, which its paths are relative to.
+    pub dir: PathBuf,
+    pub outbound: &'a Outbound,
+}
 
-impl SsoEnvironment for SettingsDirectory {
+impl SsoEnvironment for SsoContext<'_> {
     fn path(&self, path: &str) -> PathBuf {
-        self.0.join(path)
+        self.dir.join(path)
     }
 
     fn tls(&self, ca: Option<&Path>) -> Result<ClientConfig, Box<dyn std::error::Error>> {
-        let trust = ca.map_or(Trust::System, |file| Trust::File(file.to_owned()));
+        let trust = ca.map_or_else(|| self.outbound.trust(), |file| Trust::File(file.to_owned()));
         Ok(trust.config()?)
     }
 
     fn agent(&self, tls: Option<ClientConfig>) -> Agent {
-        agent_with(CONNECT_TIMEOUT, tls)
+        self.outbound.agent_with(CONNECT_TIMEOUT, tls)
     }
 }
 

@@ -32,6 +32,8 @@ const SYSTEM_FILES: [&str; 4] = [
 pub enum Trust {
     /// The system's authorities (`SSL_CERT_FILE`, else the usual file).
     System,
+    /// The system's authorities, if it has any, and those in this PEM file.
+    SystemAnd(PathBuf),
     /// The authorities in this PEM file.
     File(PathBuf),
     /// The authorities in this PEM file, which a server may also present as its own certificate.
@@ -106,6 +108,13 @@ impl Trust {
                 return Ok(builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier)));
             }
             Trust::System => return Ok(builder.with_root_certificates(authorities(&system_file()?)?)),
+            Trust::SystemAnd(file) => {
+                let mut store = authorities(file)?;
+                if let Ok(system) = system_file() {
+                    store.add_parsable_certificates(certificates(&system)?);
+                }
+                return Ok(builder.with_root_certificates(store));
+            }
             Trust::Pinned(fingerprint) => Some(fingerprint.clone()),
             Trust::Unverified => None,
         };

@@ -28,7 +28,8 @@ fn object<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Failure> {
     serde_json::from_slice(text).map_err(|error| Failure::Request(error.to_string()))
 }
 
-async fn collect(app: &App, request: Request, most: usize) -> Result<Vec<u8>, Failure> {
+/// Reads a body of at most `most` bytes without parsing it.
+pub(crate) async fn collect(app: &App, request: Request, most: usize) -> Result<Vec<u8>, Failure> {
     assert_ne!(request.method(), Method::GET, "a body is read of those that have one");
     let (parts, body) = request.into_parts();
     let time_limit = app.options.time_limit;

@@ -141,6 +141,7 @@ fn of(source: LogSource, filter: Filter) -> Rule {
         name: None,
         title: String::new(),
         description: String::new(),
+        runbook: None,
         severity: Severity::Low,
         tags: Vec::new(),
         version: [0; 8],

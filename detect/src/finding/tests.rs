@@ -21,6 +21,7 @@ fn rule(id: &str, kind: RuleKind) -> Rule {
         name: None,
         title: "Failed login".to_owned(),
         description: String::new(),
+        runbook: None,
         severity: Severity::Medium,
         tags: Vec::new(),
         version: [3; 8],

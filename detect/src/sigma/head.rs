@@ -18,6 +18,7 @@ pub(super) struct Head {
     pub(super) name: Option<String>,
     pub(super) title: String,
     pub(super) description: String,
+    pub(super) runbook: Option<String>,
     pub(super) severity: Severity,
     pub(super) tags: Vec<String>,
 }
@@ -35,6 +36,8 @@ impl Head {
             name,
             title: maybe_text(entries, "title")?.unwrap_or_default(),
             description: maybe_text(entries, "description")?.unwrap_or_default(),
+            // Sigma allows custom keys of any form, so one that is no text is no error.
+            runbook: maybe_text(entries, "runbook").ok().flatten(),
             severity: severity.transpose()?.unwrap_or(UNSAID),
             tags: match get(entries, "tags") {
                 Some(node) => texts(node, "`tags`")?.into_iter().map(str::to_owned).collect(),

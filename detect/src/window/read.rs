@@ -14,11 +14,12 @@ use crate::limits::WINDOW_LOOK_BACK_MAX;
 use crate::rule::{Baseline, LogSource, Rule, RuleKind, Window, WindowTest};
 
 /// All valid keys.
-const KEYS: [&str; 14] = [
+const KEYS: [&str; 15] = [
     "title",
     "id",
     "level",
     "description",
+    "runbook",
     "tags",
     "logsource",
     "query",
@@ -104,12 +105,20 @@ impl<'n> Reader<'n> {
         let id = self.wanted("id", "a permanent name, such as `payments-refused`");
         let id = id.filter(|id| self.holds("id", is_id(id), "an id has at most 128 letters, digits, `-`, `_`, `.`"));
         let severity = self.read("level", str::parse::<Severity>);
+        let runbook = self.text("runbook");
+        let is_address = |url: &String| url.starts_with("https://") || url.starts_with("http://");
+        self.holds(
+            "runbook",
+            runbook.as_ref().is_none_or(is_address),
+            "a runbook is an address such as https://wiki/ssh",
+        );
         let window = self.window();
         Some(Rule {
             id: id?,
             name: None,
             title: title?,
             description: self.text("description").unwrap_or_default(),
+            runbook,
             severity: severity.unwrap_or(Severity::Medium),
             tags: self.texts("tags"),
             version: self.version(),

@@ -38,6 +38,7 @@ impl Loaded {
                 .flat_map(|item| item.parse())
                 .collect(),
             second_factor_required: at("accounts.second_factor").to_string() == "required",
+            outbound: self.outbound.clone(),
             peers: peers(&at),
             join: JoinSettings {
                 ticket_file: file_of(at("join.ticket_file")),

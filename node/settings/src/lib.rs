@@ -8,6 +8,7 @@ mod effective;
 mod forming;
 mod kind;
 mod list_value;
+mod outbound;
 mod outline;
 mod problem;
 mod profile;
@@ -68,6 +69,8 @@ pub struct Loaded {
     pub values: Values,
     /// Sections too complex for the settings table, such as inputs and event processing.
     pub sections: Sections,
+    /// The section `outbound`.
+    pub outbound: vigil_client::Outbound,
     /// The section `sso`.
     pub sso: Arc<vigil_api::Sso>,
     /// All problems, ordered by file and line.
@@ -114,9 +117,11 @@ pub fn load(layers: &Layers) -> Loaded {
     let (rules, faults) = sections::retention(&sections);
     problems.extend(faults);
     problems.extend(check_cold_storage(&values, &rules));
-    let (sso, faults) = sections::sso(&sections, is_set(&values, "tls") || is_set(&values, "tls_cert"));
+    let (outbound, faults) = outbound::read(&sections, &layers.variables);
     problems.extend(faults);
-    Loaded { values, sections, sso: Arc::new(sso), problems, files: layers.files.clone() }
+    let (sso, faults) = sections::sso(&sections, &outbound, is_set(&values, "tls") || is_set(&values, "tls_cert"));
+    problems.extend(faults);
+    Loaded { values, sections, outbound, sso: Arc::new(sso), problems, files: layers.files.clone() }
 }
 
 /// Returns where a node with these settings listens for HTTP. Reads no file that the settings name, and skips what is

@@ -1,13 +1,13 @@
-//! The sections that are not in the settings table: `formats`, `sources`, `pipeline`, `scrape`, `retention`, `alerts` and
-//! `sso`. They are stored as YAML trees. The first three are parsed by `vigil_ingest`, `scrape` by `vigil_metrics`,
-//! `alerts` by `vigil_respond`, and `sso` by `vigil_api`.
+//! The sections that are not in the settings table: `formats`, `sources`, `pipeline`, `scrape`, `retention`, `alerts`,
+//! `outbound` and `sso`. They are stored as YAML trees. The first three are parsed by `vigil_ingest`, `scrape` by
+//! `vigil_metrics`, `alerts` by `vigil_respond`, and `sso` by `vigil_api`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use vigil_api::Sso;
-use vigil_client::SettingsDirectory;
+use vigil_client::{Outbound, SsoContext};
 use vigil_ingest::{Files, Resolver, Sources, StageContext};
 use vigil_model::Cause;
 use vigil_model::tree::{Content, Node};
@@ -19,7 +19,7 @@ use super::substitute::{SubstitutionError, substitute};
 use crate::retention_rules::Rules;
 
 /// Names of all such sections.
-pub(super) const NAMES: [&str; 7] = ["formats", "sources", "pipeline", SCRAPE, RETENTION, ALERTS, SSO];
+pub(super) const NAMES: [&str; 8] = ["formats", "sources", "pipeline", SCRAPE, RETENTION, ALERTS, OUTBOUND, SSO];
 /// The sections that configure inputs.
 const INPUTS: [&str; 3] = ["formats", "sources", "pipeline"];
 /// Section for the targets whose metrics are scraped.
@@ -30,6 +30,8 @@ const RELABELLING: [&str; 2] = ["relabel_configs", "metric_relabel_configs"];
 const RETENTION: &str = "retention";
 /// Section for incident notifications.
 const ALERTS: &str = "alerts";
+/// Section for connections to outside services.
+pub(super) const OUTBOUND: &str = "outbound";
 /// Section for single sign-on.
 const SSO: &str = "sso";
 /// Maximum size of a file that a stage reads: a table, a list, a database.
@@ -158,11 +160,11 @@ pub fn alerts(sections: &Sections) -> Alerts {
 }
 
 /// Parses the `sso` section and returns its problems. `has_tls` says whether the node itself serves HTTPS.
-pub(super) fn sso(sections: &Sections, has_tls: bool) -> (Sso, Vec<Problem>) {
+pub(super) fn sso(sections: &Sections, outbound: &Outbound, has_tls: bool) -> (Sso, Vec<Problem>) {
     let Some(Section { file, node }) = sections.get(SSO) else { return Default::default() };
     let dir = Path::new(file).parent().unwrap_or(Path::new("")).to_owned();
     let mut faults = Vec::new();
-    let sso = Sso::read(node, &SettingsDirectory(dir), &mut faults);
+    let sso = Sso::read(node, &SsoContext { dir, outbound }, &mut faults);
     let error = |at, message| Problem::error(Origin::File(file.clone(), at), message);
     let mut problems: Vec<Problem> = faults.into_iter().map(|fault| error(fault.at, fault.message)).collect();
     if sso.takes_certificates() && !has_tls {

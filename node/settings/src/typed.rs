@@ -59,6 +59,8 @@ pub struct Settings {
     pub trusted_proxies: Vec<Network>,
     /// `accounts.second_factor`
     pub second_factor_required: bool,
+    /// The proxy and certificate authorities for outside services.
+    pub outbound: vigil_client::Outbound,
     pub peers: Peers,
     /// How the node joins a cluster at its start.
     pub join: JoinSettings,

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{Action, ActionKind, Decision, Failure, NoticeRecord};
+use super::{Action, ActionKind, Decision, Failure, FollowUp, NoticeRecord};
 
 impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -20,6 +20,9 @@ impl fmt::Display for Action {
             ActionKind::ExpireSilence(id) => write!(f, "{by} ends silence {id}")?,
             ActionKind::Attempt(notice_record) => write_notice(f, "notifying", notice_record)?,
             ActionKind::Sent(notice_record) => write_notice(f, "notified", notice_record)?,
+            ActionKind::FollowUp(notice_record, follow_up) => {
+                write_follow_up(f, &notice_record.via, follow_up, &self.note)?
+            }
             ActionKind::Failed(failure) => write_failure(f, failure)?,
         }
         if self.note.is_empty() { Ok(()) } else { write!(f, ": {}", self.note) }
@@ -48,6 +51,17 @@ fn write_notice(f: &mut fmt::Formatter<'_>, verb: &str, notice_record: &NoticeRe
     }
     let receiver = &notice_record.receiver;
     if notice_record.via == *receiver { Ok(()) } else { write!(f, ", instead of {receiver}") }
+}
+
+fn write_follow_up(f: &mut fmt::Formatter<'_>, via: &str, follow_up: &FollowUp, note: &str) -> fmt::Result {
+    match follow_up {
+        FollowUp::Acknowledged => write!(f, "{via} was told of the acknowledgement"),
+        FollowUp::Remaining(keys) if !keys.is_empty() => {
+            write!(f, "{via} has not reached all recipients, and retries {}", keys.len())
+        }
+        FollowUp::Remaining(_) if note.is_empty() => write!(f, "{via} has reached the recipients that were retried"),
+        FollowUp::Remaining(_) => write!(f, "{via} has not reached all recipients"),
+    }
 }
 
 fn many(incidents: usize) -> String {

@@ -8,8 +8,11 @@ mod read;
 mod validate;
 mod write;
 
+use std::collections::BTreeSet;
+
 use vigil_model::{EventId, IncidentId, NodeId, NoticeId, SilenceId, Timestamp, TopicId};
 
+use crate::channel::RecipientKey;
 use crate::notice::Status;
 use crate::silence::{Silence, SilenceError};
 
@@ -40,6 +43,8 @@ pub enum ActionKind {
     Attempt(NoticeRecord),
     /// A receiver accepted a notification.
     Sent(NoticeRecord),
+    /// What became of a notification after it was sent.
+    FollowUp(NoticeRecord, FollowUp),
     /// A notification could not be delivered.
     Failed(Failure),
 }
@@ -99,6 +104,15 @@ pub struct NotifiedIncident {
     pub as_of: Timestamp,
 }
 
+/// What became of a notification after it was sent.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FollowUp {
+    /// The receiver knows that its incidents are acknowledged.
+    Acknowledged,
+    /// These of its recipients are still to be tried; none once all are done.
+    Remaining(BTreeSet<RecipientKey>),
+}
+
 /// A notification that could not be delivered.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
@@ -110,6 +124,8 @@ pub struct Failure {
     pub tries: u32,
     /// How long the author keeps retrying, so that others need not. A duration, because clocks differ.
     pub goes_on_ms: u32,
+    /// The receiver's `Retry-After`, which holds for all its notifications from all members; 0 if there is none.
+    pub pause_ms: u32,
     /// The receiver rejected it permanently: its settings are wrong.
     pub refused: bool,
 }
@@ -140,7 +156,9 @@ impl Action {
     pub fn incidents(&self) -> Vec<IncidentId> {
         match &self.kind {
             ActionKind::Incident(incident, _) => vec![*incident],
-            ActionKind::Attempt(notice_record) | ActionKind::Sent(notice_record) => {
+            ActionKind::Attempt(notice_record)
+            | ActionKind::Sent(notice_record)
+            | ActionKind::FollowUp(notice_record, _) => {
                 notice_record.notified.iter().map(|notified| notified.incident).collect()
             }
             ActionKind::Silence(_)
@@ -185,6 +203,8 @@ mod kind {
     pub(super) const END_SILENCE: &str = "silence.end";
     pub(super) const EXPIRE_SILENCE: &str = "silence.expire";
     pub(super) const ATTEMPT: &str = "notify.attempt";
+    pub(super) const PASSED_ON: &str = "notify.ack";
+    pub(super) const REMAINING: &str = "notify.remaining";
     pub(super) const SENT: &str = "notify.sent";
     pub(super) const FAILED: &str = "notify.failed";
 }

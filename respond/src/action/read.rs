@@ -2,8 +2,9 @@
 
 use vigil_model::{IncidentId, NoticeId, Reader, Record, SilenceId, Timestamp, TopicId, Value};
 
-use super::{Action, ActionError, ActionKind, Decision, Failure, NoticeRecord, NotifiedIncident, kind};
-use crate::limits::{LABEL_TESTS_MAX, NOTICE_INCIDENTS_MAX};
+use super::{Action, ActionError, ActionKind, Decision, Failure, FollowUp, NoticeRecord, NotifiedIncident, kind};
+use crate::channel::RecipientKey;
+use crate::limits::{LABEL_TESTS_MAX, NOTICE_INCIDENTS_MAX, RECIPIENTS_MAX};
 use crate::notice::Status;
 use crate::silence::Silence;
 
@@ -43,6 +44,8 @@ fn read_other(kind: &str, fields: &Fields<'_, '_>) -> Result<Option<ActionKind>,
         kind::END_SILENCE => ActionKind::EndSilence(silence()?, fields.time("action.until")?),
         kind::EXPIRE_SILENCE => ActionKind::ExpireSilence(silence()?),
         kind::ATTEMPT => ActionKind::Attempt(read_notice(fields)?),
+        kind::PASSED_ON => ActionKind::FollowUp(read_notice(fields)?, FollowUp::Acknowledged),
+        kind::REMAINING => ActionKind::FollowUp(read_notice(fields)?, read_remaining(fields)?),
         kind::SENT => ActionKind::Sent(read_notice(fields)?),
         kind::FAILED => ActionKind::Failed(read_failure(fields)?),
         _ => return Ok(None),
@@ -93,6 +96,16 @@ fn read_notified(fields: &Fields<'_, '_>) -> Result<Vec<NotifiedIncident>, Actio
     Ok(notified)
 }
 
+fn read_remaining(fields: &Fields<'_, '_>) -> Result<FollowUp, ActionError> {
+    let wrong = ActionError::Field("action.remaining");
+    let Some(Value::Bytes(bytes)) = fields.0.get("action.remaining") else { return Err(wrong) };
+    let (keys, rest) = bytes.as_chunks();
+    if !rest.is_empty() || keys.len() > RECIPIENTS_MAX {
+        return Err(wrong);
+    }
+    Ok(FollowUp::Remaining(keys.iter().copied().map(RecipientKey).collect()))
+}
+
 fn read_failure(fields: &Fields<'_, '_>) -> Result<Failure, ActionError> {
     let Some(Value::Bool(refused)) = fields.0.get("action.refused") else {
         return Err(ActionError::Field("action.refused"));
@@ -103,6 +116,7 @@ fn read_failure(fields: &Fields<'_, '_>) -> Result<Failure, ActionError> {
         via: fields.text("action.via")?.to_owned(),
         tries: fields.count("action.tries")?,
         goes_on_ms: fields.count("action.goes_on_ms")?,
+        pause_ms: if fields.0.get("action.pause_ms").is_some() { fields.count("action.pause_ms")? } else { 0 },
         refused,
     })
 }

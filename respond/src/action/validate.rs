@@ -13,7 +13,9 @@ impl Action {
                 at_most("bytes in a name", to.len(), ACTION_NAME_BYTES_MAX)
             }
             ActionKind::Silence(silence) => Ok(silence.check(self.at)?),
-            ActionKind::Attempt(notice_record) | ActionKind::Sent(notice_record) => check_notice(notice_record),
+            ActionKind::Attempt(notice_record)
+            | ActionKind::Sent(notice_record)
+            | ActionKind::FollowUp(notice_record, _) => check_notice(notice_record),
             ActionKind::Failed(failure) => at_most("bytes in a name", failure.via.len(), ACTION_NAME_BYTES_MAX),
             ActionKind::Incident(..) | ActionKind::EndSilence(..) | ActionKind::ExpireSilence(_) => Ok(()),
         }

@@ -16,9 +16,13 @@
 //! - `notify.attempt`: a node starts to notify a receiver. It has the notification fields.
 //! - `notify.sent`: the receiver accepted it; `action.note` is the receiver's id for the message. It has the
 //!   notification fields.
+//! - `notify.ack`: the receiver was told of an acknowledgement. It has the fields of the notification before it, with a
+//!   topic of its own.
+//! - `notify.remaining`: a mail has reached only some recipients; `action.note` says why. Fields as for `notify.ack`, and
+//!   `action.remaining` (bytes: 4 of a hash of each address that is still to be tried)
 //! - `notify.failed`: delivery failed; the author keeps trying for that many milliseconds; `action.note` is the
 //!   receiver's response. Fields: `action.notice`, `action.topic`, `action.via`, `action.tries`, `action.goes_on_ms`
-//!   (integers), `action.refused` (true or false)
+//!   (integers), `action.pause_ms`? (its `Retry-After`), `action.refused` (true or false)
 //!
 //! `?` marks an optional field. Every kind may have `action.by` (the actor; if absent, the node) and `action.note` (the
 //! reason).
@@ -46,7 +50,7 @@
 
 use vigil_model::{List, RecordBuilder, Value};
 
-use super::{Action, ActionError, ActionKind, Decision, Failure, NoticeRecord, kind};
+use super::{Action, ActionError, ActionKind, Decision, Failure, FollowUp, NoticeRecord, kind};
 use crate::silence::Silence;
 
 impl Action {
@@ -70,6 +74,13 @@ impl Action {
             }
             ActionKind::ExpireSilence(id) => fields.push("action.silence", Value::Str(&id.to_string())),
             ActionKind::Attempt(notice_record) | ActionKind::Sent(notice_record) => push_notice(fields, notice_record),
+            ActionKind::FollowUp(notice_record, follow_up) => {
+                push_notice(fields, notice_record);
+                if let FollowUp::Remaining(keys) = follow_up {
+                    let bytes: Vec<u8> = keys.iter().flat_map(|key| key.0).collect();
+                    fields.push("action.remaining", Value::Bytes(&bytes));
+                }
+            }
             ActionKind::Failed(failure) => push_failure(fields, failure),
         }
         Ok(())
@@ -92,6 +103,8 @@ impl ActionKind {
             ActionKind::EndSilence(..) => kind::END_SILENCE,
             ActionKind::ExpireSilence(_) => kind::EXPIRE_SILENCE,
             ActionKind::Attempt(_) => kind::ATTEMPT,
+            ActionKind::FollowUp(_, FollowUp::Acknowledged) => kind::PASSED_ON,
+            ActionKind::FollowUp(_, FollowUp::Remaining(_)) => kind::REMAINING,
             ActionKind::Sent(_) => kind::SENT,
             ActionKind::Failed(_) => kind::FAILED,
         }
@@ -149,5 +162,8 @@ fn push_failure(fields: &mut RecordBuilder, failure: &Failure) {
     fields.push("action.via", Value::Str(&failure.via));
     fields.push("action.tries", Value::Int(i64::from(failure.tries)));
     fields.push("action.goes_on_ms", Value::Int(i64::from(failure.goes_on_ms)));
+    if failure.pause_ms > 0 {
+        fields.push("action.pause_ms", Value::Int(i64::from(failure.pause_ms)));
+    }
     fields.push("action.refused", Value::Bool(failure.refused));
 }

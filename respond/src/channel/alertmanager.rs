@@ -3,11 +3,9 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use vigil_model::IncidentId;
 
 use super::Outgoing;
-use crate::Status;
-use crate::limits::NOTICE_ITEMS_MAX;
+use crate::{Notice, Status};
 
 /// Alertmanager's value for an unset time.
 const NEVER: &str = "0001-01-01T00:00:00Z";
@@ -15,31 +13,41 @@ const NEVER: &str = "0001-01-01T00:00:00Z";
 /// Builds version 4 of the format, with one alert per incident.
 pub(super) fn body(outgoing: &Outgoing<'_>) -> Value {
     let notice = outgoing.notice;
-    let labels = labels(outgoing);
-    let annotations = annotations(outgoing);
-    let alert = |incident| alert(incident, outgoing, &labels, &annotations);
+    let members = if notice.members.is_empty() { std::slice::from_ref(notice) } else { &notice.members[..] };
+    let alerts: Vec<Value> = members.iter().map(|member| alert(member, outgoing)).collect();
+    let common_labels = common(members.iter().map(labels));
+    let group_labels: BTreeMap<_, _> = common_labels.get_key_value("alertname").into_iter().collect();
     json!({
         "version": "4",
         "groupKey": notice.thread,
-        "truncatedAlerts": notice.incidents.len().saturating_sub(NOTICE_ITEMS_MAX),
+        "truncatedAlerts": notice.incidents.len().saturating_sub(members.len()),
         "status": notice.status.name(),
         "receiver": "vigil",
-        "groupLabels": {"alertname": notice.title},
-        "commonLabels": labels,
-        "commonAnnotations": annotations,
-        "externalURL": notice.url.as_deref().unwrap_or_default(),
-        "alerts": notice.incidents.iter().take(NOTICE_ITEMS_MAX).map(alert).collect::<Vec<Value>>(),
+        "groupLabels": group_labels,
+        "commonLabels": common_labels,
+        "commonAnnotations": annotations(notice, outgoing),
+        "externalURL": notice.base_url.as_deref().unwrap_or_default(),
+        "alerts": alerts,
     })
 }
 
-fn alert(incident: &IncidentId, outgoing: &Outgoing<'_>, labels: &Labels, annotations: &Value) -> Value {
-    let notice = outgoing.notice;
-    let mut labels = labels.clone();
+fn common(all: impl Iterator<Item = Labels>) -> Labels {
+    let intersect = |mut common: Labels, labels: Labels| {
+        common.retain(|name, value| labels.get(name) == Some(value));
+        common
+    };
+    all.reduce(intersect).unwrap_or_default()
+}
+
+/// Builds the alert for the notification of one incident.
+fn alert(notice: &Notice, outgoing: &Outgoing<'_>) -> Value {
+    let incident = notice.incidents.first().copied().unwrap_or_default();
+    let mut labels = labels(notice);
     labels.insert("incident".into(), incident.to_string());
     json!({
         "status": notice.status.name(),
         "labels": labels,
-        "annotations": annotations,
+        "annotations": annotations(notice, outgoing),
         "startsAt": notice.from.to_string(),
         "endsAt": if notice.status == Status::Resolved { notice.to.to_string() } else { NEVER.to_owned() },
         "generatorURL": notice.url.as_deref().unwrap_or_default(),
@@ -50,8 +58,7 @@ fn alert(incident: &IncidentId, outgoing: &Outgoing<'_>, labels: &Labels, annota
 type Labels = BTreeMap<String, String>;
 
 /// Returns the labels with Prometheus-compatible names. `alertname`, `severity` and `rule` take precedence.
-fn labels(outgoing: &Outgoing<'_>) -> Labels {
-    let notice = outgoing.notice;
+fn labels(notice: &Notice) -> Labels {
     let own = [("alertname", &*notice.title), ("severity", notice.severity.name()), ("rule", &*notice.rule)];
     let mut labels: Labels = own.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
     for (name, value) in &notice.labels {
@@ -66,8 +73,15 @@ fn label_name(name: &str) -> String {
     if allowed.starts_with(|c: char| c.is_ascii_digit()) { format!("_{allowed}") } else { allowed }
 }
 
-fn annotations(outgoing: &Outgoing<'_>) -> Value {
-    json!({"summary": outgoing.rendered.title, "description": outgoing.rendered.text})
+fn annotations(notice: &Notice, outgoing: &Outgoing<'_>) -> Value {
+    let rendered = outgoing.templates.render(notice);
+    let mut annotations = json!({"summary": rendered.title, "description": rendered.text});
+    for (name, url) in [("runbook_url", &notice.runbook), ("acknowledge_url", &outgoing.notice.acknowledge_url)] {
+        if let Some(url) = url {
+            annotations[name] = json!(url);
+        }
+    }
+    annotations
 }
 
 #[cfg(test)]
@@ -75,7 +89,6 @@ mod tests {
     use expect_test::expect;
 
     use super::*;
-    use crate::Notice;
     use crate::channel::testing::{notice, sent};
 
     #[test]

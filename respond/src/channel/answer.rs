@@ -1,9 +1,12 @@
 //! Classifies a receiver's response as delivered, retryable, or refused and in need of an operator.
 
+use std::time::Duration;
+
 use serde_json::Value;
 
+use super::recipient::RecipientKey;
 use super::text::{clip, one_line};
-use crate::Outcome;
+use crate::{Outcome, Shortfall};
 
 /// The response to a delivery.
 #[derive(Clone, Copy, Debug)]
@@ -12,8 +15,8 @@ pub enum Answer<'a> {
     Http {
         /// Status code.
         status: u16,
-        /// The `Retry-After` header.
-        retry_after: Option<&'a str>,
+        /// The delay that the `Retry-After` header asks for.
+        retry_after: Option<Duration>,
         /// The first 64 KiB of the body.
         body: &'a [u8],
     },
@@ -23,6 +26,12 @@ pub enum Answer<'a> {
         code: u16,
         /// Reply text.
         text: &'a str,
+    },
+    /// From a mail server that rejected some or all recipients. The others have the message.
+    Rejected {
+        /// The number of recipients that have it.
+        accepted: usize,
+        rejections: &'a [Rejection],
     },
     /// From a program.
     Exit {
@@ -35,6 +44,14 @@ pub enum Answer<'a> {
     },
     /// No response, with the reason, such as a connection failure or timeout.
     Nothing(&'a str),
+}
+
+/// A mail server's negative reply to one recipient.
+#[derive(Clone, Debug)]
+pub struct Rejection {
+    pub address: String,
+    pub code: u16,
+    pub text: String,
 }
 
 /// Maximum characters of a response to quote.
@@ -57,9 +74,49 @@ impl Answer<'_> {
             Answer::Smtp { code, text } => {
                 Outcome::Failed(None, format!("the mail server answered {code} {}", excerpt(text.as_bytes())))
             }
+            Answer::Rejected { accepted, rejections } => of_rejections(accepted, rejections),
             Answer::Exit { code, stdout, stderr } => of_exit(code, stdout, stderr),
             Answer::Nothing(why) => Outcome::Failed(None, excerpt(why.as_bytes())),
         }
+    }
+
+    /// Like [`Answer::outcome`], for the API of a known service. A proxy's sign-in page has the status 200 too.
+    pub(crate) fn checked_outcome(&self) -> Outcome {
+        let Answer::Http { status: status @ 200..=299, body, .. } = *self else { return self.outcome() };
+        if String::from_utf8_lossy(body).trim_start_matches('\u{feff}').trim_start().starts_with('<') {
+            return Outcome::Failed(
+                None,
+                format!("answered {status} with a web page; check the address and the proxy"),
+            );
+        }
+        if self.json()["ok"] == false {
+            return Outcome::Refused(format!(
+                "answered {status} with an error: {}",
+                excerpt(complaint(body).as_bytes())
+            ));
+        }
+        taken()
+    }
+
+    /// Like [`Answer::checked_outcome`], with the handle in this field of the body.
+    pub(crate) fn outcome_with_handle(&self, field: &str) -> Outcome {
+        match self.checked_outcome() {
+            Outcome::Delivered(_) => Outcome::Delivered(self.json()[field].as_str().unwrap_or_default().to_owned()),
+            other => other,
+        }
+    }
+
+    /// Returns the start of the body of an HTTP response.
+    pub(crate) fn text(&self) -> String {
+        match self {
+            Answer::Http { body, .. } => excerpt(body),
+            _ => String::new(),
+        }
+    }
+
+    /// Returns the failure for a successful status whose body is not the service's confirmation.
+    pub(crate) fn unconfirmed(&self) -> Outcome {
+        Outcome::Failed(None, format!("did not confirm the message: {}", self.text()))
     }
 
     /// Returns the body as JSON, or `Null` if it is not JSON.
@@ -71,14 +128,28 @@ impl Answer<'_> {
     }
 }
 
-fn of_status(status: u16, retry_after: Option<&str>, body: &[u8]) -> Outcome {
+fn of_rejections(accepted: usize, rejections: &[Rejection]) -> Outcome {
+    let (refused, deferred): (Vec<&Rejection>, Vec<&Rejection>) = rejections.iter().partition(|it| it.code >= 500);
+    let describe = |it: &Rejection| format!("{} ({} {})", it.address, it.code, excerpt(it.text.as_bytes()));
+    let why = format!("the mail server rejected {}", rejections.iter().map(describe).collect::<Vec<_>>().join(", "));
+    match accepted {
+        0 if deferred.is_empty() => Outcome::Refused(why),
+        0 => Outcome::Failed(None, why),
+        _ => Outcome::Partial(Shortfall {
+            remaining: deferred.iter().map(|it| RecipientKey::of(&it.address)).collect(),
+            has_refusal: !refused.is_empty(),
+            why,
+        }),
+    }
+}
+
+fn of_status(status: u16, retry_after: Option<Duration>, body: &[u8]) -> Outcome {
     let why = format!("answered {status} {}", excerpt(complaint(body).as_bytes())).trim_end().to_owned();
     match status {
         200..=299 => taken(),
         300..=399 => Outcome::Refused(format!("answered {status}, a redirect; write the address it leads to")),
         408 | 425 | 429 | 500.. => {
-            let seconds: Option<u32> = retry_after.and_then(|text| text.trim().parse().ok());
-            Outcome::Failed(seconds.map(|seconds| i64::from(seconds) * 1_000), why)
+            Outcome::Failed(retry_after.map(|wait| i64::try_from(wait.as_millis()).unwrap_or(i64::MAX)), why)
         }
         _ => Outcome::Refused(why),
     }
@@ -87,7 +158,7 @@ fn of_status(status: u16, retry_after: Option<&str>, body: &[u8]) -> Outcome {
 /// Extracts the error message from the usual JSON fields, or else returns the whole body.
 fn complaint(body: &[u8]) -> String {
     let parsed: Value = serde_json::from_slice(body).unwrap_or_default();
-    let texts = ["error", "message", "description"].map(|name| &parsed[name]);
+    let texts = ["error", "error_description", "message", "description"].map(|name| &parsed[name]);
     let texts = texts.into_iter().chain(parsed["errors"].as_array().into_iter().flatten()).filter_map(Value::as_str);
     let texts = texts.collect::<Vec<&str>>().join(": ");
     if texts.is_empty() { String::from_utf8_lossy(body).into_owned() } else { texts }
@@ -122,7 +193,7 @@ mod tests {
 
     use super::*;
 
-    fn http(status: u16, retry_after: Option<&str>, body: &str) -> String {
+    fn http(status: u16, retry_after: Option<Duration>, body: &str) -> String {
         format!("{:?}\n", Answer::Http { status, retry_after, body: body.as_bytes() }.outcome())
     }
 
@@ -130,9 +201,9 @@ mod tests {
     fn status_codes() {
         let excerpt = [
             http(204, None, ""),
-            http(429, Some("30"), "slow\ndown"),
+            http(429, Some(Duration::from_secs(30)), "slow\ndown"),
             http(503, None, ""),
-            http(500, Some("Fri, 31 Dec 1999 23:59:59 GMT"), "x"),
+            http(500, None, "x"),
             http(301, None, ""),
             http(404, None, &"no such hook\u{1b}[31m ".repeat(50)),
         ];

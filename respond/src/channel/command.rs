@@ -3,10 +3,11 @@
 use super::Channel;
 use super::delivery::{Command, Delivery};
 use super::facts::facts;
+use super::recipient::AddressForm;
 use super::settings::Settings;
-use super::{Kind, Outgoing};
+use super::{Kind, Outgoing, Pace};
 
-pub(super) const KIND: Kind = Kind { name: "command", main: "run", make };
+pub(super) const KIND: Kind = Kind { name: "command", main: "run", recipient: None, pace: Pace::UNLIMITED, make };
 
 struct Program {
     arguments: Vec<String>,
@@ -21,6 +22,7 @@ fn make(settings: &mut Settings<'_, '_>) -> Option<Box<dyn Channel>> {
         settings.options.fault(at, "`run` is the whole path of a program, or a list of it and its arguments");
         return None;
     }
+    settings.recipients.form = Some(AddressForm::ANY);
     Some(Box::new(Program { arguments }))
 }
 
@@ -37,6 +39,9 @@ impl Channel for Program {
             ("VIGIL_TITLE", rendered.title.clone()),
             ("VIGIL_TEXT", rendered.text.clone()),
             ("VIGIL_URL", notice.url.clone().unwrap_or_default()),
+            ("VIGIL_RUNBOOK", notice.runbook.clone().unwrap_or_default()),
+            ("VIGIL_ACKNOWLEDGE_URL", notice.acknowledge_url.clone().unwrap_or_default()),
+            ("VIGIL_ADDRESS", notice.address.clone().unwrap_or_default()),
         ];
         let stdin = format!("{}\n", facts(outgoing)).into_bytes();
         Delivery::Command(Command { arguments: self.arguments.clone(), environment, stdin })

@@ -18,7 +18,7 @@ pub enum Delivery {
 /// An HTTP request. Redirects are not followed: they would carry secrets elsewhere.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Request {
-    /// `POST`.
+    /// `POST` or `PUT`.
     pub method: &'static str,
     /// The destination; often a secret itself.
     pub url: String,
@@ -49,8 +49,18 @@ pub struct Relay {
     pub hello: String,
     /// How the connection is protected.
     pub security: Security,
-    /// User and password.
-    pub login: Option<(String, Secret)>,
+    /// The user, and how it authenticates.
+    pub login: Option<(String, Login)>,
+    /// The only certificate authorities to trust, as PEM.
+    pub ca: Option<String>,
+}
+
+/// How a user authenticates to a mail server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Login {
+    Password(Secret),
+    /// XOAUTH2, with the access token that this request obtains.
+    OAuth(Box<Request>),
 }
 
 /// How a connection to a mail server is protected.
@@ -79,6 +89,17 @@ impl Request {
     pub(crate) fn json(url: impl Into<String>, body: &serde_json::Value) -> Request {
         let headers = vec![("content-type".to_owned(), "application/json".to_owned())];
         Request { method: "POST", url: url.into(), headers, body: body.to_string().into_bytes() }
+    }
+
+    /// Creates a `POST` with a form as its body.
+    pub(crate) fn form(url: String, fields: &[(&str, String)]) -> Request {
+        let headers = vec![("content-type".to_owned(), "application/x-www-form-urlencoded".to_owned())];
+        let body = form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).finish();
+        Request { method: "POST", url, headers, body: body.into_bytes() }
+    }
+
+    pub(crate) fn with_bearer(self, token: &Secret) -> Request {
+        self.with("authorization", format!("Bearer {}", token.reveal()))
     }
 
     /// Adds a header.

@@ -1,42 +1,32 @@
 //! The e-mail channel. Message ids keep a thread together and identify duplicates.
 
-use vigil_model::tree::Place;
-
-use super::delivery::{Delivery, Mail, Relay, Security};
+use super::delivery::{Delivery, Login, Mail, Relay, Request, Security};
 use super::mime::{Header, Message};
-use super::secret::Secret;
+use super::recipient::AddressForm;
 use super::settings::Settings;
-use super::text::escaped;
-use super::{Channel, Kind, Outgoing};
-use crate::Status;
+use super::text::{escaped, paragraphs};
+use super::{Channel, Kind, Outgoing, Pace, links};
+use crate::limits::RECIPIENTS_MAX;
 
-pub(super) const KIND: Kind = Kind { name: "email", main: "to", make };
+pub(super) const KIND: Kind = Kind { name: "email", main: "to", recipient: Some(TO.key), pace: Pace::CHAT, make };
 
-/// Maximum number of recipients of one message.
-const RECIPIENTS_MAX: usize = 100;
+const TO: AddressForm =
+    AddressForm { key: "to", example: "ann@example.com", is_valid: is_address, most: RECIPIENTS_MAX };
 
 struct Email {
     relay: Relay,
     from: String,
-    to: Vec<String>,
 }
 
 fn make(settings: &mut Settings<'_, '_>) -> Option<Box<dyn Channel>> {
     let relay = relay(settings);
-    let from = settings.options.required("from").and_then(|(at, from)| address(at, "from", from, settings));
+    let from = sender(settings);
     let hello = hello(settings);
-    let written = settings.options.texts("to");
-    if written.is_empty() || written.len() > RECIPIENTS_MAX {
-        let at = settings.options.at();
-        settings.options.fault(at, format_args!("`to` names 1 to {RECIPIENTS_MAX} addresses"));
-    }
-    let known = written.len();
-    let to: Vec<String> = written.into_iter().filter_map(|(at, to)| address(at, "to", to, settings)).collect();
-    let whole = !to.is_empty() && to.len() == known;
+    settings.read_recipients(TO);
     let relay = relay?;
     let from = from?;
     let hello = hello?.unwrap_or_else(|| domain(&from).to_owned());
-    Some(Box::new(Email { relay: Relay { hello, ..relay }, from, to: whole.then_some(to)? }))
+    Some(Box::new(Email { relay: Relay { hello, ..relay }, from }))
 }
 
 /// Parses the optional `EHLO` name. Returns `None` after an error.
@@ -62,15 +52,24 @@ fn relay(settings: &mut Settings<'_, '_>) -> Option<Relay> {
         _ => Err(format!("`{text}` is not tls, starttls or none")),
     });
     let user = settings.options.text("user").map(|(_, user)| user.to_owned());
-    let password = settings.secret(("password", "password_file"));
+    let login = login(settings);
+    let ca = authorities(settings);
     let (at, server) = server?;
     let Some((host, port)) = host_and_port(server) else {
         settings.options.fault(at, "`server` is a name and a port, such as smtp.example.com:587");
         return None;
     };
     let security = security.unwrap_or(if port == 465 { Security::Tls } else { Security::StartTls });
-    let login = login(at, security, user, password, settings)?;
-    Some(Relay { host: host.to_owned(), port, hello: String::new(), security, login })
+    if user.is_some() != login.is_some() {
+        settings.options.fault(at, "`user` must be set together with `password` or `client_secret`");
+        return None;
+    }
+    if login.is_some() && security == Security::Plain {
+        settings.options.fault(at, "a password or token is never sent without TLS; write `tls: starttls`");
+        return None;
+    }
+    settings.hosts.push(host.to_ascii_lowercase());
+    Some(Relay { host: host.to_owned(), port, hello: String::new(), security, login: user.zip(login), ca })
 }
 
 fn host_and_port(server: &str) -> Option<(&str, u16)> {
@@ -80,47 +79,61 @@ fn host_and_port(server: &str) -> Option<(&str, u16)> {
     Some((host, port.parse().ok().filter(|port| named && *port > 0)?))
 }
 
-/// Validates that user and password are both set or both unset. Returns `None` after an error.
-fn login(
-    at: Place,
-    security: Security,
-    user: Option<String>,
-    password: Option<Secret>,
-    settings: &mut Settings<'_, '_>,
-) -> Option<Option<(String, Secret)>> {
-    match (user, password) {
-        (None, None) => Some(None),
-        (Some(_), Some(_)) if security == Security::Plain => {
-            settings.options.fault(at, "a password is never sent without TLS; write `tls: starttls`");
-            None
-        }
-        (Some(user), Some(password)) => Some(Some((user, password))),
-        _ => {
-            settings.options.fault(at, "`user` and `password` must be set together");
-            None
-        }
+fn login(settings: &mut Settings<'_, '_>) -> Option<Login> {
+    let password = settings.secret(("password", "password_file"));
+    let Some((at, client_secret)) = settings.secret_at(("client_secret", "client_secret_file")) else {
+        return password.map(Login::Password);
+    };
+    if password.is_some() {
+        settings.options.fault(at, "`password` and `client_secret` are alternatives; set only one");
     }
+    let url = settings.required_endpoint("token_url");
+    let mut fields = vec![("client_secret", client_secret.reveal().to_owned())];
+    fields.extend(settings.options.required("client_id").map(|(_, id)| ("client_id", id.to_owned())));
+    fields.extend(settings.options.text("scope").map(|(_, scope)| ("scope", scope.to_owned())));
+    let refresh_token = settings.secret(("refresh_token", "refresh_token_file"));
+    let grant = if refresh_token.is_some() { "refresh_token" } else { "client_credentials" };
+    fields.push(("grant_type", grant.to_owned()));
+    fields.extend(refresh_token.map(|token| ("refresh_token", token.reveal().to_owned())));
+    Some(Login::OAuth(Box::new(Request::form(url?, &fields))))
 }
 
-/// Validates a bare address without a display name: no characters that need quoting or could end a header.
-fn address(at: Place, key: &str, text: &str, settings: &mut Settings<'_, '_>) -> Option<String> {
+/// Reads the file that `ca` names.
+fn authorities(settings: &mut Settings<'_, '_>) -> Option<String> {
+    let (at, path) = settings.options.text("ca")?;
+    match (settings.files)(path) {
+        Ok(pem) if pem.contains("-----BEGIN CERTIFICATE-----") => return Some(pem),
+        Ok(_) => settings.options.fault(at, format_args!("`ca`: {path} holds no PEM certificate")),
+        Err(why) => settings.options.fault(at, format_args!("`ca`: {why}")),
+    }
+    None
+}
+
+fn sender(settings: &mut Settings<'_, '_>) -> Option<String> {
+    let (at, from) = settings.options.required("from")?;
+    if !is_address(from) {
+        settings.options.fault(at, "`from` has an address that is not like ann@example.com");
+        return None;
+    }
+    Some(from.to_owned())
+}
+
+/// Whether it is a bare address without a display name: no characters that need quoting or could end a header.
+fn is_address(text: &str) -> bool {
     let plain = |part: &str, signs: &[u8]| {
         !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_alphanumeric() || signs.contains(&byte))
     };
-    let good = text.len() <= 254
+    text.len() <= 254
         && text
             .split_once('@')
-            .is_some_and(|(local, domain)| plain(local, b".!#$%&'*+-/=?^_`{|}~") && plain(domain, b".-"));
-    if !good {
-        settings.options.fault(at, format_args!("`{key}` has an address that is not like ann@example.com"));
-    }
-    good.then(|| text.to_owned())
+            .is_some_and(|(local, domain)| plain(local, b".!#$%&'*+-/=?^_`{|}~") && plain(domain, b".-"))
 }
 
 impl Channel for Email {
     fn send(&self, outgoing: &Outgoing<'_>) -> Delivery {
         let bytes = self.message(outgoing).bytes();
-        Delivery::Mail(Mail { relay: self.relay.clone(), from: self.from.clone(), to: self.to.clone(), bytes })
+        let to = outgoing.to.iter().map(|address| (*address).to_owned()).collect();
+        Delivery::Mail(Mail { relay: self.relay.clone(), from: self.from.clone(), to, bytes })
     }
 }
 
@@ -131,7 +144,7 @@ impl Email {
         let root = id(&outgoing.notice.thread);
         let mut headers = vec![
             Header::new("From", format!("Vigil <{}>", self.from)),
-            Header::new("To", self.to.join(",\r\n ")),
+            Header::new("To", outgoing.to.join(",\r\n ")),
             Header::text("Subject", &outgoing.rendered.title),
             Header::date("Date", outgoing.now),
             Header::new("Message-ID", id(&outgoing.notice.id)),
@@ -150,19 +163,17 @@ impl Email {
 }
 
 fn text(outgoing: &Outgoing<'_>) -> String {
-    let link = outgoing.notice.url.as_ref().map_or_else(String::new, |url| format!("\n\n{url}"));
-    format!("{}\n\n{}{link}\n", outgoing.rendered.title, outgoing.rendered.text)
+    paragraphs(&[&outgoing.rendered.title, &outgoing.rendered.text, &links::plain(outgoing.notice)]) + "\n"
 }
 
 fn page(outgoing: &Outgoing<'_>) -> String {
-    let color = if outgoing.notice.status == Status::Resolved { "#2e7d32" } else { "#c62828" };
-    let link = |url: &String| format!("<p><a href=\"{}\">Open in Vigil</a></p>\n", escaped(url));
+    let color = outgoing.color();
     format!(
         "<!DOCTYPE html>\n<html><body style=\"font-family:sans-serif\">\n\
-         <h3 style=\"border-left:4px solid {color};padding-left:8px\">{}</h3>\n<p>{}</p>\n{}</body></html>\n",
+         <h3 style=\"border-left:4px solid #{color:06x};padding-left:8px\">{}</h3>\n<p>{}</p>\n<p>{}</p>\n</body></html>\n",
         escaped(&outgoing.rendered.title),
         escaped(&outgoing.rendered.text).replace('\n', "<br>\n"),
-        outgoing.notice.url.as_ref().map(link).unwrap_or_default(),
+        links::html(outgoing.notice),
     )
 }
 
@@ -390,7 +401,7 @@ mod tests {
     fn no_value_begins_a_header_or_a_part() {
         let evil = "x\r\nBcc: eve@example.com\r\n\r\n--part-n1--\r\n.\r\n";
         let notice = Notice { title: evil.into(), description: evil.repeat(20), ..notice() };
-        let Delivery::Mail(mail) = receiver("email", SETTINGS).send(&notice, NOW, None) else { panic!("a mail") };
+        let Ok(Delivery::Mail(mail)) = receiver("email", SETTINGS).send(&notice, NOW, None) else { panic!("a mail") };
         let bytes = String::from_utf8(mail.bytes).expect("ASCII");
         let (headers, body) = bytes.split_once("\r\n\r\n").expect("headers end");
         assert!(!headers.contains("\r\nBcc"), "{headers}");

@@ -5,15 +5,23 @@
 
 mod alertmanager;
 mod answer;
+mod callback;
 mod command;
 mod delivery;
+mod discord;
 mod email;
 mod facts;
+mod links;
+mod matrix;
+mod mattermost;
 mod mime;
+mod ntfy;
 mod opsgenie;
+mod pace;
 mod pagerduty;
 mod read;
 mod receiver;
+mod recipient;
 mod secret;
 mod settings;
 mod slack;
@@ -22,19 +30,25 @@ mod telegram;
 #[cfg(test)]
 pub(crate) mod testing;
 pub(crate) mod text;
+mod twilio;
 mod webhook;
 
 use vigil_model::Timestamp;
 
-use crate::template::RenderedText;
-use crate::{Notice, Outcome};
+use crate::template::{RenderedText, Templates};
+use crate::{Notice, Outcome, Status};
 use settings::Settings;
 
-pub use answer::Answer;
-pub use delivery::{Command, Delivery, Mail, Relay, Request, Security};
-pub use read::split;
+pub use answer::{Answer, Rejection};
+pub use callback::{Author, Callback, Intent, Reply, ReplyCode, Service, Subject, Verified};
+pub use delivery::{Command, Delivery, Login, Mail, Relay, Request, Security};
+pub(crate) use pace::Pace;
+pub use read::{lacks_recipient, split};
+pub(crate) use read::{pace_of, warning};
 pub use receiver::{Receiver, Receivers};
+pub use recipient::{AddressError, RecipientKey};
 pub use secret::Secret;
+pub use twilio::twiml_response;
 
 /// A notification that is about to be sent.
 struct Outgoing<'a> {
@@ -46,6 +60,21 @@ struct Outgoing<'a> {
     now: Timestamp,
     /// The receiver's handle for the first message of this thread, if one was sent.
     first: Option<&'a str>,
+    /// Its recipients. Never empty for a kind of channel that needs one.
+    to: Vec<&'a str>,
+    templates: &'a Templates,
+}
+
+impl Outgoing<'_> {
+    /// Returns the recipient, for a kind of channel that has exactly one.
+    fn recipient(&self) -> &str {
+        self.to.first().copied().unwrap_or_default()
+    }
+
+    /// Returns green or red as RGB.
+    fn color(&self) -> u32 {
+        if self.notice.status == Status::Resolved { 0x2e_7d_32 } else { 0xc6_28_28 }
+    }
 }
 
 /// A configured notification channel.
@@ -55,7 +84,12 @@ trait Channel: Send + Sync {
 
     /// Interprets the receiver's response.
     fn outcome(&self, answer: &Answer<'_>) -> Outcome {
-        answer.outcome()
+        answer.checked_outcome()
+    }
+
+    /// Reads a callback. Returns `None` unless it is signed with this channel's secret.
+    fn verify(&self, _callback: &Callback<'_>) -> Option<Verified> {
+        None
     }
 }
 
@@ -65,17 +99,26 @@ struct Kind {
     name: &'static str,
     /// The key to which a scalar shorthand for the settings is assigned.
     main: &'static str,
+    /// The key without which it only serves people's contact methods.
+    recipient: Option<&'static str>,
+    pace: Pace,
     /// Parses its settings. Returns `None` after an error.
     make: fn(&mut Settings<'_, '_>) -> Option<Box<dyn Channel>>,
 }
 
-const KINDS: [Kind; 8] = [
+const KINDS: [Kind; 14] = [
     webhook::KIND,
     slack::KIND,
     pagerduty::KIND,
     opsgenie::KIND,
     telegram::KIND,
     teams::KIND,
+    discord::KIND,
+    mattermost::KIND,
+    matrix::KIND,
+    ntfy::KIND,
+    twilio::SMS,
+    twilio::VOICE,
     email::KIND,
     command::KIND,
 ];
@@ -84,10 +127,10 @@ const KINDS: [Kind; 8] = [
 mod tests {
     use proptest::prelude::*;
 
-    use super::testing::{NOW, notice, receiver, shown};
+    use super::testing::{NOW, exchange, hostile, notice, receiver, sent};
     use super::*;
 
-    const SETTINGS: [(&str, &str); 9] = [
+    const SETTINGS: [(&str, &str); 15] = [
         ("webhook", "'http://a/'"),
         ("webhook", "{url: 'http://a/', format: alertmanager}"),
         ("slack", "'http://a/'"),
@@ -97,7 +140,43 @@ mod tests {
         ("teams", "'http://a/'"),
         ("email", "{server: a, from: a@example.com, to: b@example.com}"),
         ("command", "/bin/true"),
+        ("discord", "'http://a/'"),
+        ("mattermost", "'http://a/'"),
+        ("matrix", "{api: 'http://a/', token: t0ken, room: '!r:a'}"),
+        ("ntfy", "ops"),
+        ("sms", "{account: AC1, token: t0ken, from: Vigil, to: '+15555550101'}"),
+        ("voice", "{account: AC1, token: t0ken, from: '+15555550100', to: '+15555550101'}"),
     ];
+
+    #[test]
+    fn every_written_notification_links_to_runbook_and_acknowledgement() {
+        let runbook = Some("https://wiki/ssh".to_owned());
+        let notice = Notice { runbook, acknowledge_url: Some("https://vigil/ack".to_owned()), ..hostile() };
+        for (kind, settings) in SETTINGS.into_iter().filter(|(kind, _)| *kind != "voice") {
+            let sent = sent(kind, settings, &notice);
+            assert!(sent.contains("https://wiki/ssh") && sent.contains("https://vigil/ack"), "{sent}");
+        }
+    }
+
+    #[test]
+    fn no_service_confirms_with_a_web_page_or_an_error() {
+        for (kind, settings) in SETTINGS.into_iter().filter(|(kind, _)| *kind != "webhook") {
+            let outcomes = exchange(kind, settings, &[(200, "\n<!DOCTYPE html>Sign in"), (200, r#"{"ok":false}"#)]);
+            assert!(!outcomes.contains("Delivered"), "{kind}: {outcomes}");
+        }
+    }
+
+    #[test]
+    fn the_address_of_a_person_replaces_the_recipients() {
+        let to = |address: &str| Notice { address: Some(address.to_owned()), ..notice() };
+        let mail = sent("email", "{server: a, from: a@example.com, to: team@example.com}", &to("ann@example.com"));
+        assert!(mail.contains("To: ann@example.com") && !mail.contains("team@"), "{mail}");
+
+        let for_people = receiver("email", "{server: a, from: a@example.com}");
+        assert_eq!(for_people.send(&notice(), NOW, None), Err(AddressError::Missing("to")));
+        assert!(matches!(for_people.send(&to("a@b\r\nBcc: c@d"), NOW, None), Err(AddressError::Malformed(_))));
+        assert_eq!(receiver("discord", "'http://a/'").send(&to("ann"), NOW, None), Err(AddressError::Fixed));
+    }
 
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(24))]
@@ -108,7 +187,7 @@ mod tests {
             let notice = Notice { title, description, labels, ..notice() };
             for (kind, settings) in SETTINGS {
                 // That it can be rendered proves that it is valid JSON or text.
-                let length = shown(&receiver(kind, settings).send(&notice, NOW, None)).len();
+                let length = sent(kind, settings, &notice).len();
                 prop_assert!(length < 256 * 1024, "{kind}: {length}");
             }
         }

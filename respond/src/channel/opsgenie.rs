@@ -8,11 +8,11 @@ use super::delivery::{Delivery, Request};
 use super::facts::host;
 use super::secret::Secret;
 use super::settings::Settings;
-use super::text::clip;
-use super::{Channel, Kind, Outgoing};
+use super::text::{clip, paragraphs};
+use super::{Channel, Kind, Outgoing, Pace, links};
 use crate::{Outcome, Status};
 
-pub(super) const KIND: Kind = Kind { name: "opsgenie", main: "key", make };
+pub(super) const KIND: Kind = Kind { name: "opsgenie", main: "key", recipient: None, pace: Pace::PAGER, make };
 
 /// Maximum characters of a message.
 const MESSAGE_MAX: usize = 130;
@@ -36,21 +36,24 @@ fn make(settings: &mut Settings<'_, '_>) -> Option<Box<dyn Channel>> {
     Some(Box::new(Opsgenie { api: api?, key: key? }))
 }
 
+/// Warns if `api`, or its default, is Opsgenie's own.
+pub(super) fn warning(api: Option<&str>) -> Option<&'static str> {
+    api.is_none_or(|api| api.contains(".opsgenie.com")).then_some(
+        "Opsgenie shuts down on 2027-04-05; for its successor, Jira Service Management, \
+         set `api: https://api.atlassian.com/jsm/ops/integration/v2/alerts`",
+    )
+}
+
 impl Channel for Opsgenie {
     fn send(&self, outgoing: &Outgoing<'_>) -> Delivery {
         match outgoing.notice.status {
             Status::Resolved => self.close(outgoing),
-            Status::Firing => self.request("", &alert(outgoing)),
+            Status::Firing | Status::Acknowledged => self.request("", &alert(outgoing)),
         }
     }
 
     fn outcome(&self, answer: &Answer<'_>) -> Outcome {
-        match answer.outcome() {
-            Outcome::Delivered(_) => {
-                Outcome::Delivered(answer.json()["requestId"].as_str().unwrap_or_default().to_owned())
-            }
-            other => other,
-        }
+        answer.outcome_with_handle("requestId")
     }
 }
 
@@ -68,11 +71,10 @@ impl Opsgenie {
 
 fn alert(outgoing: &Outgoing<'_>) -> Value {
     let notice = outgoing.notice;
-    let link = notice.url.as_ref().map_or_else(String::new, |url| format!("{url}\n\n"));
     json!({
         "message": clip(&outgoing.rendered.title, MESSAGE_MAX),
         "alias": notice.thread,
-        "description": clip(&format!("{link}{}", outgoing.rendered.text), DESCRIPTION_MAX),
+        "description": clip(&paragraphs(&[&links::plain(notice), &outgoing.rendered.text]), DESCRIPTION_MAX),
         "details": details(outgoing),
         "entity": clip(host(outgoing).unwrap_or_default(), ENTITY_MAX),
         "priority": priority(notice.severity),

@@ -1,18 +1,22 @@
 //! The PagerDuty channel (Events API v2). One thread is one PagerDuty incident, however often it is sent.
 
+use data_encoding::HEXLOWER_PERMISSIVE;
+use hmac::{Hmac, KeyInit, Mac};
 use serde_json::{Value, json};
-use vigil_model::Severity;
+use sha2::Sha256;
+use vigil_model::{NoticeId, Severity};
 
 use super::answer::Answer;
+use super::callback::{Author, Callback, Intent, Reply, Service, Subject, Verified};
 use super::delivery::{Delivery, Request};
 use super::facts::host;
 use super::secret::Secret;
 use super::settings::Settings;
-use super::text::clip;
-use super::{Channel, Kind, Outgoing};
+use super::text::{clip, one_line};
+use super::{Channel, Kind, Outgoing, Pace, links};
 use crate::{Outcome, Status};
 
-pub(super) const KIND: Kind = Kind { name: "pagerduty", main: "key", make };
+pub(super) const KIND: Kind = Kind { name: "pagerduty", main: "key", recipient: None, pace: Pace::PAGER, make };
 
 /// Maximum characters of a summary.
 const SUMMARY_MAX: usize = 1_024;
@@ -25,29 +29,32 @@ const LIMITED_WAIT: i64 = 2 * 60 * 1_000;
 struct PagerDuty {
     api: String,
     key: Secret,
+    /// The secret of the webhook subscription.
+    secret: Option<Secret>,
 }
 
 fn make(settings: &mut Settings<'_, '_>) -> Option<Box<dyn Channel>> {
     let key = settings.required(("key", "key_file"));
+    let secret = settings.secret(("secret", "secret_file"));
     let api = settings.api("https://events.pagerduty.com/v2/enqueue");
-    Some(Box::new(PagerDuty { api: api?, key: key? }))
+    Some(Box::new(PagerDuty { api: api?, key: key?, secret }))
 }
 
 impl Channel for PagerDuty {
     fn send(&self, outgoing: &Outgoing<'_>) -> Delivery {
         let notice = outgoing.notice;
-        if notice.status == Status::Resolved {
-            let key = self.key.reveal();
-            let body = json!({"routing_key": key, "event_action": "resolve", "dedup_key": notice.thread});
+        let action = match notice.status {
+            Status::Firing => "trigger",
+            Status::Acknowledged => "acknowledge",
+            Status::Resolved => "resolve",
+        };
+        let mut body = json!({"routing_key": self.key.reveal(), "event_action": action, "dedup_key": notice.thread});
+        if notice.status != Status::Firing {
             return Delivery::Http(Request::json(&self.api, &body));
         }
-        let mut body = json!({
-            "routing_key": self.key.reveal(),
-            "event_action": "trigger",
-            "dedup_key": notice.thread,
-            "payload": payload(outgoing),
-            "client": "Vigil",
-        });
+        body["payload"] = payload(outgoing);
+        body["client"] = json!("Vigil");
+        body["links"] = links::of(notice).iter().map(|link| json!({"href": link.url, "text": link.label})).collect();
         if let Some(url) = &notice.url {
             body["client_url"] = json!(url);
         }
@@ -55,16 +62,48 @@ impl Channel for PagerDuty {
     }
 
     fn outcome(&self, answer: &Answer<'_>) -> Outcome {
-        match answer.outcome() {
-            Outcome::Delivered(_) => {
-                Outcome::Delivered(answer.json()["dedup_key"].as_str().unwrap_or_default().to_owned())
-            }
+        match answer.outcome_with_handle("dedup_key") {
             Outcome::Failed(wait, why) if matches!(answer, Answer::Http { status: 429, .. }) => {
                 Outcome::Failed(wait.or(Some(LIMITED_WAIT)), why)
             }
             other => other,
         }
     }
+
+    fn verify(&self, callback: &Callback<'_>) -> Option<Verified> {
+        if callback.service != Service::PagerDuty || !is_signed(self.secret.as_ref()?, callback) {
+            return None;
+        }
+        let body: Value = serde_json::from_slice(callback.body).unwrap_or_default();
+        Some(reply(&body["event"]).map_or(Verified::Ignored, Verified::Reply))
+    }
+}
+
+/// The header has several signatures while a secret is being replaced.
+fn is_signed(secret: &Secret, callback: &Callback<'_>) -> bool {
+    let mut mac = Hmac::<Sha256>::new_from_slice(secret.reveal().as_bytes()).expect("a key of any length will do");
+    mac.update(callback.body);
+    let texts = callback.signature.split(',').filter_map(|text| text.trim().strip_prefix("v1="));
+    let mut signatures = texts.filter_map(|text| HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok());
+    signatures.any(|signature| mac.clone().verify_slice(&signature).is_ok())
+}
+
+/// Reads the event of a version 3 webhook.
+fn reply(event: &Value) -> Option<Reply> {
+    let incident = &event["data"];
+    let intent = match event["event_type"].as_str()? {
+        "incident.acknowledged" => Intent::Acknowledge,
+        "incident.unacknowledged" => Intent::Unacknowledge,
+        // An incident that is merged into another is reported as resolved, though the problem goes on.
+        "incident.resolved" if incident["resolve_reason"]["type"] != "merge_resolve_reason" => Intent::Resolve,
+        _ => return None,
+    };
+    let shown = |text: &Value| clip(&one_line(text.as_str().unwrap_or_default()), 64);
+    let agent = &event["agent"];
+    let author =
+        if agent["type"] == "user_reference" { Author::User(shown(&agent["summary"])) } else { Author::Service };
+    let subject = Subject::Thread(NoticeId::parse(incident["incident_key"].as_str()?)?);
+    Some(Reply { subject, intent, author, note: format!("in PagerDuty, event {}", shown(&event["id"])) })
 }
 
 fn payload(outgoing: &Outgoing<'_>) -> Value {

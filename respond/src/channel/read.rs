@@ -5,8 +5,9 @@ use std::borrow::Cow;
 use vigil_model::tree::{Content, Entry, Fault, Node, Options, Place};
 
 use super::receiver::{Receiver, Receivers};
+use super::recipient::Recipients;
 use super::settings::{ReadFile, Settings};
-use super::{KINDS, Kind};
+use super::{KINDS, Kind, Pace, opsgenie};
 use crate::limits::RECEIVER_CHANNELS_MAX;
 use crate::template::Templates;
 
@@ -30,6 +31,37 @@ impl Receivers {
 pub fn split(name: &str, node: &Node) -> Vec<(String, Node)> {
     let section = |entry: Entry| Node { at: entry.at, content: Content::Map(vec![entry]) };
     channels(name, node).into_iter().map(|(id, entry)| (id, section(entry))).collect()
+}
+
+/// Whether a section from [`split`] names no recipient, so that it only serves people's contact methods.
+pub fn lacks_recipient(section: &Node) -> bool {
+    let Some((kind, settings)) = kind_of(section) else { return false };
+    kind.recipient.is_some_and(|key| values(kind, settings, key).is_empty())
+}
+
+/// Returns the pace of a section from [`split`].
+pub(crate) fn pace_of(section: &Node) -> Pace {
+    let Some((kind, settings)) = kind_of(section) else { return Pace::UNLIMITED };
+    kind.pace.adjusted(&mut Options::of(&spelled_out(kind, settings), "", &mut Vec::new()))
+}
+
+/// Returns a warning about a valid section from [`split`].
+pub(crate) fn warning(section: &Node) -> Option<&'static str> {
+    let (kind, settings) = kind_of(section).filter(|(kind, _)| kind.name == opsgenie::KIND.name)?;
+    opsgenie::warning(values(kind, settings, "api").first().map(String::as_str))
+}
+
+fn kind_of(section: &Node) -> Option<(&'static Kind, &Node)> {
+    let Content::Map(entries) = &section.content else { return None };
+    let entry = entries.first()?;
+    Some((KINDS.iter().find(|kind| kind.name == entry.key)?, &entry.value))
+}
+
+/// Returns the values of one setting. Its errors are reported when the channel is parsed.
+fn values(kind: &Kind, settings: &Node, key: &'static str) -> Vec<String> {
+    let settings = spelled_out(kind, settings);
+    let texts = Options::of(&settings, "", &mut Vec::new()).texts(key);
+    texts.into_iter().map(|(_, text)| text.to_owned()).collect()
 }
 
 struct Reader<'r> {
@@ -65,12 +97,20 @@ impl Reader<'_> {
         };
         let node = spelled_out(kind, &entry.value);
         let options = Options::of(&node, format!("receiver `{id}`"), self.faults);
-        let mut settings = Settings { options, files: self.files, secrets: Vec::new() };
+        let mut settings = Settings {
+            options,
+            files: self.files,
+            secrets: Vec::new(),
+            hosts: Vec::new(),
+            recipients: Recipients::default(),
+        };
         let channel = (kind.make)(&mut settings);
-        let Settings { mut options, secrets, .. } = settings;
+        let Settings { mut options, secrets, hosts, recipients, .. } = settings;
         let templates = Templates::read(&mut options);
+        // Only checked here: the notifier applies it.
+        kind.pace.adjusted(&mut options);
         options.finish();
-        Some(Receiver { id, channel: channel?, templates, secrets })
+        Some(Receiver { id, kind, channel: channel?, templates, secrets, hosts, recipients })
     }
 }
 

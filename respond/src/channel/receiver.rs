@@ -6,10 +6,12 @@ use std::fmt;
 use vigil_model::Timestamp;
 
 use super::answer::Answer;
+use super::callback::{Callback, Verified};
 use super::delivery::Delivery;
+use super::recipient::{AddressError, Recipients};
 use super::secret::Secret;
 use super::text::{clip, one_line, plain};
-use super::{Channel, Outgoing};
+use super::{Channel, Kind, Outgoing, links};
 use crate::limits::{NOTICE_ITEMS_MAX, NOTICE_LABEL_CHARACTERS_MAX, NOTICE_TEXT_CHARACTERS_MAX};
 use crate::template::Templates;
 use crate::{Notice, Outcome};
@@ -26,6 +28,9 @@ pub struct Receiver {
     /// The id under which notifications are recorded. It is the name if that has one channel; otherwise the kind is
     /// appended, and a number from the second of a kind on: `night/slack`, `night/slack-2`.
     pub id: String,
+    pub(super) kind: &'static Kind,
+    pub(super) hosts: Vec<String>,
+    pub(super) recipients: Recipients,
     pub(super) channel: Box<dyn Channel>,
     pub(super) templates: Templates,
     /// Secrets to redact from errors.
@@ -37,28 +42,56 @@ impl Receivers {
     pub fn get(&self, id: &str) -> Option<&Receiver> {
         self.all.get(id)
     }
+
+    /// Returns the channels whose secret has signed a callback, each with what the callback means to it.
+    pub fn verify(&self, callback: &Callback<'_>) -> Vec<(&Receiver, Verified)> {
+        self.all.values().filter_map(|receiver| Some((receiver, receiver.channel.verify(callback)?))).collect()
+    }
 }
 
 impl Receiver {
+    /// Returns its kind, such as `sms`.
+    pub fn kind(&self) -> &'static str {
+        self.kind.name
+    }
+
+    /// Returns every host that it connects to, in lower case and without a port.
+    pub fn hosts(&self) -> Vec<String> {
+        self.hosts.clone()
+    }
+
+    /// Returns the recipients in its settings.
+    pub fn recipients(&self) -> &[String] {
+        &self.recipients.own
+    }
+
+    /// Checks that it can send to a person with this address.
+    pub fn check_address(&self, address: &str) -> Result<(), AddressError> {
+        self.recipients.check(address)
+    }
+
     /// Builds the delivery for a notification. `now` is the time of this attempt. `first` is the handle returned for
     /// the thread's first notification, if known; later ones are sent as replies to it.
     ///
     /// # Panics
     ///
     /// If the notification's `id` or `thread` is not 1 to 64 letters and digits. They are used in headers and URLs.
-    pub fn send(&self, notice: &Notice, now: Timestamp, first: Option<&str>) -> Delivery {
+    pub fn send(&self, notice: &Notice, now: Timestamp, first: Option<&str>) -> Result<Delivery, AddressError> {
         let notice = &bounded(notice);
-        self.channel.send(&Outgoing { notice, rendered: self.templates.render(notice), now, first })
+        let to = self.recipients.of(notice)?;
+        if let Some(key) = self.kind.recipient
+            && to.is_empty()
+        {
+            return Err(AddressError::Missing(key));
+        }
+        let templates = &self.templates;
+        Ok(self.channel.send(&Outgoing { notice, rendered: templates.render(notice), now, first, to, templates }))
     }
 
     /// Interprets the response to [`Receiver::send`], redacting the configured secrets from error messages.
     pub fn outcome(&self, answer: &Answer<'_>) -> Outcome {
         let hide = |why: String| self.secrets.iter().fold(why, |why, secret| secret.hide(&why));
-        match self.channel.outcome(answer) {
-            Outcome::Delivered(handle) => Outcome::Delivered(handle),
-            Outcome::Failed(wait, why) => Outcome::Failed(wait, hide(why)),
-            Outcome::Refused(why) => Outcome::Refused(hide(why)),
-        }
+        self.channel.outcome(answer).map_reason(hide)
     }
 }
 
@@ -85,6 +118,8 @@ fn bounded(notice: &Notice) -> Notice {
         machines: labels(&notice.machines),
         evidence: notice.evidence.iter().copied().take(NOTICE_ITEMS_MAX).collect(),
         acknowledged_by: notice.acknowledged_by.iter().take(NOTICE_ITEMS_MAX).map(|name| label(name)).collect(),
+        runbook: notice.runbook.as_deref().and_then(links::checked),
+        members: notice.members.iter().take(NOTICE_ITEMS_MAX).map(bounded).collect(),
         ..notice.clone()
     }
 }

@@ -3,6 +3,7 @@
 use vigil_model::Cause;
 use vigil_model::tree::{Options, Place};
 
+use super::recipient::{AddressForm, Recipients};
 use super::secret::Secret;
 
 /// Reads a file named in the settings, or returns the reason why it cannot.
@@ -16,6 +17,9 @@ pub(super) struct Settings<'t, 'f> {
     pub(super) files: ReadFile<'f>,
     /// Every secret that was read.
     pub(super) secrets: Vec<Secret>,
+    /// Every host that the channel connects to.
+    pub(super) hosts: Vec<String>,
+    pub(super) recipients: Recipients,
 }
 
 /// The key of a secret, and the key of a file that contains it.
@@ -47,8 +51,30 @@ impl Settings<'_, '_> {
 
     /// Returns the provider's API URL, without a trailing slash. Defaults to `usual`.
     pub(super) fn api(&mut self, usual: &str) -> Option<String> {
-        let Some((at, url)) = self.options.text("api") else { return Some(usual.to_owned()) };
+        let (at, url) = self.options.text("api").unwrap_or((self.options.at(), usual));
         self.check_url(at, "api", url).then(|| url.trim_end_matches('/').to_owned())
+    }
+
+    /// Reads a URL that is no secret and has no default.
+    pub(super) fn required_endpoint(&mut self, key: &'static str) -> Option<String> {
+        let (at, url) = self.options.required(key)?;
+        self.check_url(at, key, url).then(|| url.to_owned())
+    }
+
+    /// Reads the channel's own recipients, if it has any, and lets it be addressed to people.
+    pub(super) fn read_recipients(&mut self, form: AddressForm) {
+        let AddressForm { key, example, most, .. } = form;
+        let written = self.options.texts(key);
+        if let Some((at, _)) = written.get(most) {
+            self.options.fault(*at, format_args!("`{key}` names at most {most}; write a list of channels for more"));
+        }
+        for (at, address) in written {
+            if !form.accepts(address) {
+                self.options.fault(at, format_args!("`{key}` has an address that is not like {example}"));
+            }
+            self.recipients.own.push(address.to_owned());
+        }
+        self.recipients.form = Some(form);
     }
 
     /// Whether the text is a valid header value that cannot inject another header.
@@ -109,6 +135,15 @@ impl Settings<'_, '_> {
             let form = "is an address that begins with https:// or http://, without a user in it";
             self.options.fault(at, format_args!("`{key}` {form}"));
         }
+        self.hosts.extend(host.map(without_port));
         good
     }
+}
+
+fn without_port(authority: &str) -> String {
+    let host = match authority.strip_prefix('[') {
+        Some(bracketed) => bracketed.split(']').next(),
+        None => authority.split(':').next(),
+    };
+    host.unwrap_or_default().to_ascii_lowercase()
 }

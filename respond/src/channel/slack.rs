@@ -4,13 +4,17 @@ use serde_json::{Value, json};
 
 use super::answer::Answer;
 use super::delivery::{Delivery, Request};
+use super::recipient::AddressForm;
 use super::secret::Secret;
 use super::settings::{Settings, URL};
 use super::text::{angles, clip_escaped};
-use super::{Channel, Kind, Outgoing};
+use super::{Channel, Kind, Outgoing, Pace, links};
 use crate::Outcome;
 
-pub(super) const KIND: Kind = Kind { name: "slack", main: "url", make };
+pub(super) const KIND: Kind = Kind { name: "slack", main: "url", recipient: None, pace: Pace::CHAT, make };
+
+const CHANNEL: AddressForm =
+    AddressForm { key: "channel", example: "U024BE7LH", is_valid: |text| !text.contains(' '), most: 1 };
 
 /// Maximum characters of a header.
 const HEADER_MAX: usize = 150;
@@ -32,6 +36,7 @@ fn make(settings: &mut Settings<'_, '_>) -> Option<Box<dyn Channel>> {
         }
     }
     let channel = settings.options.required("channel").map(|(_, channel)| channel.to_owned());
+    settings.recipients.form = Some(CHANNEL);
     let api = settings.api("https://slack.com/api");
     Some(Box::new(Slack::App { api: api?, token, channel: channel? }))
 }
@@ -40,7 +45,7 @@ impl Channel for Slack {
     fn send(&self, outgoing: &Outgoing<'_>) -> Delivery {
         let mut body = message(outgoing);
         let Slack::App { channel, .. } = self else { return self.request(&body) };
-        body["channel"] = json!(channel);
+        body["channel"] = json!(outgoing.to.first().copied().unwrap_or(channel));
         if let Some((_, message)) = outgoing.first.and_then(|first| first.split_once(':')) {
             body["thread_ts"] = json!(message);
             body["reply_broadcast"] = json!(true);
@@ -48,16 +53,21 @@ impl Channel for Slack {
         self.request(&body)
     }
 
-    /// The API reports errors in the body, an incoming webhook by its status code.
+    /// Slack reports some errors with the status 200.
     fn outcome(&self, answer: &Answer<'_>) -> Outcome {
         let response = answer.json();
-        let by_status = answer.outcome();
-        match (self, &by_status, response["error"].as_str()) {
-            (Slack::App { .. }, Outcome::Delivered(_), None) => {
-                Outcome::Delivered(handle(&response).unwrap_or_default())
-            }
-            (Slack::App { .. }, Outcome::Delivered(_), Some(error)) => refused(error),
-            _ => by_status,
+        if let (Outcome::Delivered(_), Some(error)) = (answer.outcome(), response["error"].as_str()) {
+            return refused(error);
+        }
+        let is_confirmed = match self {
+            Slack::App { .. } => response["ok"] == true,
+            // Services that imitate Slack's webhooks answer with nothing, or with JSON.
+            Slack::Webhook(_) => response.is_object() || ["", "ok"].contains(&answer.text().to_lowercase().as_str()),
+        };
+        match answer.checked_outcome() {
+            Outcome::Delivered(_) if is_confirmed => Outcome::Delivered(handle(&response).unwrap_or_default()),
+            Outcome::Delivered(_) => answer.unconfirmed(),
+            other => other,
         }
     }
 }
@@ -66,8 +76,7 @@ impl Slack {
     fn request(&self, body: &Value) -> Delivery {
         Delivery::Http(match self {
             Slack::Webhook(url) => Request::json(url.reveal(), body),
-            Slack::App { api, token, .. } => Request::json(format!("{api}/chat.postMessage"), body)
-                .with("authorization", format!("Bearer {}", token.reveal())),
+            Slack::App { api, token, .. } => Request::json(format!("{api}/chat.postMessage"), body).with_bearer(token),
         })
     }
 }
@@ -107,8 +116,8 @@ fn message(outgoing: &Outgoing<'_>) -> Value {
     if !rendered.text.is_empty() {
         blocks.push(json!({"type": "section", "text": plain(&rendered.text, SECTION_MAX)}));
     }
-    if let Some(url) = &outgoing.notice.url {
-        let link = format!("<{}|Open in Vigil>", clip_escaped(&url.replace('|', "%7C"), SECTION_MAX - 100, angles));
+    for links::Link { label, url } in links::of(outgoing.notice) {
+        let link = format!("<{}|{label}>", clip_escaped(&url.replace('|', "%7C"), SECTION_MAX - 100, angles));
         blocks.push(json!({"type": "section", "text": {"type": "mrkdwn", "text": link}}));
     }
     // `text` is the preview in push notifications.

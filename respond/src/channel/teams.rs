@@ -7,10 +7,10 @@ use super::delivery::{Delivery, Request};
 use super::secret::Secret;
 use super::settings::Settings;
 use super::text::clip;
-use super::{Channel, Kind, Outgoing};
+use super::{Channel, Kind, Outgoing, Pace, links};
 use crate::{Notice, Status};
 
-pub(super) const KIND: Kind = Kind { name: "teams", main: "url", make };
+pub(super) const KIND: Kind = Kind { name: "teams", main: "url", recipient: None, pace: Pace::CHAT, make };
 
 /// Maximum characters and lines of the text. They keep a card well below the 28 KB that Teams accepts.
 const TEXT_MAX: usize = 3_000;
@@ -55,8 +55,10 @@ fn card(outgoing: &Outgoing<'_>) -> Value {
         "fallbackText": outgoing.rendered.title,
         "body": body,
     });
-    if let Some(url) = &outgoing.notice.url {
-        card["actions"] = json!([{"type": "Action.OpenUrl", "title": "Open in Vigil", "url": url}]);
+    let links = links::of(outgoing.notice);
+    if !links.is_empty() {
+        let button = |link: &links::Link<'_>| json!({"type": "Action.OpenUrl", "title": link.label, "url": link.url});
+        card["actions"] = links.iter().map(button).collect();
     }
     card
 }

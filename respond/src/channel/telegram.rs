@@ -4,32 +4,37 @@ use serde_json::{Value, json};
 
 use super::answer::Answer;
 use super::delivery::{Delivery, Request};
+use super::recipient::AddressForm;
 use super::secret::Secret;
 use super::settings::Settings;
-use super::text::{clip, escaped};
-use super::{Channel, Kind, Outgoing};
+use super::text::{clip, escaped, paragraphs, unmentioned};
+use super::{Channel, Kind, Outgoing, Pace, links};
 use crate::Outcome;
 
-pub(super) const KIND: Kind = Kind { name: "telegram", main: "chat", make };
+pub(super) const KIND: Kind =
+    Kind { name: "telegram", main: "chat", recipient: Some(CHAT.key), pace: Pace::for_people(3_000), make };
+
+const CHAT: AddressForm = AddressForm { key: "chat", example: "-1001234567890", is_valid: |_| true, most: 1 };
 
 /// Maximum characters of a message, excluding markup.
 const MESSAGE_MAX: usize = 4_096;
-/// Characters reserved for the title, blank lines and link.
-const AROUND_MAX: usize = 300;
+/// Characters reserved for the title, blank lines and links.
+const AROUND_MAX: usize = 330;
 
 struct Telegram {
     api: String,
     token: Secret,
-    chat: String,
+    /// The chat in the settings.
+    chat: Option<String>,
     topic: Option<u64>,
 }
 
 fn make(settings: &mut Settings<'_, '_>) -> Option<Box<dyn Channel>> {
     let token = token(settings);
-    let chat = settings.options.required("chat").map(|(_, chat)| chat.to_owned());
+    settings.read_recipients(CHAT);
     let topic = settings.options.number("topic", 1, u64::from(u32::MAX));
     let api = settings.api("https://api.telegram.org");
-    Some(Box::new(Telegram { api: api?, token: token?, chat: chat?, topic }))
+    Some(Box::new(Telegram { api: api?, token: token?, chat: settings.recipients.own.first().cloned(), topic }))
 }
 
 /// Reads the token and checks that it can be part of a URL.
@@ -44,11 +49,14 @@ fn token(settings: &mut Settings<'_, '_>) -> Option<Secret> {
 
 impl Channel for Telegram {
     fn send(&self, outgoing: &Outgoing<'_>) -> Delivery {
-        let mut body = message(outgoing, &self.chat);
-        if let Some(topic) = self.topic {
+        let mut body = message(outgoing, outgoing.recipient());
+        // The topic belongs to the chat in the settings.
+        if let Some(topic) = self.topic
+            && outgoing.notice.address.is_none()
+        {
             body["message_thread_id"] = json!(topic);
         }
-        if let Some(message) = outgoing.first.and_then(|first| number(first, &self.chat)) {
+        if let Some(message) = outgoing.first.and_then(|first| number(first, outgoing.recipient())) {
             body["reply_parameters"] = json!({"message_id": message, "allow_sending_without_reply": true});
         }
         let address = format!("{}/bot{}/sendMessage", self.api, self.token.reveal());
@@ -58,16 +66,29 @@ impl Channel for Telegram {
     fn outcome(&self, answer: &Answer<'_>) -> Outcome {
         let response = answer.json();
         let description = response["description"].as_str().unwrap_or_default();
-        match answer.outcome() {
+        match answer.checked_outcome() {
+            Outcome::Delivered(_) if response["ok"] != true => answer.unconfirmed(),
             Outcome::Delivered(_) => {
                 let message = response["result"]["message_id"].as_i64();
-                Outcome::Delivered(message.map_or_else(String::new, |message| format!("{}:{message}", self.chat)))
+                let chat = &response["result"]["chat"]["id"];
+                Outcome::Delivered(message.map_or_else(String::new, |message| self.handle(chat, message)))
             }
             Outcome::Failed(wait, why) => {
                 let seconds = response["parameters"]["retry_after"].as_i64();
                 Outcome::Failed(seconds.map(|seconds| seconds.saturating_mul(1_000)).or(wait), why)
             }
             Outcome::Refused(why) => Outcome::Refused(format!("{why}{}", hint(&response, description))),
+            partial @ Outcome::Partial(_) => partial,
+        }
+    }
+}
+
+impl Telegram {
+    /// Returns the handle of a message. That of a person's chat is empty, since handles are recorded.
+    fn handle(&self, chat_id: &Value, message: i64) -> String {
+        match &self.chat {
+            Some(chat) if chat.starts_with('@') || chat.parse().ok() == chat_id.as_i64() => format!("{chat}:{message}"),
+            _ => String::new(),
         }
     }
 }
@@ -89,30 +110,13 @@ fn hint(response: &Value, description: &str) -> String {
     }
 }
 
-/// Inserts an invisible character after `@`, so that an `@name` in an event mentions no one. E-mail addresses stay
-/// intact.
-fn unmentioned(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    let mut before = ' ';
-    for letter in text.chars() {
-        out.push(letter);
-        if letter == '@' && !before.is_alphanumeric() {
-            out.push('\u{2060}');
-        }
-        before = letter;
-    }
-    out
-}
-
 /// Builds the message in Telegram's HTML subset, escaping all content.
 fn message(outgoing: &Outgoing<'_>, chat: &str) -> Value {
-    let mut text = format!("<b>{}</b>", escaped(&clip(&unmentioned(&outgoing.rendered.title), AROUND_MAX - 20)));
+    let mut text = format!("<b>{}</b>", escaped(&clip(&unmentioned(&outgoing.rendered.title), AROUND_MAX - 50)));
     if !outgoing.rendered.text.is_empty() {
         text += &format!("\n\n{}", escaped(&clip(&unmentioned(&outgoing.rendered.text), MESSAGE_MAX - AROUND_MAX)));
     }
-    if let Some(url) = &outgoing.notice.url {
-        text += &format!("\n\n<a href=\"{}\">Open in Vigil</a>", escaped(url));
-    }
+    let text = paragraphs(&[&text, &links::html(outgoing.notice)]);
     json!({"chat_id": chat, "text": text, "parse_mode": "HTML", "link_preview_options": {"is_disabled": true}})
 }
 

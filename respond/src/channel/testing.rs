@@ -7,7 +7,7 @@ use vigil_model::{Cause, Class, EventId, IncidentId, LogId, Severity, Timestamp}
 
 use super::answer::Answer;
 use super::delivery::{Command, Delivery, Mail, Request};
-use super::{Receiver, Receivers};
+use super::{AddressError, Receiver, Receivers};
 use crate::{Notice, Status};
 
 /// The time at which notifications are sent: 2026-01-31T10:04:00Z.
@@ -41,7 +41,7 @@ pub(crate) fn notice() -> Notice {
         acknowledged_by: Vec::new(),
         unheard: Vec::new(),
         url: Some("https://vigil.example.com/incidents/i1?a=1&b=2".into()),
-        repeat: 0,
+        ..Notice::default()
     }
 }
 
@@ -79,12 +79,16 @@ pub(crate) fn sent(kind: &str, settings: &str, notice: &Notice) -> String {
 }
 
 /// Renders a delivery, abbreviating long runs of one character.
-pub(crate) fn shown(delivery: &Delivery) -> String {
+pub(crate) fn shown(delivery: &Result<Delivery, AddressError>) -> String {
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).expect("text");
-    shortened(&match delivery {
+    shortened(&match delivery.as_ref().expect("it has a recipient") {
         Delivery::Http(Request { method, url, headers, body }) => {
             let headers: String = headers.iter().map(|(name, value)| format!("{name}: {value}\n")).collect();
-            let body: serde_json::Value = serde_json::from_slice(body).expect("JSON");
+            let body: serde_json::Value = if headers.contains("urlencoded") {
+                form_urlencoded::parse(body).collect()
+            } else {
+                serde_json::from_slice(body).expect("JSON")
+            };
             format!("{method} {url}\n{headers}{body:#}\n")
         }
         Delivery::Mail(Mail { relay, from, to, bytes }) => {

@@ -52,6 +52,37 @@ pub(super) fn escaped(text: &str) -> String {
     clip_escaped(text, usize::MAX, |c| if c == '"' { Some("&quot;") } else { angles(c) })
 }
 
+/// Inserts an invisible character after `@`, so that an `@name` in an event mentions no one. E-mail addresses stay
+/// intact.
+pub(super) fn unmentioned(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    let mut before = ' ';
+    for letter in text.chars() {
+        out.push(letter);
+        if letter == '@' && !before.is_alphanumeric() {
+            out.push('\u{2060}');
+        }
+        before = letter;
+    }
+    out
+}
+
+/// Escapes the text for Markdown, so that it has no markup, labelled link or mention, in at most `most` characters.
+pub(super) fn markdown(text: &str, most: usize) -> String {
+    const ESCAPES: [&str; 11] = [r"\\", r"\`", r"\*", r"\_", r"\~", r"\|", r"\[", r"\]", r"\<", r"\>", r"\#"];
+    clip_escaped(text, most, |c| match c {
+        '@' => Some("@\u{2060}"),
+        // Otherwise `&commat;all` would be read as a mention.
+        '&' => Some(r"\&"),
+        _ => ESCAPES.into_iter().find(|escape| escape.ends_with(c)),
+    })
+}
+
+/// Joins the parts that are not empty with blank lines.
+pub(super) fn paragraphs(parts: &[&str]) -> String {
+    parts.iter().copied().filter(|part| !part.is_empty()).collect::<Vec<&str>>().join("\n\n")
+}
+
 /// Puts the text on one line, without control or bidirectional formatting characters.
 pub(crate) fn one_line(text: &str) -> String {
     plain(text).replace('\n', " ")

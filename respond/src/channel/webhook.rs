@@ -6,13 +6,16 @@ use serde_json::json;
 use sha2::Sha256;
 use vigil_model::Timestamp;
 
+use super::answer::Answer;
 use super::delivery::{Delivery, Request};
 use super::facts::facts;
+use super::recipient::AddressForm;
 use super::secret::Secret;
 use super::settings::Settings;
-use super::{Channel, Kind, Outgoing, alertmanager};
+use super::{Channel, Kind, Outgoing, Pace, alertmanager};
+use crate::Outcome;
 
-pub(super) const KIND: Kind = Kind { name: "webhook", main: "url", make };
+pub(super) const KIND: Kind = Kind { name: "webhook", main: "url", recipient: None, pace: Pace::UNLIMITED, make };
 
 /// The body format.
 #[derive(Clone, Copy)]
@@ -37,6 +40,7 @@ fn make(settings: &mut Settings<'_, '_>) -> Option<Box<dyn Channel>> {
         "alertmanager" => Ok(Format::Alertmanager),
         _ => Err(format!("`{text}` is not vigil or alertmanager")),
     });
+    settings.recipients.form = Some(AddressForm::ANY);
     Some(Box::new(Webhook { url: url?, key, headers, format: format.unwrap_or(Format::Vigil) }))
 }
 
@@ -83,6 +87,11 @@ impl Channel for Webhook {
         let request = Request::json(self.url.reveal(), &body);
         let own = |request: Request, (name, value): &(String, Secret)| request.with(name, value.reveal());
         Delivery::Http(self.headers.iter().fold(self.signed(request, &outgoing.notice.id, outgoing.now), own))
+    }
+
+    /// The body is the receiver's own business.
+    fn outcome(&self, answer: &Answer<'_>) -> Outcome {
+        answer.outcome()
     }
 }
 

@@ -28,6 +28,7 @@
 mod case;
 mod decided;
 mod names;
+mod sent;
 mod view;
 
 use std::collections::{BTreeMap, BTreeSet};

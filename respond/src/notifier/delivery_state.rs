@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 
 use vigil_model::{Hash, NodeId, Timestamp, TopicId};
 
+use super::pacing::Pacer;
 use super::peer_view::PeerView;
-use crate::action::{ActionKind, NoticeRecord, Recorded};
+use crate::action::{ActionKind, FollowUp, NoticeRecord, Recorded};
 
 /// The delivery state of one topic.
 #[derive(Debug, Default)]
@@ -23,6 +24,8 @@ pub(super) struct DeliveryState {
     pub(super) flight: Option<Flight>,
     /// When this node may retry after a failure.
     pub(super) next_try: Option<Timestamp>,
+    /// When this node last recorded that the notification waits for a rate limit.
+    pub(super) reserved_at: Option<Timestamp>,
 }
 
 /// A member's claim that it is delivering the notification.
@@ -43,6 +46,18 @@ pub(super) struct Flight {
     pub(super) notice_record: NoticeRecord,
     pub(super) since: Timestamp,
     pub(super) stage: FlightStage,
+    /// If it is a follow-up: what to record once the receiver has accepted it.
+    pub(super) follow_up: Option<FollowUp>,
+}
+
+impl Flight {
+    /// Returns the record of its success.
+    pub(super) fn success(&self) -> ActionKind {
+        match &self.follow_up {
+            Some(follow_up) => ActionKind::FollowUp(self.notice_record.clone(), follow_up.clone()),
+            None => ActionKind::Sent(self.notice_record.clone()),
+        }
+    }
 }
 
 /// What a notification in flight waits for.
@@ -58,6 +73,7 @@ pub(super) enum FlightStage {
 pub(super) struct TurnQuery<'a> {
     pub(super) me: &'a NodeId,
     pub(super) peer_view: &'a PeerView,
+    pub(super) pacer: &'a Pacer,
     pub(super) topic: &'a TopicId,
     pub(super) via: &'a str,
     /// The nodes that `via` recently refused, and when.
@@ -185,6 +201,8 @@ impl DeliveryState {
         if let Some(refused_at) = query.refused.get(query.me) {
             at = at.max(refused_at.plus_millis(REFUSED));
         }
+        let wait = if claimed_by == Some(*query.me) { 0 } else { wait_for_predecessors };
+        at = at.max(query.pacer.earliest(query.via, query.due, wait));
         Some(Turn { rank, of: order.len(), at, claimed_by })
     }
 }

@@ -7,11 +7,15 @@
 //! Every decision is made from the whole current state, so each attempt checks again whether the incident was notified,
 //! acknowledged, silenced or resolved. State lost in a crash is recomputed.
 
+mod attempt;
 mod delivery_state;
+mod follow_up;
 mod label_waits;
 mod outcome;
+mod pacing;
 mod peer_view;
 mod render;
+mod replies;
 mod survey;
 mod topic;
 mod why;
@@ -19,22 +23,22 @@ mod withheld;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_model::{IncidentId, NodeId, NoticeId, Timestamp, TopicId};
+use vigil_model::{ClusterId, IncidentId, NodeId, NoticeId, Timestamp, TopicId};
 
-pub use outcome::Outcome;
+pub use outcome::{Outcome, Shortfall};
 pub use peer_view::{Member, PeerView};
 pub use withheld::{Withheld, WithheldReason};
 
-use crate::action::{Action, ActionKind, NoticeRecord, NotifiedIncident, Recorded};
+use crate::action::{Action, ActionKind, NotifiedIncident, Recorded};
 use crate::incidents::{Case, Incident, Incidents, TimelineEntry};
 use crate::notice::Notice;
 use crate::settings::{Receiver, Settings};
-use delivery_state::{
-    ATTEMPT, ATTEMPT_BY_MAIL, DeliveryState, Flight, FlightStage, REFUSED, STALE, TRIES_PER_TURN, Turn, TurnQuery,
-};
+use delivery_state::{ATTEMPT, ATTEMPT_BY_MAIL, DeliveryState, REFUSED, STALE, Turn, TurnQuery};
+use follow_up::FollowUps;
 use label_waits::LabelWaits;
+use pacing::Pacer;
 use survey::Survey;
-use topic::{PendingNotification, Thread, Topic};
+use topic::{PendingNotification, Topic};
 
 /// An input to the notifier.
 #[derive(Clone, Debug)]
@@ -74,6 +78,9 @@ pub enum Effect {
 #[derive(Debug)]
 pub struct Notifier {
     me: NodeId,
+    cluster: Option<ClusterId>,
+    pacer: Pacer,
+    follow_ups: FollowUps,
     settings: Settings,
     incidents: Incidents,
     peer_view: Option<PeerView>,
@@ -102,6 +109,9 @@ impl Notifier {
     pub fn new(me: NodeId, settings: Settings) -> Notifier {
         Notifier {
             me,
+            cluster: None,
+            pacer: Pacer::new(&settings),
+            follow_ups: FollowUps::default(),
             settings,
             incidents: Incidents::default(),
             peer_view: None,
@@ -115,8 +125,14 @@ impl Notifier {
         }
     }
 
+    /// Makes the ids of new threads differ from those of other clusters.
+    pub fn in_cluster(self, cluster: ClusterId) -> Notifier {
+        Notifier { cluster: Some(cluster), ..self }
+    }
+
     /// Replaces the settings. Receivers that refused are tried again.
     pub fn set_settings(&mut self, settings: Settings, now: Timestamp) {
+        self.pacer.configure(&settings);
         self.settings = settings;
         self.refused.clear();
         self.unsettle_all();
@@ -172,6 +188,7 @@ impl Notifier {
     /// If the clock was set back, the planned evaluation may be far away, and what seemed over may be open.
     fn follow_clock(&mut self, now: Timestamp) {
         if now < self.last_evaluation {
+            self.pacer.reset();
             self.unsettle_all();
             self.last_evaluation = now;
             self.wake_at = Some(now);
@@ -270,21 +287,30 @@ impl Notifier {
     fn apply_action(&mut self, recorded: Recorded, now: Timestamp) {
         let by_me = recorded.author() == self.me;
         let is_new = now <= recorded.action.at.plus_millis(STALE);
+        if let ActionKind::FollowUp(notice_record, follow_up) = &recorded.action.kind {
+            self.follow_ups.add(notice_record, follow_up, recorded.action.at);
+        }
         match &recorded.action.kind {
-            ActionKind::Sent(notice_record) => {
+            ActionKind::Sent(notice_record) | ActionKind::FollowUp(notice_record, _) => {
                 self.refused.remove(&(notice_record.topic, notice_record.via.clone()));
                 if let Some(delivery) = self.deliveries.get_mut(&notice_record.topic) {
                     delivery.mark_sent(notice_record, by_me);
                 }
             }
             ActionKind::Failed(failure) => {
+                self.pacer.pause(&failure.via, recorded.action.at.min(now), i64::from(failure.pause_ms));
                 if failure.refused && is_new {
                     let refused = self.refused.entry((failure.topic, failure.via.clone())).or_default();
                     refused.insert(recorded.author(), now);
                 }
                 self.record_claim(failure.topic, &recorded, now);
             }
-            ActionKind::Attempt(notice_record) => self.record_claim(notice_record.topic, &recorded, now),
+            ActionKind::Attempt(notice_record) => {
+                if is_new && !by_me {
+                    self.pacer.note_peer(&notice_record.via, now);
+                }
+                self.record_claim(notice_record.topic, &recorded, now);
+            }
             _ => {}
         }
         self.incidents.act(recorded);
@@ -320,19 +346,27 @@ impl Notifier {
         let surveyed = self.incidents.named(self.unsettled.iter(), &self.settings.terms(), now);
         self.label_waits.update(&surveyed, &self.incidents, &self.settings, self.me, now);
         let survey = Survey::new(surveyed, &self.incidents, &self.settings, &self.label_waits, now);
+        self.follow_ups.forget(self.settings.give_up_after, now);
+        let follow_ups = self.follow_up_tasks(&survey.incidents, now);
         // A claim may arrive before the evidence of its incident, so it is kept even without a topic.
         self.deliveries.retain(|topic, delivery| {
-            survey.topics.contains_key(topic) || delivery.flight.is_some() || delivery.is_claimed(now)
+            let is_wanted = survey.topics.contains_key(topic) || follow_ups.contains_key(topic);
+            is_wanted || delivery.flight.is_some() || delivery.is_claimed(now)
         });
 
         let mut wake_at = earliest(self.next_change_by_time(now), self.label_waits.next_end(now));
+        let mut decided = Vec::new();
         for topic in survey.topics.values() {
             // Taken out while `decide` borrows `self`.
             let mut delivery = self.deliveries.remove(&topic.id).unwrap_or_default();
-            let check_again_at = self.decide(topic, &survey, &mut delivery, now, effects);
+            let known = decided.len();
+            let check_again_at = self.decide(topic, &survey, &mut delivery, now, &mut decided);
+            self.pacer.count(&decided[known..], now);
             self.deliveries.insert(topic.id, delivery);
             wake_at = earliest(wake_at, check_again_at);
         }
+        wake_at = earliest(wake_at, self.follow_up(&follow_ups, now, &mut decided));
+        effects.extend(self.pacer.bundle(decided, now));
         self.wake_at = wake_at;
         self.prepare_next_survey(&survey, now);
     }
@@ -398,6 +432,7 @@ impl Notifier {
         let via = self.via(topic);
         let turn = self.turn(&topic.id, delivery, via, now)?;
         if now < turn.at {
+            self.reserve(topic, &notification, delivery, turn, now, effects);
             return Some(turn.at);
         }
         self.send(topic, &notification, delivery, turn.rank, now, effects);
@@ -411,6 +446,7 @@ impl Notifier {
         delivery.turn(&TurnQuery {
             me: &self.me,
             peer_view,
+            pacer: &self.pacer,
             topic,
             via,
             refused,
@@ -447,46 +483,6 @@ impl Notifier {
         }
         // All of them refuse. The receiver itself is tried again when its refusal has expired.
         &topic.receiver
-    }
-
-    fn send(
-        &self,
-        topic: &Topic,
-        notification: &PendingNotification<'_>,
-        delivery: &mut DeliveryState,
-        rank: usize,
-        now: Timestamp,
-        effects: &mut Vec<Effect>,
-    ) {
-        let id = notification.notice(&topic.id);
-        let via = self.via(topic);
-        let thread = notification.thread.unwrap_or(Thread { first: id, sent: 0 });
-        let notice_record = NoticeRecord {
-            notice: id,
-            thread: thread.first,
-            topic: topic.id,
-            receiver: topic.receiver.clone(),
-            via: via.to_owned(),
-            status: notification.status,
-            repeat: thread.sent,
-            rank: rank as u32,
-            tries: delivery.tries(&self.me, via),
-            notified: self.notified_incidents(topic, notification, now),
-        };
-
-        // Retries within a turn are not recorded, unless an incident has joined: one without a recorded attempt would
-        // soon be suppressed as late.
-        let begins_turn = notice_record.tries.is_multiple_of(TRIES_PER_TURN);
-        let is_untried = |incident: &&Incident| !self.incidents.was_tried(&incident.names, &topic.receiver);
-        if begins_turn || notification.incidents.iter().any(is_untried) {
-            self.append(ActionKind::Attempt(notice_record.clone()), "", now, effects);
-        }
-
-        let notice = Box::new(render::notice(&notice_record, &notification.incidents, self.settings.url.as_deref()));
-        let names = notification.incidents.iter().flat_map(|incident| incident.names.iter());
-        let first = self.incidents.name_at(names, &thread.first, via).map(str::to_owned);
-        effects.push(Effect::Send { receiver: via.to_owned(), first, id, notice });
-        delivery.flight = Some(Flight { notice_record, since: now, stage: FlightStage::Sending });
     }
 
     /// Returns the incidents that the record of a notification lists, sorted.

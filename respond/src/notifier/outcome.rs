@@ -3,11 +3,15 @@
 //! While a receiver is down, one node retries after 1, 2, 4 and 8 seconds, then every 15 seconds. The next node in line
 //! may send a duplicate if recording a delivery takes longer than a turn (5 to 30 seconds).
 
-use vigil_model::{NoticeId, Timestamp};
+use std::collections::BTreeSet;
+
+use vigil_model::{NoticeId, Timestamp, TopicId};
 
 use super::delivery_state::{CLAIM_DURATION, DeliveryState, Flight, FlightStage, TRIES_PER_TURN, backoff};
-use super::{Effect, Notifier, RECORDED_WITHIN};
-use crate::action::{ActionKind, Failure};
+use super::pacing::RETRY_AFTER_MAX;
+use super::{Effect, Notifier, RECORDED_WITHIN, follow_up};
+use crate::action::{ActionKind, Failure, FollowUp};
+use crate::channel::RecipientKey;
 
 /// The outcome of a delivery attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,36 +23,94 @@ pub enum Outcome {
     Failed(Option<i64>, String),
     /// Rejected permanently (any other 4xx), with the message.
     Refused(String),
+    /// Accepted for some of its recipients only.
+    Partial(Shortfall),
 }
 
-/// Upper bound on a delay requested by a receiver.
-const RETRY_AFTER_MAX: i64 = 3_600_000;
+/// The recipients that a notification has not reached, though others have it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Shortfall {
+    /// Those that may be tried again.
+    pub remaining: BTreeSet<RecipientKey>,
+    /// Whether any was rejected permanently.
+    pub has_refusal: bool,
+    pub why: String,
+}
+
+impl Outcome {
+    /// Rewrites the explanation of a failure.
+    pub fn map_reason(self, rewrite: impl FnOnce(String) -> String) -> Outcome {
+        match self {
+            Outcome::Delivered(handle) => Outcome::Delivered(handle),
+            Outcome::Failed(wait, why) => Outcome::Failed(wait, rewrite(why)),
+            Outcome::Refused(why) => Outcome::Refused(rewrite(why)),
+            Outcome::Partial(shortfall) => Outcome::Partial(Shortfall { why: rewrite(shortfall.why), ..shortfall }),
+        }
+    }
+}
 
 impl Notifier {
     /// Handles an outcome. It is ignored if the notification is no longer in flight.
     pub(super) fn outcome(&mut self, notice: NoticeId, outcome: Outcome, now: Timestamp, effects: &mut Vec<Effect>) {
+        let notices = self.pacer.unbundle(notice);
         let awaits_it = |delivery: &DeliveryState| {
             let flight = delivery.flight.as_ref();
-            flight.is_some_and(|flight| flight.notice_record.notice == notice && flight.stage == FlightStage::Sending)
+            flight.is_some_and(|flight| {
+                notices.contains(&flight.notice_record.notice) && flight.stage == FlightStage::Sending
+            })
         };
-        let Some((&topic, delivery)) = self.deliveries.iter_mut().find(|(_, delivery)| awaits_it(delivery)) else {
-            return;
-        };
+        let awaiting = self.deliveries.iter().filter(|(_, delivery)| awaits_it(delivery));
+        let topics: Vec<TopicId> = awaiting.map(|(topic, _)| *topic).collect();
+        for topic in topics {
+            self.end_flight(topic, outcome.clone(), now, effects);
+        }
+    }
+
+    fn end_flight(&mut self, topic: TopicId, outcome: Outcome, now: Timestamp, effects: &mut Vec<Effect>) {
         // Taken out while the methods below borrow `self`.
-        let mut delivery = std::mem::take(delivery);
+        let mut delivery = self.deliveries.remove(&topic).unwrap_or_default();
         let flight = delivery.flight.take().expect("the delivery was found by its flight");
         match outcome {
             Outcome::Delivered(handle) => {
-                self.append(ActionKind::Sent(flight.notice_record.clone()), &bounded(handle), now, effects);
+                let handle = if flight.follow_up.is_none() { bounded(handle) } else { String::new() };
+                self.append(flight.success(), &handle, now, effects);
                 // Until the record is in the log, the state still says that the notification is due.
                 delivery.flight = Some(Flight { stage: FlightStage::Recording, since: now, ..flight });
             }
+            Outcome::Partial(shortfall) => delivery.flight = Some(self.reached_some(flight, shortfall, now, effects)),
             Outcome::Failed(retry_after, response) => {
+                self.pacer.note_failure(&flight.notice_record.via, now);
+                self.pacer.pause(&flight.notice_record.via, now, retry_after.unwrap_or(0));
                 self.attempt_failed(&mut delivery, &flight, retry_after, response, now, effects);
             }
             Outcome::Refused(response) => self.attempt_refused(&mut delivery, &flight, response, now, effects),
         }
         self.deliveries.insert(topic, delivery);
+    }
+
+    /// Records the notification as sent, so that its thread goes on for those who have it, and who is still missing.
+    fn reached_some(
+        &self,
+        mut flight: Flight,
+        shortfall: Shortfall,
+        now: Timestamp,
+        effects: &mut Vec<Effect>,
+    ) -> Flight {
+        let why = bounded(shortfall.why);
+        let remaining = FollowUp::Remaining(shortfall.remaining);
+        let record = follow_up::record_after(&flight.notice_record);
+        // First, so that a crash in between causes a duplicate and no loss.
+        self.append(ActionKind::FollowUp(record, remaining.clone()), &why, now, effects);
+        match &mut flight.follow_up {
+            Some(follow_up) => *follow_up = remaining,
+            None => self.append(flight.success(), "", now, effects),
+        }
+        if shortfall.has_refusal {
+            // It opens an incident. It names no real topic, which would be blocked for the other recipients too.
+            let failure = Failure { topic: TopicId([0; 16]), refused: true, ..failure(&flight, 1) };
+            self.append(ActionKind::Failed(failure), &why, now, effects);
+        }
+        Flight { stage: FlightStage::Recording, since: now, ..flight }
     }
 
     /// Waits for the notification in flight, which blocks others of its topic. Returns when to check again.
@@ -76,7 +138,7 @@ impl Notifier {
             FlightStage::Recording => {
                 // The receiver has the notification, so only the record is repeated.
                 flight.since = now;
-                self.append(ActionKind::Sent(flight.notice_record.clone()), "", now, effects);
+                self.append(flight.success(), "", now, effects);
                 Some(now.plus_millis(RECORDED_WITHIN))
             }
         }
@@ -103,7 +165,7 @@ impl Notifier {
         let hands_over = tries.is_multiple_of(TRIES_PER_TURN) && retry_after.is_none();
         let claimed_until = delivery.claimed_until(&self.me).unwrap_or(Timestamp::MIN);
         let claim_covers_next_try = claimed_until > next_try.plus_millis(self.time_limit(via));
-        if claim_covers_next_try && !hands_over {
+        if claim_covers_next_try && !hands_over && requested_pause == 0 {
             // The others wait long enough already, so the log needs no record of this failure.
             delivery.failed(self.me, via, tries, claimed_until);
             return;
@@ -111,7 +173,7 @@ impl Notifier {
         let until = if hands_over { now } else { next_try.plus_millis(CLAIM_DURATION) };
         delivery.failed(self.me, via, tries, until);
         let goes_on_ms = (until.0.saturating_sub(now.0) / 1_000_000).clamp(0, i64::from(u32::MAX)) as u32;
-        let failure = Failure { goes_on_ms, ..failure(flight, tries) };
+        let failure = Failure { goes_on_ms, pause_ms: requested_pause as u32, ..failure(flight, tries) };
         self.append(ActionKind::Failed(failure), &bounded(response), now, effects);
     }
 
@@ -141,6 +203,7 @@ fn failure(flight: &Flight, tries: u32) -> Failure {
         via: flight.notice_record.via.clone(),
         tries,
         goes_on_ms: 0,
+        pause_ms: 0,
         refused: false,
     }
 }

@@ -2,13 +2,35 @@
 
 use std::collections::BTreeSet;
 
+use vigil_model::NoticeId;
+
 use crate::action::NoticeRecord;
 use crate::incidents::Incident;
 use crate::label_matcher::Labels;
+use crate::limits::NOTICE_ITEMS_MAX;
 use crate::notice::Notice;
 
 /// Builds the notification for these incidents, which are ordered most severe first.
 pub(super) fn notice(notice_record: &NoticeRecord, incidents: &[&Incident], url: Option<&str>) -> Notice {
+    let alone = incidents.chunks(1).take(NOTICE_ITEMS_MAX).map(|incident| summary(notice_record, incident, url));
+    Notice { members: alone.collect(), ..summary(notice_record, incidents, url) }
+}
+
+/// Merges notifications of one status, most severe first. A reply to the bundle names the thread of the first.
+pub(super) fn bundle(id: NoticeId, mut notices: impl Iterator<Item = Notice>) -> Notice {
+    let first = notices.next().expect("a bundle has notifications");
+    let url = first.base_url.as_ref().map(|url| format!("{url}/incidents"));
+    let mut bundle = Notice { id: id.to_string(), is_bundle: true, url, ..first };
+    for notice in notices {
+        bundle.labels.retain(|name, value| notice.labels.get(name) == Some(value));
+        bundle.incidents.extend(notice.incidents);
+        bundle.members.extend(notice.members);
+        bundle.members.truncate(NOTICE_ITEMS_MAX);
+    }
+    bundle
+}
+
+fn summary(notice_record: &NoticeRecord, incidents: &[&Incident], url: Option<&str>) -> Notice {
     let worst = incidents.first().expect("a notification has incidents");
     let first = &worst.case.episode;
     let labels = || incidents.iter().map(|incident| &incident.case.labels);
@@ -32,6 +54,9 @@ pub(super) fn notice(notice_record: &NoticeRecord, incidents: &[&Incident], url:
         unheard: each_once(episodes().flat_map(|episode| episode.unheard.iter().copied())),
         url: url.map(|url| format!("{url}/incidents/{}", worst.id)),
         repeat: notice_record.repeat,
+        base_url: url.map(str::to_owned),
+        runbook: worst.case.alert.as_ref().and_then(|alert| alert.annotations.get("runbook_url").cloned()),
+        ..Notice::default()
     }
 }
 

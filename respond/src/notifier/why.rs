@@ -89,6 +89,7 @@ impl Notifier {
                 ActionKind::Attempt(notice_record) => {
                     unconfirmed.entry(notice_record.receiver.clone()).or_insert((recorded.action.at, 0)).1 += 1;
                 }
+                ActionKind::FollowUp(..) => sentences.push(format!("At {}, {}.", recorded.action.at, recorded.action)),
                 _ => {}
             }
         }
@@ -160,6 +161,9 @@ impl Notifier {
             Progress::CannotNotify { via } => return format!("This node cannot notify {via}; other members do."),
             Progress::Due { via, turn } => (via, turn),
         };
+        if self.pacer.earliest(via, now, 0) > now {
+            return format!("{via} is at its rate limit; this node will notify it at {} or later.", turn.at);
+        }
         match turn.claimed_by.filter(|by| *by != self.me) {
             Some(by) => {
                 format!("{via} is being notified by {}; this node would take over at {}.", self.node(&by), turn.at)

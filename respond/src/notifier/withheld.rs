@@ -64,7 +64,9 @@ impl fmt::Display for WithheldReason {
             WithheldReason::CannotNotify => "this node cannot notify the receiver",
             WithheldReason::OtherNodeIsSending(node) => return write!(f, "node {node} is notifying the receiver"),
             WithheldReason::OtherNodesTurn => "it is another node's turn",
-            WithheldReason::Pausing => "this node pauses after a failed attempt, or until it has caught up",
+            WithheldReason::Pausing => {
+                "this node pauses after a failed attempt, for a rate limit, or until it has caught up"
+            }
         })
     }
 }

@@ -16,6 +16,11 @@ pub(super) fn hints(settings: &Settings) -> Vec<Fault> {
         unreachable(settings, route, &mut hints);
     }
     unused(settings, &mut hints);
+    for (id, receiver) in &settings.receivers {
+        if let Some(warning) = crate::channel::warning(&receiver.channel) {
+            hints.push(Fault { at: receiver.channel.at, message: format!("receiver `{id}`: {warning}") });
+        }
+    }
     hints
 }
 
@@ -56,6 +61,11 @@ fn unused(settings: &Settings, hints: &mut Vec<Fault>) {
     let used: BTreeSet<&String> = routed.chain(fallbacks).collect();
     for (name, channels) in settings.names.iter().filter(|(name, _)| !used.contains(name)) {
         let at = channels.first().map(|id| settings.receivers[id].channel.at).unwrap_or_default();
-        hints.push(Fault { at, message: format!("no route leads to receiver `{name}`") });
+        let message = if settings.is_for_people(name) {
+            format!("receiver `{name}` names no recipient, so it only serves contact methods")
+        } else {
+            format!("no route leads to receiver `{name}`")
+        };
+        hints.push(Fault { at, message });
     }
 }

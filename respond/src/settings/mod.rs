@@ -61,7 +61,21 @@ pub struct Receiver {
 impl Receiver {
     /// Whether it is an e-mail channel.
     pub(crate) fn is_mail(&self) -> bool {
-        matches!(&self.channel.content, Content::Map(entries) if entries.iter().any(|entry| entry.key == "email"))
+        self.is_of_kind("email")
+    }
+
+    /// Whether it escalates on its own until it learns of an acknowledgement.
+    pub(crate) fn takes_acknowledgements(&self) -> bool {
+        self.is_of_kind("pagerduty")
+    }
+
+    /// Whether it rings a phone, which a resolution is not worth.
+    pub(crate) fn is_call(&self) -> bool {
+        self.is_of_kind("voice")
+    }
+
+    fn is_of_kind(&self, kind: &str) -> bool {
+        matches!(&self.channel.content, Content::Map(entries) if entries.iter().any(|entry| entry.key == kind))
     }
 }
 

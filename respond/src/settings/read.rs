@@ -9,7 +9,7 @@ use vigil_model::tree::{Content, Entry, Fault, Node, Options, Place};
 
 use super::times::{parse_days, parse_minute};
 use super::{GroupBy, HOUR, Inhibition, MINUTE, Period, Receiver, Route, Settings, Times};
-use crate::channel::split;
+use crate::channel::{lacks_recipient, split};
 use crate::label_matcher::LabelMatcher;
 use crate::limits::{LABEL_TESTS_MAX, ROUTES_MAX};
 
@@ -181,7 +181,7 @@ fn tests(options: &mut Options<'_, '_>, key: &'static str) -> Vec<LabelMatcher> 
 
 /// Builds the default routes, which notify every receiver of everything.
 fn route_to_all_receivers(settings: &mut Settings, at: Place) {
-    let names: Vec<String> = settings.names.keys().cloned().collect();
+    let names: Vec<String> = settings.names.keys().filter(|name| !settings.is_for_people(name)).cloned().collect();
     if names.is_empty() {
         return;
     }
@@ -280,7 +280,17 @@ impl Settings {
             channels.push((name.clone(), receiver.channel.clone()));
         }
         self.names.insert(name, channels.iter().map(|(id, _)| id.clone()).collect());
-        self.receivers.extend(channels.into_iter().map(|(id, channel)| (id, Receiver { channel, ..receiver.clone() })));
+        for (id, channel) in channels {
+            let mut one = Receiver { channel, ..receiver.clone() };
+            one.resolved &= !one.is_call();
+            self.receivers.insert(id, one);
+        }
+    }
+
+    /// Whether no channel of a receiver has a recipient of its own.
+    pub(super) fn is_for_people(&self, name: &str) -> bool {
+        let lacks_one = |id: &String| self.receivers.get(id).is_some_and(|it| lacks_recipient(&it.channel));
+        self.names.get(name).is_some_and(|ids| ids.iter().all(lacks_one))
     }
 
     fn named_times(&self, options: &mut Options<'_, '_>, key: &'static str) -> Vec<String> {
@@ -296,6 +306,9 @@ impl Settings {
     }
 
     fn check_receiver(&self, options: &mut Options<'_, '_>, at: Place, name: &str) {
+        if self.is_for_people(name) {
+            options.fault(at, format_args!("receiver `{name}` names no recipient, so it only serves contact methods"));
+        }
         if !self.names.contains_key(name) {
             let names: Vec<&str> = self.names.keys().map(String::as_str).collect();
             let there_are = if names.is_empty() { "none is defined".to_owned() } else { names.join(", ") };

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use minijinja::Value;
-use vigil_model::{IncidentId, Severity, Timestamp};
+use vigil_model::{IncidentId, Severity};
 
 use crate::{Notice, Status};
 
 /// All variable names, as documented in `docs/guides/notify.md`.
-pub(super) const NAMES: [&str; 17] = [
+pub(super) const NAMES: [&str; 19] = [
     "id",
     "thread",
     "incidents",
@@ -26,11 +26,13 @@ pub(super) const NAMES: [&str; 17] = [
     "unheard",
     "url",
     "repeat",
+    "runbook",
+    "acknowledge_url",
 ];
 
 /// Returns the variables' values for a notification.
 pub(super) fn of(notice: &Notice) -> Value {
-    let values: [Value; 17] = [
+    let values: [Value; 19] = [
         Value::from(&notice.id),
         Value::from(&notice.thread),
         texts(&notice.incidents),
@@ -48,6 +50,8 @@ pub(super) fn of(notice: &Notice) -> Value {
         texts(&notice.unheard),
         notice.url.as_ref().map_or_else(|| Value::from(""), Value::from),
         Value::from(notice.repeat),
+        Value::from(notice.runbook.as_deref().unwrap_or_default()),
+        Value::from(notice.acknowledge_url.as_deref().unwrap_or_default()),
     ];
     Value::from(NAMES.into_iter().map(str::to_owned).zip(values).collect::<BTreeMap<String, Value>>())
 }
@@ -67,15 +71,7 @@ pub(super) fn sample() -> Value {
         title: "Sample".into(),
         rule: "sample".into(),
         description: "A sample".into(),
-        labels: BTreeMap::new(),
-        machines: BTreeMap::new(),
-        from: Timestamp::default(),
-        to: Timestamp::default(),
         count: 1,
-        evidence: Vec::new(),
-        acknowledged_by: Vec::new(),
-        unheard: Vec::new(),
-        url: None,
-        repeat: 0,
+        ..Notice::default()
     })
 }

@@ -6,13 +6,13 @@ use crate::channel::text::{clip, one_line};
 use crate::limits::{
     NOTICE_DESCRIPTION_CHARACTERS_MAX, NOTICE_LABEL_SHOWN_CHARACTERS_MAX, NOTICE_LABELS_SHOWN_CHARACTERS_MAX,
 };
-use crate::{Notice, Status};
+use crate::{Notice, OWN_LABELS, Status};
 
 /// Renders the title: `[HIGH] Brute force against ssh`.
 pub(super) fn title(notice: &Notice) -> String {
     let mark = match notice.status {
         Status::Firing => notice.severity.name().to_uppercase(),
-        Status::Resolved => "RESOLVED".to_owned(),
+        Status::Acknowledged | Status::Resolved => notice.status.name().to_uppercase(),
     };
     let more = match notice.incidents.len() {
         0 | 1 => String::new(),
@@ -27,6 +27,21 @@ pub(super) fn text(notice: &Notice) -> String {
     let mut paragraphs = vec![labels(notice), facts(notice), description];
     paragraphs.retain(|paragraph| !paragraph.is_empty());
     paragraphs.join("\n\n")
+}
+
+/// Renders the body of a bundle: one line per incident, with the labels that tell it apart.
+pub(super) fn bundle(notice: &Notice) -> String {
+    let mut lines = vec![format!("{} incidents at once:", notice.incidents.len())];
+    for member in &notice.members {
+        let labels = member.labels.iter().filter(|(name, _)| !OWN_LABELS.contains(&name.as_str()));
+        let values: Vec<&str> = labels.map(|(_, value)| value.as_str()).collect();
+        let line = if values.is_empty() { title(member) } else { format!("{}: {}", title(member), values.join(", ")) };
+        lines.push(clip(&line, NOTICE_LABEL_SHOWN_CHARACTERS_MAX));
+    }
+    if notice.incidents.len() > notice.members.len() {
+        lines.push(format!("and {} more", notice.incidents.len() - notice.members.len()));
+    }
+    lines.join("\n")
 }
 
 fn labels(notice: &Notice) -> String {

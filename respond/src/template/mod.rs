@@ -45,6 +45,13 @@ impl Templates {
 
     /// Renders a notification. If a template fails, uses the default wording and appends the error.
     pub(crate) fn render(&self, notice: &Notice) -> RenderedText {
+        if notice.is_bundle {
+            // A template describes one group, and would hide the others.
+            return RenderedText {
+                title: clip(&defaults::title(notice), NOTICE_TITLE_CHARACTERS_MAX),
+                text: clip(&defaults::bundle(notice), NOTICE_TEXT_CHARACTERS_MAX),
+            };
+        }
         let title = self.part("title", notice);
         let text = self.part("text", notice);
         let mut message = RenderedText {

@@ -49,6 +49,7 @@ fn effects() -> Vec<ActionKind> {
         via: "ops".to_owned(),
         tries: 3,
         goes_on_ms: 60_000,
+        pause_ms: 30_000,
         refused: false,
     };
     let mut effects: Vec<ActionKind> = steps.into_iter().map(|step| ActionKind::Incident(incident, step)).collect();

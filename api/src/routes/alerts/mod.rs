@@ -1,5 +1,6 @@
 //! `/v1/incidents`, `/v1/silences`, `/v1/receivers`: lists and manages incidents, silences and notification receivers.
 
+mod callbacks;
 mod changes;
 pub(crate) mod incidents;
 pub(crate) mod receivers;
@@ -9,7 +10,7 @@ pub(crate) mod silences;
 use std::sync::Arc;
 
 use axum::extract::Request;
-use axum::routing::{delete, get};
+use axum::routing::{delete, get, post};
 use vigil_backend::{Access, AlertBackend, ClusterFailure, FailureKind};
 use vigil_index::limits::ANSWER_ROWS_MAX;
 
@@ -39,6 +40,8 @@ pub(crate) fn routes() -> Vec<Route> {
         ("/v1/silences", &[("get", Need::Read), ("post", Need::Operate)], get(silences::list).post(silences::create)),
         ("/v1/silences/{id}", &[("delete", Need::Operate)], delete(silences::expire)),
         ("/v1/risks", READ, get(risks::list)),
+        ("/v1/callbacks/twilio", &[("post", Need::Nothing)], post(callbacks::twilio)),
+        ("/v1/callbacks/pagerduty", &[("post", Need::Nothing)], post(callbacks::pagerduty)),
         ("/v1/receivers", READ, get(receivers::list)),
         (
             "/v1/receivers/test",

@@ -6,9 +6,9 @@ use std::sync::Mutex;
 
 use tokio::sync::broadcast;
 use vigil_backend::{
-    AlertBackend, Boxed, Change, ClusterFailure, Decision, DecisionOrder, DeliveryStatus, DestinationStatus,
-    FailureKind, IncidentFilter, IncidentStatus, IncidentStory, RiskStatus, SilenceOrder, SilenceStatus,
-    TimelineEntryStatus, find_by_prefix,
+    AlertBackend, Boxed, CallbackRequest, CallbackResponse, Change, ClusterFailure, Decision, DecisionOrder,
+    DeliveryStatus, DestinationStatus, FailureKind, IncidentFilter, IncidentStatus, IncidentStory, RiskStatus,
+    SilenceOrder, SilenceStatus, TimelineEntryStatus, find_by_prefix,
 };
 
 use super::NOW;
@@ -207,6 +207,10 @@ impl AlertBackend for Alerts {
         _: Option<String>,
     ) -> Boxed<'static, Result<Vec<DeliveryStatus>, ClusterFailure>> {
         ready(Ok(vec![DeliveryStatus { channel: "oncall".to_owned(), error: None }]))
+    }
+
+    fn callback(&self, _: CallbackRequest) -> Boxed<'static, Result<CallbackResponse, ClusterFailure>> {
+        ready(Ok(CallbackResponse::default()))
     }
 
     fn changes(&self) -> broadcast::Receiver<Change> {

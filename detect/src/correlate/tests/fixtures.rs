@@ -52,6 +52,7 @@ pub(super) fn rule(id: &str, kind: RuleKind) -> Rule {
         name: None,
         title: format!("Rule {id}"),
         description: String::new(),
+        runbook: None,
         severity: Severity::High,
         tags: Vec::new(),
         version: [1; 8],

@@ -14,6 +14,8 @@ use super::settings::Alerting;
 pub(crate) struct AlertState {
     /// Receivers and routes.
     pub(crate) alerting: Alerting,
+    /// How receivers are reached.
+    pub(super) outbound: vigil_client::Outbound,
     /// Grows whenever an incident may have changed, other than by the passing of time.
     pub(crate) incident_revision: AtomicU64,
     /// The same for silences.

@@ -41,7 +41,7 @@ impl Alerts {
             members: foundation.members.clone(),
             rows: foundation.rows.clone(),
             shared: foundation.shared.clone(),
-            state: Arc::default(),
+            state: Arc::new(AlertState { outbound: foundation.settings.outbound.clone(), ..AlertState::default() }),
             queries,
             rules,
             calls: call_sender,

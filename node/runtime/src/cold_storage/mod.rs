@@ -64,6 +64,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// This node's access to cold storage.
 pub(crate) struct ColdStorage {
     settings: ColdStorageSettings,
+    outbound: vigil_client::Outbound,
     store: Arc<dyn LogStore>,
     members: Arc<Members>,
     admin: Admin,
@@ -95,6 +96,7 @@ impl ColdStorage {
         let packer = Packer { cluster: identity.home.cluster, node: identity.log.node, before: BTreeMap::new() };
         Arc::new(ColdStorage {
             settings: foundation.settings.cold_storage.clone(),
+            outbound: foundation.settings.outbound.clone(),
             store: foundation.store.clone(),
             members: foundation.members.clone(),
             admin: foundation.admin.clone(),
@@ -139,7 +141,7 @@ impl ColdStorage {
         if let Some(objects) = &*objects {
             return Ok(objects.clone());
         }
-        let carrier = Arc::new(ColdStorageTransport::new().map_err(ColdStorageError::Transport)?);
+        let carrier = Arc::new(ColdStorageTransport::new(self.outbound.clone()).map_err(ColdStorageError::Transport)?);
         let opened = Objects::open(&self.settings.location, carrier)?;
         Ok(objects.insert(opened).clone())
     }

@@ -71,12 +71,46 @@ const secret = (key: string, label: string, variable: string): Input => ({
   hint: 'The value itself, or an environment variable of the node as in the example.',
 });
 
+const PHONE: Input[] = [
+  { key: 'account', label: 'Account SID', example: 'AC0123' },
+  secret('token', 'Auth token', 'TWILIO_TOKEN'),
+  { key: 'from', label: 'From', example: '+15555550100' },
+  {
+    key: 'to',
+    label: 'To',
+    example: '+15555550101',
+    hint: 'To acknowledge from this phone, the provider must reach /v1/callbacks/twilio below alerts.url.',
+  },
+  { key: 'api', label: 'API', example: 'https://api.twilio.com/2010-04-01', hint: 'Twilio, or a compatible provider.' },
+];
+
 export const CHANNELS = [
   channel('Webhook', 'webhook', [{ key: 'url', label: 'URL', example: 'https://example.com/hook' }]),
   channel('Slack', 'slack', [secret('url', 'Incoming webhook URL', 'SLACK_URL')]),
   channel('Microsoft Teams', 'teams', [secret('url', 'Workflow URL', 'TEAMS_URL')]),
   channel('PagerDuty', 'pagerduty', [secret('key', 'Events API v2 integration key', 'PAGERDUTY_KEY')]),
-  channel('Opsgenie', 'opsgenie', [secret('key', 'API integration key', 'OPSGENIE_KEY')]),
+  channel('Jira Service Management or Opsgenie', 'opsgenie', [
+    secret('key', 'API integration key', 'OPSGENIE_KEY'),
+    {
+      key: 'api',
+      label: 'API',
+      example: 'https://api.atlassian.com/jsm/ops/integration/v2/alerts',
+      hint: 'Opsgenie (https://api.opsgenie.com/v2/alerts) shuts down on 2027-04-05.',
+    },
+  ]),
+  channel('SMS', 'sms', PHONE),
+  channel('Voice call', 'voice', PHONE),
+  channel('Discord', 'discord', [secret('url', 'Webhook URL', 'DISCORD_URL')]),
+  channel('Mattermost', 'mattermost', [secret('url', 'Incoming webhook URL', 'MATTERMOST_URL')]),
+  channel('Matrix', 'matrix', [
+    { key: 'api', label: 'Homeserver', example: 'https://matrix.example.org' },
+    secret('token', 'Access token', 'MATRIX_TOKEN'),
+    { key: 'room', label: 'Room ID', example: '!aBcDeF:example.org' },
+  ]),
+  channel('ntfy', 'ntfy', [
+    { key: 'api', label: 'Server', example: 'https://ntfy.example.com' },
+    { key: 'topic', label: 'Topic', example: 'alerts', hint: 'If the topic is protected, also add a token.' },
+  ]),
   channel('Telegram', 'telegram', [
     secret('token', 'Bot token', 'TELEGRAM_TOKEN'),
     { key: 'chat', label: 'Chat ID', example: '-1001234567890' },
@@ -87,6 +121,16 @@ export const CHANNELS = [
     { key: 'to', label: 'To', example: 'oncall@example.com', list: true },
     { key: 'user', label: 'SMTP user', example: 'vigil' },
     secret('password', 'SMTP password', 'SMTP_PASSWORD'),
+  ]),
+  channel('Email with OAuth', 'email', [
+    { key: 'server', label: 'SMTP server', example: 'smtp.office365.com:587' },
+    { key: 'from', label: 'From', example: 'vigil@example.com' },
+    { key: 'to', label: 'To', example: 'oncall@example.com', list: true },
+    { key: 'user', label: 'Mailbox', example: 'vigil@example.com' },
+    { key: 'token_url', label: 'Token URL', example: 'https://login.microsoftonline.com/TENANT/oauth2/v2.0/token' },
+    { key: 'client_id', label: 'Client ID', example: '00000000-0000-0000-0000-000000000000' },
+    secret('client_secret', 'Client secret', 'MAIL_SECRET'),
+    { key: 'scope', label: 'Scope', example: 'https://outlook.office365.com/.default' },
   ]),
 ];
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 use crossbeam_channel::{Sender, TrySendError};
 use tokio::sync::{broadcast, oneshot};
 use vigil_backend::{
-    AlertBackend, Boxed, Change, ClusterFailure, Decision as Ordered, DecisionOrder, DeliveryStatus, DestinationStatus,
-    FailureKind, IncidentFilter, IncidentStatus, IncidentStory, RiskStatus, SilenceOrder, SilenceState, SilenceStatus,
-    fail, find_by_prefix,
+    AlertBackend, Boxed, CallbackRequest, CallbackResponse, Change, ClusterFailure, Decision as Ordered, DecisionOrder,
+    DeliveryStatus, DestinationStatus, FailureKind, IncidentFilter, IncidentStatus, IncidentStory, RiskStatus,
+    SilenceOrder, SilenceState, SilenceStatus, fail, find_by_prefix,
 };
 use vigil_model::{Class, Hash, IncidentId, RecordBuilder, Records, Severity, SilenceId, Timestamp};
 use vigil_respond::{Action, ActionKind, Decision, LabelMatcher, Labels, Silence};
@@ -38,7 +38,10 @@ type Answer<T> = Result<T, ClusterFailure>;
 
 impl IncidentService {
     /// Runs `operation` on the notifying thread, which handles calls between two steps.
-    async fn call<T: Send + 'static>(&self, operation: impl FnOnce(&mut Responder) -> T + Send + 'static) -> Answer<T> {
+    pub(super) async fn call<T: Send + 'static>(
+        &self,
+        operation: impl FnOnce(&mut Responder) -> T + Send + 'static,
+    ) -> Answer<T> {
         let (reply, answer) = oneshot::channel();
         let mut call = Call::Run(Box::new(move |responder| drop(reply.send(operation(responder)))));
         loop {
@@ -58,7 +61,7 @@ impl IncidentService {
     }
 
     /// Appends an action to this node's log; resolves when it is durable and in effect locally.
-    async fn act(&self, action: Action) -> Answer<()> {
+    pub(super) async fn act(&self, action: Action) -> Answer<()> {
         let mut fields = RecordBuilder::new();
         let mut records = Records::new();
         let written = action.write(&mut fields).map_err(|error| error.to_string());
@@ -248,7 +251,12 @@ impl AlertBackend for IncidentService {
         receiver: Option<String>,
     ) -> Boxed<'static, Answer<Vec<DeliveryStatus>>> {
         let state = self.state.clone();
-        Box::pin(async move { test_notification::send(&state.alerting, labels, receiver).await })
+        Box::pin(async move { test_notification::send(&state.alerting, &state.outbound, labels, receiver).await })
+    }
+
+    fn callback(&self, request: CallbackRequest) -> Boxed<'static, Answer<CallbackResponse>> {
+        let service = self.clone();
+        Box::pin(async move { super::callbacks::serve(&service, request).await })
     }
 
     fn changes(&self) -> broadcast::Receiver<Change> {

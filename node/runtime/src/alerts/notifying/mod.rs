@@ -5,6 +5,7 @@
 //! the log itself and writes through its own outbox, so that slow rules delay only new cases.
 
 mod alert_cases;
+mod callbacks;
 mod delivery;
 mod incident_service;
 mod long_silences;
@@ -28,7 +29,7 @@ use vigil_detect::Rule;
 use vigil_model::{Class, EventId, LogId, NoticeId, Timestamp};
 use vigil_respond::limits::INCIDENT_DAYS_MAX;
 use vigil_respond::limits::INCIDENTS_MAX;
-use vigil_respond::{Action, Case, Effect, Input, Notifier, Outcome};
+use vigil_respond::{Action, Case, Effect, Input, Notice, Notifier, Outcome};
 
 pub(crate) use self::incident_service::IncidentService;
 pub(crate) use self::long_silences::FILE as SILENCES_FILE;
@@ -98,7 +99,7 @@ impl Responder {
         let (version, settings) = context.state.alerting.settings();
         let store = context.store.clone();
         let mut responder = Responder {
-            notifier: Notifier::new(context.log.node, settings),
+            notifier: Notifier::new(context.log.node, settings).in_cluster(context.members.snapshot().cluster()),
             effects: Vec::new(),
             outbox: Outbox::new(context.admin.core.clone()),
             findings: FindingsReader::default(),
@@ -316,13 +317,23 @@ impl Responder {
                 Effect::Send { receiver, notice, .. } if fenced => {
                     tracing::debug!(incidents = ?notice.incidents, receiver, "not notifying: this node is fenced");
                 }
-                Effect::Send { receiver, first, id, notice } => {
+                Effect::Send { receiver, first, id, mut notice } => {
+                    self.add_runbooks(&mut notice);
+                    let outbound = self.context.state.outbound.clone();
                     let receivers = self.context.state.alerting.receivers();
-                    delivery::deliver(receivers, receiver, id, *notice, first, &self.context.calls);
+                    delivery::deliver(receivers, outbound, receiver, id, *notice, first, &self.context.calls);
                 }
             }
         }
         self.effects = effects;
+    }
+
+    /// Links the runbooks of the rules as they are now. An alert has brought its own.
+    fn add_runbooks(&self, notice: &mut Notice) {
+        if notice.runbook.is_none() {
+            notice.runbook = self.rule(&notice.rule).and_then(|rule| rule.runbook.clone());
+        }
+        notice.members.iter_mut().for_each(|member| self.add_runbooks(member));
     }
 
     /// For live updates of pages. What they then ask is answered by this thread, and so after the input has been

@@ -136,6 +136,17 @@ fn action_entry(recorded: &Recorded, members: &Members) -> Option<TimelineEntryS
         ActionKind::Incident(_, decision) => decided(decision),
         ActionKind::Attempt(sent) => (TimelineEvent::Telling, sent.via.clone()),
         ActionKind::Sent(sent) => (TimelineEvent::Told, sent.via.clone()),
+        ActionKind::FollowUp(..) => {
+            let by = members.name(&recorded.author());
+            let note = recorded.action.to_string();
+            return Some(TimelineEntryStatus {
+                at: at.to_string(),
+                what: TimelineEvent::Noted,
+                by,
+                note,
+                ..TimelineEntryStatus::default()
+            });
+        }
         ActionKind::Silence(_) | ActionKind::EndSilence(..) | ActionKind::ExpireSilence(_) | ActionKind::Failed(_) => {
             return None;
         }

@@ -1,6 +1,6 @@
 //! Sends a test notification along the routes. It creates no incident and is not retried.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use vigil_backend::{ClusterFailure, DeliveryStatus, FailureKind, fail};
 use vigil_model::{IncidentId, Timestamp};
@@ -14,6 +14,7 @@ use crate::os::clock;
 /// Notifies all channels concurrently and waits for their responses. `receiver` overrides the routes.
 pub(super) async fn send(
     alerting: &Alerting,
+    outbound: &vigil_client::Outbound,
     labels: Labels,
     receiver: Option<String>,
 ) -> Result<Vec<DeliveryStatus>, ClusterFailure> {
@@ -33,9 +34,10 @@ pub(super) async fn send(
     let notice = notice(id, labels, settings.url.clone(), now);
     let start = |channel: &String| {
         let receivers = receivers.clone();
+        let outbound = outbound.clone();
         let notice = notice.clone();
         let name = channel.clone();
-        (channel.clone(), tokio::task::spawn_blocking(move || attempt(&receivers, &name, &notice, None)))
+        (channel.clone(), tokio::task::spawn_blocking(move || attempt(&receivers, &outbound, &name, &notice, None)))
     };
     let attempts: Vec<_> = channels.into_iter().map(start).collect();
     let mut deliveries = Vec::new();
@@ -43,6 +45,7 @@ pub(super) async fn send(
         let error = match attempt.await.map_err(|error| internal(error.to_string()))? {
             Outcome::Delivered(_) => None,
             Outcome::Failed(_, why) | Outcome::Refused(why) => Some(why),
+            Outcome::Partial(shortfall) => Some(shortfall.why),
         };
         deliveries.push(DeliveryStatus { channel, error });
     }
@@ -62,14 +65,11 @@ fn notice(id: IncidentId, mut labels: Labels, url: Option<String>, now: Timestam
         rule: "vigil.test".to_owned(),
         description: "This is a test notification. Nothing is wrong.".to_owned(),
         labels,
-        machines: BTreeMap::new(),
         from: now,
         to: now,
         count: 1,
-        evidence: Vec::new(),
-        acknowledged_by: Vec::new(),
-        unheard: Vec::new(),
+        base_url: url.clone(),
         url,
-        repeat: 0,
+        ..Notice::default()
     }
 }

@@ -8,9 +8,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::Sender;
+use vigil_client::Outbound;
 use vigil_model::NoticeId;
-use vigil_respond::channel::{Answer, Delivery, Receivers};
-use vigil_respond::{Notice, Outcome};
+use vigil_respond::channel::{AddressError, Answer, Delivery, Receiver, Receivers, Rejection};
+use vigil_respond::{Notice, Outcome, Status};
 
 use super::Call;
 use crate::os::clock;
@@ -22,8 +23,9 @@ const ANSWER_BYTES_MAX: usize = 64 * 1024;
 
 /// A receiver's response, or a program's output.
 enum DeliveryResponse {
-    Http { status: u16, retry_after: Option<String>, body: Vec<u8> },
+    Http { status: u16, retry_after: Option<Duration>, body: Vec<u8> },
     Smtp { code: u16, text: String },
+    Rejected { accepted: usize, rejections: Vec<Rejection> },
     Exit { code: Option<i32>, stdout: Vec<u8>, stderr: Vec<u8> },
     Nothing(String),
 }
@@ -34,6 +36,9 @@ impl DeliveryResponse {
         match self {
             DeliveryResponse::Http { status, .. } => format!("HTTP {status}"),
             DeliveryResponse::Smtp { code, .. } => format!("SMTP {code}"),
+            DeliveryResponse::Rejected { accepted, rejections } => {
+                format!("SMTP, {accepted} recipients accepted and {} rejected", rejections.len())
+            }
             DeliveryResponse::Exit { code: Some(code), .. } => format!("exit code {code}"),
             DeliveryResponse::Exit { code: None, .. } => "killed by a signal".to_owned(),
             DeliveryResponse::Nothing(why) => format!("none: {why}"),
@@ -43,9 +48,10 @@ impl DeliveryResponse {
     fn answer(&self) -> Answer<'_> {
         match self {
             DeliveryResponse::Http { status, retry_after, body } => {
-                Answer::Http { status: *status, retry_after: retry_after.as_deref(), body }
+                Answer::Http { status: *status, retry_after: *retry_after, body }
             }
             DeliveryResponse::Smtp { code, text } => Answer::Smtp { code: *code, text },
+            DeliveryResponse::Rejected { accepted, rejections } => Answer::Rejected { accepted: *accepted, rejections },
             DeliveryResponse::Exit { code, stdout, stderr } => Answer::Exit { code: *code, stdout, stderr },
             DeliveryResponse::Nothing(why) => Answer::Nothing(why),
         }
@@ -56,6 +62,7 @@ impl DeliveryResponse {
 /// the notification thread.
 pub(super) fn deliver(
     receivers: Arc<Receivers>,
+    outbound: Outbound,
     receiver: String,
     id: NoticeId,
     notice: Notice,
@@ -64,7 +71,7 @@ pub(super) fn deliver(
 ) {
     let calls_back = calls.clone();
     let work = move || {
-        let outcome = attempt(&receivers, &receiver, &notice, first.as_deref());
+        let outcome = attempt(&receivers, &outbound, &receiver, &notice, first.as_deref());
         // A stopping node does not wait for its receivers.
         let _ = calls_back.send(Call::Outcome(id, outcome));
     };
@@ -74,7 +81,13 @@ pub(super) fn deliver(
 }
 
 /// Sends a notification once and waits for the response.
-pub(super) fn attempt(receivers: &Receivers, receiver: &str, notice: &Notice, first: Option<&str>) -> Outcome {
+pub(super) fn attempt(
+    receivers: &Receivers,
+    outbound: &Outbound,
+    receiver: &str,
+    notice: &Notice,
+    first: Option<&str>,
+) -> Outcome {
     // The title and labels come from events, and the receiver's address may be a secret, so they are not logged.
     let span =
         tracing::debug_span!("notification", id = notice.id, receiver, rule = notice.rule, status = ?notice.status);
@@ -84,11 +97,31 @@ pub(super) fn attempt(receivers: &Receivers, receiver: &str, notice: &Notice, fi
         return Outcome::Refused("there is no such receiver in the settings of this node".to_owned());
     };
     tracing::debug!(incidents = ?notice.incidents, "sending a notification");
+    if notice.reopens {
+        let closed = exchange(known, outbound, &Notice { status: Status::Resolved, ..notice.clone() }, first);
+        if !matches!(closed, Outcome::Delivered(_)) {
+            return closed;
+        }
+    }
+    exchange(known, outbound, notice, first)
+}
+
+fn exchange(receiver: &Receiver, outbound: &Outbound, notice: &Notice, first: Option<&str>) -> Outcome {
     let began = Instant::now();
-    let response = perform(known.send(notice, clock::now(), first));
-    let outcome = known.outcome(&response.answer());
+    let response = match receiver.send(notice, clock::now(), first) {
+        Ok(delivery) => perform(delivery, outbound),
+        // Another member's settings may still have them.
+        Err(error @ AddressError::Removed) => return Outcome::Failed(None, error.to_string()),
+        Err(error) => return Outcome::Refused(error.to_string()),
+    };
+    let mut outcome = receiver.outcome(&response.answer());
+    if let Some(address) = &notice.address {
+        // The reason is recorded, where personal data could not be erased.
+        outcome = outcome.map_reason(|why| why.replace(address, "***"));
+    }
     let result = match &outcome {
         Outcome::Delivered(_) => "delivered a notification",
+        Outcome::Partial(_) => "a notification has reached only some recipients",
         Outcome::Failed(..) => "a notification failed and may be tried again",
         Outcome::Refused(_) => "the receiver refused a notification for good",
     };
@@ -96,10 +129,10 @@ pub(super) fn attempt(receivers: &Receivers, receiver: &str, notice: &Notice, fi
     outcome
 }
 
-fn perform(delivery: Delivery) -> DeliveryResponse {
+fn perform(delivery: Delivery, outbound: &Outbound) -> DeliveryResponse {
     match delivery {
-        Delivery::Http(request) => http::send(&request),
-        Delivery::Mail(mail) => mail::send(&mail),
+        Delivery::Http(request) => http::send(&request, outbound),
+        Delivery::Mail(mail) => mail::send(&mail, outbound),
         Delivery::Command(command) => command::run(&command),
     }
 }

@@ -1,0 +1,86 @@
+//! Serves the callbacks of notification services: checks the signature, and records what the reply asks for.
+
+use std::collections::BTreeSet;
+
+use vigil_backend::{CallbackRequest, CallbackResponse, CallbackService, ClusterFailure, FailureKind, fail};
+use vigil_respond::channel::{Author, Callback, Intent, Receivers, Reply, Service, Verified, twiml_response};
+
+use super::{IncidentService, Responder};
+use crate::os::clock;
+
+/// Decisions that are written concurrently.
+const ACTIONS_AT_ONCE: usize = 100;
+
+pub(super) async fn serve(
+    incidents: &IncidentService,
+    request: CallbackRequest,
+) -> Result<CallbackResponse, ClusterFailure> {
+    let service = match request.service {
+        CallbackService::Twilio => Service::Twilio,
+        CallbackService::PagerDuty => Service::PagerDuty,
+    };
+    let receivers = incidents.state.alerting.receivers();
+    let (_, settings) = incidents.state.alerting.settings();
+    let CallbackRequest { query, signature, body, .. } = &request;
+    let signers = receivers.verify(&Callback { service, base_url: settings.url.as_deref(), query, signature, body });
+    if signers.is_empty() {
+        let hint =
+            "check the receiver's `token` or `secret`; Twilio also signs the address, from `callback` or `alerts.url`";
+        return Err(fail(FailureKind::Forbidden, "bad_signature", "no receiver's secret matches the signature", hint));
+    }
+
+    // All channels to which it is a reply read it alike.
+    let mut reply = None;
+    let mut providers = BTreeSet::new();
+    for (receiver, verified) in signers {
+        if let Verified::Reply(read) = verified {
+            providers.insert(receiver.id.as_str());
+            reply = Some(read);
+        }
+    }
+    let mut changed = None;
+    if let Some(reply) = reply {
+        let vouched = settings.receivers.keys().filter(|id| is_vouched_for(id, &reply.author, &providers, &receivers));
+        let channels = vouched.cloned().collect();
+        changed = apply(incidents, reply, channels).await?;
+    }
+    tracing::debug!(?service, changed, "handled a callback");
+    let twiml = (service == Service::Twilio).then(|| twiml_response(body, changed));
+    Ok(CallbackResponse { changed: changed.unwrap_or(0), twiml })
+}
+
+/// Whether a channel sends through one of `providers` and, if the author is a phone, to that phone.
+fn is_vouched_for(channel: &str, author: &Author, providers: &BTreeSet<&str>, receivers: &Receivers) -> bool {
+    let Some(provider) = receivers.get(channel) else { return false };
+    let address = provider.recipients().first().map(String::as_str);
+    let is_recipient = match author {
+        Author::Phone(number) => address == Some(number.as_str()),
+        Author::User(_) | Author::Service => true,
+    };
+    is_recipient && providers.contains(provider.id.as_str())
+}
+
+/// Returns the number of incidents that the reply has changed, or `None` if it comes from a stranger.
+async fn apply(
+    incidents: &IncidentService,
+    reply: Reply,
+    channels: BTreeSet<String>,
+) -> Result<Option<usize>, ClusterFailure> {
+    if channels.is_empty() {
+        return Ok(None);
+    }
+    if reply.intent == Intent::ReportFailure {
+        tracing::warn!(report = reply.note, "a notification was accepted, but not delivered");
+    }
+    let react = move |responder: &mut Responder| {
+        responder.catch_up();
+        responder.notifier.react(&reply, &channels, clock::now())
+    };
+    let actions = incidents.call(react).await?.unwrap_or_default();
+    let changed = actions.len();
+    // Together, so that they share blocks: services wait only a few seconds for the response.
+    for some in actions.chunks(ACTIONS_AT_ONCE) {
+        futures::future::try_join_all(some.iter().map(|action| incidents.act(action.clone()))).await?;
+    }
+    Ok(Some(changed))
+}

@@ -1,0 +1,35 @@
+//! Looks up the records of notifications.
+
+use vigil_model::{IncidentId, NoticeId};
+
+use super::Incidents;
+use crate::action::{ActionKind, NoticeRecord, Recorded};
+
+impl Incidents {
+    /// Returns all sent notifications, oldest first.
+    pub(crate) fn sent(&self) -> impl DoubleEndedIterator<Item = (&Recorded, &NoticeRecord)> {
+        self.actions.values().filter_map(|recorded| as_sent(recorded))
+    }
+
+    /// Returns the sent notifications of a thread, by their number in it.
+    pub(crate) fn sent_in(&self, thread: &NoticeId) -> impl DoubleEndedIterator<Item = (&Recorded, &NoticeRecord)> {
+        self.by_thread.get(thread).into_iter().flatten().filter_map(|(_, key)| as_sent(self.actions.get(key)?))
+    }
+
+    /// Returns the sent notifications about an incident, under any of its ids.
+    pub(crate) fn sent_about(&self, names: &[IncidentId]) -> impl Iterator<Item = &NoticeRecord> {
+        self.about(names).filter_map(|recorded| as_sent(recorded)).map(|(_, sent)| sent)
+    }
+
+    /// Whether any node has attempted this very notification about an incident.
+    pub(crate) fn was_attempted(&self, names: &[IncidentId], notice: NoticeId) -> bool {
+        self.about(names).any(|it| matches!(&it.action.kind, ActionKind::Attempt(record) if record.notice == notice))
+    }
+}
+
+fn as_sent(recorded: &Recorded) -> Option<(&Recorded, &NoticeRecord)> {
+    match &recorded.action.kind {
+        ActionKind::Sent(sent) => Some((recorded, sent)),
+        _ => None,
+    }
+}

@@ -1,0 +1,103 @@
+//! Begins an attempt to notify: its id, its record and its content.
+
+use vigil_model::{Hash, NoticeId, Timestamp};
+
+use super::delivery_state::{ATTEMPT, DeliveryState, Flight, FlightStage, TRIES_PER_TURN, Turn};
+use super::topic::{PendingNotification, Thread, Topic};
+use super::{EVALUATION_INTERVAL_MAX, Effect, Notifier, render};
+use crate::action::{ActionKind, NoticeRecord};
+use crate::incidents::Incident;
+
+impl Notifier {
+    pub(super) fn send(
+        &self,
+        topic: &Topic,
+        notification: &PendingNotification<'_>,
+        delivery: &mut DeliveryState,
+        rank: usize,
+        now: Timestamp,
+        effects: &mut Vec<Effect>,
+    ) {
+        let notice_record = self.notice_record(topic, notification, delivery, rank, now);
+
+        // Retries within a turn are not recorded, unless an incident has joined: one without a recorded attempt would
+        // soon be suppressed as late.
+        let begins_turn = notice_record.tries.is_multiple_of(TRIES_PER_TURN);
+        let is_untried = |incident: &&Incident| !self.incidents.was_tried(&incident.names, &topic.receiver);
+        if begins_turn || notification.incidents.iter().any(is_untried) {
+            self.append(ActionKind::Attempt(notice_record.clone()), "", now, effects);
+        }
+
+        let mut notice =
+            Box::new(render::notice(&notice_record, &notification.incidents, self.settings.url.as_deref()));
+        notice.reopens =
+            self.follow_ups.is_reopened_by(&notice_record) && self.takes_acknowledgements(&notice_record.via);
+        let names = notification.incidents.iter().flat_map(|incident| incident.names.iter());
+        let first = self.incidents.name_at(names, &notice_record.thread, &notice_record.via).map(str::to_owned);
+        effects.push(Effect::Send { receiver: notice_record.via.clone(), first, id: notice_record.notice, notice });
+        delivery.flight = Some(Flight { notice_record, since: now, stage: FlightStage::Sending, follow_up: None });
+    }
+
+    /// Records an attempt in advance if the channel's pace holds an incident back until it would count as late.
+    pub(super) fn reserve(
+        &self,
+        topic: &Topic,
+        notification: &PendingNotification<'_>,
+        delivery: &mut DeliveryState,
+        turn: Turn,
+        now: Timestamp,
+        effects: &mut Vec<Effect>,
+    ) {
+        let is_held = turn.rank == 0 && self.pacer.earliest(self.via(topic), now, 0) > now;
+        let awaits_record = delivery.reserved_at.is_some_and(|at| now < at.plus_millis(ATTEMPT));
+        let is_at_risk = |incident: &&Incident| {
+            let late_at = incident.fresh.plus_millis(self.settings.page_within);
+            late_at < turn.at.plus_millis(EVALUATION_INTERVAL_MAX)
+                && !self.incidents.was_tried(&incident.names, &topic.receiver)
+        };
+        if is_held && !awaits_record && notification.incidents.iter().any(is_at_risk) {
+            delivery.reserved_at = Some(now);
+            let notice_record = self.notice_record(topic, notification, delivery, turn.rank, now);
+            self.append(ActionKind::Attempt(notice_record), "held back by the receiver's rate limit", now, effects);
+        }
+    }
+
+    fn notice_record(
+        &self,
+        topic: &Topic,
+        notification: &PendingNotification<'_>,
+        delivery: &DeliveryState,
+        rank: usize,
+        now: Timestamp,
+    ) -> NoticeRecord {
+        let id = self.notice_id(topic, notification);
+        let via = self.via(topic);
+        let thread = notification.thread.unwrap_or(Thread { first: id, sent: 0 });
+        NoticeRecord {
+            notice: id,
+            thread: thread.first,
+            topic: topic.id,
+            receiver: topic.receiver.clone(),
+            via: via.to_owned(),
+            status: notification.status,
+            repeat: thread.sent,
+            rank: rank as u32,
+            tries: delivery.tries(&self.me, via),
+            notified: self.notified_incidents(topic, notification, now),
+        }
+    }
+
+    /// The first id of a thread includes the cluster, so that two clusters with the same rule can share a receiver. Later
+    /// ids derive from it, in older releases too.
+    fn notice_id(&self, topic: &Topic, notification: &PendingNotification<'_>) -> NoticeId {
+        let id = notification.notice(&topic.id);
+        // An attempt by an older release may have arrived, and must not be followed by a second thread.
+        let is_in_use = |incident: &&Incident| self.incidents.was_attempted(&incident.names, id);
+        if notification.thread.is_some() || notification.incidents.iter().any(is_in_use) {
+            return id;
+        }
+        let Some(cluster) = self.cluster else { return id };
+        let hash = Hash::of("vigil cluster notice v1", &[&cluster.0[..], &id.0].concat());
+        NoticeId(std::array::from_fn(|at| hash.0[at]))
+    }
+}

@@ -1,0 +1,201 @@
+//! What remains to be done after a notification was sent: a mail to the recipients that the server deferred, or an
+//! acknowledgement to a receiver that escalates on its own.
+//!
+//! Like notifications, follow-ups are computed from the records, and the members take turns. Each has a topic of its own,
+//! so one that keeps failing delays no notification.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use vigil_model::{Hash, NoticeId, Timestamp, TopicId};
+
+use super::delivery_state::{ATTEMPT, DeliveryState, Flight, FlightStage};
+use super::{Effect, Notifier, earliest, render};
+use crate::action::{FollowUp, NoticeRecord};
+use crate::channel::RecipientKey;
+use crate::incidents::{Incident, State};
+use crate::limits::INCIDENT_DAYS_MAX;
+use crate::notice::Status;
+use crate::settings::Receiver;
+
+/// Milliseconds before a deferred recipient is first tried again.
+const FIRST_RETRY: i64 = 1_000;
+
+/// The fold of the follow-up records, by their topic. It does not depend on their order.
+#[derive(Debug, Default)]
+pub(super) struct FollowUps {
+    mails: BTreeMap<TopicId, PartialMail>,
+    /// When each acknowledgement was passed on.
+    acknowledgements: BTreeMap<TopicId, Timestamp>,
+}
+
+#[derive(Debug)]
+struct PartialMail {
+    record: NoticeRecord,
+    remaining: BTreeSet<RecipientKey>,
+    since: Timestamp,
+}
+
+/// A follow-up that is due.
+pub(super) struct Task {
+    record: NoticeRecord,
+    kind: FollowUp,
+    /// Most severe first; never empty.
+    incidents: Vec<Incident>,
+}
+
+/// Returns the topic of the follow-up to the notification with this number in a thread.
+fn topic(thread: NoticeId, repeat: u32) -> TopicId {
+    let hash = Hash::of("vigil follow-up v1", &[&thread.0[..], &repeat.to_le_bytes()].concat());
+    TopicId(std::array::from_fn(|at| hash.0[at]))
+}
+
+/// Returns the record of the follow-up to a notification.
+pub(super) fn record_after(sent: &NoticeRecord) -> NoticeRecord {
+    NoticeRecord { topic: topic(sent.thread, sent.repeat), ..sent.clone() }
+}
+
+impl FollowUps {
+    pub(super) fn add(&mut self, record: &NoticeRecord, follow_up: &FollowUp, at: Timestamp) {
+        match follow_up {
+            FollowUp::Acknowledged => {
+                self.acknowledgements.insert(record.topic, at);
+            }
+            FollowUp::Remaining(remaining) => {
+                let new = || PartialMail { record: record.clone(), remaining: remaining.clone(), since: at };
+                let mail = self.mails.entry(record.topic).or_insert_with(new);
+                mail.remaining.retain(|key| remaining.contains(key));
+                mail.since = mail.since.min(at);
+            }
+        }
+    }
+
+    pub(super) fn forget(&mut self, give_up_after: i64, now: Timestamp) {
+        self.mails.retain(|_, mail| now <= mail.since.plus_millis(give_up_after));
+        self.acknowledgements.retain(|_, at| now <= at.plus_millis(INCIDENT_DAYS_MAX * 86_400_000));
+    }
+
+    /// Whether an acknowledgement was passed on after this notification.
+    pub(super) fn is_acknowledged(&self, thread: NoticeId, repeat: u32) -> bool {
+        self.acknowledgements.contains_key(&topic(thread, repeat))
+    }
+
+    /// Whether this notification fires in a thread that the receiver holds as acknowledged.
+    pub(super) fn is_reopened_by(&self, record: &NoticeRecord) -> bool {
+        record.status == Status::Firing && record.repeat > 0 && self.is_acknowledged(record.thread, record.repeat - 1)
+    }
+}
+
+impl Notifier {
+    /// Returns the follow-ups that are due, by their topic.
+    pub(super) fn follow_up_tasks(&self, surveyed: &[Incident], now: Timestamp) -> BTreeMap<TopicId, Task> {
+        let mails = self.follow_ups.mails.values().filter_map(|mail| self.mail_task(mail, now));
+        let threads = self.acknowledged_threads(surveyed).into_iter();
+        let acknowledgements = threads.filter_map(|thread| self.acknowledgement_task(thread, now));
+        mails.chain(acknowledgements).map(|task| (task.record.topic, task)).collect()
+    }
+
+    fn mail_task(&self, mail: &PartialMail, now: Timestamp) -> Option<Task> {
+        let (_, latest) = self.incidents.sent_in(&mail.record.thread).next_back()?;
+        // A later notification goes to all recipients again.
+        let is_superseded = latest.repeat > mail.record.repeat;
+        if mail.remaining.is_empty() || is_superseded || !self.settings.receivers.contains_key(&mail.record.via) {
+            return None;
+        }
+        let mut incidents = self.incidents_of(&mail.record.thread, now);
+        incidents.retain(|incident| match mail.record.status {
+            Status::Resolved => incident.state.is_over(),
+            Status::Firing | Status::Acknowledged => incident.state == State::Open,
+        });
+        let kind = FollowUp::Remaining(mail.remaining.clone());
+        (!incidents.is_empty()).then(|| Task { record: mail.record.clone(), kind, incidents })
+    }
+
+    /// Returns the threads in which a receiver that takes acknowledgements learned of an acknowledged incident.
+    fn acknowledged_threads(&self, surveyed: &[Incident]) -> BTreeSet<NoticeId> {
+        let acknowledged = surveyed.iter().filter(|incident| matches!(incident.state, State::Acknowledged(_)));
+        let sent = acknowledged.flat_map(|incident| self.incidents.sent_about(&incident.names));
+        sent.filter(|sent| self.takes_acknowledgements(&sent.via)).map(|sent| sent.thread).collect()
+    }
+
+    pub(super) fn takes_acknowledgements(&self, via: &str) -> bool {
+        self.settings.receivers.get(via).is_some_and(Receiver::takes_acknowledgements)
+    }
+
+    fn acknowledgement_task(&self, thread: NoticeId, now: Timestamp) -> Option<Task> {
+        let (_, latest) = self.incidents.sent_in(&thread).next_back()?;
+        let is_paging = latest.status == Status::Firing && !self.follow_ups.is_acknowledged(thread, latest.repeat);
+        if !is_paging || !self.takes_acknowledgements(&latest.via) {
+            return None;
+        }
+        // The receiver has one alert for the whole thread, and must go on paging while any incident is unattended.
+        let incidents = self.incidents_of(&thread, now);
+        if incidents.is_empty() || incidents.iter().any(|incident| incident.state == State::Open) {
+            return None;
+        }
+        Some(Task { record: record_after(latest), kind: FollowUp::Acknowledged, incidents })
+    }
+
+    /// Returns the incidents that were notified in a thread, most severe first.
+    pub(super) fn incidents_of(&self, thread: &NoticeId, now: Timestamp) -> Vec<Incident> {
+        let notified = self.incidents.sent_in(thread).flat_map(|(_, sent)| &sent.notified);
+        let mut incidents = self.incidents.named(notified.map(|it| &it.incident), &self.settings.terms(), now);
+        incidents.sort_by_key(|incident| (Reverse(incident.case.episode.severity), incident.case.episode.from));
+        incidents
+    }
+
+    /// Sends the follow-ups for which it is this node's turn, and returns when to evaluate again.
+    pub(super) fn follow_up(
+        &mut self,
+        tasks: &BTreeMap<TopicId, Task>,
+        now: Timestamp,
+        effects: &mut Vec<Effect>,
+    ) -> Option<Timestamp> {
+        let mut wake_at = None;
+        for (topic, task) in tasks {
+            let mut delivery = self.deliveries.remove(topic).unwrap_or_default();
+            let known = effects.len();
+            wake_at = earliest(wake_at, self.decide_follow_up(task, &mut delivery, now, effects));
+            self.pacer.count(&effects[known..], now);
+            self.deliveries.insert(*topic, delivery);
+        }
+        wake_at
+    }
+
+    fn decide_follow_up(
+        &self,
+        task: &Task,
+        delivery: &mut DeliveryState,
+        now: Timestamp,
+        effects: &mut Vec<Effect>,
+    ) -> Option<Timestamp> {
+        self.peer_view.as_ref()?;
+        if delivery.flight.is_some() {
+            return self.wait_for_flight(delivery, now, effects);
+        }
+        let record = &task.record;
+        let delay = if task.kind == FollowUp::Acknowledged { 0 } else { FIRST_RETRY };
+        delivery.due_since.get_or_insert(now.plus_millis(delay));
+        let turn = self.turn(&record.topic, delivery, &record.via, now)?;
+        if now < turn.at {
+            return Some(turn.at);
+        }
+        let incidents: Vec<&Incident> = task.incidents.iter().collect();
+        let mut notice = Box::new(render::notice(record, &incidents, self.settings.url.as_deref()));
+        let on_success = match &task.kind {
+            FollowUp::Acknowledged => {
+                notice.status = Status::Acknowledged;
+                FollowUp::Acknowledged
+            }
+            FollowUp::Remaining(remaining) => {
+                notice.remaining = Some(remaining.clone());
+                FollowUp::Remaining(BTreeSet::new())
+            }
+        };
+        effects.push(Effect::Send { receiver: record.via.clone(), first: None, id: record.notice, notice });
+        let stage = FlightStage::Sending;
+        delivery.flight =
+            Some(Flight { notice_record: record.clone(), since: now, stage, follow_up: Some(on_success) });
+        Some(now.plus_millis(ATTEMPT))
+    }
+}
