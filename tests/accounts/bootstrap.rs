@@ -157,6 +157,7 @@ fn a_node_that_has_left_neither_revives_a_revoked_token_nor_opens_to_everyone() 
         site.start();
     }
     leaver.wait("the tokens arrive", |site| ingest_status(site, SHIPPER) == 200);
+    leaver.wait("it has reconnected", |site| get(site, "/v1/cluster", ADMIN).json()["connected"] == 1);
     delete(leaver, "/v1/tokens/shipper");
     let bearer = format!("Bearer {ADMIN}");
     let left = leaver.client().post("/v1/leave", &[("authorization", &bearer)], b"").expect("reachable");
