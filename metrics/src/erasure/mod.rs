@@ -6,6 +6,7 @@
 //!
 //! A definition serves all samples of its numbering, so one matching sample erases the series for that hour.
 
+mod archive;
 mod orphans;
 mod selector;
 #[cfg(test)]
@@ -17,6 +18,7 @@ use vigil_model::{Class, EventId, LogId, Record, Records, Timestamp};
 use vigil_promql::{Label, METRIC_NAME};
 use vigil_query::{FieldTest, Filter, Matcher, Query, TimeRange};
 
+pub use self::archive::{ArchiveMatches, ArchiveSweep, LocalBodies, LocalBody, Orphan};
 pub use self::orphans::OrphanSweep;
 pub use self::selector::filter_of_selector;
 use crate::SeriesKey;

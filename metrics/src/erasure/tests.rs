@@ -86,3 +86,63 @@ fn the_text_of_a_selectors_filter_matches_the_same_series() {
         }
     }
 }
+
+/// A disk that has the bodies whose bits are set in `stored`.
+struct Disk<'a> {
+    log: &'a Log,
+    stored: u32,
+}
+
+impl LocalBodies for Disk<'_> {
+    type Error = std::convert::Infallible;
+
+    fn read(&self, _: LogId, seq: u64) -> Result<LocalBody, Self::Error> {
+        Ok(match self.log.bodies.get(seq as usize) {
+            Some(body) if self.stored & (1 << seq) != 0 => LocalBody::Stored(body.clone()),
+            _ => LocalBody::Absent,
+        })
+    }
+}
+
+/// Returns the seqs in which a sweep finds something of Anna. Each archived body is an object of its own.
+fn sweep_archive(log: &Log, archived: u32, stored: u32) -> Vec<u64> {
+    let query = parse("user:=anna", Timestamp(0)).expect("valid");
+    let mut sweep = ArchiveSweep::new(&query, LogId::default(), Disk { log, stored });
+    for (seq, body) in (0..).zip(&log.bodies).filter(|(seq, _)| archived & (1 << seq) != 0) {
+        let Ok(()) = sweep.add(seq, seq, body);
+    }
+    let Ok(matches) = sweep.finish();
+    let orphans = matches.orphans.iter().map(|orphan| &orphan.id);
+    matches.ids.iter().chain(orphans).map(|id| id.seq).collect()
+}
+
+/// Continues a log of one body with three in the same numbering, and one in the next.
+fn write_exemplars(log: &mut Log) {
+    log.write_exemplar("anna", ("trace_id", "first"));
+    log.write_exemplar("bob", ("trace_id", "spared"));
+    log.write_exemplar("anna", ("trace_id", "second"));
+    log.renumber();
+    log.write(&[("bob", 3, 4.0)]);
+}
+
+#[test]
+fn a_series_is_found_however_its_numbering_is_split_between_disk_and_archive() {
+    let mut log = Log::new();
+    log.write(&[("anna", 1, 1.0), ("bob", 1, 2.0)]);
+    write_exemplars(&mut log);
+    for archived in (0..32).filter(|archived| archived & 0b1111 != 0) {
+        assert_eq!(sweep_archive(&log, archived, !archived), [0, 1, 3], "{archived:05b}");
+    }
+}
+
+#[test]
+fn exemplars_of_an_erased_definition_are_found_however_the_numbering_is_split() {
+    let mut log = Log::new();
+    log.write(&[("anna", 1, 1.0), ("bob", 1, 2.0)]);
+    erase(&mut log, "user:=anna");
+    write_exemplars(&mut log);
+    for archived in (0..32).filter(|archived| archived & 0b1111 != 0) {
+        assert_eq!(sweep_archive(&log, archived, !archived), [1, 3], "{archived:05b}");
+    }
+    assert!(sweep_archive(&log, 0b1110, 0).is_empty(), "without the first body, nobody knows whose they are");
+}

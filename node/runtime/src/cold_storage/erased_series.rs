@@ -1,62 +1,48 @@
-//! Finds the samples and exemplars in cold storage whose definitions an erasure took before they were known to it.
+//! Searches the archived metrics of one log for the series of an erasure.
 
-use std::ops::Range;
-
-use vigil_crdt::LogStore;
 use vigil_crdt::control::{ColdObject, Request};
-use vigil_metrics::erasure::OrphanSweep;
-use vigil_metrics::rows::numbering_of_body;
+use vigil_crdt::{LogStore, StoreError};
+use vigil_metrics::erasure::{ArchiveSweep, LocalBodies, LocalBody, Orphan};
 use vigil_model::{BlockRef, Class, ClassSet, EventId, LogId, Records};
+use vigil_query::Query;
 
-/// Reads the bodies of metrics of each log in ascending order.
-pub(super) struct ColdOrphans<'a> {
-    store: &'a dyn LogStore,
-    open: Option<OpenNumbering>,
-}
+pub(super) struct ArchivedSeries<'a>(ArchiveSweep<Disk<'a>>);
 
-struct OpenNumbering {
-    log: LogId,
-    first_seq: u64,
-    /// Every body of the numbering before this seq was read.
-    read_until: u64,
-    sweep: OrphanSweep<'static>,
-}
+struct Disk<'a>(&'a dyn LogStore);
 
-impl<'a> ColdOrphans<'a> {
-    pub(super) fn new(store: &'a dyn LogStore) -> ColdOrphans<'a> {
-        ColdOrphans { store, open: None }
+impl<'a> ArchivedSeries<'a> {
+    pub(super) fn new(query: &Query, log: LogId, store: &'a dyn LogStore) -> ArchivedSeries<'a> {
+        ArchivedSeries(ArchiveSweep::new(query, log, Disk(store)))
     }
 
-    /// Returns the batches of a body that have no series, if `request` names records of their numbering.
-    pub(super) fn add(
-        &mut self,
-        object: &ColdObject,
-        seq: u64,
-        records: &Records,
-        request: Option<&Request>,
-    ) -> Vec<EventId> {
-        let log = object.log;
-        let open = self.open.take().filter(|open| open.log == log);
-        let Some(first_seq) = numbering_of_body(records).or(open.as_ref().map(|open| open.first_seq)) else {
-            return Vec::new();
-        };
-        let new = || OpenNumbering { log, first_seq, read_until: first_seq, sweep: OrphanSweep::new(&[]) };
-        let open = self.open.insert(open.filter(|open| open.first_seq == first_seq).unwrap_or_else(new));
-        // An object has every body of its range, so only one before it can have been skipped.
-        if may_have_series(self.store, &log, open.read_until..object.from) {
-            return Vec::new();
+    pub(super) fn add(&mut self, object: &ColdObject, seq: u64, records: &Records) -> Result<(), StoreError> {
+        self.0.add(object.from, seq, records)
+    }
+
+    /// Returns the records of the matching series, and the batches whose definitions `request` may have taken already.
+    pub(super) fn finish(self, request: Option<&Request>) -> Result<Vec<EventId>, StoreError> {
+        let mut matches = self.0.finish()?;
+        for Orphan { id, numbering } in matches.orphans {
+            let metrics = ClassSet::one(Class::Metrics);
+            if request.is_some_and(|request| request.touches(&id.log, numbering..id.seq + 1, metrics)) {
+                matches.ids.push(id);
+            }
         }
-        open.read_until = open.read_until.max(seq + 1);
-        let orphans = open.sweep.add(log, seq, records);
-        let names = |request: &Request| request.touches(&log, first_seq..seq + 1, ClassSet::one(Class::Metrics));
-        if request.is_some_and(names) { orphans } else { Vec::new() }
+        Ok(matches.ids)
     }
 }
 
-/// Whether any of these blocks has a body of metrics, or is unknown.
-fn may_have_series(store: &dyn LogStore, log: &LogId, mut seqs: Range<u64>) -> bool {
-    seqs.any(|seq| {
-        let signed = store.log_number(log).and_then(|log| store.header(BlockRef { log, seq }).ok()?);
-        signed.is_none_or(|signed| signed.header.body(Class::Metrics).is_some())
-    })
+impl LocalBodies for Disk<'_> {
+    type Error = StoreError;
+
+    fn read(&self, log: LogId, seq: u64) -> Result<LocalBody, StoreError> {
+        let Some(log) = self.0.log_number(&log) else { return Ok(LocalBody::Absent) };
+        let block = BlockRef { log, seq };
+        let Some(signed) = self.0.header(block)? else { return Ok(LocalBody::Absent) };
+        if signed.header.body(Class::Metrics).is_none() {
+            return Ok(LocalBody::NoMetrics);
+        }
+        let body = self.0.body(block, Class::Metrics)?;
+        Ok(body.map_or(LocalBody::Absent, |(_, records)| LocalBody::Stored(records)))
+    }
 }

@@ -6,12 +6,11 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
 use vigil_crdt::control::ColdObject;
-use vigil_metrics::erasure::SeriesSweep;
 use vigil_model::{Class, ClassSet, EventId, NodeId, RequestId};
 use vigil_query::{Filter, Permission, Query, TimeRange};
 
 use super::ColdStorage;
-use super::erased_series::ColdOrphans;
+use super::erased_series::ArchivedSeries;
 use super::error::ColdStorageError;
 use super::object::name;
 
@@ -24,6 +23,12 @@ pub(crate) struct ColdMatches {
     pub(crate) ids: Vec<EventId>,
     /// Why objects could not be searched, by their owner.
     pub(crate) unreadable: BTreeMap<NodeId, Vec<String>>,
+}
+
+impl ColdMatches {
+    fn add_unreadable(&mut self, owner: NodeId, why: String) {
+        self.unreadable.entry(owner).or_default().push(why);
+    }
 }
 
 impl ColdStorage {
@@ -40,46 +45,49 @@ impl ColdStorage {
         let mut matches = ColdMatches::default();
         if self.is_on() && !self.knows_list.load(Ordering::Acquire) {
             let why = "this node has not looked for its objects in cold storage yet; see: vigil archive status";
-            matches.unreadable.insert(self.members.me(), vec![why.to_owned()]);
+            matches.add_unreadable(self.members.me(), why.to_owned());
         }
         let control = self.members.snapshot();
         let of_time = Query { time: *time, filter: Filter::All, pipes: Vec::new() };
         let of_series = filter.and_then(|filter| filter.allow(of_time, Class::Metrics).ok());
-        let mut sweep = of_series.map(|permitted| SeriesSweep::new(permitted.query()));
-
-        let mut orphans = ColdOrphans::new(&*self.store);
 
         // The definition of a series has the time of its arrival, and must be read before its samples.
         let times = |class| if class == Class::Metrics { &TimeRange::ALL } else { time };
         let mut objects: Vec<_> =
             classes.iter().flat_map(|class| self.lacking(&control, class, times(class))).collect();
         objects.sort_by_key(|object| (object.log, object.from));
-        for object in objects.into_iter().filter(|object| owners(&object.log.node)) {
-            let owner = object.log.node;
-            if matches.unreadable.get(&owner).is_some_and(|problems| problems.len() >= UNREADABLE_MAX) {
-                continue;
-            }
-            match self.search_object(request, &object, filter, sweep.as_mut(), &mut orphans) {
-                Ok(ids) => matches.ids.extend(ids),
-                Err(why) => {
-                    matches.unreadable.entry(owner).or_default().push(format!("object {}: {why}", name(&object)))
+        objects.retain(|object| owners(&object.log.node));
+        for of_log in objects.chunk_by(|one, other| one.log == other.log) {
+            let log = of_log[0].log;
+            let mut series =
+                of_series.as_ref().map(|permitted| ArchivedSeries::new(permitted.query(), log, &*self.store));
+            for object in of_log {
+                if matches.unreadable.get(&log.node).is_some_and(|problems| problems.len() >= UNREADABLE_MAX) {
+                    break;
+                }
+                match self.search_object(object, filter, series.as_mut()) {
+                    Ok(ids) => matches.ids.extend(ids),
+                    Err(why) => matches.add_unreadable(log.node, format!("object {}: {why}", name(object))),
                 }
             }
+            let Some(series) = series else { continue };
+            // Read only now, so that the request names every definition that the search could not see.
+            match series.finish(self.members.snapshot().erasures().request(request)) {
+                Ok(ids) => matches.ids.extend(ids),
+                Err(why) => matches.add_unreadable(log.node, format!("the metrics that follow its objects: {why}")),
+            }
         }
-        matches.ids.extend(sweep.into_iter().flat_map(|sweep| sweep.finish().ids));
         matches.ids.sort_unstable();
         matches.ids.dedup();
         matches
     }
 
-    /// Returns the matching events. The bodies of metrics go to `sweep` instead, and yield only their orphans here.
+    /// Returns the matching events. The bodies of metrics go to `series` instead.
     fn search_object(
         &self,
-        request: &RequestId,
         object: &ColdObject,
         filter: Option<&Permission>,
-        mut sweep: Option<&mut SeriesSweep>,
-        orphans: &mut ColdOrphans<'_>,
+        mut series: Option<&mut ArchivedSeries<'_>>,
     ) -> Result<Vec<EventId>, ColdStorageError> {
         let ColdObject { log, class, .. } = *object;
         // The operator has declared it destroyed.
@@ -90,9 +98,8 @@ impl ColdStorage {
         let mut ids = Vec::new();
         for (seq, _, packed) in self.fetch(object)?.bodies(class) {
             let (_, records) = self.store.decode(class, packed)?;
-            if let (Class::Metrics, Some(sweep)) = (class, &mut sweep) {
-                sweep.add(log, seq, &records);
-                ids.extend(orphans.add(object, seq, &records, self.members.snapshot().erasures().request(request)));
+            if let (Class::Metrics, Some(series)) = (class, &mut series) {
+                series.add(object, seq, &records)?;
                 continue;
             }
             for (offset, record) in (0..).zip(records.iter()) {

@@ -25,15 +25,19 @@ impl<'a> Arrivals<'a> {
     pub(super) fn first_near(&self, block: BlockRef) -> Result<Option<BlockRef>, SourceError> {
         let next = self.bodies.get(self.bodies.partition_point(|body| *body < block));
         let Some(&next) = next.filter(|next| next.log == block.log) else { return Ok(None) };
-        let is_near = match (self.sealed(block)?, self.sealed(next)?) {
-            (Some(earlier), Some(later)) => later <= earlier.plus(NUMBERING_TIME_MAX),
-            _ => true,
-        };
-        Ok(is_near.then_some(next))
+        Ok(may_share_numbering(self.source, block, next)?.then_some(next))
     }
+}
 
-    fn sealed(&self, block: BlockRef) -> Result<Option<Timestamp>, SourceError> {
-        let signed = self.source.store.header(block).map_err(source_error)?;
-        Ok(signed.map(|signed| signed.header.sealed.time()))
-    }
+/// Whether two blocks of a log were sealed close enough together to be of the same numbering.
+pub(super) fn may_share_numbering(source: &Source, earlier: BlockRef, later: BlockRef) -> Result<bool, SourceError> {
+    Ok(match (sealed(source, earlier)?, sealed(source, later)?) {
+        (Some(earlier), Some(later)) => later <= earlier.plus(NUMBERING_TIME_MAX),
+        _ => true,
+    })
+}
+
+fn sealed(source: &Source, block: BlockRef) -> Result<Option<Timestamp>, SourceError> {
+    let signed = source.store.header(block).map_err(source_error)?;
+    Ok(signed.map(|signed| signed.header.sealed.time()))
 }

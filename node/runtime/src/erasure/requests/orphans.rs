@@ -7,7 +7,7 @@ use vigil_metrics::rows::numbering_of_body;
 use vigil_model::{BlockRef, BodyRef, Class, EventId, RequestId, ranges};
 use vigil_query::TimeRange;
 
-use super::arrivals::Arrivals;
+use super::arrivals::{Arrivals, may_share_numbering};
 use super::series::body_after;
 use crate::search::snapshot::Snapshot;
 use crate::search::source::{Source, source_error};
@@ -22,6 +22,26 @@ pub(super) fn named_bodies(control: &Control, requests: &[RequestId], source: &S
         .collect();
     bodies.sort_unstable();
     bodies
+}
+
+/// Whether this node holds the start of a numbering in which `request` names records, and still waits for its rest.
+///
+/// The member that has the rest may have dropped the start. It then cannot tell whose samples and exemplars it holds.
+pub(super) fn awaits_bodies(control: &Control, request: RequestId, source: &Source) -> bool {
+    let named = named_bodies(control, &[request], source);
+    named.chunk_by(|one, other| one.log == other.log).any(|of_log| {
+        let head = source.store.log_id(of_log[0].log).and_then(|log| source.store.log_head(&log));
+        // The bodies of a removed member may never arrive.
+        let Some(head) = head.filter(|head| control.active(&head.log.node)) else { return false };
+        let absent = head.absent_seqs(Class::Metrics);
+        head.missing[usize::from(Class::Metrics.number())].iter().any(|gap| {
+            let Some(&before) = of_log[..of_log.partition_point(|body| body.seq < gap.start)].last() else {
+                return false;
+            };
+            let is_stored = ranges::containing(&absent, before.seq).is_none();
+            is_stored && may_share_numbering(source, before, BlockRef { seq: gap.start, ..before }).unwrap_or(true)
+        })
+    })
 }
 
 /// Returns the batches without series in the numberings that have a `named` body and records of the times `stored`.

@@ -13,10 +13,10 @@ use vigil_crdt::control::{Control, CoverageStep, Extent, Op, Search};
 use vigil_model::{BlockRef, ClassSet, EventId, NodeId, RequestId, Timestamp};
 use vigil_query::{Permission, Query, TimeRange};
 
-use super::Privacy;
 use super::error::SearchError;
 use super::late::LateFilter;
 use super::search_filter::{self, EncryptedFilter, SearchFilter};
+use super::{Privacy, orphans};
 use crate::backend::blocking;
 use crate::cold_storage::ColdMatches;
 use crate::os::clock;
@@ -239,10 +239,15 @@ impl Privacy {
         task: &Task,
     ) -> Result<Vec<String>, SearchError> {
         let me = self.members.me();
+        // Asked before the search, because a body that arrives during it may not be searched.
+        let awaits_bodies = orphans::awaits_bodies(&self.members.snapshot(), *request, &self.queries.source());
         // The disk comes first: a body that leaves it meanwhile is then found in cold storage.
         let problem = self.search_disk(request, search, filter, &query).await?;
         let cold = self.search_cold_storage(request, search, filter, query.time, task).await?;
         let mut obstacles: Vec<String> = problem.into_iter().collect();
+        if awaits_bodies {
+            obstacles.push("metrics that may belong to the erased series have not arrived here yet".to_owned());
+        }
         let is_disk_searched = obstacles.is_empty();
         obstacles.extend(cold.unreadable.get(&me).into_iter().flatten().cloned());
 
