@@ -4,8 +4,15 @@ use std::cell::RefCell;
 
 use vigil_crdt::stored::Codec;
 use vigil_model::Cause;
+use vigil_model::limits::PACK_BYTES_MAX;
+use zstd::zstd_safe::CParameter;
 
 const LEVEL: i32 = 1;
+/// From this size on, a part has repetitions that are too far apart for the small hash table of level 1. The values of
+/// metrics, for example, repeat only after a whole scrape of all targets.
+const LARGE_PART_BYTES: usize = 512 * 1024;
+/// The hash table for large parts has two to the power of this many entries.
+const LARGE_HASH_LOG: u32 = 17;
 /// The codec number stored in every table of parts. It must never change.
 const NUMBER: u8 = 1;
 
@@ -25,8 +32,23 @@ pub struct ZstdCodec;
 /// Contexts are large and slow to create, so each thread keeps its own.
 struct Contexts {
     compressor: zstd::bulk::Compressor<'static>,
+    large_compressor: zstd::bulk::Compressor<'static>,
     decompressor: zstd::bulk::Decompressor<'static>,
     scratch: Vec<u8>,
+}
+
+impl Contexts {
+    fn new() -> std::io::Result<Contexts> {
+        let mut large_compressor = zstd::bulk::Compressor::new(LEVEL)?;
+        large_compressor.set_parameter(CParameter::WindowLog(PACK_BYTES_MAX.ilog2()))?;
+        large_compressor.set_parameter(CParameter::HashLog(LARGE_HASH_LOG))?;
+        Ok(Contexts {
+            compressor: zstd::bulk::Compressor::new(LEVEL)?,
+            large_compressor,
+            decompressor: zstd::bulk::Decompressor::new()?,
+            scratch: Vec::new(),
+        })
+    }
 }
 
 thread_local! {
@@ -36,8 +58,7 @@ thread_local! {
 fn with_contexts<T>(run: impl FnOnce(&mut Contexts) -> std::io::Result<T>) -> std::io::Result<T> {
     CONTEXTS.with_borrow_mut(|slot| {
         if slot.is_none() {
-            let compressor = zstd::bulk::Compressor::new(LEVEL)?;
-            *slot = Some(Contexts { compressor, decompressor: zstd::bulk::Decompressor::new()?, scratch: Vec::new() });
+            *slot = Some(Contexts::new()?);
         }
         run(slot.as_mut().expect("it was filled above"))
     })
@@ -52,7 +73,9 @@ impl Codec for ZstdCodec {
         with_contexts(|contexts| {
             contexts.scratch.clear();
             contexts.scratch.reserve(zstd::zstd_safe::compress_bound(plain.len()));
-            contexts.compressor.compress_to_buffer(plain, &mut contexts.scratch)?;
+            let is_large = plain.len() >= LARGE_PART_BYTES;
+            let compressor = if is_large { &mut contexts.large_compressor } else { &mut contexts.compressor };
+            compressor.compress_to_buffer(plain, &mut contexts.scratch)?;
             out.extend_from_slice(&contexts.scratch);
             Ok(())
         })
@@ -78,6 +101,18 @@ impl Codec for ZstdCodec {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_large_part_is_compressed_by_distant_repetitions() {
+        let value = |series: u32| [vigil_model::Hash::of("test", &series.to_le_bytes()).0, [0; 32]].concat();
+        let scrape: Vec<u8> = (0..10_000).flat_map(value).collect();
+        let size = |scrapes| {
+            let mut stored = Vec::new();
+            assert!(ZstdCodec.compress(&scrape.repeat(scrapes), &mut stored));
+            stored.len()
+        };
+        assert!(size(3) < size(1) * 11 / 10, "{} and {}", size(3), size(1));
+    }
 
     #[test]
     fn compressed_frames_are_smaller_and_round_trip() {
