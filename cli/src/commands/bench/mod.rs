@@ -3,6 +3,7 @@
 //! The benchmarks run in a temporary directory that is removed afterwards. To measure a whole node over HTTP, use
 //! `cargo xtask bench`.
 
+mod correlate;
 mod detect;
 mod parse;
 mod samples;
@@ -53,6 +54,8 @@ enum Part {
         #[arg(long, value_name = "FORMAT", value_parser = crate::commands::parse::format)]
         format: Option<vigil_ingest::Format>,
     },
+    /// Correlations and risk scores on one thread; nothing is written
+    Correlate,
     /// Sigma rules on one thread; nothing is written
     Detect {
         /// Folder of rules to use instead of generated ones
@@ -72,6 +75,7 @@ pub(crate) fn run(args: &BenchArgs) -> Result<Exit, Failure> {
         Part::Append => append(&place.0, args.events)?,
         Part::Index { file } => index(&place.0, args.events, file.as_deref())?,
         Part::Parse { file, format } => parse::figures(file.as_deref().zip(*format).map(given).transpose()?),
+        Part::Correlate => correlate::figures(args.events),
         Part::Detect { rules, file } => detect::figures(rules.as_deref(), file.as_deref())?,
     };
     let mut out = stdout();

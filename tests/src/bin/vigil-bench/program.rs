@@ -26,6 +26,11 @@ pub(crate) fn detect() -> anyhow::Result<Value> {
     printed(&arguments.iter().map(String::as_str).collect::<Vec<_>>())
 }
 
+/// Correlations and risk scores.
+pub(crate) fn correlate() -> anyhow::Result<Value> {
+    inside("correlate")
+}
+
 fn inside(name: &str) -> anyhow::Result<Value> {
     printed(&["bench", name])
 }
