@@ -110,6 +110,8 @@ pub struct Window {
     pub group_by: Vec<String>,
     /// Window length in nanoseconds. Windows start at multiples of it since the Unix epoch.
     pub span: i64,
+    /// Whether the test also applies to the stretches of that length that lie across two windows.
+    pub sliding: bool,
     pub test: WindowTest,
     /// How long to wait for late events after a window ends, in nanoseconds, if the test needs a complete window.
     pub grace: i64,

@@ -3,6 +3,7 @@
 mod busy_detection;
 mod channels;
 mod operations;
+mod windows;
 
 use serde_json::{Value, json};
 use vigil_tests::{Receiver, Site, run};

@@ -15,7 +15,7 @@ mod modifiers;
 #[cfg(test)]
 mod tests;
 mod times;
-mod tree;
+pub(crate) mod tree;
 mod value;
 mod value_error;
 

@@ -48,7 +48,7 @@ pub(super) fn maybe_text(entries: &[Entry], key: &str) -> Result<Option<String>>
 }
 
 /// Parses a YAML boolean.
-pub(super) fn flag(node: &Node, what: &str) -> Result<bool> {
+pub(crate) fn flag(node: &Node, what: &str) -> Result<bool> {
     match text(node, what)?.to_ascii_lowercase().as_str() {
         "true" | "yes" => Ok(true),
         "false" | "no" => Ok(false),

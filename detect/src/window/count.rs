@@ -15,7 +15,7 @@ use vigil_query::Fields;
 
 use super::gather::{Gather, group_of};
 use super::tally::{Tally, TimedEvent};
-use super::{Partial, WRITE_WITHIN};
+use super::{MILLISECOND, Partial, Timeline, WRITE_WITHIN};
 use crate::limits::WINDOW_COUNTERS_MAX;
 use crate::rule::{Rule, RuleKind, Window, WindowTest};
 
@@ -58,14 +58,15 @@ struct Key {
 struct Counter {
     from: u64,
     tally: Tally,
+    timeline: Timeline,
     /// The block of the first event not yet reported in a partial.
     unreported: Option<u64>,
     /// When the counter was last reported, or created.
     reported_at: Timestamp,
     /// Number of events reported.
     reported_count: u64,
-    /// Whether the reported events alone satisfy the rule.
-    reported_holds: bool,
+    /// Whether the reported events alone decide the window.
+    reported_decides: bool,
 }
 
 impl Counts {
@@ -116,14 +117,22 @@ impl Counts {
         let counter = self.counters.entry(key).or_insert_with(|| Counter {
             from: seq,
             tally: Tally::new(timed_event.time, gather.nothing()),
+            timeline: Timeline::default(),
             unreported: None,
             reported_at: received,
             reported_count: 0,
-            reported_holds: false,
+            reported_decides: false,
         });
         counter.unreported.get_or_insert(seq);
         counter.tally.add(timed_event);
         gather.take(event, timed_event, &mut counter.tally.gathered);
+        if window.sliding
+            && let Some(contribution) = window.test.contribution(event)
+        {
+            // The longest window, a week, fits.
+            let offset = (time.0.rem_euclid(window.span) / MILLISECOND) as u32;
+            counter.timeline.add(offset, contribution);
+        }
     }
 
     /// Marks block `seq` as fed, whether or not any rule matched in it.
@@ -135,7 +144,8 @@ impl Counts {
     ///
     /// For a monotonic rule, a counter is reported at once when its count has doubled or alone satisfies the rule, and
     /// otherwise every ten seconds (every minute for windows of half an hour or more). Other rules are reported when
-    /// the window ends, and every ten minutes before that, so that little is recounted after a crash.
+    /// the window ends, and every ten minutes before that, so that little is recounted after a crash. A count that
+    /// ends an absence is reported at once.
     pub fn take(&mut self, now: Timestamp) -> Vec<Partial> {
         let too_many = self.counters.len().saturating_sub(WINDOW_COUNTERS_MAX);
         let next = self.next;
@@ -182,18 +192,22 @@ impl Counter {
         let has_doubled = rule.only_grows && self.tally.count >= 2 * self.reported_count;
         has_doubled
             || now.0.saturating_sub(self.reported_at.0) >= wait
-            || (!self.reported_holds && self.holds_alone(rule))
+            || (!self.reported_decides && self.decides_alone(rule))
     }
 
-    fn holds_alone(&self, rule: &Counted) -> bool {
+    fn decides_alone(&self, rule: &Counted) -> bool {
         let WindowTest::Figure(figure, condition) = &rule.window.test else { return false };
-        rule.only_grows && figure.of(Some(&self.tally)).is_some_and(|number| condition.holds(number))
+        if rule.only_grows {
+            figure.of(Some(&self.tally)).is_some_and(|number| condition.holds(number))
+        } else {
+            rule.window.test.is_refuted_by(&self.tally)
+        }
     }
 
     fn report(&mut self, id: &str, rule: &Counted, key: &Key, log: LogId, upto: u64) -> Partial {
         self.unreported = None;
         self.reported_count = self.tally.count;
-        self.reported_holds = self.holds_alone(rule);
+        self.reported_decides = self.decides_alone(rule);
         Partial {
             rule: id.to_owned(),
             counted: rule.counted,
@@ -203,6 +217,7 @@ impl Counter {
             from: self.from,
             upto,
             tally: self.tally.clone(),
+            timeline: self.timeline.clone(),
         }
     }
 }

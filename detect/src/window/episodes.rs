@@ -25,6 +25,8 @@ pub(super) struct ReportedEpisode {
     former: BTreeSet<IncidentId>,
     /// Number of events in its windows that have been evicted.
     evicted: u64,
+    /// When events came back, if it is about too few of them.
+    ended: Option<Timestamp>,
     /// Whether it has changed since it was last reported.
     is_pending: bool,
     /// Whether it has been reported under its current id.
@@ -80,6 +82,7 @@ impl ReportedEpisode {
                 self.begin_as(old);
             }
             self.episode.unheard.clone_from(&old.episode.unheard);
+            self.ended = old.ended;
             self.is_known = old.is_known;
             self.is_pending = old.is_pending || (self.last, &self.episode) != (old.last, &old.episode);
         }
@@ -132,6 +135,20 @@ impl Series {
         self.reported.extend(rebuilt.into_iter().map(|new| (new.first, new)));
         self.drop_reused_ids();
         withdrawn
+    }
+
+    /// Notes which episodes of a shortfall have ended, so that they are reported again.
+    pub(super) fn note_endings(&mut self, plan: &Plan) {
+        let endings: Vec<_> = self.reported.values().map(|reported| self.recovery_after(plan, reported.last)).collect();
+        for (reported, ended) in self.reported.values_mut().zip(endings) {
+            reported.is_pending |= reported.ended != ended;
+            reported.ended = ended;
+        }
+    }
+
+    /// Returns when the episode that begins in the window `first` ended.
+    pub(super) fn ended_at(&self, first: i64) -> Option<Timestamp> {
+        self.reported.get(&first)?.ended
     }
 
     /// Removes former ids that belong to an episode, as they do again after a split.
@@ -188,6 +205,9 @@ impl Series {
     fn episode(&self, plan: &Plan, group: &GroupKey, (first, last): (i64, i64)) -> ReportedEpisode {
         let times = |number: i64| self.cells.get(&number).map(|cell| cell.whole.times);
         let to = times(last).map_or(plan.start(last + 1), |times| times.1);
+        // The stretch that reached a sliding threshold can begin in a window that has too few events by itself.
+        let reaches_back = !self.held.contains_key(&(first - 1)) && self.holds_across_start(plan, first);
+        let first_counted = if reaches_back { first - 1 } else { first };
         let episode = Episode {
             id: IncidentId::of(&plan.rule, group, plan.start(first)),
             aliases: Vec::new(),
@@ -195,20 +215,30 @@ impl Series {
             title: plan.title.clone(),
             severity: plan.severity,
             group: *group,
-            from: times(first).map_or(plan.start(first), |times| times.0),
+            from: times(first_counted).map_or(plan.start(first), |times| times.0),
             to,
             due: if plan.only_grows { to } else { plan.end_of_grace(last) },
-            count: count(&self.cells, first, last),
-            evidence: self.evidence(first, last),
+            count: count(&self.cells, first_counted, last),
+            evidence: self.evidence(first_counted, first, last),
             unheard: Vec::new(),
             withdrawn: false,
         };
-        ReportedEpisode { episode, first, last, former: BTreeSet::new(), evicted: 0, is_pending: true, is_known: false }
+        ReportedEpisode {
+            episode,
+            first,
+            last,
+            former: BTreeSet::new(),
+            evicted: 0,
+            ended: None,
+            is_pending: true,
+            is_known: false,
+        }
     }
 
-    /// Returns the earliest evidence of a run.
-    fn evidence(&self, first: i64, last: i64) -> Vec<EventId> {
-        let mut found: BTreeSet<TimedEvent> = BTreeSet::new();
+    /// Returns the earliest evidence of a run, and of the windows before it from `first_counted` on.
+    fn evidence(&self, first_counted: i64, first: i64, last: i64) -> Vec<EventId> {
+        let before = self.cells.range(first_counted..first).flat_map(|(_, cell)| &cell.whole.evidence);
+        let mut found: BTreeSet<TimedEvent> = before.copied().collect();
         for (_, of_window) in self.held.range(first..=last) {
             if found.len() >= EPISODE_EVIDENCE_MAX {
                 break;

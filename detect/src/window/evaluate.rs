@@ -10,7 +10,7 @@ use vigil_model::{Episode, GroupKey, NodeId, Severity, Timestamp};
 use super::episodes::Bounds;
 use super::gather::Gather;
 use super::series::Series;
-use super::{DAY, Partial, WRITE_WITHIN};
+use super::{DAY, Outage, Partial, WRITE_WITHIN};
 use crate::limits::WINDOW_BYTES_MAX;
 use crate::rule::{Rule, RuleKind, Window, WindowTest};
 
@@ -43,6 +43,8 @@ pub(super) struct Plan {
     pub(super) lasts: i64,
     counted: [u8; 8],
     gather: Gather,
+    /// The latest outage of this node, if the rule would mistake it for an absence.
+    outage: Option<Outage>,
 }
 
 #[derive(Clone, Debug)]
@@ -131,6 +133,28 @@ impl Windows {
         self.rules.values_mut().flat_map(|judged| judged.judge(now, last_seen)).collect()
     }
 
+    /// Delays the rules about absence until their grace period has passed after an outage of this node.
+    pub fn note_outage(&mut self, outage: Outage) {
+        for plan in self.rules.values_mut().map(|judged| &mut judged.plan).filter(|plan| plan.detects_absence) {
+            // Shippers may not have caught up since the previous one.
+            let continued = plan.outage.filter(|earlier| earlier.affects(outage.from, plan.window.grace));
+            plan.outage = Some(Outage { from: continued.unwrap_or(outage).from, ..outage });
+        }
+    }
+
+    /// Takes over the outages that the evaluator of the previous rules knew.
+    pub fn inherit_outages(&mut self, previous: &Windows) {
+        for (rule, judged) in self.rules.iter_mut().filter(|(_, judged)| judged.plan.detects_absence) {
+            judged.plan.outage = previous.rules.get(rule).and_then(|previous| previous.plan.outage);
+        }
+    }
+
+    /// Returns when events came back, if the episode is about too few of them.
+    pub fn ended_at(&self, episode: &Episode) -> Option<Timestamp> {
+        let judged = self.rules.get(&episode.rule)?;
+        judged.groups.get(&episode.group)?.ended_at(episode.from.0.div_euclid(judged.plan.window.span))
+    }
+
     /// Returns all current episodes, ordered by rule, group and time.
     pub fn episodes(&self) -> Vec<Episode> {
         let of_rule = |judged: &'_ RuleState| -> Vec<Episode> {
@@ -189,6 +213,9 @@ impl RuleState {
                 let bounds = Bounds { changed: first, floor: reported_from, kept: self.floor.max(judged_from) };
                 changed.extend(series.revise(&self.plan, group, &bounds));
                 self.bytes = (self.bytes + series.own_weight()).saturating_sub(before);
+            }
+            if visits && self.plan.window.test.is_shortfall() {
+                series.note_endings(&self.plan);
             }
             if visits || !self.plan.only_grows {
                 changed.extend(series.take_changed(&self.plan, reported_from, last_seen));
@@ -302,6 +329,7 @@ impl Plan {
             lasts: (DAY / window.span).max(8),
             counted: window.counted(),
             gather: Gather::of(&window.test),
+            outage: None,
             window: window.clone(),
         })
     }
@@ -313,12 +341,18 @@ impl Plan {
 
     /// Returns when a window counts as complete.
     pub(super) fn end_of_grace(&self, number: i64) -> Timestamp {
-        Timestamp(self.start(number + 1).0.saturating_add(self.window.grace))
+        let usual = Timestamp(self.start(number + 1).0.saturating_add(self.window.grace));
+        self.outage_at(usual).map_or(usual, |outage| outage.recovered_at(self.window.grace))
+    }
+
+    fn outage_at(&self, time: Timestamp) -> Option<Outage> {
+        self.outage.filter(|outage| outage.affects(time, self.window.grace))
     }
 
     /// Returns the last window that has ended, including its grace period.
     fn complete(&self, now: Timestamp) -> i64 {
-        now.0.saturating_sub(self.window.grace).div_euclid(self.window.span) - 1
+        let received_until = self.outage_at(now).map_or(now, |outage| outage.from);
+        received_until.0.saturating_sub(self.window.grace).div_euclid(self.window.span) - 1
     }
 
     /// Episodes that started in or before this window are no longer reported: an ongoing one started, or was split,

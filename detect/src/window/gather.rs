@@ -5,8 +5,9 @@ use std::mem::discriminant;
 use vigil_model::{GroupKey, Hash, Value};
 use vigil_query::{Fields, Matcher, Number, collapsed};
 
-use super::numbers::{Histogram, Numbers};
+use super::numbers::{Histogram, Numbers, summable};
 use super::tally::{Gathered, Tally, TimedEvent};
+use super::timeline::Contribution;
 use super::values::ValueSketch;
 use crate::rule::{Comparison, Condition, Figure, Values, Window, WindowTest};
 
@@ -49,7 +50,7 @@ impl Gather {
 
     /// Adds one event to the state.
     pub(super) fn take<F: Fields>(&self, event: &F, timed_event: TimedEvent, into: &mut Gathered) {
-        let number = |field: &str| event.value(field).as_ref().and_then(Number::of).map(Number::to_f64);
+        let number = |field: &str| number_of(field, event);
         match (self, into) {
             (Gather::Number(field), Gathered::Numbers(numbers)) => {
                 number(field).into_iter().for_each(|number| numbers.add(number));
@@ -69,6 +70,10 @@ impl Gather {
     pub(super) fn fits(&self, gathered: &Gathered) -> bool {
         discriminant(&self.nothing()) == discriminant(gathered)
     }
+}
+
+fn number_of<F: Fields>(field: &str, event: &F) -> Option<f64> {
+    event.value(field).as_ref().and_then(Number::of).map(Number::to_f64)
 }
 
 /// Hashes the event's values together. Returns `None` if it has none of the fields.
@@ -127,6 +132,33 @@ impl WindowTest {
             Figure::Least(_) => all([Comparison::Less, Comparison::LessOrEqual]),
             Figure::Average(_) | Figure::Quantile(..) | Figure::Share(_) => false,
         }
+    }
+
+    /// Returns what an event adds to a sliding threshold. A minimum or maximum needs nothing: one event decides it.
+    pub(super) fn contribution<F: Fields>(&self, event: &F) -> Option<Contribution> {
+        match self {
+            WindowTest::Figure(Figure::Count, _) => Some(Contribution::Amount(1.0)),
+            WindowTest::Figure(Figure::Sum(field), _) => summable(number_of(field, event)?).map(Contribution::Amount),
+            WindowTest::Figure(Figure::Different(values), _) => hash_of(values, event).map(Contribution::Value),
+            _ => None,
+        }
+    }
+
+    /// Whether the test is about too few events. That is a state that ends, unlike something that has happened.
+    pub(super) fn is_shortfall(&self) -> bool {
+        let (WindowTest::Figure(_, condition) | WindowTest::Deviation(_, _, condition)) = self else { return false };
+        let is_upper_bound = |(comparison, threshold): &(Comparison, f64)| match comparison {
+            Comparison::Less | Comparison::LessOrEqual => true,
+            Comparison::Equal => *threshold == 0.0,
+            _ => false,
+        };
+        self.detects_absence() && condition.0.iter().all(is_upper_bound)
+    }
+
+    /// Whether a shortfall cannot hold in a window that has these events already.
+    pub(super) fn is_refuted_by(&self, tally: &Tally) -> bool {
+        let WindowTest::Figure(figure, condition) = self else { return false };
+        self.is_shortfall() && figure.of(Some(tally)).is_some_and(|number| !condition.holds(number))
     }
 
     /// Whether the test can hold for a window without events, that is, detects absence.

@@ -14,11 +14,13 @@ mod gather;
 mod key_error;
 mod lint;
 mod numbers;
+mod outage;
 mod partial;
 mod read;
 mod record;
 mod series;
 mod tally;
+mod timeline;
 mod trial;
 mod values;
 mod when;
@@ -28,10 +30,12 @@ mod tests;
 
 pub use count::Counts;
 pub use evaluate::Windows;
+pub use outage::Outage;
 pub use partial::Partial;
 pub use read::{OwnRule, is_own, read};
 pub use record::{read_partial, write_partial};
 pub use tally::{Tally, TimedEvent};
+pub use timeline::Timeline;
 pub use trial::{Trial, TrialOutcome};
 
 /// An error encoding or decoding a partial.
@@ -47,6 +51,7 @@ pub enum WindowError {
 
 /// Maximum delay between a change of a count and the partial that reports it, in nanoseconds.
 const WRITE_WITHIN: i64 = 10 * SECOND;
+const MILLISECOND: i64 = 1_000_000;
 const SECOND: i64 = 1_000_000_000;
 const HOUR: i64 = 3_600 * SECOND;
 const DAY: i64 = 24 * HOUR;

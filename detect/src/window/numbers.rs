@@ -18,10 +18,14 @@ pub(super) struct Numbers {
 const STEPS: f64 = 4_294_967_296.0;
 const GREATEST: f64 = 9_223_372_036_854_775_808.0;
 
+/// Returns a number within the range that sums can hold, or `None` if it is not finite.
+pub(super) fn summable(number: f64) -> Option<f64> {
+    number.is_finite().then(|| number.clamp(-GREATEST, GREATEST) + 0.0)
+}
+
 impl Numbers {
     pub(super) fn add(&mut self, number: f64) {
-        if number.is_finite() {
-            let number = number.clamp(-GREATEST, GREATEST) + 0.0;
+        if let Some(number) = summable(number) {
             self.merge(&Numbers { count: 1, sum: (number * STEPS).round() as i128, ends: (number, number) });
         }
     }

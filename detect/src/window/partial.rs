@@ -6,6 +6,7 @@
 use vigil_model::{GroupKey, LogId, Timestamp};
 
 use super::tally::Tally;
+use super::timeline::Timeline;
 
 /// The aggregate of a range of blocks of one log, for one rule, group and window.
 ///
@@ -28,4 +29,5 @@ pub struct Partial {
     pub upto: u64,
     /// The aggregate of the events.
     pub tally: Tally,
+    pub timeline: Timeline,
 }

@@ -12,9 +12,10 @@ use super::when::{self, When};
 use super::{DAY, SECOND, lint};
 use crate::limits::WINDOW_LOOK_BACK_MAX;
 use crate::rule::{Baseline, LogSource, Rule, RuleKind, Window, WindowTest};
+use crate::sigma::tree::flag;
 
 /// All valid keys.
-const KEYS: [&str; 15] = [
+const KEYS: [&str; 16] = [
     "title",
     "id",
     "level",
@@ -25,6 +26,7 @@ const KEYS: [&str; 15] = [
     "query",
     "group-by",
     "window",
+    "sliding",
     "when",
     "baseline",
     "remember",
@@ -149,7 +151,25 @@ impl<'n> Reader<'n> {
         let when = when?;
         let remember = self.remember(span, &when);
         let test = self.test(span, remember, when)?;
-        Some(Window { source: source?, filter: filter?, group_by, span, test, grace: grace.unwrap_or(GRACE), remember })
+        let sliding = self.sliding(&test);
+        let grace = grace.unwrap_or(GRACE);
+        Some(Window { source: source?, filter: filter?, group_by, span, sliding, test, grace, remember })
+    }
+
+    fn sliding(&mut self, test: &WindowTest) -> bool {
+        let Some(entry) = self.entry("sliding") else { return false };
+        match flag(&entry.value, "`sliding`") {
+            Ok(false) => false,
+            Ok(true) => {
+                let message = "only a threshold that more events cannot undo can slide, such as `count >= 5`; \
+                               remove `sliding`";
+                self.holds("sliding", test.only_grows(), message)
+            }
+            Err(fault) => {
+                self.faults.push(fault);
+                false
+            }
+        }
     }
 
     /// Parses Sigma's three `logsource` keys. A missing key matches anything.
@@ -224,7 +244,12 @@ impl<'n> Reader<'n> {
     fn version(&self) -> [u8; 8] {
         let lines = DECIDING
             .map(|key| format!("{key}: {}\n", self.entry(key).map_or(String::new(), |entry| canonical(&entry.value))));
-        let hash = Hash::of("vigil own rule v1", lines.concat().as_bytes());
+        let mut text = lines.concat();
+        // Only if present, so that other rules have the same version as on members of an earlier release.
+        if let Some(entry) = self.entry("sliding") {
+            text.push_str(&format!("sliding: {}\n", canonical(&entry.value)));
+        }
+        let hash = Hash::of("vigil own rule v1", text.as_bytes());
         std::array::from_fn(|at| hash.0[at])
     }
 

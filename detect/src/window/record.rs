@@ -11,6 +11,7 @@
 //! - `window.group` (16 bytes): hash of the values of the group's fields
 //! - `window.count` (integer): number of events, at least 1
 //! - `window.tally` (bytes): see below
+//! - `window.timeline` (bytes): only for a sliding rule; see below
 //!
 //! It contains no event values. Hashes are those of `GroupKey` (BLAKE3 under `vigil group v1`), so a guessed value can
 //! be confirmed.
@@ -44,6 +45,12 @@
 //! A **bucket** is a number's power of two (from 2^-32 to 2^62) and its next five binary digits:
 //! `32 × (power + 32) + digits + 1`, negated for negative numbers. Bucket 0 holds zero and smaller magnitudes. With
 //! more than 256 values, those with the lowest hashes are kept, so the data for every kept value is exact.
+//!
+//! # Timeline
+//!
+//! One byte holds the binary logarithm of a slice's length in milliseconds. Up to 256 marks follow, ascending by key,
+//! each of four varints: the key (the number of a slice, or the hash of a value) ‖ milliseconds from the start of the
+//! window to its first event ‖ milliseconds from there to its last ‖ its count or sum, an f64 with its bytes reversed.
 
 use vigil_model::{
     Class, Epoch, EventId, GroupKey, LogId, NodeId, Reader, Record, RecordBuilder, Records, Timestamp, Value,
@@ -53,7 +60,7 @@ use vigil_model::{
 use super::numbers::{Histogram, Numbers, PLACE_MAX};
 use super::tally::{Gathered, Tally, TimedEvent};
 use super::values::ValueSketch;
-use super::{Partial, WindowError};
+use super::{Partial, Timeline, WindowError};
 use crate::finding::{array, bytes, text};
 use crate::limits::{WINDOW_EVIDENCE_MAX, WINDOW_VALUES_MAX};
 
@@ -71,6 +78,9 @@ pub fn write_partial(partial: &Partial, out: &mut Records) -> Result<(), WindowE
     fields.push("window.group", Value::Bytes(&partial.group.0));
     fields.push("window.count", Value::Int(i64::try_from(count).unwrap_or(i64::MAX)));
     fields.push("window.tally", Value::Bytes(&pack(partial)));
+    if !partial.timeline.is_empty() {
+        fields.push("window.timeline", Value::Bytes(&partial.timeline.encode()));
+    }
     out.push(&mut fields, partial.start, false).map_err(|_| WindowError::TooLarge)
 }
 
@@ -91,6 +101,10 @@ fn read(record: &Record<'_>, author: NodeId) -> Result<Partial, &'static str> {
     if from >= upto || !reader.is_empty() {
         return Err("the tally is not in its form");
     }
+    let timeline = match bytes(record, "window.timeline") {
+        Some(encoded) => Timeline::decode(encoded).ok_or("the timeline is malformed")?,
+        None => Timeline::default(),
+    };
     Ok(Partial {
         rule: text(record, "rule.id").ok_or("there is no rule")?.to_owned(),
         counted: array(record, "window.counted").ok_or("it does not say what was counted")?,
@@ -100,6 +114,7 @@ fn read(record: &Record<'_>, author: NodeId) -> Result<Partial, &'static str> {
         from,
         upto,
         tally,
+        timeline,
     })
 }
 

@@ -5,15 +5,16 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::{GroupKey, LogId};
+use vigil_model::{GroupKey, LogId, Timestamp};
 
 use super::Partial;
 use super::baseline::Past;
 use super::episodes::ReportedEpisode;
 use super::evaluate::Plan;
 use super::tally::{Gathered, Tally, TimedEvent, tree};
+use super::timeline::{Boundary, Timeline};
 use super::values::ValueSketch;
-use crate::rule::{Comparison, Condition, WindowTest};
+use crate::rule::{Comparison, Condition, Figure, WindowTest};
 
 /// The state of one group. Windows are numbered from the Unix epoch.
 #[derive(Clone, Debug)]
@@ -43,11 +44,17 @@ struct Part {
     key: (LogId, u64),
     upto: u64,
     tally: Tally,
+    timeline: Timeline,
 }
 
 impl Part {
     fn new(partial: &Partial) -> Part {
-        Part { key: (partial.log, partial.from), upto: partial.upto, tally: partial.tally.clone() }
+        Part {
+            key: (partial.log, partial.from),
+            upto: partial.upto,
+            tally: partial.tally.clone(),
+            timeline: partial.timeline.clone(),
+        }
     }
 }
 
@@ -71,9 +78,17 @@ impl Cell {
         true
     }
 
+    fn timelines(&self) -> Vec<&Timeline> {
+        self.parts.iter().map(|part| &part.timeline).collect()
+    }
+
     /// Returns the approximate size in memory.
     pub(super) fn weight(&self) -> usize {
-        let parts = self.parts.iter().map(|part| size_of::<Part>() + part.tally.weight()).sum::<usize>();
+        let parts = self
+            .parts
+            .iter()
+            .map(|part| size_of::<Part>() + part.tally.weight() + part.timeline.weight())
+            .sum::<usize>();
         2 * size_of::<(i64, Box<Cell>)>() + size_of::<Cell>() + self.whole.weight() + parts
     }
 }
@@ -138,7 +153,9 @@ impl Series {
             return None;
         }
         let holds = match &plan.window.test {
-            WindowTest::Figure(figure, condition) => condition.holds(figure.of(cell)?),
+            WindowTest::Figure(figure, condition) => {
+                condition.holds(figure.of(cell)?) || self.holds_across_start(plan, number)
+            }
             WindowTest::Deviation(figure, baseline, condition) => {
                 condition.holds(baseline.deviation(figure, figure.of(cell)?, number, plan.window.span, past)?)
             }
@@ -156,6 +173,32 @@ impl Series {
             None => before().and_then(|(_, cell)| cell.whole.evidence.last()).into_iter().copied().collect(),
         };
         holds.then(evidence)
+    }
+
+    /// Whether a sliding rule holds over a stretch that has events of this window and of the one before it.
+    pub(super) fn holds_across_start(&self, plan: &Plan, number: i64) -> bool {
+        if !plan.window.sliding {
+            return false;
+        }
+        let WindowTest::Figure(figure, condition) = &plan.window.test else { return false };
+        let Some(earlier) = self.cells.get(&(number - 1)) else { return false };
+        let Some(later) = self.cells.get(&number) else { return false };
+        let boundary = Boundary { earlier: earlier.timelines(), later: later.timelines() };
+        let peak = match figure {
+            Figure::Count | Figure::Sum(_) => boundary.peak_amount(),
+            Figure::Different(_) => boundary.peak_distinct(),
+            _ => None,
+        };
+        peak.is_some_and(|peak| condition.holds(peak))
+    }
+
+    /// Returns when events came back after a shortfall that held up to the window `last`.
+    pub(super) fn recovery_after(&self, plan: &Plan, last: i64) -> Option<Timestamp> {
+        let recovered = self.cells.range(last + 1..).find(|(number, cell)| {
+            let is_evaluated = **number < self.next;
+            if is_evaluated { !self.held.contains_key(number) } else { plan.window.test.is_refuted_by(&cell.whole) }
+        });
+        recovered.map(|(_, cell)| cell.whole.times.0)
     }
 
     /// Returns the aggregates that the windows `from..=to` are compared with. A group's first window is incomplete and

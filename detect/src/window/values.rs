@@ -36,10 +36,7 @@ impl ValueSketch {
     /// hashes, with a mean error of 6 %.
     pub(super) fn different(&self) -> f64 {
         match self.values.last_key_value() {
-            Some((last, _)) if self.is_full() => {
-                let share = (*last as f64 + 1.0) / (u64::MAX as f64 + 1.0);
-                ((WINDOW_VALUES_MAX - 1) as f64 / share).max(WINDOW_VALUES_MAX as f64)
-            }
+            Some((last, _)) if self.is_full() => estimate_distinct(*last),
             _ => self.values.len() as f64,
         }
     }
@@ -52,6 +49,12 @@ impl ValueSketch {
             None => Some(0),
         }
     }
+}
+
+/// Estimates the number of distinct values from the greatest of the [`WINDOW_VALUES_MAX`] lowest hashes.
+pub(super) fn estimate_distinct(greatest_kept: u64) -> f64 {
+    let share = (greatest_kept as f64 + 1.0) / (u64::MAX as f64 + 1.0);
+    ((WINDOW_VALUES_MAX - 1) as f64 / share).max(WINDOW_VALUES_MAX as f64)
 }
 
 #[cfg(test)]

@@ -210,14 +210,17 @@ fn continued(first: &Arc<Case>, cases: &[&Arc<Case>]) -> Arc<Case> {
         let episode = &case.episode;
         !episode.withdrawn
             && !case.late
-            && episode.due > first.episode.due
+            && episode.due >= first.episode.due
             && episode.aliases.contains(&first.episode.id)
     };
     let mut case = Arc::clone(first);
     if let Some(last) = cases.iter().filter(continues).max_by_key(|case| case.episode.due) {
-        let episode = &mut Arc::make_mut(&mut case).episode;
-        episode.to = last.episode.to;
-        episode.due = last.episode.due;
+        let case = Arc::make_mut(&mut case);
+        case.episode.to = last.episode.to;
+        case.episode.due = last.episode.due;
+        if case.ending == Ending::WhenQuiet {
+            case.ending = last.ending;
+        }
     }
     case
 }

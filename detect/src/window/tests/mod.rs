@@ -1,5 +1,6 @@
 //! Verifies that window rules hold when they should, identically on every node and for any arrival order.
 
+mod absence;
 mod examples;
 mod faults;
 mod given;
@@ -8,4 +9,5 @@ mod orders;
 mod records;
 mod restarts;
 mod rules;
+mod sliding;
 mod trial;

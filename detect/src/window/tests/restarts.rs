@@ -89,9 +89,9 @@ fn doubled_counts_are_reported_at_once_and_others_in_ten_seconds() {
     assert_eq!((counts.settled(), counts.take(Timestamp(BEGIN + 17 * SECOND)).len(), counts.settled()), (8, 1, 12));
 }
 
-#[test]
-fn conditions_on_a_whole_window_are_reported_at_its_end() {
-    let rules = [when("window: 1m\nwhen: count < 3")];
+/// Feeds an event every ten seconds, and returns the block and count of each partial.
+fn reports(condition: &str) -> Vec<(u64, u64)> {
+    let rules = [when(&format!("window: 1m\nwhen: {condition}"))];
     let log = log(1, 1);
     let mut counts = Counts::new(log, 0, &rules);
     let mut reported = Vec::new();
@@ -100,5 +100,15 @@ fn conditions_on_a_whole_window_are_reported_at_its_end() {
         let taken = counts.take(Timestamp(BEGIN + seq as i64 * 10 * SECOND));
         reported.extend(taken.iter().map(|partial| (seq, partial.tally.count)));
     }
-    assert_eq!(reported, [(6, 6)]);
+    reported
+}
+
+#[test]
+fn conditions_on_a_whole_window_are_reported_at_its_end() {
+    assert_eq!(reports("count < 10"), [(6, 6)]);
+}
+
+#[test]
+fn a_count_that_ends_an_absence_is_reported_at_once() {
+    assert_eq!(reports("count < 3"), [(2, 3), (6, 6), (8, 3)]);
 }

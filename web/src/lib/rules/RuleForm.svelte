@@ -28,13 +28,13 @@
 <div class="fields">
   <Field label="Severity" bind:value={draft.level} options={LEVELS} />
   <Field label="Threshold" type="number" min="1" required bind:value={draft.threshold} hint="Number of events" />
-  <Field label="Window" bind:value={draft.window} options={WINDOWS} hint="Fixed, not sliding" />
+  <Field label="Window" bind:value={draft.window} options={WINDOWS} hint="Any stretch of this length" />
   <Field label="Group by" mono bind:value={draft.groupBy} hint="Optional: host, user, …" />
 </div>
 <p class="summary">
   An incident opens when <strong>at least {plural(Number(draft.threshold) || 1, 'event')}</strong>
   {#if fields.length}with the same <strong>{fields.join(' and ')}</strong>{/if}
-  {Number(draft.threshold) > 1 ? 'match' : 'matches'} the query in a window of
+  {Number(draft.threshold) > 1 ? 'match' : 'matches'} the query within
   <strong>{WINDOWS.find(({ value }) => value === draft.window)?.label}</strong>.
 </p>
 

@@ -19,6 +19,7 @@ level: high
 query: "a\\nb"
 group-by: [host, '@user']
 window: 5m
+sliding: true
 when: count >= 3
 `);
 });

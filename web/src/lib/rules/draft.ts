@@ -52,6 +52,8 @@ export function toYaml(draft: Draft): string {
     `query: ${scalar(draft.query.trim() || '*')}`,
     ...(fields.length ? [`group-by: [${fields.map(scalar).join(', ')}]`] : []),
     `window: ${/^\w+$/.test(draft.window) ? draft.window : scalar(draft.window)}`,
+    // A single event needs no sliding window.
+    ...(Number(draft.threshold) > 1 ? ['sliding: true'] : []),
     `when: count >= ${Number(draft.threshold)}\n`,
   ].join('\n');
 }

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_crdt::control::{Control, Erasures};
 use vigil_detect::correlate::Revision;
 use vigil_detect::finding::Cursor;
-use vigil_detect::window::{Partial, Windows, read_partial};
+use vigil_detect::window::{Outage, Partial, Windows, read_partial};
 use vigil_detect::{Correlator, Finding, Rule};
-use vigil_model::{Class, EventId, Record, RequestId, Timestamp};
+use vigil_model::{Class, Episode, EventId, Record, RequestId, Timestamp};
+use vigil_respond::Ending;
 
 use crate::alerts::overflow::{Held, Overflow};
 use crate::alerts::peer_view::PeerWatermarks;
@@ -111,6 +112,19 @@ impl EpisodeBuilder {
     /// Adds a partial count.
     pub(super) fn add_partial(&mut self, partial: &Partial) {
         self.windows.add(partial);
+    }
+
+    pub(super) fn note_outage(&mut self, outage: Outage) {
+        self.windows.note_outage(outage);
+    }
+
+    pub(super) fn inherit_outages(&mut self, previous: &EpisodeBuilder) {
+        self.windows.inherit_outages(&previous.windows);
+    }
+
+    /// Returns how the incident of an episode ends.
+    pub(super) fn ending(&self, episode: &Episode) -> Ending {
+        self.windows.ended_at(episode).map_or(Ending::WhenQuiet, Ending::Ended)
     }
 
     /// Returns new and changed episodes. The log was processed up to `upto`, so absence cannot be inferred for later

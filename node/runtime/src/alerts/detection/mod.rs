@@ -6,6 +6,7 @@
 
 mod episodes;
 mod evaluation;
+mod outages;
 mod own_progress;
 mod replay;
 
@@ -76,8 +77,12 @@ pub(super) fn work(context: AlertContext, reports: &Sender<Detected>, stop: &Rec
     loop {
         // The queue is bounded, so a notifying thread that cannot keep up slows detection down.
         let is_heard = detector.step().is_none_or(|detected| reports.send(detected).is_ok());
+        let wait_began = clock::now();
         if !is_heard || stop.recv_timeout(detector.pause()) != Err(RecvTimeoutError::Timeout) {
             break;
+        }
+        if let Some(outage) = outages::during_wait(&detector.context, wait_began, clock::now()) {
+            detector.episode_builder.note_outage(outage);
         }
     }
     detector.evaluator.finish(clock::now(), &mut detector.outbox);
@@ -102,6 +107,10 @@ impl Detector {
             reported: None,
             context,
         };
+        if let Some(outage) = outages::before_start(&detector.context, now) {
+            tracing::debug!(since = %outage.from, "absence rules wait for their grace period after the start");
+            detector.episode_builder.note_outage(outage);
+        }
         detector.read_log(now)?;
         Ok(detector)
     }
@@ -148,6 +157,7 @@ impl Detector {
 
     fn change_rules(&mut self, active: ActiveRules, now: Timestamp) -> Result<(), StoreError> {
         let mut episode_builder = EpisodeBuilder::new(active.clone(), now, self.context.window_bytes);
+        episode_builder.inherit_outages(&self.episode_builder);
         self.findings = self.read_findings(&mut episode_builder, now)?;
         self.evaluator.finish(now, &mut self.outbox);
         let log = self.context.log;
@@ -221,7 +231,8 @@ impl Detector {
             let labels = labels(&episode, rule, &source, control.erasures());
             let description = rule.map(|rule| rule.description.clone()).unwrap_or_default();
             let arrived = episode.evidence.last().and_then(|event| arrived(&*context.store, event));
-            Case { late, at_least, arrived, ..Case::new(episode, labels, description) }
+            let ending = episode_builder.ending(&episode);
+            Case { late, at_least, arrived, ending, ..Case::new(episode, labels, description) }
         };
         changed.into_iter().map(case).collect()
     }
