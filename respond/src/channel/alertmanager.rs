@@ -134,7 +134,7 @@ mod tests {
                 "severity": "high",
                 "source_ip": "203.0.113.7"
               },
-              "externalURL": "https://vigil.example.com/incidents/i1?a=1&b=2",
+              "externalURL": "",
               "groupKey": "t1",
               "groupLabels": {
                 "alertname": "Brute force against ssh"
@@ -181,7 +181,7 @@ mod tests {
                 "severity": "high",
                 "source_ip": "203.0.113.7"
               },
-              "externalURL": "https://vigil.example.com/incidents/i1?a=1&b=2",
+              "externalURL": "",
               "groupKey": "t1",
               "groupLabels": {
                 "alertname": "Brute force against ssh"

@@ -65,7 +65,22 @@ mod tests {
 
     #[test]
     fn hostile_values_are_escaped() {
-        expect![[""]].assert_eq(&sent("discord", SETTINGS, &hostile()).replace('\u{2060}', "~"));
+        expect![[r#"
+            POST https://discord.example/api/webhooks/1/x?thread_id=7&wait=true
+            content-type: application/json
+            {
+              "allowed_mentions": {
+                "parse": []
+              },
+              "content": "\\[HIGH\\] @~channel \\<!everyone\\> \\<b\\>\"é\"\\</b\\> X-Evil: 1 語×200…",
+              "embeds": [
+                {
+                  "color": 12986408,
+                  "description": "host.name: a\"b Bcc: eve@~example.com  \nuser.name: \\<!channel\\> @~channel \\<@~U1\\> \\<script\\>alert(1)\\</script\\>\nuser.text: \\*bold\\* \\_i\\_ \\`c\\` \\[x\\](http://evil.example) \\<http://evil.example\\|x\\> \\&amp; :tada: \\\\\nx y: $(reboot) \\`reboot\\` {{ 7 \\* 7 }} txt.exe \n\n12 events, 2026-01-31 10:02:10 to 10:04:00 UTC\n\ny×1199…"
+                }
+              ]
+            }
+        "#]].assert_eq(&sent("discord", SETTINGS, &hostile()).replace('\u{2060}', "~"));
     }
 
     #[test]
@@ -75,6 +90,11 @@ mod tests {
             (429, r#"{"message":"slow","retry_after":1.25}"#),
             (404, r#"{"message":"gone"}"#),
         ];
-        expect![[""]].assert_eq(&exchange("discord", SETTINGS, &answers));
+        expect![[r#"
+            Delivered("55")
+            Failed(Some(1250), "answered 429 slow")
+            Refused("answered 404 gone")
+        "#]]
+        .assert_eq(&exchange("discord", SETTINGS, &answers));
     }
 }

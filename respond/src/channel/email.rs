@@ -190,7 +190,7 @@ mod tests {
     #[test]
     fn the_request_has_the_expected_bytes() {
         expect![[r#"
-            Relay { host: "smtp.example.com", port: 465, hello: "example.com", security: Tls, login: Some(("u", ***)) }
+            Relay { host: "smtp.example.com", port: 465, hello: "example.com", security: Tls, login: Some(("u", Password(***))), ca: None }
             vigil@example.com -> ["ann@example.com", "bob@example.com"]
             From: Vigil <vigil@example.com>
             To: ann@example.com,
@@ -219,7 +219,7 @@ mod tests {
             Many failed logins from one address.
             See whether one succeeded.
 
-            https://vigil.example.com/incidents/i1?a=3D1&b=3D2
+            Open in Vigil: https://vigil.example.com/incidents/i1?a=3D1&b=3D2
             --part-n1
             Content-Type: text/html; charset=utf-8
             Content-Transfer-Encoding: quoted-printable
@@ -246,7 +246,7 @@ mod tests {
     #[test]
     fn hostile_values_are_escaped() {
         expect![[r#"
-            Relay { host: "smtp.example.com", port: 465, hello: "example.com", security: Tls, login: Some(("u", ***)) }
+            Relay { host: "smtp.example.com", port: 465, hello: "example.com", security: Tls, login: Some(("u", Password(***))), ca: None }
             vigil@example.com -> ["ann@example.com", "bob@example.com"]
             From: Vigil <vigil@example.com>
             To: ann@example.com,
@@ -391,6 +391,7 @@ mod tests {
             y×75=
             y×74=
             =E2=80=A6</p>
+            <p></p>
             </body></html>
             --part-n1--
         "#]]

@@ -82,12 +82,27 @@ mod tests {
 
     #[test]
     fn hostile_values_are_escaped() {
-        expect![[""]].assert_eq(&sent("matrix", SETTINGS, &hostile()).replace('\u{2060}', "~"));
+        expect![[r#"
+            PUT https://matrix.example/_matrix/client/v3/rooms/%21a%2Fb%3Aexample%2Eorg/send/m.room.message/b2e76ae53781458d8b799fa44035ce02885725c73c1980447312f5bbe80f52e7
+            content-type: application/json
+            authorization: Bearer syt_1
+            {
+              "body": "[HIGH] @~channel <!everyone> <b>\"é\"</b> X-Evil: 1 語×200…\n\nhost.name: a\"b Bcc: eve@example.com  \nuser.name: <!channel> @~channel <@~U1> <script>alert(1)</script>\nuser.text: *bold* _i_ `c` [x](http://evil.example) <http://evil.example|x> &amp; :tada: \\\nx y: $(reboot) `reboot` {{ 7 * 7 }} txt.exe \n\n12 events, 2026-01-31 10:02:10 to 10:04:00 UTC\n\ny×1199…",
+              "format": "org.matrix.custom.html",
+              "formatted_body": "<b>[HIGH] @~channel &lt;!everyone&gt; &lt;b&gt;&quot;é&quot;&lt;/b&gt; X-Evil: 1 語×200…</b><br><br>host.name: a&quot;b Bcc: eve@example.com  <br>user.name: &lt;!channel&gt; @~channel &lt;@~U1&gt; &lt;script&gt;alert(1)&lt;/script&gt;<br>user.text: *bold* _i_ `c` [x](http://evil.example) &lt;http://evil.example|x&gt; &amp;amp; :tada: \\<br>x y: $(reboot) `reboot` {{ 7 * 7 }} txt.exe <br><br>12 events, 2026-01-31 10:02:10 to 10:04:00 UTC<br><br>y×1199…",
+              "m.mentions": {},
+              "msgtype": "m.text"
+            }
+        "#]].assert_eq(&sent("matrix", SETTINGS, &hostile()).replace('\u{2060}', "~"));
     }
 
     #[test]
     fn answers_map_to_outcomes() {
         let answers = [(200, r#"{"event_id":"$e"}"#), (429, r#"{"error":"slow","retry_after_ms":2500}"#)];
-        expect![[""]].assert_eq(&exchange("matrix", SETTINGS, &answers));
+        expect![[r#"
+            Delivered("$e")
+            Failed(Some(2500), "answered 429 slow")
+        "#]]
+        .assert_eq(&exchange("matrix", SETTINGS, &answers));
     }
 }

@@ -50,6 +50,13 @@ mod tests {
     #[test]
     fn hostile_values_are_escaped() {
         let settings = "{url: 'https://chat.example/hooks/x', channel: ops}";
-        expect![[""]].assert_eq(&sent("mattermost", settings, &hostile()).replace('\u{2060}', "~"));
+        expect![[r#####"
+            POST https://chat.example/hooks/x
+            content-type: application/json
+            {
+              "channel": "ops",
+              "text": "#### \\[HIGH\\] @~channel &lt;!everyone\\> &lt;b\\>\"é\"&lt;/b\\> X-Evil: 1 語×200…\n\nhost.name: a\"b Bcc: eve@~example.com  \nuser.name: &lt;!channel\\> @~channel &lt;@~U1\\> &lt;script\\>alert(1)&lt;/script\\>\nuser.text: \\*bold\\* \\_i\\_ \\`c\\` \\[x\\](http://evil.example) &lt;http://evil.example\\|x\\> \\&amp; :tada: \\\\\nx y: $(reboot) \\`reboot\\` {{ 7 \\* 7 }} txt.exe \n\n12 events, 2026-01-31 10:02:10 to 10:04:00 UTC\n\ny×1199…"
+            }
+        "#####]].assert_eq(&sent("mattermost", settings, &hostile()).replace('\u{2060}', "~"));
     }
 }

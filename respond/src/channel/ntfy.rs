@@ -85,6 +85,24 @@ mod tests {
 
     #[test]
     fn the_request_has_the_expected_bytes() {
-        expect![[""]].assert_eq(&sent("ntfy", "{topic: ops, token: tk_1}", &notice()));
+        expect![[r#"
+            POST https://ntfy.sh/
+            content-type: application/json
+            authorization: Bearer tk_1
+            {
+              "actions": [
+                {
+                  "action": "view",
+                  "label": "Open in Vigil",
+                  "url": "https://vigil.example.com/incidents/i1?a=1&b=2"
+                }
+              ],
+              "click": "https://vigil.example.com/incidents/i1?a=1&b=2",
+              "message": "host.name: web-1\nsource.ip: 203.0.113.7\n\n12 events, 2026-01-31 10:02:10 to 10:04:00 UTC\n\nMany failed logins from one address.\nSee whether one succeeded.",
+              "priority": 4,
+              "title": "[HIGH] Brute force against ssh",
+              "topic": "ops"
+            }
+        "#]].assert_eq(&sent("ntfy", "{topic: ops, token: tk_1}", &notice()));
     }
 }

@@ -122,7 +122,7 @@ mod tests {
             authorization: GenieKey k1
             {
               "alias": "t1",
-              "description": "https://vigil.example.com/incidents/i1?a=1&b=2\n\nhost.name: web-1\nsource.ip: 203.0.113.7\n\n12 events, 2026-01-31 10:02:10 to 10:04:00 UTC\n\nMany failed logins from one address.\nSee whether one succeeded.",
+              "description": "Open in Vigil: https://vigil.example.com/incidents/i1?a=1&b=2\n\nhost.name: web-1\nsource.ip: 203.0.113.7\n\n12 events, 2026-01-31 10:02:10 to 10:04:00 UTC\n\nMany failed logins from one address.\nSee whether one succeeded.",
               "details": {
                 "host.name": "web-1",
                 "source.ip": "203.0.113.7"

@@ -148,6 +148,12 @@ mod tests {
               "client_url": "https://vigil.example.com/incidents/i1?a=1&b=2",
               "dedup_key": "t1",
               "event_action": "trigger",
+              "links": [
+                {
+                  "href": "https://vigil.example.com/incidents/i1?a=1&b=2",
+                  "text": "Open in Vigil"
+                }
+              ],
               "payload": {
                 "class": "ssh-brute-force",
                 "custom_details": {
@@ -184,6 +190,7 @@ mod tests {
               "client": "Vigil",
               "dedup_key": "t1",
               "event_action": "trigger",
+              "links": [],
               "payload": {
                 "class": "ssh-brute-force",
                 "custom_details": {

@@ -251,7 +251,7 @@ mod tests {
         assert!(!faults.contains("s3cret"), "{faults}");
         expect![[r#"
             1:6: receiver `a b`: a name has 1 to 64 letters, digits, `-`, `_` and `.`
-            2:6: receiver `empty`: expected 1 to 16 channels beneath it: webhook, slack, pagerduty, opsgenie, telegram, teams, email, command
+            2:6: receiver `empty`: expected 1 to 16 channels beneath it: webhook, slack, pagerduty, opsgenie, telegram, teams, discord, mattermost, matrix, ntfy, sms, voice, email, command
             3:5: receiver `c`: there is no channel `pagerdutty`; did you mean `pagerduty`?
             4:16: receiver `d`: `key` or `key_file` is missing
             5:27: receiver `e`: `key_file`: cannot open /none
@@ -260,7 +260,7 @@ mod tests {
             8:20: receiver `h`: `url` must be one line of printable ASCII
             9:41: receiver `i`: `secret` is base64 of 24 to 64 bytes; `openssl rand -base64 32` makes one
             9:57: receiver `i`: `title`: line 1: unexpected end of input, expected end of variable block
-            9:65: receiver `i`: unknown key `colour`; there are: url, url_file, secret, secret_file, headers, format, title, text
+            9:65: receiver `i`: unknown key `colour`; there are: url, url_file, secret, secret_file, headers, format, title, text, pace
             10:21: receiver `j`: `server` is a name and a port, such as smtp.example.com:587
             10:54: receiver `j`: `from` has an address that is not like ann@example.com
             10:33: receiver `j`: `to` has an address that is not like ann@example.com

@@ -315,7 +315,9 @@ mod tests {
     fn no_card_is_too_large() {
         for text in ["語".repeat(20_000), "\"".repeat(20_000), "a\n".repeat(10_000)] {
             let notice = Notice { title: text.clone(), description: text, ..notice() };
-            let Delivery::Http(request) = receiver("teams", SETTINGS).send(&notice, NOW, None) else { panic!("HTTP") };
+            let Ok(Delivery::Http(request)) = receiver("teams", SETTINGS).send(&notice, NOW, None) else {
+                panic!("HTTP")
+            };
             assert!(request.body.len() < 20_000, "{}", request.body.len());
         }
     }

@@ -144,11 +144,13 @@ mod tests {
             content-type: application/json
             webhook-id: n1
             webhook-timestamp: 1769853840
-            webhook-signature: v1,FdP/avuDvKq0kOyBVgEP/GTF5dJG8qE4QD7K7iZx5Bs=
+            webhook-signature: v1,VtfIAnir7wLOJ+kdn8v44iZKOWL493a4114/unq+cuo=
             x-token: abc
             {
               "data": {
+                "acknowledge_url": null,
                 "acknowledged_by": [],
+                "address": null,
                 "count": 12,
                 "description": "Many failed logins from one address.\nSee whether one succeeded.",
                 "evidence": [
@@ -165,6 +167,7 @@ mod tests {
                 },
                 "repeat": 0,
                 "rule": "ssh-brute-force",
+                "runbook": null,
                 "severity": "high",
                 "status": "firing",
                 "summary": "[HIGH] Brute force against ssh",
@@ -190,7 +193,9 @@ mod tests {
             webhook-timestamp: 1769853840
             {
               "data": {
+                "acknowledge_url": null,
                 "acknowledged_by": [],
+                "address": null,
                 "count": 12,
                 "description": "y×9999…",
                 "evidence": [
@@ -209,6 +214,7 @@ mod tests {
                 },
                 "repeat": 0,
                 "rule": "ssh-brute-force",
+                "runbook": null,
                 "severity": "high",
                 "status": "firing",
                 "summary": "[HIGH] @channel <!everyone> <b>\"é\"</b> X-Evil: 1 語×200…",

@@ -175,7 +175,24 @@ mod tests {
     fn messages_and_calls_offer_to_acknowledge() {
         let base_url = Some("https://vigil.example.com".to_owned());
         let notice = Notice { base_url, members: vec![notice()], ..hostile() };
-        expect![[""]].assert_eq(&(sent("sms", SETTINGS, &notice) + &sent("voice", SETTINGS, &notice)));
+        expect![[r#"
+            POST https://api.twilio.com/2010-04-01/Accounts/AC1/Messages.json
+            content-type: application/x-www-form-urlencoded
+            authorization: Basic QUMxOnQwa2Vu
+            {
+              "Body": "[HIGH] @channel <!everyone> <b>\"é\"</b> X-Evil: 1 語×200...\nhost.name: a\"b Bcc: eve@example.com  \nuser.name:...\nReply ACK 790084 to acknowledge.",
+              "From": "+15555550100",
+              "To": "+15555550101"
+            }
+            POST https://api.twilio.com/2010-04-01/Accounts/AC1/Calls.json
+            content-type: application/x-www-form-urlencoded
+            authorization: Basic QUMxOnQwa2Vu
+            {
+              "From": "+15555550100",
+              "To": "+15555550101",
+              "Twiml": "<Response><Gather numDigits=\"1\" timeout=\"10\" action=\"https://vigil.example.com/v1/callbacks/twilio?thread=t1\"><Say loop=\"3\">This is Vigil. [HIGH] @channel &lt;!everyone&gt; &lt;b&gt;\"é\"&lt;/b&gt; X-Evil: 1 語×200…, on a\"b Bcc: eve@example.com  . Press 1 to acknowledge.</Say></Gather></Response>"
+            }
+        "#]].assert_eq(&(sent("sms", SETTINGS, &notice) + &sent("voice", SETTINGS, &notice)));
     }
 
     #[test]
@@ -185,6 +202,11 @@ mod tests {
             (201, r#"{"sid":"SM1","status":"failed"}"#),
             (400, r#"{"code":21610,"message":"unsubscribed","status":400}"#),
         ];
-        expect![[""]].assert_eq(&exchange("sms", SETTINGS, &answers));
+        expect![[r#"
+            Delivered("SM1")
+            Refused("answered with the status `failed`")
+            Refused("answered 400 unsubscribed")
+        "#]]
+        .assert_eq(&exchange("sms", SETTINGS, &answers));
     }
 }
