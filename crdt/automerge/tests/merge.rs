@@ -59,6 +59,22 @@ fn edits_of_different_parts_both_survive() {
 }
 
 #[test]
+fn items_with_new_ids_survive_in_a_new_list_and_next_to_a_removal() {
+    let text = |ids: &str| match ids {
+        "" => json!({"zone": "UTC"}).to_string(),
+        _ => json!({"zone": "UTC", "items": Value::from_iter(ids.chars().map(|id| json!({"id": id})))}).to_string(),
+    };
+    for [base, left, right, expected] in [["", "l", "r", "lr"], ["ab", "alm", "abr", "almr"], ["ab", "al", "ar", "alr"]]
+    {
+        let merged = merge_texts(Structure::Json, &text(base), &text(left), &text(right)).expect("JSON");
+        assert!(merged.conflicts.is_empty(), "{left} and {right}: {merged:?}");
+        let mut content: Value = serde_json::from_str(&merged.text).expect("JSON");
+        content["items"].as_array_mut().expect("a list").sort_by_key(Value::to_string);
+        assert_eq!(content.to_string(), text(expected));
+    }
+}
+
+#[test]
 fn contradicting_edits_are_conflicts_and_the_rest_is_merged() {
     for [left, right, merged, conflict] in [
         ["a=8 b=2", "a=9 b=7", "a=8 b=7", "panels[0].query"],

@@ -115,6 +115,10 @@ impl<'v> Operations<'v> {
         self.0.push(Operation { path, effect });
     }
 
+    fn remove(&mut self, list: &[Step], items: Range<usize>) {
+        items.rev().for_each(|index| self.push(child(list, Step::Item(index)), Effect::Remove));
+    }
+
     fn compare(&mut self, path: &[Step], before: &Value, after: &'v Value) {
         match (before, after) {
             _ if before == after => {}
@@ -141,10 +145,15 @@ impl<'v> Operations<'v> {
     }
 
     fn compare_lists(&mut self, path: &[Step], old: &[Value], new: &'v [Value], alignment: &[Stretch]) {
+        let old_ids: BTreeSet<&str> = old.iter().filter_map(|item| item["id"].as_str()).collect();
         for Stretch { is_common, old: old_range, new: new_range } in alignment.iter().rev() {
             let count = old_range.len();
             let items = &new[new_range.clone()];
-            if count == items.len() {
+            if !is_common && have_new_ids(items, &old_ids) {
+                // These are no edits of the items that were here, so they do not contradict another insertion.
+                self.push(child(path, Step::Gap(old_range.end)), Effect::Insert(items));
+                self.remove(path, old_range.clone());
+            } else if count == items.len() {
                 for (index, after) in old_range.clone().zip(items).rev() {
                     let item = child(path, Step::Item(index));
                     if *is_common || differ_in_one_field(&old[index], after) {
@@ -157,14 +166,31 @@ impl<'v> Operations<'v> {
             } else if count == 0 {
                 self.push(child(path, Step::Gap(old_range.start)), Effect::Insert(items));
             } else if items.is_empty() {
-                for index in old_range.clone().rev() {
-                    self.push(child(path, Step::Item(index)), Effect::Remove);
-                }
+                self.remove(path, old_range.clone());
             } else {
                 self.push(child(path, Step::Item(old_range.start)), Effect::Replace { count, items });
             }
         }
     }
+}
+
+/// Returns whether there are items, and each has an `id` that is not among the old ones.
+fn have_new_ids(items: &[Value], old_ids: &BTreeSet<&str>) -> bool {
+    !items.is_empty() && items.iter().all(|item| item["id"].as_str().is_some_and(|id| !old_ids.contains(id)))
+}
+
+/// Returns `base` with an empty list in each field in which both sides have begun a list of items with ids. Their
+/// items are then insertions into one list, and not two values that contradict each other.
+pub(super) fn with_begun_lists(base: &Value, sides: [&Value; 2]) -> Value {
+    let mut base = base.clone();
+    let (Value::Object(fields), Value::Object(ours)) = (&mut base, sides[0]) else { return base };
+    let has_ids = |list: &Value| list.as_array().is_some_and(|items| identifies("id", items));
+    for key in ours.keys().filter(|key| sides.iter().all(|side| has_ids(&side[*key]))) {
+        if fields.get(key).is_none_or(Value::is_null) {
+            fields.insert(key.clone(), Value::Array(Vec::new()));
+        }
+    }
+    base
 }
 
 fn child(path: &[Step], step: Step) -> Vec<Step> {

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use serde_json::{Map, Value};
 use vigil_model::Hash;
 
-use self::difference::{Operation, Step, operations};
+use self::difference::{Operation, Step, operations, with_begun_lists};
 use crate::{Document, Version};
 
 /// Limits on the work of one merge, since any member can write any history. Beyond them, a person merges.
@@ -137,6 +137,7 @@ fn size(value: &Value) -> usize {
 
 /// Merges two edits of `base`. Where they contradict each other, `preferred` wins and the path is added to `conflicts`.
 fn merge_two(base: &Value, preferred: &Value, other: &Value, conflicts: &mut BTreeSet<Vec<Step>>) -> Option<Value> {
+    let base = &with_begun_lists(base, [preferred, other]);
     let ours = operations(base, preferred);
     let theirs = operations(base, other);
     if ours.len() + theirs.len() > OPERATIONS_MAX {
