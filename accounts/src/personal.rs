@@ -31,8 +31,14 @@ pub const SHARED_KIND: &str = "shared-data";
 pub const KINDS: [&str; 2] = [KIND, SHARED_KIND];
 /// The owner of the values that belong to no user.
 pub const CLUSTER: PersonId = PersonId([0xff; 16]);
-/// Maximum size of a value.
+/// Maximum size of a user's value.
 pub const VALUE_BYTES_MAX: usize = 32 * 1024;
+/// Maximum size of a value of [`CLUSTER`], such as a version of a schedule.
+pub const SHARED_VALUE_BYTES_MAX: usize = 184 * 1024;
+const _: () = assert!(
+    SHARED_VALUE_BYTES_MAX / 3 * 4 + 1024 < vigil_model::limits::RECORD_BYTES_MAX,
+    "in Base64, a value must fit in one record"
+);
 
 /// Where a value is stored, and what is needed besides the store's key to decrypt it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -6,6 +6,7 @@ use std::ops::{Add, Range, Sub};
 use jiff::civil::{Date, DateTime};
 use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 use vigil_model::Timestamp;
+use vigil_model::units::parse_duration;
 
 use crate::Invalid;
 
@@ -136,7 +137,7 @@ impl Zone {
 
     /// Like [`Zone::parse`], and also reads `now` and distances from it, such as `+8h` or `-1d`.
     pub fn parse_near(&self, text: &str, now: Timestamp) -> Result<Timestamp, Invalid> {
-        let distance = |rest| vigil_model::units::parse_duration(rest).map_err(|_| Invalid::Time(text.to_owned()));
+        let distance = |rest| parse_duration(rest).map_err(|_| Invalid::Time(text.to_owned()));
         match text.strip_prefix("now").unwrap_or(text).split_at_checked(1) {
             _ if text == "now" => Ok(now),
             Some(("+", rest)) => Ok(now.plus(distance(rest)?)),
@@ -145,9 +146,12 @@ impl Zone {
         }
     }
 
-    /// Like [`Zone::parse_near`], except that a distance such as `+8h` counts from `start`.
+    /// Like [`Zone::parse_near`], except that a distance such as `+8h` or `8h` counts from `start`.
     pub fn parse_end(&self, text: &str, start: Timestamp, now: Timestamp) -> Result<Timestamp, Invalid> {
-        self.parse_near(text, if text.starts_with('+') { start } else { now })
+        match parse_duration(text.strip_prefix('+').unwrap_or(text)) {
+            Ok(length) if text.ends_with(char::is_alphabetic) => Ok(start.plus(length)),
+            _ => self.parse_near(text, now),
+        }
     }
 
     /// Writes an instant for people, such as `Mon 2026-06-01 09:00 CEST`.

@@ -90,6 +90,7 @@ fn three_sites_live_and_alert_until_ctrl_c_removes_them() {
     for title in ["Payments are failing", "Somebody guesses SSH passwords"] {
         wait(title, || get("/v1/incidents").text.contains(title));
     }
+    wait("somebody is on call", || get("/v1/oncall/schedules/shop").json()["on_call"][0].is_string());
     let promql = |query: &str| last.get("/api/v1/query", &[("query", query)]).expect("the node is reachable").json();
     let number = |query: &str| promql(&format!("scalar({query})"))["data"]["result"][1].clone();
     assert_eq!(number("count(node_boot_time_seconds)"), "3");

@@ -22,6 +22,7 @@ mod refusals;
 mod removal;
 mod repair;
 mod retention;
+mod schedules;
 mod shared_secret;
 mod tickets;
 mod unequal;

@@ -34,6 +34,7 @@ mod rebuild;
 mod replication;
 mod retention;
 mod rules;
+pub mod schedules;
 mod scraping;
 mod search;
 mod secrets;

@@ -24,6 +24,7 @@ pub(crate) mod query;
 pub(crate) mod rebuild;
 pub(crate) mod retention;
 pub(crate) mod rules;
+pub(crate) mod schedules;
 pub(crate) mod sso;
 pub(crate) mod sync;
 pub(crate) mod tail;

@@ -53,6 +53,10 @@ fn requests(bodies: &mut Generator) {
     bodies.request::<vigil_backend::UserRequest>();
     bodies.request::<vigil_backend::VerifyObject>();
     bodies.request::<vigil_backend::VerifyRequest>();
+    bodies.request::<vigil_backend::schedules::CalendarFeedRequest>();
+    bodies.request::<vigil_backend::schedules::OverrideRequest>();
+    bodies.request::<vigil_backend::schedules::ScheduleImportRequest>();
+    bodies.request::<vigil_backend::schedules::SwapRequest>();
     bodies.request::<web::dashboards::DashboardSaveRequest>();
     bodies.request::<web::tools::BacktestRequest>();
 }
@@ -133,6 +137,12 @@ fn responses(bodies: &mut Generator) {
     bodies.response::<vigil_backend::Status>();
     bodies.response::<vigil_backend::TierReport>();
     bodies.response::<vigil_backend::VerifyStatus>();
+    bodies.response::<vigil_backend::schedules::CalendarFeed>();
+    bodies.response::<vigil_backend::schedules::CalendarFeedsRevoked>();
+    bodies.response::<vigil_backend::schedules::OverridesChanged>();
+    bodies.response::<vigil_backend::schedules::ScheduleImported>();
+    bodies.response::<vigil_backend::schedules::ScheduleList>();
+    bodies.response::<vigil_backend::schedules::ScheduleShifts>();
     bodies.response::<web::dashboards::DashboardDetails>();
     bodies.response::<web::dashboards::Dashboards>();
     bodies.response::<web::dashboards::DeletedDashboard>();

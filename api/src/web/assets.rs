@@ -20,13 +20,14 @@ use crate::http::public_url::PublicUrl;
 /// The single page that shows every route of the interface.
 const INDEX: &str = "index.html";
 /// The first path segments of the pages in `web/src/routes`.
-const SECTIONS: [&str; 15] = [
+const SECTIONS: [&str; 16] = [
     "",
     "dashboards",
     "documents",
     "explore",
     "incidents",
     "login",
+    "oncall",
     "people",
     "profile",
     "risk",

@@ -27,6 +27,7 @@ mod leave;
 mod log_level;
 mod login;
 mod man;
+mod oncall;
 mod parse;
 mod peers;
 mod privacy;
@@ -149,6 +150,8 @@ pub(crate) enum Command {
         help_template = template()
     )]
     Dashboards(documents::DocumentCommand),
+    /// Show who is on call, and manage schedules and overrides
+    Oncall(oncall::OncallArgs),
     /// Manage documents of any kind: history, changes, import and export
     Documents(documents::DocumentsArgs),
     /// Diagnose problems and suggest fixes
@@ -222,6 +225,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Privacy(args) => privacy::run(context, args),
         Command::Rules(args) => rules::run(context, args),
         Command::Dashboards(command) => documents::Collection::new(context, "dashboards").run(command),
+        Command::Oncall(args) => oncall::run(context, args),
         Command::Documents(args) => documents::run(context, args),
         Command::Doctor(args) => doctor::run(context, args),
         Command::LogLevel(args) => log_level::run(context, args),

@@ -74,6 +74,7 @@ fn top_level_help_shows_examples_first() {
           privacy      Find and erase personal data on all nodes; manage legal holds and retention
           rules        Manage detection rules, in Sigma or Vigil's own format
           dashboards   Edit, compare, export and import dashboards
+          oncall       Show who is on call, and manage schedules and overrides
           documents    Manage documents of any kind: history, changes, import and export
           doctor       Diagnose problems and suggest fixes
           log-level    Show or change how much a running node logs

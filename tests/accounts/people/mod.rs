@@ -1,5 +1,6 @@
 //! Tests of users, groups, roles and sessions, regardless of the sign-in method.
 
+mod calendar_feeds;
 mod erasure;
 mod partition;
 mod restore;

@@ -6,6 +6,7 @@ mod local;
 mod peers;
 mod redundancy;
 mod remote;
+mod schedules;
 mod series;
 mod tokens;
 
@@ -120,6 +121,7 @@ fn check_running_node(client: &Client, status: &Status) -> Vec<Finding> {
     findings.extend(status.series.as_ref().map(series::check));
     findings.extend(peers::check(client));
     findings.extend(tokens::check(client));
+    findings.extend(schedules::check(client));
     findings.push(redundancy::check(client));
     findings
 }

@@ -17,7 +17,7 @@ use crate::output::{one_line, print_stderr};
 use crate::prompt::confirm;
 
 /// Reads a text file, or stdin for `-`.
-pub(super) fn read(file: &Path) -> Result<String, Failure> {
+pub(crate) fn read(file: &Path) -> Result<String, Failure> {
     let unreadable = |error| Failure::new(Exit::Usage, format!("cannot read {}: {error}", file.display()));
     let source: Box<dyn Read> = if file == Path::new("-") {
         Box::new(std::io::stdin())

@@ -20,7 +20,7 @@ use crate::output::{Paint, one_line, print_json, print_stderr, stdout};
 const RECONNECT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Prints a response as JSON if that was asked for, and otherwise with `print`.
-pub(super) fn report<T: DeserializeOwned>(
+pub(crate) fn report<T: DeserializeOwned>(
     context: &Context,
     response: &[u8],
     print: impl FnOnce(T) -> Result<(), Failure>,
@@ -33,7 +33,7 @@ pub(super) fn report<T: DeserializeOwned>(
     Ok(Exit::Ok)
 }
 
-pub(super) fn print_text(text: &str) -> Result<(), Failure> {
+pub(crate) fn print_text(text: &str) -> Result<(), Failure> {
     let mut out = stdout();
     out.write_all(text.as_bytes())?;
     Ok(out.flush()?)

@@ -12,6 +12,8 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use vigil_client::{Exit, Failure, segment};
 
+pub(crate) use self::change::read;
+pub(crate) use self::inspect::{print_text, report};
 use crate::Context;
 use crate::args::template;
 

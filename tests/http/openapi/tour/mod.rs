@@ -6,6 +6,7 @@ mod cluster;
 mod documents;
 mod events;
 mod node;
+mod schedules;
 
 use serde_json::{Value, json};
 use vigil_tests::{Cluster, Receiver};
@@ -38,6 +39,7 @@ pub(super) fn run() -> Checker {
     alerts::incidents(&mut api, site);
     documents::of_any_kind(&mut api);
     documents::dashboards(&mut api);
+    schedules::all(&mut api);
     node::status(&mut api);
     node::copies(&mut api, site, backups.path());
     events::privacy(&mut api);

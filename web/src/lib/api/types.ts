@@ -225,6 +225,24 @@ export type BackupSchedule = {
   to: string;
 };
 
+/** A calendar feed. */
+export type CalendarFeed = {
+  person: string;
+  /** It needs no sign-in, and shows only this person's shifts. */
+  url: string;
+};
+
+/** Names the person of a calendar feed. */
+export type CalendarFeedRequest = {
+  /** The default is the signed-in user. */
+  person?: string | null;
+};
+
+/** The result of revoking calendar feeds. */
+export type CalendarFeedsRevoked = {
+  revoked: number;
+};
+
 export type CertificateLogin = {
   /** Set session cookies instead of returning the secret. */
   cookie?: boolean;
@@ -1534,6 +1552,29 @@ export type OidcSettings = {
   scopes: string[];
 };
 
+/** A request to add an override. */
+export type OverrideRequest = {
+  /** Join those on call. */
+  add?: boolean;
+  /** The default is now. Without an offset, a time is in the zone of the schedule. */
+  from?: string | null;
+  /** Who is on call. It may be absent only with `replaces`, which then takes that person off. */
+  person?: string | null;
+  /** Replace only this person, and only while they are on call. */
+  replaces?: string | null;
+  /** A time, or a distance from `from` such as `+8h`. */
+  to: string;
+};
+
+/** The result of changing overrides. */
+export type OverridesChanged = {
+  /** Those that were added or removed. */
+  overrides: ScheduleOverride[];
+  /** What may be unintended, such as a new gap. */
+  warnings: string[];
+  zone: string;
+};
+
 /** The result of `navigator.credentials.create` or `get`. */
 export type PasskeyCredential = {
   id: string;
@@ -2169,6 +2210,92 @@ export type RulesStored = {
   warnings: RuleFault[];
 };
 
+/** A request to import a schedule. */
+export type ScheduleImportRequest = {
+  /** Save nothing. */
+  dry_run?: boolean;
+  /** The texts of iCalendar files, of responses from PagerDuty or Grafana OnCall, or of one schedule in YAML or JSON. */
+  files?: string[];
+  /** New names for people, by their names in the files. */
+  people?: Record<string, string>;
+  /** Replace a schedule that exists. The overrides that were added to it are kept. */
+  replace?: boolean;
+  /** The name or id of the schedule, if the files have several. */
+  select?: string | null;
+  /** The zone of the schedule, and of times without one. */
+  zone?: string | null;
+};
+
+/** The result of an import. */
+export type ScheduleImported = {
+  schedule: ScheduleStatus;
+  /** The document as YAML. */
+  text: string;
+  /** What was left out or assumed, and the first gap. */
+  warnings: string[];
+};
+
+/** All schedules. */
+export type ScheduleList = {
+  /** Everybody who is on call in any of them, sorted. */
+  on_call: string[];
+  /** Sorted by id. */
+  schedules: ScheduleStatus[];
+};
+
+/** An exception to a schedule. */
+export type ScheduleOverride = {
+  /** The person joins those on call. */
+  add: boolean;
+  from: string;
+  id: string;
+  /** Null for nobody. */
+  person: string | null;
+  /** The only person who is replaced. */
+  replaces: string | null;
+  to: string;
+};
+
+/** A time in which the same people are on call, cut to the range that was examined. */
+export type ScheduleShift = {
+  from: string;
+  /** Sorted; empty in a gap. */
+  on_call: string[];
+  /** The first instant after it. */
+  to: string;
+};
+
+/** A schedule during a range of time. */
+export type ScheduleShifts = {
+  /** The overrides that touch the range, in the order in which they are applied. */
+  overrides: ScheduleOverride[];
+  /** Everybody whom the schedule names at any time. */
+  people: string[];
+  /** The whole range, including gaps. */
+  shifts: ScheduleShift[];
+  zone: string;
+};
+
+/** A schedule at one instant, with a look at the 14 days after it. */
+export type ScheduleStatus = {
+  /** The parts that disconnected sites changed in contradicting ways. The newest edit counts. */
+  conflicts: string[];
+  /** Why this node cannot use the schedule. Nobody is on call then. */
+  error: string | null;
+  /** It is meant to cover only some hours. */
+  expect_gaps: boolean;
+  /** The current or next time in which nobody is on call. */
+  gap: ScheduleShift | null;
+  id: string;
+  /** Its name, or else its id. */
+  name: string;
+  /** The shift after the next change. */
+  next: ScheduleShift | null;
+  /** Sorted; empty in a gap. */
+  on_call: string[];
+  zone: string;
+};
+
 /** The state of scraping. */
 export type ScrapeStatus = {
   /** Number of files and addresses that yield no targets because of an error. */
@@ -2480,6 +2607,16 @@ export type StorageStatus = {
   max_disk: number | null;
   /** The setting `storage.sync`. */
   sync: SyncMode;
+};
+
+/** A request to swap one shift of each of two people. */
+export type SwapRequest = {
+  /** Selects the shift of `person` at this time, or else the next. The default is now. */
+  at?: string | null;
+  other: string;
+  /** Likewise for `other`. */
+  other_at?: string | null;
+  person: string;
 };
 
 /** When a node syncs events to its disk. `always`: Before it acknowledges them. `interval`: At regular times, after it has acknowledged them. */

@@ -107,8 +107,9 @@ impl Store {
 
     /// Writes the event that holds a value; nothing points to it yet.
     pub(super) async fn put(&self, owner: PersonId, topic: &str, value: &[u8]) -> Result<Location, ClusterFailure> {
-        if value.len() > VALUE_BYTES_MAX {
-            let message = format!("the data of a user has more than {VALUE_BYTES_MAX} bytes for one topic");
+        let limit = if owner == personal::CLUSTER { personal::SHARED_VALUE_BYTES_MAX } else { VALUE_BYTES_MAX };
+        if value.len() > limit {
+            let message = format!("the data to store has more than {limit} bytes");
             return Err(fail(FailureKind::Invalid, "too_large", &message, "nothing was changed"));
         }
         let key = self.key_to_write().await?;
@@ -119,7 +120,7 @@ impl Store {
         let mut records = Records::new();
         fields.push("event.action", Value::Str("personal.store"));
         fields.push(CIPHERTEXT, Value::Str(&BASE64.encode(&encrypted)));
-        records.push(&mut fields, clock::now(), false).expect("a value is far shorter than a record may be");
+        records.push(&mut fields, clock::now(), false).expect("a value is shorter than a record may be");
         let receipt = self.admin.append(Class::Audit, records).await.map_err(|refusal| not_written(&refusal))?;
         let event =
             EventId { log: receipt.log, seq: receipt.placed.seq, class: Class::Audit, offset: receipt.placed.first };

@@ -1,0 +1,92 @@
+//! Answers who is on call, now or during a range.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use vigil_backend::DocumentStatus;
+use vigil_backend::schedules::{ScheduleList, ScheduleShifts, ScheduleStatus};
+use vigil_documents::kinds::schedules::KIND;
+use vigil_model::Timestamp;
+use vigil_oncall::Schedule;
+
+use super::{compute, invalid, now, schedule_of};
+use crate::app::App;
+use crate::http::failure::Failure;
+use crate::http::params::Params;
+use crate::http::reply;
+use crate::routes::documents::{Intent, open};
+
+/// `GET /v1/oncall/schedules`
+pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    let (service, collection) = open(&app, &request, &KIND, Intent::Read)?;
+    let at = requested_time(&request)?;
+    let documents = service.list(collection).await?;
+    compute(move || {
+        let now = now(&app);
+        let mut schedules = Vec::new();
+        for document in documents {
+            schedules.push(match Schedule::from_json(&document.content) {
+                Ok(schedule) => status(document.status, &schedule, &at, now)?,
+                Err(error) => ScheduleStatus {
+                    name: document.status.id.clone(),
+                    id: document.status.id,
+                    error: Some(error.to_string()),
+                    ..ScheduleStatus::default()
+                },
+            });
+        }
+        let on_call: BTreeSet<String> = schedules.iter().flat_map(|status| status.on_call.clone()).collect();
+        Ok(reply::json(StatusCode::OK, &ScheduleList { on_call: on_call.into_iter().collect(), schedules }))
+    })
+    .await
+}
+
+/// `GET /v1/oncall/schedules/{id}`
+pub(super) async fn show(
+    State(app): State<Arc<App>>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Failure> {
+    let (service, collection) = open(&app, &request, &KIND, Intent::Read)?;
+    let at = requested_time(&request)?;
+    let document = service.get(collection, id).await?;
+    compute(move || {
+        let schedule = schedule_of(&document)?;
+        Ok(reply::json(StatusCode::OK, &status(document.status, &schedule, &at, now(&app))?))
+    })
+    .await
+}
+
+/// `GET /v1/oncall/schedules/{id}/shifts`
+pub(super) async fn shifts(
+    State(app): State<Arc<App>>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Failure> {
+    let (service, collection) = open(&app, &request, &KIND, Intent::Read)?;
+    let mut params = Params::of_uri(request.uri());
+    let from = params.take("from")?;
+    let to = params.take("to")?;
+    params.finish(&["from", "to"])?;
+    let document = service.get(collection, id).await?;
+    compute(move || {
+        let shifts = ScheduleShifts::between(&schedule_of(&document)?, from.as_deref(), to.as_deref(), now(&app));
+        Ok(reply::json(StatusCode::OK, &shifts.map_err(|error| invalid("bad_time", error))?))
+    })
+    .await
+}
+
+fn requested_time(request: &Request) -> Result<String, Failure> {
+    let mut params = Params::of_uri(request.uri());
+    let at = params.take("at")?;
+    params.finish(&["at"])?;
+    Ok(at.unwrap_or_else(|| "now".to_owned()))
+}
+
+fn status(document: DocumentStatus, schedule: &Schedule, at: &str, now: Timestamp) -> Result<ScheduleStatus, Failure> {
+    let at = schedule.local().parse_near(at, now).map_err(|error| invalid("bad_time", error))?;
+    Ok(ScheduleStatus { conflicts: document.conflicts, ..ScheduleStatus::of(&document.id, schedule, at) })
+}
