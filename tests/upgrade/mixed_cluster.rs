@@ -123,3 +123,14 @@ fn an_old_node_keeps_its_rules_beside_metric_rules_and_does_not_make_them_unknow
     old.client().ingest(r#"{"message":"failed"}"#);
     cluster.sites.iter().for_each(|site| site.wait("the other rule fires", |site| has_incident(site, "tries")));
 }
+
+#[test]
+fn the_status_names_the_member_that_cannot_read_a_sliding_rule() {
+    let Some(cluster) = mixed_cluster() else { return };
+    let site = &cluster.sites[0];
+    let text = "title: T\nid: tries\nquery: failed\nwindow: 5m\nsliding: true\nwhen: count >= 5\n";
+    assert_eq!(site.post("/v1/rules", &json!({"rules": [{"text": text}], "activate": true}).to_string()).0, 200);
+    site.wait("it warns", |site| {
+        get(site, "/v1/status")["warnings"].to_string().contains("such as tries, miss all events of released;")
+    });
+}

@@ -275,7 +275,7 @@ fn channels(stale: Arc<PurgeQueue>, retention: Arc<RetentionTracker>) -> (Worker
 }
 
 fn config(settings: &Settings, interest: Interest) -> vigil_node::Config {
-    let version = env!("CARGO_PKG_VERSION").to_owned();
+    let version = crate::replication::software::VERSION.to_owned();
     let gossipsub = settings.peers.discovery.gossipsub;
     let base = vigil_node::Config::default().gossip;
     let gossip = vigil_gossip::Config { interest, version, gossipsub, ..base };

@@ -7,6 +7,7 @@ use crossbeam_channel::{Receiver, bounded};
 use parking_lot::Mutex;
 use tokio::sync::broadcast;
 use vigil_backend::{Metrics, Status};
+use vigil_detect::{Rule, RuleKind};
 
 use super::context::AlertContext;
 use super::notifying::{self, Call, IncidentService};
@@ -57,6 +58,23 @@ impl Alerts {
         self.context.state.clone()
     }
 
+    /// Only the member that ingests an event evaluates it, so a rule misses the events of one that cannot read it.
+    fn outdated_member_warning(&self) -> Option<String> {
+        let AlertContext { rows, members, rules, .. } = &self.context;
+        let names: Vec<String> = rows.outdated_members().iter().map(|node| members.name(node)).collect();
+        if names.is_empty() {
+            return None;
+        }
+        let active = rules.active().borrow().clone();
+        let has_new_keys =
+            |rule: &&Rule| matches!(&rule.kind, RuleKind::Window(window) if window.sliding || rule.runbook.is_some());
+        let rule = &active.rules.iter().find(has_new_keys)?.id;
+        let names = names.join(", ");
+        Some(format!(
+            "rules with `sliding` or `runbook`, such as {rule}, miss all events of {names}; upgrade Vigil there"
+        ))
+    }
+
     /// Returns the service that answers requests about incidents and silences.
     pub(crate) fn incident_service(&self) -> IncidentService {
         let AlertContext { admin, state, calls, changes, .. } = &self.context;
@@ -86,6 +104,7 @@ impl Subsystem for Alerts {
     fn status(&self, status: &mut Status) {
         let overflow = &self.context.state.overflow;
         status.warnings.extend(overflow.warnings());
+        status.warnings.extend(self.outdated_member_warning());
         let held = overflow.held();
         status.resources.window_bytes = held.window_bytes as u64;
         status.resources.window_bytes_limit = self.context.window_bytes as u64;

@@ -15,5 +15,6 @@ pub(crate) mod pulls;
 pub(crate) mod replicator;
 pub(crate) mod serve;
 pub(crate) mod service;
+pub(crate) mod software;
 pub(crate) mod trace;
 pub(crate) mod wire;

@@ -220,7 +220,7 @@ impl PeerRows {
                 ..base
             },
             MemberState::Active if member.node == self.identity.log.node => {
-                let version = env!("CARGO_PKG_VERSION").to_owned();
+                let version = super::software::VERSION.to_owned();
                 PeerStatus { state: PeerState::ThisNode, version, ..base }
             }
             MemberState::Active => self.peer_row(member, base),
