@@ -3,6 +3,7 @@
 mod action;
 pub mod alerts;
 pub mod channel;
+pub mod escalation;
 mod incidents;
 mod label_matcher;
 pub mod limits;

@@ -3,9 +3,9 @@
 /// Days for which an incident and its actions stay in memory after their last activity. They remain in the logs.
 pub const INCIDENT_DAYS_MAX: i64 = 30;
 /// Incidents in memory; beyond this, those with the oldest evidence are evicted.
-pub const INCIDENTS_MAX: usize = 10_000;
+pub const INCIDENTS_MAX: usize = 20_000;
 /// Actions in memory; beyond this, the oldest are evicted.
-pub const ACTIONS_MAX: usize = 100_000;
+pub const ACTIONS_MAX: usize = 200_000;
 /// Days from the creation of a silence to its end.
 pub const SILENCE_DAYS_MAX: i64 = 366;
 /// Silences in memory; beyond this, the oldest are evicted and stop muting.
@@ -18,6 +18,23 @@ pub const LABEL_TEST_BYTES_MAX: usize = 1_024;
 pub const ACTION_NOTE_BYTES_MAX: usize = 4_096;
 /// Bytes of a name in an action: a person, a receiver.
 pub const ACTION_NAME_BYTES_MAX: usize = 256;
+
+/// Steps of an escalation policy.
+pub const POLICY_STEPS_MAX: usize = 50;
+/// Times that a policy repeats its steps.
+pub const POLICY_REPEATS_MAX: u32 = 20;
+/// People, schedules, groups and receivers that one step names.
+pub const STEP_TARGETS_MAX: usize = 100;
+/// Pages of one step. More open an incident.
+pub const STEP_PAGES_MAX: usize = 500;
+/// Milliseconds between two steps.
+pub const STEP_WAIT_MS_MAX: i64 = 7 * 86_400_000;
+/// Unreachable members that the record of a step names.
+pub const STEP_UNHEARD_MAX: usize = 16;
+/// Steps of an incident whose pages are tracked; beyond this, the oldest are no longer retried.
+pub const INCIDENT_STEPS_MAX: usize = 64;
+/// Milliseconds for which an acknowledgement link is valid.
+pub const LINK_VALID_MS: i64 = 86_400_000;
 
 /// Alerts whose reports are in memory; beyond this, those that have ended are evicted first.
 pub const ALERTS_MAX: usize = 50_000;

@@ -9,6 +9,9 @@ impl fmt::Display for Action {
         let by = if self.by.is_empty() { "this node" } else { &self.by };
         match &self.kind {
             ActionKind::Incident(_, decision) => write_decision(f, by, decision)?,
+            ActionKind::Escalated(step) => {
+                write!(f, "{} escalated to {} of policy {}", many(step.incidents.len()), step.stage, step.policy)?;
+            }
             ActionKind::Silence(silence) => {
                 write!(f, "{by} silences ")?;
                 for (n, test) in silence.tests.iter().enumerate() {

@@ -5,6 +5,7 @@
 
 mod display;
 mod read;
+mod step;
 mod validate;
 mod write;
 
@@ -13,6 +14,7 @@ use std::collections::BTreeSet;
 use vigil_model::{EventId, IncidentId, NodeId, NoticeId, SilenceId, Timestamp, TopicId};
 
 use crate::channel::RecipientKey;
+use crate::escalation::{PageId, StepRecord};
 use crate::notice::Status;
 use crate::silence::{Silence, SilenceError};
 
@@ -39,6 +41,8 @@ pub enum ActionKind {
     EndSilence(SilenceId, Timestamp),
     /// Ends a silence permanently.
     ExpireSilence(SilenceId),
+    /// Incidents reach a step of an escalation policy.
+    Escalated(StepRecord),
     /// A node starts sending a notification.
     Attempt(NoticeRecord),
     /// A receiver accepted a notification.
@@ -102,6 +106,8 @@ pub struct NotifiedIncident {
     pub incident: IncidentId,
     /// The incident's last change known to the sender. A node that knows less must not contradict it.
     pub as_of: Timestamp,
+    /// The page of its escalation that the notification delivers.
+    pub page: Option<PageId>,
 }
 
 /// What became of a notification after it was sent.
@@ -156,6 +162,7 @@ impl Action {
     pub fn incidents(&self) -> Vec<IncidentId> {
         match &self.kind {
             ActionKind::Incident(incident, _) => vec![*incident],
+            ActionKind::Escalated(step) => step.incidents.clone(),
             ActionKind::Attempt(notice_record)
             | ActionKind::Sent(notice_record)
             | ActionKind::FollowUp(notice_record, _) => {
@@ -199,6 +206,7 @@ mod kind {
     pub(super) const REOPEN: &str = "incident.reopen";
     pub(super) const ASSIGN: &str = "incident.assign";
     pub(super) const NOTE: &str = "incident.note";
+    pub(super) const ESCALATE: &str = "incident.escalate";
     pub(super) const SILENCE: &str = "silence.create";
     pub(super) const END_SILENCE: &str = "silence.end";
     pub(super) const EXPIRE_SILENCE: &str = "silence.expire";

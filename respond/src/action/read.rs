@@ -1,10 +1,13 @@
 //! Parses an action from an untrusted record. A record that violates the format is an error.
 
+use std::num::NonZeroU64;
+
 use vigil_model::{IncidentId, NoticeId, Reader, Record, SilenceId, Timestamp, TopicId, Value};
 
 use super::{Action, ActionError, ActionKind, Decision, Failure, FollowUp, NoticeRecord, NotifiedIncident, kind};
 use crate::channel::RecipientKey;
 use crate::limits::{LABEL_TESTS_MAX, NOTICE_INCIDENTS_MAX, RECIPIENTS_MAX};
+use crate::escalation::PageId;
 use crate::notice::Status;
 use crate::silence::Silence;
 
@@ -40,6 +43,7 @@ fn read_kind(fields: &Fields<'_, '_>) -> Result<Option<ActionKind>, ActionError>
 fn read_other(kind: &str, fields: &Fields<'_, '_>) -> Result<Option<ActionKind>, ActionError> {
     let silence = || fields.id("action.silence", SilenceId::parse);
     Ok(Some(match kind {
+        kind::ESCALATE => ActionKind::Escalated(super::step::read(fields)?),
         kind::SILENCE => ActionKind::Silence(read_silence(fields)?),
         kind::END_SILENCE => ActionKind::EndSilence(silence()?, fields.time("action.until")?),
         kind::EXPIRE_SILENCE => ActionKind::ExpireSilence(silence()?),
@@ -91,7 +95,12 @@ fn read_notified(fields: &Fields<'_, '_>) -> Result<Vec<NotifiedIncident>, Actio
     while !reader.is_empty() && notified.len() <= NOTICE_INCIDENTS_MAX {
         let incident = reader.take(16).and_then(|bytes| bytes.try_into().ok()).map(IncidentId);
         let (Some(incident), Some(as_of)) = (incident, reader.i64()) else { return Err(wrong) };
-        notified.push(NotifiedIncident { incident, as_of: Timestamp(as_of) });
+        notified.push(NotifiedIncident { incident, as_of: Timestamp(as_of), page: None });
+    }
+    if let Some(Value::Bytes(pages)) = fields.0.get("action.pages") {
+        for (entry, page) in notified.iter_mut().zip(pages.as_chunks().0) {
+            entry.page = NonZeroU64::new(u64::from_le_bytes(*page)).map(PageId);
+        }
     }
     Ok(notified)
 }
@@ -121,10 +130,10 @@ fn read_failure(fields: &Fields<'_, '_>) -> Result<Failure, ActionError> {
     })
 }
 
-struct Fields<'r, 'a>(&'r Record<'a>);
+pub(super) struct Fields<'r, 'a>(pub(super) &'r Record<'a>);
 
 impl Fields<'_, '_> {
-    fn text(&self, name: &'static str) -> Result<&str, ActionError> {
+    pub(super) fn text(&self, name: &'static str) -> Result<&str, ActionError> {
         self.0.get(name).and_then(|value| value.as_str()).ok_or(ActionError::Field(name))
     }
 
@@ -136,7 +145,7 @@ impl Fields<'_, '_> {
         parse(self.text(name)?).ok_or(ActionError::Field(name))
     }
 
-    fn time(&self, name: &'static str) -> Result<Timestamp, ActionError> {
+    pub(super) fn time(&self, name: &'static str) -> Result<Timestamp, ActionError> {
         self.time_if_there(name)?.ok_or(ActionError::Field(name))
     }
 
@@ -148,7 +157,7 @@ impl Fields<'_, '_> {
         }
     }
 
-    fn count(&self, name: &'static str) -> Result<u32, ActionError> {
+    pub(super) fn count(&self, name: &'static str) -> Result<u32, ActionError> {
         let Some(Value::Int(count)) = self.0.get(name) else { return Err(ActionError::Field(name)) };
         u32::try_from(count).map_err(|_| ActionError::Field(name))
     }

@@ -12,6 +12,7 @@ impl Action {
             ActionKind::Incident(_, Decision::Assign(to)) => {
                 at_most("bytes in a name", to.len(), ACTION_NAME_BYTES_MAX)
             }
+            ActionKind::Escalated(step) => super::step::check(step),
             ActionKind::Silence(silence) => Ok(silence.check(self.at)?),
             ActionKind::Attempt(notice_record)
             | ActionKind::Sent(notice_record)
@@ -29,6 +30,6 @@ fn check_notice(notice_record: &NoticeRecord) -> Result<(), ActionError> {
     if rises && !notice_record.notified.is_empty() { Ok(()) } else { Err(ActionError::Field("action.told")) }
 }
 
-fn at_most(items: &'static str, found: usize, most: usize) -> Result<(), ActionError> {
+pub(super) fn at_most(items: &'static str, found: usize, most: usize) -> Result<(), ActionError> {
     if found <= most { Ok(()) } else { Err(ActionError::TooMuch { items, found, most }) }
 }

@@ -9,6 +9,7 @@
 //! - `incident.reopen`: reopens it. Fields: `action.incident`
 //! - `incident.assign`: assigns it. Fields: `action.incident`, `action.to` (empty: no one)
 //! - `incident.note`: adds a note. Fields: `action.incident`
+//! - `incident.escalate`: incidents reach a step of a policy. Its fields are described in `step.rs`.
 //! - `silence.create`: suppresses notifications for incidents that match all matchers. Fields: `action.match` (list of
 //!   text), `action.from`, `action.until` (times), `action.silence`
 //! - `silence.end`: shortens the silence. Fields: `action.silence`, `action.until` (time)
@@ -39,6 +40,7 @@
 //!   position in the sending order, its failed attempts
 //! - `action.told`: bytes, per incident in ascending order: its id 16 ‖ time of the last change known to the sender,
 //!   i64 little-endian
+//! - `action.pages`?: bytes, per incident in the same order: the id of the page that it delivers or 0, u64 little-endian
 //!
 //! Ids are 16 bytes in base32. A silence id is its creation time (8 bytes, big-endian, sign bit flipped so that ids
 //! sort by time) followed by a prefix of a hash of its content. In `silence.create`, `action.silence` only repeats the
@@ -67,6 +69,7 @@ impl Action {
                 fields.push("action.incident", Value::Str(&incident.to_string()));
                 push_decision(fields, decision);
             }
+            ActionKind::Escalated(step) => super::step::write(fields, step),
             ActionKind::Silence(silence) => push_silence(fields, silence, &silence.id(self.at).to_string()),
             ActionKind::EndSilence(id, until) => {
                 fields.push("action.silence", Value::Str(&id.to_string()));
@@ -99,6 +102,7 @@ impl ActionKind {
                 Decision::Assign(_) => kind::ASSIGN,
                 Decision::Note => kind::NOTE,
             },
+            ActionKind::Escalated(_) => kind::ESCALATE,
             ActionKind::Silence(_) => kind::SILENCE,
             ActionKind::EndSilence(..) => kind::END_SILENCE,
             ActionKind::ExpireSilence(_) => kind::EXPIRE_SILENCE,
@@ -154,6 +158,11 @@ fn push_notice(fields: &mut RecordBuilder, notice_record: &NoticeRecord) {
     fields.push("action.rank", Value::Int(i64::from(notice_record.rank)));
     fields.push("action.tries", Value::Int(i64::from(notice_record.tries)));
     fields.push("action.told", Value::Bytes(&notified));
+    if notice_record.notified.iter().any(|entry| entry.page.is_some()) {
+        let ids = notice_record.notified.iter().map(|entry| entry.page.map_or(0, |page| page.0.get()));
+        let pages: Vec<u8> = ids.flat_map(u64::to_le_bytes).collect();
+        fields.push("action.pages", Value::Bytes(&pages));
+    }
 }
 
 fn push_failure(fields: &mut RecordBuilder, failure: &Failure) {

@@ -8,11 +8,15 @@ use std::sync::Arc;
 use vigil_model::limits::EPISODE_EVIDENCE_MAX;
 use vigil_model::{Episode, EventId, GroupKey, IncidentId, LogId, NodeId, Severity, Timestamp};
 
+use crate::action::{ActionKind, Recorded};
 use crate::alerts::AlertDetails;
+use crate::escalation::Gap;
 use crate::label_matcher::Labels;
 
 /// Rule id of the incidents for a receiver that refuses notifications.
 const REFUSED_RULE: &str = "vigil.receiver.refused";
+/// Rule id of the incidents for a step of an escalation that finds nobody.
+const GAP_RULE: &str = "vigil.escalation.gap";
 /// Rule id of the incidents for a forked log.
 const FORKED_RULE: &str = "vigil.log.forked";
 
@@ -196,9 +200,38 @@ impl Case {
         self.arrived.map_or(self.episode.to, |arrived| arrived.max(self.episode.to))
     }
 
+    /// Returns the incident that an action reports: a receiver refuses, or a step finds nobody.
+    pub(crate) fn opened_by(recorded: &Recorded) -> Option<Case> {
+        let Recorded { record, action } = recorded;
+        match &action.kind {
+            ActionKind::Failed(failure) if failure.refused => Some(Case::of_refusal(&failure.via, action.at, *record)),
+            ActionKind::Escalated(step) => Some(Case::of_gap(&step.policy, step.gap?, action.at, *record)),
+            _ => None,
+        }
+    }
+
+    /// There is one such incident per policy, kind of gap and day.
+    fn of_gap(policy: &str, gap: Gap, at: Timestamp, record: EventId) -> Case {
+        let title = format!("Escalation policy {policy}: {gap}");
+        let description = match gap {
+            Gap::NoPolicy => "A route names this policy. Create and activate it, or correct the route.".to_owned(),
+            Gap::NobodyOnCall | Gap::Unreachable => {
+                format!("The last resort stands in. `vigil oncall preview {policy}` shows who is missing.")
+            }
+        };
+        let day = Timestamp(at.day().saturating_mul(Timestamp::DAY));
+        let about = format!("{policy} {}", gap.name());
+        let episode = reported(GAP_RULE, &about, day, title, Severity::High, (at, record));
+        Case::new(episode, Labels::from([("policy".to_owned(), policy.to_owned())]), description)
+    }
+
+    pub(crate) fn is_about_gap(&self) -> bool {
+        self.episode.rule == GAP_RULE
+    }
+
     /// Creates the incident for a receiver that refused at `at`, as reported by `record`. There is one per receiver and
     /// day.
-    pub(crate) fn of_refusal(receiver: &str, at: Timestamp, record: EventId) -> Case {
+    fn of_refusal(receiver: &str, at: Timestamp, record: EventId) -> Case {
         let title = format!("Receiver {receiver} refuses notifications");
         let description =
             format!("Look at the settings of receiver `{receiver}`: address, key and form of its messages.");
@@ -236,7 +269,7 @@ impl Case {
     /// Whether nodes report it on their own, rather than through a user's rule.
     pub fn is_reported(&self) -> bool {
         let rule = self.episode.rule.as_str();
-        [REFUSED_RULE, FORKED_RULE].contains(&rule) || MemberProblem::of_rule(rule).is_some()
+        [REFUSED_RULE, GAP_RULE, FORKED_RULE].contains(&rule) || MemberProblem::of_rule(rule).is_some()
     }
 
     /// Merges two reports of one incident. The order does not matter.

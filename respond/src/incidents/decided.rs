@@ -33,6 +33,8 @@ pub(super) struct Decided {
     pub(super) woke: Option<Timestamp>,
     /// When it was last reopened.
     pub(super) reopened: Option<Timestamp>,
+    /// When it was last resolved or reopened, even if later evidence has undone that.
+    pub(super) restarted: Option<Timestamp>,
     /// Time of the last decision that changed its state.
     pub(super) changed: Option<Timestamp>,
 }
@@ -81,11 +83,13 @@ impl Decided {
             Decision::Resolve => {
                 self.acknowledged = None;
                 self.resolved = Some(Resolved { by: by.to_owned(), at });
+                self.restarted = Some(at);
             }
             Decision::Reopen => {
                 self.acknowledged = None;
                 self.resolved = None;
                 self.reopened = Some(at);
+                self.restarted = Some(at);
                 self.woke = Some(at);
             }
             Decision::Assign(to) => {

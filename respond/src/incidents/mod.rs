@@ -19,7 +19,7 @@
 //! 3. **Notified state.** For an incident and receiver, this is the `notify.sent` that reflects the newest change, not
 //!    the one with the latest clock time. A node that knows less sends nothing.
 //! 4. **Expiry.** An episode is dropped from memory 30 days after its last evidence, an action 30 days after its time,
-//!    and a silence with its ends 366 days after its creation. Beyond 10,000 incidents, 100,000 actions or 10,000
+//!    and a silence with its ends 366 days after its creation. Beyond 20,000 incidents, 200,000 actions or 10,000
 //!    silences, the oldest are dropped. The logs keep everything.
 //!
 //! A new action is timed after all actions known to its author, up to ten minutes ahead of its clock, so a slow clock
@@ -125,8 +125,8 @@ impl Incidents {
             return;
         }
         self.act_on_silences(&recorded);
-        if let ActionKind::Failed(Failure { refused: true, via, .. }) = &recorded.action.kind {
-            self.report(Case::of_refusal(via, recorded.action.at, recorded.record));
+        if let Some(case) = Case::opened_by(&recorded) {
+            self.report(case);
         }
         for incident in recorded.action.incidents() {
             self.by_incident.entry(incident).or_default().insert(place);

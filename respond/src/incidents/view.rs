@@ -1,13 +1,14 @@
 //! Computes the current view of an incident: its merged ids, its state and its timeline.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use vigil_model::{EventId, IncidentId, SilenceId, Timestamp};
 
 use super::decided::Decided;
 use super::{Acknowledged, Case, Ending, Incidents, Resolved, names_of};
-use crate::action::Recorded;
+use crate::action::{ActionKind, Recorded};
+use crate::escalation::{Link, Position, StepRecord};
 use crate::silence::Silence;
 
 /// Timeouts that change an incident's state, in milliseconds.
@@ -82,6 +83,10 @@ pub struct Incident {
     pub changed: Timestamp,
     /// When its last evidence was due, or when it last became unattended. It is notified only while this is recent.
     pub fresh: Timestamp,
+    /// When it last became unattended again. Its escalation resumes then.
+    pub(crate) woke: Option<Timestamp>,
+    /// When it was last resolved or reopened. Its escalation starts anew after that.
+    pub(crate) restarted: Option<Timestamp>,
 }
 
 /// An entry in an incident's timeline.
@@ -114,6 +119,20 @@ impl Incidents {
     /// Returns every incident once, ordered by the id of its first case.
     pub fn all(&self, terms: &IncidentTimeouts, now: Timestamp) -> Vec<Incident> {
         self.named(self.cases.keys(), terms, now)
+    }
+
+    /// Returns the incidents that an acknowledgement link is about, as far as this node knows them.
+    pub fn of_link(&self, link: &Link, terms: &IncidentTimeouts, now: Timestamp) -> Vec<Incident> {
+        let mut names = vec![link.incident];
+        for recorded in self.actions.values() {
+            if let ActionKind::Attempt(notice) | ActionKind::Sent(notice) = &recorded.action.kind
+                && notice.thread == link.thread
+                && notice.repeat <= link.repeat
+            {
+                names.extend(recorded.action.incidents());
+            }
+        }
+        self.named(names.iter(), terms, now)
     }
 
     /// Returns the incidents that have one of these names, each once.
@@ -156,7 +175,17 @@ impl Incidents {
         if episode.to > episode.from {
             moments.push(TimelineEntry::LastEvidence(episode.to));
         }
-        moments.extend(self.about(&incident.names).cloned().map(TimelineEntry::Done));
+        let mut steps: BTreeMap<Position, Vec<&StepRecord>> = BTreeMap::new();
+        for recorded in self.about(&incident.names) {
+            if let ActionKind::Escalated(step) = &recorded.action.kind {
+                let shown = steps.entry(step.position).or_default();
+                if shown.iter().any(|earlier| step.repeats(earlier)) {
+                    continue;
+                }
+                shown.push(step);
+            }
+            moments.push(TimelineEntry::Done(recorded.clone()));
+        }
         moments.sort_by_key(TimelineEntry::at);
         moments
     }
@@ -184,6 +213,7 @@ impl Incidents {
         let changed = decided.changed.map_or(to, |changed| changed.max(to));
         let assigned = decided.assigned.clone();
         let taken_by = decided.taken_by.clone();
+        let Decided { woke, restarted, .. } = decided;
         let mut state = if case.episode.withdrawn {
             State::Withdrawn
         } else {
@@ -199,7 +229,7 @@ impl Incidents {
         if is_history && self.about(&names).next().is_none() {
             state = State::Historical;
         }
-        Incident { id: names[0], names, cases: ids, case, state, assigned, taken_by, changed, fresh }
+        Incident { id: names[0], names, cases: ids, case, state, assigned, taken_by, changed, fresh, woke, restarted }
     }
 }
 

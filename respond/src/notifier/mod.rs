@@ -10,12 +10,14 @@
 mod attempt;
 mod delivery_state;
 mod follow_up;
+mod escalate;
 mod label_waits;
 mod outcome;
 mod pacing;
 mod peer_view;
 mod render;
 mod replies;
+mod steps;
 mod survey;
 mod topic;
 mod why;
@@ -37,6 +39,7 @@ use delivery_state::{ATTEMPT, ATTEMPT_BY_MAIL, DeliveryState, REFUSED, STALE, Tu
 use follow_up::FollowUps;
 use label_waits::LabelWaits;
 use pacing::Pacer;
+use steps::Steps;
 use survey::Survey;
 use topic::{PendingNotification, Topic};
 
@@ -93,6 +96,8 @@ pub struct Notifier {
     /// The incidents that an evaluation surveys, so that its cost does not grow with history. See [`Survey::unsettled`].
     unsettled: BTreeSet<IncidentId>,
     label_waits: LabelWaits,
+    steps: Steps,
+    steps_due_since: escalate::DueSince,
     last_evaluation: Timestamp,
     wake_at: Option<Timestamp>,
 }
@@ -120,6 +125,8 @@ impl Notifier {
             steady: BTreeSet::new(),
             unsettled: BTreeSet::new(),
             label_waits: LabelWaits::default(),
+            steps: Steps::default(),
+            steps_due_since: BTreeMap::new(),
             last_evaluation: Timestamp::MIN,
             wake_at: None,
         }
@@ -190,6 +197,7 @@ impl Notifier {
         if now < self.last_evaluation {
             self.pacer.reset();
             self.unsettle_all();
+            self.steps.clock_went_back(now);
             self.last_evaluation = now;
             self.wake_at = Some(now);
         }
@@ -203,11 +211,9 @@ impl Notifier {
                 // All its present cases, because the new version may split the incident.
                 self.unsettled.extend(self.incidents.cases_of(case.episode.id));
             }
-            Input::Action(Recorded { record, action }) => {
-                self.unsettled.extend(action.incidents());
-                if let ActionKind::Failed(failure) = &action.kind {
-                    self.unsettled.insert(Case::of_refusal(&failure.via, action.at, *record).episode.id);
-                }
+            Input::Action(recorded) => {
+                self.unsettled.extend(recorded.action.incidents());
+                self.unsettled.extend(Case::opened_by(recorded).map(|case| case.episode.id));
             }
             Input::PeerView(_) | Input::Wake => {}
         }
@@ -281,7 +287,8 @@ impl Notifier {
 
     /// Appends a record that the notifier writes on its own, in no user's name.
     fn append(&self, kind: ActionKind, note: &str, now: Timestamp, effects: &mut Vec<Effect>) {
-        effects.push(Effect::Append(self.act("", note, kind, now)));
+        let note = escalate::impersonal_note(&kind, note);
+        effects.push(Effect::Append(self.act("", &note, kind, now)));
     }
 
     fn apply_action(&mut self, recorded: Recorded, now: Timestamp) {
@@ -313,6 +320,7 @@ impl Notifier {
             }
             _ => {}
         }
+        self.note_for_escalation(&recorded, now);
         self.incidents.act(recorded);
     }
 
@@ -345,7 +353,7 @@ impl Notifier {
         self.forget_refusals(now);
         let surveyed = self.incidents.named(self.unsettled.iter(), &self.settings.terms(), now);
         self.label_waits.update(&surveyed, &self.incidents, &self.settings, self.me, now);
-        let survey = Survey::new(surveyed, &self.incidents, &self.settings, &self.label_waits, now);
+        let survey = Survey::new(surveyed, self, now);
         self.follow_ups.forget(self.settings.give_up_after, now);
         let follow_ups = self.follow_up_tasks(&survey.incidents, now);
         // A claim may arrive before the evidence of its incident, so it is kept even without a topic.
@@ -355,6 +363,7 @@ impl Notifier {
         });
 
         let mut wake_at = earliest(self.next_change_by_time(now), self.label_waits.next_end(now));
+        wake_at = earliest(wake_at, self.escalate(&survey, now, effects));
         let mut decided = Vec::new();
         for topic in survey.topics.values() {
             // Taken out while `decide` borrows `self`.
@@ -500,7 +509,8 @@ impl Notifier {
             // Keeps `as_of` monotonic even if evidence was erased since the last notification.
             let last = self.incidents.last_notified(&incident.names, &topic.receiver, now);
             let as_of = last.map_or(incident.changed, |last| last.as_of.max(incident.changed));
-            notified.push(NotifiedIncident { incident: incident.id, as_of });
+            let page = notification.pages.get(&incident.id).copied();
+            notified.push(NotifiedIncident { incident: incident.id, as_of, page });
         }
         notified.sort_unstable();
         notified

@@ -6,21 +6,39 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_model::{IncidentId, Timestamp, TopicId};
 
 use super::delivery_state::STALE;
-use super::label_waits::LabelWaits;
+use super::steps::{NextStep, When};
+use super::{Notifier, earliest};
+use crate::escalation::PageId;
 use super::topic::{Entry, Topic};
 use crate::incidents::{Incident, Incidents, LastNotified, State};
 use crate::notice::Status;
-use crate::settings::{Inhibition, Settings};
+use crate::settings::{Destination, Inhibition, Settings};
 
 /// Incidents as of now, sorted into topics.
 pub(super) struct Survey {
     pub(super) incidents: Vec<Incident>,
     pub(super) topics: BTreeMap<TopicId, Topic>,
+    pub(super) escalations: Vec<Escalation>,
+    /// When the next page of a step that was already taken becomes due.
+    pub(super) next_page: Option<Timestamp>,
+}
+
+/// An incident that a route leads to a policy.
+pub(super) struct Escalation {
+    /// Its index in [`Survey::incidents`].
+    pub(super) incident: usize,
+    pub(super) route: usize,
+    pub(super) policy: String,
+    pub(super) next: NextStep,
+    /// Why it takes no steps now.
+    pub(super) paused: Option<Suppression>,
 }
 
 /// The kind of notification that one receiver needs about an incident.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum NotificationKind {
+    /// A step of an escalation pages the receiver.
+    Page(PageId),
     /// The receiver does not know that it is firing.
     First,
     /// The receiver knows, but it is still unacknowledged.
@@ -42,6 +60,8 @@ pub(super) enum Suppression {
     Muted(String),
     /// Without the labels of the alert, this node would apply the wrong routes and silences.
     Unlabelled,
+    /// The receiver has had its page, and is paged again only if a later step says so.
+    Paged,
     /// It was detected too late.
     Late,
     /// The receiver failed for so long that retries have stopped.
@@ -53,17 +73,16 @@ pub(super) enum Suppression {
 impl Survey {
     pub(super) fn new(
         surveyed: Vec<Incident>,
-        incidents: &Incidents,
-        settings: &Settings,
-        label_waits: &LabelWaits,
+        notifier: &Notifier,
         now: Timestamp,
     ) -> Survey {
+        let Notifier { incidents, settings, label_waits, .. } = notifier;
         let inhibited = inhibited(&settings.inhibitions, &surveyed);
-        let mut survey = Survey { topics: BTreeMap::new(), incidents: surveyed };
+        let mut survey = Survey { topics: BTreeMap::new(), incidents: surveyed, escalations: Vec::new(), next_page: None };
         for (place, inhibited) in inhibited.into_iter().enumerate() {
             let unlabelled = label_waits.holds_back(&survey.incidents[place], now).then_some(Suppression::Unlabelled);
             let suppression = unlabelled.or(inhibited.map(Suppression::Inhibited));
-            survey.add_to_topics(place, incidents, settings, suppression.as_ref(), now);
+            survey.add_to_topics(place, notifier, suppression.as_ref(), now);
         }
         let tried = |incident: &Incident, receiver: &str| incidents.was_tried(&incident.names, receiver);
         for topic in survey.topics.values_mut() {
@@ -80,8 +99,13 @@ impl Survey {
                 entry.kind,
                 NotificationKind::First
                     | NotificationKind::Repeat
+                    | NotificationKind::Page(_)
+                    | NotificationKind::Nothing(Suppression::Paged)
                     | NotificationKind::Nothing(Suppression::State | Suppression::Inhibited(_) | Suppression::Muted(_))
             );
+        }
+        for escalation in &self.escalations {
+            is_steady[escalation.incident] &= escalation.paused != Some(Suppression::Late);
         }
         let steady = self.incidents.iter().zip(is_steady).filter(|(_, is_steady)| *is_steady);
         // An incident may consist of several cases, and evidence goes to the newest.
@@ -110,36 +134,110 @@ impl Survey {
         unsettled.map(|(incident, _)| incident.case.episode.id).collect()
     }
 
-    fn add_to_topics(
+    fn add_to_topics(&mut self, place: usize, notifier: &Notifier, on_all_routes: Option<&Suppression>, now: Timestamp) {
+        let Notifier { incidents, settings, .. } = notifier;
+        // A receiver that several routes lead to is notified once, through the first route that is not muted.
+        let mut destinations = settings.destinations(&self.incidents[place].case.labels, now);
+        destinations.sort_by_key(|destination| destination.muted_by.is_some());
+        let lead_of = |destination: &Destination, is_direct| Lead {
+            route: destination.route,
+            suppression: on_all_routes.cloned().or(destination.muted_by.clone().map(Suppression::Muted)),
+            is_direct,
+            page: None,
+        };
+        let mut leads = Leads::new();
+        for destination in &destinations {
+            let channels = destination.receiver.as_ref().and_then(|name| settings.names.get(name));
+            for channel in channels.into_iter().flatten() {
+                leads.entry(channel).or_insert_with(|| lead_of(destination, true));
+            }
+        }
+        let mut policies = BTreeSet::new();
+        for destination in &destinations {
+            if let Some(policy) = &destination.policy
+                && policies.insert(policy)
+            {
+                self.add_escalation(place, policy, &lead_of(destination, false), &mut leads, notifier, now);
+            }
+        }
+
+        let incident = &self.incidents[place];
+        let detected_until = incidents.detected_until.map_or(now, |until| until.min(now));
+        for (receiver, lead) in leads {
+            let last = incidents.last_notified(&incident.names, receiver, now);
+            let kind = notification_kind(incident, last, lead.suppression.clone(), detected_until);
+            let kind = lead.refine(kind, settings, now);
+            let id = settings.topic(&settings.routes[lead.route], receiver, &incident.case.labels, &incident.id);
+            let topic = self.topics.entry(id).or_insert_with(|| Topic::new(id, lead.route, receiver.to_owned()));
+            topic.add(Entry { incident: place, last, kind }, now);
+        }
+    }
+
+    /// Adds the escalation of an incident by one policy, and leads to the channels that it pages or has paged.
+    fn add_escalation<'n>(
         &mut self,
         place: usize,
-        incidents: &Incidents,
-        settings: &Settings,
-        on_all_routes: Option<&Suppression>,
+        policy: &str,
+        lead: &Lead,
+        leads: &mut Leads<'n>,
+        notifier: &'n Notifier,
         now: Timestamp,
     ) {
+        let settings = &notifier.settings;
         let incident = &self.incidents[place];
-        let labels = &incident.case.labels;
-        // A receiver that several routes lead to is notified once, through the first route that is not muted.
-        let mut destinations = settings.destinations(labels, now);
-        destinations.sort_by_key(|destination| destination.muted_by.is_some());
-        let detected_until = incidents.detected_until.map_or(now, |until| until.min(now));
-        let mut led_to = BTreeSet::new();
-        for destination in destinations {
-            let suppression = on_all_routes.cloned().or(destination.muted_by.map(Suppression::Muted));
-            let route = &settings.routes[destination.route];
-            let channels = destination.receiver.and_then(|name| settings.names.get(&name));
-            for receiver in channels.into_iter().flatten() {
-                if !led_to.insert(receiver) {
-                    continue;
-                }
-                let last = incidents.last_notified(&incident.names, receiver, now);
-                let kind = notification_kind(incident, last, suppression.clone(), detected_until);
-                let id = settings.topic(route, receiver, labels, &incident.id);
-                let topic =
-                    self.topics.entry(id).or_insert_with(|| Topic::new(id, destination.route, receiver.clone()));
-                topic.add(Entry { incident: place, last, kind }, now);
+        let steps = notifier.steps.of(incident);
+        let next = steps.next(policy, settings.policies.get(policy));
+        let timely_for = settings.routes[lead.route].wait.saturating_add(settings.page_within);
+        let is_late = next.when == When::AfterGrouping && now > incident.fresh.plus_millis(timely_for);
+        let paused = match incident.state {
+            State::Open => lead.suppression.clone().or(is_late.then_some(Suppression::Late)),
+            _ => Some(Suppression::State),
+        };
+
+        // A channel that only other members have is left to them.
+        let is_configured = |channel: &str| settings.receivers.contains_key(channel);
+        for channel in steps.paged().filter(|channel| is_configured(channel)) {
+            leads.entry(channel).or_insert_with(|| lead.clone());
+        }
+        if paused.is_none() {
+            let owed = steps.owed(policy, now);
+            self.next_page = earliest(self.next_page, owed.next);
+            for (channel, page) in owed.due.into_iter().filter(|(channel, _)| is_configured(channel)) {
+                let known = leads.entry(channel).or_insert_with(|| lead.clone());
+                known.page = known.page.into_iter().chain([page]).max_by_key(|(_, due)| *due);
+                // Another route to the same channel may be muted.
+                known.suppression = None;
             }
+        }
+        self.escalations.push(Escalation { incident: place, route: lead.route, policy: policy.to_owned(), next, paused });
+    }
+}
+
+/// What leads an incident to each channel.
+type Leads<'n> = BTreeMap<&'n str, Lead>;
+
+#[derive(Clone)]
+struct Lead {
+    route: usize,
+    suppression: Option<Suppression>,
+    /// Whether the route names the receiver itself, and so sends it reminders.
+    is_direct: bool,
+    /// The page that a policy owes the channel, and since when.
+    page: Option<(PageId, Timestamp)>,
+}
+
+impl Lead {
+    /// A policy decides by itself when a channel hears of an open incident.
+    fn refine(&self, kind: NotificationKind, settings: &Settings, now: Timestamp) -> NotificationKind {
+        if !matches!(kind, NotificationKind::First | NotificationKind::Repeat) {
+            return kind;
+        }
+        let retried_for = settings.give_up_after.max(settings.page_within);
+        match self.page {
+            Some((page, due)) if now <= due.plus_millis(retried_for) => NotificationKind::Page(page),
+            _ if self.is_direct => kind,
+            Some(_) => NotificationKind::Nothing(Suppression::GivenUp),
+            None => NotificationKind::Nothing(Suppression::Paged),
         }
     }
 }

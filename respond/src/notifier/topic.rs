@@ -1,11 +1,12 @@
 //! Topics group incidents for one receiver, and determine the next notification.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{Hash, IncidentId, NoticeId, Timestamp, TopicId};
 
 use super::survey::{NotificationKind, Suppression, Survey};
+use crate::escalation::PageId;
 use crate::incidents::{Incident, LastNotified};
 use crate::limits::NOTICE_INCIDENTS_MAX;
 use crate::notice::Status;
@@ -39,6 +40,8 @@ pub(super) struct PendingNotification<'s> {
     /// Those of them that the receiver recently learned of in this thread, and that only accompany new ones. Its record
     /// omits them; otherwise a busy topic would record every open incident at each interval.
     pub(super) known: BTreeSet<IncidentId>,
+    /// The pages of escalations that it delivers.
+    pub(super) pages: BTreeMap<IncidentId, PageId>,
     /// The earliest time to send it.
     pub(super) not_before: Timestamp,
     /// `None` starts a thread.
@@ -59,6 +62,7 @@ pub(super) struct Thread {
 /// Why a topic needs a notification.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Occasion {
+    Page,
     NewIncident,
     Reminder,
     AllResolved,
@@ -67,17 +71,18 @@ enum Occasion {
 impl Occasion {
     fn status(self) -> Status {
         match self {
-            Occasion::NewIncident | Occasion::Reminder => Status::Firing,
+            Occasion::Page | Occasion::NewIncident | Occasion::Reminder => Status::Firing,
             Occasion::AllResolved => Status::Resolved,
         }
     }
 
-    /// Returns the kinds of the entries that the notification includes.
-    fn included_kinds(self) -> &'static [NotificationKind] {
+    /// Whether the notification includes entries of this kind.
+    fn includes(self, kind: &NotificationKind) -> bool {
         match self {
-            Occasion::NewIncident => &[NotificationKind::First, NotificationKind::Repeat],
-            Occasion::Reminder => &[NotificationKind::Repeat],
-            Occasion::AllResolved => &[NotificationKind::Resolved],
+            Occasion::Page => matches!(kind, NotificationKind::Page(_) | NotificationKind::First),
+            Occasion::NewIncident => matches!(kind, NotificationKind::First | NotificationKind::Repeat),
+            Occasion::Reminder => *kind == NotificationKind::Repeat,
+            Occasion::AllResolved => *kind == NotificationKind::Resolved,
         }
     }
 }
@@ -138,6 +143,8 @@ impl Topic {
         let wants_resolved = settings.receivers.get(&self.receiver).is_some_and(|receiver| receiver.resolved);
         let occasion = self.occasion(survey, wants_resolved)?;
         let not_before = match occasion {
+            // The policy has done the grouping and the waiting.
+            Occasion::Page => pending_since,
             Occasion::NewIncident => {
                 let after_grouping = pending_since.plus_millis(route.wait);
                 if self.may_skip_interval(survey) {
@@ -149,10 +156,9 @@ impl Topic {
             Occasion::Reminder => self.after_last(route.repeat),
             Occasion::AllResolved => self.after_last(route.interval),
         };
-        let kinds = occasion.included_kinds();
-        let incidents = self.worst_first(survey, kinds);
+        let incidents = self.worst_first(survey, occasion);
         let thread = self.thread(survey, wants_resolved);
-        let included = self.entries.iter().filter(|entry| kinds.contains(&entry.kind));
+        let included = self.entries.iter().filter(|entry| occasion.includes(&entry.kind));
         let previous = included.filter_map(|entry| entry.last).max().map(|last| last.thread);
         let known = match thread {
             Some(thread) if occasion == Occasion::NewIncident => {
@@ -160,12 +166,17 @@ impl Topic {
             }
             _ => BTreeSet::new(),
         };
-        Some(PendingNotification { status: occasion.status(), incidents, known, not_before, thread, previous })
+        let page_of = |entry: &Entry| Some((survey.incidents[entry.incident].id, entry.page()?));
+        let pages = self.entries.iter().filter_map(page_of).collect();
+        Some(PendingNotification { status: occasion.status(), incidents, known, pages, not_before, thread, previous })
     }
 
     /// Returns the most urgent reason for a notification.
     fn occasion(&self, survey: &Survey, wants_resolved: bool) -> Option<Occasion> {
         let has = |kind: NotificationKind| self.entries.iter().any(|entry| entry.kind == kind);
+        if self.entries.iter().any(|entry| entry.page().is_some()) {
+            return Some(Occasion::Page);
+        }
         if has(NotificationKind::First) {
             return Some(Occasion::NewIncident);
         }
@@ -222,12 +233,12 @@ impl Topic {
         Some(Thread { first: first.thread, sent: first.repeat.saturating_add(1) })
     }
 
-    fn worst_first<'s>(&self, survey: &'s Survey, kinds: &[NotificationKind]) -> Vec<&'s Incident> {
+    fn worst_first<'s>(&self, survey: &'s Survey, occasion: Occasion) -> Vec<&'s Incident> {
         let rank = |entry: &&Entry| {
             let incident = &survey.incidents[entry.incident];
             (Reverse(incident.case.episode.severity), incident.case.episode.from, incident.id)
         };
-        let mut entries: Vec<&Entry> = self.entries.iter().filter(|entry| kinds.contains(&entry.kind)).collect();
+        let mut entries: Vec<&Entry> = self.entries.iter().filter(|entry| occasion.includes(&entry.kind)).collect();
         // Beyond the limit, reminders give way to incidents that the receiver does not know.
         entries.sort_by_key(|entry| (entry.kind == NotificationKind::Repeat, rank(entry)));
         entries.truncate(NOTICE_INCIDENTS_MAX);
@@ -237,6 +248,13 @@ impl Topic {
 }
 
 impl Entry {
+    fn page(&self) -> Option<PageId> {
+        match self.kind {
+            NotificationKind::Page(page) => Some(page),
+            _ => None,
+        }
+    }
+
     /// Whether the incident is ongoing and the receiver knows that.
     fn is_known_to_go_on(&self, survey: &Survey) -> bool {
         let was_notified = self.last.is_some_and(|last| last.status == Status::Firing);

@@ -5,17 +5,19 @@ use std::collections::BTreeMap;
 use vigil_model::{IncidentId, NodeId, SilenceId, Timestamp};
 
 use super::Notifier;
-use super::survey::{NotificationKind, Suppression, Survey};
+use super::steps::When;
+use super::survey::{Escalation, NotificationKind, Suppression, Survey};
 use super::topic::{Entry, Topic};
 use super::withheld::Progress;
 use crate::action::{ActionKind, NoticeRecord, Recorded};
+use crate::escalation::StepRecord;
 use crate::incidents::{Incident, State, TimelineEntry};
 
 impl Notifier {
     /// Describes the past and pending notifications of an incident, as this node knows them. Empty if there is no such
     /// incident.
     pub fn why(&self, name: &IncidentId, now: Timestamp) -> Vec<String> {
-        let survey = Survey::new(self.incidents(now), &self.incidents, &self.settings, &self.label_waits, now);
+        let survey = Survey::new(self.incidents(now), self, now);
         let Some(place) = survey.incidents.iter().position(|incident| incident.names.contains(name)) else {
             return Vec::new();
         };
@@ -29,11 +31,34 @@ impl Notifier {
         let topics = survey.topics.values();
         let meant = topics.flat_map(|topic| topic.entries.iter().map(move |entry| (topic, entry)));
         let meant: Vec<_> = meant.filter(|(_, entry)| entry.incident == place).collect();
-        if meant.is_empty() {
+        let escalations: Vec<_> = survey.escalations.iter().filter(|it| it.incident == place).collect();
+        if meant.is_empty() && escalations.is_empty() {
             sentences.push("It matches no route, so no one is notified.".to_owned());
         }
         sentences.extend(meant.into_iter().map(|(topic, entry)| self.next(topic, entry, &survey, now)));
+        sentences.extend(escalations.into_iter().map(|escalation| self.next_step(escalation, &survey)));
         sentences
+    }
+
+    fn next_step(&self, escalation: &Escalation, survey: &Survey) -> String {
+        let Escalation { policy, next, .. } = escalation;
+        let stage = next.stage;
+        match (&escalation.paused, next.when) {
+            (Some(Suppression::State), _) => format!("Policy {policy} does not escalate it in this state."),
+            (Some(suppression), _) => self.silent(&format!("Policy {policy}"), suppression, survey),
+            (None, When::At(at)) => format!("Unless it is acknowledged, policy {policy} goes on to {stage} at {at}."),
+            (None, When::Now) => format!("Policy {policy} is about to resume with {stage}."),
+            (None, When::AfterGrouping) => format!("Policy {policy} begins when the route's `group_wait` has passed."),
+        }
+    }
+
+    fn escalated(&self, recorded: &Recorded, step: &StepRecord) -> String {
+        let StepRecord { policy, stage, .. } = step;
+        let at = recorded.action.at;
+        let by = self.node(&recorded.author());
+        let side = if step.unheard.is_empty() { "" } else { ", which did not reach all members," };
+        let pages = self.settings.describe_pages(step);
+        format!("At {at}, {by}{side} escalated it to {stage} of policy {policy}, which {pages}.")
     }
 
     fn state(&self, incident: &Incident) -> String {
@@ -41,12 +66,13 @@ impl Notifier {
             State::Open => "It is open and not acknowledged.".to_owned(),
             State::Acknowledged(taken) => {
                 let until = taken.until.map_or_else(String::new, |until| format!(" until {until}"));
-                format!("It is acknowledged by {}{until}.", taken.by.join(", "))
+                let names: Vec<String> = taken.by.iter().map(|by| self.settings.actor_name(by)).collect();
+                format!("It is acknowledged by {}{until}.", names.join(", "))
             }
             State::Resolved(resolved) if resolved.by.is_empty() => {
                 format!("It is resolved: a node observed at {} that the problem is gone.", resolved.at)
             }
-            State::Resolved(resolved) => format!("{} resolved it at {}.", resolved.by, resolved.at),
+            State::Resolved(resolved) => format!("{} resolved it at {}.", self.settings.actor_name(&resolved.by), resolved.at),
             State::Quiet => "It was resolved automatically after a time without new evidence.".to_owned(),
             State::Withdrawn => {
                 "It is resolved: its rule was disabled, or its evidence was erased or superseded by late events."
@@ -82,6 +108,7 @@ impl Notifier {
         for moment in self.incidents.timeline(incident) {
             let TimelineEntry::Done(recorded) = moment else { continue };
             match &recorded.action.kind {
+                ActionKind::Escalated(step) => sentences.push(self.escalated(&recorded, step)),
                 ActionKind::Sent(notice_record) => {
                     unconfirmed.remove(&notice_record.receiver);
                     sentences.push(self.sent(&recorded, notice_record));
@@ -93,7 +120,8 @@ impl Notifier {
                 _ => {}
             }
         }
-        let tried = |(receiver, (since, turns))| {
+        let tried = |(receiver, (since, turns)): (String, _)| {
+            let receiver = self.settings.channel_name(&receiver);
             let turns = if turns == 1 { "one turn".to_owned() } else { format!("{turns} turns") };
             format!("{receiver} was tried in {turns} since {since}, but has not confirmed delivery.")
         };
@@ -108,19 +136,19 @@ impl Notifier {
         let instead = if notice_record.via == notice_record.receiver {
             String::new()
         } else {
-            format!(", in place of {}, which rejects notifications", notice_record.receiver)
+            format!(", in place of {}, which rejects notifications", self.settings.channel_name(&notice_record.receiver))
         };
         format!(
             "{} was notified at {at} by {by}, {place} in the order{instead} (notification {}).",
-            notice_record.via, notice_record.notice
+            self.settings.channel_name(&notice_record.via), notice_record.notice
         )
     }
 
     fn next(&self, topic: &Topic, entry: &Entry, survey: &Survey, now: Timestamp) -> String {
-        let receiver = &topic.receiver;
+        let receiver = &self.settings.channel_name(&topic.receiver);
         match &entry.kind {
             NotificationKind::Nothing(suppression) => self.silent(receiver, suppression, survey),
-            NotificationKind::First | NotificationKind::Repeat | NotificationKind::Resolved => {
+            NotificationKind::Page(_) | NotificationKind::First | NotificationKind::Repeat | NotificationKind::Resolved => {
                 self.due(topic, survey, now)
             }
         }
@@ -142,6 +170,7 @@ impl Notifier {
             Suppression::Unlabelled => {
                 format!("{receiver} is not notified by this node, which lacks the event with the alert's labels.")
             }
+            Suppression::Paged => format!("{receiver} is paged again only if a later step says so."),
             Suppression::Late => format!("{receiver} is not notified: the incident was detected too late."),
             Suppression::GivenUp => format!("{receiver} is no longer retried: delivery kept failing for too long."),
             Suppression::Outdated => format!("{receiver} was already notified by a node with more recent information."),
@@ -149,7 +178,7 @@ impl Notifier {
     }
 
     fn due(&self, topic: &Topic, survey: &Survey, now: Timestamp) -> String {
-        let receiver = &topic.receiver;
+        let receiver = self.settings.channel_name(&topic.receiver);
         let (via, turn) = match self.progress(topic, survey, now) {
             Progress::InFlight { since } => {
                 return format!("This node has been trying to notify {receiver} since {since}.");
@@ -158,8 +187,8 @@ impl Notifier {
                 return format!("{receiver} is notified when all incidents of its group are resolved.");
             }
             Progress::NotDue { until } => return format!("{receiver} will next be notified at {until}."),
-            Progress::CannotNotify { via } => return format!("This node cannot notify {via}; other members do."),
-            Progress::Due { via, turn } => (via, turn),
+            Progress::CannotNotify { via } => return format!("This node cannot notify {}; other members do.", self.settings.channel_name(via)),
+            Progress::Due { via, turn } => (self.settings.channel_name(via), turn),
         };
         if self.pacer.earliest(via, now, 0) > now {
             return format!("{via} is at its rate limit; this node will notify it at {} or later.", turn.at);

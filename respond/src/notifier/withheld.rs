@@ -16,7 +16,7 @@ use crate::incidents::State;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Withheld {
     pub incident: IncidentId,
-    /// The id of the channel; `None` if the incident has no route.
+    /// The id of the channel; `None` if the incident has no route, or its escalation is paused.
     pub receiver: Option<String>,
     pub reason: WithheldReason,
 }
@@ -94,7 +94,7 @@ impl Notifier {
     /// Returns what this node withholds. Incidents that are over are left out once no receiver needs to hear of them.
     pub fn withheld(&self, now: Timestamp) -> BTreeSet<Withheld> {
         let surveyed = self.incidents.named(self.unsettled.iter(), &self.settings.terms(), now);
-        let survey = Survey::new(surveyed, &self.incidents, &self.settings, &self.label_waits, now);
+        let survey = Survey::new(surveyed, self, now);
         let mut unrouted: BTreeSet<IncidentId> = survey.incidents.iter().map(|incident| incident.id).collect();
         let mut withheld = BTreeSet::new();
         for topic in survey.topics.values() {
@@ -105,6 +105,14 @@ impl Notifier {
                 if let Some(reason) = self.reason(entry, &progress, &survey) {
                     withheld.insert(Withheld { incident, receiver: Some(topic.receiver.clone()), reason });
                 }
+            }
+        }
+        for escalation in &survey.escalations {
+            let incident = survey.incidents[escalation.incident].id;
+            unrouted.remove(&incident);
+            if let Some(suppression) = &escalation.paused {
+                let reason = suppressed(suppression, escalation.incident, &survey);
+                withheld.insert(Withheld { incident, receiver: None, reason });
             }
         }
         let without_route = |incident| Withheld { incident, receiver: None, reason: WithheldReason::NoRoute };
@@ -134,7 +142,7 @@ impl Notifier {
     /// Returns `None` while this node is sending the notification.
     fn reason(&self, entry: &Entry, progress: &Progress<'_>, survey: &Survey) -> Option<WithheldReason> {
         if let NotificationKind::Nothing(suppression) = &entry.kind {
-            return Some(suppressed(suppression, entry, survey));
+            return Some(suppressed(suppression, entry.incident, survey));
         }
         Some(match progress {
             Progress::InFlight { .. } => return None,
@@ -151,9 +159,9 @@ impl Notifier {
     }
 }
 
-fn suppressed(suppression: &Suppression, entry: &Entry, survey: &Survey) -> WithheldReason {
+fn suppressed(suppression: &Suppression, place: usize, survey: &Survey) -> WithheldReason {
     match suppression {
-        Suppression::State => match survey.incidents[entry.incident].state {
+        Suppression::State => match survey.incidents[place].state {
             State::Acknowledged(_) => WithheldReason::Acknowledged,
             State::Silenced { .. } => WithheldReason::Silenced,
             State::Historical => WithheldReason::Historical,
@@ -163,6 +171,7 @@ fn suppressed(suppression: &Suppression, entry: &Entry, survey: &Survey) -> With
         Suppression::Inhibited(by) => WithheldReason::Inhibited { by: survey.incidents[*by].id },
         Suppression::Muted(_) => WithheldReason::Muted,
         Suppression::Unlabelled => WithheldReason::Unlabelled,
+        Suppression::Paged => WithheldReason::AlreadyNotified,
         Suppression::Late => WithheldReason::Late,
         Suppression::GivenUp => WithheldReason::GivenUp,
         Suppression::Outdated => WithheldReason::Outdated,

@@ -56,6 +56,10 @@ fn unreachable(settings: &Settings, parent: &Route, hints: &mut Vec<Fault>) {
 }
 
 fn unused(settings: &Settings, hints: &mut Vec<Fault>) {
+    // Policies name receivers too, and they are not in this file.
+    if settings.routes.iter().any(|route| route.policy.is_some()) {
+        return;
+    }
     let routed = settings.routes.iter().filter_map(|route| route.receiver.as_ref());
     let fallbacks = settings.receivers.values().filter_map(|receiver| receiver.fallback.as_ref());
     let used: BTreeSet<&String> = routed.chain(fallbacks).collect();

@@ -17,6 +17,7 @@ pub use inhibition::Inhibition;
 pub use route::{Destination, GroupBy, Route};
 pub use times::{Period, Times};
 
+use crate::escalation::Policy;
 use crate::incidents::IncidentTimeouts;
 
 /// The parsed `alerts:` section. Durations are in milliseconds.
@@ -36,6 +37,8 @@ pub struct Settings {
     pub receivers: BTreeMap<String, Receiver>,
     /// The route tree. The first is the root; each lists its children.
     pub routes: Vec<Route>,
+    /// The active escalation policies, by id.
+    pub policies: BTreeMap<String, Policy>,
     /// Rules by which incidents suppress the notifications of others.
     pub inhibitions: Vec<Inhibition>,
     /// Named time intervals.
@@ -93,6 +96,7 @@ impl Default for Settings {
             names: BTreeMap::new(),
             receivers: BTreeMap::new(),
             routes: Vec::new(),
+            policies: BTreeMap::new(),
             inhibitions: Vec::new(),
             times: BTreeMap::new(),
             cut_off_wait: BTreeMap::new(),
@@ -115,7 +119,7 @@ impl Settings {
     /// Returns the timeouts that change an incident's state.
     pub fn terms(&self) -> IncidentTimeouts {
         let waits =
-            self.routes.iter().filter(|route| route.receiver.is_some()).map(|route| route.wait + route.interval);
+            self.routes.iter().filter(|route| route.notifies()).map(|route| route.wait + route.interval);
         IncidentTimeouts {
             resolve_after: self.resolve_after,
             late_after: waits.max().map(|wait| wait + self.page_within),

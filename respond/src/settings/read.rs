@@ -11,7 +11,7 @@ use super::times::{parse_days, parse_minute};
 use super::{GroupBy, HOUR, Inhibition, MINUTE, Period, Receiver, Route, Settings, Times};
 use crate::channel::{lacks_recipient, split};
 use crate::label_matcher::LabelMatcher;
-use crate::limits::{LABEL_TESTS_MAX, ROUTES_MAX};
+use crate::limits::{ACTION_NAME_BYTES_MAX, LABEL_TESTS_MAX, ROUTES_MAX};
 
 /// Maximum of any duration in the settings.
 const SPAN_MAX: Duration = Duration::from_secs(30 * 86_400);
@@ -198,6 +198,7 @@ fn usual_route(at: Place) -> Route {
         at,
         tests: Vec::new(),
         receiver: None,
+        policy: None,
         group_by: GroupBy::Labels(vec!["rule".to_owned()]),
         wait: 5_000,
         interval: 5 * MINUTE,
@@ -232,14 +233,19 @@ impl Routes<'_, '_> {
         }
         let mut options = Options::of(node, subject, self.faults);
         let receiver = options.text("receiver");
+        let policy = options.read("policy", policy_id);
+        // A route that names either target inherits neither.
+        let inherits = receiver.is_none() && policy.is_none();
         let route = Route {
             at: node.at,
             tests: tests(&mut options, "match"),
             receiver: match receiver {
                 Some((_, NO_RECEIVER)) => None,
                 Some((_, name)) => Some(name.to_owned()),
-                None => parent.receiver.clone(),
+                None if inherits => parent.receiver.clone(),
+                None => None,
             },
+            policy: if inherits { parent.policy.clone() } else { policy },
             group_by: group_by(&mut options).unwrap_or_else(|| parent.group_by.clone()),
             wait: span(&mut options, "group_wait", parent.wait),
             interval: span(&mut options, "group_interval", parent.interval),
@@ -260,6 +266,12 @@ impl Routes<'_, '_> {
         self.settings.routes[place].children = children;
         Some(place)
     }
+}
+
+/// Whether the policy exists is not checked: it is a document, and may arrive later.
+fn policy_id(text: &str) -> Result<String, &'static str> {
+    let fits = (1..=ACTION_NAME_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_whitespace);
+    if fits { Ok(text.to_owned()) } else { Err("expected the id of an escalation policy, such as `payments`") }
 }
 
 fn group_by(options: &mut Options<'_, '_>) -> Option<GroupBy> {

@@ -20,6 +20,8 @@ pub struct Route {
     pub tests: Vec<LabelMatcher>,
     /// The receiver; `None` notifies no one.
     pub receiver: Option<String>,
+    /// The id of the escalation policy that pages, besides any receiver.
+    pub policy: Option<String>,
     /// How incidents are grouped into notifications.
     pub group_by: GroupBy,
     /// How long the first notification waits for more incidents of its group.
@@ -38,6 +40,13 @@ pub struct Route {
     pub children: Vec<usize>,
 }
 
+impl Route {
+    /// Whether it leads to a receiver or a policy.
+    pub(crate) fn notifies(&self) -> bool {
+        self.receiver.is_some() || self.policy.is_some()
+    }
+}
+
 /// How incidents are grouped into notifications.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GroupBy {
@@ -54,6 +63,8 @@ pub struct Destination {
     pub route: usize,
     /// The receiver; `None` if the route notifies no one.
     pub receiver: Option<String>,
+    /// The id of its escalation policy.
+    pub policy: Option<String>,
     /// The time interval that currently mutes the route.
     pub muted_by: Option<String>,
 }
@@ -68,6 +79,7 @@ impl Settings {
         let destination = |route: usize| Destination {
             route,
             receiver: self.routes[route].receiver.clone(),
+            policy: self.routes[route].policy.clone(),
             muted_by: self.muted_by(&self.routes[route], now),
         };
         routes.into_iter().map(destination).collect()

@@ -11,7 +11,7 @@ use crate::support::{START, after};
 
 pub(crate) fn notice_record(incidents: &[IncidentId], as_of: Timestamp) -> NoticeRecord {
     let mut notified: Vec<NotifiedIncident> =
-        incidents.iter().map(|incident| NotifiedIncident { incident: *incident, as_of }).collect();
+        incidents.iter().map(|incident| NotifiedIncident { incident: *incident, as_of, page: None }).collect();
     notified.sort_unstable();
     NoticeRecord {
         notice: NoticeId([1; 16]),

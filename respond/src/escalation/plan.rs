@@ -1,0 +1,238 @@
+//! Says whom a stage of a policy pages at an instant. The notifier and the preview both use it.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use vigil_model::{Severity, Timestamp};
+
+use super::{Gap, Policy, Stage, StepRecord, Target, TargetKind, person_of};
+use crate::limits::STEP_PAGES_MAX;
+use crate::people::{Page, Person};
+use crate::settings::Settings;
+
+/// What happens at one stage.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Plan {
+    pub at: Timestamp,
+    pub stage: Stage,
+    pub pages: Vec<Page>,
+    /// Milliseconds until the next stage; `None` after the last one.
+    pub wait: Option<i64>,
+    pub gap: Option<Gap>,
+    /// Who is not paged. It holds names, so it is only ever shown.
+    pub skipped: Vec<Skipped>,
+}
+
+/// Why somebody is not paged.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Skipped {
+    Unknown(Target),
+    NobodyOnCall { schedule: String },
+    EmptyGroup { group: String },
+    NoContactMethod { person: String },
+    QuietHours { person: String },
+    TooManyPages,
+}
+
+impl fmt::Display for Skipped {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Skipped::Unknown(target) => write!(f, "there is no {target}"),
+            Skipped::NobodyOnCall { schedule } => write!(f, "nobody is on call in schedule `{schedule}`"),
+            Skipped::EmptyGroup { group } => write!(f, "group `{group}` has no members"),
+            Skipped::NoContactMethod { person } => write!(f, "{person} has no contact method for this severity"),
+            Skipped::QuietHours { person } => write!(f, "{person} has quiet hours"),
+            Skipped::TooManyPages => write!(f, "a step sends at most {STEP_PAGES_MAX} pages"),
+        }
+    }
+}
+
+impl Settings {
+    /// Plans a stage that begins at `at`. `policy` is `None` if the route names one that is not active.
+    pub fn plan(&self, policy: Option<&Policy>, stage: Stage, severity: Severity, at: Timestamp) -> Plan {
+        let plan = Plan { at, stage, pages: Vec::new(), wait: None, gap: None, skipped: Vec::new() };
+        let mut planner = Planner { settings: self, severity, plan };
+        match (policy, stage) {
+            (None, _) => {
+                planner.plan.stage = Stage::NoPolicy;
+                planner.note_gap(Gap::NoPolicy);
+                planner.add_default_receivers();
+            }
+            (Some(policy), Stage::Step { step, .. }) if (step as usize) < policy.steps.len() => {
+                planner.add_step(policy, step as usize);
+            }
+            (Some(policy), Stage::LastResort) => planner.add_last_resort(policy),
+            // The policy has changed since the incident reached this stage.
+            (Some(policy), _) => return self.plan(Some(policy), policy.after(stage), severity, at),
+        }
+        planner.finish()
+    }
+
+    /// Plans all stages for an incident that is first paged at `at` and never acknowledged.
+    pub fn preview(&self, policy: &Policy, severity: Severity, mut at: Timestamp) -> Vec<Plan> {
+        let mut plans = Vec::new();
+        let mut stage = Stage::FIRST;
+        loop {
+            let plan = self.plan(Some(policy), stage, severity, at);
+            let wait = plan.wait;
+            plans.push(plan);
+            let Some(wait) = wait else { return plans };
+            at = at.plus_millis(wait);
+            stage = policy.after(stage);
+        }
+    }
+
+    /// Describes the names in a policy that this node does not know.
+    pub fn policy_problems(&self, policy: &Policy) -> Vec<String> {
+        let is_known = |target: &Target| match target.kind {
+            TargetKind::Person => self.people.find(&target.name).is_some(),
+            TargetKind::Schedule => self.schedules.contains_key(&target.name),
+            TargetKind::Group => self.people.group(&target.name).is_some(),
+            TargetKind::Receiver => self.names.contains_key(&target.name),
+        };
+        let unknown = policy.targets().filter(|target| !is_known(target));
+        unknown.map(|target| Skipped::Unknown(target.clone()).to_string()).collect()
+    }
+
+    /// Returns a channel id as people read it: `ana/sms` for a person's channel. Never record the result.
+    pub fn channel_name(&self, channel: &str) -> String {
+        match (person_of(channel), channel.splitn(3, '/').last()) {
+            (Some(id), Some(method)) => format!("{}/{method}", self.person_name(id)),
+            _ => channel.to_owned(),
+        }
+    }
+
+    /// Returns the actor of an action as people read it. Never record the result.
+    pub fn actor_name(&self, actor: &str) -> String {
+        let person = actor.strip_prefix("user:").and_then(|id| self.people.find(id));
+        person.map_or(actor, |person| &person.name).to_owned()
+    }
+
+    /// Says whom a step pages, as in `pages ana, ops; nobody is on call`. Never record the result.
+    pub fn describe_pages(&self, step: &StepRecord) -> String {
+        let channels = step.pages.iter().map(|page| page.channel.as_str());
+        let mut names: Vec<&str> =
+            channels.map(|channel| person_of(channel).map_or(channel, |id| self.person_name(id))).collect();
+        names.dedup();
+        match (step.gap, names.is_empty()) {
+            (Some(gap), true) => format!("pages nobody; {gap}"),
+            (Some(gap), false) => format!("pages {}; {gap}", names.join(", ")),
+            (None, true) => "pages nobody, because of quiet hours".to_owned(),
+            (None, false) => format!("pages {}", names.join(", ")),
+        }
+    }
+
+    fn person_name(&self, id: &str) -> &str {
+        self.people.find(id).map_or("(unknown person)", |person| &person.name)
+    }
+}
+
+struct Planner<'s> {
+    settings: &'s Settings,
+    severity: Severity,
+    plan: Plan,
+}
+
+impl<'s> Planner<'s> {
+    fn add_step(&mut self, policy: &Policy, index: usize) {
+        let step = &policy.steps[index];
+        step.targets.iter().for_each(|target| self.add_target(target));
+        // There is nobody to wait for. The last step waits anyway, or all rounds could pass at once.
+        let is_skipped = self.plan.pages.is_empty() && index + 1 < policy.steps.len();
+        self.plan.wait = Some(if is_skipped { 0 } else { step.wait });
+        if self.plan.gap.is_some() {
+            self.add_last_resort(policy);
+        }
+    }
+
+    fn add_last_resort(&mut self, policy: &Policy) {
+        let before = self.plan.pages.len();
+        policy.last_resort.iter().for_each(|target| self.add_target(target));
+        if self.plan.pages.len() == before && self.plan.gap.is_some() {
+            self.add_default_receivers();
+        }
+    }
+
+    /// Adds the receiver of the topmost route, or else all receivers: a page to the wrong one is better than none.
+    fn add_default_receivers(&mut self) {
+        let settings = self.settings;
+        let of_root = settings.routes.first().and_then(|root| settings.names.get(root.receiver.as_ref()?));
+        match of_root {
+            Some(channels) => self.add_channels(channels.iter()),
+            None => self.add_channels(settings.names.values().flatten()),
+        }
+    }
+
+    fn add_target(&mut self, target: &Target) {
+        let settings = self.settings;
+        let name = &target.name;
+        let added = match target.kind {
+            TargetKind::Receiver => settings.names.get(name).map(|channels| self.add_channels(channels.iter())),
+            TargetKind::Person => settings.people.find(name).map(|person| self.add_people(&[person])),
+            TargetKind::Group => settings.people.group(name).map(|members| self.add_group(name, &members)),
+            TargetKind::Schedule => {
+                settings.schedules.get(name).map(|schedule| self.add_on_call(name, schedule.on_call(self.plan.at)))
+            }
+        };
+        if added.is_none() {
+            self.plan.skipped.push(Skipped::Unknown(target.clone()));
+            self.note_gap(Gap::Unreachable);
+        }
+    }
+
+    fn add_channels(&mut self, channels: impl Iterator<Item = &'s String>) {
+        self.plan.pages.extend(channels.map(|channel| Page { channel: channel.clone(), after_ms: 0 }));
+    }
+
+    fn add_group(&mut self, group: &str, members: &[&Person]) {
+        if members.is_empty() {
+            self.plan.skipped.push(Skipped::EmptyGroup { group: group.to_owned() });
+        }
+        self.add_people(members);
+    }
+
+    fn add_on_call(&mut self, schedule: &str, names: Vec<String>) {
+        if names.is_empty() {
+            self.plan.skipped.push(Skipped::NobodyOnCall { schedule: schedule.to_owned() });
+            self.note_gap(Gap::NobodyOnCall);
+        }
+        for name in names {
+            self.add_target(&Target { kind: TargetKind::Person, name });
+        }
+    }
+
+    /// It is a gap if none of them has a contact method. Quiet hours are intended, and so are no gap.
+    fn add_people(&mut self, people: &[&Person]) {
+        let mut is_covered = false;
+        for person in people {
+            let pages = person.pages(self.severity, self.plan.at);
+            if !pages.is_empty() {
+                is_covered = true;
+                self.plan.pages.extend(pages);
+            } else if person.is_quiet(self.severity, self.plan.at) {
+                is_covered = true;
+                self.plan.skipped.push(Skipped::QuietHours { person: person.name.clone() });
+            } else {
+                self.plan.skipped.push(Skipped::NoContactMethod { person: person.name.clone() });
+            }
+        }
+        if !is_covered {
+            self.note_gap(Gap::Unreachable);
+        }
+    }
+
+    fn note_gap(&mut self, gap: Gap) {
+        self.plan.gap = self.plan.gap.max(Some(gap));
+    }
+
+    fn finish(mut self) -> Plan {
+        let mut seen = BTreeSet::new();
+        self.plan.pages.retain(|page| seen.insert((page.channel.clone(), page.after_ms)));
+        if self.plan.pages.len() > STEP_PAGES_MAX {
+            self.plan.pages.truncate(STEP_PAGES_MAX);
+            self.plan.skipped.push(Skipped::TooManyPages);
+            self.note_gap(Gap::Unreachable);
+        }
+        self.plan
+    }
+}

@@ -1,0 +1,172 @@
+//! Takes the steps of escalations when they are due.
+//!
+//! Any member may take a step. If several do, their pages have the same ids and are still sent once, so members wait for
+//! each other only briefly, to keep the log short.
+
+use std::collections::BTreeMap;
+
+use vigil_model::{IncidentId, Severity, Timestamp, TopicId};
+
+use super::delivery_state::STALE;
+use super::steps::When;
+use super::survey::{Escalation, Survey};
+use super::{EVALUATION_INTERVAL_MIN, Effect, Notifier, PeerView, earliest};
+use crate::action::{ActionKind, Recorded};
+use crate::escalation::{Gap, Plan, Position, Stage, StepRecord, person_of};
+use crate::limits::{NOTICE_INCIDENTS_MAX, STEP_UNHEARD_MAX};
+
+/// Milliseconds that a member waits for each one before it in the order, and for all of them.
+const STAGGER: i64 = 500;
+const STAGGER_MAX: i64 = 5_000;
+/// Milliseconds that a member waits if others may know better: it lacks records, or something that the step names.
+const DOUBT: i64 = 10_000;
+
+/// Since when this node has seen the next step of a group of incidents as due.
+pub(super) type DueSince = BTreeMap<(TopicId, Position), Timestamp>;
+
+/// What the incidents of one record have in common.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct BatchKey<'s> {
+    policy: &'s str,
+    route: usize,
+    position: Position,
+    stage: Stage,
+    severity: Severity,
+    /// They report a gap. If their own escalation reported it again, they would never end.
+    are_about_gap: bool,
+}
+
+struct Batch {
+    plan: Plan,
+    /// Milliseconds for which this node leaves the step to others.
+    patience: i64,
+    incidents: Vec<IncidentId>,
+}
+
+impl Notifier {
+    /// Takes the steps that are due, and returns when to evaluate again.
+    pub(super) fn escalate(&mut self, survey: &Survey, now: Timestamp, effects: &mut Vec<Effect>) -> Option<Timestamp> {
+        // Until the first peer view, the logs on disk are not read.
+        let peer_view = self.peer_view.clone()?;
+        self.steps.forget(&self.incidents, now);
+        let due_before = std::mem::take(&mut self.steps_due_since);
+        let mut batches = BTreeMap::new();
+        let mut wake_at = survey.next_page;
+        for escalation in survey.escalations.iter().filter(|escalation| escalation.paused.is_none()) {
+            let route = &self.settings.routes[escalation.route];
+            let grouping = match escalation.next.when {
+                When::At(at) if now < at => {
+                    wake_at = earliest(wake_at, Some(at));
+                    continue;
+                }
+                When::AfterGrouping => route.wait,
+                When::At(_) | When::Now => 0,
+            };
+            let incident = &survey.incidents[escalation.incident];
+            let topic = self.settings.topic(route, &escalation.policy, &incident.case.labels, &incident.id);
+            let group = (topic, escalation.next.position);
+            let due_since = due_before.get(&group).map_or(now, |since| now.min(*since));
+
+            let key = batch_key(escalation, survey);
+            let batch = batches.entry(key).or_insert_with(|| self.new_batch(&key, &peer_view, now));
+            let turn = due_since.plus_millis(grouping + batch.patience);
+            if now < turn {
+                self.steps_due_since.insert(group, due_since);
+            } else {
+                batch.incidents.push(incident.id);
+            }
+            // After a step, this is the evaluation that sends its pages.
+            wake_at = earliest(wake_at, Some(turn));
+        }
+        for (key, batch) in batches {
+            self.take_step(&key, batch, &peer_view, now, effects);
+        }
+        // Thousands of timers must not cause an evaluation each.
+        wake_at.map(|at| at.max(now.plus_millis(EVALUATION_INTERVAL_MIN)))
+    }
+
+    fn new_batch(&self, key: &BatchKey<'_>, peer_view: &PeerView, now: Timestamp) -> Batch {
+        let plan = self.settings.plan(self.settings.policies.get(key.policy), key.stage, key.severity, now);
+        let others = || peer_view.members.iter().filter(|(id, member)| member.reachable && **id != self.me);
+        let rank = others().filter(|(id, _)| **id < self.me).count() as i64;
+        let mut patience = (rank * STAGGER).min(STAGGER_MAX);
+        let may_lack_something = !peer_view.in_step || matches!(plan.gap, Some(Gap::Unreachable | Gap::NoPolicy));
+        if may_lack_something && others().next().is_some() {
+            patience += DOUBT;
+        }
+        Batch { plan, patience, incidents: Vec::new() }
+    }
+
+    fn take_step(
+        &mut self,
+        key: &BatchKey<'_>,
+        mut batch: Batch,
+        peer_view: &PeerView,
+        now: Timestamp,
+        effects: &mut Vec<Effect>,
+    ) {
+        batch.incidents.sort_unstable();
+        for incidents in batch.incidents.chunks(NOTICE_INCIDENTS_MAX) {
+            let unheard = peer_view.members.iter().filter(|(_, member)| !member.reachable);
+            let record = StepRecord {
+                policy: key.policy.to_owned(),
+                position: key.position,
+                stage: batch.plan.stage,
+                pages: batch.plan.pages.clone(),
+                wait: batch.plan.wait.unwrap_or(self.settings.routes[key.route].repeat),
+                gap: if key.are_about_gap { None } else { batch.plan.gap },
+                unheard: unheard.map(|(id, _)| *id).take(STEP_UNHEARD_MAX).collect(),
+                incidents: incidents.to_vec(),
+            };
+            // It counts before it is in the log, so that a node with a full disk still pages.
+            self.steps.add(&record, now);
+            self.append(ActionKind::Escalated(record), "", now, effects);
+        }
+    }
+
+    /// Takes from an action what escalations need.
+    pub(super) fn note_for_escalation(&mut self, recorded: &Recorded, now: Timestamp) {
+        let at = self.local_time(recorded, now);
+        match &recorded.action.kind {
+            ActionKind::Escalated(step) => self.steps.add(step, at),
+            ActionKind::Sent(sent) => self.steps.note_sent(sent, at),
+            ActionKind::Failed(failure) => self.steps.note_failure(&failure.via, at),
+            _ => {}
+        }
+    }
+
+    /// Returns when an action happened by this node's clock. One that comes straight from its author happened just now,
+    /// whatever that member's clock shows.
+    fn local_time(&self, recorded: &Recorded, now: Timestamp) -> Timestamp {
+        let hears_author = self.peer_view.as_ref().is_some_and(|peer_view| {
+            peer_view.in_step && peer_view.members.get(&recorded.author()).is_some_and(|author| author.reachable)
+        });
+        let at = recorded.action.at;
+        if hears_author && now <= at.plus_millis(STALE) { now } else { at.min(now) }
+    }
+}
+
+fn batch_key<'s>(escalation: &'s Escalation, survey: &Survey) -> BatchKey<'s> {
+    let case = &survey.incidents[escalation.incident].case;
+    BatchKey {
+        policy: &escalation.policy,
+        route: escalation.route,
+        position: escalation.next.position,
+        stage: escalation.next.stage,
+        severity: case.episode.severity,
+        are_about_gap: case.is_about_gap(),
+    }
+}
+
+/// Returns the note to record. A provider's error may quote a person's address in any spelling, so only its status stays.
+pub(super) fn impersonal_note(kind: &ActionKind, note: &str) -> String {
+    if !matches!(kind, ActionKind::Failed(failure) if person_of(&failure.via).is_some()) {
+        return note.to_owned();
+    }
+    let summary = note.split(':').next().unwrap_or_default();
+    let is_status = |word: &&str| word.len() == 3 && word.bytes().all(|byte| byte.is_ascii_digit());
+    match summary.split(' ').find(is_status) {
+        Some(status) => format!("the provider answered with status {status}"),
+        None => "the provider was not reached, or did not accept it".to_owned(),
+    }
+}
