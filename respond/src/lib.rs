@@ -9,6 +9,7 @@ mod label_matcher;
 pub mod limits;
 mod notice;
 mod notifier;
+pub mod people;
 mod settings;
 mod silence;
 mod template;

@@ -55,6 +55,10 @@ pub const ALERT_LABELS_WAIT_MS_MAX: i64 = 10 * 60_000;
 pub const NOTICE_INCIDENTS_MAX: usize = 1_000;
 /// Receivers, and routes, in the settings.
 pub const ROUTES_MAX: usize = 1_000;
+/// Contact methods of one person.
+pub const CONTACT_METHODS_MAX: usize = 16;
+/// Bytes of the address of a contact method.
+pub const CONTACT_ADDRESS_BYTES_MAX: usize = 256;
 /// Channels of one receiver.
 pub const RECEIVER_CHANNELS_MAX: usize = 16;
 /// Characters of a notification's title.

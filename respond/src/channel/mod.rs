@@ -37,6 +37,7 @@ use vigil_model::Timestamp;
 
 use crate::template::{RenderedText, Templates};
 use crate::{Notice, Outcome, Status};
+pub(crate) use read::is_name;
 use settings::Settings;
 
 pub use answer::{Answer, Rejection};

@@ -114,7 +114,8 @@ impl Reader<'_> {
     }
 }
 
-fn is_name(name: &str) -> bool {
+/// Whether this can be the name of a receiver.
+pub(crate) fn is_name(name: &str) -> bool {
     let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     !name.is_empty() && name.len() <= 64 && name.bytes().all(allowed)
 }

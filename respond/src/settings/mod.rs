@@ -9,16 +9,19 @@ mod route;
 mod times;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use vigil_model::Severity;
 use vigil_model::tree::{Content, Fault, Node};
 
 pub use inhibition::Inhibition;
+pub(crate) use read::{items, period_of};
 pub use route::{Destination, GroupBy, Route};
 pub use times::{Period, Times};
 
 use crate::escalation::Policy;
 use crate::incidents::IncidentTimeouts;
+use crate::people::People;
 
 /// The parsed `alerts:` section. Durations are in milliseconds.
 #[derive(Clone, Debug, PartialEq)]
@@ -35,6 +38,9 @@ pub struct Settings {
     pub names: BTreeMap<String, Vec<String>>,
     /// Keyed by channel id.
     pub receivers: BTreeMap<String, Receiver>,
+    /// The channels through which this node cannot send, each with the reason. Other nodes go first.
+    pub unavailable: BTreeMap<String, String>,
+    pub people: Arc<People>,
     /// The route tree. The first is the root; each lists its children.
     pub routes: Vec<Route>,
     /// The active escalation policies, by id.
@@ -95,6 +101,8 @@ impl Default for Settings {
             resolve_after: 24 * HOUR,
             names: BTreeMap::new(),
             receivers: BTreeMap::new(),
+            unavailable: BTreeMap::new(),
+            people: Arc::default(),
             routes: Vec::new(),
             policies: BTreeMap::new(),
             inhibitions: Vec::new(),

@@ -83,7 +83,7 @@ fn named<T>(
 }
 
 /// Returns the items of a list. A single value counts as a list of one.
-fn items(node: Option<&Node>) -> impl Iterator<Item = &Node> {
+pub(crate) fn items(node: Option<&Node>) -> impl Iterator<Item = &Node> {
     let (list, alone) = match node.map(|node| &node.content) {
         Some(Content::List(items)) => (items.as_slice(), None),
         _ => (&[][..], node),
@@ -122,6 +122,13 @@ fn read_times(entry: &Entry, faults: &mut Vec<Fault>) -> Times {
 
 fn period(name: &str, node: &Node, faults: &mut Vec<Fault>) -> Period {
     let mut options = Options::of(node, format!("times `{name}`"), faults);
+    let period = period_of(&mut options);
+    options.finish();
+    period
+}
+
+/// Takes the keys of a period from a section.
+pub(crate) fn period_of(options: &mut Options<'_, '_>) -> Period {
     let zone = options.read("zone", |name| {
         TimeZone::get(name).map_err(|_| format!("`{name}` is not a time zone such as Europe/Berlin"))
     });
@@ -134,7 +141,6 @@ fn period(name: &str, node: &Node, faults: &mut Vec<Fault>) -> Period {
             options.fault(*at, format_args!("`days`: {why}"));
         }
     }
-    options.finish();
     let days = if named.is_empty() { [true; 7] } else { days };
     Period { zone: zone.unwrap_or(TimeZone::UTC), days, from, to }
 }
