@@ -123,6 +123,9 @@ pub struct IncidentStatus {
     pub inhibited_by: Vec<String>,
     /// The receivers that are notified of it.
     pub receivers: Vec<String>,
+    /// The policies that escalate it; absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub policies: Vec<String>,
     /// Present if a metric rule or a client of the Alertmanager API has raised it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alert: Option<IncidentAlert>,
@@ -197,6 +200,8 @@ open_enum! {
         Reopened = "reopened",
         Assigned = "assigned",
         Noted = "noted",
+        /// A node took a step of an escalation policy. `note` names the members that it was cut off from.
+        Escalated = "escalated",
         /// A notification is being sent.
         Telling = "telling",
         /// A notification was delivered.
@@ -293,6 +298,9 @@ open_enum! {
 pub struct DestinationStatus {
     /// The receiver; null if the route notifies no one.
     pub receiver: Option<String>,
+    /// The escalation policy; absent if the route has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub policy: Option<String>,
     /// The label tests of the matching route; empty for the root.
     pub route: Vec<String>,
     /// The time interval that currently mutes it.

@@ -13,6 +13,7 @@ mod cluster;
 mod cold_storage;
 mod documents;
 mod erasure;
+mod escalation;
 mod evidence;
 mod failure;
 mod health;
@@ -79,6 +80,9 @@ pub use documents::{
 pub use erasure::{
     ErasureBackend, ErasureOrder, ErasureRequest, ErasureStarted, ErasureState, ErasureStatus, Found, FoundClass,
     FoundSeries, LateOrder, MemberErasure, MemberErasureState, SeriesMatches,
+};
+pub use escalation::{
+    EscalationBackend, LinkedIncidents, PolicyPreview, PolicyPreviewRequest, PreviewPage, PreviewStep,
 };
 pub use evidence::{CheckpointLog, CheckpointStatus, Evidence, WitnessStatus};
 pub use failure::{ClusterFailure, FailureKind, fail};

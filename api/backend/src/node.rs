@@ -118,6 +118,11 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
         None
     }
 
+    /// Returns previews of policies and acknowledgement links, if the node runs alerts.
+    fn escalation(&self) -> Option<Arc<dyn crate::EscalationBackend>> {
+        None
+    }
+
     /// Returns the incident and silence interface, if the node runs alerts.
     fn alerts(&self) -> Option<Arc<dyn AlertBackend>> {
         None

@@ -43,9 +43,9 @@ pub(crate) struct AuditedAction {
 impl AuditedAction {
     /// Creates an action performed by the sender of this request.
     pub(crate) fn of(action: &'static str, request: &Request) -> AuditedAction {
-        // Record the route template, because `{user}` may be a name or an e-mail address.
+        // Record the route template, because `{user}` may be a name or an e-mail address, and `{link}` is a secret.
         let route = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
-        let template = route.filter(|route| route.contains("{user}")).map(str::to_owned);
+        let template = route.filter(|route| route.contains("{user}") || route.contains("{link}")).map(str::to_owned);
         AuditedAction {
             action,
             by: request.extensions().get::<Access>().cloned(),

@@ -159,7 +159,7 @@ fn is_always_served(route: &str, method: &Method, need: Need) -> bool {
 }
 
 /// Applies the rate limits. Local programs that need no token are exempt.
-fn check_rate(app: &App, access: Option<&Access>, request: &Request) -> Result<(), Failure> {
+pub(crate) fn check_rate(app: &App, access: Option<&Access>, request: &Request) -> Result<(), Failure> {
     let now = app.options.clock.now();
     let token = access.map(Access::key);
     if token == Some(None) && !app.options.open {

@@ -41,6 +41,7 @@ fn requests(bodies: &mut Generator) {
     bodies.request::<vigil_backend::JoinOfferRequest>();
     bodies.request::<vigil_backend::JoinRequest>();
     bodies.request::<vigil_backend::LogLevelRequest>();
+    bodies.request::<vigil_backend::PolicyPreviewRequest>();
     bodies.request::<vigil_backend::ProfileRequest>();
     bodies.request::<vigil_backend::RebuildRequest>();
     bodies.request::<vigil_backend::RoleRequest>();
@@ -117,6 +118,7 @@ fn responses(bodies: &mut Generator) {
     bodies.response::<vigil_backend::Found>();
     bodies.response::<vigil_backend::Imported>();
     bodies.response::<vigil_backend::IncidentStory>();
+    bodies.response::<vigil_backend::PolicyPreview>();
     bodies.response::<vigil_backend::Invite>();
     bodies.response::<vigil_backend::JoinOffer>();
     bodies.response::<vigil_backend::JoinStatus>();

@@ -1,6 +1,7 @@
 //! The list of kinds. To add one, create its module here and add it to [`ALL`].
 
 pub mod dashboards;
+pub mod policies;
 pub mod rules;
 pub mod schedules;
 pub mod searches;
@@ -8,7 +9,8 @@ pub mod searches;
 use crate::Kind;
 
 /// Every kind.
-pub static ALL: &[&Kind] = &[&dashboards::KIND, &rules::KIND, &schedules::KIND, &searches::SHARED, &searches::PRIVATE];
+pub static ALL: &[&Kind] =
+    &[&dashboards::KIND, &policies::KIND, &rules::KIND, &schedules::KIND, &searches::SHARED, &searches::PRIVATE];
 
 /// Returns the kind with this name.
 pub fn named(name: &str) -> Option<&'static Kind> {

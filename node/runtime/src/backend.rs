@@ -201,6 +201,10 @@ impl Backend for LiveNode {
         Some(self.backups.clone())
     }
 
+    fn escalation(&self) -> Option<Arc<dyn vigil_backend::EscalationBackend>> {
+        Some(self.incident_service.clone())
+    }
+
     fn alerts(&self) -> Option<Arc<dyn AlertBackend>> {
         Some(self.incident_service.clone())
     }

@@ -143,6 +143,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         ..HttpOptions::default()
     };
     let node = threads::start(opened, settings.clone(), network)?;
+    node.alert_state.own_url.get_or_init(|| started.link_base());
     let backend: Arc<dyn Backend> = node.live.clone();
     let served = runtime.block_on(async {
         access::bootstrap::apply(&node.foundation, &node.live.access, &node.live.membership, &backend).await?;

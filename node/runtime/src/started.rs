@@ -5,6 +5,8 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 
+use crate::membership::identity::host_name;
+
 /// What a node reports once it is ready.
 #[derive(Clone, Debug, Serialize)]
 pub struct Started {
@@ -40,4 +42,16 @@ pub struct Started {
     pub rebuilding_index: bool,
     /// Milliseconds from the start until ready.
     pub took_ms: u64,
+}
+
+impl Started {
+    /// Returns the best guess at the address under which people reach this node.
+    pub(crate) fn link_base(&self) -> String {
+        let scheme = if self.fingerprint.is_some() { "https" } else { "http" };
+        match &self.public_url {
+            Some(url) => url.clone(),
+            None if self.http.ip().is_unspecified() => format!("{scheme}://{}:{}", host_name(), self.http.port()),
+            None => format!("{scheme}://{}", self.http),
+        }
+    }
 }

@@ -6,8 +6,8 @@ use vigil_model::{IncidentId, NoticeId, Reader, Record, SilenceId, Timestamp, To
 
 use super::{Action, ActionError, ActionKind, Decision, Failure, FollowUp, NoticeRecord, NotifiedIncident, kind};
 use crate::channel::RecipientKey;
-use crate::limits::{LABEL_TESTS_MAX, NOTICE_INCIDENTS_MAX, RECIPIENTS_MAX};
 use crate::escalation::PageId;
+use crate::limits::{LABEL_TESTS_MAX, NOTICE_INCIDENTS_MAX, RECIPIENTS_MAX};
 use crate::notice::Status;
 use crate::silence::Silence;
 

@@ -49,6 +49,7 @@ pub(crate) use read::{pace_of, warning};
 pub use receiver::{Receiver, Receivers};
 pub use recipient::{AddressError, RecipientKey};
 pub use secret::Secret;
+pub use text::escaped;
 pub use twilio::twiml_response;
 
 /// A notification that is about to be sent.

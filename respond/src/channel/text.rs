@@ -48,7 +48,7 @@ pub(crate) fn angles(c: char) -> Option<&'static str> {
 }
 
 /// Escapes the whole text for HTML, including quoted attributes.
-pub(super) fn escaped(text: &str) -> String {
+pub fn escaped(text: &str) -> String {
     clip_escaped(text, usize::MAX, |c| if c == '"' { Some("&quot;") } else { angles(c) })
 }
 

@@ -16,8 +16,7 @@ pub use record::{Gap, PageId, Position, Stage, StepRecord};
 
 /// Returns the account id in the id of a person's channel, which is `person/ID/METHOD`.
 pub fn person_of(channel: &str) -> Option<&str> {
-    let (id, _method) = channel.strip_prefix("person/")?.split_once('/')?;
-    Some(id)
+    crate::people::split_channel(channel).map(|(account, _)| account)
 }
 
 /// Returns in whose name a response to a notification on this channel is recorded.

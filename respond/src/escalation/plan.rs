@@ -6,8 +6,9 @@ use std::fmt;
 use vigil_model::{Severity, Timestamp};
 
 use super::{Gap, Policy, Stage, StepRecord, Target, TargetKind, person_of};
+use crate::channel::lacks_recipient;
 use crate::limits::STEP_PAGES_MAX;
-use crate::people::{Page, Person};
+use crate::people::{Page, Person, split_channel};
 use crate::settings::Settings;
 
 /// What happens at one stage.
@@ -96,9 +97,9 @@ impl Settings {
 
     /// Returns a channel id as people read it: `ana/sms` for a person's channel. Never record the result.
     pub fn channel_name(&self, channel: &str) -> String {
-        match (person_of(channel), channel.splitn(3, '/').last()) {
-            (Some(id), Some(method)) => format!("{}/{method}", self.person_name(id)),
-            _ => channel.to_owned(),
+        match split_channel(channel) {
+            Some((id, method)) => format!("{}/{method}", self.person_name(id)),
+            None => channel.to_owned(),
         }
     }
 
@@ -117,7 +118,7 @@ impl Settings {
         match (step.gap, names.is_empty()) {
             (Some(gap), true) => format!("pages nobody; {gap}"),
             (Some(gap), false) => format!("pages {}; {gap}", names.join(", ")),
-            (None, true) => "pages nobody, because of quiet hours".to_owned(),
+            (None, true) => "pages nobody, because of quiet hours or the severity".to_owned(),
             (None, false) => format!("pages {}", names.join(", ")),
         }
     }
@@ -147,8 +148,16 @@ impl<'s> Planner<'s> {
 
     fn add_last_resort(&mut self, policy: &Policy) {
         let before = self.plan.pages.len();
+        let skipped_before = self.plan.skipped.len();
         policy.last_resort.iter().for_each(|target| self.add_target(target));
-        if self.plan.pages.len() == before && self.plan.gap.is_some() {
+        if self.plan.pages.len() == before && self.severity != Severity::Critical {
+            // Nobody comes after the last resort, so its quiet hours give way.
+            self.severity = Severity::Critical;
+            self.plan.skipped.truncate(skipped_before);
+            return self.add_last_resort(policy);
+        }
+        if self.plan.pages.len() == before {
+            self.note_gap(Gap::Unreachable);
             self.add_default_receivers();
         }
     }
@@ -157,9 +166,10 @@ impl<'s> Planner<'s> {
     fn add_default_receivers(&mut self) {
         let settings = self.settings;
         let of_root = settings.routes.first().and_then(|root| settings.names.get(root.receiver.as_ref()?));
+        let has_recipient = |id: &&String| settings.receivers.get(*id).is_some_and(|it| !lacks_recipient(&it.channel));
         match of_root {
             Some(channels) => self.add_channels(channels.iter()),
-            None => self.add_channels(settings.names.values().flatten()),
+            None => self.add_channels(settings.names.values().flatten().filter(has_recipient)),
         }
     }
 
@@ -201,22 +211,19 @@ impl<'s> Planner<'s> {
         }
     }
 
-    /// It is a gap if none of them has a contact method. Quiet hours are intended, and so are no gap.
+    /// It is a gap if none of them has a contact method. Quiet hours and an empty order are intended, and so are none.
     fn add_people(&mut self, people: &[&Person]) {
-        let mut is_covered = false;
         for person in people {
             let pages = person.pages(self.severity, self.plan.at);
             if !pages.is_empty() {
-                is_covered = true;
                 self.plan.pages.extend(pages);
             } else if person.is_quiet(self.severity, self.plan.at) {
-                is_covered = true;
                 self.plan.skipped.push(Skipped::QuietHours { person: person.name.clone() });
             } else {
                 self.plan.skipped.push(Skipped::NoContactMethod { person: person.name.clone() });
             }
         }
-        if !is_covered {
+        if people.iter().all(|person| person.channels().is_empty()) {
             self.note_gap(Gap::Unreachable);
         }
     }

@@ -123,12 +123,23 @@ impl Incidents {
 
     /// Returns the incidents that an acknowledgement link is about, as far as this node knows them.
     pub fn of_link(&self, link: &Link, terms: &IncidentTimeouts, now: Timestamp) -> Vec<Incident> {
+        let notices = || {
+            self.actions.values().filter_map(|recorded| match &recorded.action.kind {
+                ActionKind::Attempt(notice) | ActionKind::Sent(notice) => Some((recorded, notice)),
+                _ => None,
+            })
+        };
+        // The notifications that were bundled into one message are recorded together when it is accepted.
+        let acceptance = |recorded: &Recorded| match &recorded.action.kind {
+            ActionKind::Sent(sent) if sent.via == link.channel => Some((recorded.author(), recorded.action.at)),
+            _ => None,
+        };
+        let own = notices().filter(|(_, notice)| notice.thread == link.thread && notice.repeat == link.repeat);
+        let accepted: BTreeSet<_> = own.filter_map(|(recorded, _)| acceptance(recorded)).collect();
         let mut names = vec![link.incident];
-        for recorded in self.actions.values() {
-            if let ActionKind::Attempt(notice) | ActionKind::Sent(notice) = &recorded.action.kind
-                && notice.thread == link.thread
-                && notice.repeat <= link.repeat
-            {
+        for (recorded, notice) in notices() {
+            let is_in_thread = notice.thread == link.thread && notice.repeat <= link.repeat;
+            if is_in_thread || acceptance(recorded).is_some_and(|it| accepted.contains(&it)) {
                 names.extend(recorded.action.incidents());
             }
         }

@@ -13,6 +13,7 @@ use super::survey::{Escalation, Survey};
 use super::{EVALUATION_INTERVAL_MIN, Effect, Notifier, PeerView, earliest};
 use crate::action::{ActionKind, Recorded};
 use crate::escalation::{Gap, Plan, Position, Stage, StepRecord, person_of};
+use crate::incidents::State;
 use crate::limits::{NOTICE_INCIDENTS_MAX, STEP_UNHEARD_MAX};
 
 /// Milliseconds that a member waits for each one before it in the order, and for all of them.
@@ -52,7 +53,14 @@ impl Notifier {
         let due_before = std::mem::take(&mut self.steps_due_since);
         let mut batches = BTreeMap::new();
         let mut wake_at = survey.next_page;
-        for escalation in survey.escalations.iter().filter(|escalation| escalation.paused.is_none()) {
+        for escalation in &survey.escalations {
+            let incident = &survey.incidents[escalation.incident];
+            if let State::Acknowledged(acknowledged) = &incident.state {
+                wake_at = earliest(wake_at, acknowledged.until);
+            }
+            if escalation.paused.is_some() {
+                continue;
+            }
             let route = &self.settings.routes[escalation.route];
             let grouping = match escalation.next.when {
                 When::At(at) if now < at => {
@@ -62,7 +70,6 @@ impl Notifier {
                 When::AfterGrouping => route.wait,
                 When::At(_) | When::Now => 0,
             };
-            let incident = &survey.incidents[escalation.incident];
             let topic = self.settings.topic(route, &escalation.policy, &incident.case.labels, &incident.id);
             let group = (topic, escalation.next.position);
             let due_since = due_before.get(&group).map_or(now, |since| now.min(*since));
@@ -163,9 +170,9 @@ pub(super) fn impersonal_note(kind: &ActionKind, note: &str) -> String {
     if !matches!(kind, ActionKind::Failed(failure) if person_of(&failure.via).is_some()) {
         return note.to_owned();
     }
-    let summary = note.split(':').next().unwrap_or_default();
+    let after_verb = note.split_once("answered ").or_else(|| note.split_once("refused with "));
     let is_status = |word: &&str| word.len() == 3 && word.bytes().all(|byte| byte.is_ascii_digit());
-    match summary.split(' ').find(is_status) {
+    match after_verb.and_then(|(_, rest)| rest.split([' ', ',']).next()).filter(is_status) {
         Some(status) => format!("the provider answered with status {status}"),
         None => "the provider was not reached, or did not accept it".to_owned(),
     }

@@ -9,8 +9,8 @@
 
 mod attempt;
 mod delivery_state;
-mod follow_up;
 mod escalate;
+mod follow_up;
 mod label_waits;
 mod outcome;
 mod pacing;

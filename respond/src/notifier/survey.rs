@@ -7,9 +7,9 @@ use vigil_model::{IncidentId, Timestamp, TopicId};
 
 use super::delivery_state::STALE;
 use super::steps::{NextStep, When};
+use super::topic::{Entry, Topic};
 use super::{Notifier, earliest};
 use crate::escalation::PageId;
-use super::topic::{Entry, Topic};
 use crate::incidents::{Incident, Incidents, LastNotified, State};
 use crate::notice::Status;
 use crate::settings::{Destination, Inhibition, Settings};
@@ -71,14 +71,11 @@ pub(super) enum Suppression {
 }
 
 impl Survey {
-    pub(super) fn new(
-        surveyed: Vec<Incident>,
-        notifier: &Notifier,
-        now: Timestamp,
-    ) -> Survey {
+    pub(super) fn new(surveyed: Vec<Incident>, notifier: &Notifier, now: Timestamp) -> Survey {
         let Notifier { incidents, settings, label_waits, .. } = notifier;
         let inhibited = inhibited(&settings.inhibitions, &surveyed);
-        let mut survey = Survey { topics: BTreeMap::new(), incidents: surveyed, escalations: Vec::new(), next_page: None };
+        let mut survey =
+            Survey { topics: BTreeMap::new(), incidents: surveyed, escalations: Vec::new(), next_page: None };
         for (place, inhibited) in inhibited.into_iter().enumerate() {
             let unlabelled = label_waits.holds_back(&survey.incidents[place], now).then_some(Suppression::Unlabelled);
             let suppression = unlabelled.or(inhibited.map(Suppression::Inhibited));
@@ -134,7 +131,13 @@ impl Survey {
         unsettled.map(|(incident, _)| incident.case.episode.id).collect()
     }
 
-    fn add_to_topics(&mut self, place: usize, notifier: &Notifier, on_all_routes: Option<&Suppression>, now: Timestamp) {
+    fn add_to_topics(
+        &mut self,
+        place: usize,
+        notifier: &Notifier,
+        on_all_routes: Option<&Suppression>,
+        now: Timestamp,
+    ) {
         let Notifier { incidents, settings, .. } = notifier;
         // A receiver that several routes lead to is notified once, through the first route that is not muted.
         let mut destinations = settings.destinations(&self.incidents[place].case.labels, now);
@@ -209,7 +212,13 @@ impl Survey {
                 known.suppression = None;
             }
         }
-        self.escalations.push(Escalation { incident: place, route: lead.route, policy: policy.to_owned(), next, paused });
+        self.escalations.push(Escalation {
+            incident: place,
+            route: lead.route,
+            policy: policy.to_owned(),
+            next,
+            paused,
+        });
     }
 }
 

@@ -72,7 +72,9 @@ impl Notifier {
             State::Resolved(resolved) if resolved.by.is_empty() => {
                 format!("It is resolved: a node observed at {} that the problem is gone.", resolved.at)
             }
-            State::Resolved(resolved) => format!("{} resolved it at {}.", self.settings.actor_name(&resolved.by), resolved.at),
+            State::Resolved(resolved) => {
+                format!("{} resolved it at {}.", self.settings.actor_name(&resolved.by), resolved.at)
+            }
             State::Quiet => "It was resolved automatically after a time without new evidence.".to_owned(),
             State::Withdrawn => {
                 "It is resolved: its rule was disabled, or its evidence was erased or superseded by late events."
@@ -136,11 +138,15 @@ impl Notifier {
         let instead = if notice_record.via == notice_record.receiver {
             String::new()
         } else {
-            format!(", in place of {}, which rejects notifications", self.settings.channel_name(&notice_record.receiver))
+            format!(
+                ", in place of {}, which rejects notifications",
+                self.settings.channel_name(&notice_record.receiver)
+            )
         };
         format!(
             "{} was notified at {at} by {by}, {place} in the order{instead} (notification {}).",
-            self.settings.channel_name(&notice_record.via), notice_record.notice
+            self.settings.channel_name(&notice_record.via),
+            notice_record.notice
         )
     }
 
@@ -148,9 +154,10 @@ impl Notifier {
         let receiver = &self.settings.channel_name(&topic.receiver);
         match &entry.kind {
             NotificationKind::Nothing(suppression) => self.silent(receiver, suppression, survey),
-            NotificationKind::Page(_) | NotificationKind::First | NotificationKind::Repeat | NotificationKind::Resolved => {
-                self.due(topic, survey, now)
-            }
+            NotificationKind::Page(_)
+            | NotificationKind::First
+            | NotificationKind::Repeat
+            | NotificationKind::Resolved => self.due(topic, survey, now),
         }
     }
 
@@ -187,10 +194,14 @@ impl Notifier {
                 return format!("{receiver} is notified when all incidents of its group are resolved.");
             }
             Progress::NotDue { until } => return format!("{receiver} will next be notified at {until}."),
-            Progress::CannotNotify { via } => return format!("This node cannot notify {}; other members do.", self.settings.channel_name(via)),
-            Progress::Due { via, turn } => (self.settings.channel_name(via), turn),
+            Progress::CannotNotify { via } => {
+                return format!("This node cannot notify {}; other members do.", self.settings.channel_name(via));
+            }
+            Progress::Due { via, turn } => (via, turn),
         };
-        if self.pacer.earliest(via, now, 0) > now {
+        let is_paced = self.pacer.earliest(via, now, 0) > now;
+        let via = self.settings.channel_name(via);
+        if is_paced {
             return format!("{via} is at its rate limit; this node will notify it at {} or later.", turn.at);
         }
         match turn.claimed_by.filter(|by| *by != self.me) {

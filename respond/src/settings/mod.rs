@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use vigil_model::Severity;
 use vigil_model::tree::{Content, Fault, Node};
+use vigil_oncall::Schedule;
 
 pub use inhibition::Inhibition;
 pub(crate) use read::{items, period_of};
@@ -45,6 +46,8 @@ pub struct Settings {
     pub routes: Vec<Route>,
     /// The active escalation policies, by id.
     pub policies: BTreeMap<String, Policy>,
+    /// The on-call schedules, by id.
+    pub schedules: BTreeMap<String, Arc<Schedule>>,
     /// Rules by which incidents suppress the notifications of others.
     pub inhibitions: Vec<Inhibition>,
     /// Named time intervals.
@@ -105,6 +108,7 @@ impl Default for Settings {
             people: Arc::default(),
             routes: Vec::new(),
             policies: BTreeMap::new(),
+            schedules: BTreeMap::new(),
             inhibitions: Vec::new(),
             times: BTreeMap::new(),
             cut_off_wait: BTreeMap::new(),
@@ -126,8 +130,7 @@ impl Settings {
 
     /// Returns the timeouts that change an incident's state.
     pub fn terms(&self) -> IncidentTimeouts {
-        let waits =
-            self.routes.iter().filter(|route| route.notifies()).map(|route| route.wait + route.interval);
+        let waits = self.routes.iter().filter(|route| route.notifies()).map(|route| route.wait + route.interval);
         IncidentTimeouts {
             resolve_after: self.resolve_after,
             late_after: waits.max().map(|wait| wait + self.page_within),

@@ -2,7 +2,9 @@
 
 use expect_test::expect;
 use vigil_model::{IncidentId, NoticeId, Record, RecordBuilder, SilenceId, Timestamp, TopicId, Value};
+use vigil_respond::escalation::{Gap, PageId, Position, Stage, StepRecord};
 use vigil_respond::limits::{ACTION_NOTE_BYTES_MAX, SILENCE_DAYS_MAX};
+use vigil_respond::people::Page;
 use vigil_respond::{
     Action, ActionError, ActionKind, Decision, Failure, NoticeRecord, NotifiedIncident, Silence, SilenceError, Status,
 };
@@ -52,8 +54,22 @@ fn effects() -> Vec<ActionKind> {
         pause_ms: 30_000,
         refused: false,
     };
+    let step = StepRecord {
+        policy: "payments".to_owned(),
+        position: Position { since: START, count: 4 },
+        stage: Stage::Step { round: 1, step: 2 },
+        pages: vec![Page { channel: "person/7/sms".to_owned(), after_ms: 5 }],
+        wait: 30 * 86_400_000,
+        gap: Some(Gap::NobodyOnCall),
+        unheard: vec![crate::support::node(2)],
+        incidents: vec![incident],
+    };
+    let mut page = notice_record(&[incident, IncidentId([6; 16])], START);
+    page.notified[1].page = Some(PageId(std::num::NonZeroU64::MAX));
     let mut effects: Vec<ActionKind> = steps.into_iter().map(|step| ActionKind::Incident(incident, step)).collect();
     effects.extend([
+        ActionKind::Escalated(step),
+        ActionKind::Sent(page),
         ActionKind::Silence(silence()),
         ActionKind::EndSilence(SilenceId([3; 16]), after(30)),
         ActionKind::ExpireSilence(SilenceId([3; 16])),

@@ -2,6 +2,8 @@
 
 mod actions;
 mod delivery;
+mod escalation;
+mod invariants;
 mod laws;
 mod regressions;
 mod scenarios;

@@ -19,6 +19,8 @@ pub(crate) struct Plan {
     pub(crate) gossip: f64,
     /// The receiver's response, by time of the request.
     pub(crate) answer: fn(Timestamp) -> Outcome,
+    /// A channel that gives this response instead.
+    pub(crate) broken: Option<(&'static str, Outcome)>,
     /// Whether the first node to deliver a notification crashes before recording it.
     pub(crate) dies_after_sending: bool,
     /// Maximum clock skew in milliseconds.
@@ -35,7 +37,17 @@ impl Plan {
         let dies_after_sending = false;
         let lost_answers = None;
         let out_of_sync = false;
-        Plan { nodes, settings, gossip: 150.0, answer, dies_after_sending, skew: 0, lost_answers, out_of_sync }
+        Plan {
+            nodes,
+            settings,
+            gossip: 150.0,
+            answer,
+            broken: None,
+            dies_after_sending,
+            skew: 0,
+            lost_answers,
+            out_of_sync,
+        }
     }
 }
 
@@ -47,12 +59,20 @@ pub(crate) struct Delivery {
     pub(crate) notice: Notice,
 }
 
+/// A node's decision to escalate incidents, or to notify that they are firing.
+pub(crate) struct Alarm {
+    pub(crate) at: Timestamp,
+    pub(crate) by: usize,
+    pub(crate) incidents: Vec<IncidentId>,
+}
+
 pub(crate) struct World {
     pub(crate) now: Timestamp,
     pub(crate) plan: Plan,
     pub(crate) random: Random,
     pub(crate) nodes: Vec<Node>,
     pub(crate) deliveries: Vec<Delivery>,
+    pub(crate) alarms: Vec<Alarm>,
     /// Number of requests to the receiver.
     pub(crate) attempts: usize,
     queue: BTreeMap<(Timestamp, u64), Event>,
@@ -114,6 +134,7 @@ impl World {
             random,
             nodes,
             deliveries: Vec::new(),
+            alarms: Vec::new(),
             attempts: 0,
             queue: BTreeMap::new(),
             events: 0,
@@ -155,7 +176,7 @@ impl World {
     /// Performs a user's action on a node.
     pub(crate) fn act(&mut self, place: usize, kind: ActionKind) {
         let machine = self.nodes[place].machine.as_ref().expect("the node lives");
-        let action = machine.act("ann", "", kind, self.now.plus_millis(self.nodes[place].skew));
+        let action = machine.act("ann", "", kind, self.clock(place));
         self.happen(Event::Write(place, self.nodes[place].life, action));
     }
 
@@ -183,11 +204,30 @@ impl World {
         let node = &self.nodes[place];
         let cases = node.cases.values().map(|(_, case)| Input::Case(case.clone()));
         let records = node.records.values().map(|(_, recorded)| Input::Action(recorded.clone()));
-        cases.chain(records).for_each(|input| machine.handle(input, self.now, &mut effects));
+        cases.chain(records).for_each(|input| machine.handle(input, self.clock(place), &mut effects));
         assert!(effects.is_empty(), "nothing is sent before a node knows the members");
         self.nodes[place].machine = Some(machine);
         self.nodes[place].wakes = None;
         self.send_peer_view(place);
+    }
+
+    /// Gives a running node other settings than the plan's.
+    pub(crate) fn configure(&mut self, place: usize, settings: Settings) {
+        self.run(place, |machine, now, _| machine.set_settings(settings, now));
+    }
+
+    pub(crate) fn notifier(&self, place: usize) -> &Notifier {
+        self.nodes[place].machine.as_ref().expect("the node lives")
+    }
+
+    /// Returns what a node's clock shows.
+    pub(crate) fn clock(&self, place: usize) -> Timestamp {
+        self.now.plus_millis(self.nodes[place].skew)
+    }
+
+    /// Returns the records that a node holds, each with the time of its arrival.
+    pub(crate) fn records(&self, place: usize) -> impl Iterator<Item = &(Timestamp, Recorded)> {
+        self.nodes[place].records.values()
     }
 
     /// Counts the firing notifications of an incident.
@@ -268,7 +308,10 @@ impl World {
 
     fn arrive(&mut self, place: usize, life: u64, receiver: String, id: NoticeId, notice: Notice) {
         self.attempts += 1;
-        let mut outcome = (self.plan.answer)(self.now);
+        let mut outcome = match &self.plan.broken {
+            Some((channel, outcome)) if *channel == receiver => outcome.clone(),
+            _ => (self.plan.answer)(self.now),
+        };
         if matches!(outcome, Outcome::Delivered(_)) {
             self.deliveries.push(Delivery { at: self.now, by: place, receiver, notice });
             if self.plan.dies_after_sending && self.deliveries.len() == 1 {
@@ -300,6 +343,7 @@ impl World {
             self.push((at.0 - now.0 + 999_999) / 1_000_000, Event::Wake(place));
         }
         for effect in effects {
+            self.note_alarm(place, &effect);
             match effect {
                 Effect::Append(action) => self.push(WRITE, Event::Write(place, life, action)),
                 Effect::Send { receiver, id, notice, .. } => {
@@ -308,6 +352,15 @@ impl World {
                 }
             }
         }
+    }
+
+    fn note_alarm(&mut self, by: usize, effect: &Effect) {
+        let incidents = match effect {
+            Effect::Append(Action { kind: ActionKind::Escalated(step), .. }) => &step.incidents,
+            Effect::Send { notice, .. } if notice.status == Status::Firing => &notice.incidents,
+            _ => return,
+        };
+        self.alarms.push(Alarm { at: self.now, by, incidents: incidents.clone() });
     }
 
     /// Runs once a second: updates reachability and sends what nodes have missed.

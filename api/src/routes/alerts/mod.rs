@@ -2,6 +2,7 @@
 
 mod callbacks;
 mod changes;
+mod escalation;
 pub(crate) mod incidents;
 pub(crate) mod receivers;
 pub(crate) mod risks;
@@ -39,6 +40,13 @@ pub(crate) fn routes() -> Vec<Route> {
         ),
         ("/v1/silences", &[("get", Need::Read), ("post", Need::Operate)], get(silences::list).post(silences::create)),
         ("/v1/silences/{id}", &[("delete", Need::Operate)], delete(silences::expire)),
+        ("/v1/oncall/preview", &[("post", Need::Read)], post(escalation::preview)),
+        // The signature in the link is the credential.
+        (
+            "/ack/{link}",
+            &[("get", Need::Nothing), ("post", Need::Nothing)],
+            get(escalation::show).post(escalation::acknowledge),
+        ),
         ("/v1/risks", READ, get(risks::list)),
         ("/v1/callbacks/twilio", &[("post", Need::Nothing)], post(callbacks::twilio)),
         ("/v1/callbacks/pagerduty", &[("post", Need::Nothing)], post(callbacks::pagerduty)),

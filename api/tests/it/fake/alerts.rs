@@ -198,7 +198,7 @@ impl AlertBackend for Alerts {
         labels: BTreeMap<String, String>,
     ) -> Boxed<'static, Result<Vec<DestinationStatus>, ClusterFailure>> {
         let route = labels.iter().map(|(name, value)| format!("{name}=\"{value}\"")).collect();
-        ready(Ok(vec![DestinationStatus { receiver: Some("oncall".to_owned()), route, muted_by: None }]))
+        ready(Ok(vec![DestinationStatus { receiver: Some("oncall".to_owned()), policy: None, route, muted_by: None }]))
     }
 
     fn send_test(

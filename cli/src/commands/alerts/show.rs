@@ -94,6 +94,7 @@ fn facts(incident: &IncidentStatus, now: Timestamp) -> Table {
     fact("began", &ago(&incident.from), Paint::Plain);
     fact("last", &format!("{}, {} events in all", ago(&incident.to), count_text(incident.events)), Paint::Plain);
     fact("rule", &incident.rule, Paint::Plain);
+    fact("policy", &incident.policies.join(", "), Paint::Plain);
     fact("expression", incident.alert.as_ref().map_or("", |alert| &alert.expr), Paint::Plain);
     fact("id", &incident.id, Paint::Plain);
     table

@@ -34,7 +34,7 @@ pub(super) fn run(context: &Context, args: &RouteArgs) -> Result<Exit, Failure> 
     let bytes = context.client()?.fetch("/v1/receivers/test", &query)?;
     let destinations: Vec<DestinationStatus> = read_list(&bytes, "destinations")?;
     let would_notify =
-        destinations.iter().any(|destination| destination.receiver.is_some() && destination.muted_by.is_none());
+        destinations.iter().any(|destination| target(destination).is_some() && destination.muted_by.is_none());
     if context.style.json {
         print_json(&bytes)?;
     } else {
@@ -69,7 +69,7 @@ fn send(context: &Context, query: &[(&str, String)]) -> Result<Exit, Failure> {
 pub(super) fn table(destinations: &[DestinationStatus]) -> Table {
     let mut table = Table::new(["RECEIVER", "NOW", "ROUTE"]);
     for destination in destinations {
-        let (now, paint) = match (&destination.receiver, &destination.muted_by) {
+        let (now, paint) = match (target(destination), &destination.muted_by) {
             (None, _) => ("no receiver".to_owned(), Paint::Yellow),
             (_, Some(times)) => (format!("quiet: {times}"), Paint::Yellow),
             _ => ("notified".to_owned(), Paint::Green),
@@ -77,10 +77,19 @@ pub(super) fn table(destinations: &[DestinationStatus]) -> Table {
         let route =
             if destination.route.is_empty() { "every incident".to_owned() } else { destination.route.join(" ") };
         table.push(vec![
-            Cell::text(destination.receiver.as_deref().unwrap_or("-")).paint(Paint::Bold),
+            Cell::text(target(destination).as_deref().unwrap_or("-")).paint(Paint::Bold),
             Cell::text(&now).paint(paint),
             Cell::text(&route),
         ]);
     }
     table
+}
+
+/// Names the receiver and the policy of a route.
+fn target(destination: &DestinationStatus) -> Option<String> {
+    match (&destination.receiver, &destination.policy) {
+        (Some(receiver), Some(policy)) => Some(format!("{receiver}, policy {policy}")),
+        (None, Some(policy)) => Some(format!("policy {policy}")),
+        (receiver, None) => receiver.clone(),
+    }
 }

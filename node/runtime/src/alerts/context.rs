@@ -13,6 +13,7 @@ use super::notifying::Call;
 use super::rules::Rules;
 use super::state::AlertState;
 use crate::membership::changes::Admin;
+use crate::membership::identity::Identity;
 use crate::membership::members::Members;
 use crate::replication::peer_status::PeerRows;
 use crate::search::queries::Queries;
@@ -22,6 +23,8 @@ use crate::shared::Shared;
 pub(super) struct AlertContext {
     /// The log that this process writes.
     pub(super) log: LogId,
+    /// Its key signs acknowledgement links.
+    pub(super) identity: Arc<Identity>,
     pub(super) store: Arc<dyn LogStore>,
     pub(super) admin: Admin,
     pub(super) members: Arc<Members>,

@@ -1,5 +1,6 @@
 //! What alerting shares with the rest of the node: its settings, and what it reports.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use parking_lot::Mutex;
@@ -16,6 +17,8 @@ pub(crate) struct AlertState {
     pub(crate) alerting: Alerting,
     /// How receivers are reached.
     pub(super) outbound: vigil_client::Outbound,
+    /// Where acknowledgement links lead unless `alerts.url` is set.
+    pub(crate) own_url: OnceLock<String>,
     /// Grows whenever an incident may have changed, other than by the passing of time.
     pub(crate) incident_revision: AtomicU64,
     /// The same for silences.

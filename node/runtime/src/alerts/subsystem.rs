@@ -37,6 +37,7 @@ impl Alerts {
         let (call_sender, call_receiver) = bounded(CALL_QUEUE);
         let context = AlertContext {
             log: foundation.identity.log,
+            identity: foundation.identity.clone(),
             store: foundation.store.clone(),
             admin: foundation.admin.clone(),
             members: foundation.members.clone(),
@@ -77,8 +78,14 @@ impl Alerts {
 
     /// Returns the service that answers requests about incidents and silences.
     pub(crate) fn incident_service(&self) -> IncidentService {
-        let AlertContext { admin, state, calls, changes, .. } = &self.context;
-        IncidentService { admin: admin.clone(), state: state.clone(), calls: calls.clone(), changes: changes.clone() }
+        let AlertContext { admin, members, state, calls, changes, .. } = &self.context;
+        IncidentService {
+            admin: admin.clone(),
+            members: members.clone(),
+            state: state.clone(),
+            calls: calls.clone(),
+            changes: changes.clone(),
+        }
     }
 }
 

@@ -104,7 +104,7 @@ fn remember_name(dir: &Path, given: &str, node: &NodeId) -> Result<String, RunEr
     Ok(name)
 }
 
-fn host_name() -> String {
+pub(crate) fn host_name() -> String {
     let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let short = name.trim().split('.').next().unwrap_or_default().to_owned();
     if short.is_empty() { "node".to_owned() } else { short }

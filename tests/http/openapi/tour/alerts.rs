@@ -30,6 +30,7 @@ pub(super) fn incidents(api: &mut Checker, site: &Site) {
     api.call(&format!("POST {path}"), json!({"decision": "acknowledge", "until": "now+1h"}));
     api.get(&path);
     api.get("/v1/risks");
+    api.call("POST /v1/oncall/preview", json!({"text": "steps: [{person: ana}]\nlast_resort: {receiver: ops}"}));
     let silence = api.call("POST /v1/silences", json!({"tests": ["host=a"], "until": "now+1h", "comment": "new disk"}));
     api.get("/v1/silences");
     api.call(&format!("DELETE /v1/silences/{}", text(&silence["id"])), NO_BODY);

@@ -8,9 +8,6 @@ use vigil_respond::channel::{Author, Callback, Intent, Receivers, Reply, Service
 use super::{IncidentService, Responder};
 use crate::os::clock;
 
-/// Decisions that are written concurrently.
-const ACTIONS_AT_ONCE: usize = 100;
-
 pub(super) async fn serve(
     incidents: &IncidentService,
     request: CallbackRequest,
@@ -77,10 +74,6 @@ async fn apply(
         responder.notifier.react(&reply, &channels, clock::now())
     };
     let actions = incidents.call(react).await?.unwrap_or_default();
-    let changed = actions.len();
-    // Together, so that they share blocks: services wait only a few seconds for the response.
-    for some in actions.chunks(ACTIONS_AT_ONCE) {
-        futures::future::try_join_all(some.iter().map(|action| incidents.act(action.clone()))).await?;
-    }
-    Ok(Some(changed))
+    incidents.act_all(&actions).await?;
+    Ok(Some(actions.len()))
 }

@@ -18,17 +18,21 @@ use super::risks::risks;
 use super::{Call, Responder, responses, test_notification};
 use crate::alerts::state::AlertState;
 use crate::membership::changes::{Admin, not_written};
+use crate::membership::members::Members;
 use crate::os::clock;
 
 /// How often to check whether the notifying thread has processed a write.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Maximum time to wait for that.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
+/// Actions that are written concurrently.
+const ACTIONS_AT_ONCE: usize = 100;
 
 /// Forwards requests to the notifying thread.
 #[derive(Clone)]
 pub(crate) struct IncidentService {
     pub(crate) admin: Admin,
+    pub(crate) members: Arc<Members>,
     pub(crate) state: Arc<AlertState>,
     pub(crate) calls: Sender<Call>,
     pub(crate) changes: broadcast::Sender<Change>,
@@ -74,6 +78,14 @@ impl IncidentService {
             && begun.elapsed() < APPLY_TIMEOUT
         {
             tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    /// Appends actions together, so that they share blocks: services wait only a few seconds for a response.
+    pub(super) async fn act_all(&self, actions: &[Action]) -> Answer<()> {
+        for some in actions.chunks(ACTIONS_AT_ONCE) {
+            futures::future::try_join_all(some.iter().map(|action| self.act(action.clone()))).await?;
         }
         Ok(())
     }

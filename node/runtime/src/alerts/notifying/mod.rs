@@ -7,6 +7,7 @@
 mod alert_cases;
 mod callbacks;
 mod delivery;
+mod escalation;
 mod incident_service;
 mod long_silences;
 mod member_problems;
@@ -319,6 +320,7 @@ impl Responder {
                 }
                 Effect::Send { receiver, first, id, mut notice } => {
                     self.add_runbooks(&mut notice);
+                    notice.acknowledge_url = self.acknowledge_url(&notice, &receiver);
                     let outbound = self.context.state.outbound.clone();
                     let receivers = self.context.state.alerting.receivers();
                     delivery::deliver(receivers, outbound, receiver, id, *notice, first, &self.context.calls);

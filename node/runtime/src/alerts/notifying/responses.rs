@@ -36,6 +36,7 @@ pub(super) fn with_timeline(
 ) -> Option<IncidentStory> {
     let (incident, moments) = notifier.incident(id, now)?;
     let shown = incidents(notifier, now).into_iter().find(|shown| shown.id == incident.id.to_string())?;
+    let settings = notifier.settings();
     // By notification, channel and sender; the last one stays.
     let failures = notifier.memory().failures();
     let failures: BTreeMap<_, _> = failures.map(|(by, it)| ((it.notice, &it.via, by.author()), (by, it))).collect();
@@ -47,7 +48,7 @@ pub(super) fn with_timeline(
         let others = sent.notified.iter().filter(|item| !incident.names.contains(&item.incident));
         Some(NotificationStatus {
             notice: sent.notice.to_string(),
-            receiver: sent.receiver.clone(),
+            receiver: settings.channel_name(&sent.receiver),
             status: sent.status.to_string(),
             repeat: sent.repeat,
             grouped: others.take(GROUPED_MAX).map(|item| item.incident.to_string()).collect(),
@@ -58,8 +59,9 @@ pub(super) fn with_timeline(
             }),
         })
     };
-    let entry =
-        |moment| Some(TimelineEntryStatus { notification: notification(moment), ..timeline_entry(moment, members)? });
+    let entry = |moment| {
+        Some(TimelineEntryStatus { notification: notification(moment), ..timeline_entry(moment, members, settings)? })
+    };
     Some(IncidentStory {
         incident: shown,
         evidence: incident.evidence().iter().map(ToString::to_string).collect(),
@@ -68,7 +70,12 @@ pub(super) fn with_timeline(
     })
 }
 
-fn status(notifier: &Notifier, incident: &Incident, by: Option<IncidentId>, now: Timestamp) -> IncidentStatus {
+pub(super) fn status(
+    notifier: &Notifier,
+    incident: &Incident,
+    by: Option<IncidentId>,
+    now: Timestamp,
+) -> IncidentStatus {
     let episode = &incident.case.episode;
     let labels = &incident.case.labels;
     let until = match &incident.state {
@@ -83,6 +90,7 @@ fn status(notifier: &Notifier, incident: &Incident, by: Option<IncidentId>, now:
     let ends = incident.fresh.plus_millis(notifier.settings().resolve_after);
     let goes_on = matches!(incident.state, State::Open | State::Acknowledged(_) | State::Silenced { .. });
     let others = incident.names.iter().filter(|name| **name != incident.id);
+    let destinations = notifier.settings().destinations(labels, now);
     IncidentStatus {
         id: incident.id.to_string(),
         aliases: others.map(ToString::to_string).collect(),
@@ -102,7 +110,8 @@ fn status(notifier: &Notifier, incident: &Incident, by: Option<IncidentId>, now:
         until: until.map(|until| until.to_string()),
         silenced_by,
         inhibited_by: by.iter().map(ToString::to_string).collect(),
-        receivers: notifier.settings().destinations(labels, now).into_iter().filter_map(|to| to.receiver).collect(),
+        policies: destinations.iter().filter_map(|to| to.policy.clone()).collect(),
+        receivers: destinations.into_iter().filter_map(|to| to.receiver).collect(),
         alert: incident.case.alert.as_deref().map(|details| alert(details, &episode.rule)),
     }
 }
@@ -117,7 +126,7 @@ fn alert(details: &AlertDetails, rule: &str) -> IncidentAlert {
     IncidentAlert { expr, labels, annotations, file, generator_url }
 }
 
-fn timeline_entry(moment: &TimelineEntry, members: &Members) -> Option<TimelineEntryStatus> {
+fn timeline_entry(moment: &TimelineEntry, members: &Members, settings: &Settings) -> Option<TimelineEntryStatus> {
     let plain = |at: &Timestamp, what: TimelineEvent| TimelineEntryStatus {
         at: at.to_string(),
         what,
@@ -126,16 +135,14 @@ fn timeline_entry(moment: &TimelineEntry, members: &Members) -> Option<TimelineE
     match moment {
         TimelineEntry::Began(at) => Some(plain(at, TimelineEvent::Began)),
         TimelineEntry::LastEvidence(at) => Some(plain(at, TimelineEvent::Evidence)),
-        TimelineEntry::Done(recorded) => action_entry(recorded, members),
+        TimelineEntry::Done(recorded) => action_entry(recorded, members, settings),
     }
 }
 
-fn action_entry(recorded: &Recorded, members: &Members) -> Option<TimelineEntryStatus> {
+fn action_entry(recorded: &Recorded, members: &Members, settings: &Settings) -> Option<TimelineEntryStatus> {
     let Action { at, by, note, kind } = &recorded.action;
     let (what, about) = match kind {
         ActionKind::Incident(_, decision) => decided(decision),
-        ActionKind::Attempt(sent) => (TimelineEvent::Telling, sent.via.clone()),
-        ActionKind::Sent(sent) => (TimelineEvent::Told, sent.via.clone()),
         ActionKind::FollowUp(..) => {
             let by = members.name(&recorded.author());
             let note = recorded.action.to_string();
@@ -147,12 +154,26 @@ fn action_entry(recorded: &Recorded, members: &Members) -> Option<TimelineEntryS
                 ..TimelineEntryStatus::default()
             });
         }
+        ActionKind::Escalated(step) => {
+            let about = format!("to {} of {}: {}", step.stage, step.policy, settings.describe_pages(step));
+            (TimelineEvent::Escalated, about)
+        }
+        ActionKind::Attempt(sent) => (TimelineEvent::Telling, settings.channel_name(&sent.via)),
+        ActionKind::Sent(sent) => (TimelineEvent::Told, settings.channel_name(&sent.via)),
         ActionKind::Silence(_) | ActionKind::EndSilence(..) | ActionKind::ExpireSilence(_) | ActionKind::Failed(_) => {
             return None;
         }
     };
     let by = if by.is_empty() { members.name(&recorded.author()) } else { by.clone() };
-    Some(TimelineEntryStatus { at: at.to_string(), what, about, by, note: note.clone(), notification: None })
+    let note = match kind {
+        ActionKind::Escalated(step) if !step.unheard.is_empty() => {
+            let mut names: Vec<String> = step.unheard.iter().map(|node| members.name(node)).collect();
+            names.sort_unstable();
+            format!("while cut off from {}", names.join(", "))
+        }
+        _ => note.clone(),
+    };
+    Some(TimelineEntryStatus { at: at.to_string(), what, about, by, note, notification: None })
 }
 
 fn decided(decision: &Decision) -> (TimelineEvent, String) {
@@ -214,6 +235,7 @@ pub(super) fn route(notifier: &Notifier, labels: &Labels, now: Timestamp) -> Vec
     let settings = notifier.settings();
     let shown = |to: Destination| DestinationStatus {
         receiver: to.receiver,
+        policy: to.policy,
         route: settings.routes[to.route].tests.iter().map(ToString::to_string).collect(),
         muted_by: to.muted_by,
     };

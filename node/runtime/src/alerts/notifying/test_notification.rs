@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use vigil_backend::{ClusterFailure, DeliveryStatus, FailureKind, fail};
-use vigil_model::{IncidentId, Timestamp};
-use vigil_respond::{Labels, Notice, OWN_LABELS, Outcome, Status};
+use vigil_model::{IncidentId, Severity, Timestamp};
+use vigil_respond::escalation::Stage;
+use vigil_respond::{Destination, Labels, Notice, OWN_LABELS, Outcome, Settings, Status};
 
 use super::delivery::attempt;
 use crate::alerts::settings::Alerting;
@@ -25,9 +26,9 @@ pub(super) async fn send(
     let unknown = || {
         fail(FailureKind::NotFound, "unknown_receiver", "there is no receiver of this name", "/v1/receivers lists them")
     };
-    let channels: BTreeSet<&String> = match receiver {
-        Some(name) => settings.names.get(&name).ok_or_else(unknown)?.iter().collect(),
-        None => destinations.filter_map(|to| settings.names.get(&to.receiver?)).flatten().collect(),
+    let channels: BTreeSet<String> = match receiver {
+        Some(name) => settings.names.get(&name).ok_or_else(unknown)?.iter().cloned().collect(),
+        None => destinations.flat_map(|to| first_channels(&settings, &to, &labels, now)).collect(),
     };
     let internal = |why: String| fail(FailureKind::Internal, "internal", &why, "try again");
     let id = IncidentId(random().map_err(|error| internal(error.to_string()))?);
@@ -37,9 +38,12 @@ pub(super) async fn send(
         let outbound = outbound.clone();
         let notice = notice.clone();
         let name = channel.clone();
-        (channel.clone(), tokio::task::spawn_blocking(move || attempt(&receivers, &outbound, &name, &notice, None)))
+        (
+            settings.channel_name(channel),
+            tokio::task::spawn_blocking(move || attempt(&receivers, &outbound, &name, &notice, None)),
+        )
     };
-    let attempts: Vec<_> = channels.into_iter().map(start).collect();
+    let attempts: Vec<_> = channels.iter().map(start).collect();
     let mut deliveries = Vec::new();
     for (channel, attempt) in attempts {
         let error = match attempt.await.map_err(|error| internal(error.to_string()))? {
@@ -52,8 +56,22 @@ pub(super) async fn send(
     Ok(deliveries)
 }
 
+/// Returns the channels of a route's receiver, and those of the first step of its policy.
+fn first_channels(settings: &Settings, to: &Destination, labels: &Labels, now: Timestamp) -> Vec<String> {
+    let mut channels = to.receiver.as_ref().and_then(|name| settings.names.get(name)).cloned().unwrap_or_default();
+    if let Some(policy) = &to.policy {
+        let plan = settings.plan(settings.policies.get(policy), Stage::FIRST, severity(labels), now);
+        channels.extend(plan.pages.into_iter().map(|page| page.channel));
+    }
+    channels
+}
+
+fn severity(labels: &Labels) -> Severity {
+    labels.get("severity").and_then(|name| name.parse().ok()).unwrap_or_default()
+}
+
 fn notice(id: IncidentId, mut labels: Labels, url: Option<String>, now: Timestamp) -> Notice {
-    let severity = labels.get("severity").and_then(|name| name.parse().ok()).unwrap_or_default();
+    let severity = severity(&labels);
     labels.retain(|name, _| !OWN_LABELS.contains(&name.as_str()));
     Notice {
         id: id.to_string(),
