@@ -6,6 +6,8 @@ use crate::PersonId;
 
 /// The store topic of a profile. A user exists from its first record on.
 pub const PROFILE_TOPIC: &str = "profile";
+/// The store topic of the ways in which a user is paged.
+pub const CONTACTS_TOPIC: &str = "contacts";
 
 /// Maximum length of a name or e-mail address.
 const CHARS_MAX: usize = 254;

@@ -20,8 +20,8 @@ use crate::inputs::{self, Dialect};
 use crate::middleware::{guard, path_aliases, slashes};
 use crate::routes::{
     accounts, alerts, archive, backup, cold_storage, discover, documents, events, evidence, health, ingest,
-    leaked_secrets, local_accounts, logging, membership, peers, privacy, query, rebuild, retention, rules, schedules,
-    sso, sync, tail, tokens, verify,
+    leaked_secrets, local_accounts, logging, membership, paging, peers, privacy, query, rebuild, retention, rules,
+    schedules, sso, sync, tail, tokens, verify,
 };
 use crate::web;
 
@@ -48,6 +48,7 @@ fn routes() -> Vec<Route> {
         privacy::routes(),
         retention::routes(),
         alerts::routes(),
+        paging::routes(),
         rules::routes(),
         schedules::routes(),
         documents::routes(),

@@ -17,7 +17,7 @@ pub struct Kind {
     pub readers: Role,
     /// The lowest role that may write.
     pub writers: Role,
-    /// A version has no effect until it is activated. Only a kind in the control log can need that.
+    /// A version has no effect until it is activated. A personal kind cannot need that.
     pub needs_activation: bool,
     pub storage: Storage,
     /// How many documents there may be, without deleted ones; for each user if they are personal.

@@ -12,4 +12,4 @@ mod yaml;
 pub use bundle::Entry;
 pub use kind::{Kind, Schema, Storage};
 pub use problem::Problem;
-pub use yaml::to_yaml;
+pub use yaml::{read_one as from_yaml, to_yaml};

@@ -17,7 +17,7 @@ pub(crate) fn read_all(text: &str) -> Result<Vec<(Place, Value)>, Problem> {
 }
 
 /// Parses a text with one YAML document.
-pub(crate) fn read_one(text: &str) -> Result<Value, Problem> {
+pub fn read_one(text: &str) -> Result<Value, Problem> {
     let mut documents = read_all(text)?.into_iter();
     let first = documents.next().map_or(Value::Null, |(_, value)| value);
     match documents.next() {

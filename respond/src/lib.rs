@@ -10,6 +10,7 @@ pub mod limits;
 mod notice;
 mod notifier;
 pub mod people;
+pub mod routing;
 mod settings;
 mod silence;
 mod template;
@@ -23,6 +24,9 @@ pub use incidents::{
 };
 pub use label_matcher::{LabelMatcher, LabelMatcherError, Labels};
 pub use notice::{Notice, Status};
-pub use notifier::{Effect, Input, Member, Notifier, Outcome, PeerView, Shortfall, Withheld, WithheldReason};
+pub use notifier::{
+    Effect, HandoverNotice, HandoverRecord, Handovers, Input, Member, Notifier, Outcome, PeerView, Shortfall, Withheld,
+    WithheldReason,
+};
 pub use settings::{Destination, GroupBy, Inhibition, Period, Receiver, Route, Settings, Times};
 pub use silence::{Signature, Silence, SilenceError, SilenceState, Silences};

@@ -3,6 +3,7 @@
 mod busy_detection;
 mod channels;
 mod operations;
+mod routing;
 mod windows;
 
 use serde_json::{Value, json};

@@ -255,4 +255,7 @@ pub struct DocumentSaved {
     pub version: String,
     /// False if the document had this content already.
     pub changed: bool,
+    /// What may keep it from working, such as a name that is unknown.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }

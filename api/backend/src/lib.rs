@@ -29,6 +29,7 @@ mod metrics;
 mod names;
 mod node;
 mod open_enum;
+mod paging;
 mod promql;
 mod query;
 mod rebuild;
@@ -104,6 +105,10 @@ pub use metric_rules::{
 pub use metrics::{DurationHistogram, Labels, MetricValue, Metrics};
 pub use names::{ProfileName, RoleName, SeverityName};
 pub use node::{Backend, Boxed, Unavailable};
+pub use paging::{
+    ContactList, ContactMethod, ContactSummary, Contacts, PageCounts, PageReport, PagingBackend, Postmortem,
+    QuietHours, RoutingProblem, RoutingStatus,
+};
 pub use promql::{Covered, PromqlBackend, PromqlFailure, SampleRefusal, SeriesLimits, SeriesRead};
 pub use query::{QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailReceiver};
 pub use rebuild::{RebuildRequest, RebuildStage, RebuildStatus};

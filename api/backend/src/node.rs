@@ -128,6 +128,11 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
         None
     }
 
+    /// Returns the interface for contacts and routing, if the node runs alerts.
+    fn paging(&self) -> Option<Arc<dyn crate::PagingBackend>> {
+        None
+    }
+
     /// Returns the document service, if the node has one.
     fn documents(&self) -> Option<Arc<dyn crate::DocumentBackend>> {
         None

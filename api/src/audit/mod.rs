@@ -173,9 +173,14 @@ impl AuditedAction {
     }
 }
 
-/// Cuts the path of a personal document after its kind: the id is not for the readers of the audit log.
+/// Cuts the path of a personal document after its kind, and that of contacts before the user: the rest is not
+/// for the readers of the audit log.
 fn without_personal_id(path: &str) -> &str {
     const DOCUMENTS: &str = "/v1/documents/";
+    const CONTACTS: &str = "/v1/oncall/contacts";
+    if path.starts_with(CONTACTS) {
+        return CONTACTS;
+    }
     let kind = path.strip_prefix(DOCUMENTS).and_then(|rest| rest.split('/').next());
     match kinds::ALL.iter().find(|known| Some(known.name) == kind) {
         Some(kind) if kind.storage == Storage::Personal => &path[..DOCUMENTS.len() + kind.name.len()],

@@ -18,6 +18,7 @@ pub(crate) mod leaked_secrets;
 pub(crate) mod local_accounts;
 pub(crate) mod logging;
 pub(crate) mod membership;
+pub(crate) mod paging;
 pub(crate) mod peers;
 pub(crate) mod privacy;
 pub(crate) mod query;

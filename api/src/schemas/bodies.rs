@@ -29,6 +29,7 @@ fn requests(bodies: &mut Generator) {
     bodies.request::<routes::sso::ldap_routes::Login>();
     bodies.request::<routes::sso::oidc_routes::Poll>();
     bodies.request::<vigil_backend::BackupRequest>();
+    bodies.request::<vigil_backend::Contacts>();
     bodies.request::<vigil_backend::DecisionRequest>();
     bodies.request::<vigil_backend::DocumentImportRequest>();
     bodies.request::<vigil_backend::DocumentSaveRequest>();
@@ -107,6 +108,10 @@ fn responses(bodies: &mut Generator) {
     bodies.response::<vigil_backend::BackupDone>();
     bodies.response::<vigil_backend::BackupProgress>();
     bodies.response::<vigil_backend::ClusterStatus>();
+    bodies.response::<vigil_backend::ContactList>();
+    bodies.response::<vigil_backend::PageReport>();
+    bodies.response::<vigil_backend::Postmortem>();
+    bodies.response::<vigil_backend::RoutingStatus>();
     bodies.response::<vigil_backend::DocumentDetails>();
     bodies.response::<vigil_backend::DocumentDiff>();
     bodies.response::<vigil_backend::DocumentKinds>();

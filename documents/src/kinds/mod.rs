@@ -2,6 +2,7 @@
 
 pub mod dashboards;
 pub mod policies;
+pub mod routing;
 pub mod rules;
 pub mod schedules;
 pub mod searches;
@@ -9,8 +10,16 @@ pub mod searches;
 use crate::Kind;
 
 /// Every kind.
-pub static ALL: &[&Kind] =
-    &[&dashboards::KIND, &policies::KIND, &rules::KIND, &schedules::KIND, &searches::SHARED, &searches::PRIVATE];
+pub static ALL: &[&Kind] = &[
+    &dashboards::KIND,
+    &policies::KIND,
+    &routing::RECEIVERS,
+    &routing::ROUTES,
+    &rules::KIND,
+    &schedules::KIND,
+    &searches::SHARED,
+    &searches::PRIVATE,
+];
 
 /// Returns the kind with this name.
 pub fn named(name: &str) -> Option<&'static Kind> {
@@ -22,11 +31,10 @@ mod tests {
     use super::*;
     use crate::Storage;
 
-    /// An activation is a control record with the id of the document and the hash of its text, which are permanent.
     #[test]
-    fn only_kinds_in_the_control_log_need_activation() {
+    fn only_shared_kinds_need_activation() {
         for kind in ALL.iter().filter(|kind| kind.needs_activation) {
-            assert_eq!(kind.storage, Storage::ControlLog, "{}", kind.name);
+            assert_ne!(kind.storage, Storage::Personal, "{}", kind.name);
         }
     }
 }

@@ -209,6 +209,10 @@ impl Backend for LiveNode {
         Some(self.incident_service.clone())
     }
 
+    fn paging(&self) -> Option<Arc<dyn vigil_backend::PagingBackend>> {
+        Some(self.incident_service.clone())
+    }
+
     fn documents(&self) -> Option<Arc<dyn vigil_backend::DocumentBackend>> {
         Some(self.documents.clone())
     }

@@ -16,6 +16,7 @@ use vigil_model::cipher::Cipher;
 use crate::RunError;
 use crate::access::service::AccessService;
 use crate::alerts::metric_rules::MetricRules;
+use crate::alerts::routing::{self, Alerting};
 use crate::alerts::rules::{RuleRunner, Rules};
 use crate::alerts::state::AlertState;
 use crate::alerts::subsystem::Alerts;
@@ -23,8 +24,8 @@ use crate::backend::LiveNode;
 use crate::backup::service::BackupService;
 use crate::cold_storage::subsystem::ColdStorageSubsystem;
 use crate::cold_storage::{ColdStorage, ColdStorageService};
-use crate::documents::Documents;
 use crate::documents::control_log::ControlLog;
+use crate::documents::{Documents, ErasableStore};
 use crate::encryption::{BodyEncryptor, Encryption};
 use crate::engine::ingest::Ingest;
 use crate::engine::start_record::StartRecord;
@@ -97,7 +98,10 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let rules = Rules::new(document_log.clone());
 
     let access = AccessService::new(foundation, parts.retention.clone());
-    let alerts = Alerts::new(foundation, queries.clone(), rules.clone(), parts.recovered.local_seq);
+    let erasable = Arc::new(ErasableStore::new(access.accounts.clone(), foundation.members.clone()));
+    let alerting =
+        Alerting::new(routing::Source::new(erasable.clone(), access.accounts.clone(), foundation.members.clone()));
+    let alerts = Alerts::new(foundation, alerting, queries.clone(), rules.clone(), parts.recovered.local_seq);
     let backups = BackupService::new(foundation, parts.cold_storage.clone());
     let cold_storage = ColdStorageSubsystem { cold_storage: parts.cold_storage.clone(), last_sealed };
     let encryption = Encryption::new(foundation.shared.clone(), parts.cipher.is_some(), parts.encryptor);
@@ -115,7 +119,9 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let metric_rules = MetricRules::new(foundation, rules.clone(), series.clone(), queries.clone(), alerts.state());
     let incident_service = Arc::new(alerts.incident_service());
     let rule_runner = Arc::new(RuleRunner { rules: rules.clone(), incident_service: incident_service.clone() });
-    let documents = Documents::new(document_log, access.accounts.clone(), vec![(&kinds::rules::KIND, rule_runner)]);
+    let mut runners = routing::runners(&alert_state);
+    runners.push((&kinds::rules::KIND, rule_runner));
+    let documents = Documents::new(document_log, erasable, runners);
     let web = Web::new(foundation, queries, alert_state.clone(), evidence.clone());
 
     // They start in this order, and stop in the opposite one.

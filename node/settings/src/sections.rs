@@ -12,6 +12,7 @@ use vigil_ingest::{Files, Resolver, Sources, StageContext};
 use vigil_model::Cause;
 use vigil_model::tree::{Content, Node};
 use vigil_respond::channel::Receivers;
+use vigil_respond::routing::Secrets;
 
 use super::check::Variables;
 use super::problem::{Origin, Place, Problem};
@@ -132,6 +133,8 @@ pub struct Alerts {
     pub settings: vigil_respond::Settings,
     /// The channel of each receiver.
     pub receivers: Receivers,
+    /// The secrets that documents may use.
+    pub secrets: Secrets,
     /// Files with secrets. When one changes, the section must be reloaded.
     pub files: Vec<PathBuf>,
     /// If there are errors, the other fields must not be used.
@@ -151,12 +154,13 @@ pub fn alerts(sections: &Sections) -> Alerts {
     let settings = vigil_respond::Settings::read(node, &mut faults);
     let channels = settings.receivers.iter().map(|(name, receiver)| (name.as_str(), &receiver.channel));
     let receivers = Receivers::read(channels, &text, &mut faults);
+    let secrets = Secrets::read(node, &text, &mut faults);
     let origin = |at: Place| Origin::File(file.clone(), at);
     let mut problems: Vec<Problem> =
         faults.into_iter().map(|fault| Problem::error(origin(fault.at), fault.message)).collect();
     let hints = settings.hints().into_iter();
     problems.extend(hints.map(|fault| Problem::warning(origin(fault.at), fault.message)));
-    Alerts { settings, receivers, files: files.requested.into_inner(), problems }
+    Alerts { settings, receivers, secrets, files: files.requested.into_inner(), problems }
 }
 
 /// Parses the `sso` section and returns its problems. `has_tls` says whether the node itself serves HTTPS.

@@ -37,7 +37,7 @@ use vigil_model::Timestamp;
 
 use crate::template::{RenderedText, Templates};
 use crate::{Notice, Outcome, Status};
-pub(crate) use read::is_name;
+pub(crate) use read::{is_name, with_main_key};
 use settings::Settings;
 
 pub use answer::{Answer, Rejection};

@@ -1,6 +1,7 @@
 //! Parses the receivers' channels from the settings, collecting all errors.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use vigil_model::tree::{Content, Entry, Fault, Node, Options, Place};
 
@@ -22,7 +23,10 @@ impl Receivers {
     ) -> Receivers {
         let mut reader = Reader { files, faults };
         let read = sections.into_iter().flat_map(|(name, node)| reader.name(name, node));
-        Receivers { all: read.map(|receiver| (receiver.id.clone(), receiver)).collect() }
+        Receivers {
+            all: read.map(|receiver| (receiver.id.clone(), Arc::new(receiver))).collect(),
+            ..Receivers::default()
+        }
     }
 }
 
@@ -149,8 +153,17 @@ fn spelled_out<'t>(kind: &Kind, node: &'t Node) -> Cow<'t, Node> {
     if !matches!(node.content, Content::Scalar(_)) {
         return Cow::Borrowed(node);
     }
-    let entry = Entry { key: kind.main.to_owned(), at: node.at, value: node.clone() };
-    Cow::Owned(Node { at: node.at, content: Content::Map(vec![entry]) })
+    Cow::Owned(below(kind.main, node))
+}
+
+/// Returns settings that have `value` under the main key of a kind of channel; `None` for an unknown kind.
+pub(crate) fn with_main_key(kind: &str, value: &Node) -> Option<Node> {
+    KINDS.iter().find(|known| known.name == kind).map(|kind| below(kind.main, value))
+}
+
+fn below(key: &str, value: &Node) -> Node {
+    let entry = Entry { key: key.to_owned(), at: value.at, value: value.clone() };
+    Node { at: value.at, content: Content::Map(vec![entry]) }
 }
 
 fn kinds() -> String {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::Arc;
 
 use vigil_model::Timestamp;
 
@@ -13,14 +14,19 @@ use super::secret::Secret;
 use super::text::{clip, one_line, plain};
 use super::{Channel, Kind, Outgoing, links};
 use crate::limits::{NOTICE_ITEMS_MAX, NOTICE_LABEL_CHARACTERS_MAX, NOTICE_TEXT_CHARACTERS_MAX};
+use crate::people::Method;
 use crate::template::Templates;
 use crate::{Notice, Outcome};
 
 /// All configured receivers.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Receivers {
     /// Keyed by [`Receiver::id`].
-    pub(super) all: BTreeMap<String, Receiver>,
+    pub(super) all: BTreeMap<String, Arc<Receiver>>,
+    /// People's channels. Here `via` is the id of the channel that sends.
+    pub(super) personal: BTreeMap<String, Method>,
+    /// Why this node cannot send through a channel.
+    pub(super) unavailable: BTreeMap<String, String>,
 }
 
 /// One channel of a named receiver. It is notified, retried and recorded independently of the name's other channels.
@@ -40,12 +46,41 @@ pub struct Receiver {
 impl Receivers {
     /// Returns the receiver with this [`Receiver::id`].
     pub fn get(&self, id: &str) -> Option<&Receiver> {
-        self.all.get(id)
+        self.resolve(id).ok().map(|(receiver, _)| receiver)
+    }
+
+    /// Returns the receiver that sends for a channel, with the address if the channel is a person's; or else the reason
+    /// why this node cannot send.
+    pub fn resolve(&self, id: &str) -> Result<(&Receiver, Option<&str>), &str> {
+        let method = self.personal.get(id);
+        match self.all.get(method.map_or(id, |method| &method.via)) {
+            Some(receiver) => Ok((receiver, method.map(|method| method.address.as_str()))),
+            None => Err(self
+                .unavailable
+                .get(id)
+                .map_or("there is no such receiver in the settings of this node", String::as_str)),
+        }
+    }
+
+    pub(crate) fn shared(&self, id: &str) -> Option<Arc<Receiver>> {
+        self.all.get(id).cloned()
+    }
+
+    pub(crate) fn insert(&mut self, receiver: Arc<Receiver>) {
+        self.all.insert(receiver.id.clone(), receiver);
+    }
+
+    pub(crate) fn insert_personal(&mut self, id: &str, provider: &str, address: &str) {
+        self.personal.insert(id.to_owned(), Method { via: provider.to_owned(), address: address.to_owned() });
+    }
+
+    pub(crate) fn mark_unavailable(&mut self, id: &str, why: String) {
+        self.unavailable.insert(id.to_owned(), why);
     }
 
     /// Returns the channels whose secret has signed a callback, each with what the callback means to it.
     pub fn verify(&self, callback: &Callback<'_>) -> Vec<(&Receiver, Verified)> {
-        self.all.values().filter_map(|receiver| Some((receiver, receiver.channel.verify(callback)?))).collect()
+        self.all.values().filter_map(|receiver| Some((&**receiver, receiver.channel.verify(callback)?))).collect()
     }
 }
 

@@ -185,6 +185,11 @@ impl Incidents {
         self.cases.values()
     }
 
+    /// Whether incidents or actions are being dropped before they expire.
+    pub fn is_full(&self) -> bool {
+        self.cases.len() >= INCIDENTS_MAX || self.actions.len() >= ACTIONS_MAX
+    }
+
     /// Whether it holds exactly this case.
     pub fn has(&self, case: &Case) -> bool {
         self.cases.get(&case.episode.id).is_some_and(|known| **known == *case)

@@ -11,6 +11,7 @@ mod attempt;
 mod delivery_state;
 mod escalate;
 mod follow_up;
+mod handovers;
 mod label_waits;
 mod outcome;
 mod pacing;
@@ -27,6 +28,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{ClusterId, IncidentId, NodeId, NoticeId, Timestamp, TopicId};
 
+pub use handovers::{HandoverNotice, HandoverRecord, Handovers};
 pub use outcome::{Outcome, Shortfall};
 pub use peer_view::{Member, PeerView};
 pub use withheld::{Withheld, WithheldReason};
@@ -452,7 +454,7 @@ impl Notifier {
         let none_refused = BTreeMap::new();
         let refused = self.refused.get(&(*topic, via.to_owned())).unwrap_or(&none_refused);
         let peer_view = self.peer_view.as_ref()?;
-        delivery.turn(&TurnQuery {
+        let mut turn = delivery.turn(&TurnQuery {
             me: &self.me,
             peer_view,
             pacer: &self.pacer,
@@ -461,7 +463,12 @@ impl Notifier {
             refused,
             due: delivery.due_since.unwrap_or(now),
             now,
-        })
+        })?;
+        // A node that cannot send waits for all others. Its attempt then records why nothing has arrived.
+        if turn.of > 1 && self.settings.unavailable.contains_key(via) {
+            turn.at = turn.at.plus_millis(peer_view.spacing() * turn.of as i64);
+        }
+        Some(turn)
     }
 
     /// Returns the configured extra delay if this node reaches less than half of the members.

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use vigil_model::tree::{Fault, Node, Options};
+use serde_json::Value;
+use vigil_model::tree::{Content, Entry, Fault, Node, Options, Place};
 use vigil_model::{Severity, Timestamp};
 
 use crate::channel::is_name;
@@ -73,6 +74,11 @@ impl Contacts {
         }
     }
 
+    /// Like [`Contacts::read`], for the stored form.
+    pub fn of_json(stored: &Value, faults: &mut Vec<Fault>) -> Contacts {
+        Contacts::read(&tree_of(stored), faults)
+    }
+
     /// Returns the methods for a page, in order.
     pub(super) fn order_at(&self, severity: Severity, at: Timestamp) -> Vec<&str> {
         let while_quiet = self.quiet_at(severity, at).map(|quiet| &quiet.methods);
@@ -93,6 +99,19 @@ impl fmt::Debug for Method {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.via)
     }
+}
+
+fn tree_of(value: &Value) -> Node {
+    let at = Place::default();
+    let entry = |(key, value): (&String, &Value)| Entry { key: key.clone(), at, value: tree_of(value) };
+    let content = match value {
+        Value::Null => Content::Nothing,
+        Value::String(text) => Content::Scalar(text.clone()),
+        Value::Bool(_) | Value::Number(_) => Content::Scalar(value.to_string()),
+        Value::Array(items) => Content::List(items.iter().map(tree_of).collect()),
+        Value::Object(fields) => Content::Map(fields.iter().map(entry).collect()),
+    };
+    Node { at, content }
 }
 
 fn read_methods(list: Option<&Node>, faults: &mut Vec<Fault>) -> Vec<Method> {

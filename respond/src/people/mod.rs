@@ -3,12 +3,14 @@
 //! Records name a person only by the id of a channel, `person/ACCOUNT/VIA`, which holds neither a name nor an address.
 
 mod contacts;
+mod workload;
 
 use std::collections::BTreeMap;
 
 use vigil_model::{Severity, Timestamp};
 
 pub use contacts::{Contacts, Method};
+pub use workload::{Paged, Tally, Workload};
 
 const CHANNEL_PREFIX: &str = "person/";
 
@@ -68,6 +70,10 @@ impl People {
     /// Returns the person with this login name, e-mail address or id, ignoring case.
     pub fn find(&self, name: &str) -> Option<&Person> {
         let id = self.ids.get(&name.to_lowercase()).map_or(name, String::as_str);
+        self.by_id.get(id)
+    }
+
+    pub fn with_id(&self, id: &str) -> Option<&Person> {
         self.by_id.get(id)
     }
 

@@ -2,6 +2,7 @@
 //!
 //! Receivers alone are a valid section: each is notified of everything, grouped by rule.
 
+mod documents;
 mod inhibition;
 mod lint;
 mod read;
@@ -71,6 +72,12 @@ pub struct Receiver {
 }
 
 impl Receiver {
+    /// Returns the kind of its channel, such as `sms`; empty for a placeholder.
+    pub(crate) fn kind(&self) -> &str {
+        let Content::Map(entries) = &self.channel.content else { return "" };
+        entries.first().map_or("", |entry| &entry.key)
+    }
+
     /// Whether it is an e-mail channel.
     pub(crate) fn is_mail(&self) -> bool {
         self.is_of_kind("email")
@@ -87,7 +94,7 @@ impl Receiver {
     }
 
     fn is_of_kind(&self, kind: &str) -> bool {
-        matches!(&self.channel.content, Content::Map(entries) if entries.iter().any(|entry| entry.key == kind))
+        self.kind() == kind
     }
 }
 

@@ -9,7 +9,7 @@ use vigil_model::tree::{Content, Entry, Fault, Node, Options, Place};
 
 use super::times::{parse_days, parse_minute};
 use super::{GroupBy, HOUR, Inhibition, MINUTE, Period, Receiver, Route, Settings, Times};
-use crate::channel::{lacks_recipient, split};
+use crate::channel::{is_name, lacks_recipient, split};
 use crate::label_matcher::LabelMatcher;
 use crate::limits::{ACTION_NAME_BYTES_MAX, LABEL_TESTS_MAX, ROUTES_MAX};
 
@@ -40,6 +40,8 @@ pub(super) fn settings(section: &Node, faults: &mut Vec<Fault>) -> Settings {
         ..usual
     };
     let parts = ["receivers", "times", "inhibit", "cut_off_wait", "route"].map(|key| options.node(key));
+    // `Secrets::read` parses them, because that takes files.
+    options.node("secrets");
     options.finish();
     let [receivers, times, inhibit, cut_off_wait, route] = parts;
     for (name, receiver) in named(receivers, "receivers", faults, receiver) {
@@ -49,7 +51,7 @@ pub(super) fn settings(section: &Node, faults: &mut Vec<Fault>) -> Settings {
     settings.inhibitions = items(inhibit).map(|node| inhibition(node, faults)).collect();
     settings.cut_off_wait = cut_off_wait.map(|node| waits(node, faults)).unwrap_or_default();
     match route {
-        Some(node) => Routes { settings: &mut settings, faults }.read(node),
+        Some(node) => Routes { settings: &mut settings, faults, is_document: false }.read(node),
         None => route_to_all_receivers(&mut settings, section.at),
     }
     check_fallbacks(&settings, faults);
@@ -71,7 +73,7 @@ fn lasting_span(options: &mut Options<'_, '_>, key: &'static str, usual: i64, ra
 }
 
 /// Parses the named sections under a key.
-fn named<T>(
+pub(super) fn named<T>(
     node: Option<&Node>,
     section: &str,
     faults: &mut Vec<Fault>,
@@ -91,7 +93,7 @@ pub(crate) fn items(node: Option<&Node>) -> impl Iterator<Item = &Node> {
     list.iter().chain(alone).take(ROUTES_MAX)
 }
 
-fn receiver(entry: &Entry, faults: &mut Vec<Fault>) -> Receiver {
+pub(super) fn receiver(entry: &Entry, faults: &mut Vec<Fault>) -> Receiver {
     let subject = format!("receiver `{}`", entry.key);
     let mut options = Options::of(&entry.value, &subject, faults);
     if entry.key == NO_RECEIVER {
@@ -116,7 +118,7 @@ fn check_fallbacks(settings: &Settings, faults: &mut Vec<Fault>) {
     }
 }
 
-fn read_times(entry: &Entry, faults: &mut Vec<Fault>) -> Times {
+pub(super) fn read_times(entry: &Entry, faults: &mut Vec<Fault>) -> Times {
     Times(items(Some(&entry.value)).map(|node| period(&entry.key, node, faults)).collect())
 }
 
@@ -199,7 +201,7 @@ fn route_to_all_receivers(settings: &mut Settings, at: Place) {
     }
 }
 
-fn usual_route(at: Place) -> Route {
+pub(super) fn usual_route(at: Place) -> Route {
     Route {
         at,
         tests: Vec::new(),
@@ -217,9 +219,11 @@ fn usual_route(at: Place) -> Route {
 }
 
 /// Parses the route tree into a flat list.
-struct Routes<'s, 'f> {
-    settings: &'s mut Settings,
-    faults: &'f mut Vec<Fault>,
+pub(super) struct Routes<'s, 'f> {
+    pub(super) settings: &'s mut Settings,
+    pub(super) faults: &'f mut Vec<Fault>,
+    /// A document may name a receiver that is not there yet.
+    pub(super) is_document: bool,
 }
 
 impl Routes<'_, '_> {
@@ -232,7 +236,7 @@ impl Routes<'_, '_> {
     }
 
     /// Parses a route and its descendants. Unset options are inherited from the parent.
-    fn route(&mut self, node: &Node, parent: &Route, subject: &str) -> Option<usize> {
+    pub(super) fn route(&mut self, node: &Node, parent: &Route, subject: &str) -> Option<usize> {
         if self.settings.routes.len() >= ROUTES_MAX {
             self.faults.push(Fault { at: node.at, message: format!("there are at most {ROUTES_MAX} routes") });
             return None;
@@ -262,7 +266,11 @@ impl Routes<'_, '_> {
             children: Vec::new(),
         };
         if let Some((at, name)) = receiver.filter(|(_, name)| *name != NO_RECEIVER) {
-            self.settings.check_receiver(&mut options, at, name);
+            if !self.is_document {
+                self.settings.check_receiver(&mut options, at, name);
+            } else if !is_name(name) {
+                options.fault(at, "the name of a receiver has 1 to 64 letters, digits, `-`, `_` and `.`");
+            }
         }
         let below = options.node("routes");
         options.finish();
@@ -292,7 +300,7 @@ fn group_by(options: &mut Options<'_, '_>) -> Option<GroupBy> {
 
 impl Settings {
     /// Splits a receiver into its channels. One without any is kept, so that parsing the channels reports the error.
-    fn add(&mut self, name: String, receiver: Receiver) {
+    pub(super) fn add(&mut self, name: String, receiver: Receiver) {
         let mut channels = split(&name, &receiver.channel);
         if channels.is_empty() {
             channels.push((name.clone(), receiver.channel.clone()));

@@ -52,6 +52,10 @@ fn labels(notice: &Notice) -> String {
 }
 
 fn facts(notice: &Notice) -> String {
+    // The notice of a handover is about no events.
+    if notice.incidents.is_empty() && notice.count == 0 {
+        return String::new();
+    }
     let events = if notice.count == 1 { "1 event" } else { &format!("{} events", notice.count) };
     let mut lines = vec![format!("{events}, {}", span(notice.from, notice.to))];
     match notice.repeat {

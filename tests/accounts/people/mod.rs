@@ -1,6 +1,7 @@
 //! Tests of users, groups, roles and sessions, regardless of the sign-in method.
 
 mod calendar_feeds;
+mod contacts;
 mod erasure;
 mod partition;
 mod restore;

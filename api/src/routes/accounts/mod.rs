@@ -9,7 +9,7 @@ pub(crate) mod users;
 
 use axum::routing::{get, post, put};
 
-pub(crate) use self::names::{add_names, with_names};
+pub(crate) use self::names::{add_names, json_with_names, with_names};
 pub(crate) use self::service::Accounts;
 pub(crate) use self::sessions::{Proof, session_of, sign_in, sign_in_failed};
 use crate::auth::need::Need;

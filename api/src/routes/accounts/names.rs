@@ -1,7 +1,7 @@
 //! Resolves user ids to names. Logs store only ids, and names are added on display, so that they disappear once a
 //! person is erased.
 
-use axum::http::{StatusCode, header};
+use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use vigil_accounts::Directory;
@@ -9,15 +9,17 @@ use vigil_index::{OwnedValue, Row};
 
 use crate::app::App;
 use crate::auth::session::USER_PREFIX;
-use crate::http::reply;
 
 /// Builds a JSON response in which each string that is `user:ID` is replaced by the login name, if it still
 /// exists.
 pub(crate) fn with_names(app: &App, answer: &impl Serialize) -> Response {
-    let Ok(directory) = app.accounts().map(super::Accounts::directory) else {
-        return reply::json(StatusCode::OK, answer);
-    };
+    ([(header::CONTENT_TYPE, "application/json")], json_with_names(app, answer) + "\n").into_response()
+}
+
+/// Returns the body of [`with_names`].
+pub(crate) fn json_with_names(app: &App, answer: &impl Serialize) -> String {
     let json = serde_json::to_string(answer).expect("answers are structs of texts, numbers and lists");
+    let Ok(directory) = app.accounts().map(super::Accounts::directory) else { return json };
     let marker = format!("\"{USER_PREFIX}");
     let mut parts = json.split(&marker);
     let mut shown = parts.next().unwrap_or_default().to_owned();
@@ -27,7 +29,7 @@ pub(crate) fn with_names(app: &App, answer: &impl Serialize) -> Response {
             None => shown.extend([&marker, part]),
         }
     }
-    ([(header::CONTENT_TYPE, "application/json")], shown + "\n").into_response()
+    shown
 }
 
 /// Adds login names next to the ids in audit events.

@@ -21,6 +21,7 @@ use crate::auth::access;
 use crate::auth::random::random;
 use crate::auth::rate_limits::{Limiter, Rate};
 use crate::http::failure::{Failure, refusal};
+use crate::routes::paging::ContactLimits;
 
 /// Prefix of topics that are never shown.
 const SECRET_TOPIC: &str = "secret-";
@@ -39,6 +40,7 @@ pub(crate) struct Accounts {
     /// Held from a check until the write that depends on it has taken effect.
     writing: Mutex<()>,
     pub(super) sign_ins: Limiter,
+    pub(crate) contact_limits: ContactLimits,
 }
 
 impl Accounts {
@@ -48,6 +50,7 @@ impl Accounts {
             backend: backend.clone(),
             writing: Mutex::default(),
             sign_ins: Limiter::new(SIGN_INS),
+            contact_limits: ContactLimits::default(),
         })
     }
 

@@ -60,7 +60,7 @@ pub(crate) fn routes() -> Vec<Route> {
 }
 
 /// Returns the error for a node that does not run alerts.
-fn not_running() -> ClusterFailure {
+pub(crate) fn not_running() -> ClusterFailure {
     ClusterFailure {
         code: "no_alerts".to_owned(),
         kind: FailureKind::Unavailable,

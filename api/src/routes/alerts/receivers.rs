@@ -34,7 +34,7 @@ pub(crate) struct Destinations {
 /// Response of `POST /v1/receivers/test`.
 #[derive(Serialize, JsonSchema)]
 pub(crate) struct Deliveries {
-    deliveries: Vec<DeliveryStatus>,
+    pub(crate) deliveries: Vec<DeliveryStatus>,
 }
 
 /// `GET /v1/receivers`

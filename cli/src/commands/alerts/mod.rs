@@ -19,6 +19,7 @@ use crate::args::template;
 use crate::output::Paint;
 
 pub(super) use list::covered;
+pub(super) use test_route::report_deliveries;
 
 /// Arguments of `vigil alerts`.
 #[derive(Debug, Args)]
@@ -60,6 +61,8 @@ enum AlertsCommand {
     Note(actions::NoteArgs),
     /// Explain who was notified, who was not, and why
     Why(show::ShowArgs),
+    /// Draft a postmortem in Markdown from an incident's timeline
+    Postmortem(show::ShowArgs),
     /// Rank hosts, users and other entities by the risk of their incidents
     Risks(risks::RisksArgs),
     /// Follow incidents and silences as they change
@@ -85,6 +88,7 @@ pub(crate) fn run(context: &Context, args: AlertsArgs) -> Result<Exit, Failure> 
         AlertsCommand::Assign(args) => actions::assign(context, args),
         AlertsCommand::Note(args) => actions::note(context, args),
         AlertsCommand::Why(args) => show::why(context, &args),
+        AlertsCommand::Postmortem(args) => show::postmortem(context, &args),
         AlertsCommand::Risks(args) => risks::run(context, &args),
         AlertsCommand::Watch => watch::run(context),
         AlertsCommand::TestRoute(args) => test_route::run(context, &args),

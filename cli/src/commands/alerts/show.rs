@@ -3,13 +3,14 @@
 use std::io::Write;
 
 use clap::Args;
-use vigil_backend::{IncidentStatus, IncidentStory, TimelineEntryStatus};
+use vigil_backend::{IncidentStatus, IncidentStory, Postmortem, TimelineEntryStatus};
 use vigil_client::{Exit, Failure, read_json, segment};
 use vigil_model::Timestamp;
 use vigil_model::units::count_text;
 
 use super::{about, severity_paint, state_paint};
 use crate::Context;
+use crate::commands::documents::{print_text, report};
 use crate::output::table::{Cell, Table};
 use crate::output::{OutputStyle, Paint, one_line, print_json, relative_time, stdout};
 
@@ -22,6 +23,12 @@ pub(super) struct ShowArgs {
     /// Incident id, or a prefix of it
     #[arg(value_name = "ID")]
     incident: String,
+}
+
+/// Prints the draft of a postmortem.
+pub(super) fn postmortem(context: &Context, args: &ShowArgs) -> Result<Exit, Failure> {
+    let path = format!("/v1/incidents/{}/postmortem", segment(&args.incident));
+    report(context, &context.client()?.fetch(&path, &[])?, |draft: Postmortem| print_text(&draft.markdown))
 }
 
 /// Prints the incident in full.

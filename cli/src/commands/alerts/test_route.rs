@@ -45,9 +45,14 @@ pub(super) fn run(context: &Context, args: &RouteArgs) -> Result<Exit, Failure> 
 
 fn send(context: &Context, query: &[(&str, String)]) -> Result<Exit, Failure> {
     let bytes = context.client()?.post_json("/v1/receivers/test", query, &serde_json::json!({}))?;
-    let deliveries: Vec<DeliveryStatus> = read_list(&bytes, "deliveries")?;
+    report_deliveries(context, &bytes)
+}
+
+/// Prints the outcome of a test notification on each channel.
+pub(crate) fn report_deliveries(context: &Context, bytes: &[u8]) -> Result<Exit, Failure> {
+    let deliveries: Vec<DeliveryStatus> = read_list(bytes, "deliveries")?;
     if context.style.json {
-        print_json(&bytes)?;
+        print_json(bytes)?;
     } else if deliveries.is_empty() {
         context.style.note("nothing was sent: no receiver would be notified now; run it without --send to see why");
     } else {

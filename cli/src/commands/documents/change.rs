@@ -92,6 +92,9 @@ impl Collection<'_> {
                 let activation = if activated { " and active" } else { "" };
                 let version = short(&saved.version);
                 self.context.style.note(&format!("`{}` is {outcome}{activation}: version {version}", saved.id));
+                for warning in &saved.warnings {
+                    self.context.style.note(&format!("warning: {}", one_line(warning)));
+                }
             }
             Ok(())
         })

@@ -1,9 +1,12 @@
 //! `vigil oncall`: who is on call, and changes to schedules.
 
+mod check;
+mod contacts;
 mod feed;
 mod import;
 mod inspect;
 mod overrides;
+mod report;
 
 use clap::{Args, Subcommand};
 use vigil_client::{Exit, Failure, segment};
@@ -51,6 +54,12 @@ enum OncallCommand {
     Import(import::ImportArgs),
     /// Print the URL at which a calendar app finds a person's shifts
     Feed(feed::FeedArgs),
+    /// Show, change and test how users are reached
+    Contacts(contacts::ContactsArgs),
+    /// List what would keep this node from delivering a page
+    Check,
+    /// Count pages per person, with the time to acknowledge
+    Report(report::ReportArgs),
     /// Edit, export and delete schedules, and see their history
     #[command(subcommand)]
     Schedules(DocumentCommand),
@@ -66,6 +75,9 @@ pub(crate) fn run(context: &Context, args: OncallArgs) -> Result<Exit, Failure> 
         OncallCommand::Cancel(args) => overrides::cancel(context, args),
         OncallCommand::Import(args) => import::run(context, args),
         OncallCommand::Feed(args) => feed::run(context, args),
+        OncallCommand::Contacts(args) => contacts::run(context, args),
+        OncallCommand::Check => check::run(context),
+        OncallCommand::Report(args) => report::run(context, args),
         OncallCommand::Schedules(command) => Collection::new(context, "schedules").run(command),
     }
 }

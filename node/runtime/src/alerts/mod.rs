@@ -12,7 +12,7 @@ pub(crate) mod notifying;
 mod outbox;
 pub(crate) mod overflow;
 mod peer_view;
+pub(crate) mod routing;
 pub(crate) mod rules;
-pub(crate) mod settings;
 pub(crate) mod state;
 pub(crate) mod subsystem;

@@ -9,9 +9,8 @@ use vigil_respond::MemberProblem;
 use vigil_respond::alerts::AlertBook;
 
 use super::overflow::OverflowTracker;
-use super::settings::Alerting;
+use super::routing::Alerting;
 
-#[derive(Default)]
 pub(crate) struct AlertState {
     /// Receivers and routes.
     pub(crate) alerting: Alerting,
@@ -31,4 +30,20 @@ pub(crate) struct AlertState {
     pub(super) overflow: OverflowTracker,
     /// Members with an open incident about them.
     pub(super) member_problems: Mutex<Vec<(NodeId, MemberProblem)>>,
+}
+
+impl AlertState {
+    pub(super) fn new(alerting: Alerting, outbound: vigil_client::Outbound) -> AlertState {
+        AlertState {
+            alerting,
+            outbound,
+            own_url: OnceLock::default(),
+            incident_revision: AtomicU64::default(),
+            silence_revision: AtomicU64::default(),
+            book: Mutex::default(),
+            is_book_loaded: AtomicBool::default(),
+            overflow: OverflowTracker::default(),
+            member_problems: Mutex::default(),
+        }
+    }
 }

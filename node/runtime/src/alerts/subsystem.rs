@@ -11,6 +11,7 @@ use vigil_detect::{Rule, RuleKind};
 
 use super::context::AlertContext;
 use super::notifying::{self, Call, IncidentService};
+use super::routing::Alerting;
 use super::rules::{self, Rules};
 use super::state::AlertState;
 use crate::RunError;
@@ -33,7 +34,13 @@ pub(crate) struct Alerts {
 
 impl Alerts {
     /// `begins_after` is the local sequence number at which this process started.
-    pub(crate) fn new(foundation: &Foundation, queries: Arc<Queries>, rules: Arc<Rules>, begins_after: u64) -> Alerts {
+    pub(crate) fn new(
+        foundation: &Foundation,
+        alerting: Alerting,
+        queries: Arc<Queries>,
+        rules: Arc<Rules>,
+        begins_after: u64,
+    ) -> Alerts {
         let (call_sender, call_receiver) = bounded(CALL_QUEUE);
         let context = AlertContext {
             log: foundation.identity.log,
@@ -43,7 +50,7 @@ impl Alerts {
             members: foundation.members.clone(),
             rows: foundation.rows.clone(),
             shared: foundation.shared.clone(),
-            state: Arc::new(AlertState { outbound: foundation.settings.outbound.clone(), ..AlertState::default() }),
+            state: Arc::new(AlertState::new(alerting, foundation.settings.outbound.clone())),
             queries,
             rules,
             calls: call_sender,
@@ -112,6 +119,7 @@ impl Subsystem for Alerts {
         let overflow = &self.context.state.overflow;
         status.warnings.extend(overflow.warnings());
         status.warnings.extend(self.outdated_member_warning());
+        status.warnings.extend(self.context.state.alerting.warnings());
         let held = overflow.held();
         status.resources.window_bytes = held.window_bytes as u64;
         status.resources.window_bytes_limit = self.context.window_bytes as u64;
@@ -122,6 +130,8 @@ impl Subsystem for Alerts {
     fn metrics(&self, metrics: &mut Metrics) {
         let AlertContext { rules, state, members, .. } = &self.context;
         rules.collect_metrics(metrics);
+        let routing = state.alerting.routing();
+        metrics.gauge("vigil_routing_problems", "Problems that `vigil oncall check` lists.", routing.problems.len());
         state.overflow.collect_metrics(metrics);
         let problems = state.member_problems.lock().clone();
         let named = problems.iter().map(|(node, problem)| (members.name(node), problem.rule()));

@@ -15,11 +15,11 @@ mod switch;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use vigil_backend::{AccountStore, Boxed, ClusterFailure, Collection, DocumentValidation};
+use vigil_backend::{Boxed, ClusterFailure, Collection, DocumentValidation};
 use vigil_documents::{Kind, Storage, kinds};
 
 use self::control_log::ControlLog;
-use self::erasable::ErasableStore;
+pub(crate) use self::erasable::ErasableStore;
 pub(crate) use self::latest::{History, Latest, Revision};
 use crate::RunError;
 use crate::backend::{blocking, flat};
@@ -63,11 +63,11 @@ impl Subsystem for Arc<Documents> {
 impl Documents {
     pub(crate) fn new(
         log: Arc<ControlLog>,
-        accounts: Arc<dyn AccountStore>,
+        erasable: Arc<ErasableStore>,
         runners: Vec<(&'static Kind, Arc<dyn Runner>)>,
     ) -> Arc<Documents> {
         Arc::new(Documents {
-            erasable: Arc::new(ErasableStore::new(accounts, log.members.clone())),
+            erasable,
             log,
             runners: Arc::new(runners.into_iter().map(|(kind, runner)| (kind.name, runner)).collect()),
             editing: Arc::new(kinds::ALL.iter().map(|kind| (kind.name, tokio::sync::Mutex::default())).collect()),
@@ -121,6 +121,27 @@ impl Documents {
             return self.log.write(collection.kind, revisions).await;
         }
         let entries = self.read(move |service| service.erasable.to_save(collection, revisions)).await?;
-        self.erasable.write(collection, entries).await
+        self.write_erasable(collection, entries).await
+    }
+
+    async fn write_erasable(
+        &self,
+        collection: Collection,
+        entries: Vec<erasable::Entry>,
+    ) -> Result<(), ClusterFailure> {
+        let store = self.erasable.clone();
+        self.put_in_force(collection.kind, Box::pin(async move { store.write(collection, entries).await })).await
+    }
+
+    /// Awaits `change`, and then waits until the subsystem that runs the documents has applied it.
+    async fn put_in_force(
+        &self,
+        kind: &Kind,
+        change: Boxed<'static, Result<(), ClusterFailure>>,
+    ) -> Result<(), ClusterFailure> {
+        match self.runners.get(kind.name) {
+            Some(runner) => runner.clone().apply(change).await,
+            None => change.await,
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Serves API requests for documents.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_backend::{
     Boxed, ClusterFailure, Collection, DocumentBackend, DocumentDetails, DocumentDiff, DocumentEdit, DocumentSaved,
@@ -163,7 +163,7 @@ impl Documents {
         if activate {
             require_activation(collection.kind)?;
         }
-        let plan = self.read(move |service| service.plan(collection, &edits)).await?;
+        let plan = self.read(move |service| service.plan(collection, &edits, activate)).await?;
         self.write(collection, plan.revisions).await?;
         if activate {
             self.choose(collection.kind, plan.choices).await?;
@@ -172,10 +172,19 @@ impl Documents {
     }
 
     /// Validates all edits and turns them into versions.
-    fn plan(&self, collection: Collection, edits: &[DocumentEdit]) -> Result<Plan, ClusterFailure> {
+    fn plan(&self, collection: Collection, edits: &[DocumentEdit], activate: bool) -> Result<Plan, ClusterFailure> {
         let kind = collection.kind;
         let ids: Vec<&str> = edits.iter().map(|edit| edit.id.as_str()).collect();
-        let texts = self.valid_texts(collection, edits)?;
+        let texts = Self::texts_to_store(kind, edits)?;
+        let named: Vec<_> = edits.iter().zip(&texts).map(|(edit, text)| (Some(&*edit.id), &**text)).collect();
+        let validation = self.check(collection, &named);
+        if let Some(it) = validation.errors.first() {
+            return Err(invalid(kind, &format!("{}:{}:{}: {}", it.name, it.line, it.column, it.message)));
+        }
+        let mut warnings_by_id: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        for warning in validation.warnings {
+            warnings_by_id.entry(warning.name).or_default().push(warning.message);
+        }
 
         let listing = self.listing(collection);
         let existing: BTreeSet<&str> = listing.iter().filter(|(_, it)| !it.is_deleted()).map(|(id, _)| &**id).collect();
@@ -191,7 +200,11 @@ impl Documents {
             let revised = history.revise(&edit.id, history.document.heads(), text);
             let (version, revision) = revised.map_err(|error| invalid(kind, &error.to_string()))?;
             let changed = revision.is_some();
-            plan.saved.push(DocumentSaved { id: edit.id.clone(), version: version.to_hex(), changed });
+            let mut warnings = warnings_by_id.remove(&edit.id).unwrap_or_default();
+            if kind.needs_activation && !activate && history.active != Some(version) {
+                warnings.push("this version has no effect until it is activated".to_owned());
+            }
+            plan.saved.push(DocumentSaved { id: edit.id.clone(), version: version.to_hex(), changed, warnings });
             plan.choices.push(Choice { document: edit.id.clone(), version: Some(version) });
             plan.revisions.extend(revision);
         }
@@ -199,8 +212,7 @@ impl Documents {
     }
 
     /// Returns the texts to store, or the first error in any of them.
-    fn valid_texts(&self, collection: Collection, edits: &[DocumentEdit]) -> Result<Vec<String>, ClusterFailure> {
-        let kind = collection.kind;
+    fn texts_to_store(kind: &Kind, edits: &[DocumentEdit]) -> Result<Vec<String>, ClusterFailure> {
         let mut ids = BTreeSet::new();
         let mut texts = Vec::new();
         for DocumentEdit { id, content, .. } in edits {
@@ -219,21 +231,17 @@ impl Documents {
                 _ => invalid(kind, &format!("{id}: {problem}")),
             })?);
         }
-        let named: Vec<_> = edits.iter().zip(&texts).map(|(edit, text)| (Some(&*edit.id), &**text)).collect();
-        match self.check(collection, &named).errors.first() {
-            Some(it) => Err(invalid(kind, &format!("{}:{}:{}: {}", it.name, it.line, it.column, it.message))),
-            None => Ok(texts),
-        }
+        Ok(texts)
     }
 
     /// Activates or deactivates versions, and waits until the subsystem that runs them has applied that.
     pub(crate) async fn choose(&self, kind: &'static Kind, choices: Vec<Choice>) -> Result<(), ClusterFailure> {
-        let log = self.log.clone();
-        let activation = Box::pin(async move { log.choose(kind, choices).await });
-        match self.runners.get(kind.name) {
-            Some(runner) => runner.clone().apply(activation).await,
-            None => activation.await,
+        if kind.storage != Storage::ControlLog {
+            let entries = self.read(move |service| service.erasable.to_choose(kind, &choices)).await?;
+            return self.write_erasable(Collection { kind, owner: None }, entries).await;
         }
+        let log = self.log.clone();
+        self.put_in_force(kind, Box::pin(async move { log.choose(kind, choices).await })).await
     }
 }
 

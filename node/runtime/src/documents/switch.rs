@@ -119,7 +119,7 @@ impl Documents {
             Ok((topics, latest))
         };
         let (topics, latest) = self.read(find).await?;
-        self.erasable.write(collection, topics.into_iter().map(|topic| (topic, None)).collect()).await?;
+        self.write_erasable(collection, topics.into_iter().map(|topic| (topic, None)).collect()).await?;
         status.title = latest.map(|latest| latest.title.clone()).unwrap_or_default();
         Ok(DocumentDetails { status, content: serde_json::Value::Null, text: String::new(), alternatives: Vec::new() })
     }

@@ -38,6 +38,12 @@ pub(super) fn users(api: &mut Checker) {
     api.call("POST /v1/auth/accept", json!({"invitation": invitation["invitation"], "password": PASSWORD}));
     api.call("POST /v1/users/grace/role", json!({"role": "reader", "filter": "team:blue"}));
     api.call("POST /v1/users/grace/profile", json!({"full_name": "Grace"}));
+    let provider = json!({"text": "telegram: {token: {secret: undeclared}}", "activate": true});
+    api.call("PUT /v1/documents/receivers/bot", provider);
+    api.call("PUT /v1/oncall/contacts/grace", json!({"methods": [{"via": "telegram", "address": "7"}]}));
+    api.call("POST /v1/oncall/contacts/grace/test", NO_BODY);
+    api.get("/v1/oncall/contacts/grace");
+    api.get("/v1/oncall/contacts");
     api.call("PUT /v1/groups/night", json!({"role": "operator"}));
     api.call("PUT /v1/groups/night/members/grace", NO_BODY);
     for path in ["users", "users/grace", "groups", "status"] {

@@ -29,6 +29,9 @@ pub(super) fn incidents(api: &mut Checker, site: &Site) {
     let path = format!("/v1/incidents/{}", text(&listed["incidents"][0]["id"]));
     api.call(&format!("POST {path}"), json!({"decision": "acknowledge", "until": "now+1h"}));
     api.get(&path);
+    api.get(&format!("{path}/postmortem"));
+    api.get("/v1/oncall/report");
+    api.get("/v1/oncall/routing");
     api.get("/v1/risks");
     api.call("POST /v1/oncall/preview", json!({"text": "steps: [{person: ana}]\nlast_resort: {receiver: ops}"}));
     let silence = api.call("POST /v1/silences", json!({"tests": ["host=a"], "until": "now+1h", "comment": "new disk"}));

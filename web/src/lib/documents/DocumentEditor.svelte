@@ -9,7 +9,15 @@
   import { guardUnsaved } from './unsaved';
   import YamlEditor from './YamlEditor.svelte';
 
-  let { kind, id }: { kind: documents.Kind; id: string } = $props();
+  interface Props {
+    kind: documents.Kind;
+    id: string;
+    /** The text of a document that does not exist yet. */
+    initial?: string;
+    /** Where to go after deleting it. */
+    listPath?: string;
+  }
+  let { kind, id, initial = '', listPath }: Props = $props();
 
   /** An unknown id is a new document. */
   async function load(signal: AbortSignal) {
@@ -34,7 +42,7 @@
   /** The base is fixed when editing starts, so that the node notices changes made meanwhile. */
   let draft = $state.raw(restored ? { text: restored, base: page.url.searchParams.getAll('base') } : undefined);
   let diffs = $state<Record<string, string>>({});
-  const text = $derived(draft?.text ?? details?.text ?? '');
+  const text = $derived(draft?.text ?? details?.text ?? initial);
   guardUnsaved(() => draft?.text);
   keepOnSignIn(() => ({ base: draft?.base }));
 
@@ -64,7 +72,7 @@
     if (!(await confirm({ ...question, danger: true }))) return;
     if (!(await change.run(() => documents.deleteDocument(kind.name, current), 'Deleted'))) return;
     draft = undefined;
-    await navigate(documents.documentPath(kind.name));
+    await navigate(listPath ?? documents.documentPath(kind.name));
   }
 
   async function compare(version: string) {

@@ -64,6 +64,7 @@
         <button type="button" class="button" onclick={() => dialog.show('resolve')}>Resolve</button>
       {/if}
     {/if}
+    {#if incident}<a class="button" href={href(`/incidents/${incident.id}/postmortem`)}>Postmortem draft</a>{/if}
     {#if incident}<CopyButton text={page.url.origin + page.url.pathname} label="Copy link" />{/if}
   {/snippet}
 

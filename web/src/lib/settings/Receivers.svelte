@@ -3,6 +3,7 @@
   import { api } from '$lib/api';
   import type * as Api from '$lib/api/types';
   import { resource } from '$lib/api/resource.svelte';
+  import { href } from '$lib/nav';
   import { Loaded, Table } from '$lib/ui';
   import ConfigDialog from './ConfigDialog.svelte';
   import ConfigProblem from './ConfigProblem.svelte';
@@ -17,7 +18,9 @@
 
 <p class="prose">
   A receiver is a person or team that is notified of incidents through one or more channels. Any node may have to send a
-  notification, so give all of them the same receivers.
+  notification, so give all of them the same receivers, or <a href={href('/oncall/receivers')}>
+    share them as documents
+  </a>.
 </p>
 <ConfigProblem {status} />
 <Loaded resource={list}>

@@ -5,14 +5,15 @@
   import { action } from '$lib/api/resource.svelte';
   import { confirm, ErrorMessage, Status } from '$lib/ui';
 
-  let { receiver }: { receiver: string } = $props();
+  /** With a `route`, the test goes there, and `receiver` is only a name to show. */
+  let { receiver, route }: { receiver: string; route?: string } = $props();
 
   let deliveries = $state.raw<Api.DeliveryStatus[]>([]);
 
   const send = action(async () => {
     deliveries = [];
-    const params = { receiver };
-    ({ deliveries } = await api.post<Api.Deliveries>('/v1/receivers/test', undefined, { params }));
+    const params = route ? {} : { receiver };
+    ({ deliveries } = await api.post<Api.Deliveries>(route ?? '/v1/receivers/test', undefined, { params }));
   });
 
   async function onclick() {

@@ -35,7 +35,13 @@ const SECTIONS: Section[] = [
   },
   {
     label: 'On-call',
-    pages: [{ label: 'Schedules', path: '/oncall', needs: 'readAll', key: 'o' }],
+    pages: [
+      { label: 'Schedules', path: '/oncall', needs: 'readAll', key: 'o' },
+      { label: 'Contacts', path: '/oncall/contacts', needs: 'read' },
+      { label: 'Routes', path: '/oncall/routes', needs: 'readAll' },
+      { label: 'Receivers', path: '/oncall/receivers', needs: 'operateAll' },
+      { label: 'Report', path: '/oncall/report', needs: 'readIncidents' },
+    ],
   },
   { label: 'Dashboards', pages: [{ label: 'Dashboards', path: '/dashboards', needs: 'read', key: 'd' }] },
   {

@@ -246,14 +246,20 @@ impl AlertBackend for IncidentService {
     }
 
     fn receivers(&self) -> Boxed<'static, Answer<BTreeMap<String, Vec<String>>>> {
-        let receivers = responses::receivers(&self.state.alerting.settings().1);
+        let routing = self.state.alerting.routing();
+        let mut receivers = responses::receivers(&routing.settings);
+        receivers.retain(|name, _| !routing.is_missing(name));
         Box::pin(async move { Ok(receivers) })
     }
 
     fn route(&self, labels: BTreeMap<String, String>) -> Boxed<'static, Answer<Vec<DestinationStatus>>> {
         let service = self.clone();
         Box::pin(async move {
-            service.call(move |responder| responses::route(&responder.notifier, &labels, clock::now())).await
+            let route = move |responder: &mut Responder| {
+                responder.catch_up();
+                responses::route(&responder.notifier, &labels, clock::now())
+            };
+            service.call(route).await
         })
     }
 

@@ -8,9 +8,11 @@ mod alert_cases;
 mod callbacks;
 mod delivery;
 mod escalation;
+mod handovers;
 mod incident_service;
 mod long_silences;
 mod member_problems;
+mod paging_service;
 mod records;
 mod reports;
 mod responses;
@@ -30,7 +32,7 @@ use vigil_detect::Rule;
 use vigil_model::{Class, EventId, LogId, NoticeId, Timestamp};
 use vigil_respond::limits::INCIDENT_DAYS_MAX;
 use vigil_respond::limits::INCIDENTS_MAX;
-use vigil_respond::{Action, Case, Effect, Input, Notice, Notifier, Outcome};
+use vigil_respond::{Action, Case, Effect, Handovers, Input, Notice, Notifier, Outcome};
 
 pub(crate) use self::incident_service::IncidentService;
 pub(crate) use self::long_silences::FILE as SILENCES_FILE;
@@ -68,6 +70,7 @@ pub(crate) enum Call {
 pub(crate) struct Responder {
     context: AlertContext,
     notifier: Notifier,
+    handovers: Handovers,
     effects: Vec<Effect>,
     outbox: Outbox,
     findings: FindingsReader,
@@ -101,6 +104,7 @@ impl Responder {
         let store = context.store.clone();
         let mut responder = Responder {
             notifier: Notifier::new(context.log.node, settings).in_cluster(context.members.snapshot().cluster()),
+            handovers: Handovers::default(),
             effects: Vec::new(),
             outbox: Outbox::new(context.admin.core.clone()),
             findings: FindingsReader::default(),
@@ -167,7 +171,9 @@ impl Responder {
         let now = clock::now();
         if now >= self.peer_view_at.plus_millis(PEER_VIEW_EVERY_MS) {
             self.peer_view_at = now;
-            let peer_view = peer_view::build(&self.context.rows, now, &mut self.watermarks);
+            let mut peer_view = peer_view::build(&self.context.rows, now, &mut self.watermarks);
+            peer_view.in_step &= !self.context.state.alerting.is_behind();
+            self.send_handover_notices(&peer_view, now);
             self.feed_notifier(Input::PeerView(peer_view));
             self.note_overflow(now);
             self.report_member_problems(now);
@@ -184,6 +190,7 @@ impl Responder {
 
     /// Applies all that may forbid or change a notification. It comes before every input that may cause one.
     fn catch_up(&mut self) {
+        self.context.state.alerting.refresh();
         if self.context.state.alerting.version() != self.settings {
             let (version, settings) = self.context.state.alerting.settings();
             self.settings = version;
@@ -213,6 +220,7 @@ impl Responder {
         let input = match record {
             IncidentRecord::Action(action) => Input::Action(action),
             IncidentRecord::Alert(report) => return self.context.state.book.lock().add(&report, clock::now()),
+            IncidentRecord::Handover(record) => return self.handovers.apply(record, clock::now()),
             IncidentRecord::Fork { log, at, id } => {
                 Input::Report(Case::of_fork(&log, &members.name(&log.node), at, id))
             }

@@ -2,7 +2,7 @@
 
 use vigil_model::{EventId, LogId, NodeId, Record, Timestamp};
 use vigil_respond::alerts::AlertReport;
-use vigil_respond::{Action, MemberProblem, Recorded};
+use vigil_respond::{Action, HandoverRecord, MemberProblem, Recorded};
 
 use super::member_problems;
 use crate::alerts::fork_alerts::forked;
@@ -12,6 +12,8 @@ pub(super) enum IncidentRecord {
     Action(Recorded),
     /// An alert fires or has ended.
     Alert(AlertReport),
+    /// The notice of a handover is being sent, or was sent.
+    Handover(HandoverRecord),
     /// A log is forked.
     Fork { log: LogId, at: Timestamp, id: EventId },
     /// A member has a problem.
@@ -29,6 +31,9 @@ pub(super) fn read(id: EventId, record: &Record<'_>) -> Option<IncidentRecord> {
     }
     if let Some(report) = AlertReport::read(record, id.log.node) {
         return Some(IncidentRecord::Alert(report));
+    }
+    if let Some(handover) = HandoverRecord::read(record, id.log.node) {
+        return Some(IncidentRecord::Handover(handover));
     }
     let action = Action::read(record).ok().flatten()?;
     Some(IncidentRecord::Action(Recorded { record: id, action }))

@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use vigil_backend::{ClusterFailure, DeliveryStatus, FailureKind, fail};
 use vigil_model::{IncidentId, Severity, Timestamp};
 use vigil_respond::escalation::Stage;
+use vigil_respond::routing::Routing;
 use vigil_respond::{Destination, Labels, Notice, OWN_LABELS, Outcome, Settings, Status};
 
 use super::delivery::attempt;
-use crate::alerts::settings::Alerting;
+use crate::alerts::routing::Alerting;
 use crate::membership::identity::random;
 use crate::os::clock;
 
@@ -19,8 +20,8 @@ pub(super) async fn send(
     labels: Labels,
     receiver: Option<String>,
 ) -> Result<Vec<DeliveryStatus>, ClusterFailure> {
-    let (_, settings) = alerting.settings();
-    let receivers = alerting.receivers();
+    let routing = alerting.routing();
+    let settings = &routing.settings;
     let now = clock::now();
     let destinations = settings.destinations(&labels, now).into_iter().filter(|to| to.muted_by.is_none());
     let unknown = || {
@@ -28,8 +29,19 @@ pub(super) async fn send(
     };
     let channels: BTreeSet<String> = match receiver {
         Some(name) => settings.names.get(&name).ok_or_else(unknown)?.iter().cloned().collect(),
-        None => destinations.flat_map(|to| first_channels(&settings, &to, &labels, now)).collect(),
+        None => destinations.flat_map(|to| first_channels(settings, &to, &labels, now)).collect(),
     };
+    send_to(&routing, outbound, channels, labels).await
+}
+
+pub(super) async fn send_to(
+    routing: &Routing,
+    outbound: &vigil_client::Outbound,
+    channels: BTreeSet<String>,
+    labels: Labels,
+) -> Result<Vec<DeliveryStatus>, ClusterFailure> {
+    let Routing { settings, receivers, .. } = routing;
+    let now = clock::now();
     let internal = |why: String| fail(FailureKind::Internal, "internal", &why, "try again");
     let id = IncidentId(random().map_err(|error| internal(error.to_string()))?);
     let notice = notice(id, labels, settings.url.clone(), now);

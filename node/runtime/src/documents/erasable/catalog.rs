@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use vigil_crdt::control::Authorship;
+use vigil_crdt::control::{Authorship, Choice};
 use vigil_crdt_automerge::Version;
 use vigil_documents::Kind;
 use vigil_model::{Hash, NodeId, Timestamp};
 
+use super::activation::{ACTIVATIONS_MAX, Activation, Stamp, is_activation};
 use crate::documents::{History, Latest, Listing, Revision};
 
 /// Followed by its tag, this is the id of a document of which no version is readable. It can only be deleted.
@@ -36,6 +37,8 @@ pub(super) struct StoredVersion {
     at: i64,
     /// The key of the node.
     by: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    activation: Option<Stamp>,
 }
 
 impl StoredVersion {
@@ -48,6 +51,20 @@ impl StoredVersion {
             text: revision.text,
             at: authorship.at.0,
             by: Hash(authorship.by.0).to_hex(),
+            activation: None,
+        }
+    }
+
+    fn activating(id: &str, version: &Version, stamp: Stamp) -> StoredVersion {
+        StoredVersion {
+            id: id.to_owned(),
+            version: version.id.to_hex(),
+            parents: version.parents.iter().map(Hash::to_hex).collect(),
+            depth: version.depth(),
+            text: version.text.clone(),
+            at: version.authorship.at.0,
+            by: Hash(version.authorship.by.0).to_hex(),
+            activation: Some(stamp),
         }
     }
 
@@ -56,6 +73,18 @@ impl StoredVersion {
         let authorship = Authorship { at: Timestamp(self.at), by: NodeId(Hash::from_hex(&self.by)?.0) };
         Some(Version::restore(Hash::from_hex(&self.version)?, parents, self.depth, self.text, authorship))
     }
+}
+
+/// What must be written to put a choice in force.
+pub(super) enum ToChoose {
+    /// It is in force already.
+    Nothing,
+    /// The document or the version has been deleted in the meantime.
+    Gone,
+    Write {
+        activation: Box<StoredVersion>,
+        dropped: Vec<String>,
+    },
 }
 
 /// The documents of one collection.
@@ -109,8 +138,12 @@ impl Catalog {
                 continue;
             }
             let readable = read_oldest_first(topics, versions);
-            let is_whole = readable.len() == topics.len();
-            let Some(latest) = Latest::of_untrusted(kind, &history_of(readable)).map(Arc::new) else { continue };
+            let activations = read_activations(topics, versions);
+            let is_whole = readable.len() + activations.len() == topics.len();
+            let Some(mut latest) = Latest::of_untrusted(kind, &history_of(readable, &activations)) else { continue };
+            // The history may have dropped the version in force.
+            latest.active = in_force(&activations).cloned();
+            let latest = Arc::new(latest);
             if is_whole {
                 self.states.insert(id.clone(), (latest.clone(), topics.clone()));
             }
@@ -120,7 +153,28 @@ impl Catalog {
     }
 
     pub(super) fn history(&self, id: &str, versions: &dyn Versions) -> History {
-        history_of(read_oldest_first(self.topics_of(id), versions))
+        let topics = self.topics_of(id);
+        history_of(read_oldest_first(topics, versions), &read_activations(topics, versions))
+    }
+
+    pub(super) fn to_choose(&self, choice: &Choice, authorship: Authorship, versions: &dyn Versions) -> ToChoose {
+        let topics = self.topics_of(&choice.document);
+        let activations = read_activations(topics, versions);
+        let knows_all = activations.len() == topics.iter().filter(|topic| is_activation(topic)).count();
+        if knows_all && in_force(&activations).map(|version| version.id) == choice.version {
+            return ToChoose::Nothing;
+        }
+        let history = history_of(read_oldest_first(topics, versions), &activations);
+        let no_version = Version::restore(Hash::ZERO, Vec::new(), 0, String::new(), authorship);
+        let Some(version) = choice.version.map_or(Some(&no_version), |id| history.document.version(&id)) else {
+            return ToChoose::Gone;
+        };
+        let stamp = Stamp::after(activations.last(), authorship);
+        let excess = (activations.len() + 1).saturating_sub(ACTIVATIONS_MAX);
+        ToChoose::Write {
+            activation: Box::new(StoredVersion::activating(&choice.document, version, stamp)),
+            dropped: activations.into_iter().take(excess).map(|activation| activation.topic).collect(),
+        }
     }
 
     /// Returns the topics to remove so that a document has at most `versions_max` after an edit of `parents`.
@@ -132,13 +186,14 @@ impl Catalog {
         versions: &dyn Versions,
     ) -> Vec<String> {
         let topics = self.topics_of(id);
-        let excess = (topics.len() + 1).saturating_sub(versions_max);
+        let stored = topics.iter().filter(|topic| !is_activation(topic)).count();
+        let excess = (stored + 1).saturating_sub(versions_max);
         if excess == 0 {
             return Vec::new();
         }
         let readable = read_oldest_first(topics, versions);
         // Once readable, a version whose successor was dropped would look like a concurrent edit.
-        if readable.len() < topics.len() {
+        if readable.len() < stored {
             return Vec::new();
         }
         // An edit that has just arrived from another site may be the oldest.
@@ -162,15 +217,41 @@ pub(super) fn tag_of(topic: &str) -> &str {
 /// Returns the readable versions with their topics, each after its parents.
 fn read_oldest_first<'t>(topics: &'t [String], versions: &dyn Versions) -> Vec<(&'t String, Version)> {
     let read = |topic: &'t String| Some((topic, versions.read(topic)?.into_version()?));
-    let mut readable: Vec<_> = topics.iter().filter_map(read).collect();
+    let mut readable: Vec<_> = topics.iter().filter(|topic| !is_activation(topic)).filter_map(read).collect();
     readable.sort_by_key(|(_, version)| (version.depth(), version.id));
     readable
 }
 
-fn history_of(oldest_first: Vec<(&String, Version)>) -> History {
+/// Returns the readable activations; the last one counts.
+fn read_activations(topics: &[String], versions: &dyn Versions) -> Vec<Activation> {
+    let read = |topic: &String| {
+        let mut stored = versions.read(topic)?;
+        let stamp = stored.activation.take()?;
+        Activation::new(topic, &stamp, stored.into_version()?)
+    };
+    let mut activations: Vec<_> = topics.iter().filter(|topic| is_activation(topic)).filter_map(read).collect();
+    activations.sort_by_key(|activation| (activation.order, activation.authorship));
+    activations
+}
+
+fn in_force(activations: &[Activation]) -> Option<&Version> {
+    activations.last()?.version.as_ref()
+}
+
+fn history_of(oldest_first: Vec<(&String, Version)>, activations: &[Activation]) -> History {
     let mut history = History::default();
     for (_, version) in oldest_first {
         history.document.push(version);
+    }
+    if let Some(active) = in_force(activations) {
+        history.active = Some(active.id);
+        // An activation survives a concurrent deletion, and what is in force must be visible.
+        if history.document.versions().is_empty() {
+            history.document.push(active.clone());
+        }
+    }
+    for activation in activations {
+        history.activations.push((activation.authorship, activation.version.as_ref().map(|version| version.id)));
     }
     history
 }
@@ -218,6 +299,20 @@ mod tests {
             self.versions.insert(topics(&[topic]).remove(0), StoredVersion::new(revision.expect("new"), authorship));
             version
         }
+
+        /// Activates a version of the search `one`, by a clock that shows `at`.
+        fn choose(&mut self, topic: &str, version: Option<Hash>, at: i64) {
+            let authorship = Authorship { at: Timestamp(at), by: NodeId([1; 32]) };
+            let choice = Choice { document: "one".to_owned(), version };
+            let ToChoose::Write { activation, .. } = self.catalog().to_choose(&choice, authorship, self) else {
+                panic!("the choice is new");
+            };
+            self.versions.insert(topics(&[topic]).remove(0), *activation);
+        }
+
+        fn active(&self) -> Option<Hash> {
+            self.catalog().listing(&SHARED, self)["one"].active.as_ref().map(|version| version.id)
+        }
     }
 
     /// Returns a store with the three versions of the search `one`, and the search `other`.
@@ -228,6 +323,30 @@ mod tests {
         let third = store.save("one", "a.3", &[second]);
         store.save("other", "b.1", &[]);
         (store, [first, second, third])
+    }
+
+    #[test]
+    fn the_last_readable_activation_counts_even_if_its_clock_was_behind() {
+        let (mut store, [first, second, _]) = store();
+        store.choose("a.active-9", Some(first), 100);
+        store.choose("a.active-8", Some(second), 50);
+        store.choose("a.active-7", None, 10);
+        assert_eq!(store.active(), None);
+        store.unreadable = topics(&["a.active-7"]);
+        assert_eq!(store.active(), Some(second));
+    }
+
+    #[test]
+    fn a_version_stays_in_force_through_a_conflict_and_after_it_is_dropped() {
+        let (mut store, [first, second, _]) = store();
+        store.choose("a.active-1", Some(first), 1);
+        store.save("one", "a.4", &[second]);
+        assert_eq!(store.catalog().listing(&SHARED, &store)["one"].conflicts, ["query"]);
+        for topic in topics(&["a.1", "a.2", "a.3", "a.4"]) {
+            store.versions.remove(&topic);
+            assert_eq!(store.active(), Some(first), "without {topic}");
+        }
+        assert_eq!(store.catalog().to_delete("one"), Some(topics(&["a.active-1"])));
     }
 
     #[test]

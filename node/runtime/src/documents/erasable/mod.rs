@@ -5,6 +5,7 @@
 //! administrators the value of every topic without that prefix. The tag is random too, and the same for the versions
 //! of a document, so that they can be deleted without being read. The control log shows the topic, but not the id.
 
+mod activation;
 mod catalog;
 mod quota;
 mod topics;
@@ -17,10 +18,10 @@ use data_encoding::HEXLOWER;
 use parking_lot::Mutex;
 use vigil_accounts::{PersonId, personal};
 use vigil_backend::{AccountStore, ClusterFailure, Collection, FailureKind, fail};
-use vigil_crdt::control::Authorship;
+use vigil_crdt::control::{Authorship, Choice};
 use vigil_documents::{Kind, Storage, kinds};
 
-use self::catalog::{Catalog, StoredVersion, Versions, tag_of};
+use self::catalog::{Catalog, StoredVersion, ToChoose, Versions, tag_of};
 use self::topics::TopicLocations;
 use super::{History, Listing, Revision};
 use crate::membership::identity;
@@ -36,7 +37,7 @@ const PERSONAL_VERSIONS_MAX: usize = 10;
 pub(super) type Entry = (String, Option<Vec<u8>>);
 
 /// The erasable documents of all kinds and users.
-pub(super) struct ErasableStore {
+pub(crate) struct ErasableStore {
     accounts: Arc<dyn AccountStore>,
     members: Arc<Members>,
     /// By kind. Personal documents are not here: they are decrypted only for a request of their owner.
@@ -67,7 +68,7 @@ impl Versions for CollectionVersions<'_> {
 }
 
 impl ErasableStore {
-    pub(super) fn new(accounts: Arc<dyn AccountStore>, members: Arc<Members>) -> ErasableStore {
+    pub(crate) fn new(accounts: Arc<dyn AccountStore>, members: Arc<Members>) -> ErasableStore {
         let shared = kinds::ALL.iter().filter(|kind| kind.storage == Storage::Erasable);
         let shared = shared.map(|kind| (kind.name, Mutex::default())).collect();
         ErasableStore { accounts, members, shared, shared_topics: Mutex::default() }
@@ -91,6 +92,14 @@ impl ErasableStore {
     /// Returns the current state of all documents. It may block.
     pub(super) fn listing(&self, collection: Collection) -> Listing {
         self.with_catalog(collection, |catalog, versions| catalog.listing(collection.kind, versions))
+    }
+
+    /// Returns the shared documents of a kind, and whether all their versions were readable. It may block.
+    pub(crate) fn shared_listing(&self, kind: &'static Kind) -> (Listing, bool) {
+        self.with_versions(Collection { kind, owner: None }, |catalog, versions| {
+            let listing = catalog.listing(kind, versions);
+            (listing, !versions.has_failed.get())
+        })
     }
 
     /// Reads the versions of a document; there are none for an unknown id. It may block.
@@ -133,6 +142,27 @@ impl ErasableStore {
         })
     }
 
+    /// Returns the entries that activate or deactivate shared documents. It may block.
+    pub(super) fn to_choose(&self, kind: &'static Kind, choices: &[Choice]) -> Result<Vec<Entry>, ClusterFailure> {
+        let authorship = Authorship { at: clock::now(), by: self.members.me() };
+        self.with_catalog(Collection { kind, owner: None }, |catalog, versions| {
+            let mut entries = Vec::new();
+            for choice in choices {
+                let gone = || super::service::unknown(kind, &choice.document);
+                let (stored, dropped) = match catalog.to_choose(choice, authorship, versions) {
+                    ToChoose::Nothing => continue,
+                    ToChoose::Gone => return Err(gone()),
+                    ToChoose::Write { activation, dropped } => (activation, dropped),
+                };
+                let tag = tag_of(catalog.topics_of(&choice.document).first().ok_or_else(gone)?);
+                let topic = format!("{}{tag}.{}{}", topic_prefix(kind), activation::TOPIC_MARK, random_name()?);
+                entries.push((topic, Some(serde_json::to_vec(&stored).map_err(internal)?)));
+                entries.extend(dropped.into_iter().map(|topic| (topic, None)));
+            }
+            Ok(entries)
+        })
+    }
+
     /// Finds what must be removed to delete a document; `None` for an unknown id. It may block.
     pub(super) fn to_delete(&self, collection: Collection, id: &str) -> Option<Vec<String>> {
         self.with_catalog(collection, |catalog, _| catalog.to_delete(id))
@@ -144,15 +174,25 @@ impl ErasableStore {
     }
 
     fn with_catalog<T>(&self, collection: Collection, work: impl FnOnce(&mut Catalog, &dyn Versions) -> T) -> T {
+        self.with_versions(collection, |catalog, versions| {
+            let result = work(catalog, versions);
+            if versions.has_failed.get() {
+                tracing::warn!(kind = collection.kind.name, "unreadable versions of documents are skipped");
+            }
+            result
+        })
+    }
+
+    fn with_versions<T>(
+        &self,
+        collection: Collection,
+        work: impl FnOnce(&mut Catalog, &CollectionVersions<'_>) -> T,
+    ) -> T {
         let versions = CollectionVersions { store: self, collection, has_failed: Cell::new(false) };
         let for_this_request = Mutex::default();
         let mut catalog = self.shared.get(collection.kind.name).unwrap_or(&for_this_request).lock();
         catalog.update(&versions);
-        let result = work(&mut catalog, &versions);
-        if versions.has_failed.get() {
-            tracing::warn!(kind = collection.kind.name, "unreadable versions of documents are skipped");
-        }
-        result
+        work(&mut catalog, &versions)
     }
 }
 

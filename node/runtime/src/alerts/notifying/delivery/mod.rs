@@ -92,10 +92,14 @@ pub(super) fn attempt(
     let span =
         tracing::debug_span!("notification", id = notice.id, receiver, rule = notice.rule, status = ?notice.status);
     let _entered = span.enter();
-    let Some(known) = receivers.get(receiver) else {
-        tracing::debug!("the receiver is not in the settings of this node");
-        return Outcome::Refused("there is no such receiver in the settings of this node".to_owned());
+    let (known, address) = match receivers.resolve(receiver) {
+        Ok(resolved) => resolved,
+        Err(why) => {
+            tracing::debug!(why, "this node cannot send to the receiver");
+            return Outcome::Refused(why.to_owned());
+        }
     };
+    let notice = &Notice { address: address.map(str::to_owned), ..notice.clone() };
     tracing::debug!(incidents = ?notice.incidents, "sending a notification");
     if notice.reopens {
         let closed = exchange(known, outbound, &Notice { status: Status::Resolved, ..notice.clone() }, first);

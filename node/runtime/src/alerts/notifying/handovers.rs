@@ -1,0 +1,43 @@
+//! Sends the notices of handovers when it is this node's turn, and records them.
+
+use vigil_model::Timestamp;
+use vigil_respond::{HandoverNotice, HandoverRecord, Outcome, PeerView};
+
+use super::{Call, Responder, delivery};
+use crate::os::clock;
+use crate::threads::spawn;
+
+impl Responder {
+    pub(super) fn send_handover_notices(&mut self, peer_view: &PeerView, now: Timestamp) {
+        // A fenced node could not record them.
+        if !self.context.shared.fenced.lock().is_empty() {
+            return;
+        }
+        let due = self.handovers.take_due(self.notifier.settings(), self.context.log.node, peer_view, now);
+        for HandoverNotice { attempt, channel, notice } in due {
+            self.outbox.push(now, |fields| attempt.write(fields));
+            let receivers = self.context.state.alerting.receivers();
+            let outbound = self.context.state.outbound.clone();
+            let calls = self.context.calls.clone();
+            let send = move || match delivery::attempt(&receivers, &outbound, &channel, &notice, None) {
+                Outcome::Delivered(_) => {
+                    // A stopping node does not wait for its receivers.
+                    let _ = calls.send(Call::Run(Box::new(move |responder| responder.record_handover(attempt))));
+                }
+                _ => tracing::warn!(
+                    channel,
+                    "the notice of a handover was not delivered; see: vigil oncall contacts test"
+                ),
+            };
+            if let Err(error) = spawn("vigil-deliver", send) {
+                tracing::warn!(%error, "cannot send the notice of a handover");
+            }
+        }
+    }
+
+    fn record_handover(&mut self, attempt: HandoverRecord) {
+        let sent = HandoverRecord { is_sent: true, at: clock::now(), ..attempt };
+        self.handovers.apply(sent, sent.at);
+        self.outbox.push(sent.at, |fields| sent.write(fields));
+    }
+}

@@ -1,0 +1,121 @@
+//! `alerts.secrets`: the secrets that a node lets documents use, each with the hosts that it may be sent to.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use vigil_model::Cause;
+use vigil_model::tree::{Fault, Node, Options};
+
+use crate::channel::{Secret, is_name};
+
+/// The declared secrets, by name.
+#[derive(Clone, Debug, Default)]
+pub struct Secrets(BTreeMap<String, Declared>);
+
+#[derive(Clone, Debug)]
+struct Declared {
+    value: Secret,
+    /// In lower case. `*.example.com` stands for all names below that domain.
+    hosts: Vec<String>,
+    /// It may also travel without TLS to another machine.
+    insecure_http: bool,
+}
+
+/// Why a document cannot use a secret on this node.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum SecretError {
+    #[error("this node does not declare the secret `{0}` below `alerts.secrets`")]
+    Undeclared(String),
+    #[error("this node does not allow the secret `{name}` to be sent to {host}; see its `hosts`")]
+    Host { name: String, host: String },
+    #[error(
+        "this node does not allow the secret `{0}` to be sent without TLS; use https://, or set its `insecure_http`"
+    )]
+    Unencrypted(String),
+}
+
+impl Secrets {
+    /// Parses the key `secrets` of the `alerts` section. `files` reads a file.
+    pub fn read(section: &Node, files: &dyn Fn(&str) -> Result<String, Cause>, faults: &mut Vec<Fault>) -> Secrets {
+        let mut secrets = Secrets::default();
+        let Some(node) = Options::of(section, "alerts", &mut Vec::new()).node("secrets") else { return secrets };
+        for entry in Options::of(node, "alerts.secrets", faults).rest() {
+            let mut options = Options::of(&entry.value, format!("secret `{}`", entry.key), faults);
+            if !is_name(&entry.key) {
+                options.fault(entry.at, "a name has 1 to 64 letters, digits, `-`, `_` and `.`");
+            }
+            let value = read_value(&mut options, files);
+            let hosts = read_hosts(&mut options);
+            let insecure_http = options.flag("insecure_http", false);
+            options.finish();
+            secrets.0.extend(value.map(|value| (entry.key.clone(), Declared { value, hosts, insecure_http })));
+        }
+        secrets
+    }
+
+    /// Returns the name and the hosts of each secret.
+    pub fn declared(&self) -> impl Iterator<Item = (&str, &[String])> {
+        self.0.iter().map(|(name, declared)| (name.as_str(), declared.hosts.as_slice()))
+    }
+
+    pub(super) fn value(&self, name: &str) -> Result<&str, SecretError> {
+        Ok(self.get(name)?.value.reveal())
+    }
+
+    /// Checks that a secret may be sent to a host.
+    pub(super) fn permit(&self, name: &str, host: &str, is_encrypted: bool) -> Result<(), SecretError> {
+        let declared = self.get(name)?;
+        let host = host.trim_matches(['[', ']']).to_ascii_lowercase();
+        let covers = |allowed: &String| match allowed.strip_prefix('*') {
+            Some(domain) => host.ends_with(domain),
+            None => host == *allowed,
+        };
+        if !is_host(&host) || !declared.hosts.iter().any(covers) {
+            return Err(SecretError::Host { name: name.to_owned(), host });
+        }
+        let is_local = host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
+        if is_encrypted || is_local || declared.insecure_http {
+            Ok(())
+        } else {
+            Err(SecretError::Unencrypted(name.to_owned()))
+        }
+    }
+
+    fn get(&self, name: &str) -> Result<&Declared, SecretError> {
+        self.0.get(name).ok_or_else(|| SecretError::Undeclared(name.to_owned()))
+    }
+}
+
+fn read_value(options: &mut Options<'_, '_>, files: &dyn Fn(&str) -> Result<String, Cause>) -> Option<Secret> {
+    let (at, read) = match (options.text("value"), options.text("file")) {
+        (Some((at, value)), None) => (at, Ok(value.to_owned())),
+        (None, Some((at, path))) => (at, files(path)),
+        _ => (options.at(), Err(Cause::new("set either `value` or `file`"))),
+    };
+    let text = read.inspect_err(|why| options.fault(at, why)).ok()?;
+    let line = text.trim_end_matches(['\r', '\n']);
+    if line.is_empty() || !line.bytes().all(|byte| byte.is_ascii_graphic() || byte == b' ') {
+        options.fault(at, "it must be one line of printable ASCII");
+        return None;
+    }
+    Some(Secret::new(line))
+}
+
+fn read_hosts(options: &mut Options<'_, '_>) -> Vec<String> {
+    let written = options.texts("hosts");
+    if written.is_empty() {
+        options.fault(options.at(), "`hosts` must list where it may be sent, such as [hooks.slack.com]");
+    }
+    for (at, host) in &written {
+        if !is_host(host.strip_prefix("*.").unwrap_or(host)) {
+            options.fault(*at, "`hosts` has names such as slack.com or *.example.com, without a scheme, port or path");
+        }
+    }
+    written.into_iter().map(|(_, host)| host.to_ascii_lowercase()).collect()
+}
+
+fn is_host(text: &str) -> bool {
+    let is_label =
+        |label: &str| !label.is_empty() && label.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_".contains(&it));
+    text.parse::<IpAddr>().is_ok() || text.split('.').all(is_label)
+}

@@ -1,0 +1,128 @@
+//! Tests of composing a file with documents and accounts.
+
+use expect_test::expect;
+use vigil_model::Cause;
+
+use super::*;
+use crate::channel::testing::{NOW, tree};
+use crate::people::Contacts;
+
+const FILE: &str = "receivers: {local: {webhook: 'http://local.invalid/'}}\n\
+    secrets: {bot: {value: s3cret, hosts: [slack.com, '*.example.com']}}\n";
+
+fn file() -> Routing {
+    let section = tree(FILE);
+    let files = |path: &str| Err(Cause::new(path));
+    let mut faults = Vec::new();
+    let settings = Settings::read(&section, &mut faults);
+    let channels = settings.receivers.iter().map(|(id, receiver)| (id.as_str(), &receiver.channel));
+    let receivers = Receivers::read(channels, &files, &mut faults);
+    let secrets = Secrets::read(&section, &files, &mut faults);
+    assert_eq!(faults, []);
+    Routing::of_file(settings, receivers, secrets)
+}
+
+fn replicated(documents: &[(Part, &str, &str)]) -> Replicated {
+    let mut replicated = Replicated::default();
+    for (part, id, text) in documents {
+        replicated.documents.entry(*part).or_default().insert((*id).to_owned(), (*text).to_owned());
+    }
+    replicated
+}
+
+fn problems(routing: &Routing) -> String {
+    routing.problems.iter().map(|it| format!("{} {}: {}\n", it.part.name(), it.id, it.message)).collect()
+}
+
+#[test]
+fn a_node_never_uses_a_document_that_runs_reads_or_leaks_anything() {
+    let mut shown = String::new();
+    for text in [
+        "command: /bin/true",
+        "command: [{run: /bin/true}]",
+        "slack: {token_file: token, channel: C1}",
+        "webhook: 'https://a.example.com/${TOKEN}'",
+        "pagerduty: inline",
+        "slack: https://hooks.example.com/inline",
+        "email: {server: a.example.com, from: a@b, to: c@d, ca: ca.pem}",
+        "slack: {token: {secret: bot}, channel: C1, title: {secret: bot}}",
+        "webhook: {url: 'https://slack.com/', headers: {Host: other.invalid}}",
+        "slack: {token: {secret: other}, channel: C1}",
+        "slack: {token: {secret: bot}, channel: C1, api: 'https://slack.com.invalid'}",
+        "slack: {token: {secret: bot}, channel: C1, api: 'http://slack.com'}",
+        "webhook: {url: 'https://notexample.com/.example.com', headers: {x-key: {secret: bot}}}",
+        "email: {server: mail.invalid, from: a@b, to: c@d, user: a, password: {secret: bot}}",
+        "webhook: {secret: bot}",
+        "pagerduty: {secret: bot}",
+    ] {
+        let routing = file().with(&replicated(&[(Part::Receiver, "x", text)]), NOW);
+        assert!(routing.receivers.get("x").is_none() && routing.settings.unavailable.contains_key("x"), "{text}");
+        let is_error = !file().check(Part::Receiver, "x", text, NOW).errors.is_empty();
+        shown += &format!("{} {}", if is_error { "error" } else { "warning" }, problems(&routing));
+    }
+    assert!(!shown.contains("s3cret"));
+    expect![[""]].assert_eq(&shown);
+}
+
+#[test]
+fn a_missing_secret_affects_only_its_own_channel() {
+    let text =
+        "slack: {token: {secret: bot}, channel: C1, api: 'https://Chat.example.com:8443'}\npagerduty: {secret: pd}";
+    let routing = file().with(&replicated(&[(Part::Receiver, "x", text)]), NOW);
+    assert!(routing.receivers.get("x/slack").is_some());
+    assert_eq!(routing.settings.unavailable.keys().collect::<Vec<_>>(), ["x/pagerduty"]);
+}
+
+#[test]
+fn the_file_and_every_matching_document_notify() {
+    let nested =
+        "receiver: all\ntimes: {always: {from: '00:00'}}\nroutes: [{match: team=db, receiver: db, mute: always}]";
+    let routes = [(Part::Route, "a", nested), (Part::Route, "b", "match: team=db\nreceiver: audit")];
+    let routing = file().with(&replicated(&routes), NOW);
+    let notified = |team: &str| {
+        let destinations = routing.settings.destinations(&[("team".to_owned(), team.to_owned())].into(), NOW);
+        destinations.into_iter().flat_map(|to| [to.receiver, to.muted_by]).flatten().collect::<Vec<_>>()
+    };
+    assert_eq!(notified("web"), ["local", "all"]);
+    assert_eq!(notified("db"), ["local", "db", "a/always", "audit"]);
+}
+
+#[test]
+fn unknown_names_are_reported() {
+    let schedule = r#"{"zone":"UTC","layers":[{"start":"2020-01-01T00:00","people":[["ana","local"]]}]}"#;
+    let documents = [
+        (Part::Receiver, "local", "webhook: http://other.invalid/"),
+        (Part::Receiver, "x", "webhook: http://x.invalid/\nfallback: gone"),
+        (Part::Route, "a", "receiver: gone\nroutes: [{policy: none}]"),
+        (Part::Policy, "p", r#"{"steps":[{"schedule":"s","person":"cy"}],"last_resort":{"receiver":"x"}}"#),
+        (Part::Schedule, "s", schedule),
+        (Part::Schedule, "unused", schedule),
+    ];
+    let routing = file().with(&replicated(&documents), NOW);
+    expect![[""]].assert_eq(&problems(&routing));
+    assert_eq!(routing.receivers.resolve("gone").err(), Some("there is no active receiver `gone`"));
+}
+
+#[test]
+fn a_user_is_reached_by_contacts_or_else_by_mail_but_not_while_disabled() {
+    let providers = "slack: {token: {secret: bot}}\nemail: {server: mail.invalid, from: a@b}";
+    let contacts = Contacts::read(&tree("methods: [{via: slack, address: U1}]"), &mut Vec::new());
+    let account = |name: &str| Account {
+        id: format!("id-{name}"),
+        name: name.to_owned(),
+        email: format!("{name}@example.com"),
+        ..Account::default()
+    };
+    let accounts =
+        vec![Account { contacts, ..account("ana") }, account("ben"), Account { is_disabled: true, ..account("cy") }];
+    let routing = file().with(&Replicated { accounts, ..replicated(&[(Part::Receiver, "x", providers)]) }, NOW);
+    let reached = |name| {
+        let channel = routing.settings.people.find(name).expect("a user").channels().pop()?;
+        let (provider, address) = routing.receivers.resolve(&channel).expect("it is usable");
+        Some((provider.id.as_str(), address?))
+    };
+    assert_eq!(
+        ["ana", "ben", "cy"].map(reached),
+        [Some(("x/slack", "U1")), Some(("x/email", "ben@example.com")), None]
+    );
+}

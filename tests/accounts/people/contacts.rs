@@ -1,0 +1,56 @@
+//! Tests that a user is paged through their contacts, and that these stay private and erasable.
+
+use serde_json::{Value, json};
+use vigil_tests::Receiver;
+
+use super::{Caller, node, wait};
+
+const ADDRESS: &str = "pager-of-zebra";
+
+#[test]
+fn a_user_is_paged_at_an_address_that_others_cannot_see_and_that_is_erased_with_them() {
+    let receiver = Receiver::start();
+    let (node, _place) = node("");
+    let ada = Caller::first_admin(&node);
+    let zebra = ada.colleague(&json!({"name": "zebra", "role": "operator"}));
+    let reader = ada.colleague(&json!({"name": "ben", "role": "reader"}));
+    let activate = |path: &str, text: &str| {
+        ada.ok("PUT", &format!("/v1/documents/{path}"), &json!({"text": text, "activate": true}))
+    };
+    activate("receivers/gateway", &format!("webhook: {}", receiver.url));
+    let contacts = json!({"methods": [{"via": "gateway", "address": ADDRESS}]});
+    let path = "/v1/oncall/contacts/zebra";
+    assert_eq!(zebra.refusal("PUT", path, &json!({"methods": [{"via": "sms", "address": ADDRESS}]})), "bad_contacts");
+    zebra.ok("PUT", "/v1/oncall/contacts/me", &contacts);
+    assert_eq!(ada.get(path), contacts);
+    assert_eq!(reader.refusal("GET", path, &Value::Null), "role_needed");
+    assert_eq!(reader.refusal("PUT", path, &json!({})), "role_needed");
+    assert_eq!(reader.refusal("POST", &format!("{path}/test"), &json!({})), "role_needed");
+    assert_eq!(reader.refusal("PUT", "/v1/oncall/contacts/me", &contacts), "role_needed", "it is a team's receiver");
+    assert_eq!(reader.refusal("GET", "/v1/documents/receivers/gateway", &Value::Null), "role_needed");
+
+    activate("policies/night", "steps: [{person: zebra, escalate_after: 1h}]\nlast_resort: {receiver: gateway}\n");
+    activate("routes/all", "match: rule=disk\npolicy: night\ngroup_wait: 0s\n");
+    activate("rules/disk", "title: Disk full\nid: disk\nlevel: high\nquery: disk\nwindow: 1d\nwhen: count > 0\n");
+    ada.ok("POST", "/v1/ingest", &json!({"message": "disk full"}));
+    let counts = || reader.get("/v1/oncall/report")["people"][0].clone();
+    wait("the page is recorded", || counts()["pages"] == 1 && !receiver.got().is_empty());
+    let page = receiver.got().remove(0);
+    assert_eq!(page["data"]["address"], ADDRESS);
+    let incident = format!("/v1/incidents/{}", page["data"]["incidents"][0].as_str().expect("an id"));
+    zebra.ok("POST", &incident, &json!({"decision": "acknowledge"}));
+    wait("the acknowledgement is counted", || counts()["acknowledged"] == 1);
+    assert_eq!(counts()["name"], "zebra");
+    let draft = || reader.get(&format!("{incident}/postmortem")).to_string();
+    assert!(draft().contains("| acknowledged | zebra |") && !draft().contains(ADDRESS), "{}", draft());
+    for class in ["audit", "findings"] {
+        let stored = ada.get(&format!("/v1/query?class={class}&q=zebra"));
+        assert_eq!(stored["rows"], json!([]), "{class}");
+    }
+
+    assert!(ada.get("/v1/users/zebra").to_string().contains(ADDRESS));
+    ada.ok("DELETE", "/v1/users/zebra", &Value::Null);
+    assert_eq!(ada.refusal("GET", path, &Value::Null), "unknown_user");
+    assert_eq!(ada.get("/v1/oncall/routing")["problems"][0]["id"], "night");
+    wait("the name is gone", || !draft().contains("zebra") && counts()["name"] != "zebra");
+}

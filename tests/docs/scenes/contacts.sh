@@ -1,0 +1,3 @@
+start_node
+use_token
+vigil user invite ana --role operator

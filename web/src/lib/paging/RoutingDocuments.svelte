@@ -1,0 +1,103 @@
+<!-- The receivers or the routes: their list, or the editor of the one that the URL parameter `id` names. -->
+<script lang="ts">
+  import { page } from '$app/state';
+  import { resource } from '$lib/api/resource.svelte';
+  import { mayRead, mayWrite } from '$lib/documents/access';
+  import { listDocuments, listKinds, type Summary } from '$lib/documents/api';
+  import DocumentEditor from '$lib/documents/DocumentEditor.svelte';
+  import { capitalize } from '$lib/format';
+  import { href, navigate } from '$lib/nav';
+  import { Card, Dialog, Empty, Field, Loaded, Status, Table, Time } from '$lib/ui';
+  import type { Snippet } from 'svelte';
+
+  interface Props {
+    noun: 'receiver' | 'route';
+    /** The heading of the column with the summary. */
+    summary: string;
+    templates: Record<string, string>;
+    intro: Snippet;
+    /** The content of a last column. */
+    test?: Snippet<[Summary]>;
+  }
+  let { noun, summary, templates, intro, test }: Props = $props();
+
+  const STATES: Record<string, string> = { active: 'Active', pending: 'Changes not active', off: 'Not active' };
+
+  const name = $derived(`${noun}s`);
+  const path = $derived(`/oncall/${name}`);
+  const kinds = resource(listKinds);
+  const kind = $derived(kinds.data?.find((it) => it.name === name && mayRead(it)));
+  const openId = $derived(page.url.searchParams.get('id'));
+  const documents = resource(async (signal) => (kind ? listDocuments(name, signal) : []), { live: ['documents'] });
+  const labels = $derived(Object.keys(templates));
+
+  let adding = $state(false);
+  let newId = $state('');
+  let template = $state('');
+
+  function add() {
+    newId = '';
+    template = labels[0];
+    adding = true;
+  }
+
+  async function begin() {
+    adding = false;
+    await navigate(path, { id: newId });
+  }
+</script>
+
+<Loaded resource={kinds}>
+  {#if !kind}
+    <Empty title="Your role cannot see {name}" />
+  {:else if openId}
+    <h2><a href={href(path)}>All {name}</a> / {openId}</h2>
+    {#key openId}<DocumentEditor {kind} id={openId} initial={templates[template]} listPath={path} />{/key}
+  {:else}
+    <Card title="Shared {name}">
+      {#snippet actions()}
+        {#if mayWrite(kind)}<button type="button" class="button primary" onclick={add}>New {noun}</button>{/if}
+      {/snippet}
+      <p class="prose">{@render intro()}</p>
+      <Loaded resource={documents}>
+        {#snippet children(rows)}
+          {#if rows.length}
+            <Table
+              label={capitalize(name)}
+              columns={['Name', summary, 'State', 'Saved', ...(test ? ['Test'] : [])]}
+              {rows}
+              key={({ id }) => id}
+            >
+              {#snippet row(document)}
+                <th scope="row"><a href={href(path, { id: document.id })}>{document.id}</a></th>
+                <td>{document.title}</td>
+                <td>
+                  <Status tone={document.state === 'active' ? 'good' : 'warn'}>
+                    {STATES[document.state] ?? document.state}
+                  </Status>
+                  {#if document.conflicts.length}<Status tone="warn">Conflict</Status>{/if}
+                </td>
+                <td><Time value={document.edited} /></td>
+                {#if test}<td>{@render test(document)}</td>{/if}
+              {/snippet}
+            </Table>
+          {:else}
+            <Empty title="No {name} yet" />
+          {/if}
+        {/snippet}
+      </Loaded>
+    </Card>
+  {/if}
+</Loaded>
+
+<Dialog bind:open={adding} title="New {noun}" onsubmit={begin} submitLabel="Continue">
+  <Field
+    label="Name"
+    hint="Letters, digits, dots, dashes and underscores."
+    required
+    maxlength={64}
+    pattern="\w[\w.\-]*"
+    bind:value={newId}
+  />
+  <Field label="Start from" options={labels.map((label) => ({ value: label, label }))} bind:value={template} />
+</Dialog>
