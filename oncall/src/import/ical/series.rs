@@ -103,6 +103,10 @@ impl Reader<'_> {
         edits.sort_by_cached_key(|edit| sequence(edit));
         let mut newest = BTreeMap::new();
         for edit in edits {
+            if edit.get("RRULE").is_some() || edit.get("RDATE").is_some() {
+                let line = edit.line;
+                self.draft.warn(format!("the event on line {line} counts only once, because it has a RECURRENCE-ID"));
+            }
             if let Some(id) = edit.get("RECURRENCE-ID") {
                 newest.insert(self.time(id, &id.value, Some(&first.zone))?.in_series(first), edit);
             }
