@@ -68,6 +68,8 @@ test('a new schedule is overridden by dragging and by keyboard, and shifts are s
   await field(page, 'To').fill('2024-06-07T12:30');
   await page.keyboard.press('Enter');
   await expectDay(page, '2024-06-07', ['di 00:00–12:30', 'ana 12:30–24:00']);
+  await page.reload();
+  await expect(page.getByRole('row', { name: 'di takes over' })).toBeVisible();
   await screenshot(page, 'schedule');
   await expectAccessible(page);
 

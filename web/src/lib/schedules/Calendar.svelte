@@ -186,4 +186,15 @@
     outline: 2px solid var(--accent);
     background: color-mix(in srgb, var(--accent) 25%, transparent);
   }
+  @media (max-width: 499px) {
+    .calendar {
+      grid-template-columns: minmax(0, 1fr);
+    }
+    .hours {
+      grid-column: 1;
+    }
+    .date {
+      justify-self: start;
+    }
+  }
 </style>

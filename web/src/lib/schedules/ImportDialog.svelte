@@ -37,7 +37,7 @@
 >
   <Field label="ID" bind:value={id} required mono />
   <label>
-    Files: iCalendar, JSON from PagerDuty or Grafana OnCall, or YAML
+    <strong>Files:</strong> iCalendar, JSON from PagerDuty or Grafana OnCall, or YAML
     <input class="input" type="file" multiple required bind:files={chosen} onchange={() => (preview = undefined)} />
   </label>
   <SuggestingField

@@ -50,7 +50,7 @@
   });
 
   function overrideNow() {
-    const from = new Date().setSeconds(0, 0);
+    const from = Math.floor(Date.now() / 60_000) * 60_000;
     selected = { from, to: from + 8 * HOUR };
   }
 </script>

@@ -52,7 +52,7 @@
             key={({ id }) => id}
           >
             {#snippet row({ id, name, on_call, next, gap, expect_gaps, conflicts, error })}
-              <td><a href={href('/oncall', { schedule: id })} aria-current={id === shownId}>{name}</a></td>
+              <td><a class="link" href={href('/oncall', { schedule: id })} aria-current={id === shownId}>{name}</a></td>
               <td><strong>{names(on_call)}</strong></td>
               <td>
                 {#if next}<span>{names(next.on_call)}, <Time value={next.from} format="ago" /></span>{/if}
