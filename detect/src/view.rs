@@ -4,6 +4,8 @@
 //! `view/sources.txt`, defines which events belong to each log source and where its fields are. [`as_query`] translates
 //! a rule to the stored field names, to query for the events it would have matched.
 //!
+//! `level`, `host`, `service`, `message` and `trace_id` are the common fields, as in a search.
+//!
 //! A line that a shipper forwards unparsed as `message` is parsed as JSON, syslog, an access or error log, Squid, BIND,
 //! CEF, LEEF or FortiGate for rules that name a log source. Rules see the parsed fields, the stored fields (which win)
 //! and the stored time. If the parsed line belongs to the rule's source, only it is tested; otherwise the stored event
@@ -62,6 +64,10 @@ impl Fields for View<'_> {
                 self.computed.get(&(name.to_owned(), place), || expression.value(name, &self.record))
             }
         })
+    }
+
+    fn resolve(&self, name: &str) -> Option<Value<'_>> {
+        self.value(name)
     }
 
     fn some(&self, holds: &mut dyn FnMut(&Value<'_>) -> bool) -> bool {

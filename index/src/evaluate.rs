@@ -5,17 +5,17 @@
 
 mod columns;
 
-use std::cmp::Reverse;
 use std::sync::Arc;
 
 use vigil_model::{Class, EventId, LogId, LogNumber, Record, Records, Timestamp, Value};
-use vigil_query::{Filter, Matcher, TimeRange};
+use vigil_query::common::{Sited, Sites};
+use vigil_query::{Filter, Matcher, PermittedQuery};
 
 use crate::answer::{Problems, QueryStats};
 use crate::columns::{ColumnPlan, add_posting};
 use crate::cursor::Position;
 use crate::gather::Gatherer;
-use crate::order::{Candidate, Content, OrderKey, Place};
+use crate::order::{Candidate, Content, OrderKey, Place, Tie};
 use crate::plan::{Head, Plan};
 use crate::row::{self, Names};
 use crate::scratch::Scratch;
@@ -45,6 +45,7 @@ pub struct Evaluator {
     /// Number of rows that the head must produce.
     wanted: usize,
     pub(crate) supervisor: Supervisor,
+    pub(crate) sites: Sites,
 }
 
 /// The start of the current page.
@@ -75,8 +76,9 @@ pub(crate) enum Gathered {
 }
 
 impl Evaluator {
-    /// `time` is the query's time range, over which rates are computed.
-    pub(crate) fn new(plan: Plan, class: Class, time: &TimeRange, start: Start, wanted: usize) -> Evaluator {
+    pub(crate) fn new(plan: Plan, permitted: &PermittedQuery, start: Start, wanted: usize) -> Evaluator {
+        // Rates are computed over this range.
+        let time = &permitted.query().time;
         let gatherer = match &plan.head {
             Head::Rows(_) => None,
             Head::Gather(pipe) => Some(Gatherer::of(pipe, time).expect("the plan takes only what is gathered")),
@@ -89,7 +91,8 @@ impl Evaluator {
             only_event: plan.only_event(),
             gatherer,
             plan,
-            class,
+            class: permitted.class(),
+            sites: permitted.sites().clone(),
             start,
             wanted,
             supervisor: Supervisor::default(),
@@ -108,7 +111,7 @@ impl Evaluator {
             gathered: self.gatherer.clone().map_or_else(kept, |gatherer| Gathered::Made(Box::new(gatherer))),
             problems: Problems::default(),
             stats: QueryStats::default(),
-            scratch: Scratch::supervised(&self.supervisor),
+            scratch: Scratch::supervised(&self.supervisor).with_sites(&self.sites),
             names: Names::default(),
             again: 0,
             memory: self.supervisor.reserve(0),
@@ -185,10 +188,15 @@ impl Evaluator {
     #[inline]
     fn eval_row(&self, key: OrderKey, number: LogNumber, record: &Record<'_>, partial: &mut Partial) {
         partial.stats.rows_read += 1;
-        if self.may_count(&key, partial) && self.matcher.matches(record) {
+        if self.may_count(&key, partial) && self.matcher.matches(&Sited { event: *record, site: self.site(key.log) }) {
             partial.stats.rows_matched += 1;
             self.add_record(key, number, record, partial);
         }
+    }
+
+    #[inline]
+    fn site(&self, log: LogId) -> Option<&str> {
+        self.sites.get(&log.node).map(String::as_str)
     }
 
     /// Counts bodies that were read. `last` is their latest event time.
@@ -216,7 +224,11 @@ impl Evaluator {
             (Gathered::Rows(kept), Head::Rows(head)) => {
                 let mut part = 0;
                 self.steps.run(view, &mut |view| {
-                    let place = Place { sorted: sort_key(&head.sort, &|name| view.get(name)), key: Reverse(key), part };
+                    let place = Place {
+                        sorted: sort_key(&head.sort, &|name| view.get(name)),
+                        tie: Tie::of(key, &head.sort),
+                        part,
+                    };
                     part += 1;
                     if kept.last().is_none_or(|last| place < last.place) {
                         kept.offer(Candidate { place, number, content: self.content(&view, record, names) });

@@ -1,7 +1,8 @@
 //! Executes a query: from postings to bodies to rows, newest first, page by page.
 
 use vigil_model::{Class, LogId, NodeId, Timestamp};
-use vigil_query::{PermittedQuery, TimeRange};
+use vigil_query::common::{Sited, Sites};
+use vigil_query::{Filter, Matcher, NoFields, PermittedQuery, TimeRange};
 
 use crate::claims::Claims;
 use crate::cursor::Position;
@@ -156,8 +157,10 @@ impl Execution {
         let newest = sources.tail.iter().map(|posting| posting.local_seq).fold(sources.index.local_seq(), u64::max);
         let local_seq = cursor.map_or(newest, |cursor| cursor.local_seq);
         let partitions = sources.index.partitions(&plan.time);
-        let postings = Claims::new(gather(&plan, class, sources, local_seq)?);
-        let evaluator = Evaluator::new(plan, class, &query.time, start, wanted);
+        let mut postings = gather(&plan, class, sources, local_seq)?;
+        skip_other_sites(&mut postings, &plan.site_filter(), permitted.sites(), sources.bodies);
+        let postings = Claims::new(postings);
+        let evaluator = Evaluator::new(plan, permitted, start, wanted);
         Ok(Execution {
             postings,
             evaluator,
@@ -228,6 +231,17 @@ fn start_of(cursor: &Cursor, bodies: &dyn BodySource) -> Result<Start, QueryErro
         Position::Counted | Position::Upto(_) => LogId::default(),
     };
     Ok(Start::After(cursor.position, log))
+}
+
+/// Removes the postings of logs whose site fails `filter`, which tests nothing else.
+fn skip_other_sites(postings: &mut Vec<Posting>, filter: &Filter, sites: &Sites, bodies: &dyn BodySource) {
+    if *filter == Filter::All {
+        return;
+    }
+    let matcher = Matcher::new(filter);
+    let matches =
+        |log: LogId| matcher.matches(&Sited { event: NoFields, site: sites.get(&log.node).map(String::as_str) });
+    postings.retain(|posting| bodies.log_id(posting.at.block.log).is_none_or(matches));
 }
 
 /// Returns the relevant postings of the index and the in-memory buffer, sorted by body.

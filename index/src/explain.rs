@@ -5,6 +5,9 @@ use vigil_query::{PermittedQuery, Pipe, TimeRange};
 use crate::Prune;
 use crate::plan::{Head, Plan, RowsHead};
 
+/// A common field has an alternative for each of its names and spellings.
+const ALTERNATIVES_SHOWN_MAX: usize = 5;
+
 /// The execution plan of a query, which is not run. Texts are human-readable; filters and pipes are in VQL.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Explain {
@@ -105,6 +108,9 @@ fn shown(prune: &Prune) -> String {
         Prune::Inside { piece, at_end: true } => format!("*{}", term_text(piece)),
         Prune::Inside { piece, at_end: false } => format!("*{}*", term_text(piece)),
         Prune::And(parts) => joined(parts, " AND "),
+        Prune::Or(parts) if parts.len() > ALTERNATIVES_SHOWN_MAX => {
+            format!("({} OR {} more)", shown(&parts[0]), parts.len() - 1)
+        }
         Prune::Or(parts) => joined(parts, " OR "),
     }
 }

@@ -75,7 +75,11 @@ impl Execution {
                 answer,
             );
         }
-        let wanted = window(rows, head.window);
+        let mut wanted = window(rows, head.window);
+        if self.evaluator.plan.sorts_oldest_first_later() {
+            // That sort is stable, and by then the rows may have lost their ids.
+            wanted.sort_by_key(|row| *row.key());
+        }
         let (rows, count) = self.to_rows(&wanted, head, answer);
         short |= count < wanted.len();
         if short {
@@ -138,6 +142,7 @@ impl Execution {
             tables,
             has_estimates: &has_estimates,
             supervisor: self.supervisor(),
+            sites: &self.evaluator.sites,
         };
         let (rows, reason) = table::run(rows, &self.evaluator.plan.rest, &around);
         mark_partial(reason, answer);
@@ -168,7 +173,7 @@ impl Execution {
         let plan = &self.evaluator.plan;
         let shape = Steps::of(&head.shape);
         let whole = Steps::of(&[&plan.steps[..], &head.shape].concat());
-        let mut scratch = Scratch::supervised(self.supervisor());
+        let mut scratch = Scratch::supervised(self.supervisor()).with_sites(&self.evaluator.sites);
         let mut names = Names::default();
         let mut memory = self.supervisor().reserve(0);
         let mut rows = Vec::new();

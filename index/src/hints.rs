@@ -1,14 +1,16 @@
 //! Hints for queries that matched nothing or excluded nothing: unknown fields, empty time ranges and near misses.
 //!
 //! The few probe queries are cheap: each stops at its first row, and the index knows which bodies contain a field. If
-//! rows were found, only fields absent from all of them and other spellings of a level are probed.
+//! rows were found, only fields absent from all of them are probed.
 
 mod near;
 
 use std::collections::BTreeSet;
 
+use vigil_model::common::CommonField;
 use vigil_model::{Timestamp, nearest};
-use vigil_query::{Field, FieldTest, Filter, PermittedQuery, Pipe, Query, TIME_FIELD, TimeRange, instead_of_field};
+use vigil_query::common::{Reference, SITE, column_name, literal_name};
+use vigil_query::{Field, FieldTest, Filter, PermittedQuery, Pipe, Query, TimeRange, instead_of_field};
 
 use crate::plan::Plan;
 use crate::row::{TIME, is_reserved};
@@ -18,9 +20,8 @@ use crate::{Answer, OwnedValue, QueryError, Resolved, Row, resolve};
 const FIELDS_MAX: usize = 4;
 /// Number of newest events searched for a field name similar to an unknown one.
 const SAMPLE: usize = 200;
-/// Maximum bytes to read when looking for near misses: if the query had matches, and if it had none.
-const NEAR_BYTES_MAX: u64 = 1024 * 1024;
-const NEAR_BYTES_MAX_IF_NONE: u64 = 4 * 1024 * 1024;
+/// Maximum bytes to read when looking for near misses.
+const NEAR_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
 type Ask<'a> = dyn FnMut(&Resolved, usize) -> Result<Answer, QueryError> + 'a;
 /// Like [`Ask`], with an optional byte budget that overrides the default.
@@ -44,9 +45,7 @@ pub fn hints(permitted: &PermittedQuery, answer: &Answer, ask: &mut AskWithin<'_
     }
     let mut hints = missing_fields(permitted, answer, usual).unwrap_or_default();
     hints.extend(missing_after_unpacking(permitted, answer, usual).unwrap_or_default());
-    let bytes_max = if found { NEAR_BYTES_MAX } else { NEAR_BYTES_MAX_IF_NONE };
-    let brief = &mut |inner: &Resolved, limit: usize| ask(inner, limit, Some(bytes_max));
-    hints.extend(near::other_levels(permitted, brief));
+    let brief = &mut |inner: &Resolved, limit: usize| ask(inner, limit, Some(NEAR_BYTES_MAX));
     if hints.is_empty() {
         hints.extend(if found {
             without_numbers(permitted.query(), answer)
@@ -118,8 +117,9 @@ fn missing_fields(permitted: &PermittedQuery, answer: &Answer, ask: &mut Ask<'_>
         if newest(permitted, permitted.query().time, has, 1, ask)?.is_empty() {
             let rows = newest(permitted, permitted.query().time, Filter::All, SAMPLE, ask)?;
             let known: BTreeSet<&str> = rows.iter().flat_map(|row| row.columns().map(|(name, _)| name)).collect();
-            let like = nearest(&name, known.into_iter().filter(|name| !is_reserved(name)));
-            let instead = instead_of_field(&name).map(|form| format!("; write {form}"));
+            let name = column_name(&name);
+            let like = nearest(name, known.into_iter().filter(|name| !is_reserved(name)));
+            let instead = instead_of_field(name).map(|form| format!("; write {form}"));
             let like = instead.or_else(|| like.map(|like| format!("; did you mean `{like}`?"))).unwrap_or_default();
             hints.push(format!("no event of these times has a field `{name}`{like}"));
         }
@@ -146,7 +146,12 @@ fn missing_after_unpacking(permitted: &PermittedQuery, answer: &Answer, ask: &mu
     let sample = resolve(&permitted.nested(Query { pipes, ..query.clone() }), ask).ok()?;
     let rows = ask(&sample, SAMPLE).ok().filter(|sample| !sample.rows.is_empty())?.rows;
     let known: BTreeSet<&str> = rows.iter().flat_map(|row| row.columns().map(|(name, _)| name)).collect();
-    let missing = names.iter().filter(|name| !is_reserved(name) && !known.contains(name.as_str())).map(|name| {
+    let is_known = |name: &str| match Reference::of(name) {
+        Reference::Stored(name) => known.contains(name),
+        Reference::Common(field) => field.candidates().iter().any(|candidate| known.contains(candidate.name)),
+    };
+    let missing = names.iter().filter(|name| may_be_mistyped(name) && !is_known(name)).map(|name| {
+        let name = column_name(name);
         let like = nearest(name, known.iter().copied()).map(|like| format!("; did you mean `{like}`?"));
         format!("the newest events have no field `{name}` after unpacking{}", like.unwrap_or_default())
     });
@@ -173,6 +178,8 @@ fn doubtful(query: &Query, answer: &Answer) -> BTreeSet<String> {
                 }
             }
             Pipe::Delete(_) => {}
+            // Binding puts a copy of the common fields before `facets`.
+            Pipe::Copy(pairs) if pairs.iter().all(|(from, into)| column_name(from) == into) => {}
             pipe => names.extend(pipe.reads().into_iter().filter(|name| !name.ends_with('*'))),
         }
         // Any other pipe may create columns of its own.
@@ -183,8 +190,13 @@ fn doubtful(query: &Query, answer: &Answer) -> BTreeSet<String> {
             break;
         }
     }
-    names.retain(|name| name != TIME_FIELD && !is_reserved(name) && shows_nothing(name));
+    names.retain(|name| may_be_mistyped(name) && shows_nothing(column_name(name)));
     names
+}
+
+/// Whether a missing field deserves a hint. Tests of the stored level are also added by binding.
+fn may_be_mistyped(name: &str) -> bool {
+    !is_reserved(name) && name != SITE && name != literal_name(CommonField::Level.name())
 }
 
 /// Collects the fields of negated tests if `negated`, otherwise those of positive tests.

@@ -6,26 +6,29 @@
 use std::collections::BTreeMap;
 
 use vigil_query::Join;
+use vigil_query::common::column_name;
 
+use crate::Row;
 use crate::row::Names;
 use crate::scratch::Scratch;
-use crate::table::BoundedRows;
+use crate::table::{BoundedRows, PipeContext};
 use crate::value::Cell;
 use crate::view::View;
-use crate::{Row, Supervisor};
 
-pub(crate) fn run(rows: Vec<Row>, join: &Join, others: &[Row], supervisor: &Supervisor) -> (Vec<Row>, Option<String>) {
+pub(crate) fn run(rows: Vec<Row>, join: &Join, others: &[Row], cx: &PipeContext<'_>) -> (Vec<Row>, Option<String>) {
+    let supervisor = cx.supervisor;
+    let mut scratch = cx.scratch();
     let mut partners: BTreeMap<Vec<String>, Vec<&Row>> = BTreeMap::new();
     for other in others.iter().take_while(|_| !supervisor.is_stopped()) {
-        if let Some(key) = key(other, &join.by) {
+        if let Some(key) = key(&View::row(&scratch, other), &join.by) {
             partners.entry(key).or_default().push(other);
         }
+        scratch.reset();
     }
-    let mut scratch = Scratch::default();
     let mut names = Names::default();
     let mut held = BoundedRows::new(supervisor);
     for row in rows {
-        match key(&row, &join.by).and_then(|key| partners.get(&key)) {
+        match key(&View::row(&scratch, &row), &join.by).and_then(|key| partners.get(&key)) {
             None if join.inner => {}
             None => held.push(|| row),
             Some(others) => {
@@ -40,14 +43,14 @@ pub(crate) fn run(rows: Vec<Row>, join: &Join, others: &[Row], supervisor: &Supe
     held.into_rows()
 }
 
-fn key(row: &Row, by: &[String]) -> Option<Vec<String>> {
-    let text = |name: &String| row.get(name).map(ToString::to_string).filter(|text| !text.is_empty());
+fn key(row: &View<'_>, by: &[String]) -> Option<Vec<String>> {
+    let text = |name: &String| row.text(name).map(str::to_owned).filter(|text| !text.is_empty());
     by.iter().map(text).collect()
 }
 
 fn joined<'a>(scratch: &'a Scratch, row: &'a Row, join: &Join, other: &'a Row) -> View<'a> {
     let mut view = View::row(scratch, row);
-    for (name, value) in other.columns().filter(|(name, _)| !join.by.iter().any(|by| by == name)) {
+    for (name, value) in other.columns().filter(|(name, _)| !join.by.iter().any(|by| column_name(by) == *name)) {
         let name = if join.prefix.is_empty() { name } else { scratch.text(&format!("{}{name}", join.prefix)) };
         if !view.has(name) {
             view.set(name, Cell::Owned(value));

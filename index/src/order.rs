@@ -3,6 +3,7 @@
 use std::cmp::{Ordering, Reverse};
 
 use vigil_model::{Class, EventId, LogId, LogNumber, Timestamp};
+use vigil_query::{SortKey, TIME_FIELD};
 
 use crate::Row;
 use crate::value::Rank;
@@ -43,11 +44,34 @@ impl PartialOrd for SortValue {
     }
 }
 
-/// Sort position of an event's row, smallest first. Ties are ordered newest first.
+/// Returns the key that sorts by event time. Events of one time are in write order, in the direction of that key.
+pub(crate) fn time_key(keys: &[SortKey]) -> Option<&SortKey> {
+    keys.iter().find(|key| key.field == TIME_FIELD)
+}
+
+/// Whether events with equal sort values are ordered oldest first.
+pub(crate) fn is_oldest_first(keys: &[SortKey]) -> bool {
+    time_key(keys).is_some_and(|key| !key.descending)
+}
+
+/// Orders events whose sort values are equal. All rows of a query have the same variant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Tie {
+    OldestFirst(OrderKey),
+    NewestFirst(Reverse<OrderKey>),
+}
+
+impl Tie {
+    pub(crate) fn of(key: OrderKey, sort: &[SortKey]) -> Tie {
+        if is_oldest_first(sort) { Tie::OldestFirst(key) } else { Tie::NewestFirst(Reverse(key)) }
+    }
+}
+
+/// Sort position of an event's row, smallest first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Place {
     pub(crate) sorted: Vec<SortValue>,
-    pub(crate) key: Reverse<OrderKey>,
+    pub(crate) tie: Tie,
     /// Index among the rows that the steps produced from this event.
     pub(crate) part: u32,
 }
@@ -71,7 +95,8 @@ pub(crate) struct Candidate {
 
 impl Candidate {
     pub(crate) fn key(&self) -> &OrderKey {
-        &self.place.key.0
+        let (Tie::OldestFirst(key) | Tie::NewestFirst(Reverse(key))) = &self.place.tie;
+        key
     }
 
     /// Approximate memory use in bytes.

@@ -67,11 +67,11 @@ impl<'p> Operator<'p> {
             Pipe::FieldNames => gather(|_| Gatherer::FieldNames(FieldNames::default())),
             Pipe::FieldValues(args) => gather(move |_| Gatherer::FieldValues(FieldValues::new(args))),
             Pipe::Facets(args) => gather(move |_| Gatherer::Facets(Facets::new(args))),
-            Pipe::Sort(keys) => on_table(move |rows, cx| table::sort(rows, keys, cx.supervisor)),
+            Pipe::Sort(keys) => on_table(move |rows, cx| table::sort(rows, keys, cx)),
             Pipe::Limit(count) => in_place(move |rows| table::limit(rows, *count)),
             Pipe::Offset(count) => in_place(move |rows| table::offset(rows, *count)),
             Pipe::Context(args) => on_table(move |rows, cx| context::run(rows, *args, cx)),
-            Pipe::Join(args) => on_table(move |rows, cx| join::run(rows, args, cx.next_table(), cx.supervisor)),
+            Pipe::Join(args) => on_table(move |rows, cx| join::run(rows, args, cx.next_table(), cx)),
             Pipe::Union(_) => on_table(|rows, cx| table::union(rows, cx.next_table(), cx.supervisor)),
         }
     }

@@ -1,8 +1,10 @@
 //! Plans a query: divides its pipes into filter, per-row steps, head and in-memory rest.
 
 use vigil_model::{EventId, Hash};
+use vigil_query::common::SITE;
 use vigil_query::{Field, FieldTest, Filter, PermittedQuery, Pipe, Query, SortKey, TimeRange};
 
+use crate::order::is_oldest_first;
 use crate::pipes::{drops_rows, is_gathered, is_step, makes_rows};
 use crate::row;
 
@@ -35,7 +37,7 @@ pub(crate) enum Head {
 /// A head that retains the first rows in sort order.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct RowsHead {
-    /// Sort keys. Rows are ordered newest first if there are none, and on ties.
+    /// Sort keys. Rows are ordered newest first if there are none.
     pub(crate) sort: Vec<SortKey>,
     /// Offset and limit.
     pub(crate) window: Window,
@@ -104,6 +106,17 @@ impl Plan {
         in_order && self.rest.is_empty() && !self.makes_rows()
     }
 
+    /// Whether the rows of the head are next sorted by ascending time.
+    pub(crate) fn sorts_oldest_first_later(&self) -> bool {
+        matches!(self.rest.iter().find(|pipe| !is_step(pipe)), Some(Pipe::Sort(keys)) if is_oldest_first(keys))
+    }
+
+    /// Returns the conditions of the filter that test only the site.
+    pub(crate) fn site_filter(&self) -> Filter {
+        let parts = if let Filter::And(parts) = &self.filter { parts } else { std::slice::from_ref(&self.filter) };
+        parts.iter().filter(|part| tests_only_site(part)).cloned().fold(Filter::All, Filter::and)
+    }
+
     /// Whether the head may see more than one row of an event.
     pub(crate) fn makes_rows(&self) -> bool {
         self.steps.iter().any(makes_rows)
@@ -152,6 +165,15 @@ fn reads_row(filter: &Filter) -> bool {
         Filter::And(parts) | Filter::Or(parts) => parts.iter().any(reads_row),
         Filter::Field { field, .. } => matches!(field, Field::Named(name) if of_row(name)),
         Filter::Fields { left, right, .. } => of_row(left) || of_row(right),
+    }
+}
+
+fn tests_only_site(filter: &Filter) -> bool {
+    match filter {
+        Filter::Not(inner) => tests_only_site(inner),
+        Filter::And(parts) | Filter::Or(parts) => parts.iter().all(tests_only_site),
+        Filter::Field { field: Field::Named(name), .. } => name == SITE,
+        Filter::All | Filter::Field { .. } | Filter::Fields { .. } => false,
     }
 }
 

@@ -5,6 +5,8 @@
 
 mod inside;
 
+use vigil_model::common::{CommonField, Reading};
+use vigil_query::common::{Reference, SITE};
 use vigil_query::{Field, FieldTest, Filter, GlobPart, Set, TIME_FIELD, required_literals, words};
 
 use crate::terms::{
@@ -49,8 +51,11 @@ impl Prune {
             Filter::And(parts) => Prune::and(parts.iter().map(Prune::of)),
             Filter::Or(parts) => Prune::or(parts.iter().map(Prune::of)),
             Filter::Field { field: Field::Any, test } => of_any(test),
-            Filter::Field { field: Field::Named(name), .. } if name == TIME_FIELD => Prune::All,
-            Filter::Field { field: Field::Named(name), test } => of_named(field_hash(name.as_bytes()), test),
+            Filter::Field { field: Field::Named(name), .. } if name == TIME_FIELD || name == SITE => Prune::All,
+            Filter::Field { field: Field::Named(name), test } => match Reference::of(name) {
+                Reference::Stored(name) => of_named(field_hash(name.as_bytes()), test),
+                Reference::Common(field) => of_common(field, test),
+            },
         }
     }
 
@@ -135,6 +140,21 @@ fn of_named(field: u64, test: &FieldTest) -> Prune {
     of_test(test, &|word| of_field_word(field, word), Prune::short(ShortTerm::present(field)))
 }
 
+/// Bodies in which any candidate may match. Each alternative first asks for its field, so an unused name costs one lookup.
+fn of_common(field: CommonField, test: &FieldTest) -> Prune {
+    let levels = if field == CommonField::Level { test.matching_levels() } else { Vec::new() };
+    Prune::or(field.candidates().iter().map(|candidate| {
+        let name = field_hash(candidate.name.as_bytes());
+        match candidate.reading {
+            Reading::NotEmpty | Reading::Any => of_named(name, test),
+            Reading::Level(scale) => {
+                let spellings = levels.iter().flat_map(|level| scale.spellings(*level));
+                of_named(name, &FieldTest::In(Set::Values(spellings.collect())))
+            }
+        }
+    }))
+}
+
 /// Bodies with a matching value. `of_whole` selects bodies with a given word, `present` those with any value.
 fn of_test(test: &FieldTest, of_whole: &dyn Fn(&[u8]) -> Prune, present: Prune) -> Prune {
     let others = test.respelled();
@@ -191,6 +211,10 @@ fn whole(text: &str, of_whole: &dyn Fn(&[u8]) -> Prune) -> Option<Prune> {
 
 /// Bodies with a value that contains this phrase; `None` if an empty value may match.
 fn phrase(text: &str, of_whole: &dyn Fn(&[u8]) -> Prune) -> Option<Prune> {
+    if let Some(shorter) = words::without_trailing_zeros(text) {
+        // `1.250` also finds `1.2500`, which has the terms of `1.25`.
+        return Some(Prune::or([text, shorter].map(|text| of_text(text, false, of_whole))));
+    }
     match may_be_cut(text) && !text.is_empty() {
         true => Some(of_inside(&folded(text), false, of_whole)),
         false => whole(text, of_whole),

@@ -4,7 +4,8 @@ use std::cell::{Cell as Counter, RefCell};
 use std::collections::BTreeMap;
 
 use bumpalo::Bump;
-use vigil_model::{List, Value};
+use vigil_model::{List, LogId, Value};
+use vigil_query::common::Sites;
 use vigil_query::limits::STEP_BYTES_MAX;
 use vigil_query::stream;
 
@@ -29,12 +30,23 @@ pub(crate) struct Scratch {
     /// Cache of stream ids by stream text. Unlike the arena, it outlives a row.
     stream_ids: RefCell<BTreeMap<String, String>>,
     supervisor: Supervisor,
+    sites: Sites,
 }
 
 impl Scratch {
     /// Creates a scratch that is always full once the query is stopped, which ends the steps.
     pub(crate) fn supervised(supervisor: &Supervisor) -> Scratch {
         Scratch { supervisor: supervisor.clone(), ..Scratch::default() }
+    }
+
+    /// Provides the values of `_site`.
+    pub(crate) fn with_sites(self, sites: &Sites) -> Scratch {
+        Scratch { sites: sites.clone(), ..self }
+    }
+
+    /// Returns the name of the node that writes this log.
+    pub(crate) fn site(&self, log: LogId) -> Option<&str> {
+        self.sites.get(&log.node).map(String::as_str)
     }
 
     /// Resets the arena and the counters, but remembers whether output was dropped.

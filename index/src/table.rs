@@ -1,20 +1,23 @@
 //! Runs pipes on rows that are already in memory.
 
 use std::cell::Cell;
+use std::cmp::Ordering;
 use std::sync::Arc;
 
+use vigil_model::EventId;
+use vigil_query::common::Sites;
 use vigil_query::{Permission, Pipe, SortKey, TimeRange};
 
 use crate::gather::Gatherer;
 use crate::limits::{ROWS_BYTES_MAX, ROWS_HELD_MAX};
-use crate::order::{SortValue, sort_key_size};
+use crate::order::{SortValue, sort_key_size, time_key};
 use crate::pipes::{Operator, is_step};
-use crate::row::Names;
+use crate::row::{ID, Names};
 use crate::scratch::Scratch;
 use crate::steps::Steps;
 use crate::value::{self, Rank};
 use crate::view::View;
-use crate::{BodySource, Reservation, Row, Supervisor, sorting};
+use crate::{BodySource, OwnedValue, Reservation, Row, Supervisor, sorting};
 
 /// The context that pipes need besides the rows.
 #[derive(Clone, Copy)]
@@ -29,9 +32,14 @@ pub(crate) struct PipeContext<'a> {
     /// Set if any number in the rows is an estimate.
     pub(crate) has_estimates: &'a Cell<bool>,
     pub(crate) supervisor: &'a Supervisor,
+    pub(crate) sites: &'a Sites,
 }
 
 impl<'a> PipeContext<'a> {
+    pub(crate) fn scratch(&self) -> Scratch {
+        Scratch::supervised(self.supervisor).with_sites(self.sites)
+    }
+
     /// Takes the rows for the next `join` or `union`.
     pub(crate) fn next_table(&mut self) -> &'a [Row] {
         let Some((table, rest)) = self.tables.split_first() else { return &[] };
@@ -57,7 +65,7 @@ pub(crate) fn run(mut rows: Vec<Row>, mut pipes: &[Pipe], around: &PipeContext<'
         let (these, after) = pipes.split_at(steps.max(1));
         let missing;
         (rows, missing) = match Operator::of(first) {
-            Operator::Step(_) => run_steps(rows, these, around.supervisor),
+            Operator::Step(_) => run_steps(rows, these, &around),
             Operator::Gather(create) => gathered(rows, create(around.time), &around),
             Operator::Table(apply) => apply(rows, &mut around),
         };
@@ -67,16 +75,30 @@ pub(crate) fn run(mut rows: Vec<Row>, mut pipes: &[Pipe], around: &PipeContext<'
     (rows, reason)
 }
 
-pub(crate) fn sort(rows: Vec<Row>, keys: &[SortKey], supervisor: &Supervisor) -> Output {
+pub(crate) fn sort(rows: Vec<Row>, keys: &[SortKey], around: &PipeContext<'_>) -> Output {
+    let supervisor = around.supervisor;
+    let mut scratch = around.scratch();
+    let by_time = time_key(keys);
     let mut memory = supervisor.reserve(0);
     let mut keyed = Vec::with_capacity(rows.len());
     for row in rows.into_iter().take_while(|_| !supervisor.is_stopped()) {
-        let key = sort_key(keys, &|name| row.cell(name));
+        let key = sort_key(keys, &|name| View::row(&scratch, &row).get(name));
+        scratch.reset();
         memory.grow(size_of::<(Vec<SortValue>, Row)>() + sort_key_size(&key));
         keyed.push((key, row));
     }
-    sorting::sort_by(&mut keyed, supervisor, |(a, _), (b, _)| a.cmp(b));
+    sorting::sort_by(&mut keyed, supervisor, |(a_key, a), (b_key, b)| {
+        a_key.cmp(b_key).then_with(|| match by_time {
+            Some(key) if key.descending => id_of(b).cmp(&id_of(a)),
+            Some(_) => id_of(a).cmp(&id_of(b)),
+            None => Ordering::Equal,
+        })
+    });
     (keyed.into_iter().map(|(_, row)| row).collect(), None)
+}
+
+fn id_of(row: &Row) -> Option<&EventId> {
+    if let OwnedValue::Id(id) = row.get(ID)? { Some(id) } else { None }
 }
 
 pub(crate) fn limit(rows: &mut Vec<Row>, count: u64) {
@@ -96,7 +118,7 @@ pub(crate) fn union(rows: Vec<Row>, others: &[Row], supervisor: &Supervisor) -> 
 }
 
 fn gathered(rows: Vec<Row>, mut gatherer: Gatherer, around: &PipeContext<'_>) -> Output {
-    let mut scratch = Scratch::default();
+    let mut scratch = around.scratch();
     let mut memory = around.supervisor.reserve(0);
     gatherer.supervise(around.supervisor);
     for row in rows.into_iter().take_while(|_| !around.supervisor.is_stopped()) {
@@ -145,11 +167,11 @@ impl BoundedRows {
     }
 }
 
-fn run_steps(rows: Vec<Row>, pipes: &[Pipe], supervisor: &Supervisor) -> Output {
+fn run_steps(rows: Vec<Row>, pipes: &[Pipe], around: &PipeContext<'_>) -> Output {
     let steps = Steps::of(pipes);
-    let mut scratch = Scratch::supervised(supervisor);
+    let mut scratch = around.scratch();
     let mut names = Names::default();
-    let mut held = BoundedRows::new(supervisor);
+    let mut held = BoundedRows::new(around.supervisor);
     for row in rows {
         steps.run(View::row(&scratch, &row), &mut |view| held.push(|| view.to_row(&mut names)));
         scratch.reset();

@@ -1,16 +1,18 @@
 //! A pipe's view of one event or row: the original columns, overlaid with the changes of earlier pipes.
 
+use vigil_model::common::CommonField;
 use vigil_model::limits::RECORD_FIELDS_MAX;
-use vigil_model::{EventId, Record, Timestamp, Value, roles};
+use vigil_model::{EventId, Record, Timestamp, Value};
+use vigil_query::common::{Reference, SITE, SITE_FIELD, column_name};
 use vigil_query::stream::STREAM_FIELDS;
 use vigil_query::{Fields, Matcher};
 
-use crate::Row;
 use crate::evaluate::event_cell;
 use crate::gather::Source;
 use crate::row::{self, Names, is_reserved};
 use crate::scratch::Scratch;
 use crate::value::Cell;
+use crate::{OwnedValue, Row};
 
 /// A copy-on-write view of an event or row.
 #[derive(Clone)]
@@ -49,9 +51,42 @@ impl<'a> View<'a> {
         self.scratch
     }
 
-    /// Returns the value of a column.
+    /// Returns the value of a column, of a common field, or of the site.
     #[inline]
     pub(crate) fn get(&self, name: &str) -> Option<Cell<'a>> {
+        match Reference::of(name) {
+            Reference::Stored(SITE) => self.site(),
+            Reference::Stored(stored) if stored.len() == name.len() => self.column(name),
+            // `fields literal(level)` creates a column of that very name.
+            Reference::Stored(stored) => self.column(name).or_else(|| self.column(stored)),
+            Reference::Common(field) => self.common(field).map(|(_, value)| Cell::Model(value)),
+        }
+    }
+
+    fn common(&self, field: CommonField) -> Option<(&'static str, Value<'a>)> {
+        field.find(|name| Some(self.scratch.value(self.column(name)?)))
+    }
+
+    fn site(&self) -> Option<Cell<'a>> {
+        let id = match (self.base, self.column(row::ID)) {
+            (Base::Event(id, _), _) | (_, Some(Cell::Id(id) | Cell::Owned(&OwnedValue::Id(id)))) => id,
+            // The rows of a subquery may be grouped by site.
+            _ => return self.column(SITE_FIELD),
+        };
+        self.scratch.site(id.log).map(|site| Cell::Model(Value::Str(site)))
+    }
+
+    /// Returns the column that holds what `name` refers to.
+    fn holder<'n>(&self, name: &'n str) -> &'n str {
+        match Reference::of(name) {
+            Reference::Stored(stored) if stored.len() != name.len() && self.column(name).is_none() => stored,
+            Reference::Stored(_) => column_name(name),
+            Reference::Common(field) => self.common(field).map_or(field.name(), |(holder, _)| holder),
+        }
+    }
+
+    #[inline]
+    fn column(&self, name: &str) -> Option<Cell<'a>> {
         match self.top.iter().find(|(known, _)| *known == name) {
             Some((_, cell)) => Some(*cell),
             None if self.hidden.contains(&name) => None,
@@ -96,6 +131,11 @@ impl<'a> View<'a> {
         }
     }
 
+    /// Returns the column that selecting `name` adds to a result, if the name [is derived](is_derived).
+    pub(crate) fn derived(&self, name: &'a str) -> Option<(&'a str, Cell<'a>)> {
+        if is_derived(name) { Some((column_name(name), self.get(name)?)) } else { None }
+    }
+
     /// Sets a column, in place if it exists, otherwise at the end.
     pub(crate) fn set(&mut self, name: &'a str, cell: Cell<'a>) {
         match self.top.iter().position(|(known, _)| *known == name) {
@@ -107,6 +147,7 @@ impl<'a> View<'a> {
 
     /// Removes a column.
     pub(crate) fn remove(&mut self, name: &'a str) {
+        let name = self.holder(name);
         self.top.retain(|(known, _)| *known != name);
         if self.of_base(name).is_some() && !self.hidden.contains(&name) {
             self.hidden.push(name);
@@ -115,10 +156,14 @@ impl<'a> View<'a> {
 
     /// Keeps only these columns, in this order. Names must be unique and must not be patterns.
     pub(crate) fn keep_named(&mut self, names: &'a [String]) {
-        if self.top.is_empty() && self.hidden.is_empty() && self.only.is_none() {
+        if self.top.is_empty()
+            && self.hidden.is_empty()
+            && self.only.is_none()
+            && !names.iter().any(|name| is_derived(name))
+        {
             self.only = Some(names);
         } else {
-            let there = |name: &'a String| self.get(name).map(|cell| (name.as_str(), cell));
+            let there = |name: &'a String| self.get(name).map(|cell| (column_name(name), cell));
             self.keep(names.iter().filter_map(there).collect());
         }
     }
@@ -133,9 +178,14 @@ impl<'a> View<'a> {
         self.get(name).map(|cell| self.scratch.text_of(cell))
     }
 
-    /// Returns `name` if given, otherwise the name of the row's message field.
+    /// Returns the column that holds `name` if that is given, and otherwise the row's message.
     pub(crate) fn message<'n>(&self, name: Option<&'n str>) -> Option<&'n str> {
-        name.or_else(|| roles::MESSAGE.into_iter().find(|name| self.get(name).is_some_and(|cell| !cell.is_null())))
+        match name {
+            Some(name) => Some(self.holder(name)),
+            None => {
+                self.common(CommonField::Message).filter(|(_, value)| *value != Value::Null).map(|(holder, _)| holder)
+            }
+        }
     }
 
     /// Whether a column exists and is not empty.
@@ -149,6 +199,19 @@ impl<'a> View<'a> {
         self.for_each(&mut |name, cell| columns.push((names.get(name), cell.to_owned_value())));
         Row::of_columns(columns)
     }
+}
+
+/// Adds a column to a list, or replaces the one of that name.
+pub(crate) fn put_column<'a>(columns: &mut Vec<(&'a str, Cell<'a>)>, column: (&'a str, Cell<'a>)) {
+    match columns.iter_mut().find(|(name, _)| *name == column.0) {
+        Some(known) => *known = column,
+        None => columns.push(column),
+    }
+}
+
+/// Whether a name refers to something other than the column of that name.
+fn is_derived(name: &str) -> bool {
+    name == SITE || Reference::of(name) != Reference::Stored(name)
 }
 
 fn for_each_of_event<'a>(id: EventId, record: &Record<'a>, each: &mut dyn FnMut(&'a str, Cell<'a>)) {
@@ -169,6 +232,10 @@ impl Fields for View<'_> {
 
     fn value(&self, name: &str) -> Option<Value<'_>> {
         self.get(name).map(|cell| self.scratch.value(cell))
+    }
+
+    fn resolve(&self, name: &str) -> Option<Value<'_>> {
+        self.value(name)
     }
 
     fn some(&self, holds: &mut dyn FnMut(&Value<'_>) -> bool) -> bool {

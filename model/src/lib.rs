@@ -12,6 +12,7 @@ mod episode;
 mod hash;
 mod header;
 mod id;
+mod level;
 mod nearest;
 mod record;
 mod records;
@@ -19,6 +20,8 @@ mod time;
 mod value;
 
 pub mod cipher;
+pub mod colours;
+pub mod common;
 pub mod csv;
 pub mod limits;
 pub mod quoted;
@@ -41,6 +44,7 @@ pub use id::{
     Class, ClusterId, Epoch, EventId, HoldId, IdError, IncidentId, LogId, NodeId, NoticeId, RequestId, SilenceId,
     TopicId,
 };
+pub use level::Level;
 pub use nearest::nearest;
 pub use record::{Fields, RawField, RawFields, Record, RecordBuilder, RecordError};
 pub use records::{Hole, Records, RecordsError};

@@ -1,4 +1,4 @@
-//! Well-known field names for an event's message, level, host and service.
+//! Well-known field names. [`crate::common`] reads an event's message, level, host, service and trace id from them.
 
 /// The first of these that an event has is its message.
 pub const MESSAGE: [&str; 6] = ["message", "msg", "_msg", "body", "log", "event.original"];
@@ -6,9 +6,51 @@ pub const MESSAGE: [&str; 6] = ["message", "msg", "_msg", "body", "log", "event.
 pub const LEVEL: [&str; 8] =
     ["level", "severity", "severity_text", "log.level", "lvl", "levelname", "loglevel", "SeverityText"];
 /// Like [`MESSAGE`], for the host.
-pub const HOST: [&str; 6] = ["host", "hostname", "host.name", "Hostname", "computer", "source"];
-/// Like [`MESSAGE`], for the service.
-pub const SERVICE: [&str; 13] = [
+pub const HOST: [&str; 14] = [
+    "host",
+    "hostname",
+    "host.name",
+    "Hostname",
+    "computer",
+    "Computer",
+    "HOST",
+    "_HOSTNAME",
+    "host.hostname",
+    "host_name",
+    "system.host.hostname",
+    "fields.host",
+    "fields.hostname",
+    "fromhost",
+];
+/// Like [`MESSAGE`], for the service: what the sender calls itself, then its container, program and logger.
+pub const SERVICE: [&str; 21] = [
+    "service",
+    "service.name",
+    "service_name",
+    "fields.service",
+    "app",
+    "application",
+    "app_name",
+    "appname",
+    "app_kubernetes_io_name",
+    "k8s.container.name",
+    "kubernetes.container_name",
+    "container",
+    "container_name",
+    "process.name",
+    "SYSLOG_IDENTIFIER",
+    "programname",
+    "PROGRAM",
+    "component",
+    "workload",
+    "job",
+    "name",
+];
+/// Like [`MESSAGE`], for the id of the trace.
+pub const TRACE_ID: [&str; 8] =
+    ["trace_id", "trace.id", "traceId", "traceID", "traceid", "TraceId", "otelTraceID", "dd.trace_id"];
+/// The labels from which Loki derives its label `service_name`, in its order.
+pub const LOKI_SERVICE: [&str; 13] = [
     "service_name",
     "service.name",
     "service",

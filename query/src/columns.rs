@@ -42,13 +42,7 @@ impl Pipe {
                     made.push(step.into.clone());
                 }
             }
-            Pipe::Extract(extract) => names.extend(extract.from.take()),
-            Pipe::ExtractRegex(extract) => names.extend(extract.from.take()),
-            Pipe::UnpackJson(unpack) | Pipe::UnpackLogfmt(unpack) | Pipe::UnpackSyslog(unpack) => {
-                names.extend(unpack.from.take())
-            }
-            Pipe::Unroll(unroll) => names.append(&mut unroll.by),
-            pipe => each_name(pipe, &mut |name| names.push(name.clone())),
+            pipe => each_input(pipe, &mut |name| names.push(name.clone())),
         }
         names
     }
@@ -181,6 +175,19 @@ fn is_meant(name: &str, pattern: &str) -> bool {
     pattern.strip_suffix('*').map_or(name == pattern, |start| name.starts_with(start))
 }
 
+/// Like [`each_name`], and also for the pipes that parse a column.
+pub(crate) fn each_input(pipe: &mut Pipe, each: &mut dyn FnMut(&mut String)) {
+    match pipe {
+        Pipe::Extract(extract) => extract.from.iter_mut().for_each(each),
+        Pipe::ExtractRegex(extract) => extract.from.iter_mut().for_each(each),
+        Pipe::UnpackJson(unpack) | Pipe::UnpackLogfmt(unpack) | Pipe::UnpackSyslog(unpack) => {
+            unpack.from.iter_mut().for_each(each)
+        }
+        Pipe::Unroll(unroll) => unroll.by.iter_mut().for_each(each),
+        pipe => each_name(pipe, each),
+    }
+}
+
 /// Calls `each` with the names of the columns that a pipe reads.
 fn each_name(pipe: &mut Pipe, each: &mut dyn FnMut(&mut String)) {
     match pipe {
@@ -203,7 +210,7 @@ fn each_name(pipe: &mut Pipe, each: &mut dyn FnMut(&mut String)) {
     }
 }
 
-fn each_field(filter: &mut Filter, each: &mut dyn FnMut(&mut String)) {
+pub(crate) fn each_field(filter: &mut Filter, each: &mut dyn FnMut(&mut String)) {
     match filter {
         Filter::Not(inner) => each_field(inner, each),
         Filter::And(parts) | Filter::Or(parts) => parts.iter_mut().for_each(|part| each_field(part, each)),

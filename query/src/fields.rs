@@ -2,6 +2,7 @@
 
 use vigil_model::{Record, Timestamp, Value};
 
+use crate::common::Reference;
 use crate::stream::STREAM_FIELDS;
 
 /// Field access for one event or row. Filters give the same result for any implementation.
@@ -11,6 +12,15 @@ pub trait Fields {
 
     /// Returns the value of a field. Never called for `_time`.
     fn value(&self, name: &str) -> Option<Value<'_>>;
+
+    /// Like [`Fields::value`], for a name that may be `common(…)` or `literal(…)`.
+    #[inline]
+    fn resolve(&self, name: &str) -> Option<Value<'_>> {
+        match Reference::of(name) {
+            Reference::Stored(name) => self.value(name),
+            Reference::Common(field) => field.find(|name| self.value(name)).map(|(_, value)| value),
+        }
+    }
 
     /// Whether the value of any field satisfies `holds`. Columns that are not fields of the event (`_time`, `_id`) and
     /// the names of its stream labels are skipped.

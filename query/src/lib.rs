@@ -10,7 +10,6 @@ mod ast;
 mod collapse;
 mod columns;
 mod constraints;
-mod decolorize;
 mod error;
 mod eval;
 mod fields;
@@ -28,6 +27,7 @@ mod pipes;
 mod print;
 mod subqueries;
 
+pub mod common;
 pub mod logql;
 pub mod logsql;
 pub mod series;
@@ -40,7 +40,6 @@ pub use ast::{
     MathOperator, Pattern, Query, Relation, Set, TimeRange,
 };
 pub use collapse::collapsed;
-pub use decolorize::decolorize;
 pub use error::ParseError;
 pub use eval::{Batch, Matcher, RequiredText, RowSet, ValueTest, required_literals};
 pub use fields::{Fields, NoFields};
@@ -56,3 +55,4 @@ pub use pipes::{
     Pack, Pipe, Replace, ReplaceRegex, SortKey, Stat, StatFunction, Stats, Top, Uniq, Unpack, Unroll, Windows,
     function_names, pipe_names,
 };
+pub use vigil_model::colours::decolorize;

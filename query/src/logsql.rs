@@ -7,8 +7,9 @@
 
 use std::fmt;
 
-use vigil_model::roles;
+use vigil_model::common::CommonField;
 
+use crate::common::common_name;
 use crate::subqueries::{filters, filters_mut};
 use crate::template::{ExtractPattern, FormatPart, FormatTemplate};
 use crate::{
@@ -193,26 +194,19 @@ fn lower_filter(filter: &mut Filter, stored: bool) {
                 **inner = lower((**inner).clone());
             }
             if stored && matches!(field, Field::Named(name) if name == MESSAGE) {
-                *filter = message_test(test);
+                *field = Field::Named(common_name(CommonField::Message));
             }
         }
         Filter::All | Filter::Fields { .. } => {}
     }
 }
 
-/// Applies the test to the first message field that an event has.
-fn message_test(test: &FieldTest) -> Filter {
-    let empty = |name: &str| Filter::field(name, FieldTest::Empty);
-    let [others @ .., last] = roles::MESSAGE;
-    others.iter().rev().fold(Filter::field(last, test.clone()), |rest, name| {
-        Filter::field(name, test.clone()).and(empty(name).negated()).or(empty(name).and(rest))
-    })
-}
-
 /// Expands a pipe into pipes that produce the same result as in VictoriaLogs.
 fn expanded(pipe: Pipe) -> Vec<Pipe> {
     match pipe {
         Pipe::Stats(stats) => expanded_stats(stats),
+        // In VictoriaLogs, a copy can be the source of the next one.
+        Pipe::Copy(pairs) => pairs.into_iter().map(|pair| Pipe::Copy(vec![pair])).collect(),
         Pipe::FieldNames => vec![time_copy(), Pipe::FieldNames, replace(TIME_COPY, TIME_FIELD, "name")],
         mut pipe => {
             if let Pipe::Format(Format { into, .. })

@@ -5,6 +5,7 @@
 
 use vigil_model::{Class, ClassSet, Record, RecordBuilder, Records, Timestamp};
 
+use crate::common::Sites;
 use crate::{Filter, Matcher, ParseError, Query, parse_stored};
 
 /// Defines which events a client may see.
@@ -26,6 +27,7 @@ pub struct PermittedQuery {
     class: Class,
     name: String,
     permission: Permission,
+    sites: Sites,
 }
 
 /// The permission does not allow querying this class.
@@ -123,7 +125,7 @@ impl Permission {
         let scoped = query.filter.and(self.filter.clone());
         let filter = self.withheld_of(class).fold(scoped, |filter, withheld| filter.and(withheld.clone().negated()));
         let query = Query { time, filter, pipes: query.pipes };
-        Ok(PermittedQuery { query, class, name, permission: self.clone() })
+        Ok(PermittedQuery { query, class, name, permission: self.clone(), sites: Sites::default() })
     }
 }
 
@@ -140,7 +142,19 @@ impl PermittedQuery {
 
     /// Wraps a subquery with the same class and permission.
     pub fn nested(&self, query: Query) -> PermittedQuery {
-        self.permission.allow(query, self.class).expect("the class was permitted when this was")
+        let nested = self.permission.allow(query, self.class).expect("the class was permitted when this was");
+        nested.with_sites(self.sites.clone())
+    }
+
+    /// Provides the values of `_site`.
+    #[must_use]
+    pub fn with_sites(self, sites: Sites) -> PermittedQuery {
+        PermittedQuery { sites, ..self }
+    }
+
+    /// Returns the values of `_site`.
+    pub fn sites(&self) -> &Sites {
+        &self.sites
     }
 
     /// Returns this query with the subqueries in its filters replaced by values; see [`Query::fill_sets`]. Its name

@@ -6,6 +6,7 @@ use std::fmt;
 
 pub(crate) use field_test::Regex;
 
+use crate::common::is_qualified;
 use crate::filter::TIME_FIELD;
 use crate::parse::{is_keyword, is_name};
 use crate::{Bound, Field, FieldTest, Filter, Query, Relation, TimeRange, period};
@@ -110,7 +111,7 @@ fn is_term(test: &FieldTest) -> bool {
 }
 
 fn write_name(name: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    if is_name(name) && !is_keyword(name) { f.write_str(name) } else { quoted(name, f) }
+    if is_name(name) && !is_keyword(name) || is_qualified(name) { f.write_str(name) } else { quoted(name, f) }
 }
 
 /// Prints a text, quoted unless it is a single plain word. Dates are quoted too, because unquoted they mean a time.

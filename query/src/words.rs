@@ -32,15 +32,29 @@ pub(crate) fn goes_on(c: char) -> bool {
     is_bound(c) || is_mark(c)
 }
 
-/// Whether `text` is a decimal number and `span` covers only part of it: `5` in `-5` or `0.5`, but not in `5.00`. If
-/// `open`, the number may continue to the right.
-pub(crate) fn splits_number(text: &str, span: Range<usize>, open: bool) -> bool {
+/// Whether the whole text is one decimal number.
+pub(crate) fn is_decimal(text: &str) -> bool {
     /// Longer texts are not treated as numbers, which keeps searches linear.
     const BYTES_MAX: usize = 40;
     let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
-    let is_number = text.len() <= BYTES_MAX && text.strip_prefix('-').unwrap_or(text).splitn(2, '.').all(is_digits);
-    let is_whole = |rest: &str| rest.is_empty() || rest.trim_end_matches('0') == ".";
-    is_number && (span.start > 0 || !(open || is_whole(&text[span.end..])))
+    text.len() <= BYTES_MAX && text.strip_prefix('-').unwrap_or(text).splitn(2, '.').all(is_digits)
+}
+
+/// Returns `1.25` for `1.250`, or `None` unless the text is a number whose fraction ends in zero.
+#[inline]
+pub fn without_trailing_zeros(text: &str) -> Option<&str> {
+    (text.ends_with('0') && is_decimal(text) && text.contains('.')).then(|| text.trim_end_matches('0'))
+}
+
+/// Whether `text` is a decimal number and `span` covers only part of it: `5` in `-5` or `0.5`, but not in `5.00`. If
+/// `open`, the number may continue to the right.
+pub(crate) fn splits_number(text: &str, span: Range<usize>, open: bool) -> bool {
+    // Zeros at the end of a fraction do not change the number.
+    let is_whole = |rest: &str| match rest.trim_end_matches('0') {
+        "" => rest.is_empty() || text[..span.end].split_once('.').is_some_and(|(_, fraction)| !fraction.is_empty()),
+        digits => digits == ".",
+    };
+    is_decimal(text) && (span.start > 0 || !(open || is_whole(&text[span.end..])))
 }
 
 /// Whether `c` is a combining mark, such as an accent.

@@ -4,6 +4,7 @@
 //! be found exactly once, and one is compared field by field.
 
 mod amtool;
+mod common_fields;
 mod elastic;
 mod fluent;
 mod journal;
@@ -94,20 +95,25 @@ impl Node {
         Node { process, place }
     }
 
-    /// Waits until `filter` finds [`EVENTS`] events. On timeout, panics with the status of the node's sources.
+    /// Waits until `filter` finds [`EVENTS`] events.
     pub(crate) fn expect_all(&self, filter: &str) {
+        self.expect_count(filter, EVENTS);
+    }
+
+    /// Waits until `filter` finds `count` events. On timeout, panics with the status of the node's sources.
+    pub(crate) fn expect_count(&self, filter: &str, count: usize) {
         let begun = Instant::now();
         let client = self.process.client();
         let mut found = 0;
         while begun.elapsed() < TIME_LIMIT {
             found = client.count(filter);
-            if found as usize >= EVENTS {
+            if found as usize >= count {
                 break;
             }
             std::thread::sleep(Duration::from_millis(50));
         }
         let status = client.get("/v1/status", &[]).expect("the node answers").json();
-        assert_eq!(found as usize, EVENTS, "{filter}: {:#}", status["ingest"]["sources"]);
+        assert_eq!(found as usize, count, "{filter}: {:#}", status["ingest"]["sources"]);
     }
 
     /// The only event that `filter` finds.

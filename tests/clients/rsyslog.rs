@@ -1,10 +1,21 @@
 //! Tests with rsyslog, over UDP, TCP and TLS.
 
 use std::fs;
+use std::path::Path;
 
 use serde_json::json;
 
 use crate::{Daemon, Node, assert_fields, free_port, numbered_lines, program, unpacked};
+
+/// Starts rsyslog with its files in `place`.
+pub(crate) fn start(place: &Path, settings: &str) -> Daemon {
+    let file = place.join("rsyslog.conf");
+    fs::write(&file, settings).expect("a file");
+    let mut command = program("usr/sbin/rsyslogd");
+    command.arg("-n").arg("-f").arg(&file).arg("-i").arg(place.join("rsyslog.pid"));
+    command.arg("-M").arg(unpacked("usr/lib/x86_64-linux-gnu/rsyslog"));
+    Daemon(command.spawn().expect("rsyslogd can be run"))
+}
 
 /// Has rsyslog read a file and forward it. `action` is the rest of an `omfwd` action.
 fn deliver(node: &Node, port: u16, action: &str, global: &str) {
@@ -21,12 +32,7 @@ fn deliver(node: &Node, port: u16, action: &str, global: &str) {
         dir = place.display(),
         file = lines.display(),
     );
-    let file = place.join("rsyslog.conf");
-    fs::write(&file, settings).expect("a file");
-    let mut command = program("usr/sbin/rsyslogd");
-    command.arg("-n").arg("-f").arg(&file).arg("-i").arg(place.join("rsyslog.pid"));
-    command.arg("-M").arg(unpacked("usr/lib/x86_64-linux-gnu/rsyslog"));
-    let _daemon = Daemon(command.spawn().expect("rsyslogd can be run"));
+    let _daemon = start(place, &settings);
     node.expect_all("process.name:shop");
     let fields = [
         ("message", json!("message number 4711 of many")),

@@ -1,10 +1,24 @@
 //! Tests with syslog-ng, in the newer syslog format with length prefixes, and over TLS.
 
 use std::fs;
+use std::path::Path;
 
 use serde_json::json;
 
 use crate::{Daemon, Node, assert_fields, free_port, numbered_lines, program, unpacked};
+
+/// Starts syslog-ng with its files in `place`.
+pub(crate) fn start(place: &Path, settings: &str) -> Daemon {
+    let file = place.join("syslog-ng.conf");
+    fs::write(&file, settings).expect("a file");
+    let below = |name: &str| place.join(name);
+    let mut command = program("usr/sbin/syslog-ng");
+    command.args(["--foreground", "--no-caps", "--stderr"]);
+    command.arg("--cfgfile").arg(&file).arg("--persist-file").arg(below("persist"));
+    command.arg("--pidfile").arg(below("pid")).arg("--control").arg(below("ctl"));
+    command.arg("--module-path").arg(unpacked("usr/lib/syslog-ng/3.38"));
+    Daemon(command.spawn().expect("syslog-ng can be run"))
+}
 
 fn deliver(node: &Node, destination: &str) {
     let place = node.place.path();
@@ -18,15 +32,7 @@ fn deliver(node: &Node, destination: &str) {
          log {{ source(lines); destination(node); flags(flow-control); }};\n",
         lines.display(),
     );
-    let file = place.join("syslog-ng.conf");
-    fs::write(&file, settings).expect("a file");
-    let below = |name: &str| place.join(name);
-    let mut command = program("usr/sbin/syslog-ng");
-    command.args(["--foreground", "--no-caps", "--stderr"]);
-    command.arg("--cfgfile").arg(&file).arg("--persist-file").arg(below("persist"));
-    command.arg("--pidfile").arg(below("pid")).arg("--control").arg(below("ctl"));
-    command.arg("--module-path").arg(unpacked("usr/lib/syslog-ng/3.38"));
-    let _daemon = Daemon(command.spawn().expect("syslog-ng can be run"));
+    let _daemon = start(place, &settings);
     node.expect_all("process.name:shop");
     let fields = [("message", json!("message number 4711 of many")), ("level", json!("warn"))];
     assert_fields(&node.one("\"number 4711 of\""), &fields);

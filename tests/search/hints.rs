@@ -20,10 +20,7 @@ fn near_matches_are_reported() {
         answer.json()["hints"].as_array().cloned().unwrap_or_default()
     };
     for (query, end) in [
-        ("level:error", "write (level:error OR level:3 OR levelname:error)"),
-        ("host:py level:error | count()", "write (level:error OR levelname:error)"),
-        ("* | where level:warn", "write (level:warn OR level:warning)"),
-        ("host:go level:=ERROR", "write (level:=ERROR OR level:error)"),
+        ("severity:>=warn", "to compare by severity"),
         ("host:=java-1", "events with host:java-1"),
         ("{host=~\"Java\"}", "events with host:~\"(?i)Java\""),
         ("host.keyword:go", "write host:=value"),
@@ -36,9 +33,15 @@ fn near_matches_are_reported() {
             "{query}: {hints:?}"
         );
     }
-    for query in
-        ["host:go level:error", "level:error OR level:3 OR levelname:error", "host:=rust", "* | math level + 1 as x"]
-    {
+    for query in [
+        "level:error",
+        "level:>=warn",
+        "host:py level:err*",
+        "host:go level:error",
+        "level:error OR level:3 OR levelname:error",
+        "host:=rust",
+        "* | math level + 1 as x",
+    ] {
         assert!(hints(query).is_empty(), "{query}: {:?}", hints(query));
     }
 }

@@ -134,3 +134,18 @@ fn the_status_names_the_member_that_cannot_read_a_sliding_rule() {
         get(site, "/v1/status")["warnings"].to_string().contains("such as tries, miss all events of released;")
     });
 }
+
+#[test]
+fn an_old_node_holds_and_erases_by_common_fields() {
+    let Some(cluster) = mixed_cluster() else { return };
+    let hold = json!({"name": "case-1", "filter": "level:error host:a"});
+    assert_eq!(cluster.sites[0].post("/v1/privacy/holds", &hold.to_string()).0, 200);
+    cluster.sites[2].client().ingest("{\"level\":50,\"hostname\":\"a\"}\n{\"level\":30,\"hostname\":\"a\"}\n");
+    cluster.sites[0].wait("it has the events", |site| site.client().count("host:a") == 2);
+    cluster.wait_in_step();
+    let erasure = json!({"where": "host:a", "reason": "case-2"});
+    assert_eq!(cluster.sites[0].post("/v1/privacy/erase", &erasure.to_string()).0, 200);
+    let old = &cluster.sites[2];
+    old.wait("the event without a hold is gone", |site| site.client().count("level:30") == 0);
+    old.wait("the held event is there", |site| site.client().count("level:50") == 1);
+}

@@ -1,5 +1,7 @@
 //! The interface for inviting, joining and removing members.
 
+use vigil_query::common::Sites;
+
 use crate::{
     Access, Boxed, ClusterFailure, Departure, Handover, Invite, InviteRequest, InviteStatus, JoinOffer,
     JoinOfferRequest, JoinRequest, JoinStatus, PeerStatus, Removed,
@@ -9,6 +11,9 @@ use crate::{
 pub trait MembershipBackend: Send + Sync {
     /// Returns all members, including pending ones, with this node first.
     fn peers(&self) -> Vec<PeerStatus>;
+
+    /// Returns the names of all present and former members.
+    fn names(&self) -> Sites;
 
     /// Creates a ticket.
     fn invite(&self, request: InviteRequest, by: Access) -> Boxed<'static, Result<Invite, ClusterFailure>>;

@@ -227,6 +227,9 @@ impl HoldRequest {
                 "use times, classes and fields",
             ));
         }
+        if vigil_query::parse_stored(filter, now).is_ok_and(|query| query.filter.tests_site()) {
+            return Err(wrong("filter", "`_site` is not part of an event", "use times, classes and fields"));
+        }
         Ok(filter.to_owned())
     }
 }

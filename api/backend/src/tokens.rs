@@ -131,6 +131,13 @@ impl TokenRequest {
         Permission::new(classes, &filter, now).map_err(|error| {
             wrong("filter", error.render(&filter), "a filter is the part of a query before the first `|`")
         })?;
+        if vigil_query::parse_stored(&filter, now).is_ok_and(|query| query.filter.tests_site()) {
+            return Err(wrong(
+                "filter",
+                "`_site` is not part of an event".to_owned(),
+                "test a field that the site adds",
+            ));
+        }
         let limits_writes = role != Role::Reader && !filter.is_empty();
         Ok(Scope { classes, named, filter, limits_writes })
     }

@@ -8,7 +8,8 @@ use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde::ser::{Serialize, SerializeMap, Serializer};
 use serde_json::value::RawValue;
 use vigil_index::OwnedValue;
-use vigil_model::{Value, roles};
+use vigil_model::common::CommonField;
+use vigil_model::{Level, Value};
 
 /// Columns in order.
 #[derive(Clone, Debug, Default)]
@@ -48,21 +49,34 @@ impl Row {
 
     /// Returns the name of the message field.
     pub fn message_field(&self) -> Option<&'static str> {
-        self.first_of(&roles::MESSAGE)
+        self.holder(CommonField::Message)
     }
 
     /// Returns the name of the level field.
     pub fn level_field(&self) -> Option<&'static str> {
-        self.first_of(&roles::LEVEL)
+        self.holder(CommonField::Level)
     }
 
     /// Returns the name of the host field.
     pub fn host_field(&self) -> Option<&'static str> {
-        self.first_of(&roles::HOST)
+        self.holder(CommonField::Host)
     }
 
-    fn first_of(&self, names: &[&'static str]) -> Option<&'static str> {
-        names.iter().copied().find(|name| self.get(name).is_some_and(|value| value.get() != "null"))
+    /// Returns the level, if it is one of the known ones.
+    pub fn level(&self) -> Option<Level> {
+        Level::of_word(&self.common(CommonField::Level)?.1)
+    }
+
+    fn holder(&self, field: CommonField) -> Option<&'static str> {
+        self.common(field).map(|(name, _)| name)
+    }
+
+    /// Returns the column that provides a common field, and the field's text.
+    fn common(&self, field: CommonField) -> Option<(&'static str, String)> {
+        field.candidates().iter().find_map(|candidate| {
+            let text = plain(self.get(candidate.name).filter(|value| !matches!(value.get(), "null" | "[]"))?);
+            Some((candidate.name, candidate.reading.read(Value::Str(&text))?.to_string()))
+        })
     }
 }
 

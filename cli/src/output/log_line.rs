@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use vigil_client::row::{Row, plain};
+use vigil_model::Level;
 
 use super::{OutputStyle, Paint, cut, one_line, width_of};
 
@@ -23,7 +24,7 @@ pub(crate) fn log_line(row: &Row, with_id: bool, style: &OutputStyle) -> String 
         line.add(Paint::Dim, &row.text("_id").unwrap_or_default());
     }
     line.add(Paint::Dim, &short_time(&row.text("_time").unwrap_or_default()));
-    let severity = row.level_field().and_then(|field| severity(&row.text(field)?));
+    let severity = row.level().map(severity);
     line.add(severity.map_or(Paint::Plain, |is| is.paint), &severity.map_or('-', |is| is.letter).to_string());
     if let Some(host) = row.host_field() {
         line.add(Paint::Cyan, &row.text(host).unwrap_or_default());
@@ -79,20 +80,16 @@ impl Line<'_> {
     }
 }
 
-/// Parses a level, ignoring case: `WARNING`, `err`, syslog's `6`.
-pub(crate) fn severity(level: &str) -> Option<Severity> {
-    let of = |letter, paint| Some(Severity { letter, paint });
-    match level.to_ascii_lowercase().as_str() {
-        "fatal" | "panic" | "emerg" | "emergency" | "alert" | "critical" | "crit" | "0" | "1" | "2" => {
-            of('F', Paint::Red)
-        }
-        "error" | "err" | "e" | "severe" | "3" => of('E', Paint::Red),
-        "warn" | "warning" | "w" | "4" => of('W', Paint::Yellow),
-        "notice" | "info" | "information" | "informational" | "i" | "5" | "6" => of('I', Paint::Green),
-        "debug" | "dbg" | "d" | "7" => of('D', Paint::Dim),
-        "trace" | "verbose" | "t" => of('T', Paint::Dim),
-        _ => None,
-    }
+fn severity(level: Level) -> Severity {
+    let (letter, paint) = match level {
+        Level::Fatal => ('F', Paint::Red),
+        Level::Error => ('E', Paint::Red),
+        Level::Warn => ('W', Paint::Yellow),
+        Level::Info => ('I', Paint::Green),
+        Level::Debug => ('D', Paint::Dim),
+        Level::Trace => ('T', Paint::Dim),
+    };
+    Severity { letter, paint }
 }
 
 /// Pads a time to at least three decimals, so that lines align.
@@ -147,12 +144,10 @@ mod tests {
     }
 
     #[test]
-    fn levels() {
-        let letters: String = ["err", "Warning", "INFO", "debug", "crit", "trace"]
-            .iter()
-            .filter_map(|level| severity(level).map(|severity| severity.letter))
-            .collect();
-        assert_eq!(letters, "EWIDFT");
-        assert_eq!(severity("purple"), None);
+    fn level_and_host_are_the_common_fields() {
+        let line = |json| log_line(&row(json), false, &OutputStyle::default());
+        assert_eq!(line(r#"{"level":50,"hostname":"a","msg":"m"}"#), "E a m");
+        assert_eq!(line(r#"{"PRIORITY":"4","source":"http","message":"m"}"#), "W m source=http");
+        assert_eq!(line(r#"{"level":"purple"}"#), "- level=purple");
     }
 }

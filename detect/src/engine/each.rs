@@ -18,7 +18,7 @@ impl EachRule {
     pub fn new(rules: &[Rule]) -> EachRule {
         let ready = |(n, rule): (u32, &Rule)| {
             let (source, filter) = rule.source_and_filter()?;
-            Some((RuleNumber(n), source.clone(), Matcher::new(filter)))
+            Some((RuleNumber(n), source.clone(), Matcher::new(&filter.clone().with_common_fields())))
         };
         EachRule { sources: Sources::new(&mut str::to_owned), rules: (0..).zip(rules).filter_map(ready).collect() }
     }

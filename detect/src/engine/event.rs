@@ -94,6 +94,11 @@ impl Fields for Event<'_, '_> {
         self.get(decoded(name))
     }
 
+    #[inline]
+    fn resolve(&self, name: &str) -> Option<Value<'_>> {
+        self.value(name)
+    }
+
     fn some(&self, holds: &mut dyn FnMut(&Value<'_>) -> bool) -> bool {
         some_value(&self.record, holds)
     }

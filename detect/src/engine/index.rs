@@ -6,8 +6,8 @@ use std::fmt::Write;
 use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 use vigil_model::Value;
 use vigil_model::limits::NESTING_MAX;
-use vigil_query::Fields;
 use vigil_query::words::fold;
+use vigil_query::{Fields, decolorize};
 
 use super::event::Event;
 use super::grams::{GRAM_BYTES, Grams};
@@ -122,6 +122,14 @@ impl Texts {
 
     /// Searches the value, or each item of a list.
     fn search(&self, value: &Value<'_>, depth: usize, folded: &mut String, emit: &mut impl FnMut(u32)) {
+        self.search_as_stored(value, depth, folded, emit);
+        // Filters also match a text without its terminal colours.
+        if let Some(shown) = value.as_str().and_then(decolorize) {
+            self.search_as_stored(&Value::Str(&shown), depth, folded, emit);
+        }
+    }
+
+    fn search_as_stored(&self, value: &Value<'_>, depth: usize, folded: &mut String, emit: &mut impl FnMut(u32)) {
         match value {
             Value::Null => {}
             Value::List(list) if depth < NESTING_MAX => {

@@ -140,7 +140,7 @@ impl CompiledRules {
         for (number, rule) in (0..).zip(rules.iter()) {
             matchers.push(rule.source_and_filter().map(|(source, filter)| {
                 groups.entry(source).or_default().push(number);
-                Matcher::new(&renamed(filter, &mut |name| names.code(Some(source), name)))
+                Matcher::new(&renamed(&filter.clone().with_common_fields(), &mut |name| names.code(Some(source), name)))
             }));
         }
         let groups = groups.into_iter().map(|(source, rules)| (source.clone(), rules)).collect();
@@ -157,7 +157,12 @@ impl CompiledRules {
         let clue = |rule: &u32| {
             let (source, filter) =
                 self.rules[*rule as usize].source_and_filter().expect("only such rules are in a group");
-            (*rule, Clue::of(&renamed(filter, &mut |name| self.names.known_code(source, name))))
+            (
+                *rule,
+                Clue::of(&renamed(&filter.clone().with_common_fields(), &mut |name| {
+                    self.names.known_code(source, name)
+                })),
+            )
         };
         rules.iter().map(clue).collect()
     }

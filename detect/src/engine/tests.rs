@@ -8,9 +8,12 @@ use vigil_query::{Case, Field, FieldTest, Filter, Glob, Pattern, Relation, Set};
 
 use crate::{EachRule, LogSource, Match, Rule, RuleKind, RuleSet, Scratch};
 
-const NAMES: [&str; 4] = ["Image", "CommandLine", "EventID", "x.y"];
+const NAMES: [&str; 6] = ["level", "host", "Image", "CommandLine", "EventID", "x.y"];
 /// Field names as stored in events. Some are two names for the same rule field.
-const STORED: [&str; 8] = [
+const STORED: [&str; 11] = [
+    "level",
+    "severity",
+    "hostname",
     "Image",
     "winlog.event_data.Image",
     "process.executable",
@@ -20,7 +23,8 @@ const STORED: [&str; 8] = [
     "EventID",
     "x.y",
 ];
-const PIECES: [&str; 14] = ["a", "B", "ab", "\\", "cmd", "CMD", ".exe", "1", "12", "k", "\u{212a}", "é", "É", " "];
+const PIECES: [&str; 16] =
+    ["err", "\x1b[1m", "a", "B", "ab", "\\", "cmd", "CMD", ".exe", "1", "12", "k", "\u{212a}", "é", "É", " "];
 
 fn text() -> impl Strategy<Value = String> {
     vec(select(&PIECES[..]), 0..5).prop_map(|pieces| pieces.concat())

@@ -10,8 +10,10 @@ mod record;
 
 use std::collections::BTreeMap;
 
-use vigil_model::{EventId, GroupKey, Hash, Severity, Timestamp, roles};
+use vigil_model::common::CommonField;
+use vigil_model::{EventId, GroupKey, Hash, Severity, Timestamp};
 use vigil_query::Fields;
+use vigil_query::common::common_name;
 
 use crate::{Rule, RuleKind};
 
@@ -68,7 +70,7 @@ impl Finding {
 }
 
 fn host(event: &dyn Fields) -> GroupKey {
-    let host_value = roles::HOST.iter().find_map(|name| event.value(name));
+    let host_value = event.resolve(&common_name(CommonField::Host));
     GroupKey::of([host_value.map(|value| value.to_string()).unwrap_or_default().as_str()])
 }
 

@@ -18,6 +18,7 @@
 use std::borrow::Cow;
 
 use serde_json::Value as Json;
+use vigil_model::common::CommonField;
 use vigil_model::{List, Record, Value};
 use vigil_query::Pattern;
 
@@ -38,6 +39,8 @@ pub(crate) enum Expression {
     Replace(Box<Expression>, Pattern, String),
     Find(String),
     Unnamed,
+    /// A common field. The table has no syntax for it.
+    Common(CommonField),
 }
 
 impl Expression {
@@ -93,6 +96,12 @@ impl Expression {
 
     /// Returns the encoded value for the field `name`, or `None` if the expression yields nothing.
     pub(crate) fn value(&self, name: &str, record: &Record<'_>) -> Option<Vec<u8>> {
+        if let Expression::Common(field) = self {
+            // Unlike the texts of other expressions, this value keeps its type.
+            let mut encoded = Vec::new();
+            common(*field, record)?.encode(&mut encoded);
+            return Some(encoded);
+        }
         let mut texts = self.texts(name, record);
         texts.dedup();
         let mut items = Vec::new();
@@ -110,6 +119,7 @@ impl Expression {
         let owned = |text: &str| Cow::Owned(text.to_owned());
         match self {
             Expression::Stored(stored) => record.get(stored).map(texts_of).unwrap_or_default(),
+            Expression::Common(field) => common(*field, record).map(texts_of).unwrap_or_default(),
             Expression::Text(text) => vec![text.into()],
             Expression::First(parts) => parts.iter().map(of).find(|texts| !texts.is_empty()).unwrap_or_default(),
             Expression::All(parts) => parts.iter().flat_map(of).collect(),
@@ -150,6 +160,7 @@ impl Expression {
     pub(super) fn inputs(&self) -> Option<Vec<&str>> {
         match self {
             Expression::Stored(name) => Some(vec![name]),
+            Expression::Common(field) => Some(field.candidates().iter().map(|candidate| candidate.name).collect()),
             Expression::Text(_) | Expression::Find(_) | Expression::Unnamed => None,
             Expression::First(parts) | Expression::All(parts) => {
                 parts.iter().map(Expression::inputs).collect::<Option<Vec<_>>>().map(|names| names.concat())
@@ -162,6 +173,10 @@ impl Expression {
             | Expression::Replace(of, ..) => of.inputs(),
         }
     }
+}
+
+fn common<'r>(field: CommonField, record: &Record<'r>) -> Option<Value<'r>> {
+    field.find(|name| record.get(name)).map(|(_, value)| value)
 }
 
 fn texts_of(value: Value<'_>) -> Texts<'_> {

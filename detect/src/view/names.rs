@@ -1,8 +1,11 @@
 //! Resolves a rule's field name to the places where an event may have it.
 
 use std::cell::OnceCell;
+use std::sync::LazyLock;
 
+use vigil_model::common::CommonField;
 use vigil_model::{Reader, Value};
+use vigil_query::common::Reference;
 
 use super::expression::Expression;
 use super::table::{FieldLine, TABLE};
@@ -26,8 +29,20 @@ pub(crate) enum Lookup {
     Computed(&'static Expression),
 }
 
+static COMMON: LazyLock<[Expression; 5]> = LazyLock::new(|| CommonField::ALL.map(Expression::Common));
+
 /// Returns the lookups in order of preference. The first that is present wins.
 pub(crate) fn lookups(scope: Scope<'_>, name: &str) -> Vec<Lookup> {
+    let name = match Reference::of(name) {
+        Reference::Common(field) => field.name(),
+        Reference::Stored(stored) if stored != name => return vec![Lookup::Stored(stored.to_owned())],
+        Reference::Stored(name) => name,
+    };
+    // The table recognises a sender by the names that it uses.
+    let own = match CommonField::named(name) {
+        Some(field) if !matches!(scope, Scope::Table) => Lookup::Computed(&COMMON[field as usize]),
+        _ => Lookup::Stored(name.to_owned()),
+    };
     let applies = move |line: &&FieldLine| match scope {
         Scope::Rule(source) => line.sources.iter().any(|of| of.takes(source)),
         Scope::Correlation => !line.overrides,
@@ -48,7 +63,7 @@ pub(crate) fn lookups(scope: Scope<'_>, name: &str) -> Vec<Lookup> {
         Expression::Stored(stored) => (!name.contains('.')).then(|| Lookup::Stored(stored.replace('*', name))),
         computed => Some(Lookup::Computed(computed)),
     });
-    let mut all: Vec<Lookup> = of(true).chain([Lookup::Stored(name.to_owned())]).collect();
+    let mut all: Vec<Lookup> = of(true).chain([own]).collect();
     let mut others: Vec<Lookup> = of(false).chain(any_field).collect();
     // Stored values are better and cheaper than computed ones.
     others.sort_by_key(|lookup| matches!(lookup, Lookup::Computed(_)));

@@ -1,10 +1,11 @@
 //! Translates a rule into a query over stored events.
 
+use vigil_query::common::literal_name;
 use vigil_query::{Case, Field, FieldTest, Filter, Glob, TIME_FIELD};
 
 use super::sources::LOGSOURCE_FIELDS;
 use super::table::TABLE;
-use super::{Lookup, Scope, lookups};
+use super::{Expression, Lookup, Scope, lookups};
 use crate::LogSource;
 
 /// Builds a query for the events that a rule would match by their stored fields. A field is tested under each of its
@@ -75,12 +76,20 @@ fn translated(filter: &Filter, scope: Scope<'_>, computed: Option<bool>) -> Filt
     }
 }
 
+/// Returns what a search calls this place, unless only rules can compute it.
+fn name_in_search(lookup: &Lookup) -> Option<String> {
+    match lookup {
+        Lookup::Stored(name) => Some(literal_name(name)),
+        Lookup::Computed(Expression::Common(field)) => Some(field.name().to_owned()),
+        Lookup::Computed(_) => None,
+    }
+}
+
 fn stored_names(scope: Scope<'_>, name: &str) -> Vec<String> {
     let mut names = Vec::new();
-    for lookup in lookups(scope, name) {
-        match lookup {
-            Lookup::Stored(name) if !names.contains(&name) => names.push(name),
-            _ => {}
+    for name in lookups(scope, name).iter().filter_map(name_in_search) {
+        if !names.contains(&name) {
+            names.push(name);
         }
     }
     names
@@ -91,14 +100,13 @@ fn may_be_computed(scope: Scope<'_>, name: &str) -> Option<Filter> {
     let mut nothing_better = Filter::All;
     let mut found = None::<Filter>;
     for lookup in lookups(scope, name) {
-        match lookup {
-            Lookup::Stored(name) => nothing_better = nothing_better.and(Filter::field(&name, FieldTest::Empty)),
-            Lookup::Computed(expression) => {
-                let exists = |name| Filter::field(name, FieldTest::Exists);
-                let inputs = expression.inputs().map(|names| Filter::Or(names.into_iter().map(exists).collect()));
-                let here = nothing_better.clone().and(inputs.unwrap_or(Filter::All));
-                found = Some(found.into_iter().fold(here, Filter::or));
-            }
+        if let Some(name) = name_in_search(&lookup) {
+            nothing_better = nothing_better.and(Filter::field(&name, FieldTest::Empty));
+        } else if let Lookup::Computed(expression) = lookup {
+            let exists = |name| Filter::field(&literal_name(name), FieldTest::Exists);
+            let inputs = expression.inputs().map(|names| Filter::Or(names.into_iter().map(exists).collect()));
+            let here = nothing_better.clone().and(inputs.unwrap_or(Filter::All));
+            found = Some(found.into_iter().fold(here, Filter::or));
         }
     }
     found

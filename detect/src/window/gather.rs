@@ -31,7 +31,7 @@ impl Gather {
                 }
                 Figure::Quantile(field, _) => Gather::Spread(field.clone()),
                 Figure::Different(values) => Gather::Values(values.clone()),
-                Figure::Share(filter) => Gather::Passing(Box::new(Matcher::new(filter))),
+                Figure::Share(filter) => Gather::Passing(Box::new(Matcher::new(&filter.clone().with_common_fields()))),
             },
             WindowTest::New(values, _) | WindowTest::Rarest(values, ..) => Gather::Values(values.clone()),
         }

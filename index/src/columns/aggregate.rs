@@ -1,10 +1,11 @@
 //! Adds selected rows to an aggregation: groups them by their codes, then feeds each function.
 
-use vigil_columns::{ColumnError, Columns};
+use vigil_columns::ColumnError;
 use vigil_model::{Timestamp, Value};
 use vigil_query::{GroupKey, RowSet};
 
 use super::ColumnBatch;
+use super::field::Field;
 use super::group::{Grouped, TimeBuckets};
 use super::plan::{ColumnPlan, ColumnTask};
 use super::sink::{Sink, Slot};
@@ -34,13 +35,13 @@ pub(crate) fn add_columns(
     selected: &RowSet,
     gatherer: &mut Gatherer,
 ) -> Result<(), ColumnError> {
-    let ColumnBatch { columns, supervisor } = *batch;
+    let ColumnBatch { columns, supervisor, .. } = *batch;
     // A query may have thousands of keys and functions, and each gets its own copy of a field.
     let mut memory = supervisor.reserve(0);
     let mut keys = Vec::new();
     let mut inputs = Vec::new();
     for key in plan.by.iter().take_while(|_| !supervisor.is_stopped()) {
-        let key = Key::read(key, columns)?;
+        let key = Key::read(key, batch)?;
         if let Key::Field(field) = &key {
             memory.grow(field.bytes());
         }
@@ -62,6 +63,7 @@ pub(crate) fn add_columns(
         rows.iter().map(|row| Timestamp(times[usize::from(*row)])).for_each(|time| sink.see_times(time, time));
     }
     let grouped = keys.iter().fold(Grouped::one(&rows), |grouped, key| match key {
+        Key::Field(field) if field.is_absent() => grouped,
         Key::Field(field) => grouped.split(field.values.len(), |row| u32::from(field.codes[row])),
         Key::Time(times, buckets) => grouped.split_by_time(times, *buckets),
     });
@@ -87,40 +89,6 @@ pub(crate) fn add_columns(
     Ok(())
 }
 
-/// The values of a field, of whatever kind.
-struct Field<'a> {
-    /// An index into `values` for each row.
-    codes: Vec<u16>,
-    /// The first stands for a missing field.
-    values: Vec<Option<Value<'a>>>,
-}
-
-impl<'a> Field<'a> {
-    fn read(name: &'a str, columns: &'a Columns) -> Result<Field<'a>, ColumnError> {
-        let mut field = Field { codes: vec![0; columns.rows()], values: vec![None] };
-        for column in columns.named(name) {
-            let first = field.values.len() as u16;
-            let list = column.list()?;
-            column
-                .rows()?
-                .iter()
-                .zip(column.codes()?)
-                .for_each(|(row, code)| field.codes[usize::from(*row)] = first + code);
-            field.values.extend((0..column.entries()).map(|n| Some(list.get(n))));
-        }
-        Ok(field)
-    }
-
-    fn bytes(&self) -> usize {
-        size_of_val(&self.codes[..]) + size_of_val(&self.values[..])
-    }
-
-    #[inline]
-    fn cell(&self, row: usize) -> Option<Cell<'a>> {
-        self.values[usize::from(self.codes[row])].map(Cell::Model)
-    }
-}
-
 /// What rows are grouped by.
 enum Key<'a> {
     Field(Field<'a>),
@@ -128,10 +96,10 @@ enum Key<'a> {
 }
 
 impl<'a> Key<'a> {
-    fn read(key: &'a GroupKey, columns: &'a Columns) -> Result<Key<'a>, ColumnError> {
+    fn read(key: &'a GroupKey, batch: &ColumnBatch<'a>) -> Result<Key<'a>, ColumnError> {
         match TimeBuckets::of(key) {
-            Some(buckets) => Ok(Key::Time(columns.times()?, buckets)),
-            None => Field::read(&key.field, columns).map(Key::Field),
+            Some(buckets) => Ok(Key::Time(batch.columns.times()?, buckets)),
+            None => Field::read(&key.field, batch).map(Key::Field),
         }
     }
 
@@ -156,7 +124,7 @@ struct Input<'a> {
 impl<'a> Input<'a> {
     fn read(task: &'a ColumnTask, batch: &ColumnBatch<'a>, selected: &RowSet) -> Result<Input<'a>, ColumnError> {
         let only = task.only_if.as_ref().map(|matcher| matcher.select(batch, selected)).transpose()?;
-        let field = task.field.as_ref().map(|name| Field::read(name, batch.columns)).transpose()?;
+        let field = task.field.as_ref().map(|name| Field::read(name, batch)).transpose()?;
         let counts = vec![0; field.as_ref().map_or(0, |field| field.values.len())];
         Ok(Input { field, only, counts })
     }

@@ -4,6 +4,7 @@
 //! from dictionary codes ([`aggregate`]). For everything else the evaluator rebuilds the selected rows as records.
 
 mod aggregate;
+mod field;
 mod group;
 mod plan;
 mod select;

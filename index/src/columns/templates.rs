@@ -11,7 +11,7 @@ use vigil_columns::{ColumnError, Templates, Variables, is_word_byte};
 use vigil_model::Value;
 use vigil_query::{RequiredText, RowSet};
 
-use super::select::Search;
+use super::select::{Search, coloured};
 
 /// Letters that fold to ASCII letters, though variables end at them.
 const FOLD_TO_ASCII: [char; 2] = ['İ', '\u{212a}'];
@@ -34,6 +34,10 @@ pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError>
             unsure.unite(&candidates);
         }
     }
+    // A colour code is partly a variable, so only the rebuilt text tells what it leaves.
+    let coloured = coloured(distinct);
+    sure.subtract(&coloured);
+    unsure.unite(&coloured);
     let entries_of = |which: &RowSet| match which.is_empty() {
         true => Ok(RowSet::none(search.column.entries())),
         false => templates.codes().map(|codes| which.look_up(codes)),

@@ -23,7 +23,7 @@ impl Evaluator {
         partial: &mut Partial,
     ) -> Result<(), ColumnError> {
         let within = self.rows_in_time(columns, members)?;
-        let batch = ColumnBatch { columns, supervisor: &self.supervisor };
+        let batch = ColumnBatch { columns, site: self.site(log), supervisor: &self.supervisor };
         let selected = self.matcher.select(&batch, &within)?;
         let mut rebuilt_bytes = 0;
         if let Some(plan) = &self.columns

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use vigil_query::common::column_name;
+
 use crate::aggregates::Budget;
 use crate::gather::counts::{Counts, hits};
 use crate::gather::{Source, too_many};
@@ -57,9 +59,10 @@ impl FieldValues {
     /// frequent first.
     pub(crate) fn into_rows(self) -> (Vec<Row>, Option<String>) {
         let hits_column: Arc<str> = if &*self.field == "hits" { "hitss" } else { "hits" }.into();
+        let value_column: Arc<str> = column_name(&self.field).into();
         let row = |(text, count): (&str, u64)| {
             let text = OwnedValue::Str(text.to_owned());
-            Row::new([(self.field.clone(), text), (hits_column.clone(), hits(count))])
+            Row::new([(value_column.clone(), text), (hits_column.clone(), hits(count))])
         };
         let rows = self.counts.sorted().into_iter().take(self.limit).map(row).collect();
         (rows, too_many(&self.budget, "values of the field"))

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+use vigil_query::common::column_name;
 use vigil_query::{Function, GroupKey, Stat, StatFunction, Stats, TimeRange, Top, Uniq};
 
 use crate::gather::Source;
@@ -55,7 +56,7 @@ impl Ranked {
             by_hits: false,
             shows_hits: false,
             takes_empty: false,
-            names: by.iter().map(String::as_str).chain([hits]).map(Arc::from).collect(),
+            names: by.iter().map(|name| column_name(name)).chain([hits]).map(Arc::from).collect(),
         }
     }
 

@@ -6,6 +6,7 @@ pub(crate) mod lookup;
 use std::sync::Arc;
 
 use vigil_model::Timestamp;
+use vigil_query::common::column_name;
 use vigil_query::{GroupKey, Stats, TimeRange};
 
 use crate::aggregates::{Aggregate, Budget, Scratch, Span, Task};
@@ -52,7 +53,7 @@ struct Shape {
 impl Shape {
     fn of(stats: &Stats, span: &Span) -> Shape {
         let tasks: Vec<Task> = stats.functions.iter().map(|stat| Task::new(stat, stats)).collect();
-        let by = stats.by.iter().map(|key| key.field.as_str().into());
+        let by = stats.by.iter().map(|key| column_name(&key.field).into());
         Shape {
             names: by.chain(stats.functions.iter().map(|stat| stat.name.as_str().into())).collect(),
             sees_times: span.is_open() && tasks.iter().any(Task::needs_span),

@@ -1,7 +1,7 @@
 //! The `fields` pipe: keeps the named columns, in order.
 
 use super::Step;
-use crate::view::View;
+use crate::view::{View, put_column};
 
 /// `fields a, b*`
 pub(crate) struct Select {
@@ -31,6 +31,9 @@ impl Step for Select {
         }
         let mut kept = Vec::new();
         for pattern in &self.names {
+            if let Some(column) = view.derived(pattern) {
+                put_column(&mut kept, column);
+            }
             view.for_each(&mut |name, cell| {
                 if is_meant(name, pattern) && !kept.iter().any(|(known, _)| *known == name) {
                     kept.push((name, cell));

@@ -3,13 +3,14 @@
 use serde_json::Value as Json;
 use vigil_model::{Value, roles};
 use vigil_query::Pack;
+use vigil_query::common::column_name;
 
 use super::Step;
 use super::fields::is_meant;
 use crate::Row;
 use crate::row::Names;
 use crate::value::Cell;
-use crate::view::View;
+use crate::view::{View, put_column};
 
 /// `pack_json fields (a, b) as all`
 pub(crate) struct PackJson(pub(crate) Pack);
@@ -47,13 +48,14 @@ impl Step for PackLogfmt {
 }
 
 /// Returns the columns to pack, in row order.
-fn chosen<'a>(pack: &Pack, view: &View<'a>) -> Vec<(&'a str, Cell<'a>)> {
+fn chosen<'a>(pack: &'a Pack, view: &View<'a>) -> Vec<(&'a str, Cell<'a>)> {
     let mut chosen = Vec::new();
     view.for_each(&mut |name, cell| {
-        if pack.fields.is_empty() || pack.fields.iter().any(|pattern| is_meant(name, pattern)) {
+        if pack.fields.is_empty() || pack.fields.iter().any(|pattern| is_meant(name, column_name(pattern))) {
             chosen.push((name, cell));
         }
     });
+    pack.fields.iter().filter_map(|name| view.derived(name)).for_each(|column| put_column(&mut chosen, column));
     chosen
 }
 

@@ -17,19 +17,15 @@ impl Step for Rename {
     }
 }
 
-/// `copy a as b`. All copies apply at once, so two columns can be swapped. A copy can be the source of a later one if
-/// its name did not exist before.
+/// `copy a as b`. All copies apply at once, so two columns can be swapped. A missing source column leaves its target
+/// unchanged.
 pub(crate) struct Copy(pub(crate) Vec<(String, String)>);
 
 impl Step for Copy {
     fn change<'a>(&'a self, view: &mut View<'a>) -> bool {
         let pairs = expanded(&self.0, view);
-        let before: Vec<_> = pairs.iter().map(|(from, _)| view.get(from)).collect();
-        for ((from, into), cell) in pairs.into_iter().zip(before) {
-            if let Some(cell) = cell.or_else(|| view.get(from)) {
-                view.set(into, cell);
-            }
-        }
+        let copies: Vec<_> = pairs.into_iter().filter_map(|(from, into)| Some((into, view.get(from)?))).collect();
+        copies.into_iter().for_each(|(into, cell)| view.set(into, cell));
         true
     }
 }
@@ -71,6 +67,6 @@ mod tests {
         let swap = Pipe::Copy(pairs(&[("a", "b.y"), ("b.y", "a")]));
         check(&[swap], ROW, expect![[r#"{"a":3,"b.x":"two","b.y":1,"c":null}"#]]);
         let chain = Pipe::Copy(pairs(&[("a", "new"), ("new", "newer")]));
-        check(&[chain], ROW, expect![[r#"{"a":1,"b.x":"two","b.y":3,"c":null,"new":1,"newer":1}"#]]);
+        check(&[chain], ROW, expect![[r#"{"a":1,"b.x":"two","b.y":3,"c":null,"new":1}"#]]);
     }
 }

@@ -2,7 +2,9 @@
 
 use std::fmt::Write;
 
+use vigil_model::colours::decolorize;
 use vigil_model::{RawField, Record, Value};
+use vigil_query::words::without_trailing_zeros;
 
 use super::seen::{RecentWords, Seen};
 use super::{
@@ -168,14 +170,33 @@ impl TermCollector {
         let name = field_hash(field.name());
         match field.value() {
             None | Some(Value::Null | Value::Str("")) => {}
-            Some(Value::Str(text)) => self.add_text(name, text),
+            Some(Value::Str(text)) => {
+                self.add_text(name, text);
+                self.add_other_forms(name, Value::Str(text));
+            }
             Some(value) => {
                 let mut text = std::mem::take(&mut self.text);
                 text.clear();
                 write!(text, "{value}").expect("a string takes everything");
                 self.add_text(name, &text);
                 self.text = text;
+                self.add_other_forms(name, value);
             }
+        }
+    }
+
+    /// Filters also match a text without its terminal colours, and a fraction without the zeros at its end.
+    fn add_other_forms(&mut self, field: u64, value: Value<'_>) {
+        match value {
+            Value::Str(text) => {
+                let colourless = decolorize(text);
+                let shown = colourless.as_deref().unwrap_or(text);
+                for form in [colourless.as_deref(), without_trailing_zeros(shown)].into_iter().flatten() {
+                    self.add_text(field, form);
+                }
+            }
+            Value::List(items) => items.iter().for_each(|item| self.add_other_forms(field, item)),
+            _ => {}
         }
     }
 

@@ -10,7 +10,7 @@ use vigil_model::{BlockRef, BodyRef, Class, LogNumber, Timestamp};
 use vigil_query::TimeRange;
 
 /// Version of the schema and the term rules. An index with another version is rebuilt.
-pub(crate) const SCHEMA_VERSION: u32 = 5;
+pub(crate) const SCHEMA_VERSION: u32 = 6;
 
 /// Names of the columns.
 pub(crate) mod column {

@@ -237,3 +237,24 @@ fn a_collector_starts_each_body_afresh() {
     // The caches number their rounds with one byte.
     (0..600).for_each(|round| assert_eq!(take(&records), first, "round {round}"));
 }
+
+#[test]
+fn a_fraction_is_found_with_fewer_zeros() {
+    let held = Held::of(&with_words(["1.2500".to_owned()].into_iter()));
+    let admits = |text: &str| held.admits(&Filter::any(FieldTest::Phrase(text.to_owned())));
+    assert_eq!(["1.25", "1.250", "1.2500", "1.26"].map(admits), [true, true, true, false]);
+}
+
+#[test]
+fn common_fields_prune_by_every_name_and_spelling() {
+    let mut fields = RecordBuilder::new();
+    fields.push("level", Value::Int(40));
+    fields.push("hostname", Value::Str("gate"));
+    fields.push("msg", Value::Str("\x1b[1mno\x1b[0m error on web"));
+    let mut records = Records::new();
+    records.push(&mut fields, Timestamp(0), false).expect("small");
+    let held = Held::of(&records);
+    let admits = |text| held.admits(&vigil_query::parse(text, Timestamp(0)).expect(text).with_common_fields().filter);
+    assert_eq!(["level:warn", "level:>info", "host:gate", "message:no"].map(admits), [true; 4]);
+    assert_eq!(["level:error", "level:<warn", "host:web", "service:*"].map(admits), [false; 4]);
+}

@@ -12,6 +12,8 @@ use vigil_query::{
 
 /// Field names. There are few, so that filters often match.
 const NAMES: [&str; 5] = ["host", "level", "message", "n", "src.ip"];
+/// Other names of the common fields.
+const ALIASES: [&str; 5] = ["hostname", "severity", "PRIORITY", "msg", "app"];
 const HOUR: i64 = 3_600_000_000_000;
 
 /// Generates event times within a few days, plus two distant ones.
@@ -41,7 +43,7 @@ fn word() -> impl Strategy<Value = String> {
 
 /// Generates words joined by separators.
 pub(crate) fn text() -> impl Strategy<Value = String> {
-    let separator = prop::sample::select(vec![" ", ".", "-", ", ", ": "]);
+    let separator = prop::sample::select(vec![" ", ".", "-", ", ", ": ", "\x1b[31m"]);
     let joined = |parts: Vec<(String, &str)>| {
         let mut text: String = parts.iter().map(|(word, separator)| format!("{word}{separator}")).collect();
         if text.len().is_multiple_of(2) {
@@ -67,15 +69,16 @@ enum Plain {
 
 fn plain() -> impl Strategy<Value = Plain> {
     let leaf = prop_oneof![
-        1 => Just(Plain::Null),
-        1 => any::<bool>().prop_map(Plain::Bool),
-        3 => (-3i64..4).prop_map(Plain::Int),
-        1 => any::<i64>().prop_map(Plain::Int),
-        2 => prop::sample::select(vec![0.0, -0.0, 0.5, 3.0, 1e300, f64::NAN, f64::INFINITY]).prop_map(Plain::Float),
-        12 => text().prop_map(Plain::Text),
-        1 => vec(any::<u8>(), 0..4).prop_map(Plain::Bytes),
-        1 => any::<i64>().prop_map(Plain::Time),
-    ];
+            1 => Just(Plain::Null),
+            1 => any::<bool>().prop_map(Plain::Bool),
+            3 => (-3i64..4).prop_map(Plain::Int),
+            1 => any::<i64>().prop_map(Plain::Int),
+            2 => prop::sample::select(vec![0.0, -0.0, 0.5, 3.0, 1e300, f64::NAN, f64::INFINITY]).prop_map(Plain::Float),
+            12 => text().prop_map(Plain::Text),
+    3 => prop::sample::select(vec!["ERR", "Warning", "50", "\x1b[31merror\x1b[0m"]).prop_map(|level| Plain::Text(level.to_owned())),
+            1 => vec(any::<u8>(), 0..4).prop_map(Plain::Bytes),
+            1 => any::<i64>().prop_map(Plain::Time),
+        ];
     leaf.prop_recursive(2, 6, 3, |inner| vec(inner, 0..4).prop_map(Plain::List))
 }
 
@@ -99,7 +102,8 @@ fn encode(value: &Plain, out: &mut Vec<u8>) {
 
 /// Up to `most` records.
 pub(crate) fn records(most: usize) -> impl Strategy<Value = Records> {
-    let field = (prop::sample::select(NAMES.to_vec()), plain());
+    let name = prop_oneof![3 => prop::sample::select(NAMES.to_vec()), 1 => prop::sample::select(ALIASES.to_vec())];
+    let field = (name, plain());
     let record = (times(), any::<bool>(), vec(field, 0..6));
     vec(record, 1..most).prop_map(|all| {
         let mut records = Records::new();
@@ -212,7 +216,18 @@ fn plain_test() -> impl Strategy<Value = FieldTest> {
 
 /// Filters, mostly of one test.
 pub(crate) fn filter() -> impl Strategy<Value = Filter> {
-    let name = prop::sample::select(vec!["host", "level", "message", "n", "src.ip", "_time", "missing"]);
+    let name = prop::sample::select(vec![
+        "host",
+        "level",
+        "message",
+        "n",
+        "src.ip",
+        "_time",
+        "missing",
+        "common(level)",
+        "common(host)",
+        "common(message)",
+    ]);
     let leaf = prop_oneof![
         1 => Just(Filter::All),
         4 => test().prop_map(Filter::any),

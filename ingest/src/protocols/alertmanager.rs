@@ -10,10 +10,10 @@ use vigil_model::{Timestamp, Value};
 
 use super::elements::{Undecodable, each, whole};
 use super::tally::Tally;
+use crate::Severity;
 use crate::draft::Draft;
 use crate::event::MESSAGE;
 use crate::limits::LINE_BYTES_MAX;
-use crate::severity::Severity;
 use crate::writer::Writer;
 use crate::{Batch, Refusal};
 

@@ -9,6 +9,7 @@ use super::RowSet;
 use super::literal::Literal;
 use super::needle::Needle;
 use super::predicate::Test;
+use crate::common::Sited;
 
 /// With more texts, looking for each costs more than testing all values.
 const REQUIRED_TEXTS_MAX: usize = 64;
@@ -24,7 +25,7 @@ pub trait Batch {
     /// Tests the event time.
     fn time(&self, test: ValueTest<'_>, within: &RowSet) -> Result<RowSet, Self::Error>;
     /// Tests whole records.
-    fn records(&self, test: &dyn Fn(&Record<'_>) -> bool, within: &RowSet) -> Result<RowSet, Self::Error>;
+    fn records(&self, test: &dyn Fn(&Sited<'_, Record<'_>>) -> bool, within: &RowSet) -> Result<RowSet, Self::Error>;
 }
 
 /// A compiled test of one value.
@@ -38,7 +39,8 @@ impl<'a> ValueTest<'a> {
         self.0.holds_of(value)
     }
 
-    /// Returns texts of which every matching value contains at least one, or `None` if none are known.
+    /// Returns texts of which every matching value contains at least one (with or without its colours), or
+    /// `None` if none are known.
     pub fn required(&self) -> Option<Vec<RequiredText<'a>>> {
         let folded = |needle| RequiredText(Search::Folded(needle));
         let longest =

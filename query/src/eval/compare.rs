@@ -21,7 +21,7 @@ pub(super) fn order(value: &Value<'_>, bound: &Bound) -> Option<Ordering> {
 
 /// Whether an order satisfies a comparison.
 #[inline]
-pub(super) fn satisfies(order: Ordering, comparison: Comparison) -> bool {
+pub(crate) fn satisfies(order: Ordering, comparison: Comparison) -> bool {
     match comparison {
         Comparison::Less => order.is_lt(),
         Comparison::LessOrEqual => order.is_le(),

@@ -66,7 +66,7 @@ fn share_item(left: &Value<'_>, right: &Value<'_>) -> bool {
 }
 
 fn value_of<'e, F: Fields>(event: &'e F, name: &str) -> Option<Value<'e>> {
-    if name == TIME_FIELD { event.event_time().map(Value::Time) } else { event.value(name) }
+    if name == TIME_FIELD { event.event_time().map(Value::Time) } else { event.resolve(name) }
 }
 
 fn holds(left: &Value<'_>, relation: Relation, right: &Value<'_>) -> bool {

@@ -95,9 +95,14 @@ impl Literal {
         }
         let len = self.finder.needle().len();
         occurrences(&self.finder, bytes).any(|at| {
+            if self.beyond_text
+                && let Some(admits) = self.in_number.admits(text, at..at + len)
+            {
+                return admits;
+            }
             let cut_at_start = self.starts_word && text[..at].chars().next_back().is_some_and(goes_on);
             let cut_at_end = self.ends_word && text[at + len..].chars().next().is_some_and(goes_on);
-            !(cut_at_start || cut_at_end || self.beyond_text && self.in_number.rejects(text, at..at + len))
+            !(cut_at_start || cut_at_end)
         })
     }
 }

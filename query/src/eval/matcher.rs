@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use vigil_model::Value;
+use vigil_model::colours::may_be_coloured;
 
 use super::fields::relate;
 use super::predicate::Test;
@@ -83,14 +84,17 @@ impl Node {
             Node::Not(inner) => !inner.matches(event),
             Node::And(parts) => parts.iter().all(|part| part.matches(event)),
             Node::Or(parts, prefilters) => match (prefilters, event.raw()) {
-                (Some(prefilters), Some(bytes)) => prefilters.any(bytes, |part| parts[part].matches(event)),
+                (Some(prefilters), Some(bytes)) if !may_be_coloured(bytes) => {
+                    prefilters.any(bytes, |part| parts[part].matches(event))
+                }
                 _ => parts.iter().any(|part| part.matches(event)),
             },
             Node::Any(test) => {
-                event.raw().is_none_or(|bytes| test.may_hold_among(bytes)) && event.some(&mut |value| test.holds(value))
+                let may_hold = |bytes| test.may_hold_among(bytes) || may_be_coloured(bytes);
+                event.raw().is_none_or(may_hold) && event.some(&mut |value| test.holds(value))
             }
             Node::Time(test) => test.holds_of(event.event_time().map(Value::Time)),
-            Node::Named(name, test) => test.holds_of(event.value(name)),
+            Node::Named(name, test) => test.holds_of(event.resolve(name)),
             Node::Fields(left, relation, right) => relate(event, left, *relation, right),
         }
     }

@@ -21,6 +21,7 @@ mod span;
 mod text;
 
 pub use batch::{Batch, RequiredText, ValueTest};
+pub(crate) use compare::satisfies;
 pub(crate) use like::describes;
 pub use literals::required_literals;
 pub use matcher::Matcher;

@@ -10,8 +10,8 @@ use super::predicate::values;
 use super::span::type_of;
 use crate::filter::TIME_FIELD;
 use crate::number::Number;
-use crate::words::{ends_word, fold, goes_on, splits_number, starts_word};
-use crate::{Case, Field, FieldTest, Filter, GlobPart, Relation};
+use crate::words::{ends_word, fold, goes_on, is_decimal, splits_number, starts_word};
+use crate::{Case, Field, FieldTest, Fields, Filter, GlobPart, Relation, decolorize};
 
 impl Filter {
     /// Whether `record` matches. Scans use [`crate::Matcher`], which gives the same result much faster.
@@ -31,8 +31,8 @@ impl Filter {
     }
 }
 
-fn field_of<'r>(record: &Record<'r>, name: &str) -> Option<Value<'r>> {
-    if name == TIME_FIELD { Some(Value::Time(record.time())) } else { record.get(name) }
+fn field_of<'r>(record: &'r Record<'_>, name: &str) -> Option<Value<'r>> {
+    if name == TIME_FIELD { Some(Value::Time(record.time())) } else { record.resolve(name) }
 }
 
 fn relate(left: &Value<'_>, relation: Relation, right: &Value<'_>) -> bool {
@@ -63,7 +63,9 @@ impl FieldTest {
         if let FieldTest::ValueType(name) = self {
             return value.iter().chain(&items).any(|value| type_of(value) == name);
         }
-        let full: Vec<Value<'_>> = items.into_iter().filter(|item| !item.to_string().is_empty()).collect();
+        let colourless: Vec<String> = items.iter().filter_map(|item| decolorize(item.as_str()?)).collect();
+        let forms = items.into_iter().chain(colourless.iter().map(|text| Value::Str(text)));
+        let full: Vec<Value<'_>> = forms.filter(|item| !item.to_string().is_empty()).collect();
         match self {
             FieldTest::Exists | FieldTest::Range { low: None, high: None } => !full.is_empty(),
             FieldTest::Empty => full.is_empty(),
@@ -165,11 +167,6 @@ fn contains_text(item: &Value<'_>, phrase: &str, case: Case, cuts: Cuts) -> bool
         }
         _ => contains(&item.to_string(), phrase, case, cuts),
     }
-}
-
-/// Whether the whole text is one number.
-fn is_decimal(text: &str) -> bool {
-    splits_number(text, 1..1, true)
 }
 
 /// Whether `text` contains `phrase`, subject to `case`, at the word boundaries that `cuts` requires.

@@ -10,7 +10,7 @@ use memchr::{memchr_iter, memchr2_iter};
 use vigil_model::Value;
 
 use super::text::with_text;
-use crate::words::{ends_word, fold, goes_on, splits_number, starts_word};
+use crate::words::{ends_word, fold, goes_on, is_decimal, splits_number, starts_word};
 
 /// Letters ordered from rare to common in logs. `i` and `k` are excluded: `İ` and the Kelvin sign fold to them, so
 /// searching for their two ASCII forms would miss matches.
@@ -50,9 +50,9 @@ impl InNumber {
         if prefix { InNumber::AtStart } else { InNumber::Whole }
     }
 
-    /// Whether `text` is a number stored as a string, as from logfmt or CSV, and the phrase may not match at `span`.
-    pub(super) fn rejects(self, text: &str, span: Range<usize>) -> bool {
-        self != InNumber::Anywhere && splits_number(text, span, self == InNumber::AtStart)
+    /// Whether the phrase may match at `span`, if `text` is a number stored as a string, as from logfmt or CSV.
+    pub(super) fn admits(self, text: &str, span: Range<usize>) -> Option<bool> {
+        (self != InNumber::Anywhere && is_decimal(text)).then(|| !splits_number(text, span, self == InNumber::AtStart))
     }
 }
 
@@ -210,9 +210,14 @@ impl Needle {
     /// Whether `start..end` has word boundaries where they are required.
     #[inline]
     fn is_uncut(&self, text: &str, start: usize, end: usize) -> bool {
+        if self.beyond_text
+            && let Some(admits) = self.in_number.admits(text, start..end)
+        {
+            return admits;
+        }
         let cut_at_start = self.starts_word && text[..start].chars().next_back().is_some_and(goes_on);
         let cut_at_end = self.ends_word && text[end..].chars().next().is_some_and(goes_on);
-        !(cut_at_start || cut_at_end || self.beyond_text && self.in_number.rejects(text, start..end))
+        !(cut_at_start || cut_at_end)
     }
 }
 

@@ -1,7 +1,8 @@
 //! Compiles a field test for fast evaluation on many values.
 
-use vigil_model::Value;
+use vigil_model::colours::decolorize;
 use vigil_model::limits::NESTING_MAX;
+use vigil_model::{Level, Value};
 
 use super::any_of::AnyOf;
 use super::compare::{order, satisfies, within};
@@ -163,15 +164,15 @@ impl Test {
         match self {
             Test::Empty => !is_some(value),
             Test::Exists => is_some(value),
-            Test::In(texts) => some_item(value, 0, &|item| texts.has(item)) || (texts.has_empty && !is_some(value)),
+            Test::In(texts) => some_form(value, |item| texts.has(item)) || (texts.has_empty && !is_some(value)),
             Test::ContainsAll(needles, items) => {
                 (*items == Items::None || is_some(value))
-                    && needles.iter().all(|needle| some_item(value, 0, &|item| needle.is_in(item)))
+                    && needles.iter().all(|needle| some_form(value, |item| needle.is_in(item)))
             }
             // Nested lists are flattened into their items, and add nothing to the test of the outer list.
             Test::Some(tests) => tests.iter().any(|test| test.holds(value)),
             Test::ValueType(name) => type_of(value) == name || some_item(value, 0, &|item| type_of(item) == name),
-            _ => some_item(value, 0, &|item| self.holds_for_item(item)),
+            _ => some_form(value, |item| self.holds_for_item(item)),
         }
     }
 
@@ -210,6 +211,24 @@ impl Test {
             }
         }
     }
+}
+
+impl FieldTest {
+    /// Returns the levels whose names match.
+    pub fn matching_levels(&self) -> Vec<Level> {
+        let test = Test::new(self);
+        Level::ALL.into_iter().filter(|level| test.holds(&Value::Str(level.name()))).collect()
+    }
+}
+
+/// Whether an item satisfies `holds`, either as it is stored or without its terminal colours.
+#[inline]
+fn some_form(value: &Value<'_>, holds: impl Fn(&Value<'_>) -> bool) -> bool {
+    let holds_as_shown = |item: &Value<'_>| {
+        let shown = item.as_str().and_then(decolorize);
+        shown.is_some_and(|shown| !shown.is_empty() && holds(&Value::Str(&shown)))
+    };
+    some_item(value, 0, &|item| holds(item) || holds_as_shown(item))
 }
 
 /// Compiles a glob, using a simpler equivalent test where there is one.

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use vigil_model::common::CommonField;
 use vigil_model::{Timestamp, roles};
 
 use super::{each_test, words};
+use crate::common::levels_in_range;
 use crate::error::shown;
-use crate::logql::{LEVELS, level_of};
 use crate::other_languages::{Place, written_here};
 use crate::parse::{Parser, is_function, is_name};
 use crate::pipes::Name;
@@ -14,29 +15,13 @@ use crate::{Bound, Comparison, Field, FieldTest, Filter, GlobPart, Number, Set, 
 
 const CURLY_QUOTES: [char; 5] = ['“', '”', '„', '‘', '’'];
 
-/// `level:>=warn`: texts compare by their bytes, so `error` is less than `warn`.
+/// `severity:>=warn`: texts compare by their bytes, so `error` is less than `warn`.
 pub(super) fn of_level_order(field: &Field, test: &FieldTest) -> Option<String> {
     let Field::Named(name) = field else { return None };
-    let rank = |bound: &Bound| match bound {
-        Bound::Text(text) => LEVELS.iter().position(|(level, _)| *level == level_of(text)),
-        _ => None,
-    };
-    let from = |bound, inside: bool| Some(rank(bound)? + usize::from(!inside));
-    let to = |bound, inside: bool| Some(rank(bound)? + usize::from(inside));
-    let meant = match test {
-        FieldTest::Compare(sign @ (Comparison::Greater | Comparison::GreaterOrEqual), bound) => {
-            from(bound, *sign == Comparison::GreaterOrEqual)?..LEVELS.len()
-        }
-        FieldTest::Compare(sign, bound) => 0..to(bound, *sign == Comparison::LessOrEqual)?,
-        FieldTest::Range { low, high } => {
-            let start = low.as_ref().map_or(Some(0), |(bound, inside)| from(bound, *inside))?;
-            start..high.as_ref().map_or(Some(LEVELS.len()), |(bound, inside)| to(bound, *inside))?
-        }
-        _ => return None,
-    };
-    let tests: Vec<&str> = LEVELS.get(meant)?.iter().flat_map(|(_, spellings)| *spellings).copied().collect();
-    (!tests.is_empty())
-        .then(|| format!("levels are compared alphabetically; write {}:({})", Name(name), tests.join(" OR ")))
+    levels_in_range(test)?;
+    let level = CommonField::Level.name();
+    let meant = Filter::field(level, test.clone());
+    (name != level).then(|| format!("{} is compared alphabetically; to compare by severity, write {meant}", Name(name)))
 }
 
 /// `host:web1 host:web2`: both must match, but a field seldom has two values.
@@ -65,8 +50,8 @@ pub(super) fn span(text: &str) -> Option<(&str, &str)> {
 /// `size:>"1mb"`, `sent:>"2026-12-20"`: quotes make a bound a text.
 pub(super) fn of_text_bound(field: &Field, test: &FieldTest) -> Option<String> {
     let Field::Named(name) = field else { return None };
-    // `@timestamp` has a hint of its own.
-    if written_here(Place::Field, name).is_some() {
+    // `@timestamp` and levels have hints of their own.
+    if written_here(Place::Field, name).is_some() || levels_in_range(test).is_some() {
         return None;
     }
     let (text, sign) = match test {

@@ -23,8 +23,6 @@ pub use convert::ConversionError;
 pub use metric::{Gather, Leaf, MetricError, MetricPlan, evaluate, evaluate_until, plan};
 pub use parse::{duration, parse};
 pub use pipeline::{Detected, ERROR, ERROR_DETAILS, EXTRACTED, Event, LogLine, Pipeline, detect};
-pub(crate) use translate::LEVELS;
 pub use translate::{
-    DETECTED_LEVEL, Labels, LogPlan, Lookup, SERVICE_NAME, UNKNOWN_SERVICE, label_of, level_of, level_spellings,
-    translate,
+    DETECTED_LEVEL, Labels, LogPlan, Lookup, SERVICE_NAME, UNKNOWN_SERVICE, label_of, level_of, translate,
 };

@@ -2,6 +2,7 @@
 
 use super::cursor::{ends_name, ends_value, is_name, is_quote};
 use super::{Parser, Result};
+use crate::common::{is_qualified, with_level_names};
 use crate::error::shown;
 use crate::other_languages::{Place, wildcard_test, written_here};
 use crate::{Field, Filter, ParseError};
@@ -144,6 +145,9 @@ impl Parser<'_> {
     /// `word`, `name:value`, `name>value`, `/re/`, `=exact` or a function of any field.
     fn plain_term(&mut self) -> Result<Filter> {
         let start = self.at;
+        if let Some(name) = self.qualified_name() {
+            return self.qualified_term(name, start);
+        }
         if let Some(filter) = self.special(None)? {
             return Ok(filter);
         }
@@ -161,6 +165,29 @@ impl Parser<'_> {
         let text = self.text[start..self.at].to_owned();
         let prefix = self.text_end(&text, start)?;
         Ok(Filter::any(self.text_test(text, prefix)))
+    }
+
+    /// Consumes `literal(name)` or `common(name)`, and returns the field name that it stands for.
+    pub(crate) fn qualified_name(&mut self) -> Option<String> {
+        let rest = self.rest();
+        let inside = rest.strip_prefix("literal(").or_else(|| rest.strip_prefix("common("))?;
+        let (inner, after) = inside.split_at(inside.find(ends_name)?);
+        let whole = &rest[..rest.len() - after.strip_prefix(')')?.len()];
+        let name = match whole {
+            _ if is_qualified(whole) => whole,
+            _ if whole.starts_with("literal(") && is_name(inner) => inner,
+            _ => return None,
+        };
+        self.at += whole.len();
+        Some(name.to_owned())
+    }
+
+    /// Parses the test after a [qualified name](Parser::qualified_name).
+    fn qualified_term(&mut self, name: String, start: usize) -> Result<Filter> {
+        let Some(filter) = self.test_of(&Field::Named(name), start)? else {
+            return self.fail(self.since(start), "a test is missing after this field", "write literal(level):ERROR");
+        };
+        Ok(with_level_names(filter))
     }
 
     /// Whether the colon after `name` is part of the text rather than the end of a field name: `std::io`,

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use crate::common::is_qualified;
 use crate::parse::{Parser, Result, ends_name, is_name, is_quote};
 
 /// Keywords in name lists, which need quotes when used as names.
@@ -12,7 +13,7 @@ pub(crate) struct Name<'a>(pub(crate) &'a str);
 
 impl fmt::Display for Name<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let plain = is_name(self.0) && !is_reserved(self.0);
+        let plain = is_name(self.0) && !is_reserved(self.0) || is_qualified(self.0);
         if plain { f.write_str(self.0) } else { crate::print::quoted(self.0, f) }
     }
 }
@@ -72,7 +73,7 @@ impl Parser<'_> {
     pub(super) fn name(&mut self, what: &str) -> Result<String> {
         self.skip_space();
         let start = self.at;
-        if let Some(name) = self.quoted()? {
+        if let Some(name) = self.quoted()?.or_else(|| self.qualified_name()) {
             return Ok(name);
         }
         let name = self.run(ends_name);

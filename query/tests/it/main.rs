@@ -1,6 +1,7 @@
 //! Integration tests of the query crate's public API.
 
 mod aggregates;
+mod common;
 mod errors;
 mod errors_in_functions;
 mod errors_in_pipes;

@@ -15,10 +15,10 @@ use vigil_query::{
 pub(crate) const NOW: Timestamp = Timestamp(1_785_585_600_000_000_000);
 
 /// Deliberately confusable fragments: letter cases, word boundaries, unusual case foldings, digits and punctuation.
-const PIECES: [&str; 40] = [
+const PIECES: [&str; 41] = [
     "a", "A", "b", "k", "K", "\u{212a}", "i", "I", "İ", "ı", "ß", "ẞ", "ſ", "s", "S", "σ", "ς", "Σ", "é", "É",
     "e\u{301}", "\u{307}", "错", "误", "_", "1", "11", "0", "-", "--", ".", ":", " ", "  ", "\n", "\"", "\\", "true",
-    "5m", "ⅷ",
+    "5m", "ⅷ", "\x1b[1m",
 ];
 const NAMES: [&str; 8] = ["a", "b.c", "@t", "my field", "", "and", "k8s/x-y", "größe"];
 

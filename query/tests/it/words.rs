@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use proptest::prelude::*;
 use vigil_model::Record;
-use vigil_query::words::{ends_word, fold_into, starts_word, words};
+use vigil_query::words::{ends_word, fold_into, starts_word, without_trailing_zeros, words};
 use vigil_query::{FieldTest, Filter, Matcher};
 
 use crate::support::{NOW, Owned, encode, text};
@@ -27,7 +27,9 @@ fn found(test: &FieldTest, value: &str) -> bool {
 
 /// Whether the words of `value` include those that the index requires for `phrase`.
 fn allowed(phrase: &str, value: &str, prefix: bool) -> bool {
-    let terms: BTreeSet<String> = folded(value).into_iter().collect();
+    let shown = vigil_query::decolorize(value).unwrap_or_else(|| value.to_owned());
+    let forms = [value, &shown, without_trailing_zeros(&shown).unwrap_or_default()];
+    let terms: BTreeSet<String> = forms.into_iter().flat_map(folded).collect();
     let mut wanted = folded(phrase);
     let open = prefix && phrase.chars().next_back().is_some_and(vigil_query::words::is_word);
     let last = if open { wanted.pop() } else { None };
@@ -53,7 +55,8 @@ proptest! {
             return Ok(());
         }
         if found(&FieldTest::Phrase(phrase.clone()), &value) {
-            prop_assert!(allowed(&phrase, &value, false), "{phrase:?} in {value:?}");
+            let forms = [&phrase, without_trailing_zeros(&phrase).unwrap_or(&phrase)];
+prop_assert!(forms.iter().any(|form| allowed(form, &value, false)), "{phrase:?} in {value:?}");
         }
         if found(&FieldTest::Prefix(phrase.clone()), &value) {
             prop_assert!(allowed(&phrase, &value, true), "{phrase:?}* in {value:?}");

@@ -33,7 +33,7 @@ pub(super) async fn drilldown_limits() -> Response {
     let limits = Limits {
         volume_enabled: true,
         discover_log_levels: true,
-        discover_service_name: roles::SERVICE.to_vec(),
+        discover_service_name: roles::LOKI_SERVICE.to_vec(),
         log_level_fields: roles::LEVEL.to_vec(),
         max_query_length: "0s",
         max_entries_limit_per_query: LOKI_ENTRIES_MAX,

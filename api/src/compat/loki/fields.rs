@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use vigil_model::common::CommonField;
 use vigil_model::roles;
 use vigil_query::logql::{self, DETECTED_LEVEL, UNKNOWN_SERVICE, label_of};
 use vigil_query::{Filter, Pipe, Query, TimeRange};
@@ -35,8 +36,9 @@ pub(super) async fn known(args: &Args, text: &str, time: TimeRange) -> Result<lo
 
 /// Returns the fields that are always considered, whether or not any event has them.
 fn role_fields() -> impl Iterator<Item = String> {
-    let roles = [&roles::MESSAGE[..], &roles::LEVEL, &[DETECTED_LEVEL], &roles::HOST, &roles::SERVICE, &roles::LABELS];
-    roles.into_iter().flatten().map(|field| (*field).to_owned())
+    let roles = [&roles::MESSAGE[..], &roles::HOST, &roles::LOKI_SERVICE, &roles::LABELS];
+    let levels = CommonField::Level.candidates().iter().map(|candidate| candidate.name);
+    roles.into_iter().flatten().copied().chain(levels).map(str::to_owned)
 }
 
 fn is_of_name(c: char) -> bool {

@@ -51,7 +51,14 @@ impl Args {
         query.narrow(&range(start, end));
         add_filters(&mut params, &mut query, reference_time)?;
         let time_limit = sync::time_limit(&mut params)?.unwrap_or(app.options.query_timeout);
-        let parsed = ParsedQuery { query, class: Class::Logs, reference_time, permission, time_limit };
+        let parsed = ParsedQuery {
+            query,
+            class: Class::Logs,
+            reference_time,
+            permission,
+            time_limit,
+            naming: query::Naming::Literal,
+        };
         Ok(Args { app, parsed, text, params, deadline: Deadline::within(time_limit), gaps, allows_partial })
     }
 
@@ -70,7 +77,12 @@ impl Args {
     pub(super) fn lowered(&self, pipes: impl IntoIterator<Item = Pipe>) -> ParsedQuery {
         let mut query = self.parsed.query.clone();
         query.pipes.extend(pipes);
-        ParsedQuery { query: logsql::lower(query), permission: self.parsed.permission.clone(), ..self.parsed }
+        ParsedQuery {
+            query: logsql::lower(query),
+            permission: self.parsed.permission.clone(),
+            naming: query::Naming::Literal,
+            ..self.parsed
+        }
     }
 
     /// Parses `limit=`; 0 means unlimited.

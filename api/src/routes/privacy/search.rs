@@ -6,6 +6,8 @@ use vigil_backend::limits::ERASURE_EVENTS_MAX;
 use vigil_backend::{Found, FoundClass, Missing, SeriesMatches, read_time};
 use vigil_index::{Answer, OwnedValue, Row};
 use vigil_model::{Class, EventId, Timestamp};
+use vigil_query::common::portable_text;
+use vigil_query::limits::QUERY_BYTES_MAX;
 use vigil_query::{Filter, Permission, PermittedQuery, Pipe, Query, TimeRange};
 
 use super::search_terms;
@@ -46,6 +48,13 @@ impl Search {
         let to = moment(params.to, "to", now)?.unwrap_or(Timestamp::MAX);
         time = time.intersect(&TimeRange { from, to });
         let texts = search_terms::texts(&filter);
+        if filter.tests_site() {
+            return Err(Failure::parameter(
+                params.name,
+                "cannot test `_site`, which is not part of an event; use its fields",
+            ));
+        }
+        let filter = filter.with_common_fields();
         let permitted = |class: Class| {
             let query = Query { time, filter: filter.clone(), pipes: Vec::new() };
             Ok(permission.allow(query, class)?)
@@ -265,7 +274,10 @@ fn moment(text: &str, name: &str, now: Timestamp) -> Result<Option<Timestamp>, F
     read_time(text, now).map(Some).map_err(|why| Failure::parameter(name, why))
 }
 
-/// Returns the query as parsable text. The queries differ only in class, so the first is used.
+/// Returns the query as text for other members. The queries differ only in class, so the first is used.
 pub(super) fn text(search: &Search) -> String {
-    search.queries.first().map_or_else(|| Filter::All.to_string(), |permitted| permitted.query().to_string())
+    search
+        .queries
+        .first()
+        .map_or_else(|| Filter::All.to_string(), |permitted| portable_text(permitted.query(), QUERY_BYTES_MAX))
 }

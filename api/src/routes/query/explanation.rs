@@ -37,7 +37,9 @@ impl Explanation {
     /// Explains the query as submitted. The caller's scope is omitted, so that a token cannot learn its restrictions.
     pub(crate) fn of(parsed: &ParsedQuery) -> Result<Explanation, Failure> {
         let permitted = Permission::everything().allow(parsed.query.clone(), parsed.class)?;
-        let plan = vigil_index::explain(&permitted);
+        // The stages keep the names as written, but the index is asked for all names of a common field.
+        let bound = permitted.nested(parsed.query.clone().with_common_fields());
+        let plan = Explain { prune: vigil_index::explain(&bound).prune, ..vigil_index::explain(&permitted) };
         let lines = plan.lines();
         let Explain { from, to, filter, prune, steps, head, rest, streams, asks_first } = plan;
         Ok(Explanation { lines, from, to, filter, prune, steps, head, rest, streams, asks_first })

@@ -31,7 +31,7 @@ use crate::routes::accounts;
 
 pub(crate) use envelope::Envelope;
 pub(crate) use language::fault;
-pub(crate) use parsed_query::{ParsedQuery, extra_filters, moment, narrow, only_filter};
+pub(crate) use parsed_query::{Naming, ParsedQuery, extra_filters, moment, narrow, only_filter};
 pub(crate) use render::{Format, rows_and};
 pub(crate) use run::{Deadline, Pager, run, run_whole};
 

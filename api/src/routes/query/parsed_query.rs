@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use vigil_backend::read_time;
 use vigil_model::{Class, Timestamp};
+use vigil_query::common::Sites;
 use vigil_query::{Filter, Permission, PermittedQuery, Pipe, Query, TimeRange};
 
 use super::language::{self, Language};
@@ -25,6 +26,16 @@ pub(crate) struct ParsedQuery {
     pub(crate) permission: Permission,
     /// The query timeout.
     pub(crate) time_limit: Duration,
+    pub(crate) naming: Naming,
+}
+
+/// What names such as `level` mean in a query.
+#[derive(Clone)]
+pub(crate) enum Naming {
+    /// The stored fields, as clients of VictoriaLogs expect.
+    Literal,
+    /// The common fields, and `_site` with these values.
+    Common(Sites),
 }
 
 impl ParsedQuery {
@@ -54,20 +65,37 @@ impl ParsedQuery {
         }
         let class = params.read::<Class>("class")?.unwrap_or(Class::Logs);
         let time_limit = sync::time_limit(params)?.unwrap_or(app.options.query_timeout);
-        Ok(ParsedQuery { query, class, reference_time, permission, time_limit })
+        Ok(ParsedQuery {
+            query,
+            class,
+            reference_time,
+            permission,
+            time_limit,
+            naming: Naming::Common(app.backend.membership().names()),
+        })
     }
 
     /// Returns the authorized query, restricted to events from `from` on.
     pub(crate) fn since(&self, from: Timestamp) -> Result<PermittedQuery, Failure> {
         let time = self.query.time.intersect(&TimeRange { from, to: Timestamp::MAX });
-        Ok(self.permission.allow(Query { time, ..self.query.clone() }, self.class)?)
+        self.allow(Query { time, ..self.query.clone() })
     }
 
     /// Returns the authorized query with `pipes` appended.
     pub(crate) fn permitted(&self, pipes: impl IntoIterator<Item = Pipe>) -> Result<PermittedQuery, Failure> {
         let mut query = self.query.clone();
         query.pipes.extend(pipes);
-        Ok(self.permission.allow(query, self.class)?)
+        self.allow(query)
+    }
+
+    /// Names are bound before the caller's scope is added, which therefore keeps its literal meaning.
+    fn allow(&self, query: Query) -> Result<PermittedQuery, Failure> {
+        Ok(match &self.naming {
+            Naming::Literal => self.permission.allow(query, self.class)?,
+            Naming::Common(sites) => {
+                self.permission.allow(query.with_common_fields(), self.class)?.with_sites(sites.clone())
+            }
+        })
     }
 }
 

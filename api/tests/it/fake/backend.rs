@@ -17,6 +17,7 @@ use vigil_metrics::{Samples, WriteReport};
 use vigil_model::{EventId, Hash, LogId, Records, Timestamp};
 use vigil_node::{Receipt, Refusal, SubmissionId};
 use vigil_query::Permission;
+use vigil_query::common::Sites;
 
 use super::{Handle, LOG, NOW, UnderWay, cluster};
 
@@ -218,6 +219,10 @@ impl ReplicationBackend for Handle {
 }
 
 impl MembershipBackend for Handle {
+    fn names(&self) -> Sites {
+        Sites::default()
+    }
+
     fn peers(&self) -> Vec<PeerStatus> {
         vec![cluster::peer("site-a"), cluster::peer("site-c")]
     }

@@ -65,6 +65,12 @@ impl EventSelection {
         };
         let class = question.class.as_deref().map_or(Ok(Class::Logs), str::parse);
         let class = class.map_err(|error| wrong(error.to_string()))?;
+        if query.filter.tests_site() {
+            return Err(wrong(
+                "without a node: `_site` is not known; test `_id`, which starts with the node's id".to_owned(),
+            ));
+        }
+        let query = query.with_common_fields();
         // The lens gets samples one by one, like events.
         let allowed = Permission::everything().allow(query, Class::Logs).map_err(|error| wrong(error.to_string()))?;
         let lens = Lens::new(&allowed).map_err(|error| wrong(format!("without a node: {error}")))?;

@@ -13,7 +13,9 @@ use crate::world;
 const HOUR: i64 = Timestamp::DAY / 24;
 
 /// Aggregates that read every body and are computed from columns alone.
-pub(super) const OF_VALUES: [&str; 10] = [
+pub(super) const OF_VALUES: [&str; 12] = [
+    "common(level):>=warn | stats count() by (common(host), common(service))",
+    "common(message):request | top by (common(level))",
     "level:* | stats count() by n",
     "request | stats count()",
     "trace:*a1* OR message:user3 | stats avg(took) by zone",
@@ -60,7 +62,20 @@ const FUNCTIONS: [Function; 18] = [
 ];
 
 fn field() -> impl Strategy<Value = String> {
-    let names = vec!["host", "level", "message", "n", "src.ip", "trace", "zone", "took", "missing"];
+    let names = vec![
+        "host",
+        "level",
+        "message",
+        "n",
+        "src.ip",
+        "trace",
+        "zone",
+        "took",
+        "missing",
+        "common(level)",
+        "common(host)",
+        "common(message)",
+    ];
     prop::sample::select(names).prop_map(str::to_owned)
 }
 

@@ -9,7 +9,8 @@ use vigil_query::logql::level_of;
 use super::Pairs;
 
 /// Names of level fields, matched case-insensitively.
-const KEYS: [&str; 6] = ["level", "log.level", "severity", "severitytext", "lvl", "severity_text"];
+const KEYS: [&str; 8] =
+    ["level", "log.level", "severity", "severitytext", "lvl", "severity_text", "levelname", "loglevel"];
 /// Maximum object depth searched. The line itself is level 1.
 const DEPTH: usize = 2;
 /// The value for a missing level.
@@ -143,8 +144,8 @@ impl<'de> Visitor<'de> for Member<'_> {
         Ok(())
     }
 
-    fn visit_u64<E>(self, _: u64) -> Result<(), E> {
-        Ok(())
+    fn visit_u64<E: serde::de::Error>(self, number: u64) -> Result<(), E> {
+        if self.is_level { self.visit_str(&number.to_string()) } else { Ok(()) }
     }
 
     fn visit_f64<E>(self, _: f64) -> Result<(), E> {

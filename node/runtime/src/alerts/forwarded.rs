@@ -46,7 +46,7 @@ static NORMALISE: LazyLock<Arc<Pipeline>> = LazyLock::new(|| {
 pub fn unread() -> Filter {
     let pattern = Pattern::new(&format!("^({})", LINE_PREFIXES.join("|"))).expect("the pattern is valid");
     let unparsed = PARSED.iter().map(|name| Filter::field(name, FieldTest::Exists).negated());
-    unparsed.fold(Filter::All, Filter::and).and(Filter::field(MESSAGE, FieldTest::Regex(pattern)))
+    unparsed.fold(Filter::All, Filter::and).and(Filter::field(MESSAGE, FieldTest::Regex(pattern))).with_literal_fields()
 }
 
 /// Returns whether the rule names a log source, and so is also matched against parsed lines.

@@ -2,7 +2,7 @@
 
 use vigil_crdt::control::Erasures;
 use vigil_detect::{Rule, RuleKind, RuleSet, Scratch, View};
-use vigil_model::{Episode, EventId, Record, Records, roles};
+use vigil_model::{Episode, EventId, Record, Records};
 use vigil_query::Fields;
 use vigil_respond::Labels;
 use vigil_respond::limits::LABEL_TEST_BYTES_MAX;
@@ -32,7 +32,7 @@ pub(super) fn labels(episode: &Episode, rule: Option<&Rule>, source: &Source, er
     };
     let value = |name: &str| stored.value(name).or_else(|| agreed(name)).map(|value| bounded(&value.to_string()));
     let non_empty = |name: &str| value(name).filter(|text| !text.is_empty());
-    let host = roles::HOST.iter().find_map(|name| non_empty(name)).map(|host| ("host".to_owned(), host));
+    let host = non_empty("host").map(|host| ("host".to_owned(), host));
     let groups = rule.map(group_by).unwrap_or_default();
     let grouped = groups.iter().filter_map(|name| Some((name.clone(), non_empty(name)?)));
     host.into_iter().chain(grouped).collect()

@@ -5,6 +5,7 @@ use vigil_backend::{
     JoinOfferRequest, JoinRequest, JoinStatus, MembershipBackend, PeerStatus, Removed,
 };
 use vigil_model::NodeId;
+use vigil_query::common::Sites;
 
 use super::join::pass;
 use super::service::Membership;
@@ -14,6 +15,11 @@ use crate::os::clock;
 impl MembershipBackend for Membership {
     fn peers(&self) -> Vec<PeerStatus> {
         self.rows.peers(&self.endpoint.pending())
+    }
+
+    fn names(&self) -> Sites {
+        let members = self.members.snapshot();
+        Sites::new(members.members().keys().map(|node| (*node, self.members.name(node))).collect())
     }
 
     fn invite(&self, request: InviteRequest, _: Access) -> Boxed<'static, Result<Invite, ClusterFailure>> {

@@ -97,9 +97,10 @@ impl RetentionBackend for Retention {
             let id: [u8; 16] =
                 random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?;
             let id = HoldId(id);
-            let filter = match request.clear_text || order.filter.is_empty() {
-                true => order.filter,
-                false => hold_filter::write(&service.admin, &id, &order.filter).await?,
+            let filter = hold_filter::to_store(&order.filter, request.clear_text, clock::now())?;
+            let filter = match request.clear_text || filter.is_empty() {
+                true => filter,
+                false => hold_filter::write(&service.admin, &id, &filter).await?,
             };
             let hold = Hold {
                 id,
@@ -194,9 +195,8 @@ fn find(members: &Members, text: &str) -> Result<Hold, ClusterFailure> {
 fn status(service: &Retention, hold: &Hold, active: bool) -> HoldStatus {
     let clear_text = hold_filter::is_clear_text(hold);
     let filter = match active || clear_text || hold.filter.is_empty() {
-        true => {
-            hold_filter::read(hold, &*service.store).unwrap_or_else(|| "(unreadable here: keeps everything)".to_owned())
-        }
+        true => hold_filter::read(hold, &*service.store)
+            .map_or_else(|| "(unreadable here: keeps everything)".to_owned(), hold_filter::as_written),
         false if hold_filter::read(hold, &*service.store).is_some() => "(to be erased)".to_owned(),
         false => "(erased)".to_owned(),
     };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use vigil_model::roles;
 
-use super::level_of;
+use super::level;
 use crate::Filter;
 use crate::logql::pipeline::Category;
 use crate::stream::{self, SOURCE, STREAM_FIELDS, Stream};
@@ -51,7 +51,7 @@ impl Labels {
     /// Returns where to look for a label: in the field of that name, then in the well-known fields of its role, then in
     /// fields whose names convert to it.
     pub fn lookup(&self, label: &str) -> Lookup {
-        let role = role(label).iter().copied().filter(|field| *field != SOURCE && self.may_have(field));
+        let role = role(label).into_iter().filter(|field| self.may_have(field));
         let own = (role.clone().next().is_none() || self.may_have(label)).then_some(label);
         let dotted = label.replace('_', ".");
         let guess = self.known.is_none() && role.clone().next().is_none() && !label.starts_with('_');
@@ -95,12 +95,13 @@ impl Labels {
     }
 }
 
-fn role(label: &str) -> &'static [&'static str] {
+fn role(label: &str) -> Vec<&'static str> {
     match label {
-        SERVICE_NAME => &roles::SERVICE,
-        "level" | DETECTED_LEVEL => &roles::LEVEL,
-        "host" => &roles::HOST,
-        _ => &[],
+        SERVICE_NAME => roles::LOKI_SERVICE.to_vec(),
+        DETECTED_LEVEL => level::candidates().map(|(name, _)| name).collect(),
+        "level" => roles::LEVEL.to_vec(),
+        "host" => roles::HOST.to_vec(),
+        _ => Vec::new(),
     }
 }
 
@@ -184,6 +185,10 @@ impl Lookup {
         stream: Stream<'_>,
         text: &dyn Fn(&str) -> Option<&'a str>,
     ) -> Option<(&'a str, Category)> {
+        if self.name == DETECTED_LEVEL {
+            let category = if stream.has_label(DETECTED_LEVEL) { Category::Stream } else { Category::Metadata };
+            return Some((level::of_event(text), category));
+        }
         let counts = |field: &&Field| match self.scope(field, false) {
             Scope::All => true,
             _ if !stream.is_pushed() => true,
@@ -195,10 +200,6 @@ impl Lookup {
         let found = self.fields.iter().filter(counts).find_map(|field| Some((value(field)?, field)));
         match (self.name.as_str(), found) {
             (SERVICE_NAME, found) => Some((found.map_or(UNKNOWN_SERVICE, |(value, _)| value), Category::Stream)),
-            (DETECTED_LEVEL, found) => {
-                let category = if stream.has_label(DETECTED_LEVEL) { Category::Stream } else { Category::Metadata };
-                Some((level_of(found.map_or("", |(value, _)| value)), category))
-            }
             (_, None) => None,
             (_, Some((value, field))) if field.is_alias => Some((value, Category::Alias)),
             (_, Some((value, field))) if stream.has_label(&field.name) => Some((value, Category::Stream)),

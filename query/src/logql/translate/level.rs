@@ -1,56 +1,70 @@
-//! Normalizes the level of an event to one of the eight values of `detected_level`.
+//! `detected_level`: the common level of an event, in Loki's words.
 
-use super::test::{Fields, exists, first_of};
+use std::collections::BTreeMap;
+
+use vigil_model::common::{CommonField, Reading, Scale};
+use vigil_model::{Level, Value};
+
+use super::DETECTED_LEVEL;
+use crate::common::spelled_as;
 use crate::logql::ast::TextTest;
-use crate::{FieldTest, Filter, Pattern};
+use crate::{FieldTest, Filter, Set};
 
-/// The levels from lowest to highest, with their case-insensitive spellings.
-pub(crate) const LEVELS: [(&str, &[&str]); 7] = [
-    ("trace", &["trace", "trc"]),
-    ("debug", &["debug", "dbg"]),
-    ("info", &["info", "inf", "information", "notice"]),
-    ("warn", &["warn", "warning", "wrn"]),
-    ("error", &["error", "err"]),
-    ("critical", &["critical", "crit", "alert"]),
-    ("fatal", &["fatal", "panic", "emerg", "emergency"]),
-];
-
+/// The spellings of `fatal` for which Loki has a level of its own, which is the first.
+const CRITICAL: [&str; 3] = ["critical", "crit", "alert"];
 const UNKNOWN: &str = "unknown";
 
-/// Normalizes a level to `trace`, `debug`, `info`, `warn`, `error`, `critical`, `fatal` or `unknown`.
+/// Normalizes a word or one of Pino's numbers to `trace`, `debug`, `info`, `warn`, `error`, `critical`, `fatal` or
+/// `unknown`.
 pub fn level_of(text: &str) -> &'static str {
-    let is = |words: &[&str]| words.iter().any(|word| word.eq_ignore_ascii_case(text));
-    LEVELS.iter().find(|(_, words)| is(words)).map_or(UNKNOWN, |(level, _)| level)
+    on_scale(Scale::Words, text).or_else(|| on_scale(Scale::Bunyan, text)).unwrap_or(UNKNOWN)
 }
 
-/// Returns all lowercase spellings of the level that `text` denotes; none if it is not a level.
-pub fn level_spellings(text: &str) -> &'static [&'static str] {
-    LEVELS.iter().find(|(level, _)| *level == level_of(text)).map_or(&[], |(_, words)| words)
-}
-
-/// Returns a filter for events whose level, as normalized by [`level_of`], matches the test.
-pub(super) fn filter(test: &TextTest, fields: &Fields<'_>) -> Filter {
-    let passing: Vec<&str> =
-        LEVELS.iter().filter(|(level, _)| test.holds(level)).flat_map(|(_, words)| *words).copied().collect();
-    if !test.holds(UNKNOWN) {
-        return first_of(fields, &|field| written(field, &passing), None);
+fn on_scale(scale: Scale, text: &str) -> Option<&'static str> {
+    let level = scale.level(Value::Str(text))?;
+    if level != Level::Fatal {
+        return Some(level.name());
     }
-    let failing: Vec<&str> =
-        LEVELS.iter().filter(|(level, _)| !test.holds(level)).flat_map(|(_, words)| *words).copied().collect();
-    if failing.is_empty() {
-        return Filter::All;
-    }
-    let other = |field: &str| exists(field).and(written(field, &failing).negated());
-    first_of(fields, &other, Some(Filter::All))
+    let colourless = crate::decolorize(text);
+    let word = colourless.as_deref().unwrap_or(text).trim_ascii();
+    let is_critical = CRITICAL.iter().any(|critical| critical.eq_ignore_ascii_case(word));
+    Some(if is_critical { CRITICAL[0] } else { level.name() })
 }
 
-fn written(field: &str, words: &[&str]) -> Filter {
-    if words.is_empty() {
-        return Filter::All.negated();
-    }
-    Filter::field(field, FieldTest::Regex(pattern(words)))
+/// Returns the fields in which levels are recognised, best first. A level that was pushed under Loki's name wins.
+pub(super) fn candidates() -> impl Iterator<Item = (&'static str, Scale)> {
+    let others = CommonField::Level.candidates().iter().filter_map(|candidate| match candidate.reading {
+        Reading::Level(scale) if candidate.name != DETECTED_LEVEL => Some((candidate.name, scale)),
+        _ => None,
+    });
+    [(DETECTED_LEVEL, Scale::Words)].into_iter().chain(others)
 }
 
-fn pattern(words: &[&str]) -> Pattern {
-    Pattern::new(&format!("(?i)^(?:{})$", words.join("|"))).expect("levels are plain words")
+/// Returns the level of an event or group whose fields `text` looks up.
+pub(super) fn of_event<'a>(text: &dyn Fn(&str) -> Option<&'a str>) -> &'static str {
+    candidates().find_map(|(name, scale)| on_scale(scale, text(name)?)).unwrap_or(UNKNOWN)
+}
+
+/// Returns a filter for the events whose level passes the test. Only `fields` can occur.
+pub(super) fn filter(test: &TextTest, fields: &super::test::Fields<'_>) -> Filter {
+    // If events without a level pass, this finds the events that fail, and negates that.
+    let is_negated = test.holds(UNKNOWN);
+    let tests_of = |scale: Scale| {
+        let is_wanted = |text: &String| on_scale(scale, text).is_some_and(|level| test.holds(level) != is_negated);
+        let (wanted, others): (Vec<_>, _) =
+            Level::ALL.into_iter().flat_map(|level| scale.spellings(level)).partition(is_wanted);
+        // The index cannot prune by an expression with single letters, but it can by words.
+        let words = FieldTest::ContainsAny(Set::Values(wanted.clone()));
+        (words, spelled_as(scale, wanted), spelled_as(scale, others))
+    };
+    let present: Vec<_> = candidates().filter(|(name, _)| fields.iter().any(|(field, _)| field == name)).collect();
+    let mut tests = BTreeMap::new();
+    let mut found: Option<Filter> = None;
+    for (name, scale) in present.into_iter().rev() {
+        let (words, wanted, others) = tests.entry(scale).or_insert_with(|| tests_of(scale)).clone();
+        let later = found.map(|later| Filter::field(name, others).negated().and(later));
+        found = Some(later.into_iter().fold(Filter::field(name, words).and(Filter::field(name, wanted)), Filter::or));
+    }
+    let found = found.unwrap_or(Filter::All.negated());
+    if is_negated { found.negated() } else { found }
 }

@@ -12,8 +12,7 @@ use crate::{Filter, Pipe, Query, TimeRange};
 
 pub(super) use labels::is_label;
 pub use labels::{DETECTED_LEVEL, Labels, Lookup, SERVICE_NAME, UNKNOWN_SERVICE, label_of};
-pub(crate) use level::LEVELS;
-pub use level::{level_of, level_spellings};
+pub use level::level_of;
 
 /// A log query, ready to run.
 #[derive(Clone, Debug, PartialEq)]

@@ -44,6 +44,7 @@ fn test(test: &FieldTest) -> String {
         FieldTest::Substring(text, Case::Folded) => format!("{:?}", format!("*{text}*")),
         FieldTest::Regex(pattern) => format!("~{:?}", pattern.text()),
         FieldTest::In(Set::Values(values)) => format!("in({})", values.join(", ")),
+        FieldTest::ContainsAny(Set::Values(values)) => format!("contains_any({})", values.join(", ")),
         FieldTest::IpRange(range) => format!("ip_range({}-{})", range.first, range.last),
         FieldTest::Exact(text) => format!("={text:?}"),
         FieldTest::ExactPrefix(text) => format!("={text:?}*"),

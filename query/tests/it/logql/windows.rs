@@ -119,7 +119,7 @@ fn labels_are_the_first_that_is_there_and_levels_are_words() {
     for row in [
         row(&[("level", "ERROR"), ("k8s.pod", "p")], 10.0),
         row(&[("severity", "err"), ("k8s_pod", "p"), ("k8s.pod", "q")], 20.0),
-        row(&[("level", "5")], 30.0),
+        row(&[("level", "55")], 30.0),
         row(&[], 0.0),
     ] {
         gather.add(&row).expect("few");

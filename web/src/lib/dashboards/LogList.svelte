@@ -1,7 +1,8 @@
 <!-- Events as log lines, each a link to the event in Search. -->
 <script lang="ts">
   import { href, type Params } from '$lib/nav';
-  import { eventId, levelOf, messageOf, originOf, pairsOf, text, truncate, type Row } from '$lib/search/row';
+  import { levelOf, messageOf, originOf, pairsOf } from '$lib/search/common';
+  import { eventId, text, truncate, type Row } from '$lib/search/row';
   import { Severity, Time } from '$lib/ui';
 
   let { rows, search, label }: { rows: Row[]; search: Params; label: string } = $props();

@@ -1,25 +1,11 @@
-// The dashboards that ship with Vigil. Shippers name hosts, services and levels differently, so each has alternatives.
-import { USUAL_FIELDS } from '$lib/search/row';
+// The dashboards that ship with Vigil. 
 import { hosts } from './hosts';
 import type { Dashboard, EventPanel } from './schema';
 
-const { host: HOST, service: SERVICE, level: LEVEL } = USUAL_FIELDS;
+const ERROR = '(level:>=error)';
 
-const anyOf = (fields: string[], test: string) => `(${fields.map((field) => `${field}:${test}`).join(' OR ')})`;
-const ERROR = anyOf(LEVEL, '(err* OR crit* OR fatal OR alert OR emerg* OR panic)');
-const WARNING = anyOf(LEVEL, 'warn*');
-
-/** Counts events by the first of `fields` that each has. Aggregating first keeps the formatting off the raw events. */
-function countBy(fields: string[], column: string, buckets = ''): string {
-  const [first, ...others] = fields;
-  return [
-    `stats by (${buckets}${fields.join(', ')}) count() as n`,
-    ...others.map((field) => `format if (${first}:"") "<${field}>" as ${first}`),
-    `stats by (${buckets}${first}) sum(n) as ${column}`,
-  ].join('\n| ');
-}
-const top = (fields: string[], column: string) => `${countBy(fields, column)}\n| sort by (${column} desc) limit 8`;
-const distinct = (fields: string[]) => `${countBy(fields, 'events')}\n| where ${fields[0]}:* | stats count() as n`;
+const top = (field: string, column: string) => `stats by (${field}) count() as ${column} | sort by (${column} desc) limit 8`;
+const distinct = (field: string) => `stats count_uniq(${field}) as n`;
 
 const panelsOf =
   (eventClass: EventPanel['class']) =>
@@ -36,8 +22,8 @@ const FILTERS = '$host $service $text';
 const ERRORS = `${FILTERS} ${ERROR}`;
 const COUNT = 'stats count() as events';
 const variables = [
-  { name: 'host', fields: HOST },
-  { name: 'service', fields: SERVICE },
+  { name: 'host', fields: ['host'] },
+  { name: 'service', fields: ['service'] },
   { name: 'text', fields: [] },
 ];
 
@@ -50,16 +36,16 @@ const overview: Dashboard = {
   panels: [
     logs('Events', 'number', 3, `${FILTERS} | ${COUNT}`),
     logs('Errors', 'number', 3, `${ERRORS} | ${COUNT}`),
-    logs('Hosts', 'number', 3, `${FILTERS} | ${distinct(HOST)}`),
-    logs('Services', 'number', 3, `${FILTERS} | ${distinct(SERVICE)}`),
+    logs('Hosts', 'number', 3, `${FILTERS} | ${distinct('host')}`),
+    logs('Services', 'number', 3, `${FILTERS} | ${distinct('service')}`),
     logs(
       'Events by severity',
       'column',
       12,
-      `${FILTERS} | stats by (_time:$interval)\ncount() if ${ERROR} as error,\ncount() if (${WARNING} -${ERROR}) as warn,\ncount() as total\n| math total - error - warn as other | delete total`,
+      `${FILTERS} | stats by (_time:$interval)\ncount() if ${ERROR} as error,\ncount() if (level:warn) as warn,\ncount() as total\n| math total - error - warn as other | delete total`,
     ),
-    logs('Busiest hosts', 'bar', 6, `${FILTERS} | ${top(HOST, 'events')}`),
-    logs('Busiest services', 'bar', 6, `${FILTERS} | ${top(SERVICE, 'events')}`),
+    logs('Busiest hosts', 'bar', 6, `${FILTERS} | ${top('host', 'events')}`),
+    logs('Busiest services', 'bar', 6, `${FILTERS} | ${top('service', 'events')}`),
     logs('Latest events', 'logs', 12, FILTERS),
   ],
 };
@@ -71,7 +57,7 @@ const errors: Dashboard = {
   from: '-1h',
   variables,
   panels: [
-    logs('Errors by service', 'column', 6, `${ERRORS} | ${countBy(SERVICE, 'errors', '_time:$interval, ')}`),
+    logs('Errors by service', 'column', 6, `${ERRORS} | stats by (_time:$interval, service) count() as errors`),
     logs(
       'Error rate (% of events)',
       'line',
@@ -82,9 +68,9 @@ const errors: Dashboard = {
       'Most frequent errors',
       'table',
       8,
-      `${ERRORS}\n| format if (message:"") "<msg><body><log>" as message\n| collapse at message | top 20 by (message) hits as errors`,
+      `${ERRORS} | collapse at message | top 20 by (message) hits as errors`,
     ),
-    logs('Errors by host', 'bar', 4, `${ERRORS} | ${top(HOST, 'errors')}`),
+    logs('Errors by host', 'bar', 4, `${ERRORS} | ${top('host', 'errors')}`),
     logs('Latest errors', 'logs', 12, ERRORS),
   ],
 };

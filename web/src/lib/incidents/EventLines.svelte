@@ -2,7 +2,8 @@
 <script lang="ts">
   import { formatTime } from '$lib/format';
   import { href } from '$lib/nav';
-  import { eventId, levelOf, messageOf, originOf, pairsOf, text, truncate, type Row } from '$lib/search/row';
+  import { levelOf, messageOf, originOf, pairsOf } from '$lib/search/common';
+  import { eventId, text, truncate, type Row } from '$lib/search/row';
   import { Severity } from '$lib/ui';
 
   let { rows, query = '' }: { rows: Row[]; query?: string } = $props();

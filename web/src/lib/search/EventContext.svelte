@@ -5,7 +5,8 @@
   import { setParams } from '$lib/nav';
   import { Checkbox, Loaded, Severity } from '$lib/ui';
   import { fetchContext, runQuery } from './query';
-  import { eventId, levelOf, messageOf, pairsOf, text, truncate, type Row } from './row';
+  import { levelOf, messageOf, pairsOf } from './common';
+  import { eventId, text, truncate, type Row } from './row';
   import type { SearchUrl } from './url';
 
   let { event, url }: { event: Row; url: SearchUrl } = $props();

@@ -2,7 +2,8 @@
 <script lang="ts">
   import { Icon } from '$lib/ui';
   import LongText from './LongText.svelte';
-  import { fieldsOf, findField, MESSAGE_FIELDS, text, truncate, type FieldActions, type Row } from './row';
+  import { cellOf } from './common';
+  import { fieldsOf, text, truncate, type FieldActions, type Row } from './row';
   import { FILTER_LENGTH_MAX } from './vql';
 
   let { event, actions }: { event: Row; actions: FieldActions } = $props();
@@ -10,7 +11,7 @@
   const STEP = 100;
   let limit = $state(STEP);
   const fields = $derived(fieldsOf(event));
-  const messageField = $derived(findField(event, MESSAGE_FIELDS));
+  const messageField = $derived(cellOf(event, 'message').name);
 </script>
 
 <h3 class="sr-only">Fields</h3>

@@ -7,13 +7,13 @@
   import { announce } from '$lib/ui';
   import { severityTone } from '$lib/ui/severity';
   import EventRow from './EventRow.svelte';
-  import { eventId, firstText, levelOf, text, type Row } from './row';
+  import { cellOf, levelOf } from './common';
+  import { eventId, text, type Row } from './row';
   import './event-list.css';
 
   interface Props {
     rows: Row[];
     columns: string[];
-    fieldsIn: (column: string) => string[];
     /** What to highlight in messages. */
     terms?: RegExp;
     lines: boolean;
@@ -27,7 +27,7 @@
     footer: Snippet;
   }
 
-  let { rows, columns, fieldsIn, terms, lines, openId, onopen, onend, onreading, footer }: Props = $props();
+  let { rows, columns,  terms, lines, openId, onopen, onend, onreading, footer }: Props = $props();
 
   const OVERSCAN = 8;
   let viewport: HTMLElement;
@@ -56,10 +56,9 @@
   const widest: Record<string, number> = Object.create(null);
   const sized = $derived(
     (lines ? [] : columns).map((name) => {
-      const fields = fieldsIn(name);
-      const lengths = rows.slice(0, 100).map((row) => firstText(row, fields).length);
+      const lengths = rows.slice(0, 100).map((row) => cellOf(row, name).text.length);
       widest[name] = Math.min(32, Math.max(widest[name] ?? name.length, ...lengths));
-      return { name, fields, width: `${widest[name] + 0.5}ch` };
+      return { name, width: `${widest[name] + 0.5}ch` };
     }),
   );
 

@@ -10,7 +10,8 @@
   import EventIntegrity from './EventIntegrity.svelte';
   import LongText from './LongText.svelte';
   import { eventPath } from './query';
-  import { levelOf, messageOf, originOf, parseExact, text, truncate, type FieldActions, type Row } from './row';
+  import { levelOf, messageOf, originOf } from './common';
+  import { parseExact, text, truncate, type FieldActions, type Row } from './row';
   import { termPattern } from './terms';
   import { absoluteRange, copyLink, type PanelTab, type SearchUrl } from './url';
 

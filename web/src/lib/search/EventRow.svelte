@@ -3,12 +3,13 @@
   import { formatTime, plural } from '$lib/format';
   import { Severity } from '$lib/ui';
   import Marked from './Marked.svelte';
-  import { findField, firstText, levelOf, messageOf, pairsOf, text, truncate, type Row } from './row';
+  import { cellOf, levelOf, messageOf, pairsOf } from './common';
+  import { text, truncate, type Row } from './row';
 
   interface Props {
     row: Row;
     index: number;
-    columns: { name: string; fields: string[]; width: string }[];
+    columns: { name: string;  width: string }[];
     terms?: RegExp;
     /** Shows all other fields after the message. */
     lines: boolean;
@@ -41,9 +42,10 @@
     </button>
   </div>
   <div role="cell" class="level"><Severity level={truncate(levelOf(row), 20)} /></div>
-  {#each columns as { name, fields, width } (name)}
-    <div role="cell" class="column" title={findField(row, fields)} style:--width={width}>
-      {truncate(firstText(row, fields), 200)}
+  {#each columns as { name, width } (name)}
+{@const cell = cellOf(row, name)}
+    <div role="cell" class="column" title={cell.name} style:--width={width}>
+      {truncate(cell.text, 200)}
     </div>
   {/each}
   <div role="cell" class="message">

@@ -4,7 +4,8 @@
   import { Icon } from '$lib/ui';
   import FieldValues from './FieldValues.svelte';
   import type { Results } from './results.svelte';
-  import { defaultColumns, get, LEVEL_FIELDS, type FieldActions } from './row';
+  import { storedNames } from './common';
+  import { get, type FieldActions } from './row';
 
   let { results, actions }: { results: Results; actions: FieldActions } = $props();
 
@@ -13,15 +14,18 @@
   let limit = $state(STEP);
   let toggled = $state.raw(new Map<string, boolean>());
 
+  const FEATURED = ['level', 'host', 'service'] as const;
   const all = $derived(results.fields?.fields ?? []);
-  const featured = $derived.by(() => {
-    const names = Object.fromEntries(all.map(({ name }) => [name, null]));
-    return [LEVEL_FIELDS.find((name) => name in names) ?? [], defaultColumns([names])].flat();
-  });
+  const common = $derived(FEATURED.flatMap((name) => {
+      const stored = all.filter((field) => storedNames(name).includes(field.name));
+      // An event may have several of the stored names, so their counts cannot be added.
+      const hits = stored.length === 1 && stored[0].name === name ? stored[0].hits : undefined;
+      return stored.length ? [{ name, hits }] : [];
+  }));
+  const featured = $derived<string[]>(common.map(({ name }) => name));
   const found = $derived.by(() => {
-    const rank = (name: string) => (featured.includes(name) ? featured.indexOf(name) : featured.length);
-    const matching = all.filter(({ name }) => name.toLowerCase().includes(search.toLowerCase()));
-    return matching.sort((a, b) => rank(a.name) - rank(b.name));
+    const others = all.filter(({ name }) => !featured.includes(name));
+    return [...common, ...others].filter(({ name }) => name.toLowerCase().includes(search.toLowerCase()));
   });
   const scope = $derived(results.counted);
 </script>
@@ -41,7 +45,9 @@
         >
           <Icon name={open ? 'down' : 'right'} />
           <strong>{name}</strong>
-          <span class="note">{formatNumber(hits)}<span class="sr-only">&nbsp;events</span></span>
+          {#if hits !== undefined}
+<span class="note">{formatNumber(hits)}<span class="sr-only">&nbsp;events</span></span>
+{/if}
         </button>
         <button
           class="icon-button"

@@ -4,7 +4,7 @@
   import { formatNumber } from '$lib/format';
   import { Icon, Loaded, Severity } from '$lib/ui';
   import { fetchValues, type Scope } from './query';
-  import { LEVEL_FIELDS, truncate, type FieldActions } from './row';
+  import {  truncate, type FieldActions } from './row';
   import { fieldName, FILTER_LENGTH_MAX } from './vql';
 
   let { scope, field, isList, actions }: { scope: Scope; field: string; isList: boolean; actions: FieldActions } =
@@ -32,7 +32,7 @@
           >
             <span class="bar" style:width="{(hits / values[0].hits) * 100}%"></span>
             <span class="label">
-              {#if LEVEL_FIELDS.includes(field)}<Severity level={label} />{:else}{label}{/if}
+              {#if field === 'level'}<Severity level={label} />{:else}{label}{/if}
             </span>
             <span class="muted">{formatNumber(hits)}</span>
           </button>

@@ -124,7 +124,7 @@
         bind:this={list}
         {rows}
         columns={actions.columns}
-        fieldsIn={actions.fieldsIn}
+        
         {terms}
         lines={url.lines}
         openId={url.event}

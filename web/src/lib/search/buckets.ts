@@ -3,7 +3,7 @@ import { formatTime, plural } from '$lib/format';
 import { parseDuration } from '$lib/time-range';
 import { severityTone } from '$lib/ui/severity';
 import type { Hits } from './query';
-import { levelOf } from './row';
+import { levelOf } from './common';
 
 export interface Bucket {
   from: number;

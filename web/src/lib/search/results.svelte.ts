@@ -10,7 +10,7 @@ import {
   type Hits,
   type Scope,
 } from './query';
-import { LEVEL_FIELDS, type Row } from './row';
+import type { Row } from './row';
 import { splitQuery } from './vql';
 
 export const PAGE_ROWS = 200;
@@ -95,9 +95,8 @@ export class Results {
     const { signal } = this.#controller;
     if (!this.search) return;
     const scope = eventScope(this.search);
-    const levels = LEVEL_FIELDS.filter((name) => name === 'level' || this.rows.some((row) => name in row));
     try {
-      const counts = await Promise.all([fetchHits(scope, levels, signal), fetchFields(scope, signal)]);
+      const counts = await Promise.all([fetchHits(scope, ['level'], signal), fetchFields(scope, signal)]);
       if (signal.aborted) return;
       [this.hits, this.fields] = counts;
       this.counted = scope;

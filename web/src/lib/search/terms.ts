@@ -1,6 +1,6 @@
 // Finds the plain words and phrases of a query, to highlight them in messages.
 import { tokenize, type Token } from './lexer';
-import { MESSAGE_FIELDS } from './row';
+import { storedNames } from './common';
 
 /** Latin to Sinhala: scripts without spaces have no word boundaries, and Unicode classes are slow to compile. */
 const LETTER = String.raw`[\w\u00c0-\u0dff]`;
@@ -13,7 +13,7 @@ const isComparison = (token?: Token) => /^(?:in$|[=~<>]|![=~])/i.test(token?.tex
 function isPlain(tokens: Token[], at: number): boolean {
   const previous: Token | undefined = tokens[at - 1];
   if (previous?.kind === 'field')
-    return MESSAGE_FIELDS.includes(previous.text.slice(0, -1)) && !isNegation(tokens[at - 2]);
+    return storedNames('message').includes(previous.text.slice(0, -1)) && !isNegation(tokens[at - 2]);
   const isArgument = previous?.kind === 'word' && previous.start + previous.text.length === tokens[at].start;
   return !isArgument && !isNegation(previous) && !isComparison(previous) && !isComparison(tokens[at]);
 }

@@ -10,7 +10,8 @@
   import QueryBar from '$lib/search/QueryBar.svelte';
   import ResultPane from '$lib/search/ResultPane.svelte';
   import { eventScope, Results } from '$lib/search/results.svelte';
-  import { defaultColumns, eventId, spellingsOf, type FieldActions } from '$lib/search/row';
+  import { defaultColumns } from '$lib/search/common';
+  import { eventId, type FieldActions } from '$lib/search/row';
   import Summary from '$lib/search/Summary.svelte';
   import { Tail } from '$lib/search/tail.svelte';
   import Timeline from '$lib/search/Timeline.svelte';
@@ -77,7 +78,6 @@
     get columns() {
       return url.columns ?? automaticColumns;
     },
-    fieldsIn: (column) => (automaticColumns.includes(column) ? spellingsOf(column, actions.columns) : [column]),
     toggleColumn(field) {
       const others = actions.columns.filter((name) => name !== field);
       void setParams({

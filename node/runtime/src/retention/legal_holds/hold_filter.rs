@@ -4,15 +4,49 @@
 //! know this form protects everything. The hold protects the audit event too. After the release, an `event.erase` with
 //! the hold's id as its request names that event.
 
-use vigil_backend::ClusterFailure;
+use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Control, Hold, Holds, Op};
-use vigil_model::{Class, ClassSet, HoldId, NodeId, RequestId};
+use vigil_crdt::limits::HOLD_FILTER_BYTES_MAX;
+use vigil_model::{Class, ClassSet, HoldId, NodeId, RequestId, Timestamp};
+use vigil_query::common::portable_text;
+use vigil_query::limits::QUERY_BYTES_MAX;
+use vigil_query::parse_stored;
 
 use crate::erasure::encrypted_filter::{self, Fields, Owner, Reference};
 use crate::membership::changes::Admin;
 
 static FIELDS: Fields = Fields { action: "hold.filter", owner: "hold.filter_of", ciphertext: "hold.encrypted_filter" };
+
+/// Starts the comment that keeps a filter as it was written, as a JSON string.
+const WRITTEN: &str = "# written as ";
+
+/// Returns the text to store for a new hold, so that every member keeps what a search for `written` shows.
+pub(crate) fn to_store(written: &str, clear_text: bool, now: Timestamp) -> Result<String, ClusterFailure> {
+    let invalid = |why: &str, hint: &str| fail(FailureKind::Invalid, "filter", why, hint);
+    let query = parse_stored(written, now).map_err(|error| invalid(&error.render(written), "correct it"))?;
+    let has_qualified_names = written.contains("literal(") || written.contains("common(");
+    let bound = query.clone().with_common_fields();
+    if bound == query && !has_qualified_names && !written.starts_with(WRITTEN) {
+        return Ok(written.to_owned());
+    }
+    let bytes_max = if clear_text { HOLD_FILTER_BYTES_MAX } else { QUERY_BYTES_MAX };
+    let mut text = format!("{WRITTEN}{}\n", serde_json::Value::from(written));
+    text += &portable_text(&bound, bytes_max.saturating_sub(text.len()));
+    if text.len() > bytes_max {
+        return Err(invalid(
+            "the filter is too long with its common fields",
+            "shorten it, or do not store it in clear text",
+        ));
+    }
+    Ok(text)
+}
+
+/// Returns a stored filter as its author wrote it.
+pub(crate) fn as_written(stored: String) -> String {
+    let comment = stored.strip_prefix(WRITTEN).and_then(|rest| rest.lines().next());
+    comment.and_then(|json| serde_json::from_str(json).ok()).unwrap_or(stored)
+}
 
 fn owner(hold: &HoldId) -> Owner {
     Owner { fields: &FIELDS, id: hold.0, name: hold.to_string() }
@@ -23,7 +57,7 @@ pub(crate) fn is_clear_text(hold: &Hold) -> bool {
     !hold.filter.is_empty() && Reference::parse(&hold.filter).is_none()
 }
 
-/// Returns the original filter; `None` if its event is erased, damaged or missing locally.
+/// Returns the stored filter; `None` if its event is erased, damaged or missing locally.
 pub(crate) fn read(hold: &Hold, store: &dyn LogStore) -> Option<String> {
     let Some(reference) = Reference::parse(&hold.filter) else { return Some(hold.filter.clone()) };
     reference.read(&owner(&hold.id), store)

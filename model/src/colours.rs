@@ -5,9 +5,15 @@
 
 const START: &str = "\u{1b}[";
 
+/// Whether these bytes may contain a control sequence.
+#[inline]
+pub fn may_be_coloured(bytes: &[u8]) -> bool {
+    memchr::memchr_iter(0x1b, bytes).any(|at| bytes.get(at + 1) == Some(&b'['))
+}
+
 /// Returns the text without control sequences, or `None` if it has none.
 pub fn decolorize(text: &str) -> Option<String> {
-    if !text.contains(START) {
+    if !may_be_coloured(text.as_bytes()) {
         return None;
     }
     let mut out = String::with_capacity(text.len());

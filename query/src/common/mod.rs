@@ -1,0 +1,65 @@
+//! Common fields in queries. `vigil_model::common` defines their values.
+//!
+//! To the engine a plain name is always the stored field, so a filter that grants access or deletes never changes its
+//! meaning. A search or a rule is [bound](crate::Query::with_common_fields) first, which replaces `level` with
+//! `common(level)`. Binding leaves `literal(level)` alone, and binding twice changes no result.
+
+mod bind;
+mod level;
+mod site;
+mod stored;
+
+use vigil_model::common::CommonField;
+
+pub(crate) use level::{levels_in_range, with_level_names};
+pub use site::{SITE, SITE_FIELD, Sited, Sites};
+pub use stored::portable_text;
+pub(crate) use stored::spelled_as;
+
+/// What a field name refers to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reference<'a> {
+    /// The stored field or the column of this name.
+    Stored(&'a str),
+    Common(CommonField),
+}
+
+impl Reference<'_> {
+    #[inline]
+    pub fn of(name: &str) -> Reference<'_> {
+        let Some(call) = name.strip_suffix(')') else { return Reference::Stored(name) };
+        match call.strip_prefix("common(").and_then(CommonField::named) {
+            Some(field) => Reference::Common(field),
+            None => Reference::Stored(call.strip_prefix("literal(").filter(|inner| is_bound(inner)).unwrap_or(name)),
+        }
+    }
+}
+
+/// Returns the name that refers to a common field everywhere.
+pub fn common_name(field: CommonField) -> String {
+    format!("common({})", field.name())
+}
+
+/// Returns the name that refers to a stored field everywhere.
+pub fn literal_name(name: &str) -> String {
+    if is_bound(name) { format!("literal({name})") } else { name.to_owned() }
+}
+
+/// Returns a name as it was before binding, which is what its column is called in a result.
+pub fn column_name(name: &str) -> &str {
+    match Reference::of(name) {
+        Reference::Common(field) => field.name(),
+        Reference::Stored(SITE) => SITE_FIELD,
+        Reference::Stored(_) => name,
+    }
+}
+
+/// Whether a name has the form `common(…)` or `literal(…)`.
+pub(crate) fn is_qualified(name: &str) -> bool {
+    Reference::of(name) != Reference::Stored(name)
+}
+
+/// Whether binding replaces this name.
+fn is_bound(name: &str) -> bool {
+    name == SITE_FIELD || CommonField::named(name).is_some()
+}

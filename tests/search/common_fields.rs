@@ -1,0 +1,110 @@
+//! Tests that level, host, service and site mean the same in searches, Loki's API, rules, holds and erasures.
+
+use serde_json::{Value, json};
+use vigil_tests::{Client, Cluster, Site};
+
+const EVENTS: &str = r#"{"time":"2026-08-01T12:00:00Z","level":50,"hostname":"a","name":"shop","msg":"one"}
+{"time":"2026-08-01T12:00:00Z","severity":"ERROR","host":{"name":"a"},"app":"shop","message":"two"}
+{"time":"2026-08-01T12:00:00Z","level":"WARNING","host":"b","traceId":"7f","message":"three"}
+"#;
+
+fn get(client: &Client, path: &str, parameters: &[(&str, &str)]) -> Value {
+    client.get(path, parameters).expect("the node is reachable").json()
+}
+
+fn post(site: &Site, path: &str, body: &Value) -> Value {
+    let (status, answer) = site.post(path, &body.to_string());
+    assert!(status < 300, "{answer}");
+    answer
+}
+
+#[test]
+fn pipes_read_the_common_fields() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    client.ingest(EVENTS);
+    for (query, expected) in [
+        ("level:error | count() as n by (host, service)", json!([{"host": "a", "service": "shop", "n": 2}])),
+        ("* | count() as n by (level) | where level:>warn", json!([{"level": "error", "n": 2}])),
+        ("trace_id:7f | fields level, literal(level)", json!([{"level": "warn", "literal(level)": "WARNING"}])),
+        ("one | format \"<uc:level> <host>\" as level | fields level", json!([{"level": "ERROR a"}])),
+        ("one | rename host as h | fields h, host*", json!([{"h": "a"}])),
+        ("two | pack_logfmt fields (host) as p | fields p", json!([{"p": "host=a"}])),
+        ("one | join by (host) (* | count() as n by (host)) | fields n", json!([{"n": 2}])),
+        ("host:in(two | fields host) | count() as n", json!([{"n": 2}])),
+        ("* | facets 1 | where field_name:=level", json!([{"field_name": "level", "field_value": "error", "hits": 2}])),
+    ] {
+        assert_eq!(json!(client.rows(query)), expected, "{query}");
+    }
+    assert_eq!(get(&client, "/v1/values/host", &[])["values"][0], json!({"value": "a", "hits": 2}));
+}
+
+#[test]
+fn events_of_one_time_are_sorted_in_write_order() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    client.ingest(EVENTS);
+    let messages = |pipes: &str| -> Vec<Value> {
+        client.rows(&format!("* | {pipes} | fields message")).iter().map(|row| row["message"].clone()).collect()
+    };
+    for pipes in ["sort by _time", "first 3 by (_time)", "fields _time, message | limit 3 | sort by _time"] {
+        assert_eq!(messages(pipes), ["one", "two", "three"], "{pipes}");
+    }
+    for pipes in ["sort by _time desc", "sort by _time | limit 3 | sort by _time desc"] {
+        assert_eq!(messages(pipes), ["three", "two", "one"], "{pipes}");
+    }
+}
+
+#[test]
+fn the_site_is_the_node_that_ingested_an_event() {
+    let cluster = Cluster::start(2);
+    cluster.sites[0].client().ingest(EVENTS);
+    cluster.sites[1].client().ingest(r#"{"message":"four","_site":"site-a"}"#);
+    cluster.sites.iter().for_each(|site| site.wait("it has all events", |site| site.client().count("*") == 4));
+    let counts = [json!({"_site": "site-a", "n": 3}), json!({"_site": "site-b", "n": 1})];
+    assert_eq!(cluster.same_rows("* | count() as n by (_site) | sort by _site"), counts);
+    assert_eq!(cluster.same_rows("* | limit 9 | count() as n by (_site) | sort by _site"), counts);
+    assert_eq!(
+        cluster.same_rows("_site:site-b | fields _site, message"),
+        [json!({"_site": "site-b", "message": "four"})]
+    );
+    assert_eq!(cluster.sites[0].client().count("_site:=site-b OR one"), 2);
+    let hold = json!({"name": "case-1", "filter": "_site:site-a"});
+    assert_eq!(cluster.sites[0].post("/v1/privacy/holds", &hold.to_string()).0, 400);
+}
+
+#[test]
+fn pushed_lines_have_a_level_and_are_found_through_their_colours() {
+    let cluster = Cluster::start(1);
+    let site = &cluster.sites[0];
+    let client = site.client();
+    let rule = "title: Mount\nid: mount\nlogsource: {}\n\
+                detection: {words: [failed to mount], on: {host: gate-1, level: error}, condition: words and on}\n";
+    assert_eq!(post(site, "/v1/rules", &json!({"rules": [{"text": rule}], "activate": true}))["refused"], json!([]));
+    let time = format!("{}000000", vigil_tests::remote_write::now_millis() - 1000);
+    let push = json!({"streams": [
+        {"stream": {"job": "a"}, "values": [[time, r#"{"level":30,"msg":"no error"}"#]]},
+        {"stream": {"job": "a", "hostname": "gate-1", "severity": "SEVERE"}, "values": [[time, "\x1b[31mFAILED\x1b[0m to mount"]]},
+    ]});
+    let headers = [("content-type", "application/json")];
+    assert_eq!(client.post("/loki/api/v1/push", &headers, push.to_string().as_bytes()).expect("reachable").status, 204);
+    site.node().wait_indexed();
+    assert_eq!([client.count("failed level:error"), client.count("level:info")], [1, 1]);
+    let lines = get(&client, "/loki/api/v1/query_range", &[("query", r#"{job="a"} | detected_level="error""#)]);
+    assert_eq!(lines["data"]["result"].as_array().map(Vec::len), Some(1), "{lines}");
+    assert_eq!(lines["data"]["result"][0]["values"][0][1], "\x1b[31mFAILED\x1b[0m to mount");
+    site.wait("the rule fires", |_| get(&client, "/v1/incidents", &[])["incidents"][0]["labels"]["host"] == "gate-1");
+}
+
+#[test]
+fn holds_and_erasures_cover_what_a_search_shows() {
+    let cluster = Cluster::start(1);
+    let site = &cluster.sites[0];
+    site.client().ingest(EVENTS);
+    let filter = "level:error message:one";
+    assert_eq!(post(site, "/v1/privacy/holds", &json!({"name": "case-1", "filter": filter}))["filter"], filter);
+    let erasure = post(site, "/v1/privacy/erase", &json!({"where": "host:a", "reason": "case-2"}));
+    assert_eq!(erasure["held"], 1, "{erasure}");
+    site.wait("the event without a hold is gone", |site| site.client().count("two") == 0);
+    assert_eq!(site.client().count("one OR three"), 2);
+}

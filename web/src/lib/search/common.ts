@@ -1,0 +1,48 @@
+// The common fields of a row. Their definition is generated from the engine's, so lists show what filters find.
+import definition from './common-fields.json';
+import { get, text, truncate, fieldsOf, type Row } from './row';
+
+export type CommonField = keyof typeof definition.fields;
+
+const SCALES = new Map(Object.entries(definition.scales).map(([scale, levels]) => [scale, new Map(Object.entries(levels))]));
+// eslint-disable-next-line no-control-regex -- these are terminal colours
+const COLOURS = /\x1b\[[0-?]*[ -/]*[@-~]/g;
+
+export const isCommon = (name: string): name is CommonField => Object.hasOwn(definition.fields, name);
+
+/** The stored fields that may provide a common field. */
+export const storedNames = (field: CommonField) => definition.fields[field].map(([name]) => name);
+
+/** The text of a column, and the stored field that provides it. */
+export function cellOf(row: Row, column: string): { name?: string; text: string } {
+  if (!isCommon(column)) return { name: column, text: text(get(row, column)) };
+  for (const [name, scale] of definition.fields[column]) {
+    const value = get(row, name);
+    if (value === undefined || (scale && Array.isArray(value))) continue;
+    const shown = text(value).replace(COLOURS, '');
+    const found = scale ? SCALES.get(scale)?.get(shown.trim().toLowerCase()) : shown;
+    if (found) return { name, text: found };
+  }
+  return { text: '' };
+}
+
+export const messageOf = (row: Row) => cellOf(row, 'message').text;
+export const levelOf = (row: Row) => cellOf(row, 'level').text;
+export const originOf = (row: Row) => [cellOf(row, 'service').text, cellOf(row, 'host').text].filter(Boolean).join(' on ');
+
+/** `name=value` pairs of all fields but message and level, cut off after about `length` characters. */
+export function pairsOf(row: Row, length: number): string {
+  const shown = [cellOf(row, 'message').name, cellOf(row, 'level').name];
+  let line = '';
+  for (const [name, value] of fieldsOf(row)) {
+    if (line.length > length) break;
+    if (!shown.includes(name)) line += `${name}=${truncate(text(value), length)} `;
+  }
+  return line;
+}
+
+/** Host and service, if these rows have them. */
+export function defaultColumns(rows: Row[]): string[] {
+  const sample = rows.slice(0, 200);
+  return ['host', 'service'].filter((column) => sample.some((row) => cellOf(row, column).text));
+}
