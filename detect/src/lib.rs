@@ -31,4 +31,4 @@ pub use rule::{
     Baseline, Comparison, Condition, Correlate, Correlation, Figure, LogSource, Match, Rule, RuleKind, Values, Window,
     WindowTest,
 };
-pub use view::{View, as_query, candidates, is_recognised};
+pub use view::{View, as_query, candidates, is_recognised, with_site};

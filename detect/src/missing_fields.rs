@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use vigil_query::common::SITE_FIELD;
 use vigil_query::{Field, Filter, Matcher, NoFields, TIME_FIELD};
 
 /// Returns the fields that a filter references.
@@ -12,6 +13,7 @@ pub fn field_names(filter: &Filter) -> BTreeSet<String> {
         String::new()
     });
     names.remove(TIME_FIELD);
+    names.remove(SITE_FIELD);
     names
 }
 

@@ -15,15 +15,18 @@
 mod expression;
 mod names;
 mod query;
+mod site;
 mod sources;
 mod table;
 
 use vigil_model::{Record, Timestamp, Value};
+use vigil_query::common::SITE;
 use vigil_query::{Field, Fields, Filter};
 
 pub(crate) use expression::Expression;
 pub(crate) use names::{Computed, Lookup, Scope, lookups};
 pub use query::{as_query, candidates, is_recognised};
+pub use site::with_site;
 pub(crate) use sources::{Sources, clues};
 
 use crate::Rule;
@@ -79,9 +82,10 @@ impl Fields for View<'_> {
     }
 }
 
-/// Whether `holds` is true for any value that keywords search. The `logsource.` fields are excluded.
+/// Whether `holds` is true for any value that keywords search. The `logsource.` fields and the site are excluded.
 pub(crate) fn some_value(record: &Record<'_>, holds: &mut dyn FnMut(&Value<'_>) -> bool) -> bool {
-    let searched = record.raw_fields().filter(|field| !field.name().starts_with(b"logsource."));
+    let searched =
+        record.raw_fields().filter(|field| !field.name().starts_with(b"logsource.") && field.name() != SITE.as_bytes());
     searched.filter_map(|field| field.value()).any(|value| holds(&value))
 }
 

@@ -6,18 +6,23 @@
 use std::collections::BTreeMap;
 
 use vigil_query::Join;
-use vigil_query::common::column_name;
+use vigil_query::common::{Sites, column_name};
 
-use crate::Row;
 use crate::row::Names;
 use crate::scratch::Scratch;
-use crate::table::{BoundedRows, PipeContext};
+use crate::table::BoundedRows;
 use crate::value::Cell;
 use crate::view::View;
+use crate::{Row, Supervisor};
 
-pub(crate) fn run(rows: Vec<Row>, join: &Join, others: &[Row], cx: &PipeContext<'_>) -> (Vec<Row>, Option<String>) {
-    let supervisor = cx.supervisor;
-    let mut scratch = cx.scratch();
+pub(crate) fn run(
+    rows: Vec<Row>,
+    join: &Join,
+    others: &[Row],
+    sites: &Sites,
+    supervisor: &Supervisor,
+) -> (Vec<Row>, Option<String>) {
+    let mut scratch = Scratch::default().with_sites(sites);
     let mut partners: BTreeMap<Vec<String>, Vec<&Row>> = BTreeMap::new();
     for other in others.iter().take_while(|_| !supervisor.is_stopped()) {
         if let Some(key) = key(&View::row(&scratch, other), &join.by) {
@@ -73,7 +78,7 @@ mod tests {
         let rows = [r#"{"user":"ann","n":1}"#, r#"{"user":7,"n":null}"#, r#"{"user":"bob"}"#, r#"{"n":4}"#].map(row);
         let others =
             [r#"{"user":"7","n":2}"#, r#"{"user":"ann","n":3,"m":1}"#, r#"{"user":"ann","m":2}"#, r#"{"m":5}"#];
-        let (rows, reason) = run(rows.to_vec(), &join, &others.map(row), &Supervisor::default());
+        let (rows, reason) = run(rows.to_vec(), &join, &others.map(row), &Sites::default(), &Supervisor::default());
         assert_eq!(reason, None);
         expected.assert_eq(&rows.iter().map(json).collect::<Vec<_>>().join("\n"));
     }

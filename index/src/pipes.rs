@@ -71,7 +71,9 @@ impl<'p> Operator<'p> {
             Pipe::Limit(count) => in_place(move |rows| table::limit(rows, *count)),
             Pipe::Offset(count) => in_place(move |rows| table::offset(rows, *count)),
             Pipe::Context(args) => on_table(move |rows, cx| context::run(rows, *args, cx)),
-            Pipe::Join(args) => on_table(move |rows, cx| join::run(rows, args, cx.next_table(), cx)),
+            Pipe::Join(args) => {
+                on_table(move |rows, cx| join::run(rows, args, cx.next_table(), cx.sites, cx.supervisor))
+            }
             Pipe::Union(_) => on_table(|rows, cx| table::union(rows, cx.next_table(), cx.supervisor)),
         }
     }

@@ -87,13 +87,31 @@ fn pushed_lines_have_a_level_and_are_found_through_their_colours() {
         {"stream": {"job": "a", "hostname": "gate-1", "severity": "SEVERE"}, "values": [[time, "\x1b[31mFAILED\x1b[0m to mount"]]},
     ]});
     let headers = [("content-type", "application/json")];
-    assert_eq!(client.post("/loki/api/v1/push", &headers, push.to_string().as_bytes()).expect("reachable").status, 204);
+    let send = || client.post("/loki/api/v1/push", &headers, push.to_string().as_bytes()).expect("reachable").status;
+    assert_eq!(send(), 204);
     site.node().wait_indexed();
     assert_eq!([client.count("failed level:error"), client.count("level:info")], [1, 1]);
     let lines = get(&client, "/loki/api/v1/query_range", &[("query", r#"{job="a"} | detected_level="error""#)]);
     assert_eq!(lines["data"]["result"].as_array().map(Vec::len), Some(1), "{lines}");
     assert_eq!(lines["data"]["result"][0]["values"][0][1], "\x1b[31mFAILED\x1b[0m to mount");
-    site.wait("the rule fires", |_| get(&client, "/v1/incidents", &[])["incidents"][0]["labels"]["host"] == "gate-1");
+    // The rule may have come into force only after the first push.
+    site.wait("the rule fires", |_| {
+        send() == 204 && get(&client, "/v1/incidents", &[])["incidents"][0]["labels"]["host"] == "gate-1"
+    });
+}
+
+#[test]
+fn rules_filter_and_group_by_common_fields_and_site() {
+    let cluster = Cluster::start(1);
+    let site = &cluster.sites[0];
+    let rule = "title: Errors\nid: errors\nquery: level:>warn _site:=site-a\ngroup-by: [service, _site]\nwindow: 1h\nwhen: count >= 1\n";
+    assert_eq!(post(site, "/v1/rules", &json!({"rules": [{"text": rule}], "activate": true}))["refused"], json!([]));
+    site.wait("the rule fires", |site| {
+        site.client().ingest(r#"{"level":50,"name":"shop"}"#);
+        let incidents = get(&site.client(), "/v1/incidents", &[]);
+        let labels = &incidents["incidents"][0]["labels"];
+        labels["service"] == "shop" && labels["_site"] == "site-a" && labels["host"].is_null()
+    });
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use vigil_model::common::CommonField;
 use vigil_model::{Reader, Value};
-use vigil_query::common::Reference;
+use vigil_query::common::{Reference, SITE, SITE_FIELD};
 
 use super::expression::Expression;
 use super::table::{FieldLine, TABLE};
@@ -36,6 +36,7 @@ pub(crate) fn lookups(scope: Scope<'_>, name: &str) -> Vec<Lookup> {
     let name = match Reference::of(name) {
         Reference::Common(field) => field.name(),
         Reference::Stored(stored) if stored != name => return vec![Lookup::Stored(stored.to_owned())],
+        Reference::Stored(SITE_FIELD | SITE) => return vec![Lookup::Stored(SITE.to_owned())],
         Reference::Stored(name) => name,
     };
     // The table recognises a sender by the names that it uses.

@@ -1,6 +1,6 @@
 //! Translates a rule into a query over stored events.
 
-use vigil_query::common::literal_name;
+use vigil_query::common::{SITE, SITE_FIELD, literal_name};
 use vigil_query::{Case, Field, FieldTest, Filter, Glob, TIME_FIELD};
 
 use super::sources::LOGSOURCE_FIELDS;
@@ -79,6 +79,7 @@ fn translated(filter: &Filter, scope: Scope<'_>, computed: Option<bool>) -> Filt
 /// Returns what a search calls this place, unless only rules can compute it.
 fn name_in_search(lookup: &Lookup) -> Option<String> {
     match lookup {
+        Lookup::Stored(name) if name == SITE => Some(SITE_FIELD.to_owned()),
         Lookup::Stored(name) => Some(literal_name(name)),
         Lookup::Computed(Expression::Common(field)) => Some(field.name().to_owned()),
         Lookup::Computed(_) => None,

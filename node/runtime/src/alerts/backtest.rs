@@ -91,6 +91,8 @@ fn replayed<E: Events>(events: &E, rule: &Rule, query: &Filter, limit: usize) ->
             trial.iter_mut().for_each(|trial| trial.count(record));
         });
     })?;
+    // Rows do not name their site.
+    let is_complete = is_complete && !rule.reads_site();
     let outcome = trial.map(|trial| trial.judge(now));
     Ok(Found { complete: is_complete && outcome.as_ref().is_none_or(|outcome| !outcome.overflowing), outcome, ..found })
 }

@@ -1,13 +1,14 @@
 //! Reads an incident's labels from its evidence events. They are read for notifications and never stored.
 
 use vigil_crdt::control::Erasures;
-use vigil_detect::{Rule, RuleKind, RuleSet, Scratch, View};
+use vigil_detect::{Rule, RuleKind, RuleSet, Scratch, View, with_site};
 use vigil_model::{Episode, EventId, Record, Records};
 use vigil_query::Fields;
 use vigil_respond::Labels;
 use vigil_respond::limits::LABEL_TEST_BYTES_MAX;
 
 use crate::alerts::forwarded;
+use crate::membership::members::Members;
 use crate::search::source::{FoundEvent, Source};
 
 /// Number of events to try, since erased or dropped ones are unreadable.
@@ -16,12 +17,20 @@ const EVENTS_TRIED_MAX: usize = 8;
 /// Returns the host and the rule's group-by fields from the first event that is still readable.
 ///
 /// Events to be erased are skipped even if they are not hidden yet.
-pub(super) fn labels(episode: &Episode, rule: Option<&Rule>, source: &Source, erasures: &Erasures) -> Labels {
+pub(super) fn labels(
+    episode: &Episode,
+    rule: Option<&Rule>,
+    source: &Source,
+    erasures: &Erasures,
+    members: &Members,
+) -> Labels {
     let evidence = episode.evidence.iter().filter(|id| !erasures.contains(id)).take(EVENTS_TRIED_MAX);
-    let Some(event) = evidence.into_iter().find_map(|id| readable(source, id)) else {
+    let Some((id, event)) = evidence.into_iter().find_map(|id| Some((id, readable(source, id)?))) else {
         return Labels::new();
     };
     let Some(record) = event.record() else { return Labels::new() };
+    let sited = with_site(&record, &members.name(&id.log.node));
+    let record = sited.get(0).unwrap_or(record);
     let parsed = forwarded::parse(&record);
     let view = |record| rule.map_or_else(|| View::new(record), |rule| View::of(rule, record));
     let stored = view(record);

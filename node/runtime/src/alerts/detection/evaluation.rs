@@ -5,7 +5,7 @@ use std::sync::Arc;
 use vigil_backend::TailBatch;
 use vigil_detect::finding::{Aspects, Cursor};
 use vigil_detect::window::{Counts, write_partial};
-use vigil_detect::{Finding, RuleKind, RuleSet, View};
+use vigil_detect::{Finding, Rule, RuleKind, RuleSet, View, with_site};
 use vigil_model::{Class, EventId, LogId, Records, Timestamp};
 
 use crate::alerts::forwarded::RuleEvaluator;
@@ -25,6 +25,7 @@ pub(super) struct LogEvaluator {
     active: ActiveRules,
     rule_evaluator: RuleEvaluator,
     aspects: Aspects,
+    reads_site: bool,
     /// The first events since the rules changed; `None` once they have been used for tuning.
     sample: Option<Vec<Arc<Records>>>,
     counts: Counts,
@@ -47,6 +48,7 @@ impl LogEvaluator {
         let cursor_written = Timestamp::MIN;
         let counted = Timestamp::MIN;
         LogEvaluator {
+            reads_site: active.rules.iter().any(Rule::reads_site),
             active,
             rule_evaluator,
             aspects,
@@ -80,7 +82,7 @@ impl LogEvaluator {
 
     /// Evaluates one body, if it belongs to this log and was not evaluated before. `received` is its ingest time, and
     /// caps event times: otherwise an incident from a host whose clock runs ahead could not be ended.
-    pub(super) fn take(&mut self, batch: &TailBatch, received: Timestamp, outbox: &mut Outbox) {
+    pub(super) fn take(&mut self, batch: &TailBatch, site: &str, received: Timestamp, outbox: &mut Outbox) {
         if batch.log != self.log || batch.seq < self.from {
             return;
         }
@@ -89,6 +91,8 @@ impl LogEvaluator {
             self.tune(&batch.records);
             for (offset, record) in (0..).zip(batch.records.iter()) {
                 let Some(record) = record else { continue };
+                let sited = self.reads_site.then(|| with_site(&record, site));
+                let record = sited.as_ref().and_then(|sited| sited.get(0)).unwrap_or(record);
                 let id = EventId { log: batch.log, seq: batch.seq, class: batch.class, offset };
                 self.rule_evaluator.each(record, |rule, record| match &rule.kind {
                     RuleKind::Match(_) => {

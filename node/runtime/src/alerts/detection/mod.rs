@@ -188,7 +188,7 @@ impl Detector {
                 && let Some(log) = number
             {
                 let received = received(&*store, BlockRef { log, seq: batch.seq }, now);
-                self.evaluator.take(batch, received, &mut self.outbox);
+                self.evaluator.take(batch, &self.context.members.name(&own.node), received, &mut self.outbox);
                 self.upto = self.upto.max(received);
             }
         }
@@ -228,7 +228,7 @@ impl Detector {
         let source = context.queries.source();
         let case = |Revision { episode, late, at_least }| {
             let rule = episode_builder.rule(&episode.rule);
-            let labels = labels(&episode, rule, &source, control.erasures());
+            let labels = labels(&episode, rule, &source, control.erasures(), &context.members);
             let description = rule.map(|rule| rule.description.clone()).unwrap_or_default();
             let arrived = episode.evidence.last().and_then(|event| arrived(&*context.store, event));
             let ending = episode_builder.ending(&episode);

@@ -67,6 +67,7 @@ impl Detector {
     fn finish_earlier_logs(&mut self, own: &OwnProgress, now: Timestamp) -> Result<(), StoreError> {
         let store = self.context.store.clone();
         let current = self.context.log;
+        let site = self.context.members.name(&current.node);
         for head in store.log_heads().into_iter().filter(|head| head.log.node == current.node && head.log != current) {
             let next = own.next(&head.log);
             // No cursor means that no rules were enabled then, and rules never apply retroactively.
@@ -91,7 +92,7 @@ impl Detector {
                 let class = Class::Logs;
                 let records = records.into();
                 let batch = TailBatch { log, seq, class, local_seq: 0, before: 0, records };
-                self.evaluator.take(&batch, received(&*store, at, now), &mut self.outbox);
+                self.evaluator.take(&batch, &site, received(&*store, at, now), &mut self.outbox);
             }
             self.evaluator.finish(now, &mut self.outbox);
         }

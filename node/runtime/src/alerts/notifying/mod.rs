@@ -289,7 +289,13 @@ impl Responder {
 
     fn relabelled(&self, case: Case) -> Case {
         let Case { episode, description, late, at_least, arrived, .. } = case;
-        let labels = labels(&episode, self.rule(&episode.rule), &self.context.queries.source(), &self.erasures);
+        let labels = labels(
+            &episode,
+            self.rule(&episode.rule),
+            &self.context.queries.source(),
+            &self.erasures,
+            &self.context.members,
+        );
         Case { late, at_least, arrived, ..Case::new(episode, labels, description) }
     }
 
