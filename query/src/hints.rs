@@ -15,6 +15,7 @@ mod wording;
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+use crate::common::levels_in_range;
 use crate::error::shown;
 use crate::filter::TIME_FIELD;
 use crate::other_languages::{Place, wildcard_test, written_here};
@@ -59,7 +60,8 @@ impl Query {
             each_test(filter, &mut |field, test| {
                 hints.extend(if found { None } else { self.of_member(field) });
                 let of_bound = values::of_level_order(field, test).or_else(|| values::of_text_bound(field, test));
-                hints.extend(of_bound.or_else(|| of_test(field, test)));
+                let compares_levels = levels_in_range(test).is_some_and(|levels| !levels.is_empty());
+                hints.extend(if compares_levels { of_bound } else { of_bound.or_else(|| of_test(field, test)) });
                 hints.extend(if found { None } else { of_text(field, test) });
             });
         }

@@ -43,7 +43,7 @@ fn level_host_and_service_are_right_for_every_sender() {
     let tcp = free_port();
     let udp = free_port();
     let node = Node::with_sources(&format!(
-        "  stream:\n    listen: tcp://127.0.0.1:{tcp}\n    format: syslog\n  syslog:\n    listen: udp://127.0.0.1:{udp}\n"
+        "  stream:\n    listen: tcp://127.0.0.1:{tcp}\n    input: syslog\n  syslog:\n    listen: udp://127.0.0.1:{udp}\n"
     ));
     let client = node.process.client();
     let _daemons = start_syslog_daemons(&node, tcp);

@@ -20,7 +20,7 @@ fn near_matches_are_reported() {
         answer.json()["hints"].as_array().cloned().unwrap_or_default()
     };
     for (query, end) in [
-        ("severity:>=warn", "to compare by severity"),
+        ("levelname:>=warn", "write level:>=\"warn\""),
         ("host:=java-1", "events with host:java-1"),
         ("{host=~\"Java\"}", "events with host:~\"(?i)Java\""),
         ("host.keyword:go", "write host:=value"),

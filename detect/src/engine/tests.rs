@@ -134,7 +134,7 @@ proptest! {
         let record = Record::validate(&event).expect("canonical");
         // If a field is present under two names, a query matches either.
         prop_assume!(record.get("event_id").is_none());
-        let query = crate::as_query(&source, &filter);
+        let query = crate::as_query(&source, &filter).with_common_fields();
         prop_assert_eq!(query.matches(&record), !EachRule::new(&[of(source, filter)]).matches(&record).is_empty(), "{}", query);
     }
 }

@@ -1,10 +1,11 @@
-// The dashboards that ship with Vigil. 
+// The dashboards that ship with Vigil.
 import { hosts } from './hosts';
 import type { Dashboard, EventPanel } from './schema';
 
 const ERROR = '(level:>=error)';
 
-const top = (field: string, column: string) => `stats by (${field}) count() as ${column} | sort by (${column} desc) limit 8`;
+const top = (field: string, column: string) =>
+  `stats by (${field}) count() as ${column} | sort by (${column} desc) limit 8`;
 const distinct = (field: string) => `stats count_uniq(${field}) as n`;
 
 const panelsOf =
@@ -64,12 +65,7 @@ const errors: Dashboard = {
       6,
       `${FILTERS} | stats by (_time:$interval) count() if ${ERROR} as errors, count() as total\n| math round(100 * errors / total, 0.01) as percent | fields _time, percent`,
     ),
-    logs(
-      'Most frequent errors',
-      'table',
-      8,
-      `${ERRORS} | collapse at message | top 20 by (message) hits as errors`,
-    ),
+    logs('Most frequent errors', 'table', 8, `${ERRORS} | collapse at message | top 20 by (message) hits as errors`),
     logs('Errors by host', 'bar', 4, `${ERRORS} | ${top('host', 'errors')}`),
     logs('Latest errors', 'logs', 12, ERRORS),
   ],

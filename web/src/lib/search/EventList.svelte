@@ -27,7 +27,7 @@
     footer: Snippet;
   }
 
-  let { rows, columns,  terms, lines, openId, onopen, onend, onreading, footer }: Props = $props();
+  let { rows, columns, terms, lines, openId, onopen, onend, onreading, footer }: Props = $props();
 
   const OVERSCAN = 8;
   let viewport: HTMLElement;

@@ -9,7 +9,7 @@
   interface Props {
     row: Row;
     index: number;
-    columns: { name: string;  width: string }[];
+    columns: { name: string; width: string }[];
     terms?: RegExp;
     /** Shows all other fields after the message. */
     lines: boolean;
@@ -43,7 +43,7 @@
   </div>
   <div role="cell" class="level"><Severity level={truncate(levelOf(row), 20)} /></div>
   {#each columns as { name, width } (name)}
-{@const cell = cellOf(row, name)}
+    {@const cell = cellOf(row, name)}
     <div role="cell" class="column" title={cell.name} style:--width={width}>
       {truncate(cell.text, 200)}
     </div>

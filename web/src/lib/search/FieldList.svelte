@@ -16,12 +16,14 @@
 
   const FEATURED = ['level', 'host', 'service'] as const;
   const all = $derived(results.fields?.fields ?? []);
-  const common = $derived(FEATURED.flatMap((name) => {
+  const common = $derived(
+    FEATURED.flatMap((name) => {
       const stored = all.filter((field) => storedNames(name).includes(field.name));
       // An event may have several of the stored names, so their counts cannot be added.
       const hits = stored.length === 1 && stored[0].name === name ? stored[0].hits : undefined;
       return stored.length ? [{ name, hits }] : [];
-  }));
+    }),
+  );
   const featured = $derived<string[]>(common.map(({ name }) => name));
   const found = $derived.by(() => {
     const others = all.filter(({ name }) => !featured.includes(name));
@@ -46,8 +48,8 @@
           <Icon name={open ? 'down' : 'right'} />
           <strong>{name}</strong>
           {#if hits !== undefined}
-<span class="note">{formatNumber(hits)}<span class="sr-only">&nbsp;events</span></span>
-{/if}
+            <span class="note">{formatNumber(hits)}<span class="sr-only">&nbsp;events</span></span>
+          {/if}
         </button>
         <button
           class="icon-button"

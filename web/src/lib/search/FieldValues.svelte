@@ -4,7 +4,7 @@
   import { formatNumber } from '$lib/format';
   import { Icon, Loaded, Severity } from '$lib/ui';
   import { fetchValues, type Scope } from './query';
-  import {  truncate, type FieldActions } from './row';
+  import { truncate, type FieldActions } from './row';
   import { fieldName, FILTER_LENGTH_MAX } from './vql';
 
   let { scope, field, isList, actions }: { scope: Scope; field: string; isList: boolean; actions: FieldActions } =

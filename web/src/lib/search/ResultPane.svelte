@@ -124,7 +124,6 @@
         bind:this={list}
         {rows}
         columns={actions.columns}
-        
         {terms}
         lines={url.lines}
         openId={url.event}

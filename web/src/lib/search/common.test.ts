@@ -4,7 +4,13 @@ import { levelOf, originOf } from './common';
 import type { Row } from './row';
 
 test('every spelling of a level is shown by its name', () => {
-  const rows: Row[] = [{ level: 50 }, { levelname: 'SEVERE' }, { PRIORITY: '3' }, { level: '\x1b[31merror\x1b[39m' }, { level: 400, level_name: 'ERROR' }];
+  const rows: Row[] = [
+    { level: 50 },
+    { levelname: 'SEVERE' },
+    { PRIORITY: '3' },
+    { level: '\x1b[31merror\x1b[39m' },
+    { level: 400, level_name: 'ERROR' },
+  ];
   expect(rows.map(levelOf)).toEqual(rows.map(() => 'error'));
   expect(levelOf({ severity: 'constructor' })).toBe('constructor');
 });

@@ -4,7 +4,9 @@ import { get, text, truncate, fieldsOf, type Row } from './row';
 
 export type CommonField = keyof typeof definition.fields;
 
-const SCALES = new Map(Object.entries(definition.scales).map(([scale, levels]) => [scale, new Map(Object.entries(levels))]));
+const SCALES = new Map(
+  Object.entries(definition.scales).map(([scale, levels]) => [scale, new Map(Object.entries(levels))]),
+);
 // eslint-disable-next-line no-control-regex -- these are terminal colours
 const COLOURS = /\x1b\[[0-?]*[ -/]*[@-~]/g;
 
@@ -28,7 +30,8 @@ export function cellOf(row: Row, column: string): { name?: string; text: string 
 
 export const messageOf = (row: Row) => cellOf(row, 'message').text;
 export const levelOf = (row: Row) => cellOf(row, 'level').text;
-export const originOf = (row: Row) => [cellOf(row, 'service').text, cellOf(row, 'host').text].filter(Boolean).join(' on ');
+export const originOf = (row: Row) =>
+  [cellOf(row, 'service').text, cellOf(row, 'host').text].filter(Boolean).join(' on ');
 
 /** `name=value` pairs of all fields but message and level, cut off after about `length` characters. */
 export function pairsOf(row: Row, length: number): string {
