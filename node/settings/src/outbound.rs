@@ -27,7 +27,7 @@ pub(super) fn read(sections: &Sections, variables: &BTreeMap<String, String>) ->
     if let Some((at, path)) = options.text("ca") {
         outbound.ca = Some(Path::new(file).parent().unwrap_or(Path::new("")).join(path));
         if let Err(why) = outbound.trust().client_config(None) {
-            options.fault(at, format_args!("`ca`: {why}"));
+            options.fault(at, format_args!("`ca`: {}", why.message));
         }
     }
     options.finish();

@@ -75,6 +75,11 @@ impl FollowUps {
         self.acknowledgements.retain(|_, at| now <= at.plus_millis(INCIDENT_DAYS_MAX * 86_400_000));
     }
 
+    /// Whether recipients of this notification are still waiting for it.
+    pub(super) fn is_incomplete(&self, sent: &NoticeRecord) -> bool {
+        self.mails.get(&topic(sent.thread, sent.repeat)).is_some_and(|mail| !mail.remaining.is_empty())
+    }
+
     /// Whether an acknowledgement was passed on after this notification.
     pub(super) fn is_acknowledged(&self, thread: NoticeId, repeat: u32) -> bool {
         self.acknowledgements.contains_key(&topic(thread, repeat))

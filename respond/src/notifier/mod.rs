@@ -367,7 +367,7 @@ impl Notifier {
         let mut wake_at = earliest(self.next_change_by_time(now), self.label_waits.next_end(now));
         wake_at = earliest(wake_at, self.escalate(&survey, now, effects));
         let mut decided = Vec::new();
-        for topic in survey.topics.values() {
+        for topic in pacing::most_severe_first(&survey) {
             // Taken out while `decide` borrows `self`.
             let mut delivery = self.deliveries.remove(&topic.id).unwrap_or_default();
             let known = decided.len();

@@ -9,6 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_model::{Hash, NoticeId, Timestamp};
 
 use super::delivery_state::STALE;
+use super::survey::Survey;
+use super::topic::Topic;
 use super::{Effect, render};
 use crate::channel::{Pace, pace_of};
 use crate::notice::Notice;
@@ -45,6 +47,17 @@ struct Message {
     first: Option<String>,
     id: NoticeId,
     notice: Box<Notice>,
+}
+
+/// Returns the topics in the order in which they may use up a pace, so that a backlog never delays a graver incident.
+pub(super) fn most_severe_first(survey: &Survey) -> Vec<&Topic> {
+    let mut topics: Vec<&Topic> = survey.topics.values().collect();
+    topics.sort_by_cached_key(|topic| {
+        let incidents = topic.entries.iter().map(|entry| &survey.incidents[entry.incident]);
+        let ongoing = incidents.filter(|incident| !incident.state.is_over());
+        Reverse(ongoing.map(|incident| incident.case.episode.severity).max())
+    });
+    topics
 }
 
 impl Limit {

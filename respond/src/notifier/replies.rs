@@ -7,6 +7,7 @@ use vigil_model::{NoticeId, Timestamp};
 use super::Notifier;
 use crate::action::{Action, ActionKind, Decision, NoticeRecord};
 use crate::channel::{Author, Intent, Reply, ReplyCode, Subject};
+use crate::escalation::actor_of;
 use crate::incidents::{Incident, State, TimelineEntry};
 use crate::notice::Status;
 
@@ -26,8 +27,10 @@ impl Notifier {
         let mut threads = BTreeSet::from([answered.thread]);
         let handle = &recorded.action.note;
         if matches!(reply.author, Author::Phone(_)) || reply.intent == Intent::ReportFailure {
-            // The notifications of a bundle share the handle of its message.
-            let bundled = sent().filter(|(other, _)| !handle.is_empty() && other.action.note == *handle);
+            // The notifications of a bundle are recorded together, with the handle of its message.
+            let bundled = sent().filter(|(other, _)| {
+                !handle.is_empty() && other.action.note == *handle && other.action.at == recorded.action.at
+            });
             threads.extend(bundled.map(|(_, sent)| sent.thread));
         }
         threads.retain(|thread| self.takes_reply(*thread, reply));
@@ -65,7 +68,7 @@ impl Notifier {
 
 fn actor(reply: &Reply, answered: &NoticeRecord) -> String {
     match &reply.author {
-        Author::Phone(_) => answered.via.clone(),
+        Author::Phone(_) => actor_of(&answered.via),
         Author::User(name) => format!("{name} {IN_PAGERDUTY}"),
         Author::Service if reply.intent == Intent::ReportFailure => String::new(),
         Author::Service => format!("automation {IN_PAGERDUTY}"),

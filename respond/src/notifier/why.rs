@@ -9,7 +9,7 @@ use super::steps::When;
 use super::survey::{Escalation, NotificationKind, Suppression, Survey};
 use super::topic::{Entry, Topic};
 use super::withheld::Progress;
-use crate::action::{ActionKind, NoticeRecord, Recorded};
+use crate::action::{ActionKind, Decision, NoticeRecord, Recorded};
 use crate::escalation::StepRecord;
 use crate::incidents::{Incident, State, TimelineEntry};
 
@@ -118,14 +118,23 @@ impl Notifier {
                 ActionKind::Attempt(notice_record) => {
                     unconfirmed.entry(notice_record.receiver.clone()).or_insert((recorded.action.at, 0)).1 += 1;
                 }
+                // Only a provider's report of a failed delivery is noted in no one's name.
+                ActionKind::Incident(_, Decision::Note) if recorded.action.by.is_empty() => {
+                    sentences
+                        .push(format!("At {}, the provider reported: {}.", recorded.action.at, recorded.action.note));
+                }
                 ActionKind::FollowUp(..) => sentences.push(format!("At {}, {}.", recorded.action.at, recorded.action)),
                 _ => {}
             }
         }
         let tried = |(receiver, (since, turns)): (String, _)| {
+            let failure = self.incidents.failures().filter(|(_, failure)| failure.via == receiver).last();
+            let failure = failure.filter(|(recorded, _)| recorded.action.at >= since);
+            let error =
+                failure.map(|(recorded, _)| format!(" Its last error: {}", recorded.action.note)).unwrap_or_default();
             let receiver = self.settings.channel_name(&receiver);
             let turns = if turns == 1 { "one turn".to_owned() } else { format!("{turns} turns") };
-            format!("{receiver} was tried in {turns} since {since}, but has not confirmed delivery.")
+            format!("{receiver} was tried in {turns} since {since}, but has not confirmed delivery.{error}")
         };
         sentences.extend(unconfirmed.into_iter().map(tried));
         sentences
@@ -143,8 +152,9 @@ impl Notifier {
                 self.settings.channel_name(&notice_record.receiver)
             )
         };
+        let extent = if self.follow_ups.is_incomplete(notice_record) { " only in part" } else { "" };
         format!(
-            "{} was notified at {at} by {by}, {place} in the order{instead} (notification {}).",
+            "{} was notified{extent} at {at} by {by}, {place} in the order{instead} (notification {}).",
             self.settings.channel_name(&notice_record.via),
             notice_record.notice
         )

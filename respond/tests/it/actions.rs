@@ -2,11 +2,13 @@
 
 use expect_test::expect;
 use vigil_model::{IncidentId, NoticeId, Record, RecordBuilder, SilenceId, Timestamp, TopicId, Value};
+use vigil_respond::channel::RecipientKey;
 use vigil_respond::escalation::{Gap, PageId, Position, Stage, StepRecord};
 use vigil_respond::limits::{ACTION_NOTE_BYTES_MAX, SILENCE_DAYS_MAX};
 use vigil_respond::people::Page;
 use vigil_respond::{
-    Action, ActionError, ActionKind, Decision, Failure, NoticeRecord, NotifiedIncident, Silence, SilenceError, Status,
+    Action, ActionError, ActionKind, Decision, Failure, FollowUp, NoticeRecord, NotifiedIncident, Silence,
+    SilenceError, Status,
 };
 
 use crate::support::{START, after};
@@ -75,6 +77,8 @@ fn effects() -> Vec<ActionKind> {
         ActionKind::ExpireSilence(SilenceId([3; 16])),
         ActionKind::Attempt(notice_record(&[incident, IncidentId([6; 16])], START)),
         ActionKind::Sent(NoticeRecord { status: Status::Resolved, ..notice_record(&[incident], START) }),
+        ActionKind::FollowUp(notice_record(&[incident], START), FollowUp::Acknowledged),
+        ActionKind::FollowUp(notice_record(&[incident], START), FollowUp::Remaining([RecipientKey([7; 4])].into())),
         ActionKind::Failed(failure.clone()),
         ActionKind::Failed(Failure { refused: true, ..failure }),
     ]);

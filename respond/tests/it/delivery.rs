@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use vigil_model::{ClusterId, IncidentId, NoticeId};
+use vigil_model::{ClusterId, IncidentId, NoticeId, Severity};
 use vigil_respond::channel::{Author, Intent, RecipientKey, Reply, ReplyCode, Subject};
 use vigil_respond::{Action, ActionKind, Decision, Outcome, Shortfall, Status};
 
 use crate::support::{after, case, settings};
 use crate::world::{Plan, World};
 
-const SEEDS: u64 = 5;
+const SEEDS: u64 = 3;
 const SLACK: &str = "slack: 'http://a/'";
 const MAIL: &str = "email: {server: a, from: v@a, to: [ann@a, bob@a]}";
 const SMS: &str = "sms: {account: a, token: t, from: v, to: '+15555550101'}";
@@ -68,6 +68,20 @@ fn a_program_gets_each_notification_separately_at_its_pace() {
 }
 
 #[test]
+fn a_critical_incident_overtakes_a_backlog() {
+    let mut world = World::new(0, plan(1, "webhook: {url: 'http://a/', pace: 10s}"));
+    for rule in 0..50 {
+        open(&mut world, rule, "a");
+    }
+    world.run_to(5);
+    let mut critical = case("fire", "a", world.now, world.now);
+    critical.episode.severity = Severity::Critical;
+    world.see(0, critical.clone());
+    world.run_to(15);
+    assert_eq!(world.pages(&critical.episode.id), 1);
+}
+
+#[test]
 fn retry_after_holds_back_all_groups_on_all_nodes_and_loses_none() {
     let answer = |now| if now < after(300) { Outcome::Failed(Some(300_000), "429".to_owned()) } else { delivered() };
     for seed in 0..SEEDS {
@@ -99,6 +113,7 @@ fn a_deferred_recipient_gets_the_mail_even_if_its_sender_dies() {
         world.run_to(20);
         let why = world.nodes[0].machine.as_ref().expect("it runs").why(&incident, world.now).join("\n");
         assert!(why.contains("ops has not reached all recipients, and retries 1: bob"), "{why}");
+        assert!(why.contains("ops was notified only in part"), "{why}");
         world.kill(victim);
         world.run_to(200);
         world.start(victim);

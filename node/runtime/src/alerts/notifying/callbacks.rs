@@ -48,8 +48,8 @@ pub(super) async fn serve(
 
 /// Whether a channel sends through one of `providers` and, if the author is a phone, to that phone.
 fn is_vouched_for(channel: &str, author: &Author, providers: &BTreeSet<&str>, receivers: &Receivers) -> bool {
-    let Some(provider) = receivers.get(channel) else { return false };
-    let address = provider.recipients().first().map(String::as_str);
+    let Ok((provider, personal)) = receivers.resolve(channel) else { return false };
+    let address = personal.or(provider.recipients().first().map(String::as_str));
     let is_recipient = match author {
         Author::Phone(number) => address == Some(number.as_str()),
         Author::User(_) | Author::Service => true,
