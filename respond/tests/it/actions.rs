@@ -118,11 +118,15 @@ fn actions_are_displayed() {
         ann reopens it: deploy
         ann assigns it to bob: deploy
         ann notes: deploy
+        1 incident is escalated to step 3 (round 2) of policy payments: deploy
+        notified ops that 2 incidents are firing: deploy
         ann silences host=~"web.*", severity!="critical" from 2026-12-18T12:01:00Z until 2026-12-18T13:00:00Z: deploy
         ann ends silence ambqgaydambqgaydambqgaydam at 2026-12-18T12:00:30Z: deploy
         ann ends silence ambqgaydambqgaydambqgaydam: deploy
         notifying ops that 2 incidents are firing: deploy
         notified ops that 1 incident is resolved: deploy
+        ops was told of the acknowledgement: deploy
+        ops has not reached all recipients, and retries 1: deploy
         ops could not be notified, attempt 3: deploy
         ops refuses notifications; check its settings: deploy"#]]
     .assert_eq(&sentences.join("\n"));

@@ -116,20 +116,20 @@ fn a_receiver_that_does_not_answer_is_explained() {
         &world,
         &id,
         &expect![[r#"
-        It is open and not acknowledged.
-        ops was tried in 3 turns since 2026-12-18T12:00:05.25Z, but has not confirmed delivery.
-        ops is being notified by node ambqgayd; this node would take over at 2026-12-18T12:02:24.95Z.
-    "#]],
+            It is open and not acknowledged.
+            ops was tried in 3 turns since 2026-12-18T12:00:05.25Z, but has not confirmed delivery. Its last error: 503
+            ops is being notified by node ambqgayd; this node would take over at 2026-12-18T12:02:24.95Z.
+        "#]],
     );
     world.rest_to(5 * 3_600);
     check_why(
         &world,
         &id,
         &expect![[r#"
-        It is open and not acknowledged.
-        ops was tried in 187 turns since 2026-12-18T12:00:05.25Z, but has not confirmed delivery.
-        ops is no longer retried: delivery kept failing for too long.
-    "#]],
+            It is open and not acknowledged.
+            ops was tried in 187 turns since 2026-12-18T12:00:05.25Z, but has not confirmed delivery. Its last error: 503
+            ops is no longer retried: delivery kept failing for too long.
+        "#]],
     );
 }
 
