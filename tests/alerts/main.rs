@@ -2,6 +2,7 @@
 
 mod busy_detection;
 mod channels;
+mod escalation;
 mod operations;
 mod routing;
 mod windows;

@@ -50,8 +50,8 @@ fn add_schedule(settings: &mut Settings, layers: &Value) {
 /// Adds the user Dora, who gets a text message and two minutes later a call.
 fn add_dora(settings: &mut Settings, quiet_hours: &Value) {
     let methods = ["sms", "voice"].map(|via| json!({"via": via, "address": "+15550100"}));
-    let mut faults = Vec::new();
-    let contacts = Contacts::of_json(&json!({"methods": methods, "quiet_hours": quiet_hours}), &mut faults);
+    let (node, mut faults) = vigil_yaml::read(&json!({"methods": methods, "quiet_hours": quiet_hours}).to_string());
+    let contacts = Contacts::read(&node.expect("a text"), &mut faults);
     assert_eq!(faults, []);
     let dora = Person::with_contacts("7", "Dora", contacts);
     for channel in dora.channels() {

@@ -7,6 +7,7 @@ mod import;
 mod inspect;
 mod overrides;
 mod report;
+mod preview;
 
 use clap::{Args, Subcommand};
 use vigil_client::{Exit, Failure, segment};
@@ -60,6 +61,11 @@ enum OncallCommand {
     Check,
     /// Count pages per person, with the time to acknowledge
     Report(report::ReportArgs),
+    /// Show who an escalation policy pages, and when
+    Preview(preview::PreviewArgs),
+    /// Edit and activate escalation policies
+    #[command(subcommand)]
+    Policies(DocumentCommand),
     /// Edit, export and delete schedules, and see their history
     #[command(subcommand)]
     Schedules(DocumentCommand),
@@ -78,6 +84,8 @@ pub(crate) fn run(context: &Context, args: OncallArgs) -> Result<Exit, Failure> 
         OncallCommand::Contacts(args) => contacts::run(context, args),
         OncallCommand::Check => check::run(context),
         OncallCommand::Report(args) => report::run(context, args),
+        OncallCommand::Preview(args) => preview::run(context, args),
+        OncallCommand::Policies(command) => Collection::new(context, "policies").run(command),
         OncallCommand::Schedules(command) => Collection::new(context, "schedules").run(command),
     }
 }

@@ -51,9 +51,12 @@
 
 <Card title="Notifications">
   <div class="stack">
+    {#each new Set(incident.policies) as policy (policy)}
+      <p>Its escalation policy is <a href={href('/oncall/policies', { id: policy })}>{policy}</a>.</p>
+    {/each}
     {#if incident.receivers.length}
       <p>The current routes notify <strong>{[...new Set(incident.receivers)].join(', ')}</strong>.</p>
-    {:else}
+    {:else if !incident.policies?.length}
       <p>
         Nobody is notified: no route sends this incident to a receiver.
         {#if session.can('operate')}<a href={href('/settings/notifications')}>Set up a notification channel</a>.{/if}

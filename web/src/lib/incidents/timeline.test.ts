@@ -35,3 +35,17 @@ test('events after a resolution reopen the incident', () => {
   expect(titles('began', 'resolved', 'evidence')).toEqual(['Detected', 'Resolved', 'Reopened']);
   expect(titles('resolved', 'reopened', 'evidence')).toEqual(['Resolved', 'Reopened', 'Latest event']);
 });
+
+test('the steps and pages of both sides of a partition are shown', () => {
+  const side = (minute: number, by: string, other: string) => [
+    moment(minute, 'escalated', { about: 'to step 1', by, note: `while cut off from ${other}` }),
+    moment(minute, 'told', { about: 'ana', notice: 'same', by }),
+  ];
+  const entries = buildTimeline([...side(0, 'a', 'c'), ...side(1, 'c', 'a')]);
+  expect(entries.map(({ text, deliveries }) => text ?? deliveries?.[0]?.node)).toEqual([
+    'to step 1 (on a while cut off from c)',
+    'a',
+    'to step 1 (on c while cut off from a)',
+    'c',
+  ]);
+});

@@ -30,6 +30,7 @@ const TITLES: Record<string, string> = {
   resolved: 'Resolved',
   reopened: 'Reopened',
   assigned: 'Assigned',
+  escalated: 'Escalated',
   noted: 'Comment',
 };
 const MARKS: Record<string, Entry['mark']> = { resolved: 'good', reopened: 'bad' };
@@ -73,7 +74,10 @@ export function buildTimeline(moments: Moment[], evidence: keyof typeof WORDS = 
     const { at, what } = moment;
     if (what === 'telling' || what === 'told') {
       const key = `${moment.notice} ${moment.about}`;
-      const delivery = deliveries.get(key) ?? startDelivery(moment);
+      const known = deliveries.get(key);
+      // Both sides of a partition may deliver the same notification.
+      const isSecond = what === 'told' && known?.state === 'delivered' && known.node !== moment.by;
+      const delivery = known && !isSecond ? known : startDelivery(moment);
       deliveries.set(key, delivery);
       if (delivery.state === 'delivered') continue;
       if (what === 'told') Object.assign(delivery, { state: 'delivered', delivered: at, node: moment.by });
@@ -97,5 +101,6 @@ function notificationTitle({ status, repeat }: Moment): string {
 
 function decisionEntry({ at, what, about, by, note }: Moment): Entry {
   const entry = { at, title: TITLES[what] ?? what, mark: MARKS[what], by, note };
+  if (what === 'escalated') return { at, title: entry.title, text: `${about} (on ${[by, note].join(' ').trim()})` };
   return what === 'acknowledged' ? { ...entry, until: about.replace('until ', '') } : { ...entry, text: about };
 }

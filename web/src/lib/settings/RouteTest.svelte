@@ -32,9 +32,9 @@
   <div><button class="button" aria-disabled={test.busy}>Show who is notified</button></div>
   <ErrorMessage error={test.error} />
   <div role="status">
-    {#each destinations ?? [] as { receiver, route, muted_by }, index (index)}
+    {#each destinations ?? [] as { receiver, policy, route, muted_by }, index (index)}
       <p>
-        <strong>{receiver ?? 'Nobody'}</strong>, by {route.length
+        <strong>{[receiver, policy && `Policy ${policy}`].filter(Boolean).join(', ') || 'Nobody'}</strong>, by {route.length
           ? `the route ${route.join(', ')}`
           : 'the default route'}
         {#if muted_by}(muted now by {muted_by}){/if}

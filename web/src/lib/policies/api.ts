@@ -1,0 +1,6 @@
+// Requests about escalation policies.
+import { api } from '$lib/api';
+import type * as Api from '$lib/api/types';
+
+export const previewPolicy = (request: Api.PolicyPreviewRequest, signal?: AbortSignal) =>
+  api.post<Api.PolicyPreview>('/v1/oncall/preview', request, { signal });
