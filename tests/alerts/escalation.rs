@@ -9,7 +9,8 @@ use vigil_tests::{Cluster, Proxy, Receiver, Site, run};
 
 use crate::{get, incident};
 
-const RULE: &str = "title: Disk full\nid: disk\nlevel: high\nquery: disk\ngroup-by: host\nwindow: 1d\nwhen: count > 0\n";
+const RULE: &str =
+    "title: Disk full\nid: disk\nlevel: high\nquery: disk\ngroup-by: host\nwindow: 1d\nwhen: count > 0\n";
 /// The second step waits for longer than any test, so that no outcome depends on how fast it runs.
 const POLICY: &str = "steps:\n- {schedule: primary, escalate_after: 3s}\n- {person: ben, escalate_after: 1h}\n\
                       last_resort: {receiver: ops}\n";

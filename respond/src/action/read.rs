@@ -97,7 +97,8 @@ fn read_notified(fields: &Fields<'_, '_>) -> Result<Vec<NotifiedIncident>, Actio
         let (Some(incident), Some(as_of)) = (incident, reader.i64()) else { return Err(wrong) };
         notified.push(NotifiedIncident { incident, as_of: Timestamp(as_of), page: None });
     }
-    if let Some(Value::Bytes(pages)) = fields.0.get("action.pages") {
+    if let Some(pages) = fields.0.get("action.pages") {
+        let Value::Bytes(pages) = pages else { return Err(ActionError::Field("action.pages")) };
         for (entry, page) in notified.iter_mut().zip(pages.as_chunks().0) {
             entry.page = NonZeroU64::new(u64::from_le_bytes(*page)).map(PageId);
         }
@@ -137,7 +138,7 @@ impl Fields<'_, '_> {
         self.0.get(name).and_then(|value| value.as_str()).ok_or(ActionError::Field(name))
     }
 
-    fn text_or_empty(&self, name: &'static str) -> Result<String, ActionError> {
+    pub(super) fn text_or_empty(&self, name: &'static str) -> Result<String, ActionError> {
         if self.0.get(name).is_none() { Ok(String::new()) } else { self.text(name).map(str::to_owned) }
     }
 

@@ -53,13 +53,14 @@ pub(super) fn read(fields: &Fields<'_, '_>) -> Result<StepRecord, ActionError> {
         "step" => Stage::Step { round: fields.count("action.round")?, step: fields.count("action.step")? },
         _ => return Err(ActionError::Field("action.stage")),
     };
+    let gap = fields.text_or_empty("action.gap")?;
     Ok(StepRecord {
         policy: fields.text("action.policy")?.to_owned(),
         position: Position { since: fields.time("action.since")?, count: fields.count("action.count")? },
         stage,
         pages: read_pages(fields).ok_or(ActionError::Field("action.channels"))?,
         wait: i64::from(fields.count("action.wait_ms")?),
-        gap: Gap::ALL.into_iter().find(|gap| fields.text("action.gap") == Ok(gap.name())),
+        gap: Gap::ALL.into_iter().find(|known| known.name() == gap),
         unheard: read_ids(fields, "action.unheard", NodeId)?,
         incidents: read_ids(fields, "action.incidents", IncidentId)?,
     })

@@ -14,7 +14,7 @@
 //!    id. An action on any of the ids applies to all.
 //! 2. **State.** People's decisions apply in order. `ack` lasts until its `until`, or until `unack`, `resolve` or
 //!    `reopen`. `resolve` covers evidence up to its time; later evidence reopens the incident. After `resolve_after`
-//!    without evidence it resolves itself, even if acknowledged. A decision dated more than ten minutes ahead takes
+//!    without evidence it resolves itself, even if acknowledged. A decision dated more than 20 minutes ahead takes
 //!    effect once it no longer is. An [alert](crate::alerts) also resolves when its source says that it has ended.
 //! 3. **Notified state.** For an incident and receiver, this is the `notify.sent` that reflects the newest change, not
 //!    the one with the latest clock time. A node that knows less sends nothing.
@@ -22,7 +22,7 @@
 //!    and a silence with its ends 366 days after its creation. Beyond 20,000 incidents, 200,000 actions or 10,000
 //!    silences, the oldest are dropped. The logs keep everything.
 //!
-//! A new action is timed after all actions known to its author, up to ten minutes ahead of its clock, so a slow clock
+//! A new action is timed after all actions known to its author, up to 20 minutes ahead of its clock, so a slow clock
 //! cannot undo a decision.
 
 mod case;
@@ -222,8 +222,11 @@ impl Incidents {
     /// Returns the timestamp for a new action: later than every action its author knows of, so that a slow clock does
     /// not reorder them.
     pub fn stamp(&self, now: Timestamp) -> Timestamp {
-        let last =
-            self.actions.range(..(latest(now), FIRST_PLACE)).next_back().map_or(Timestamp::MIN, |((at, _), _)| *at);
+        let last = self
+            .actions
+            .range(..(latest_of_peer(now), FIRST_PLACE))
+            .next_back()
+            .map_or(Timestamp::MIN, |((at, _), _)| *at);
         if last >= now { Timestamp(last.0 + 1) } else { now }
     }
 
@@ -293,7 +296,7 @@ impl Incidents {
     /// Returns the users' decisions, except those further in the future than the allowed clock skew: they would
     /// override everything until then.
     fn decisions(&self, names: &[IncidentId], now: Timestamp) -> impl Iterator<Item = (&Recorded, &Decision)> {
-        let known = self.about(names).filter(move |recorded| recorded.action.at <= latest(now));
+        let known = self.about(names).filter(move |recorded| recorded.action.at <= latest_of_peer(now));
         known.filter_map(|recorded| match &recorded.action.kind {
             ActionKind::Incident(_, decision) => Some((recorded.as_ref(), decision)),
             _ => None,
@@ -319,6 +322,11 @@ fn latest(now: Timestamp) -> Timestamp {
     now.plus_millis(CLOCK_AHEAD_MAX_MS as i64)
 }
 
+/// Returns the latest time that another member's clock may show. Both clocks may be off, in opposite directions.
+fn latest_of_peer(now: Timestamp) -> Timestamp {
+    latest(latest(now))
+}
+
 fn notified_by(
     notice_record: &NoticeRecord,
     at: Timestamp,
@@ -333,8 +341,8 @@ fn notified_by(
             .map(|at| notice_record.notified[at])
     };
     let as_of = names.iter().filter_map(entry).map(|notified| notified.as_of).max()?;
-    // The notification counts, but its claims about the future do not. Both clocks may be off, in opposite directions.
-    let at = if at <= latest(latest(now)) { at } else { Timestamp::MIN };
+    // The notification counts, but its claims about the future do not.
+    let at = if at <= latest_of_peer(now) { at } else { Timestamp::MIN };
     let as_of = if as_of <= latest(now) && at > Timestamp::MIN { as_of } else { Timestamp::MIN };
     Some(LastNotified {
         as_of,

@@ -5,7 +5,7 @@ use vigil_model::{Hash, NoticeId, Timestamp};
 use super::delivery_state::{ATTEMPT, DeliveryState, Flight, FlightStage, TRIES_PER_TURN, Turn};
 use super::topic::{PendingNotification, Thread, Topic};
 use super::{EVALUATION_INTERVAL_MAX, Effect, Notifier, render};
-use crate::action::{ActionKind, NoticeRecord};
+use crate::action::{ActionKind, NoticeRecord, NotifiedIncident};
 use crate::incidents::Incident;
 
 impl Notifier {
@@ -85,6 +85,28 @@ impl Notifier {
             tries: delivery.tries(&self.me, via),
             notified: self.notified_incidents(topic, notification, now),
         }
+    }
+
+    /// Returns the incidents that the record of a notification lists, sorted.
+    fn notified_incidents(
+        &self,
+        topic: &Topic,
+        notification: &PendingNotification<'_>,
+        now: Timestamp,
+    ) -> Vec<NotifiedIncident> {
+        let mut notified = Vec::new();
+        for incident in &notification.incidents {
+            if notification.known.contains(&incident.id) {
+                continue;
+            }
+            // Keeps `as_of` monotonic even if evidence was erased since the last notification.
+            let last = self.incidents.last_notified(&incident.names, &topic.receiver, now);
+            let as_of = last.map_or(incident.changed, |last| last.as_of.max(incident.changed));
+            let page = notification.pages.get(&incident.id).copied();
+            notified.push(NotifiedIncident { incident: incident.id, as_of, page });
+        }
+        notified.sort_unstable();
+        notified
     }
 
     /// The first id of a thread includes the cluster, so that two clusters with the same rule can share a receiver. Later

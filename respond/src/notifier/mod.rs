@@ -33,7 +33,7 @@ pub use outcome::{Outcome, Shortfall};
 pub use peer_view::{Member, PeerView};
 pub use withheld::{Withheld, WithheldReason};
 
-use crate::action::{Action, ActionKind, NotifiedIncident, Recorded};
+use crate::action::{Action, ActionKind, Recorded};
 use crate::incidents::{Case, Incident, Incidents, TimelineEntry};
 use crate::notice::Notice;
 use crate::settings::{Receiver, Settings};
@@ -499,28 +499,6 @@ impl Notifier {
         }
         // All of them refuse. The receiver itself is tried again when its refusal has expired.
         &topic.receiver
-    }
-
-    /// Returns the incidents that the record of a notification lists, sorted.
-    fn notified_incidents(
-        &self,
-        topic: &Topic,
-        notification: &PendingNotification<'_>,
-        now: Timestamp,
-    ) -> Vec<NotifiedIncident> {
-        let mut notified = Vec::new();
-        for incident in &notification.incidents {
-            if notification.known.contains(&incident.id) {
-                continue;
-            }
-            // Keeps `as_of` monotonic even if evidence was erased since the last notification.
-            let last = self.incidents.last_notified(&incident.names, &topic.receiver, now);
-            let as_of = last.map_or(incident.changed, |last| last.as_of.max(incident.changed));
-            let page = notification.pages.get(&incident.id).copied();
-            notified.push(NotifiedIncident { incident: incident.id, as_of, page });
-        }
-        notified.sort_unstable();
-        notified
     }
 }
 

@@ -55,7 +55,11 @@ const BENCHES: &[Bench] = &[
         about: "accepted to notified at 5,000 events/s, and an edited rule elsewhere",
         run: alerts::all,
     },
-    Bench { name: "escalation", about: "10,000 incidents: opening them, and how late their pages are", run: escalation::all },
+    Bench {
+        name: "escalation",
+        about: "10,000 incidents: opening them, and how late their pages are",
+        run: escalation::all,
+    },
     Bench { name: "replicate", about: "join, live, idle and lossy between real nodes", run: replicate::all },
     Bench { name: STEADY, about: "the cost of an event over two hours on four nodes", run: steady::all },
 ];
