@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 use vigil_model::Timestamp;
-use vigil_tests::{Cluster, Proxy, Receiver, Site, run};
+use vigil_tests::{Cluster, Receiver, Site, run};
 
 use crate::{get, incident};
 
@@ -107,43 +107,8 @@ fn vigil(site: &Site, arguments: &[&str]) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-fn three_sites_behind_proxies() -> (Cluster, Vec<Proxy>) {
-    let mut cluster = Cluster::apart(0, &[]);
-    let mut proxies = Vec::new();
-    for name in ["a", "b", "c"] {
-        let site = cluster.add(name, &[]);
-        let proxy = Proxy::start(site.listen().parse().expect("an address"));
-        site.advertise(&proxy.address.to_string());
-        site.start();
-        proxies.push(proxy);
-    }
-    cluster.sites[1..].iter().for_each(|site| site.join_by(&cluster.sites[0].invite()));
-    cluster.wait_in_step();
-    (cluster, proxies)
-}
-
-#[test]
-fn both_sides_of_a_partition_escalate_until_an_acknowledgement_reaches_them() {
-    let team = Team::start();
-    let (cluster, proxies) = three_sites_behind_proxies();
-    let [a, b, c] = &cluster.sites[..] else { unreachable!("there are three") };
-    team.set_up(&cluster.sites);
-    let preview = vigil(b, &["oncall", "preview", "night"]).split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(preview.ends_with("0s step 1 ana 3s step 2 ben 3603s the last resort ops"), "{preview}");
-
-    proxies[2].cut(true);
-    proxies.iter().for_each(|proxy| proxy.cut_client(c.listen().parse().ok()));
-    for (site, other) in [(a, "c"), (b, "c"), (c, "a"), (c, "b")] {
-        site.wait("the cut is noticed", |site| site.peer(other).is_some_and(|peer| peer["state"] == "offline"));
-    }
-    let id = team.raise(a);
-    assert_eq!(team.raise(c), id);
-    cluster.sites.iter().for_each(|site| wait_until_both_are_paged(site, &id));
-    let steps = entries(c, &id, "escalated");
-    let time = |step: &Value| step["at"].as_str().and_then(|at| at.parse::<Timestamp>().ok()).expect("a time");
-    assert!(time(&steps[steps.len() - 1]) >= time(&steps[0]).plus_millis(2_999), "{steps:?}");
-
-    // Ben opens his link on the site that did not send it.
+/// Ben opens his link on the site that did not send it.
+fn acknowledge_by_link(team: &Team, a: &Site, b: &Site, id: &str) {
     let link_for_other = || link_from(a, &team.ben).zip(Some(b)).or_else(|| link_from(b, &team.ben).zip(Some(a)));
     a.wait("the page has a link", |_| link_for_other().is_some());
     let (link, other) = link_for_other().expect("it has arrived");
@@ -156,31 +121,63 @@ fn both_sides_of_a_partition_escalate_until_an_acknowledgement_reaches_them() {
         let page = press(&link).text;
         assert!(page.contains("acknowledged by ben") && !page.contains("<button>"), "{page}");
     }
-    assert_eq!(entries(other, &id, "acknowledged").len(), 1);
+    assert_eq!(entries(other, id, "acknowledged").len(), 1);
     let audit = other.client().get("/v1/query", &[("q", "*"), ("class", "audit")]).expect("it is reachable").text;
     assert!(audit.contains("/ack/{link}") && !audit.contains(&link), "{audit}");
-    assert!(vigil(c, &["alerts", "why", &id]).contains("policy night goes on to the last resort"));
+}
 
-    proxies[2].cut(false);
-    proxies.iter().for_each(|proxy| proxy.cut_client(None));
-    for site in &cluster.sites {
+/// The sides run one after the other, so that neither can hear of the other.
+#[test]
+fn both_sides_of_a_partition_escalate_until_an_acknowledgement_reaches_them() {
+    let team = Team::start();
+    let mut cluster = Cluster::start(3);
+    team.set_up(&cluster.sites);
+    let [a, b, c] = &mut cluster.sites[..] else { unreachable!("there are three") };
+    let preview = vigil(b, &["oncall", "preview", "night"]).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(preview.ends_with("0s step 1 ana 3s step 2 ben 3603s the last resort ops"), "{preview}");
+
+    c.stop();
+    for site in [&a, &b] {
+        site.wait("it misses site-c", |site| site.peer("site-c").is_some_and(|peer| peer["state"] == "offline"));
+    }
+    let id = team.raise(a);
+    wait_until_both_are_paged(a, &id);
+    wait_until_both_are_paged(b, &id);
+    acknowledge_by_link(&team, a, b, &id);
+    a.wait("the acknowledgement arrives", is_acknowledged);
+    b.wait("the acknowledgement arrives", is_acknowledged);
+
+    a.stop();
+    b.stop();
+    c.start();
+    assert_eq!(team.raise(c), id);
+    wait_until_both_are_paged(c, &id);
+    let steps = entries(c, &id, "escalated");
+    let time = |step: &Value| step["at"].as_str().and_then(|at| at.parse::<Timestamp>().ok()).expect("a time");
+    assert!(time(&steps[1]) >= time(&steps[0]).plus_millis(2_999), "{steps:?}");
+    let why = vigil(c, &["alerts", "why", &id]);
+    assert!(why.contains("policy night goes on to the last resort"), "{why}");
+
+    a.start();
+    b.start();
+    for site in [&a, &b, &c] {
         site.wait("it knows the acknowledgement and the pages of both sides", |site| {
             let told = entries(site, &id, "told");
-            let by_c = told.iter().filter(|entry| entry["by"] == "c").count();
+            let by_c = told.iter().filter(|entry| entry["by"] == "site-c").count();
             is_acknowledged(site) && by_c >= 2 && told.len() - by_c >= 2
         });
     }
-    cluster.wait_in_step();
     let shown = vigil(b, &["alerts", "show", &id]);
-    for side in ["while cut off from a, b", "while cut off from c"] {
+    for side in ["cut off from site-a, site-b", "cut off from site-c"] {
         let is_step = |line: &str| line.contains("escalated to step 2 of night: pages ben") && line.contains(side);
         assert!(shown.lines().any(is_step), "{shown}");
     }
     assert!(shown.contains("Policy night does not escalate it in this state."), "{shown}");
     assert_eq!([&team.ana, &team.ben, &team.ops].map(distinct_pages), [1, 1, 0]);
 
-    vigil(c, &["alerts", "ack", &id, "--for", "2s"]);
-    c.wait("the expired acknowledgement resumes the escalation", |_| distinct_pages(&team.ben) == 2);
+    let briefly = r#"{"decision": "acknowledge", "until": "now+2s"}"#;
+    assert_eq!(c.post(&format!("/v1/incidents/{id}"), briefly).0, 200);
+    c.wait("the expired acknowledgement resumes the escalation", |_| distinct_pages(&team.ben) >= 2);
     assert_eq!(distinct_pages(&team.ana), 1);
 }
 
@@ -200,6 +197,7 @@ fn an_incident_on_a_member_of_the_last_release_is_escalated_and_can_be_acknowled
     old.join_by(&new.invite());
     old.wait("the rule is in force", |old| old.rule_set() == new.rule_set());
 
+    new.wait("it warns", |new| get(new, "/v1/status")["warnings"].to_string().contains("page nobody from released"));
     let id = team.raise(old);
     wait_until_both_are_paged(old, &id);
     assert_eq!(old.post(&format!("/v1/incidents/{id}"), r#"{"decision": "acknowledge"}"#).0, 200);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::thread;
 use std::time::Duration;
 
@@ -16,8 +16,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 #[derive(Default)]
 struct LinkState {
     cut: AtomicBool,
-    /// The port of the one client whose packets are blocked; 0 for none.
-    cut_port: AtomicU16,
     /// Packets lost per thousand.
     loss: AtomicU32,
     passed: AtomicU64,
@@ -35,10 +33,7 @@ pub struct Proxy {
 
 impl LinkState {
     /// Whether the next packet, of `length` bytes, passes. Losses are spread evenly and are the same in every run.
-    fn passes(&self, client: SocketAddr, length: usize) -> bool {
-        if client.port() == self.cut_port.load(Ordering::Relaxed) {
-            return false;
-        }
+    fn passes(&self, length: usize) -> bool {
         let n = self.count.fetch_add(1, Ordering::Relaxed);
         let drawn = (n.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) % 1_000;
         let passes = !self.cut.load(Ordering::Relaxed) && drawn >= u64::from(self.loss.load(Ordering::Relaxed));
@@ -63,11 +58,6 @@ impl Proxy {
     /// Blocks or unblocks all traffic.
     pub fn cut(&self, cut: bool) {
         self.weather.cut.store(cut, Ordering::Relaxed);
-    }
-
-    /// Blocks the traffic of one node, which dials from the address that it listens on. `None` unblocks it.
-    pub fn cut_client(&self, client: Option<SocketAddr>) {
-        self.weather.cut_port.store(client.map_or(0, |client| client.port()), Ordering::Relaxed);
     }
 
     /// Sets the number of packets lost per thousand.
@@ -99,7 +89,7 @@ fn forward(front: &UdpSocket, target: SocketAddr, weather: &Arc<LinkState>) {
     while !weather.ended.load(Ordering::Relaxed) {
         let Ok((length, client)) = front.recv_from(&mut buffer) else { continue };
         let socket = back.entry(client).or_insert_with(|| answering(front, client, target, weather));
-        if weather.passes(client, length) {
+        if weather.passes(length) {
             // A packet that cannot be sent counts as lost.
             let _ = socket.send(&buffer[..length]);
         }
@@ -118,7 +108,7 @@ fn answering(front: &UdpSocket, client: SocketAddr, target: SocketAddr, weather:
         let mut buffer = vec![0; DATAGRAM];
         while !weather.ended.load(Ordering::Relaxed) {
             let Ok(length) = reading.recv(&mut buffer) else { continue };
-            if weather.passes(client, length) {
+            if weather.passes(length) {
                 // As above.
                 let _ = front.send_to(&buffer[..length], client);
             }

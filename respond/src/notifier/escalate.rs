@@ -15,6 +15,7 @@ use crate::action::{ActionKind, Recorded};
 use crate::escalation::{Gap, Plan, Position, Stage, StepRecord, person_of};
 use crate::incidents::State;
 use crate::limits::{NOTICE_INCIDENTS_MAX, STEP_UNHEARD_MAX};
+use crate::settings::Settings;
 
 /// Milliseconds that a member waits for each one before it in the order, and for all of them.
 const STAGGER: i64 = 500;
@@ -165,11 +166,17 @@ fn batch_key<'s>(escalation: &'s Escalation, survey: &Survey) -> BatchKey<'s> {
     }
 }
 
-/// Returns the note to record. A provider's error may quote a person's address in any spelling, so only its status stays.
-pub(super) fn impersonal_note(kind: &ActionKind, note: &str) -> String {
-    if !matches!(kind, ActionKind::Failed(failure) if person_of(&failure.via).is_some()) {
-        return note.to_owned();
+/// Returns the note to record. A provider's error or a program's output may quote a person's address in any spelling.
+pub(super) fn impersonal_note(kind: &ActionKind, note: &str, settings: &Settings) -> String {
+    let is_command = |via: &str| settings.receivers.get(via).is_none_or(|receiver| receiver.kind() == "command");
+    match kind {
+        ActionKind::Failed(failure) if person_of(&failure.via).is_some() => status_only(note),
+        ActionKind::Sent(sent) if person_of(&sent.via).is_some() && is_command(&sent.via) => String::new(),
+        _ => note.to_owned(),
     }
+}
+
+fn status_only(note: &str) -> String {
     let after_verb = note.split_once("answered ").or_else(|| note.split_once("refused with "));
     let is_status = |word: &&str| word.len() == 3 && word.bytes().all(|byte| byte.is_ascii_digit());
     match after_verb.and_then(|(_, rest)| rest.split([' ', ',']).next()).filter(is_status) {

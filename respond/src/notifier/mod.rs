@@ -289,7 +289,7 @@ impl Notifier {
 
     /// Appends a record that the notifier writes on its own, in no user's name.
     fn append(&self, kind: ActionKind, note: &str, now: Timestamp, effects: &mut Vec<Effect>) {
-        let note = escalate::impersonal_note(&kind, note);
+        let note = escalate::impersonal_note(&kind, note, &self.settings);
         effects.push(Effect::Append(self.act("", &note, kind, now)));
     }
 

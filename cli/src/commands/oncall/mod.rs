@@ -6,8 +6,8 @@ mod feed;
 mod import;
 mod inspect;
 mod overrides;
-mod report;
 mod preview;
+mod report;
 
 use clap::{Args, Subcommand};
 use vigil_client::{Exit, Failure, segment};

@@ -22,6 +22,8 @@ pub(crate) struct AlertState {
     pub(crate) incident_revision: AtomicU64,
     /// The same for silences.
     pub(crate) silence_revision: AtomicU64,
+    /// Steps of escalations that this process has taken, counted per incident.
+    pub(super) escalation_steps: AtomicU64,
     /// The reports about alerts of metric rules and of Prometheus servers.
     pub(super) book: Mutex<AlertBook>,
     /// Whether the book has the reports that the log held at the start.
@@ -40,6 +42,7 @@ impl AlertState {
             own_url: OnceLock::default(),
             incident_revision: AtomicU64::default(),
             silence_revision: AtomicU64::default(),
+            escalation_steps: AtomicU64::default(),
             book: Mutex::default(),
             is_book_loaded: AtomicBool::default(),
             overflow: OverflowTracker::default(),

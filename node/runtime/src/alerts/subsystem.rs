@@ -1,6 +1,7 @@
 //! The alerts subsystem: follows the rules, and runs detection and notification.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::thread::JoinHandle;
 
 use crossbeam_channel::{Receiver, bounded};
@@ -66,6 +67,16 @@ impl Alerts {
         self.context.state.clone()
     }
 
+    fn escalation_warning(&self) -> Option<String> {
+        let AlertContext { rows, members, state, .. } = &self.context;
+        let names: Vec<String> = rows.outdated_members().iter().map(|node| members.name(node)).collect();
+        if names.is_empty() || state.alerting.routing().settings.policies.is_empty() {
+            return None;
+        }
+        let names = names.join(", ");
+        Some(format!("escalation policies page nobody from {names} during a partition; upgrade Vigil there"))
+    }
+
     /// Only the member that ingests an event evaluates it, so a rule misses the events of one that cannot read it.
     fn outdated_member_warning(&self) -> Option<String> {
         let AlertContext { rows, members, rules, .. } = &self.context;
@@ -120,6 +131,7 @@ impl Subsystem for Alerts {
         status.warnings.extend(overflow.warnings());
         status.warnings.extend(self.outdated_member_warning());
         status.warnings.extend(self.context.state.alerting.warnings());
+        status.warnings.extend(self.escalation_warning());
         let held = overflow.held();
         status.resources.window_bytes = held.window_bytes as u64;
         status.resources.window_bytes_limit = self.context.window_bytes as u64;
@@ -132,6 +144,8 @@ impl Subsystem for Alerts {
         rules.collect_metrics(metrics);
         let routing = state.alerting.routing();
         metrics.gauge("vigil_routing_problems", "Problems that `vigil oncall check` lists.", routing.problems.len());
+        let steps = state.escalation_steps.load(Ordering::Relaxed);
+        metrics.counter("vigil_escalation_steps_total", "Steps that this node has taken, per incident.", steps);
         state.overflow.collect_metrics(metrics);
         let problems = state.member_problems.lock().clone();
         let named = problems.iter().map(|(node, problem)| (members.name(node), problem.rule()));

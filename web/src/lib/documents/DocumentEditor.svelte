@@ -4,6 +4,7 @@
   import { action, resource } from '$lib/api/resource.svelte';
   import { keepOnSignIn, navigate } from '$lib/nav';
   import { Card, CodeBlock, confirm, ErrorMessage, Loaded, Notice, Time, toast } from '$lib/ui';
+  import type { Snippet } from 'svelte';
   import { mayWrite } from './access';
   import * as documents from './api';
   import { guardUnsaved } from './unsaved';
@@ -16,8 +17,10 @@
     initial?: string;
     /** Where to go after deleting it. */
     listPath?: string;
+    /** Another way to edit the text, shown above it. */
+    form?: Snippet<[text: string, edit: (text: string) => void, readonly: boolean]>;
   }
-  let { kind, id, initial = '', listPath }: Props = $props();
+  let { kind, id, initial = '', listPath, form }: Props = $props();
 
   /** An unknown id is a new document. */
   async function load(signal: AbortSignal) {
@@ -101,6 +104,7 @@
     {:else if details?.state === 'deleted'}
       <Notice>This document is deleted. Roll back to a version to restore it.</Notice>
     {/if}
+    {@render form?.(text, edit, !canEdit || change.busy)}
     <div class="columns">
       <Card title="Content">
         {#if restored && draft?.text === restored}

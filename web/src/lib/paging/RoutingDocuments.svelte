@@ -1,4 +1,4 @@
-<!-- The receivers or the routes: their list, or the editor of the one that the URL parameter `id` names. -->
+<!-- The receivers, routes or policies: their list, or the editor of the one that the URL parameter `id` names. -->
 <script lang="ts">
   import { page } from '$app/state';
   import { resource } from '$lib/api/resource.svelte';
@@ -8,22 +8,23 @@
   import { capitalize } from '$lib/format';
   import { href, navigate } from '$lib/nav';
   import { Card, Dialog, Empty, Field, Loaded, Status, Table, Time } from '$lib/ui';
-  import type { Snippet } from 'svelte';
+  import type { ComponentProps, Snippet } from 'svelte';
 
   interface Props {
-    noun: 'receiver' | 'route';
+    noun: 'receiver' | 'route' | 'policy';
     /** The heading of the column with the summary. */
     summary: string;
-    templates: Record<string, string>;
+    templates?: Record<string, string>;
     intro: Snippet;
+    form?: ComponentProps<typeof DocumentEditor>['form'];
     /** The content of a last column. */
     test?: Snippet<[Summary]>;
   }
-  let { noun, summary, templates, intro, test }: Props = $props();
+  let { noun, summary, templates = {}, intro, form, test }: Props = $props();
 
   const STATES: Record<string, string> = { active: 'Active', pending: 'Changes not active', off: 'Not active' };
 
-  const name = $derived(`${noun}s`);
+  const name = $derived(noun === 'policy' ? 'policies' : `${noun}s`);
   const path = $derived(`/oncall/${name}`);
   const kinds = resource(listKinds);
   const kind = $derived(kinds.data?.find((it) => it.name === name && mayRead(it)));
@@ -52,7 +53,7 @@
     <Empty title="Your role cannot see {name}" />
   {:else if openId}
     <h2><a href={href(path)}>All {name}</a> / {openId}</h2>
-    {#key openId}<DocumentEditor {kind} id={openId} initial={templates[template]} listPath={path} />{/key}
+    {#key openId}<DocumentEditor {kind} id={openId} initial={templates[template]} listPath={path} {form} />{/key}
   {:else}
     <Card title="Shared {name}">
       {#snippet actions()}
@@ -99,5 +100,7 @@
     pattern="\w[\w.\-]*"
     bind:value={newId}
   />
-  <Field label="Start from" options={labels.map((label) => ({ value: label, label }))} bind:value={template} />
+  {#if labels.length}
+    <Field label="Start from" options={labels.map((label) => ({ value: label, label }))} bind:value={template} />
+  {/if}
 </Dialog>

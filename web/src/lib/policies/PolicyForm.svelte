@@ -46,7 +46,7 @@
 <Card title="Steps">
   <ErrorMessage error={parsing.error} retry={parsing.reload} />
   <fieldset class="stack" disabled={readonly || text !== shown.text}>
-    <Field label="Name" bind:value={policy.name} />
+    <Field label="Title" bind:value={policy.name} />
     {#each policy.steps as step, index (step)}
       <fieldset class="stack step">
         <legend>Step {index + 1}</legend>

@@ -37,6 +37,7 @@ const SECTIONS: Section[] = [
     label: 'On-call',
     pages: [
       { label: 'Schedules', path: '/oncall', needs: 'readAll', key: 'o' },
+      { label: 'Policies', path: '/oncall/policies', needs: 'readAll' },
       { label: 'Contacts', path: '/oncall/contacts', needs: 'read' },
       { label: 'Routes', path: '/oncall/routes', needs: 'readAll' },
       { label: 'Receivers', path: '/oncall/receivers', needs: 'operateAll' },

@@ -32,7 +32,7 @@ use vigil_detect::Rule;
 use vigil_model::{Class, EventId, LogId, NoticeId, Timestamp};
 use vigil_respond::limits::INCIDENT_DAYS_MAX;
 use vigil_respond::limits::INCIDENTS_MAX;
-use vigil_respond::{Action, Case, Effect, Handovers, Input, Notice, Notifier, Outcome};
+use vigil_respond::{Action, ActionKind, Case, Effect, Handovers, Input, Notice, Notifier, Outcome};
 
 pub(crate) use self::incident_service::IncidentService;
 pub(crate) use self::long_silences::FILE as SILENCES_FILE;
@@ -368,6 +368,10 @@ impl Responder {
 
     /// Appends an action to this node's log, from which it is read back.
     fn append(&mut self, action: &Action) {
+        if let ActionKind::Escalated(step) = &action.kind {
+            tracing::debug!(policy = step.policy, stage = %step.stage, gap = ?step.gap, incidents = ?step.incidents, "escalating");
+            self.context.state.escalation_steps.fetch_add(step.incidents.len() as u64, Ordering::Relaxed);
+        }
         self.outbox.push(action.at, |fields| {
             if let Err(error) = action.write(fields) {
                 tracing::error!(%error, "an action was dropped");
