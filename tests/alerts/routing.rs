@@ -79,7 +79,7 @@ fn the_active_route_stays_in_force_through_a_merge_and_a_conflict() {
             let route = get(site, ROUTE);
             route["text"] == merged && route["base"][1].is_null()
         });
-        assert_eq!(routed_to(site), "chat");
+        site.wait("the old version is still in force", |site| routed_to(site) == "chat");
     }
     let site = &cluster.sites[0];
     let activation = format!("{ROUTE}/activate");

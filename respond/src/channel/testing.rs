@@ -70,7 +70,7 @@ pub(crate) fn receiver(kind: &str, settings: &str) -> Receiver {
     let node = tree(&format!("{{{kind}: {settings}}}"));
     let mut receivers = Receivers::read([("test", &node)], &files, &mut faults);
     assert_eq!(faults, []);
-    receivers.all.remove("test").expect("one receiver")
+    receivers.all.remove("test").and_then(std::sync::Arc::into_inner).expect("one receiver")
 }
 
 /// Renders everything that would be sent for a notification.

@@ -44,7 +44,7 @@ impl Paged {
     /// A user answers a page only in person. Anybody may be behind a receiver.
     fn is_answered_by(&self, actor: &str) -> bool {
         match self {
-            Paged::User(account) => actor.strip_prefix("user:") == Some(account),
+            Paged::User(account) => actor.strip_prefix("user:") == Some(account.as_str()),
             Paged::Receiver(_) => true,
         }
     }

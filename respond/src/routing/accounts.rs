@@ -25,7 +25,7 @@ pub struct Account {
 /// Why a contact method does not work.
 #[derive(Debug, thiserror::Error)]
 pub enum MethodError {
-    #[error("no receiver provides `{0}`; add one whose `{0}` channel has no recipient")]
+    #[error("no receiver provides `{0}`; name a receiver, or add one with such a channel and no recipient")]
     NoProvider(String),
     #[error("`{0}`: {1}")]
     Address(String, AddressError),

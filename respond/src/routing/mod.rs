@@ -154,9 +154,7 @@ impl Routing {
                 Vec::new()
             }
             // Their kinds have checked the form.
-            Part::Policy => {
-                Policy::from_json(&json(text)).map(|it| trial.settings.policy_problems(&it)).unwrap_or_default()
-            }
+            Part::Policy => Policy::from_json(&json(text)).map(|it| trial.policy_problems(&it)).unwrap_or_default(),
             Part::Schedule => {
                 Schedule::from_json(&json(text)).map(|it| trial.unreachable(&it, now)).unwrap_or_default()
             }
@@ -174,11 +172,23 @@ impl Routing {
     fn add_policy(&mut self, id: &str, text: &str) {
         match Policy::from_json(&json(text)) {
             Ok(policy) => {
-                self.report(Part::Policy, id, self.settings.policy_problems(&policy));
+                self.report(Part::Policy, id, self.policy_problems(&policy));
                 self.settings.policies.insert(id.to_owned(), policy);
             }
             Err(error) => self.report(Part::Policy, id, [error.to_string()]),
         }
+    }
+
+    fn policy_problems(&self, policy: &Policy) -> Vec<String> {
+        let mut problems = self.settings.policy_problems(policy);
+        let people = policy.targets().filter(|target| target.kind == TargetKind::Person);
+        problems.extend(people.filter_map(|target| self.lacks_methods(&target.name)));
+        problems
+    }
+
+    fn lacks_methods(&self, name: &str) -> Option<String> {
+        let has_none = self.settings.people.find(name)?.channels().is_empty();
+        has_none.then(|| format!("`{name}` cannot be paged: the user is disabled or has no contact method"))
     }
 
     /// A schedule that no policy uses is only a calendar, and may name anybody.
@@ -197,10 +207,7 @@ impl Routing {
     fn unreachable(&self, schedule: &Schedule, now: Timestamp) -> Vec<String> {
         let why = |name: &str| match self.settings.people.find(name) {
             None => Some(format!("`{name}` cannot be paged: there is no user or receiver of this name")),
-            Some(person) if person.channels().is_empty() => {
-                Some(format!("`{name}` cannot be paged: the user is disabled or has no contact method"))
-            }
-            Some(_) => None,
+            Some(_) => self.lacks_methods(name),
         };
         if schedule.people().into_iter().all(|name| why(name).is_none()) {
             return Vec::new();

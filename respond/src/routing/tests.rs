@@ -61,7 +61,24 @@ fn a_node_never_uses_a_document_that_runs_reads_or_leaks_anything() {
         shown += &format!("{} {}", if is_error { "error" } else { "warning" }, problems(&routing));
     }
     assert!(!shown.contains("s3cret"));
-    expect![[""]].assert_eq(&shown);
+    expect![[r#"
+        error receiver x: a `command` channel can only be defined in a node's own file
+        error receiver x: a `command` channel can only be defined in a node's own file
+        error receiver x: `token_file`: a document cannot name a file; write `{secret: NAME}`
+        error receiver x: a document cannot use `${…}`; write `{secret: NAME}`
+        error receiver x: a document holds no secrets; write `key: {secret: NAME}`, and declare NAME below `alerts.secrets`
+        error receiver x: a document holds no secrets; write `url: {secret: NAME}`, and declare NAME below `alerts.secrets`
+        error receiver x: receiver `x`: `ca`: a document cannot name a file
+        error receiver x: `title` cannot be a secret
+        error receiver x: a document cannot set the header `host`
+        warning receiver x: this node does not declare the secret `other` below `alerts.secrets`
+        warning receiver x: this node does not allow the secret `bot` to be sent to slack.com.invalid; see its `hosts`
+        warning receiver x: this node does not allow the secret `bot` to be sent without TLS; use https://, or set its `insecure_http`
+        warning receiver x: this node does not allow the secret `bot` to be sent to notexample.com; see its `hosts`
+        warning receiver x: this node does not allow the secret `bot` to be sent to mail.invalid; see its `hosts`
+        warning receiver x: receiver `x`: `url` is an address that begins with https:// or http://, without a user in it
+        warning receiver x: this node does not allow the secret `bot` to be sent to events.pagerduty.com; see its `hosts`
+    "#]].assert_eq(&shown);
 }
 
 #[test]
@@ -94,19 +111,30 @@ fn unknown_names_are_reported() {
         (Part::Receiver, "local", "webhook: http://other.invalid/"),
         (Part::Receiver, "x", "webhook: http://x.invalid/\nfallback: gone"),
         (Part::Route, "a", "receiver: gone\nroutes: [{policy: none}]"),
-        (Part::Policy, "p", r#"{"steps":[{"schedule":"s","person":"cy"}],"last_resort":{"receiver":"x"}}"#),
+        (Part::Policy, "p", r#"{"steps":[{"schedule":"s","person":["cy","di"]}],"last_resort":{"receiver":"x"}}"#),
         (Part::Schedule, "s", schedule),
         (Part::Schedule, "unused", schedule),
     ];
-    let routing = file().with(&replicated(&documents), NOW);
-    expect![[""]].assert_eq(&problems(&routing));
+    let accounts = vec![Account { id: "1".to_owned(), name: "di".to_owned(), ..Account::default() }];
+    let routing = file().with(&Replicated { accounts, ..replicated(&documents) }, NOW);
+    expect![[r#"
+        receiver local: this node uses the receiver of the same name in its own file instead
+        receiver x: `fallback`: there is no active receiver `gone`
+        route a: there is no active policy `none`
+        route a: there is no active receiver `gone`
+        policy p: `di` cannot be paged: the user is disabled or has no contact method
+        policy p: there is no person `cy`
+        schedule s: `ana` cannot be paged: there is no user or receiver of this name
+    "#]]
+    .assert_eq(&problems(&routing));
     assert_eq!(routing.receivers.resolve("gone").err(), Some("there is no active receiver `gone`"));
 }
 
 #[test]
 fn a_user_is_reached_by_contacts_or_else_by_mail_but_not_while_disabled() {
-    let providers = "slack: {token: {secret: bot}}\nemail: {server: mail.invalid, from: a@b}";
-    let contacts = Contacts::read(&tree("methods: [{via: slack, address: U1}]"), &mut Vec::new());
+    let providers =
+        "telegram: {token: {secret: bot}, api: 'https://a.example.com'}\nemail: {server: mail.invalid, from: a@b}";
+    let contacts = Contacts::read(&tree("methods: [{via: telegram, address: 7}]"), &mut Vec::new());
     let account = |name: &str| Account {
         id: format!("id-{name}"),
         name: name.to_owned(),
@@ -123,6 +151,6 @@ fn a_user_is_reached_by_contacts_or_else_by_mail_but_not_while_disabled() {
     };
     assert_eq!(
         ["ana", "ben", "cy"].map(reached),
-        [Some(("x/slack", "U1")), Some(("x/email", "ben@example.com")), None]
+        [Some(("x/telegram", "7")), Some(("x/email", "ben@example.com")), None]
     );
 }

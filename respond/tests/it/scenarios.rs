@@ -47,6 +47,20 @@ pub(crate) fn once(pages: &[usize]) -> bool {
 }
 
 #[test]
+fn nodes_that_lack_a_secret_leave_the_notification_to_one_that_has_it() {
+    let mut lacking = one_receiver();
+    lacking.unavailable = lacking.receivers.keys().map(|id| (id.clone(), "no secret".to_owned())).collect();
+    for able in 0..3 {
+        let mut world = World::new(1, Plan::new(3, lacking.clone()));
+        world.nodes[able].machine.as_mut().expect("it runs").set_settings(one_receiver(), START);
+        world.run_to(10);
+        evidence(&mut world);
+        world.run_to(400);
+        assert_eq!(world.deliveries.iter().map(|delivery| delivery.by).collect::<Vec<_>>(), [able]);
+    }
+}
+
+#[test]
 fn a_connected_cluster_notifies_once() {
     let pages = pages_for_one(&Plan::new(5, one_receiver()));
     assert!(once(&pages), "{pages:?}");

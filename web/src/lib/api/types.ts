@@ -349,6 +349,43 @@ export type ClusterStatus = {
   node: string;
 };
 
+/** How users are reached, without their addresses. */
+export type ContactList = {
+  people: ContactSummary[];
+  /** The values of `via` that every user may choose. */
+  providers: string[];
+};
+
+/** A way to reach a user. */
+export type ContactMethod = {
+  /** The phone number, e-mail address, topic or chat. */
+  address: string;
+  /** A kind of channel, such as `sms`, or the name of a receiver. */
+  via: string;
+};
+
+/** How one user is reached. */
+export type ContactSummary = {
+  id: string;
+  /** Empty if the user cannot be paged. */
+  methods: string[];
+  name: string;
+  /** Whether their quiet hours apply now. */
+  quiet: boolean;
+};
+
+/** How a user wants to be reached. */
+export type Contacts = {
+  /** Whether the user is told when a shift begins or ends; defaults to true. */
+  handover_notice?: boolean | null;
+  methods?: ContactMethod[];
+  /** The time from one method to the next; defaults to `2m`. */
+  next_after?: string | null;
+  /** For a severity, the `via` of the methods to use, in order. Other severities use all methods as listed. */
+  order?: Record<string, string[]>;
+  quiet_hours?: QuietHours | null;
+};
+
 /** An error of a request that needs a password. */
 export type CredentialsRefused = {
   error: Error;
@@ -458,6 +495,8 @@ export type DeliveryStatus = {
 export type DestinationStatus = {
   /** The time interval that currently mutes it. */
   muted_by: string | null;
+  /** The escalation policy; absent if the route has none. */
+  policy?: string;
   /** The receiver; null if the route notifies no one. */
   receiver: string | null;
   /** The label tests of the matching route; empty for the root. */
@@ -573,6 +612,8 @@ export type DocumentSaved = {
   id: string;
   /** The version that has the content. */
   version: string;
+  /** What may keep it from working, such as a name that is unknown. */
+  warnings?: string[];
 };
 
 /** What a document does now. `saved`: Its kind needs no activation. `active`: Its latest version is in force. `pending`: Another version than the latest is in force. `off`: No version is in force. `deleted`: It is deleted. */
@@ -1069,6 +1110,8 @@ export type Incident = {
   inhibited_by: string[];
   /** The labels that silences and routes match on. */
   labels: Record<string, string>;
+  /** The policies that escalate it; absent if there are none. */
+  policies?: string[];
   /** The receivers that are notified of it. */
   receivers: string[];
   /** The id of the rule. */
@@ -1575,6 +1618,34 @@ export type OverridesChanged = {
   zone: string;
 };
 
+/** The pages of a user, a receiver or everybody. */
+export type PageCounts = {
+  /** Those that were then acknowledged; for a user, by that user. */
+  acknowledged: number;
+  /** The incidents that they were about. */
+  incidents: number;
+  /** The longest such time. */
+  longest_ms: number | null;
+  /** The median time from the first page of an incident to its acknowledgement. */
+  median_ms: number | null;
+  name: string;
+  /** Delivered notifications about firing incidents. */
+  pages: number;
+};
+
+/** The pages of a period. */
+export type PageReport = {
+  /** RFC 3339. */
+  from: string;
+  /** Most pages first. */
+  people: PageCounts[];
+  receivers: PageCounts[];
+  to: string;
+  total: PageCounts;
+  /** Why pages of the period may be missing. */
+  warnings: string[];
+};
+
 /** The result of `navigator.credentials.create` or `get`. */
 export type PasskeyCredential = {
   id: string;
@@ -1659,6 +1730,57 @@ export type PeerStatus = {
 /** Response of `GET /v1/peers`. */
 export type Peers = {
   peers: PeerStatus[];
+};
+
+/** Who is paged when, if nobody acknowledges. */
+export type PolicyPreview = {
+  /** The policy in `text` as an object; null for an active policy. */
+  content: unknown;
+  severity: SeverityName;
+  /** The steps of all rounds, and then the last resort. */
+  steps: PreviewStep[];
+};
+
+/** Request of `POST /v1/oncall/preview`. It has either `policy` or `text`. */
+export type PolicyPreviewRequest = {
+  /** The time of the first page; now by default. */
+  at?: string | null;
+  /** The id of an active policy. */
+  policy?: string | null;
+  /** The severity of the incident; `high` by default. */
+  severity?: string | null;
+  /** A policy as YAML or JSON. */
+  text?: string | null;
+};
+
+/** The draft of a postmortem. */
+export type Postmortem = {
+  markdown: string;
+};
+
+/** One page of a preview. */
+export type PreviewPage = {
+  /** Milliseconds since the first step. */
+  after_ms: number;
+  /** When it is sent. */
+  at: string;
+  /** A receiver's channel, or a person with a contact method: `ana/sms`. */
+  to: string;
+};
+
+/** One step of a preview. */
+export type PreviewStep = {
+  /** Milliseconds since the first step. */
+  after_ms: number;
+  /** When it begins. */
+  at: string;
+  /** Whether it finds nobody for one of its targets, and so pages the last resort and opens an incident. */
+  gap: boolean;
+  /** Such as `step 1`, `step 1 (round 2)` or `the last resort`. */
+  name: string;
+  pages: PreviewPage[];
+  /** Who is not paged, and why. */
+  skipped: string[];
 };
 
 /** A problem that the node found in itself. It opens an incident if it lasts. */
@@ -1775,6 +1897,21 @@ export type QueryStats = {
   shelves: number;
   /** Number of index partitions that were skipped. */
   shelves_pruned: number;
+};
+
+/** When a user is paged only for severe incidents. */
+export type QuietHours = {
+  /** The days on which they begin, such as `mon-fri`; defaults to all. */
+  days?: string[];
+  /** A time of day such as `22:00`. */
+  from: string;
+  /** The `via` of the methods that are used for milder incidents. */
+  methods?: string[];
+  to: string;
+  /** This severity and higher ones ignore the quiet hours; defaults to `critical`. */
+  wake_for?: string | null;
+  /** A time zone such as `Europe/Berlin`. */
+  zone: string;
 };
 
 /** `POST /v1/rebuild`. */
@@ -2039,6 +2176,24 @@ export type RoleRequest = {
   filter?: string;
   /** `reader`, `writer`, `operator`, `admin` or `none`. */
   role: "reader" | "writer" | "operator" | "admin" | "none";
+};
+
+/** A reason why a notification may not arrive. */
+export type RoutingProblem = {
+  /** The id of the document, or the name of the user. */
+  id: string;
+  /** `receiver`, `route`, `policy`, `schedule` or `contacts`. */
+  kind: string;
+  message: string;
+};
+
+/** What one node makes of the on-call documents. */
+export type RoutingStatus = {
+  /** False while the node cannot read some documents or contacts. */
+  complete: boolean;
+  problems: RoutingProblem[];
+  /** The secrets that the node declares, each with the hosts that it may be sent to. */
+  secrets: Record<string, string[]>;
 };
 
 /** Values by column name; events have `_time` and `_id`. */
@@ -2655,8 +2810,8 @@ export type TimelineEntryStatus = {
   what: TimelineEvent;
 };
 
-/** What happened in an entry of an incident's timeline. `telling`: A notification is being sent. `told`: A notification was delivered. */
-export type TimelineEvent = "began" | "evidence" | "acknowledged" | "unacknowledged" | "resolved" | "reopened" | "assigned" | "noted" | "telling" | "told";
+/** What happened in an entry of an incident's timeline. `escalated`: A node took a step of an escalation policy. `note` names the members that it was cut off from. `telling`: A notification is being sent. `told`: A notification was delivered. */
+export type TimelineEvent = "began" | "evidence" | "acknowledged" | "unacknowledged" | "resolved" | "reopened" | "assigned" | "noted" | "escalated" | "telling" | "told";
 
 /** Request of `POST /v1/tokens`, validated by [`TokenRequest::read`]. */
 export type TokenRequest = {

@@ -52,7 +52,7 @@
   {#if !kind}
     <Empty title="Your role cannot see {name}" />
   {:else if openId}
-    <h2><a href={href(path)}>All {name}</a> / {openId}</h2>
+    <h2><a class="link" href={href(path)}>All {name}</a> / {openId}</h2>
     {#key openId}<DocumentEditor {kind} id={openId} initial={templates[template]} listPath={path} {form} />{/key}
   {:else}
     <Card title="Shared {name}">
@@ -70,7 +70,7 @@
               key={({ id }) => id}
             >
               {#snippet row(document)}
-                <th scope="row"><a href={href(path, { id: document.id })}>{document.id}</a></th>
+                <th scope="row"><a class="link" href={href(path, { id: document.id })}>{document.id}</a></th>
                 <td>{document.title}</td>
                 <td>
                   <Status tone={document.state === 'active' ? 'good' : 'warn'}>

@@ -41,7 +41,7 @@
           <Card title="People">
             <Table label="People" columns={['User', 'Methods', 'Test']} rows={people} key={({ id }) => id}>
               {#snippet row({ id, name, methods, quiet })}
-                <th scope="row"><a href={href('/oncall/contacts', { user: id })}>{name}</a></th>
+                <th scope="row"><a class="link" href={href('/oncall/contacts', { user: id })}>{name}</a></th>
                 <td>
                   {methods.join(', ')}
                   {#if !methods.length}<Status tone="warn">Cannot be paged</Status>{/if}
