@@ -229,6 +229,22 @@ fn a_link_covers_the_incidents_of_its_page_and_no_later_ones() {
 }
 
 #[test]
+fn the_link_of_a_bundle_covers_all_its_incidents() {
+    let chat = settings("receivers: {chat: {slack: 'http://hook.invalid/'}}").receivers["chat"].clone();
+    let mut settings = with_policy(&chain());
+    settings.receivers.insert("ana".to_owned(), chat);
+    let mut world = World::new(1, Plan::new(1, settings));
+    (0..10).for_each(|host| world.see(0, case("r", &host.to_string(), START, START)));
+    world.run_to(30);
+    assert!(world.deliveries.iter().any(|sent| sent.notice.is_bundle));
+    for sent in &world.deliveries {
+        let link = Link::of(&sent.notice, "ana", world.now).expect("it is firing");
+        let covered = world.notifier(0).memory().of_link(&link, &world.plan.settings.terms(), world.now);
+        assert_eq!(covered.len(), sent.notice.incidents.len());
+    }
+}
+
+#[test]
 fn an_invalid_policy_is_refused_with_the_place_of_its_error() {
     let cases = [
         ("steps", json!([]), "`steps` must be a list of 1 to 50"),
