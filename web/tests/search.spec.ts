@@ -168,9 +168,9 @@ test('merges spellings of a column, highlights terms, collapses hints and offers
   await expectAccessible(page);
   await button(page, /^\* \| top 5/).click();
   await expect(editor(page)).toBeFocused();
-  await editor(page).fill('* | stats count() by host');
+  await editor(page).fill('* | stats count() by host, literal(host)');
   await button(page, 'Run').click();
-  await expect(page.getByRole('row', { name: '(empty) 1' })).toBeVisible();
+  await expect(page.getByRole('row', { name: 'db-1 (empty) 1' })).toBeVisible();
 });
 
 test('cancels a running query', async ({ page }) => {

@@ -77,7 +77,7 @@ async fn values_of_a_field_are_listed() {
             r#"{"as_of":{"arrival":0,"frontier":"0303030303030303030303030303030303030303030303030303030303030303","time":"2026-01-31T12:00:00Z"},"complete":true,"missing":[],"more":false,"values":[{"hits":3,"value":"web-1"},{"hits":1,"value":"web-2"}]}"#
         ]],
     );
-    assert!(pipes(&node).starts_with("[FieldValues(FieldValues { field: \"host\", limit: None }), Sort("));
+    assert!(pipes(&node).starts_with("[FieldValues(FieldValues { field: \"common(host)\", limit: None }), Sort("));
     node.fake.answer_with(vec![]);
     let dotted =
         node.post("/v1/values/http.status%2Fcode", &[], r#"{"q":"x","extra_filters":["host:a","host:b"]}"#).await;
@@ -105,7 +105,8 @@ async fn a_histogram_has_a_bucket_for_each_step() {
     );
     let requested = pipes(&node);
     assert!(
-        requested.contains("width: 60000000000, offset: 0") && requested.contains("field: \"level\", bucket: None"),
+        requested.contains("width: 60000000000, offset: 0")
+            && requested.contains("field: \"common(level)\", bucket: None"),
         "{requested}"
     );
 }
@@ -171,7 +172,11 @@ async fn filters_may_be_added_and_words_be_exact() {
     let filters: Vec<String> =
         node.fake.requests().iter().map(|requested| format!("{:?}", requested.permitted.query().filter)).collect();
     assert!(filters[0].contains("CasedPhrase(\"Disk\")") && filters[0].contains("Not("), "{}", filters[0]);
-    assert!(filters[0].contains("Named(\"host\")") && filters[0].contains("CasedPhrase(\"a\")"), "{}", filters[0]);
+    assert!(
+        filters[0].contains("Named(\"common(host)\")") && filters[0].contains("CasedPhrase(\"a\")"),
+        "{}",
+        filters[0]
+    );
     assert!(filters[1].contains(" Phrase(\"Disk\")"), "{}", filters[1]);
 }
 
