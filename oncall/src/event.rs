@@ -60,6 +60,13 @@ impl Event {
         }
     }
 
+    /// See [`crate::limits::LOOKUP_STARTS_MAX`].
+    pub(crate) fn starts_per_lookup(&self) -> usize {
+        let Times::Repeated(series) = &self.times else { return 0 };
+        let days = series.length.max(0) / DAY + series.recurrence.period_days();
+        self.starts_per_day() * days as usize
+    }
+
     /// Returns the end of an event that does not repeat.
     pub(crate) fn end(&self) -> Option<Timestamp> {
         match &self.times {

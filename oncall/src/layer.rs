@@ -71,6 +71,11 @@ impl Layer {
         (turns + self.windows.per_week().div_ceil(7)) * largest_group
     }
 
+    /// Returns whether `advance: active` can change whose turn it is.
+    pub(crate) fn skips_turns(&self) -> bool {
+        self.groups.len() > 1 && self.advancing.contains(&false)
+    }
+
     /// Adds who covers which parts of `range`.
     pub(crate) fn cover<'s>(&'s self, range: &Range<Timestamp>, covers: &mut Vec<Cover<'s>>) {
         let range = overlap(range, &self.applies);

@@ -12,6 +12,8 @@ pub const NAME_BYTES_MAX: usize = 254;
 pub const INTERVAL_MAX: i64 = 10_000;
 /// Turns, windows and repetitions that may begin on one day, counted for each person in them.
 pub const STARTS_PER_DAY_MAX: usize = 2_500;
+/// Repetitions that may have to be examined to tell who is on call at one instant. Every page waits for that.
+pub const LOOKUP_STARTS_MAX: usize = 100_000;
 /// Length of an event that repeats.
 pub const REPEATED_DAYS_MAX: i64 = 366;
 /// Days and occurrences that may be examined to find where the rules with a `COUNT` end.

@@ -11,7 +11,7 @@ use vigil_model::Timestamp;
 use crate::event::Event;
 use crate::form::{RemovalForm, check_name};
 use crate::layer::Layer;
-use crate::limits::{COUNT_STEPS_MAX, LAYERS_MAX, STARTS_PER_DAY_MAX};
+use crate::limits::{COUNT_STEPS_MAX, LAYERS_MAX, LOOKUP_STARTS_MAX, STARTS_PER_DAY_MAX};
 use crate::{Invalid, Override, ScheduleError, Zone};
 
 /// A valid schedule.
@@ -62,6 +62,11 @@ impl Schedule {
         let starts = layers.iter().map(Layer::starts_per_day).chain(events.iter().map(Event::starts_per_day));
         if starts.sum::<usize>() > STARTS_PER_DAY_MAX {
             return Err(Invalid::TooMany(STARTS_PER_DAY_MAX, "turns and repetitions in a day").in_field(""));
+        }
+        if events.iter().map(Event::starts_per_lookup).sum::<usize>() > LOOKUP_STARTS_MAX {
+            return Err(
+                Invalid::TooMany(LOOKUP_STARTS_MAX, "repetitions to examine for one instant").in_field("events")
+            );
         }
         let overrides = read_list("overrides", outline.overrides, |form, _| Override::read(form, &zone))?;
 

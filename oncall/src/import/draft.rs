@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::{ImportError, Imported};
-use crate::form::{EventForm, Group, LayerForm, OverrideForm};
+use crate::form::{EventForm, Group, LayerForm, OverrideForm, check_name};
 use crate::limits::IMPORT_DATES_MAX;
 use crate::{Invalid, Schedule, Zone};
 
@@ -72,6 +72,8 @@ impl Draft {
 
     pub(super) fn finish(mut self, new_names: &BTreeMap<String, String>) -> Result<Imported, ImportError> {
         self.events.retain(|event| !matches!(event.person, Group::Nobody));
+        // A name is copied into each of its turns, so its length is checked first.
+        new_names.values().try_for_each(|name| check_name(name)).map_err(|reason| reason.at("a new name"))?;
         self.rename(new_names);
         let content = self.content();
         let schedule = Schedule::from_json(&content)?;

@@ -109,10 +109,12 @@ pub(super) fn read(objects: &Objects, options: &Options) -> Result<Draft, Import
         [] => &Value::Null,
         all => select(all, options.select.as_deref())?,
     };
-    let zone = options.zone.clone().map_or_else(|| Zone::utc().unless_named(schedule["time_zone"].as_str()), Ok);
-    let zone = zone.map_err(|reason| reason.at(label(schedule)))?;
+    let default_zone = options.zone.clone().unwrap_or_else(Zone::utc);
+    let exported_zone = default_zone.unless_named(schedule["time_zone"].as_str());
+    let exported_zone = exported_zone.map_err(|reason| reason.at(label(schedule)))?;
+    let zone = options.zone.clone().unwrap_or_else(|| exported_zone.clone());
     // Grafana computes the schedules of its web editor in UTC, and uses their zone only for display.
-    let shift_zone = if schedule["type"] == "web" { Zone::utc() } else { zone.clone() };
+    let shift_zone = if schedule["type"] == "web" { Zone::utc() } else { exported_zone };
     let mut reader = Reader { draft: Draft::new(schedule["name"].as_str(), zone), users: objects.users(), shift_zone };
     objects.warn_of_further_pages(&mut reader.draft);
 
@@ -189,6 +191,10 @@ impl Reader<'_> {
     fn groups(&mut self, shift: &Shift) -> Vec<Group> {
         let mut groups = match shift.kind {
             ShiftKind::RollingUsers => shift.rolling_users.clone().unwrap_or_default(),
+            // Grafana stores the people of an override as one group of a rotation.
+            ShiftKind::Override if shift.users.as_ref().is_none_or(Vec::is_empty) => {
+                shift.rolling_users.clone().unwrap_or_default()
+            }
             _ => shift.users.iter().cloned().collect(),
         };
         let first = shift.start_rotation_from_user_index.unwrap_or(0).min(groups.len());
@@ -206,7 +212,8 @@ impl Reader<'_> {
         let rotation_start = zone.moment(shift.rotation_start.as_ref().unwrap_or(&shift.start)).map_err(invalid)?;
         let applies_from = rotation_start.wall.max(start);
         let until = shift.until.as_deref().map(|until| Zone::utc().parse(until)).transpose().map_err(invalid)?;
-        if groups.is_empty() || until.is_some_and(|until| until <= zone.instant(applies_from)) {
+        let has_nobody = groups.iter().all(|group| matches!(group, Group::Nobody));
+        if has_nobody || until.is_some_and(|until| until <= zone.instant(applies_from)) {
             self.draft.warn(format!("{place} is left out, because it never has anybody on call"));
             return Ok(());
         }

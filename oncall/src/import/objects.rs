@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::ImportError;
 use super::draft::{Draft, person};
 use crate::Invalid;
+use crate::limits::NAME_BYTES_MAX;
 
 /// The fields in which responses wrap their objects.
 const WRAPPERS: [&str; 8] =
@@ -35,7 +36,7 @@ impl Objects {
         let mut users = BTreeMap::new();
         for field in ["username", "email"] {
             for user in self.with(&["id", field]) {
-                let name = user[field].as_str().filter(|name| !name.is_empty());
+                let name = user[field].as_str().filter(|name| (1..=NAME_BYTES_MAX).contains(&name.len()));
                 users.extend(user["id"].as_str().zip(name.map(person)));
             }
         }

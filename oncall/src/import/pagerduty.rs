@@ -4,17 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 use serde_json::Value;
+use vigil_model::Timestamp;
 
 use super::draft::{Draft, person};
 use super::objects::{Objects, label, select, typed};
 use super::{ImportError, Options};
-use crate::form::{Day, Group, LayerForm, OverrideForm, RestrictionForm, Rotation};
+use crate::form::{Advance, Day, Group, LayerForm, OverrideForm, RestrictionForm, Rotation};
+use crate::limits::RANGE_DAYS_MAX;
 use crate::restriction::time_of_day;
-use crate::time::{DAY, WEEK, Wall};
-use crate::{Invalid, Schedule, Zone};
-
-/// How many of the shifts that PagerDuty has computed are compared with ours.
-const COMPARED_MAX: usize = 200;
+use crate::time::{DAY, WEEK, Wall, plus_days};
+use crate::{Invalid, Schedule, Shift, Zone};
 
 #[derive(Deserialize)]
 struct Export {
@@ -84,6 +83,8 @@ struct Entry {
 struct Reader<'o> {
     draft: Draft,
     addresses: BTreeMap<&'o str, String>,
+    /// The zone of handovers and restrictions, whichever the import has chosen for the schedule.
+    layer_zone: Zone,
 }
 
 pub(super) fn is_export(objects: &Objects) -> bool {
@@ -93,9 +94,10 @@ pub(super) fn is_export(objects: &Objects) -> bool {
 pub(super) fn read(objects: &Objects, options: &Options) -> Result<Draft, ImportError> {
     let schedules = objects.with(&["schedule_layers"]);
     let export: Export = typed(select(&schedules, options.select.as_deref())?)?;
-    let zone = options.zone.clone().map_or_else(|| Zone::named(&export.time_zone), Ok);
-    let zone = zone.map_err(|reason| reason.at("choose a zone for the import"))?;
-    let mut reader = Reader { draft: Draft::new(export.name.as_deref(), zone), addresses: objects.users() };
+    let layer_zone = Zone::named(&export.time_zone).or_else(|reason| options.zone.clone().ok_or(reason));
+    let layer_zone = layer_zone.map_err(|reason| reason.at("choose a zone for the import"))?;
+    let zone = options.zone.clone().unwrap_or_else(|| layer_zone.clone());
+    let mut reader = Reader { draft: Draft::new(export.name.as_deref(), zone), addresses: objects.users(), layer_zone };
     objects.warn_of_further_pages(&mut reader.draft);
     for layer in export.schedule_layers.iter().rev() {
         reader.layer(layer)?;
@@ -106,16 +108,21 @@ pub(super) fn read(objects: &Objects, options: &Options) -> Result<Draft, Import
         let why = "they do not name their schedule, and the files have several";
         return Err(ImportError::Unsupported { place: "the overrides".to_owned(), why });
     }
-    let mut overrides: Vec<Entry> = listed.into_iter().map(typed).collect::<Result<_, _>>()?;
-    overrides.extend(export.overrides_subschedule.unwrap_or_default().rendered_schedule_entries);
-    let computed = export.final_schedule.unwrap_or_default().rendered_schedule_entries;
-    if overrides.is_empty() && computed.is_empty() {
-        reader
-            .draft
-            .warn("the export has no overrides; PagerDuty includes them if the request has `since` and `until`");
+    let computed = reader.computed_shifts(export.final_schedule.unwrap_or_default())?;
+    let rendered = export.overrides_subschedule.unwrap_or_default().rendered_schedule_entries;
+    if listed.is_empty() {
+        if let Some(last) = computed.last() {
+            let end = reader.draft.zone.show(last.to);
+            reader.draft.warn(format!("the export ends on {end}, so it lacks any later overrides"));
+        } else if rendered.is_empty() {
+            let warning = "the export has no overrides; PagerDuty includes them if the request has `since` and `until`";
+            reader.draft.warn(warning);
+        }
     }
+    let mut overrides: Vec<Entry> = listed.into_iter().map(typed).collect::<Result<_, _>>()?;
+    overrides.extend(rendered);
     reader.overrides(overrides);
-    reader.compare(&computed)?;
+    reader.fit_to(&computed)?;
     Ok(reader.draft)
 }
 
@@ -131,7 +138,7 @@ impl Reader<'_> {
         let Some(rotation) = Rotation::of_seconds(layer.rotation_turn_length_seconds.into()) else {
             return Err(ImportError::Unsupported { place, why: "its turns are not whole hours" });
         };
-        let zone = &self.draft.zone;
+        let zone = &self.layer_zone;
         let parse = |time: &str| zone.parse(time).map_err(|reason| reason.at(&place));
         let start = parse(&layer.start)?;
         let end = layer.end.as_deref().map(parse).transpose()?;
@@ -142,6 +149,7 @@ impl Reader<'_> {
         let restrictions = layer.restrictions.iter().flatten().map(restriction).collect::<Result<_, _>>();
         let form = LayerForm {
             name: layer.name,
+            zone: self.draft.own_zone(zone),
             start: zone.write(start),
             until: end.map(|end| zone.write(end)),
             anchor: Some(zone.write(parse(&layer.rotation_virtual_start)?)),
@@ -166,22 +174,66 @@ impl Reader<'_> {
         self.draft.overrides.reverse();
     }
 
-    /// Reports the first shift that PagerDuty has computed differently, by its first and last second.
-    fn compare(&mut self, computed: &[Entry]) -> Result<(), ImportError> {
-        let schedule = Schedule::from_json(&self.draft.content())?;
-        let parse = |time: &str| schedule.local().parse(time).map_err(|reason| reason.at("final_schedule"));
-        for entry in computed.iter().take(COMPARED_MAX) {
-            let expected = self.name(&entry.user);
-            let instants = [parse(&entry.start)?, parse(&entry.end)?.plus_millis(-1_000)];
-            if let Some(at) = instants.into_iter().find(|at| !schedule.on_call(*at).contains(&expected)) {
-                let at = schedule.local().show(at);
-                self.draft
-                    .warn(format!("PagerDuty has {expected} on call on {at}, but the imported schedule does not"));
-                break;
+    /// Returns the shifts that PagerDuty has computed, in order and with the gaps between them.
+    fn computed_shifts(&self, rendered: Rendered) -> Result<Vec<Shift>, ImportError> {
+        let parse = |time: &str| self.layer_zone.parse(time).map_err(|reason| reason.at("final_schedule"));
+        let mut shifts = Vec::new();
+        for Entry { start, end, user } in rendered.rendered_schedule_entries {
+            shifts.push(Shift { from: parse(&start)?, to: parse(&end)?, on_call: vec![self.name(&user)] });
+        }
+        shifts.sort_by_key(|shift| shift.from);
+        let gap = |pair: &[Shift]| Shift { from: pair[0].to, to: pair[1].from, on_call: Vec::new() };
+        let gaps: Vec<Shift> = shifts.windows(2).map(gap).collect();
+        shifts.extend(gaps);
+        shifts.retain(|shift| shift.from < shift.to);
+        shifts.sort_by_key(|shift| shift.from);
+        Ok(shifts)
+    }
+
+    /// An export does not say whether a turn outside all restrictions counts, so PagerDuty's own shifts decide that.
+    /// Warns if they cannot, or if they differ from ours either way.
+    fn fit_to(&mut self, computed: &[Shift]) -> Result<(), ImportError> {
+        let skipping = self.set_advance(Some(Advance::Active))?;
+        let counting = self.set_advance(None)?;
+        let skipping_fits = skipping.layers.iter().any(crate::layer::Layer::skips_turns)
+            && first_difference(&skipping, computed).is_none();
+        match (first_difference(&counting, computed), skipping_fits) {
+            (None, false) => {}
+            (None, true) => self.draft.warn(
+                "turns outside the restrictions are assumed to count; to check that, export several weeks with \
+                 `since` and `until`",
+            ),
+            (Some(_), true) => {
+                self.set_advance(Some(Advance::Active))?;
+            }
+            (Some((at, theirs)), false) => {
+                let expected = theirs.on_call.first().map_or("nobody", String::as_str);
+                let at = self.draft.zone.show(at);
+                self.draft.warn(format!("PagerDuty has {expected:.64} on call on {at}, unlike the imported schedule"));
             }
         }
         Ok(())
     }
+
+    /// Changes all rotations, and returns the resulting schedule.
+    fn set_advance(&mut self, advance: Option<Advance>) -> Result<Schedule, ImportError> {
+        for rotation in self.draft.layers.iter_mut().filter_map(|layer| layer.rotation.as_mut()) {
+            rotation.advance = advance;
+        }
+        Ok(Schedule::from_json(&self.draft.content())?)
+    }
+}
+
+/// Returns the first instant at which a schedule contradicts one of the `computed` shifts, and that shift.
+fn first_difference<'c>(schedule: &Schedule, computed: &'c [Shift]) -> Option<(Timestamp, &'c Shift)> {
+    let start = computed.first()?.from;
+    let ours = schedule.shifts(start..computed.last()?.to.min(plus_days(start, RANGE_DAYS_MAX)));
+    computed.iter().find_map(|theirs| {
+        let first = ours.partition_point(|shift| shift.to <= theirs.from);
+        let mut overlapping = ours[first..].iter().take_while(|shift| shift.from < theirs.to);
+        let different = overlapping.find(|shift| shift.on_call != theirs.on_call)?;
+        Some((different.from.max(theirs.from), theirs))
+    })
 }
 
 fn restriction(given: &Restriction) -> Result<RestrictionForm, Invalid> {

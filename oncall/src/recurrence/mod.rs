@@ -72,6 +72,14 @@ impl Recurrence {
         }
     }
 
+    /// Returns a bound on the days of one period, which is always expanded as a whole.
+    pub(crate) fn period_days(&self) -> i64 {
+        match self.period {
+            Period::Seconds(seconds) => (seconds / DAY).max(1),
+            Period::Months(months) => months * 31,
+        }
+    }
+
     /// Returns the starts within `range`, in order. The first is one even if the rule does not select it.
     pub(crate) fn starts(&self, range: Range<Wall>) -> impl Iterator<Item = Wall> {
         let first = (range.contains(&self.first) && self.first <= self.last).then_some(self.first);

@@ -86,6 +86,7 @@ fn what_cannot_be_represented_is_refused_or_reported() {
         "DTSTART:20270101|RRULE:FREQ=YEARLY;RSCALE=HEBREW",
         "DTSTART:20270101|RRULE:FREQ=DAILY|EXRULE:FREQ=WEEKLY",
         "DTSTART:20270101|RRULE:FREQ=MINUTELY;BYSECOND=1,2",
+        "DTSTART:20270101|DURATION:P300D|RRULE:FREQ=MINUTELY",
         "DTSTART:20270101|BEGIN:VALARM",
         "DTSTART:20270101T090000Z|DURATION:P1D|RECURRENCE-ID:20270101T090000Z|RRULE:FREQ=DAILY",
         "DTSTART:20270101T090000",
@@ -100,6 +101,7 @@ fn what_cannot_be_represented_is_refused_or_reported() {
         error: line 7: `RSCALE=HEBREW` in the recurrence rule is invalid or not supported
         error: line 3: EXRULE is not supported; use EXDATE
         error: line 7: there may be at most 2500 repetitions in a day
+        error: events: there may be at most 100000 repetitions to examine for one instant
         error: line 8: this END does not match the last BEGIN
         the event on line 3 counts only once, because it has a RECURRENCE-ID
         dates and times without a zone are read in UTC, because no zone was chosen

@@ -1,6 +1,7 @@
 //! Imports from PagerDuty and Grafana OnCall.
 
 use serde_json::{Value, json};
+use vigil_oncall::Zone;
 use vigil_oncall::import::{ImportError, Imported, Options, import};
 
 use super::shifts;
@@ -42,6 +43,57 @@ fn the_first_layer_of_pagerduty_wins_and_the_result_is_compared_with_its_own() {
     assert_eq!(shifts(&imported.schedule, "2027-04-03", 4), expected);
     assert_eq!(imported.warnings, [""; 0]);
     assert!(pagerduty("B").warnings[0].starts_with("PagerDuty has b on call on Sat 2027-04-03 08:00"));
+}
+
+/// Returns a daily rotation of three on weekdays. `computed` has PagerDuty's shifts, from and to a day of January.
+fn weekday_export(computed: &[(u8, u8, &str)]) -> Value {
+    let day = |day: u8| format!("2027-01-{day:02}T00:00:00Z");
+    let entry = |&(from, to, id): &(u8, u8, &str)| json!({"start": day(from), "end": day(to), "user": {"id": id}});
+    let weekdays = json!({
+        "type": "weekly_restriction", "start_day_of_week": 1, "start_time_of_day": "00:00:00",
+        "duration_seconds": 5 * 86_400,
+    });
+    let users = ["a", "b", "c"].map(|id| json!({"user": {"id": id}}));
+    let layer = json!({
+        "start": day(4), "rotation_virtual_start": day(4), "rotation_turn_length_seconds": 86_400,
+        "restrictions": [weekdays], "users": users,
+    });
+    let entries = Value::from_iter(computed.iter().map(entry));
+    json!({"time_zone": "UTC", "schedule_layers": [layer], "final_schedule": {"rendered_schedule_entries": entries}})
+}
+
+fn read_in(export: &Value, zone: &str) -> Imported {
+    let options = Options { zone: Some(Zone::named(zone).expect("a zone")), ..Options::default() };
+    import(&[&export.to_string()], &options).expect("it is valid")
+}
+
+#[test]
+fn the_shifts_of_pagerduty_decide_whether_a_weekend_moves_the_rotation_on() {
+    for monday in ["b", "c"] {
+        let imported = read_in(&weekday_export(&[(8, 9, "b"), (11, 12, monday)]), "UTC");
+        assert_eq!(shifts(&imported.schedule, "2027-01-11", 1), format!("01-11T00:00 {monday}"));
+        assert_eq!(imported.warnings, ["the export ends on Tue 2027-01-12 00:00 UTC, so it lacks any later overrides"]);
+    }
+    assert!(read_in(&weekday_export(&[(8, 9, "b")]), "UTC").warnings[1].contains("assumed to count"));
+}
+
+#[test]
+fn a_difference_within_a_shift_or_a_gap_of_pagerduty_is_reported() {
+    let warning = |computed: &[(u8, u8, &str)]| read_in(&weekday_export(computed), "UTC").warnings.remove(1);
+    assert!(warning(&[(4, 8, "a")]).starts_with("PagerDuty has a on call on Tue 2027-01-05"));
+    assert!(warning(&[(4, 5, "a"), (6, 7, "c")]).starts_with("PagerDuty has nobody on call on Tue 2027-01-05"));
+}
+
+#[test]
+fn choosing_a_zone_moves_no_shift_of_an_export_that_names_its_own() {
+    let grafana = json!([
+        {"id": "S1", "type": "calendar", "time_zone": "UTC"},
+        {"schedule": "S1", "type": "single_event", "start": "2027-01-05T09:00:00", "duration": 3600, "users": ["A"]},
+    ]);
+    for export in [weekday_export(&[]), grafana] {
+        let shifts_in = |zone| shifts(&read_in(&export, zone).schedule, "2027-01-04", 14);
+        assert_eq!(shifts_in("Asia/Tokyo"), shifts_in("UTC"));
+    }
 }
 
 /// Imports a daily rotation of three with some fields changed, and further objects.
@@ -101,4 +153,14 @@ fn final_shifts_become_events() {
     let imported = read(&[json!({"results": [shift], "next": "https://example.com/?page=2"})]).expect("it is valid");
     assert_eq!(shifts(&imported.schedule, "2027-01-04", 1), "01-04T00:00 -, 01-04T09:00 b");
     assert!(imported.warnings[0].contains("next page"));
+}
+
+#[test]
+fn an_override_of_grafana_without_users_is_not_lost_silently() {
+    let with = |groups: Value| {
+        let changes = json!({"type": "override", "frequency": null, "users": [], "rolling_users": groups});
+        grafana("calendar", &changes, &[]).expect("it is valid")
+    };
+    assert_eq!(shifts(&with(json!([["A"]])).schedule, "2027-01-04", 1), "01-04T00:00 a");
+    assert!(with(Value::Null).warnings[0].contains("is left out"));
 }

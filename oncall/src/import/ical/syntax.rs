@@ -1,5 +1,7 @@
 //! Splits iCalendar text into components and properties.
 
+use std::collections::BTreeMap;
+
 use crate::Invalid;
 use crate::import::ImportError;
 
@@ -17,7 +19,7 @@ pub(super) struct Component {
 pub(super) struct Property {
     name: String,
     line: usize,
-    parameters: Vec<(String, String)>,
+    parameters: BTreeMap<String, String>,
     pub(super) value: String,
 }
 
@@ -60,7 +62,7 @@ impl Property {
     }
 
     pub(super) fn parameter(&self, name: &str) -> Option<&str> {
-        self.parameters.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
+        self.parameters.get(name).map(String::as_str)
     }
 
     /// Returns the items of a list of dates.

@@ -37,6 +37,9 @@ impl<'c> Zones<'c> {
     }
 
     pub(super) fn find(&mut self, id: &str) -> Result<Found, Invalid> {
+        if id.len() > NAME_BYTES_MAX {
+            return Err(Invalid::Zone(id.to_owned()));
+        }
         if let Some(found) = self.found.get(id) {
             return Ok(found.clone());
         }
@@ -98,6 +101,9 @@ impl<'c> Observance<'c> {
     fn posix_change(&self) -> Option<String> {
         let rule = self.rule.filter(|rule| rule.contains("FREQ=YEARLY"))?;
         let recurrence = Recurrence::read(rule, self.start, &Zone::utc(), &mut 0).ok()?;
+        if recurrence.starts_per_day() > 1 {
+            return None;
+        }
         let from = self.start.max(Wall::of(date(2000, 1, 1))).plus_months(12);
         let from = Wall::of(from.date().first_of_year());
         let changes = recurrence.selected(from..from.plus_months(12 * CYCLE_YEARS)).take(CYCLE_YEARS as usize + 1);
