@@ -339,19 +339,16 @@ impl Plan {
         Timestamp(number.saturating_mul(self.window.span))
     }
 
-    /// Returns when a window counts as complete.
+    /// Returns when a window counts as complete. Outages are left out, because all nodes must agree on when an episode
+    /// is due: a later time would reopen an incident that a person has resolved.
     pub(super) fn end_of_grace(&self, number: i64) -> Timestamp {
-        let usual = Timestamp(self.start(number + 1).0.saturating_add(self.window.grace));
-        self.outage_at(usual).map_or(usual, |outage| outage.recovered_at(self.window.grace))
-    }
-
-    fn outage_at(&self, time: Timestamp) -> Option<Outage> {
-        self.outage.filter(|outage| outage.affects(time, self.window.grace))
+        Timestamp(self.start(number + 1).0.saturating_add(self.window.grace))
     }
 
     /// Returns the last window that has ended, including its grace period.
     fn complete(&self, now: Timestamp) -> i64 {
-        let received_until = self.outage_at(now).map_or(now, |outage| outage.from);
+        let outage = self.outage.filter(|outage| outage.affects(now, self.window.grace));
+        let received_until = outage.map_or(now, |outage| outage.from);
         received_until.0.saturating_sub(self.window.grace).div_euclid(self.window.span) - 1
     }
 

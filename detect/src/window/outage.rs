@@ -13,7 +13,7 @@ pub struct Outage {
 
 impl Outage {
     /// Returns the time by which shippers should have caught up. `grace` is in nanoseconds.
-    pub(super) fn recovered_at(&self, grace: i64) -> Timestamp {
+    fn recovered_at(&self, grace: i64) -> Timestamp {
         Timestamp(self.until.0.saturating_add(grace))
     }
 

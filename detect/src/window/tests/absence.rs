@@ -51,12 +51,19 @@ fn events_that_are_resent_after_an_outage_prevent_the_incident() {
 }
 
 #[test]
-fn a_host_that_stays_silent_is_due_when_the_grace_after_the_last_outage_ends() {
+fn a_host_that_stays_silent_is_reported_when_the_grace_after_the_last_outage_ends() {
     let mut node = Node::new("count < 1");
     node.windows.note_outage(Outage { from: at(50), until: at(160) });
     node.windows.note_outage(Outage { from: at(165), until: at(170) });
     assert_eq!(node.changes(199), []);
-    assert_eq!(node.changes(200)[0].due, at(200));
+    assert_eq!(node.changes(200).len(), 1);
+}
+
+#[test]
+fn a_node_that_was_down_reports_the_same_episode_as_one_that_kept_running() {
+    let mut restarted = Node::new("count < 1");
+    restarted.windows.note_outage(Outage { from: at(50), until: at(160) });
+    assert_eq!(restarted.changes(200), Node::new("count < 1").changes(200));
 }
 
 #[test]
