@@ -16,8 +16,10 @@ pub enum LocalBody {
     Stored(Records),
     /// The block has no body of metrics.
     NoMetrics,
-    /// The body, or the whole block, is not on the disk.
+    /// The body is not on the disk.
     Absent,
+    /// The node does not know the block, so the log ends here as far as it can tell.
+    UnknownBlock,
 }
 
 /// Reads the bodies of metrics on a node's disk.
@@ -49,6 +51,8 @@ pub struct ArchiveSweep<D> {
     log: LogId,
     series: SeriesSweep,
     open: Option<OpenNumbering>,
+    /// The archived bodies before this seq have been added.
+    added_until: u64,
     /// The archived bodies whose records are all erased, and which therefore do not tell their numbering.
     emptied: BTreeSet<u64>,
     orphans: Vec<Orphan>,
@@ -64,11 +68,16 @@ struct OpenNumbering {
 impl<D: LocalBodies> ArchiveSweep<D> {
     pub fn new(query: &Query, log: LogId, disk: D) -> ArchiveSweep<D> {
         let series = SeriesSweep::new(query);
-        ArchiveSweep { disk, log, series, open: None, emptied: BTreeSet::new(), orphans: Vec::new() }
+        ArchiveSweep { disk, log, series, open: None, added_until: 0, emptied: BTreeSet::new(), orphans: Vec::new() }
     }
 
     /// Adds a body of the object that begins at the seq `object_start`.
     pub fn add(&mut self, object_start: u64, seq: u64, records: &Records) -> Result<(), D::Error> {
+        // Objects may overlap, and going back would close the open numbering.
+        if seq < self.added_until {
+            return Ok(());
+        }
+        self.added_until = seq + 1;
         if records.live() == 0 {
             self.emptied.insert(seq);
             return Ok(());
@@ -76,7 +85,7 @@ impl<D: LocalBodies> ArchiveSweep<D> {
         if let Some(first_seq) = numbering_of_body(records)
             && self.open.as_ref().is_none_or(|open| open.first_seq != first_seq)
         {
-            self.read_rest_from_disk()?;
+            self.read_rest_from_disk(first_seq)?;
             self.open = Some(OpenNumbering { first_seq, next_seq: first_seq, orphans: Some(OrphanSweep::new(&[])) });
         }
         // An object has every body of its range, so only earlier ones can have been skipped.
@@ -86,7 +95,7 @@ impl<D: LocalBodies> ArchiveSweep<D> {
     }
 
     pub fn finish(mut self) -> Result<ArchiveMatches, D::Error> {
-        self.read_rest_from_disk()?;
+        self.read_rest_from_disk(u64::MAX)?;
         Ok(ArchiveMatches { ids: self.series.finish().ids, orphans: self.orphans })
     }
 
@@ -95,24 +104,23 @@ impl<D: LocalBodies> ArchiveSweep<D> {
         for seq in open.next_seq..until {
             match (self.read(seq)?, &mut self.open) {
                 (LocalBody::Stored(records), _) => self.take(seq, &records),
-                (LocalBody::Absent, Some(open)) => open.orphans = None,
-                (LocalBody::NoMetrics | LocalBody::Absent, _) => {}
+                (LocalBody::Absent | LocalBody::UnknownBlock, Some(open)) => open.orphans = None,
+                (LocalBody::NoMetrics | LocalBody::Absent | LocalBody::UnknownBlock, _) => {}
             }
         }
         Ok(())
     }
 
-    /// Follows the open numbering on the disk until it ends.
-    fn read_rest_from_disk(&mut self) -> Result<(), D::Error> {
+    /// Follows the open numbering on the disk until it ends, which is at `until` at the latest.
+    fn read_rest_from_disk(&mut self, until: u64) -> Result<(), D::Error> {
         let Some(open) = &self.open else { return Ok(()) };
-        let mut seq = open.next_seq;
-        while self.open.is_some() {
-            match self.read(seq)? {
-                LocalBody::Stored(records) => self.take(seq, &records),
-                LocalBody::NoMetrics => {}
-                LocalBody::Absent => self.open = None,
+        for seq in open.next_seq..until {
+            match (self.read(seq)?, &mut self.open) {
+                (LocalBody::UnknownBlock, _) | (_, None) => break,
+                (LocalBody::Stored(records), _) => self.take(seq, &records),
+                (LocalBody::Absent, Some(open)) => open.orphans = None,
+                (LocalBody::NoMetrics, _) => {}
             }
-            seq += 1;
         }
         Ok(())
     }
@@ -124,10 +132,6 @@ impl<D: LocalBodies> ArchiveSweep<D> {
     /// Sweeps the next body of the open numbering. A body of another numbering closes it.
     fn take(&mut self, seq: u64, records: &Records) {
         let Some(open) = &mut self.open else { return };
-        // Objects may overlap.
-        if seq < open.next_seq {
-            return;
-        }
         let numbering = open.first_seq;
         if numbering_of_body(records).is_some_and(|other| other != numbering) {
             self.open = None;

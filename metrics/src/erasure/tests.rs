@@ -99,7 +99,8 @@ impl LocalBodies for Disk<'_> {
     fn read(&self, _: LogId, seq: u64) -> Result<LocalBody, Self::Error> {
         Ok(match self.log.bodies.get(seq as usize) {
             Some(body) if self.stored & (1 << seq) != 0 => LocalBody::Stored(body.clone()),
-            _ => LocalBody::Absent,
+            Some(_) => LocalBody::Absent,
+            None => LocalBody::UnknownBlock,
         })
     }
 }
@@ -145,4 +146,30 @@ fn exemplars_of_an_erased_definition_are_found_however_the_numbering_is_split() 
         assert_eq!(sweep_archive(&log, archived, !archived), [1, 3], "{archived:05b}");
     }
     assert!(sweep_archive(&log, 0b1110, 0).is_empty(), "without the first body, nobody knows whose they are");
+}
+
+#[test]
+fn a_body_that_is_in_neither_place_does_not_hide_later_ones() {
+    let mut log = Log::new();
+    log.write(&[("anna", 1, 1.0), ("bob", 1, 2.0)]);
+    write_exemplars(&mut log);
+    assert_eq!(sweep_archive(&log, 0b0001, 0b1100), [0, 3]);
+}
+
+#[test]
+fn an_object_within_another_does_not_interrupt_a_numbering() {
+    let mut log = Log::new();
+    log.write(&[("bob", 1, 2.0)]);
+    log.renumber();
+    log.write(&[("anna", 2, 1.0), ("bob", 2, 2.0)]);
+    log.write_exemplar("anna", ("trace_id", "first"));
+    let query = parse("user:=anna", Timestamp(0)).expect("valid");
+    let mut sweep = ArchiveSweep::new(&query, LogId::default(), Disk { log: &log, stored: 0 });
+    for object in [0..2, 0..1, 2..3] {
+        for seq in object.clone() {
+            let Ok(()) = sweep.add(object.start, seq, &log.bodies[seq as usize]);
+        }
+    }
+    let Ok(matches) = sweep.finish();
+    assert_eq!(Vec::from_iter(matches.ids.iter().map(|id| id.seq)), [1, 2]);
 }

@@ -36,9 +36,9 @@ impl LocalBodies for Disk<'_> {
     type Error = StoreError;
 
     fn read(&self, log: LogId, seq: u64) -> Result<LocalBody, StoreError> {
-        let Some(log) = self.0.log_number(&log) else { return Ok(LocalBody::Absent) };
+        let Some(log) = self.0.log_number(&log) else { return Ok(LocalBody::UnknownBlock) };
         let block = BlockRef { log, seq };
-        let Some(signed) = self.0.header(block)? else { return Ok(LocalBody::Absent) };
+        let Some(signed) = self.0.header(block)? else { return Ok(LocalBody::UnknownBlock) };
         if signed.header.body(Class::Metrics).is_none() {
             return Ok(LocalBody::NoMetrics);
         }
