@@ -70,3 +70,16 @@ fn a_gap_is_reported_when_it_is_made_and_by_doctor() {
     oncall(site, &format!("cancel rota {}", added["overrides"][0]["id"].as_str().expect("an id")));
     assert!(doctor().contains("no unexpected gap"));
 }
+
+#[test]
+fn saving_a_file_names_the_overrides_that_it_removes() {
+    let cluster = Cluster::start(1);
+    let site = &cluster.sites[0];
+    let save = || site.put(DOCUMENT, &json!({ "text": ROTA }))["saved"][0]["warnings"].to_string();
+    save();
+    oncall(site, "override rota bo --from 2021-01-01 --to +1d");
+    let added = oncall(site, "override rota bo --to +1d");
+    let id = added["overrides"][0]["id"].as_str().expect("an id");
+    assert!(save().contains(&format!("removes overrides that have not ended ({id})")));
+    assert!(!save().contains("removes overrides"));
+}

@@ -211,6 +211,9 @@ pub struct AccountReport {
     pub user: UserStatus,
     /// Data by topic. Null for secrets and for data that this node cannot read.
     pub data: BTreeMap<String, Value>,
+    /// The shared documents that name the user. Only in a privacy report or an erasure.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A group.

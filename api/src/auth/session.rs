@@ -32,15 +32,14 @@ pub(crate) fn access(backend: &dyn Backend, text: &str, need: Need) -> Result<Ac
     let session = store.verify(text).filter(is_open).ok_or_else(ended)?;
     let directory = store.directory();
     let person = directory.holder(&session).ok_or_else(ended)?;
-    let mut grants = directory.grants(person, &session.groups);
+    let access = access_by(person.id, directory.grants(person, &session.groups), need);
+    Ok(Access { session: Some(session), ..access })
+}
+
+/// Returns the access that a user's grants give on a route that requires `need`.
+pub(crate) fn access_by(person: PersonId, mut grants: Vec<&Grant>, need: Need) -> Access {
     grants.retain(|grant| need.is_met_by(grant.role));
     let nothing = Grant { role: Role::Reader, classes: ClassSet::NONE, filter: String::new() };
     let grant = Grant::union(&grants).unwrap_or(nothing);
-    Ok(Access {
-        token: None,
-        name: caller_name(person.id),
-        role: grant.role,
-        scope: grant.scope(),
-        session: Some(session),
-    })
+    Access { token: None, name: caller_name(person), role: grant.role, scope: grant.scope(), session: None }
 }

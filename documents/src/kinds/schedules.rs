@@ -1,7 +1,10 @@
 //! On-call schedules. They name people, so they are erasable. They need no activation, so an override counts at once.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 use vigil_crdt::control::Role;
+use vigil_model::Timestamp;
 use vigil_oncall::Schedule;
 use vigil_oncall::import::{self, ImportError, Imported, Options};
 
@@ -22,6 +25,22 @@ pub static KIND: Kind = Kind {
 
 fn check(content: &Value) -> Result<(), Problem> {
     Schedule::from_json(content).map(drop).map_err(|error| Problem::of_field(error.field, error))
+}
+
+/// Returns a warning if the content `new` lacks current or future overrides of the content `old`.
+pub fn lost_overrides(old: &Value, new: &Value, now: Timestamp) -> Option<String> {
+    let old = Schedule::from_json(old).ok()?;
+    let new = Schedule::from_json(new).ok()?;
+    let kept: BTreeSet<&str> = new.overrides().iter().map(|exception| exception.id.as_str()).collect();
+    let upcoming = old.overrides().iter().filter(|exception| now < exception.to);
+    let lost: Vec<&str> = upcoming.map(|exception| exception.id.as_str()).filter(|id| !kept.contains(id)).collect();
+    if lost.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "this removes overrides that have not ended ({}); to keep them, roll back and use: vigil oncall import --replace",
+        lost.join(", ")
+    ))
 }
 
 /// Why files do not hold a schedule.

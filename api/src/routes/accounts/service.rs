@@ -282,6 +282,7 @@ impl Accounts {
         AccountReport {
             user: self.status(person.id),
             data: self.store.topics(person.id).into_iter().map(value).collect(),
+            warnings: Vec::new(),
         }
     }
 

@@ -17,6 +17,7 @@ use crate::audit::AuditedAction;
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
 use crate::http::{json_body, reply};
+use crate::routes::documents::mentions;
 
 type Answer = Result<Response, Failure>;
 
@@ -161,6 +162,8 @@ pub(crate) struct ErasedUser {
     id: String,
     /// The ids of the erasure requests.
     requests: Vec<String>,
+    /// The shared documents that still name the user.
+    warnings: Vec<String>,
 }
 
 /// `DELETE /v1/users/{user}`
@@ -170,7 +173,8 @@ pub(super) async fn erase(State(app): State<Arc<App>>, Path(user): Path<String>,
     let person = accounts.find(&user)?;
     let erased = accounts.erase(&person, &format!("the account of user {}", person.id)).await;
     let requests: Vec<String> = act.about(person.id).end(&app, erased).await?.iter().map(ToString::to_string).collect();
-    Ok(reply::json(StatusCode::OK, &ErasedUser { id: person.id.to_string(), requests }))
+    let warnings = mentions::warnings(&app, &person).await;
+    Ok(reply::json(StatusCode::OK, &ErasedUser { id: person.id.to_string(), requests, warnings }))
 }
 
 /// Adds the granted role to an audit event.

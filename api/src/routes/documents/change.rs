@@ -1,5 +1,6 @@
 //! Saves, imports, activates, rolls back and deletes documents, and audits each change.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::extract::{Path, Request, State};
@@ -10,6 +11,7 @@ use vigil_backend::{
     Collection, Credentials, DocumentBackend, DocumentEdit, DocumentImportRequest, DocumentSaveRequest, DocumentSwitch,
     DocumentVersionRequest, DocumentsSaved, FailureKind,
 };
+use vigil_documents::kinds::schedules;
 use vigil_documents::{Entry, Problem, Storage};
 
 use super::{Intent, kind_named, open};
@@ -60,15 +62,36 @@ impl Change {
         let credentials = Credentials::of(&*self.app.backend);
         edits.iter().try_for_each(|edit| credentials.refuse(&format!("{} {}", edit.id, edit.content)))?;
         let first = edits.first().map(|edit| edit.id.clone()).unwrap_or_default();
-        let saved = match self.service.save(self.collection, edits, activate).await {
+        let mut losses = self.losses(&edits).await;
+        let mut saved = match self.service.save(self.collection, edits, activate).await {
             Ok(saved) => saved,
             Err(failure) => return self.record(&first, activate, Err(failure.into())).await,
         };
+        for document in &mut saved {
+            document.warnings.extend(losses.remove(&document.id));
+        }
         let touched = saved.iter().filter(|document| activate || document.changed);
         for ids in crate::audit::joined(touched.map(|document| document.id.as_str())) {
             self.record(&ids, activate, Ok(())).await?;
         }
         Ok(reply::json(StatusCode::OK, &DocumentsSaved { saved }))
+    }
+
+    /// Returns, by id, a warning of the overrides that an edit drops although its author may never have seen them.
+    async fn losses(&self, edits: &[DocumentEdit]) -> BTreeMap<String, String> {
+        let mut losses = BTreeMap::new();
+        if self.collection.kind.name != schedules::KIND.name {
+            return losses;
+        }
+        for edit in edits {
+            if edit.base.is_none()
+                && let Ok(stored) = self.service.get(self.collection, edit.id.clone()).await
+                && let Some(warning) = schedules::lost_overrides(&stored.content, &edit.content, self.app.backend.now())
+            {
+                losses.insert(edit.id.clone(), warning);
+            }
+        }
+        losses
     }
 
     async fn switch(mut self, id: String, switch: DocumentSwitch) -> Result<Response, Failure> {

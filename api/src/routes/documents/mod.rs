@@ -2,6 +2,7 @@
 
 mod change;
 mod inspect;
+pub(crate) mod mentions;
 
 use std::sync::Arc;
 

@@ -8,6 +8,7 @@ use vigil_query::Matcher;
 
 use super::search::Search;
 use crate::app::App;
+use crate::routes::documents::mentions;
 
 /// Returns the accounts whose id, name or e-mail address appears literally in the filter. Only for administrators, and
 /// only without a time range or classes, since accounts have neither.
@@ -37,8 +38,14 @@ pub(super) fn to_erase(app: &App, search: &Search, by: &Access) -> Vec<Person> {
     named(app, search, by).into_iter().filter(|person| matches(person, "user") && !matches(person, "other")).collect()
 }
 
-pub(super) fn reports(app: &App, people: &[Person]) -> Vec<AccountReport> {
-    people.iter().filter_map(|person| Some(app.accounts().ok()?.report(person))).collect()
+pub(super) async fn reports(app: &App, people: &[Person]) -> Vec<AccountReport> {
+    let Ok(accounts) = app.accounts() else { return Vec::new() };
+    let mut reports = Vec::new();
+    for person in people {
+        let warnings = mentions::warnings(app, person).await;
+        reports.push(AccountReport { warnings, ..accounts.report(person) });
+    }
+    reports
 }
 
 fn values(person: &Person) -> [String; 4] {

@@ -42,7 +42,7 @@ pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Resu
     Credentials::of(&*app.backend).refuse(&wanted.reason)?;
     check(&wanted)?;
     let (ids, late, mut found, people) = find(&app, &wanted, &permission, &by).await?;
-    found.accounts = accounts::reports(&app, &people);
+    found.accounts = accounts::reports(&app, &people).await;
     let mut account_requests = Vec::new();
     if !wanted.dry_run {
         for person in &people {

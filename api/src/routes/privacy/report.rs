@@ -48,7 +48,7 @@ pub(super) async fn report(State(app): State<Arc<App>>, request: Request) -> Res
     let requested = SearchParams { filter: &subject, name: "subject", from: &from, to: &to, classes: &classes };
     let search = Search::read(&app, &requested, &permission)?;
     let deadline = Deadline::within(TIME_LIMIT);
-    let accounts = accounts::reports(&app, &accounts::named(&app, &search, &access));
+    let accounts = accounts::reports(&app, &accounts::named(&app, &search, &access)).await;
     let unlisted = search.unlisted(&app, deadline).await?;
     if export {
         act.with("report.export", "true").end(&app, Ok(())).await?;

@@ -3,13 +3,14 @@
 //! A feed is kept in the erasable store, under the user who made it or else under the cluster. So it works on every
 //! node, and ends with the account or token of its maker.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
-use vigil_accounts::{PersonId, personal};
+use vigil_accounts::{ExternalGroup, PersonId, personal};
 use vigil_backend::schedules::{CalendarFeed, CalendarFeedRequest, CalendarFeedsRevoked};
 use vigil_backend::{Access, AccountStore, Collection, DocumentBackend, FailureKind, TokenState};
 use vigil_crdt::control::Role;
@@ -20,8 +21,9 @@ use vigil_oncall::{Schedule, feed, same_person};
 use super::{account, compute, invalid, now, schedule_of};
 use crate::app::App;
 use crate::audit::AuditedAction;
-use crate::auth::access;
+use crate::auth::need::Need;
 use crate::auth::random::random;
+use crate::auth::{access, session};
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
 use crate::http::{json_body, public_url, reply};
@@ -41,6 +43,8 @@ struct Feed {
     secret: String,
     /// The id of the token that made it.
     token: Option<String>,
+    /// The groups that its maker had at the identity provider, which only a session knows.
+    groups: BTreeSet<ExternalGroup>,
 }
 
 /// The control log shows topics, so one has only a hash of the secret.
@@ -80,14 +84,18 @@ impl Feeds {
         named.or_else(own_name).ok_or_else(|| invalid("no_user", "name a person, or sign in"))
     }
 
-    /// Returns whether the account or token that made a feed is still valid.
+    /// Returns whether the account or token that made a feed may still read schedules.
     fn is_backed(&self, app: &App, feed: &Feed) -> bool {
         match &feed.token {
             Some(id) => {
                 app.backend.token_store().tokens().iter().any(|it| it.id == *id && it.state == TokenState::Good)
             }
             None if self.owner == personal::CLUSTER => true,
-            None => self.store.directory().person(&self.owner).is_some_and(|person| person.is_active()),
+            None => {
+                let directory = self.store.directory();
+                let Some(maker) = directory.person(&self.owner).filter(|maker| maker.is_active()) else { return false };
+                !session::access_by(maker.id, directory.grants(maker, &feed.groups), Need::Read).is_limited()
+            }
         }
     }
 }
@@ -98,6 +106,7 @@ pub(super) async fn create(State(app): State<Arc<App>>, request: Request) -> Res
     let audit = AuditedAction::of("oncall.feed.create", &request).without_message();
     let feeds = Feeds::of_caller(&app, access::of(&request))?;
     let token = access::of(&request).token.map(|id| id.to_string());
+    let groups = access::of(&request).session.as_ref().map(|session| session.groups.clone()).unwrap_or_default();
     let calendar_url = public_url::link(&app, &request, CALENDAR_PATH);
     let CalendarFeedRequest { person } = json_body::read(&app, request).await?;
     let person = feeds.person(person)?;
@@ -106,13 +115,17 @@ pub(super) async fn create(State(app): State<Arc<App>>, request: Request) -> Res
     let mut own = feeds.all().await?;
     own.retain(|feed| feed.token == token);
     let secret = match own.iter().find(|feed| same_person(&feed.person, &person)) {
-        Some(feed) => feed.secret.clone(),
+        Some(feed) if feed.groups == groups => feed.secret.clone(),
         None if own.len() >= FEEDS_MAX => {
             let message = format!("a user or token may have at most {FEEDS_MAX} calendar feeds");
             return Err(refusal(FailureKind::Conflict, "too_many", &message, "revoke one first"));
         }
-        None => {
-            let feed = Feed { person: person.clone(), secret: Hash(random()?).to_hex(), token };
+        earlier => {
+            let secret = match earlier {
+                Some(feed) => feed.secret.clone(),
+                None => Hash(random()?).to_hex(),
+            };
+            let feed = Feed { person: person.clone(), secret, token, groups };
             let value = serde_json::json!(feed).to_string().into_bytes();
             let written = feeds.store.write(feeds.owner, vec![(topic_of(&feed.secret), Some(value))]).await;
             audit.end(&app, written.map_err(Failure::Cluster)).await?;

@@ -105,7 +105,7 @@ fn keep_local_changes(content: &mut Value, replaced: &Value) {
     let earlier = replaced["overrides"].as_array().into_iter().flatten();
     overrides.extend(earlier.filter(|item| item["id"].as_str().is_some_and(|id| !in_files.contains(id))).cloned());
     content["overrides"] = overrides.into();
-    for field in ["name", "expect_gaps", "removed"] {
+    for field in ["name", "description", "expect_gaps", "removed"] {
         if content.get(field).is_none() && !replaced[field].is_null() {
             content[field] = replaced[field].clone();
         }

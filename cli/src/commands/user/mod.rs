@@ -5,7 +5,7 @@ mod passwords;
 use std::io::Write;
 
 use clap::{Args, Subcommand};
-use serde_json::json;
+use serde_json::{Value, json};
 use vigil_backend::{AccountReport, GrantStatus, ProfileRequest, RoleRequest, UserRequest, UserState, UserStatus};
 use vigil_client::{Client, Exit, Failure, read_json, read_list, segment};
 use vigil_model::Class;
@@ -14,7 +14,7 @@ use crate::Context;
 use crate::args::template;
 use crate::commands::token;
 use crate::output::table::{Cell, Table};
-use crate::output::{OutputStyle, Paint, print_json, stdout};
+use crate::output::{OutputStyle, Paint, one_line, print_json, print_stderr, stdout};
 use crate::prompt::confirm;
 
 /// Arguments of `vigil user`.
@@ -231,6 +231,9 @@ pub(super) fn report(account: &AccountReport, style: &OutputStyle) -> String {
     for (topic, value) in account.data.iter().filter(|(topic, _)| *topic != vigil_accounts::PROFILE_TOPIC) {
         line(topic, &if value.is_null() { "(not shown)".to_owned() } else { value.to_string() });
     }
+    for warning in &account.warnings {
+        line("warning", warning);
+    }
     table.render(&style.uncut()).0
 }
 
@@ -251,6 +254,10 @@ fn erase(context: &Context, which: &Which, yes: bool) -> Result<Exit, Failure> {
          A company account is created again at the next sign-in, unless it is closed at the provider.",
         user.id
     ));
+    let erased: Value = read_json(&bytes)?;
+    for warning in erased["warnings"].as_array().into_iter().flatten().filter_map(Value::as_str) {
+        print_stderr(&format!("warning: {}", one_line(warning)));
+    }
     Ok(Exit::Ok)
 }
 

@@ -34,6 +34,8 @@ export type Account = {
   /** `local`, or the company's identity provider. */
   provider: string;
   state: UserState;
+  /** The shared documents that name the user. Only in a privacy report or an erasure. */
+  warnings?: string[];
 };
 
 /** `GET /v1/archive` */
@@ -703,6 +705,8 @@ export type ErasedUser = {
   id: string;
   /** The ids of the erasure requests. */
   requests: string[];
+  /** The shared documents that still name the user. */
+  warnings: string[];
 };
 
 /** `POST /v1/privacy/erase`: selects events by id or by filter, or series by a selector. */

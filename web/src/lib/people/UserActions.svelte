@@ -1,6 +1,7 @@
 <!-- The menu of what an administrator can do to an account. -->
 <script lang="ts">
   import { api } from '$lib/api';
+  import type { ErasedUser } from '$lib/api/types';
   import { session } from '$lib/session.svelte';
   import { confirm, Icon, Popover, toast } from '$lib/ui';
   import { tick } from 'svelte';
@@ -12,10 +13,10 @@
   const path = $derived(`/v1/users/${user.id}`);
   const name = $derived(user.name || user.id);
 
-  async function change(action: string, message: string, send: () => Promise<unknown>, done: string) {
+  async function change<T>(action: string, message: string, send: () => Promise<T>, done: (answer: T) => string) {
     const title = `${action} ${name}?`;
     if (!(await confirm({ title, message, action, danger: action !== 'Enable' }))) return;
-    await send().then(() => toast(done), toast.error);
+    await send().then((answer) => toast(done(answer)), toast.error);
     onchanged();
   }
 
@@ -24,22 +25,28 @@
       'Sign out',
       'All their sessions end, on every connected node. They can sign in again.',
       () => api.post(`${path}/logout`),
-      `Signed out ${name}`,
+      () => `Signed out ${name}`,
     );
-  const enable = () => change('Enable', 'They can sign in again.', () => api.post(`${path}/enable`), `Enabled ${name}`);
+  const enable = () =>
+    change(
+      'Enable',
+      'They can sign in again.',
+      () => api.post(`${path}/enable`),
+      () => `Enabled ${name}`,
+    );
   const disable = () =>
     change(
       'Disable',
       'Their sessions end and they cannot sign in until you enable the account. API tokens that they know keep working.',
       () => api.post(`${path}/disable`),
-      `Disabled ${name}`,
+      () => `Disabled ${name}`,
     );
   const erase = () =>
     change(
       'Erase',
       'Their name, email address and credentials are destroyed on every node. This cannot be undone, and it does not keep out somebody whom your identity provider still accepts.',
-      () => api.delete(path),
-      `Erased ${name}`,
+      () => api.delete<ErasedUser>(path),
+      ({ warnings }) => [`Erased ${name}`, ...warnings].join('; '),
     );
 
   const canReset = $derived(user.provider === 'local' && user.state === 'active' && user.id !== session.user?.id);

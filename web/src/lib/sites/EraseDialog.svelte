@@ -86,6 +86,7 @@
     <div><button class="button" type="button" onclick={back}>Change selection</button></div>
     {#each found.accounts ?? [] as account, index (index)}
       <Notice tone="bad">The user account <strong>{account.name}</strong> will be erased too.</Notice>
+      {#each account.warnings ?? [] as warning (warning)}<Notice tone="warn">Note: {warning}.</Notice>{/each}
     {/each}
     {#if found.series?.series}
       {@const { series, samples, samples_of_other_times: otherTimes, unlabelled_values: unlabelled } = found.series}
