@@ -23,6 +23,7 @@ pub struct Counts {
     lag_ms: AtomicI64,
     last: AtomicI64,
     problem: Mutex<Option<Problem>>,
+    unread_paths: Mutex<Option<String>>,
 }
 
 /// The last error of a source.
@@ -74,6 +75,16 @@ impl Counts {
     /// Records an error that is not about an event, such as an unreadable file or a failed handshake.
     pub fn note(&self, reason: &str, sample: &str, at: Timestamp) {
         self.set_problem(reason, sample, !sample.is_empty(), at);
+    }
+
+    /// Records which of the source's paths cannot be read at present, and why.
+    pub fn set_unread_paths(&self, description: Option<String>) {
+        *self.unread_paths.lock().unwrap_or_else(PoisonError::into_inner) = description;
+    }
+
+    /// Returns which paths cannot be read. Unlike the last error, this ends with its cause.
+    pub fn unread_paths(&self) -> Option<String> {
+        self.unread_paths.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     fn set_problem(&self, reason: &str, sample: &str, quotes_input: bool, at: Timestamp) {

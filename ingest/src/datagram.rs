@@ -98,7 +98,7 @@ const BEGINNINGS: [fn(&[u8]) -> bool; 3] =
     [has_priority, |text| text.starts_with(b"CEF:"), |text| text.starts_with(b"LEEF:")];
 
 /// Whether the text starts with `<0>` to `<191>`.
-fn has_priority(text: &[u8]) -> bool {
+pub(crate) fn has_priority(text: &[u8]) -> bool {
     // This runs for every line, so look only as far as a priority can reach.
     let front = &text[..text.len().min("<191>".len())];
     let digits = front.strip_prefix(b"<").and_then(|rest| Some(&rest[..memchr::memchr(b'>', rest)?]));

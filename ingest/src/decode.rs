@@ -5,10 +5,11 @@ use vigil_model::{Class, Timestamp};
 use crate::assumptions::Guesses;
 use crate::detect::{Decision, Detector};
 use crate::event::{EventWriter, Explain};
+use crate::formats::adaptive::Adaptive;
 use crate::formats::{self, Framing, Sink};
 use crate::recode::{Recoder, Utf16};
 use crate::split::without_leading_nuls;
-use crate::{Batch, DecoderConfig, Format, Pipeline, Refusal};
+use crate::{Batch, DecoderConfig, Format, Multiline, Pipeline, Refusal};
 
 /// Decodes one body. The result does not depend on how it is split into chunks.
 pub struct Decoder {
@@ -21,6 +22,8 @@ pub struct Decoder {
     /// Whether a byte other than NUL has arrived.
     begun: bool,
     recoder: Recoder,
+    /// Whether detection goes on after the first lines.
+    keeps_detecting: bool,
 }
 
 enum Body {
@@ -40,7 +43,21 @@ impl Decoder {
         };
         let configured = (decoder_config.format, decoder_config.octets);
         let recoder = if decoder_config.format == Format::Evtx { Recoder::Same } else { Recoder::default() };
-        Decoder { body, writer: EventWriter::new(decoder_config), configured, decision: None, begun: false, recoder }
+        Decoder {
+            body,
+            writer: EventWriter::new(decoder_config),
+            configured,
+            decision: None,
+            begun: false,
+            recoder,
+            keeps_detecting: false,
+        }
+    }
+
+    /// Lets a detected line format change later, for an input that is still being written. The result then depends on
+    /// when bytes arrive. Call this before the format is detected.
+    pub fn keep_detecting(&mut self) {
+        self.keeps_detecting = self.configured == (Format::Detect, false);
     }
 
     /// Creates a decoder for the later rows of a table, which knows the columns from `head`, the start of the input.
@@ -184,6 +201,14 @@ impl Decoder {
         }
     }
 
+    fn detected_framing(&self) -> Box<dyn Framing> {
+        let decoder_config = self.writer.decoder_config();
+        if self.keeps_detecting && Adaptive::reads(decoder_config.format) {
+            return Box::new(Adaptive::new(decoder_config));
+        }
+        formats::open(&DecoderConfig { multiline: Multiline::detected(decoder_config), ..decoder_config.clone() })
+    }
+
     fn decide(&mut self, decision: Decision, now: Timestamp, out: &mut Batch) {
         let refused = decision.refused;
         if self.configured.0 == Format::Log {
@@ -198,7 +223,7 @@ impl Decoder {
             self.body = Body::Refused;
             return;
         }
-        let framed = Body::Framed(formats::open(self.writer.decoder_config()));
+        let framed = Body::Framed(self.detected_framing());
         if let Body::Undecided(detector) = std::mem::replace(&mut self.body, framed) {
             self.take(&detector.into_head(), now, out);
         }

@@ -1,6 +1,5 @@
 //! The draft event that a parser fills with fields and a time.
 
-use jiff::tz::TimeZone;
 use vigil_model::{Reader, Timestamp, Value};
 
 use crate::event::{MESSAGE, PARSE_ERROR};
@@ -8,6 +7,7 @@ use crate::fields::Fields;
 use crate::formats::LineParser;
 use crate::front::front;
 use crate::limits::LINE_BYTES_MAX;
+use crate::time::SourceZone;
 use crate::{Refusal, json};
 
 /// Suffix for a field whose name is taken by a field of the event's container, as in Loki.
@@ -51,7 +51,7 @@ pub(crate) struct Draft<'a> {
     /// The arrival time, used to infer a missing year.
     pub(crate) now: Timestamp,
     /// The zone for times without one.
-    pub(crate) zone: &'a TimeZone,
+    pub(crate) zone: &'a SourceZone,
     /// Parses an embedded message, if the source has a line format.
     pub(crate) parser: Option<Box<dyn LineParser>>,
     /// Whether the line is a directive rather than an event.
@@ -60,7 +60,7 @@ pub(crate) struct Draft<'a> {
 
 impl<'a> Draft<'a> {
     /// Creates an empty draft for a parser of whole lines.
-    pub(crate) fn new(fields: &'a mut Fields, now: Timestamp, zone: &'a TimeZone) -> Draft<'a> {
+    pub(crate) fn new(fields: &'a mut Fields, now: Timestamp, zone: &'a SourceZone) -> Draft<'a> {
         Draft { fields, time: None, now, zone, parser: None, skipped: false }
     }
 }

@@ -18,9 +18,9 @@ use crate::fields::Fields;
 use crate::formats::mixed::Mixed;
 use crate::formats::{self, LineParser};
 use crate::front::front;
-use crate::multiline::Multiline;
 use crate::stage::{Event, StageOutcome};
 use crate::text::text_of;
+use crate::time::SourceZone;
 use crate::watch::Slot;
 use crate::writer::WriteOutcome;
 use crate::{Batch, DecoderConfig, Format, Layout, Refusal, json, time};
@@ -57,6 +57,7 @@ pub(crate) const PARSE_ERROR: &str = "parse_error";
 pub(crate) struct EventWriter {
     fields: Fields,
     decoder_config: DecoderConfig,
+    zone: SourceZone,
     /// The parser, for a line format.
     parser: Option<Box<dyn LineParser>>,
     /// Parses lines that do not match the detected format.
@@ -74,6 +75,8 @@ pub(crate) struct EventWriter {
     /// The number of the current line or element.
     pub(crate) number: u64,
     pub(crate) guesses: Guesses,
+    /// Set when a line does not have the detected format.
+    pub(crate) mismatched: bool,
 }
 
 /// A callback that sees an event after parsing and after each stage.
@@ -110,6 +113,7 @@ impl EventWriter {
         let roles = Roles::of(&decoder_config);
         EventWriter {
             fields,
+            zone: SourceZone::new(decoder_config.zone.clone()),
             decoder_config,
             parser,
             others: None,
@@ -122,6 +126,7 @@ impl EventWriter {
             explain: None,
             number: 0,
             guesses: Guesses::default(),
+            mismatched: false,
         }
     }
 
@@ -130,11 +135,15 @@ impl EventWriter {
         self.explain = Some(explain);
     }
 
+    /// Looks for time, message and level under unusual names, whatever the format.
+    pub(crate) fn find_roles(&mut self) {
+        self.roles.get_or_insert_with(|| Roles::new(&self.decoder_config));
+    }
+
     /// Applies the detected format.
     pub(crate) fn decide(&mut self, format: Format, layout: Layout) {
         self.decoder_config.format = format;
         self.decoder_config.layout = layout;
-        self.decoder_config.multiline = Multiline::detected(&self.decoder_config);
         self.parser = formats::parser(&self.decoder_config);
         self.roles = Roles::of(&self.decoder_config);
         self.others = Some(Box::default());
@@ -198,12 +207,13 @@ impl EventWriter {
         let colourless = decolorize(&exact);
         let text = colourless.as_deref().unwrap_or(&exact);
         self.fields.clear();
-        let zone = &self.decoder_config.zone;
+        let zone = &self.zone;
         let mut draft = Draft::new(&mut self.fields, self.decoder_config.reference_time(now), zone);
         let mut parsed = parser.parse(text, &mut draft);
         if let Err(Mismatch::Form(_)) = &parsed
             && let Some(others) = &mut self.others
         {
+            self.mismatched = true;
             draft.fields.clear();
             draft.time = None;
             if others.any(text, &mut draft) {
@@ -252,7 +262,7 @@ impl EventWriter {
         fill: impl FnOnce(&mut Draft<'_>) -> Result<(), Refusal>,
     ) -> Result<Result<WriteOutcome, Refusal>, Refusal> {
         self.fields.clear();
-        let zone = &self.decoder_config.zone;
+        let zone = &self.zone;
         let parser = self.parser.take();
         let mut draft = Draft { parser, ..Draft::new(&mut self.fields, self.decoder_config.reference_time(now), zone) };
         let filled = fill(&mut draft).map(|()| (draft.time, draft.skipped));
@@ -283,21 +293,20 @@ impl EventWriter {
     fn complete(&mut self, time: Option<Timestamp>, now: Timestamp, out: &mut Batch) -> Result<WriteOutcome, Refusal> {
         let journal = self.fields.watch.value(self.journal.0).is_some();
         // Vigil's own events already use the standard names.
-        let own = self.times.first().is_some_and(|time| self.fields.watch.value(*time).is_some());
+        let own = self.decoder_config.time_field.is_none()
+            && self.times.first().is_some_and(|time| self.fields.watch.value(*time).is_some());
         let mut time = time.or_else(|| self.take_time(now));
         self.move_message();
+        if journal {
+            self.move_journal_message();
+        }
         if !own && let Some(roles) = self.roles.as_mut() {
-            let mut draft = Draft {
-                time,
-                ..Draft::new(&mut self.fields, self.decoder_config.reference_time(now), &self.decoder_config.zone)
-            };
+            let mut draft =
+                Draft { time, ..Draft::new(&mut self.fields, self.decoder_config.reference_time(now), &self.zone) };
             let found = roles.find(&mut draft);
             time = draft.time;
             self.guesses.date_order |= roles.guessed_order;
             found.map_err(|refusal| self.refused(refusal, b"", now))?;
-        }
-        if journal {
-            self.move_journal_message();
         }
         self.finish(time, now, out)
     }
@@ -310,7 +319,7 @@ impl EventWriter {
     fn take_time(&mut self, now: Timestamp) -> Option<Timestamp> {
         let named = self.decoder_config.time_field.is_some();
         let watch = &mut self.fields.watch;
-        let zone = &self.decoder_config.zone;
+        let zone = &self.zone;
         let read = |value: Value<'_>| match (&self.decoder_config.time_form, value) {
             (Some(form), Value::Str(text)) => {
                 time::strftime::read(form, text, self.decoder_config.reference_time(now), zone)
@@ -339,7 +348,7 @@ impl EventWriter {
         let Some(Value::Str(day)) = fields.watch.value(date).filter(|day| is_date(day)) else { return None };
         let clock = text("time").filter(|clock| clock.contains(':'))?;
         let zone = text("timezone").or_else(|| text("tz")).unwrap_or_default();
-        let read = |written: &str| time::any(written, Timestamp(0), &self.decoder_config.zone);
+        let read = |written: &str| time::any(written, Timestamp(0), &self.zone);
         let time = read(&format!("{day} {clock} {zone}")).or_else(|| read(&format!("{day} {clock}")))?;
         self.fields.watch.release(date);
         self.fields.forget("time");
@@ -387,7 +396,10 @@ impl EventWriter {
         self.fields.put_held();
         self.fields.builder.settle();
         let time_assumed = time.is_none();
-        let time = time.unwrap_or(self.decoder_config.reference_time(now));
+        let time = match time {
+            Some(time) => self.zone.settle(time, now),
+            None => self.decoder_config.reference_time(now),
+        };
         let mut event = Event { fields: &mut self.fields.builder, time, time_assumed, now };
         let outcome = match &mut self.explain {
             None => self.decoder_config.pipeline.run(&mut event, self.decoder_config.keyed),

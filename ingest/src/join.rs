@@ -34,6 +34,32 @@ impl Joiner {
             self.flush(each);
             self.begin(number, line);
         }
+        self.push(number, line);
+    }
+
+    /// Whether the rule knows how an event starts, and not only how it continues.
+    pub(crate) fn knows_starts(&self) -> bool {
+        matches!(self.multiline.rule, Rule::Start(_) | Rule::Headed(..) | Rule::Layout(_))
+    }
+
+    /// Like [`Joiner::line`] if the line starts an event; otherwise does nothing and returns `false`. Requires
+    /// [`Joiner::knows_starts`].
+    pub(crate) fn start_event(&mut self, number: u64, line: &[u8], each: impl FnMut(u64, &[u8])) -> bool {
+        if !self.is_start(line) {
+            return false;
+        }
+        self.flush(each);
+        self.begin(number, line);
+        self.push(number, line);
+        true
+    }
+
+    /// Whether the line starts an event. Requires [`Joiner::knows_starts`].
+    pub(crate) fn is_start(&mut self, line: &[u8]) -> bool {
+        !self.matches(line)
+    }
+
+    fn push(&mut self, number: u64, line: &[u8]) {
         self.text.extend_from_slice(line);
         self.lines += 1;
         self.last = number;

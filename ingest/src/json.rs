@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use serde::Deserializer;
-use serde::de::{DeserializeOwned, DeserializeSeed, Error, MapAccess, SeqAccess, Visitor};
+use serde::de::{DeserializeOwned, DeserializeSeed, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use vigil_model::limits::NESTING_MAX;
 use vigil_model::{List, Value};
 
@@ -62,6 +62,12 @@ pub(crate) fn repaired(text: &str) -> Cow<'_, str> {
         Some(quoted) => Cow::Owned(quoted),
         None => whole,
     }
+}
+
+/// Whether the text is one JSON value, in which `NaN` and the infinities count as numbers.
+pub(crate) fn is_valid(text: &str) -> bool {
+    let parses = |text: &str| serde_json::from_str::<IgnoredAny>(text).is_ok();
+    parses(text) || matches!(numbers::quote_non_finite(text), Cow::Owned(quoted) if parses(&quoted))
 }
 
 /// Deserializes a typed value from JSON that may contain lone surrogates.

@@ -9,7 +9,7 @@
 //! - Nested objects become dotted names; for a duplicate name the last value wins. An empty object becomes the text
 //!   `{}`. A list stays a list; an object inside it becomes compact JSON text.
 //! - Integers beyond `i64`, and numbers beyond a double, are stored as text, digit for digit; other numbers are
-//!   doubles.
+//!   doubles. `NaN`, `Infinity` and `-Infinity` become text, too.
 //! - Fields of an event's container (its stream labels, its resource) keep their names; an event field with the same
 //!   name becomes `NAME_extracted`.
 //! - An event too large for a record is kept: its longest values are truncated, as recorded in `truncated` and

@@ -66,7 +66,7 @@ impl Multiline {
         decoder_config.multiline.clone().or(usual)
     }
 
-    fn usual(rule: Rule, format: Format) -> Multiline {
+    pub(crate) fn usual(rule: Rule, format: Format) -> Multiline {
         // Other formats store a long event as plain text.
         let is_any_length = matches!(format, Format::Log | Format::Syslog);
         Multiline { rule, lines: if is_any_length { MULTILINE_LINES_MAX } else { MULTILINE_LINES_USUAL } }

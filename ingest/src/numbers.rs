@@ -1,15 +1,35 @@
 //! Preserves JSON numbers that the parser would round or reject.
 
-/// Quotes every integer beyond 64 bits and every number beyond a double. Returns `None` if there is none.
+use std::borrow::Cow;
+
+use memchr::memmem;
+
+/// Numbers that JSON lacks, as Python and many others write them.
+const NON_FINITE: [&str; 3] = ["NaN", "Infinity", "-Infinity"];
+
+/// Quotes every integer beyond 64 bits and every number beyond a finite double. Returns `None` if there is none.
 pub(crate) fn quote_huge(json: &str) -> Option<String> {
+    quote(json, |token| is_huge(token) || NON_FINITE.contains(&token))
+}
+
+/// Quotes `NaN` and the infinities. Borrows the input if there are none.
+pub(crate) fn quote_non_finite(json: &str) -> Cow<'_, str> {
+    let mentions = |word: &[u8]| memmem::find(json.as_bytes(), word).is_some();
+    if !mentions(b"NaN") && !mentions(b"Infinity") {
+        return Cow::Borrowed(json);
+    }
+    quote(json, |token| NON_FINITE.contains(&token)).map_or(Cow::Borrowed(json), Cow::Owned)
+}
+
+fn quote(json: &str, needs_quotes: fn(&str) -> bool) -> Option<String> {
     let mut quoted = String::with_capacity(json.len() + 16);
     let mut rest = json;
-    while let Some(start) = rest.find(|c: char| c == '"' || c == '-' || c.is_ascii_digit()) {
+    while let Some(start) = rest.find(|c: char| matches!(c, '"' | '-' | 'N' | 'I' | '0'..='9')) {
         let (before, token) = rest.split_at(start);
         let end = token_end(token.as_bytes());
         quoted.push_str(before);
         match &token[..end] {
-            number if is_huge(number) => quoted.extend(["\"", number, "\""]),
+            number if needs_quotes(number) => quoted.extend(["\"", number, "\""]),
             other => quoted.push_str(other),
         }
         rest = &token[end..];
@@ -23,7 +43,7 @@ fn token_end(bytes: &[u8]) -> usize {
     if bytes[0] == b'"' {
         return crate::scan::Scanner::default().advance(bytes).unwrap_or(bytes.len());
     }
-    let is_part = |byte: &u8| matches!(byte, b'+' | b'-' | b'.' | b'e' | b'E' | b'0'..=b'9');
+    let is_part = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'-' | b'.');
     bytes.iter().position(|byte| !is_part(byte)).unwrap_or(bytes.len())
 }
 

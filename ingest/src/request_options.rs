@@ -1,11 +1,11 @@
 //! Per-request ingest options compatible with VictoriaLogs: the time and message fields, and fields to drop or add.
 
-use jiff::tz::TimeZone;
 use vigil_model::{Timestamp, Value};
 use vigil_query::stream::{STREAM_FIELDS, Sent, stream_fields};
 
 use crate::draft::Draft;
 use crate::event::{MESSAGE, PARSE_ERROR, SOURCE};
+use crate::time::SourceZone;
 use crate::{Refusal, time};
 
 /// Options that apply to all events of a request, before labels and stages.
@@ -100,7 +100,7 @@ impl Asked {
 }
 
 /// Parses a time. Returns `Some(None)` for a placeholder and `None` for an invalid value.
-fn read_time(value: Value<'_>, zone: &TimeZone) -> Option<Option<Timestamp>> {
+fn read_time(value: Value<'_>, zone: &SourceZone) -> Option<Option<Timestamp>> {
     match value {
         Value::Null | Value::Int(0) | Value::Str("" | "0" | "-") => Some(None),
         value => time::read(value, true, zone).map(Some),

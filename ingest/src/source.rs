@@ -40,6 +40,8 @@ pub enum InputKind {
     Journald,
     /// Syslog over UDP, TCP and TLS.
     Syslog,
+    /// Syslog with acknowledgements: rsyslog's RELP, over TCP and TLS.
+    Relp,
     /// GELF over UDP and TCP.
     Gelf,
     /// Fluentd's forward protocol.
@@ -52,7 +54,7 @@ pub enum InputKind {
     Stdin,
 }
 
-const INPUT_KINDS: [(&str, InputKind); 16] = [
+const INPUT_KINDS: [(&str, InputKind); 17] = [
     ("ingest", InputKind::Ingest),
     ("loki", InputKind::Loki),
     ("elastic", InputKind::Elastic),
@@ -64,6 +66,7 @@ const INPUT_KINDS: [(&str, InputKind); 16] = [
     ("victoria", InputKind::Victoria),
     ("journald", InputKind::Journald),
     ("syslog", InputKind::Syslog),
+    ("relp", InputKind::Relp),
     ("gelf", InputKind::Gelf),
     ("forward", InputKind::Forward),
     ("socket", InputKind::Socket),
@@ -140,6 +143,8 @@ pub struct Spec {
     pub tls: Option<(String, String)>,
     /// CA certificates for verifying clients (mutual TLS).
     pub client_ca: Option<String>,
+    /// Whether every connection begins with a PROXY protocol header, which names the real sender.
+    pub proxy_protocol: bool,
     /// Glob patterns of the files to read.
     pub paths: Vec<String>,
     /// Whether newly discovered files are read from their end.
@@ -184,7 +189,7 @@ impl Source {
     fn usual(input_kind: InputKind) -> Source {
         let spec = Spec::of(input_kind.name(), input_kind);
         let format = match input_kind {
-            InputKind::Syslog => Format::Syslog,
+            InputKind::Syslog | InputKind::Relp => Format::Syslog,
             InputKind::Gelf => Format::Gelf,
             InputKind::Journald => Format::Journal,
             _ => Format::Detect,
@@ -215,6 +220,7 @@ impl Spec {
             listen: Vec::new(),
             tls: None,
             client_ca: None,
+            proxy_protocol: false,
             paths: Vec::new(),
             from_end: false,
             kubernetes: None,

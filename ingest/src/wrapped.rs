@@ -71,16 +71,25 @@ const FRONT_BYTES_MAX: usize = 16 * 1024;
 const OF_EVENTS: [&str; 9] =
     ["time", "timestamp", "@timestamp", "_time", "ts", "message", "msg", "eventTime", "requestReceivedTimestamp"];
 
-/// Returns the elements of the document's list, or `None` if the document is itself an event.
-pub(crate) fn elements(document: &[u8]) -> Option<Vec<&RawValue>> {
-    let (first, value) = member(document.trim_ascii_start().strip_prefix(b"{")?)?;
-    let may = LISTS.contains(&first)
+/// Whether a document begins like one that wraps a list.
+pub(crate) fn may_wrap(document: &[u8]) -> bool {
+    let Some((first, value)) = first_member(document) else { return false };
+    LISTS.contains(&first)
         || FRONT.contains(&first)
         || is_list(value)
-        || ENVELOPE.contains(&first) && list_start(document).is_some();
-    if !may {
+        || ENVELOPE.contains(&first) && list_start(document).is_some()
+}
+
+fn first_member(document: &[u8]) -> Option<(&str, &[u8])> {
+    member(document.trim_ascii_start().strip_prefix(b"{")?)
+}
+
+/// Returns the elements of the document's list, or `None` if the document is itself an event.
+pub(crate) fn elements(document: &[u8]) -> Option<Vec<&RawValue>> {
+    if !may_wrap(document) {
         return None;
     }
+    let (first, _) = first_member(document)?;
     let members: BTreeMap<Cow<'_, str>, &RawValue> = serde_json::from_slice(document).ok()?;
     if OF_EVENTS.iter().any(|name| members.contains_key(*name)) {
         return None;

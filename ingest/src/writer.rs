@@ -49,6 +49,11 @@ impl Writer {
         self.inner.line(line, now, out)
     }
 
+    /// Looks for the time, message and level of objects under unusual names, too.
+    pub(crate) fn find_roles(&mut self) {
+        self.inner.find_roles();
+    }
+
     /// Stores unparsable input as text, with the reason in `parse_error`.
     pub(crate) fn unparsed(
         &mut self,

@@ -9,6 +9,11 @@ use std::fmt;
 
 pub use options::Options;
 
+/// Parses `true` or `false` in any case, since YAML also has `True` and `TRUE`.
+pub fn parse_flag(text: &str) -> Option<bool> {
+    text.to_ascii_lowercase().parse().ok()
+}
+
 /// A position in a text. Both fields count from 1, the column in characters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Place {

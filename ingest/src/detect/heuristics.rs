@@ -8,7 +8,6 @@
 //! whole and count as one reject; the format `text` stores them anyway. Only `vigil ingest` recognises a tar archive of
 //! text files. Terminal colours are removed, except in `text`.
 
-use jiff::tz::TimeZone;
 use vigil_model::{Timestamp, Value};
 
 use super::Decision;
@@ -16,11 +15,12 @@ use crate::draft::Draft;
 use crate::fields::Fields;
 use crate::formats::defined::Defined;
 use crate::formats::log::Learned;
-use crate::formats::mixed::Mixed;
+use crate::formats::mixed::{Mixed, is_object};
 use crate::formats::{self, LineParser, table};
 use crate::join::Joiner;
 use crate::limits::DETECT_BYTES_MAX;
 use crate::multiline::Multiline;
+use crate::time::SourceZone;
 use crate::time::civil;
 use crate::{DecoderConfig, Format, Layout, Severity};
 
@@ -125,6 +125,20 @@ pub(super) fn judge(
     })
 }
 
+/// Whether a line on its own clearly has the format of this config.
+pub(crate) fn has_format(line: &str, decoder_config: &DecoderConfig, now: Timestamp) -> bool {
+    match decoder_config.format {
+        Format::Lines => true,
+        Format::Ndjson => is_object(line.trim()),
+        Format::Log => !is_object(line.trim()) && decoder_config.layout.begins(line),
+        format => {
+            let parses = Heuristic { format, may: |_| true, is: any };
+            let heuristic = TEXT.iter().chain([&LOGFMT]).find(|it| it.format == format).unwrap_or(&parses);
+            heuristic.counted(&[line.to_owned()], decoder_config, now, least).is_some()
+        }
+    }
+}
+
 /// Magic bytes of binary files that may contain text.
 const SIGNATURES: [(&[u8], &str); 9] = [
     (b"PK\x03\x04", "a zip archive"),
@@ -197,7 +211,7 @@ fn counted_as(format: Defined, lines: &[String], decoder_config: &DecoderConfig,
 fn mixed(lines: &[String], now: Timestamp, enough: usize) -> Option<Decision> {
     let mut parser = Mixed::default();
     let mut fields = Fields::default();
-    let mut is_certain = |line: &&String| parser.certain(line, &mut Draft::new(&mut fields, now, &TimeZone::UTC));
+    let mut is_certain = |line: &&String| parser.certain(line, &mut Draft::new(&mut fields, now, &SourceZone::utc()));
     let read = lines.iter().filter(&mut is_certain).count();
     let why = || format!("{read} of {} lines, of several formats", lines.len());
     (read > 0 && read >= enough).then(|| Decision::new(Format::Mixed, why()))
@@ -296,7 +310,7 @@ impl Heuristic {
         now: Timestamp,
     ) -> bool {
         fields.clear();
-        parser.parse(line, &mut Draft::new(fields, now, &decoder_config.zone)).is_ok()
+        parser.parse(line, &mut Draft::new(fields, now, &SourceZone::new(decoder_config.zone.clone()))).is_ok()
     }
 }
 

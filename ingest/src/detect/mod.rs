@@ -16,8 +16,10 @@ mod sample;
 use vigil_model::Timestamp;
 
 use self::dates::Lookahead;
+pub(crate) use self::heuristics::has_format;
 use self::kind::Kind;
 use self::sample::Sample;
+use crate::formats::mixed::is_object;
 use crate::limits::LINE_BYTES_MAX;
 use crate::{DecoderConfig, Format, Layout, list_start};
 
@@ -47,6 +49,13 @@ impl Decision {
         let decoder_config = DecoderConfig { format: Format::Detect, ..decoder_config };
         let other = Decision::of(head, &decoder_config, now);
         (other.format != than && other.format != Format::Lines).then_some(other)
+    }
+
+    /// Detects the format of lines from the middle of an input.
+    pub(crate) fn of_lines(lines: &[String], decoder_config: &DecoderConfig, now: Timestamp) -> Decision {
+        let are_objects = lines.iter().all(|line| is_object(line.trim()));
+        let otherwise = if are_objects { Format::Ndjson } else { Format::Lines };
+        heuristics::judge(&[], lines, otherwise, decoder_config, now)
     }
 
     /// Detects the format of a whole body.
@@ -128,7 +137,7 @@ impl Detector {
         match &self.stage {
             Stage::Dates(lookahead) => Some(lookahead.decision()),
             Stage::Kind(kind) => kind.has_object().then(|| self.at_end(decoder_config, now)),
-            Stage::Lines(sample) => sample.has_lines().then(|| sample.judge(&self.head, decoder_config, now)),
+            Stage::Lines(sample) => sample.can_be_judged().then(|| sample.judge(&self.head, decoder_config, now)),
         }
     }
 

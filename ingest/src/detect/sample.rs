@@ -3,6 +3,7 @@
 use vigil_model::Timestamp;
 
 use super::{Decision, heuristics};
+use crate::formats::table;
 use crate::limits::{DETECT_BYTES_MAX, DETECT_LINES_MAX};
 use crate::octets::Frames;
 use crate::text::plain;
@@ -57,9 +58,13 @@ impl Sample {
         first
     }
 
-    /// Whether there is a complete line.
-    pub(super) fn has_lines(&self) -> bool {
-        !self.lines.is_empty()
+    /// Whether there is a complete line, other than the header of a table whose rows are still to come.
+    pub(super) fn can_be_judged(&self) -> bool {
+        match self.lines.as_slice() {
+            [] => false,
+            [only] => !table::Layout::is_header(only),
+            _ => true,
+        }
     }
 
     /// Decides from the sampled lines. `head` is all bytes received so far.

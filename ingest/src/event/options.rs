@@ -20,7 +20,7 @@ impl EventWriter {
     ) -> Result<WriteOutcome, Refusal> {
         let read = std::str::from_utf8(bytes).map_err(|error| Refusal::InvalidUtf8(error.valid_up_to()));
         let added = read.and_then(|text| self.read(text)).and_then(|()| {
-            let zone = &self.decoder_config.zone;
+            let zone = &self.zone;
             let mut draft = Draft::new(&mut self.fields, self.decoder_config.reference_time(now), zone);
             then(&mut draft).map(|()| draft.time)
         });
@@ -47,7 +47,7 @@ impl EventWriter {
             return Ok(time);
         };
         let parser = if parses { self.parser.take() } else { None };
-        let draft = Draft::new(&mut self.fields, self.decoder_config.reference_time(now), &self.decoder_config.zone);
+        let draft = Draft::new(&mut self.fields, self.decoder_config.reference_time(now), &self.zone);
         let mut draft = Draft { time, parser, ..draft };
         let done = request_options.apply(&mut draft);
         let time = draft.time;

@@ -15,13 +15,14 @@ use crate::{DecoderConfig, Format, Refusal, Severity, time};
 /// Number of events from which names are learned.
 const EVENTS_LEARNED_FROM: u8 = 16;
 /// Time field names in order of preference, lowercased and without punctuation: `Date (UTC)` is `dateutc`.
-const TIMES: [&str; 38] = [
+const TIMES: [&str; 39] = [
     "time",
     "timestamp",
     "datetime",
     "dateandtime",
     "eventtimestamp",
     "eventtime",
+    "timereported",
     "timegenerated",
     "timecreated",
     "requestreceivedtimestamp",
@@ -56,7 +57,7 @@ const TIMES: [&str; 38] = [
     "creationtime",
 ];
 /// Fallback time field names if none of [`TIMES`] is present. They may mean something else, so the field is kept.
-const LIKELY_TIMES: [&str; 18] = [
+const LIKELY_TIMES: [&str; 23] = [
     "when",
     "startedat",
     "eventdate",
@@ -75,14 +76,24 @@ const LIKELY_TIMES: [&str; 18] = [
     "timereceived",
     "receivedat",
     "servertimestamp",
+    "logtimestamp",
+    "requesttimestamp",
+    "lasttimestamp",
+    "firsttimestamp",
+    "isodate",
 ];
 /// Objects that describe the event itself, so a time in one is likely the event time.
 const ENVELOPES: [&str; 10] =
     ["_source", "event", "metadata", "meta", "id", "header", "record", "data", "fields", "attributes"];
 /// Names of a time-of-day field that goes with a date.
 const TIMES_OF_DAY: [&str; 3] = ["time", "Time", "TIME"];
-const MESSAGES: [&str; 17] = [
+const MESSAGES: [&str; 22] = [
     "Message",
+    "MESSAGE",
+    "@message",
+    "Msg",
+    "formattedMessage",
+    "displayMessage",
     "_source.message",
     "fields.message",
     "@m",
@@ -121,6 +132,11 @@ const LEVELS: [&str; 19] = [
     "pri",
     "s",
 ];
+/// The parts of other names for a level, as in `error_severity`, `PRIORITY` or `logLevelName`. The subjects rule out
+/// such fields as `battery_level`.
+const LEVEL_SUBJECTS: [&str; 8] = ["", "log", "syslog", "error", "event", "message", "msg", "record"];
+const LEVEL_WORDS: [&str; 5] = ["level", "severity", "priority", "sev", "l"];
+const LEVEL_ENDINGS: [&str; 5] = ["", "name", "text", "label", "string"];
 /// Nextcloud numbers its levels from 0. This field identifies its events.
 const COUNTED_BY: &str = "reqId";
 const COUNTED: [Severity; 5] = [Severity::Debug, Severity::Info, Severity::Warn, Severity::Error, Severity::Fatal];
@@ -128,13 +144,16 @@ const COUNTED: [Severity; 5] = [Severity::Debug, Severity::Info, Severity::Warn,
 /// The field names learned so far.
 #[derive(Default)]
 pub(super) struct Roles {
+    /// Whether the config names the time field, and the message field. No other is looked for then.
+    has_time_field: bool,
+    has_message_field: bool,
     events: u8,
     time: Option<String>,
     /// Whether the time field's name is conclusive.
     sure: bool,
     /// Events of one source may have their message under different names.
     messages: Vec<&'static str>,
-    level: Option<&'static str>,
+    level: Option<String>,
     counted: bool,
     /// The order of all-numeric dates, once one was seen.
     order: Option<DateOrder>,
@@ -143,16 +162,22 @@ pub(super) struct Roles {
 }
 
 impl Roles {
-    /// Returns `Some` for formats with sender-defined field names, unless the config names the fields.
+    pub(super) fn new(decoder_config: &DecoderConfig) -> Roles {
+        Roles {
+            has_time_field: decoder_config.time_field.is_some(),
+            has_message_field: decoder_config.message_field.is_some(),
+            ..Roles::default()
+        }
+    }
+
+    /// Returns `Some` for formats with sender-defined field names. A request in the manner of VictoriaLogs gets its
+    /// fields stored as they are.
     pub(super) fn of(decoder_config: &DecoderConfig) -> Option<Roles> {
         let named = matches!(
             decoder_config.format,
             Format::Ndjson | Format::JsonArray | Format::JsonObjects | Format::Csv | Format::Logfmt | Format::Mixed
         );
-        let is_configured = decoder_config.time_field.is_some()
-            || decoder_config.message_field.is_some()
-            || decoder_config.request_options.is_some();
-        (named && !is_configured).then(Roles::default)
+        (named && decoder_config.request_options.is_none()).then(|| Roles::new(decoder_config))
     }
 
     /// Gives an event's message and level their standard names, and sets its time if it has none.
@@ -170,7 +195,7 @@ impl Roles {
         {
             draft.rename(name, MESSAGE)?;
         }
-        if let Some(name) = self.level
+        if let Some(name) = &self.level
             && !draft.has("level")
         {
             let level = draft.fields.value(name).and_then(severity);
@@ -213,19 +238,20 @@ impl Roles {
     fn learn(&mut self, draft: &Draft<'_>) {
         let has = |names: &[&str]| names.iter().any(|name| draft.has(name));
         if !self.sure
+            && !self.has_time_field
             && draft.time.is_none()
             && let Some((rank, name)) = time_name(draft)
         {
             self.time = Some(name);
             self.sure = rank < TIMES.len();
         }
-        if !has(&roles::MESSAGE) {
+        if !self.has_message_field && !has(&roles::MESSAGE) {
             let is_text = |name: &&str| matches!(draft.fields.value(name), Some(Value::Str(_)));
             let found = MESSAGES.into_iter().find(is_text).filter(|name| !self.messages.contains(name));
             self.messages.extend(found);
         }
         if self.level.is_none() && !has(&roles::LEVEL) {
-            self.level = LEVELS.into_iter().find(|name| draft.fields.value(name).and_then(severity).is_some());
+            self.level = level_name(draft).map(str::to_owned);
         }
         self.counted |= draft.has(COUNTED_BY) && matches!(draft.fields.value("level"), Some(Value::Int(0..=4)));
     }
@@ -238,11 +264,33 @@ fn severity(value: Value<'_>) -> Option<Severity> {
     }
 }
 
+/// Returns a name in lower case and without punctuation.
+fn plain_name(name: &str) -> String {
+    name.chars().filter(char::is_ascii_alphanumeric).map(|letter| letter.to_ascii_lowercase()).collect()
+}
+
+/// Returns the field that holds a level and is named like one.
+fn level_name<'d>(draft: &'d Draft<'_>) -> Option<&'d str> {
+    let known = LEVELS.into_iter().find(|name| draft.fields.value(name).and_then(severity).is_some());
+    known.or_else(|| {
+        // A single letter may mean anything.
+        let is_level = |value| matches!(value, Value::Str(word) if word.len() > 1) && severity(value).is_some();
+        let (name, _) = draft.fields.builder.iter().find(|(name, value)| is_level(*value) && is_level_name(name))?;
+        Some(name)
+    })
+}
+
+fn is_level_name(name: &str) -> bool {
+    let name = plain_name(name);
+    let after_subject = LEVEL_SUBJECTS.iter().filter_map(|subject| name.strip_prefix(subject));
+    let mut endings = after_subject.flat_map(|rest| LEVEL_WORDS.iter().filter_map(move |word| rest.strip_prefix(word)));
+    endings.any(|ending| LEVEL_ENDINGS.contains(&ending))
+}
+
 /// Ranks a name as a time field, 0 being best. Ranks from the length of [`TIMES`] on are only likely.
 fn time_rank(name: &str) -> Option<usize> {
     let rank = |name: &str| {
-        let letters = name.chars().filter(char::is_ascii_alphanumeric);
-        let plain: String = letters.map(|letter| letter.to_ascii_lowercase()).collect();
+        let plain = plain_name(name);
         TIMES.iter().chain(&LIKELY_TIMES).position(|known| *known == plain)
     };
     rank(name).or_else(|| {

@@ -1,8 +1,8 @@
 //! Splits a stream into lines, at line breaks or by length prefixes.
 
-use crate::DecoderConfig;
 use crate::octets::Frames;
 use crate::split::{Line, Lines};
+use crate::{DecoderConfig, Format};
 
 pub(super) enum Cutter {
     Lines(Lines),
@@ -12,7 +12,11 @@ pub(super) enum Cutter {
 impl Cutter {
     /// Creates the splitter that the config specifies.
     pub(super) fn new(decoder_config: &DecoderConfig) -> Cutter {
-        if decoder_config.octets { Cutter::Frames(Frames::new(true)) } else { Cutter::Lines(Lines::default()) }
+        match decoder_config.format {
+            _ if !decoder_config.octets => Cutter::Lines(Lines::default()),
+            Format::Syslog => Cutter::Frames(Frames::of_syslog()),
+            _ => Cutter::Frames(Frames::new(true)),
+        }
     }
 
     /// Returns a placeholder for one that is in use.

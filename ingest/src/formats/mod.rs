@@ -4,6 +4,7 @@
 //! implement [`LineParser`].
 
 mod access;
+pub(crate) mod adaptive;
 mod cef;
 mod containers;
 mod custom;
@@ -35,7 +36,7 @@ use crate::draft::{Draft, Mismatch};
 use crate::event::EventWriter;
 use crate::limits::PARSED_LINE_BYTES_MAX;
 use crate::partial_input::Overlong;
-use crate::{Batch, DecoderConfig, Format, Refusal, wrapped};
+use crate::{Batch, DecoderConfig, Format, Refusal, numbers, wrapped};
 
 /// Splits bytes into events and passes each to the sink.
 pub(crate) trait Framing: Send {
@@ -119,7 +120,10 @@ pub(crate) struct Sink<'a> {
 impl Sink<'_> {
     /// Writes one JSON event, or each event of a document that wraps a list of them.
     pub(crate) fn json(&mut self, number: u64, bytes: &[u8]) {
-        if let Some(events) = wrapped::elements(bytes) {
+        if wrapped::may_wrap(bytes)
+            && let Ok(document) = std::str::from_utf8(bytes)
+            && let Some(events) = wrapped::elements(numbers::quote_non_finite(document).as_bytes())
+        {
             return events.into_iter().for_each(|event| self.json(number, event.get().as_bytes()));
         }
         self.writer.number = number;

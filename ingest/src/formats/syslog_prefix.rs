@@ -4,7 +4,7 @@ use super::syslog;
 use crate::draft::Draft;
 use crate::{Refusal, time};
 
-/// Extracts the time and host from the prefix. Anything unrecognized remains only in `event.original`.
+/// Extracts the time and host from the prefix. Anything unrecognized becomes `log.syslog.header`.
 pub(super) fn read(front: &str, draft: &mut Draft<'_>) -> Result<(), Refusal> {
     let mut rest = front.trim_ascii();
     if rest.is_empty() {
@@ -14,12 +14,21 @@ pub(super) fn read(front: &str, draft: &mut Draft<'_>) -> Result<(), Refusal> {
     syslog::put_priority(priority, draft)?;
     // Skip the RFC 5424 version.
     rest = after.strip_prefix("1 ").unwrap_or(after).trim_ascii_start();
-    let Some((found, after)) = time_in_front(rest, draft) else { return Ok(()) };
+    let Some((found, after)) = time_in_front(rest, draft) else { return put_unrecognized(rest, draft) };
     draft.time = Some(found);
+    let after = after.trim_ascii_start();
     match after.split_ascii_whitespace().next() {
-        Some(host) if host != "-" && !host.ends_with(':') => draft.text("host.name", host),
-        _ => Ok(()),
+        Some(host) if host != "-" && !host.ends_with(':') => {
+            draft.text("host.name", host)?;
+            put_unrecognized(&after[host.len()..], draft)
+        }
+        _ => put_unrecognized(after, draft),
     }
+}
+
+fn put_unrecognized(text: &str, draft: &mut Draft<'_>) -> Result<(), Refusal> {
+    let text = text.trim_matches([' ', '-', ':']);
+    if text.is_empty() { Ok(()) } else { draft.text("log.syslog.header", text) }
 }
 
 /// Splits a leading time from the rest of the text.

@@ -6,11 +6,10 @@
 //! individually.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use serde::de::{Error, Visitor};
+use serde::de::{Error, IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use vigil_model::Cause;
 use vigil_model::{Hash, Timestamp};
@@ -105,6 +104,7 @@ pub fn bulk(
     out: &mut Batch,
 ) -> Result<Vec<Item>, Malformed> {
     let actions = actions(body, index)?;
+    writer.find_roles();
     writer.count_bytes(body.len());
     let mut items = Vec::with_capacity(actions.len());
     for action in actions {
@@ -122,6 +122,7 @@ pub fn document(
     now: Timestamp,
     out: &mut Batch,
 ) -> Item {
+    writer.find_roles();
     writer.count_bytes(document.len());
     let index = Some(Arc::from(index));
     let id = id.map(str::to_owned);
@@ -234,15 +235,38 @@ fn action(line: &[u8]) -> Result<(Verb, Metadata<'_>), Cause> {
     if line.len() > LINE_BYTES_MAX {
         return Err(Cause::new(Refusal::TooLong));
     }
-    let object: BTreeMap<Cow<'_, str>, Option<Metadata<'_>>> = serde_json::from_slice(line).map_err(Cause::new)?;
-    let mut members = object.into_iter();
-    match (members.next(), members.next()) {
-        (Some((name, metadata)), None) => {
-            let verb = Verb::of_name(&name);
-            let verb = verb.ok_or_else(|| Cause::new(ActionError::UnknownVerb(name.into_owned())))?;
-            Ok((verb, metadata.unwrap_or_default()))
+    let mut json = serde_json::Deserializer::from_slice(line);
+    let action = json.deserialize_map(ActionVisitor).map_err(Cause::new)?;
+    json.end().map_err(Cause::new)?;
+    action.map_err(Cause::new)
+}
+
+/// Finds the one member of an action line that is a verb. Some clients put their own bookkeeping beside it.
+struct ActionVisitor;
+
+impl<'de> Visitor<'de> for ActionVisitor {
+    type Value = Result<(Verb, Metadata<'de>), ActionError>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a map")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Self::Value, A::Error> {
+        let mut action = Err(ActionError::NotOneAction);
+        let mut verbs = 0_usize;
+        while let Some(name) = members.next_key::<String>()? {
+            if let Some(verb) = Verb::of_name(&name) {
+                let metadata: Option<Metadata<'de>> = members.next_value()?;
+                action = Ok((verb, metadata.unwrap_or_default()));
+                verbs += 1;
+                continue;
+            }
+            members.next_value::<IgnoredAny>()?;
+            if matches!(action, Err(ActionError::NotOneAction)) {
+                action = Err(ActionError::UnknownVerb(name));
+            }
         }
-        _ => Err(Cause::new(ActionError::NotOneAction)),
+        Ok(if verbs > 1 { Err(ActionError::NotOneAction) } else { action })
     }
 }
 

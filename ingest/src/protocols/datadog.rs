@@ -15,7 +15,7 @@ use crate::draft::Draft;
 use crate::event::{MESSAGE, TIME_NAMES};
 use crate::limits::LINE_BYTES_MAX;
 use crate::writer::Writer;
-use crate::{Batch, Refusal};
+use crate::{Batch, Refusal, numbers};
 
 const TAGS: &str = "ddtags";
 /// The field for tags without a name.
@@ -35,6 +35,7 @@ pub fn datadog(
         return Ok(tally);
     }
     let text = String::from_utf8_lossy(body);
+    let text = numbers::quote_non_finite(&text);
     let text = whole(&text)?;
     writer.count_bytes(body.len());
     let mut take = |object: &str| {

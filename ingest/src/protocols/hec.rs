@@ -123,7 +123,12 @@ impl<'b> Events<'b> {
         let text = String::from_utf8_lossy(element);
         let envelope = match self.envelope(&text) {
             Ok(envelope) => envelope,
-            Err(fault) => return self.unread(fault, &text, writer, now, batch),
+            Err(fault) => {
+                return match crate::numbers::quote_non_finite(&text) {
+                    Cow::Owned(quoted) => self.read(quoted.as_bytes(), writer, now, batch),
+                    Cow::Borrowed(_) => self.unread(fault, &text, writer, now, batch),
+                };
+            }
         };
         self.any_read = true;
         self.count += 1;
@@ -386,6 +391,12 @@ mod tests {
             let found = decode(events.join(between).as_bytes()).expect("events");
             assert_eq!((found.lines().count(), found.matches("parse_error").count()), (4_000, 1));
         }
+    }
+
+    #[test]
+    fn numbers_that_json_lacks_are_kept() {
+        let quoted = decode(br#"{"event":{"a":"NaN"}}{"event":{"a":"-Infinity"}}"#).expect("events");
+        assert_eq!(decode(br#"{"event":{"a":NaN}}{"event":{"a":-Infinity}}"#).expect("events"), quoted);
     }
 
     #[test]

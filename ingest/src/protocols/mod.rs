@@ -18,6 +18,7 @@ pub mod hec;
 pub mod loki;
 mod msgpack;
 pub mod otlp;
+pub mod relp;
 pub mod tally;
 mod unread;
 pub mod wire;

@@ -1,6 +1,6 @@
 //! The `kubernetes` setting of a file source.
 
-use vigil_model::tree::{Content, Options};
+use vigil_model::tree::{Content, Options, parse_flag};
 
 use super::InputKind;
 
@@ -24,8 +24,8 @@ impl Kubernetes {
         let node = source.node("kubernetes")?;
         let usual = Kubernetes { labels: true, api: None, service_account: SERVICE_ACCOUNT.to_owned() };
         let kubernetes = match &node.content {
-            Content::Scalar(text) if text == "false" => return None,
-            Content::Scalar(text) if text == "true" => usual,
+            Content::Scalar(text) if parse_flag(text) == Some(false) => return None,
+            Content::Scalar(text) if parse_flag(text) == Some(true) => usual,
             Content::Map(_) => usual.with(Options::of(node, "kubernetes", source.faults())),
             _ => {
                 source

@@ -131,6 +131,7 @@ fn described<'t>(
     spec.listen = listens(input_kind, options);
     spec.tls = certificate(options);
     spec.client_ca = options.text("client_ca").map(|(_, path)| path.to_owned());
+    spec.proxy_protocol = options.flag("proxy_protocol", false);
     spec.paths = options.texts("paths").into_iter().map(|(_, path)| path.to_owned()).collect();
     spec.from_end = options.flag("from_end", false);
     spec.kubernetes = Kubernetes::read(input_kind, options);
@@ -235,16 +236,23 @@ fn certificate(options: &mut Options<'_, '_>) -> Option<(String, String)> {
 /// Validates combinations of settings.
 fn check(spec: &Spec, options: &mut Options<'_, '_>) {
     let at = options.at();
-    let sockets =
-        matches!(spec.input_kind, InputKind::Syslog | InputKind::Gelf | InputKind::Forward | InputKind::Socket);
+    let sockets = matches!(
+        spec.input_kind,
+        InputKind::Syslog | InputKind::Relp | InputKind::Gelf | InputKind::Forward | InputKind::Socket
+    );
     if sockets && spec.listen.is_empty() {
         options.fault(at, "`listen` is missing: the address to listen on, such as udp://0.0.0.0:514");
     }
     if spec.input_kind == InputKind::File && spec.paths.is_empty() {
         options.fault(at, "`paths` is missing: which files are read, such as /var/log/*.log");
     }
-    if spec.input_kind == InputKind::Forward && spec.listen.iter().any(|listen| listen.transport == Transport::Udp) {
-        options.fault(at, "the forward protocol requires tcp or tls");
+    let is_udp = |listen: &Listen| listen.transport == Transport::Udp;
+    if matches!(spec.input_kind, InputKind::Forward | InputKind::Relp) && spec.listen.iter().any(is_udp) {
+        options.fault(at, format_args!("the {} protocol requires tcp or tls", spec.input_kind.name()));
+    }
+    if spec.proxy_protocol && (!sockets || spec.listen.iter().all(is_udp)) {
+        options
+            .fault(at, "`proxy_protocol` applies to tcp and tls of the inputs syslog, relp, gelf, forward and socket");
     }
 }
 
@@ -274,6 +282,15 @@ mod tests {
             ["{a: {input: loki}}", "{a: {door: loki}}", "{a: {input: loki, door: loki}}"].map(faults),
             [0, 0, 1]
         );
+    }
+
+    #[test]
+    fn flags_are_read_in_any_case() {
+        let sources = tree("{loki: {enabled: FALSE}, file: {paths: a, kubernetes: True, pipeline: [{scrub: OFF}]}}");
+        let mut making = StageContext::bare();
+        let read = read_sources(Some(&sources), None, &mut making);
+        assert!(making.faults.is_empty(), "{:?}", making.faults);
+        assert!(!read.at(InputKind::Loki, None).spec.enabled);
     }
 
     #[test]

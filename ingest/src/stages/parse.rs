@@ -17,6 +17,7 @@ use crate::event::{MESSAGE, PARSE_ERROR, SOURCE};
 use crate::fields::Fields;
 use crate::formats::{self, LineParser};
 use crate::stage::{Event, Kind, Stage, StageContext, StageOutcome};
+use crate::time::SourceZone;
 use crate::{DecoderConfig, Format, json};
 use vigil_model::tree::Options;
 
@@ -101,7 +102,7 @@ impl Inner {
             return Ok(json::read_exact(text, &mut self.fields).map(|()| None)?);
         };
         self.fields.clear();
-        let zone = &jiff::tz::TimeZone::UTC;
+        let zone = &SourceZone::utc();
         let mut draft = Draft::new(&mut self.fields, now, zone);
         parser.parse(text, &mut draft)?;
         let time = draft.time;

@@ -5,6 +5,7 @@
 use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
+use super::SourceZone;
 use super::{NANOS, days, offset};
 
 /// A date and a time of day, as written.
@@ -86,8 +87,8 @@ impl Civil {
     }
 
     /// Converts to an instant in `zone`. An ambiguous time resolves to the earlier instant.
-    pub(crate) fn in_zone(&self, zone: &TimeZone) -> Option<Timestamp> {
-        if let Ok(fixed) = zone.to_fixed_offset() {
+    pub(crate) fn in_zone(&self, zone: &SourceZone) -> Option<Timestamp> {
+        if let Ok(fixed) = zone.rules().to_fixed_offset() {
             return self.at_offset(i64::from(fixed.seconds()));
         }
         self.at_offset(0)?;
@@ -101,22 +102,22 @@ impl Civil {
             part(self.second.min(59))?,
             i32::try_from(self.nanos).ok()?,
         );
-        let instant = zone.to_ambiguous_timestamp(civil.ok()?).compatible().ok()?;
+        let instant = zone.instant(civil.ok()?)?;
         i64::try_from(instant.as_nanosecond()).ok().map(Timestamp)
     }
 
     /// Converts to an instant in the timestamp's own zone, or else in the source's.
-    pub(crate) fn at(&self, written: Option<&Zone>, usual: &TimeZone) -> Option<Timestamp> {
+    pub(crate) fn at(&self, written: Option<&Zone>, usual: &SourceZone) -> Option<Timestamp> {
         match written {
             Some(Zone::Offset(east)) => self.at_offset(*east),
-            Some(Zone::Rules(zone)) => self.in_zone(zone),
+            Some(Zone::Rules(rules)) => self.in_zone(&SourceZone::new(rules.clone())),
             None => self.in_zone(usual),
         }
     }
 
     /// Like [`Civil::at`] for a timestamp without a year: picks the latest year that does not put it too far ahead of
     /// its arrival.
-    pub(crate) fn near(&self, now: Timestamp, written: Option<&Zone>, usual: &TimeZone) -> Option<Timestamp> {
+    pub(crate) fn near(&self, now: Timestamp, written: Option<&Zone>, usual: &SourceZone) -> Option<Timestamp> {
         let this_year = 1970 + now.0.div_euclid(NANOS).div_euclid(86_400) * 400 / 146_097;
         (-4..=1).rev().find_map(|later| {
             let time = Civil { year: this_year + later, ..*self }.at(written, usual)?;
@@ -246,7 +247,7 @@ mod tests {
         let now = |text: &str| text.parse::<Timestamp>().expect("a time");
         let at = |month, day, now| {
             let civil = Civil { month, day, ..Civil::default() };
-            civil.near(now, None, &TimeZone::UTC).map(|time| time.to_string())
+            civil.near(now, None, &SourceZone::utc()).map(|time| time.to_string())
         };
         for (month, day, arrival, expected) in [
             (12, 31, "2026-01-01T00:00:05Z", "2025-12-31T00:00:00Z"),
@@ -261,7 +262,7 @@ mod tests {
 
     #[test]
     fn rules_of_a_zone_hold() {
-        let berlin = TimeZone::get("Europe/Berlin").expect("a zone");
+        let berlin = SourceZone::berlin();
         let noon = |month| Civil { year: 2026, month, day: 1, hour: 12, ..Civil::default() };
         let time = |month| noon(month).in_zone(&berlin).map(|time| time.to_string());
         assert_eq!(time(8).as_deref(), Some("2026-08-01T10:00:00Z"));

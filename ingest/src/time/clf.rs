@@ -1,13 +1,13 @@
 //! Parses access log timestamps: `10/Oct/2000:13:55:36 -0700`.
 
-use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
+use super::SourceZone;
 use super::civil::{Civil, month};
 use super::{decimals, offset, two};
 
 /// Parses a timestamp, using `zone` if it has no offset.
-pub(crate) fn read(text: &str, zone: &TimeZone) -> Option<Timestamp> {
+pub(crate) fn read(text: &str, zone: &SourceZone) -> Option<Timestamp> {
     let (head, tail) = text.as_bytes().split_first_chunk::<20>()?;
     if (head[2], head[6], head[11], head[14], head[17]) != (b'/', b'/', b':', b':', b':') {
         return None;
@@ -31,7 +31,7 @@ mod tests {
 
     #[test]
     fn forms() {
-        let read = |text| read(text, &TimeZone::UTC).map(|time| time.to_string());
+        let read = |text| read(text, &SourceZone::utc()).map(|time| time.to_string());
         for (text, expected) in [
             ("10/Oct/2000:13:55:36 -0700", "2000-10-10T20:55:36Z"),
             ("01/Jan/2026:00:00:00 +0530", "2025-12-31T18:30:00Z"),

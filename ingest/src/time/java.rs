@@ -1,9 +1,9 @@
 //! Parses timestamps by a Java `SimpleDateFormat` pattern, as LEEF gives in `devTimeFormat`:
 //! `yyyy-MM-dd'T'HH:mm:ss.SSSZ`.
 
-use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
+use super::SourceZone;
 use super::civil::{self, Civil, Zone};
 use super::{TIME_TEXT_BYTES_MAX, nine_digits};
 
@@ -18,7 +18,7 @@ struct Found {
 
 /// Parses `text` by the pattern `form`. A missing zone defaults to `usual`, and a missing year is inferred from `now`.
 /// Returns `None` if the pattern or the text is invalid.
-pub(crate) fn read(form: &str, text: &str, now: Timestamp, usual: &TimeZone) -> Option<Timestamp> {
+pub(crate) fn read(form: &str, text: &str, now: Timestamp, usual: &SourceZone) -> Option<Timestamp> {
     if form.len() > TIME_TEXT_BYTES_MAX || text.len() > TIME_TEXT_BYTES_MAX {
         return None;
     }
@@ -118,7 +118,7 @@ fn take<'t>((number, _, rest): (i64, &str, &'t str), place: &mut i64) -> &'t str
 }
 
 impl Found {
-    fn time(mut self, now: Timestamp, usual: &TimeZone) -> Option<Timestamp> {
+    fn time(mut self, now: Timestamp, usual: &SourceZone) -> Option<Timestamp> {
         if let Some(afternoon) = self.afternoon {
             let hour = self.civil.hour;
             self.civil.hour = hour % 12 + if afternoon { 12 } else { 0 };
@@ -136,7 +136,7 @@ mod tests {
 
     fn show(form: &str, text: &str) -> Option<String> {
         let now = "2026-11-21T12:00:00Z".parse().expect("a time");
-        read(form, text, now, &TimeZone::UTC).map(|time| time.to_string())
+        read(form, text, now, &SourceZone::utc()).map(|time| time.to_string())
     }
 
     #[test]

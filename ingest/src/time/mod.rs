@@ -4,7 +4,7 @@
 //! 1973, where the previous one would reach the year 5138. A string is such a number, or RFC 3339 with the usual
 //! variations: a space for the `T`, a comma for the decimal point, or no offset for the source's time zone.
 //!
-//! A local time that occurs twice in autumn resolves to the earlier instant. One that is skipped in spring is shifted
+//! A local time that occurs twice in autumn is resolved by [`SourceZone`]. One that is skipped in spring is shifted
 //! forward by the length of the gap (RFC 5545).
 
 pub(crate) mod civil;
@@ -13,11 +13,14 @@ pub(crate) mod java;
 pub(crate) mod month_first;
 pub(crate) mod order;
 pub(crate) mod prefix;
+mod source_zone;
 pub(crate) mod strftime;
 pub(crate) mod year_first;
 
 use jiff::tz::TimeZone;
 use vigil_model::{Timestamp, Value};
+
+pub(crate) use self::source_zone::SourceZone;
 
 /// 1973 in seconds. Smaller numbers are more likely durations or counters than timestamps.
 const PLAUSIBLE_SECONDS_MIN: u64 = 100_000_000;
@@ -42,7 +45,7 @@ pub fn read_zone(name: &str) -> Result<TimeZone, UnknownZone> {
 ///
 /// `named` means that the value is declared to be the timestamp, so small numbers are accepted too. `zone` applies to
 /// strings without a zone.
-pub(crate) fn read(value: Value<'_>, named: bool, zone: &TimeZone) -> Option<Timestamp> {
+pub(crate) fn read(value: Value<'_>, named: bool, zone: &SourceZone) -> Option<Timestamp> {
     match value {
         Value::Int(number) if named || is_plausible(number) => epoch(number, 0),
         Value::Float(number) => float(number, named),
@@ -54,7 +57,7 @@ pub(crate) fn read(value: Value<'_>, named: bool, zone: &TimeZone) -> Option<Tim
 
 /// Parses a timestamp in any supported format. A missing zone defaults to `zone`, and a missing year is inferred from
 /// `now`.
-pub(crate) fn any(text: &str, now: Timestamp, zone: &TimeZone) -> Option<Timestamp> {
+pub(crate) fn any(text: &str, now: Timestamp, zone: &SourceZone) -> Option<Timestamp> {
     let text = text.trim_ascii();
     year_first::read(text, zone)
         .or_else(|| clf::read(text, zone))
@@ -70,7 +73,7 @@ pub(crate) fn read_number(text: &str) -> Option<Timestamp> {
     if text.len() > TIME_TEXT_BYTES_MAX { None } else { number(text, true).or_else(exponent) }
 }
 
-fn read_text(text: &str, zone: &TimeZone) -> Option<Timestamp> {
+fn read_text(text: &str, zone: &SourceZone) -> Option<Timestamp> {
     let text = text.trim_ascii();
     if text.len() > TIME_TEXT_BYTES_MAX {
         return None;
@@ -117,7 +120,7 @@ fn nine_digits(digits: &[u8]) -> i64 {
 }
 
 /// Parses the common forms without allocating: `2026-08-01T12:00:00`, then decimals, then an offset.
-fn rfc3339(text: &[u8], zone: &TimeZone) -> Option<Timestamp> {
+fn rfc3339(text: &[u8], zone: &SourceZone) -> Option<Timestamp> {
     let (head, tail) = text.split_first_chunk::<19>()?;
     let marks = (head[4], head[7], head[13], head[16]) == (b'-', b'-', b':', b':');
     if !marks || !matches!(head[10], b'T' | b't' | b' ' | b'_') {
@@ -142,12 +145,12 @@ fn rfc3339(text: &[u8], zone: &TimeZone) -> Option<Timestamp> {
 /// Returns the zone's offset in seconds east of UTC at the local time `local`, given in seconds since 1970 as if it
 /// were UTC.
 #[inline]
-fn local_offset(local: i64, zone: &TimeZone) -> Option<i64> {
-    if *zone == TimeZone::UTC {
+fn local_offset(local: i64, zone: &SourceZone) -> Option<i64> {
+    if *zone.rules() == TimeZone::UTC {
         return Some(0);
     }
     let civil = jiff::tz::Offset::UTC.to_datetime(jiff::Timestamp::from_second(local).ok()?);
-    let actual = zone.to_ambiguous_timestamp(civil).compatible().ok()?;
+    let actual = zone.instant(civil)?;
     Some(local - actual.as_second())
 }
 
@@ -203,7 +206,7 @@ fn offset(text: &[u8]) -> Option<Option<i64>> {
 }
 
 /// Parses the rarer forms: leap seconds, zone names after an offset, RFC 2822 and bare dates.
-fn by_library(text: &str, zone: &TimeZone) -> Option<Timestamp> {
+fn by_library(text: &str, zone: &SourceZone) -> Option<Timestamp> {
     let parsed = text.parse::<jiff::Timestamp>().ok().or_else(|| rfc2822(text)).or_else(|| civil(text, zone))?;
     i64::try_from(parsed.as_nanosecond()).ok().map(Timestamp)
 }
@@ -212,9 +215,9 @@ fn rfc2822(text: &str) -> Option<jiff::Timestamp> {
     jiff::fmt::rfc2822::parse(text).ok().map(|zoned| zoned.timestamp())
 }
 
-fn civil(text: &str, zone: &TimeZone) -> Option<jiff::Timestamp> {
+fn civil(text: &str, zone: &SourceZone) -> Option<jiff::Timestamp> {
     let civil: jiff::civil::DateTime = text.parse().ok()?;
-    zone.to_ambiguous_timestamp(civil).compatible().ok()
+    zone.instant(civil)
 }
 
 #[cfg(test)]
@@ -224,7 +227,7 @@ mod tests {
     use super::*;
 
     fn text(text: &str) -> Option<String> {
-        read(Value::Str(text), false, &TimeZone::UTC).map(|time| time.to_string())
+        read(Value::Str(text), false, &SourceZone::utc()).map(|time| time.to_string())
     }
 
     #[test]
@@ -261,17 +264,13 @@ mod tests {
 
     #[test]
     fn numbers_by_magnitude() {
-        let read = |value| read(value, false, &TimeZone::UTC).map(|time| time.to_string());
+        let read = |value| read(value, false, &SourceZone::utc()).map(|time| time.to_string());
         assert_eq!(read(Value::Int(1_785_585_600)).as_deref(), Some("2026-08-01T12:00:00Z"));
         assert_eq!(read(Value::Int(1_785_585_600_123)).as_deref(), Some("2026-08-01T12:00:00.123Z"));
         assert_eq!(read(Value::Float(1_785_585_600.1)).as_deref(), Some("2026-08-01T12:00:00.1Z"));
         assert_eq!(read(Value::Float(1_785_585_600_123.25)).as_deref(), Some("2026-08-01T12:00:00.12325Z"));
         assert_eq!((read(Value::Int(250)), read(Value::Float(1e300)), read(Value::Bool(true))), (None, None, None));
-        assert_eq!(super::read(Value::Int(250), true, &TimeZone::UTC), Some(Timestamp(250 * NANOS)));
-    }
-
-    fn berlin() -> TimeZone {
-        TimeZone::get("Europe/Berlin").expect("the zones are compiled in")
+        assert_eq!(super::read(Value::Int(250), true, &SourceZone::utc()), Some(Timestamp(250 * NANOS)));
     }
 
     #[test]
@@ -289,7 +288,7 @@ mod tests {
             ("2026-10-25 02:30:00", "2026-10-25T00:30:00Z"),
             ("2026-10-25 03:30:00", "2026-10-25T02:30:00Z"),
         ] {
-            let read = read(Value::Str(form), false, &berlin()).map(|time| time.to_string());
+            let read = read(Value::Str(form), false, &SourceZone::berlin()).map(|time| time.to_string());
             assert_eq!(read.as_deref(), Some(expected), "{form}");
         }
     }
@@ -297,28 +296,28 @@ mod tests {
     proptest! {
         #[test]
         fn local_times_agree_with_the_library(written in "(19|20)[0-9]{2}-[01][0-9]-[0-3][0-9]T[0-2][0-9]:[0-5][0-9]:[0-5][0-9](\\.[0-9]{1,9})?") {
-            let fast = rfc3339(written.as_bytes(), &berlin());
-            prop_assert_eq!(fast, by_library(&written, &berlin()), "{}", written);
+            let fast = rfc3339(written.as_bytes(), &SourceZone::berlin());
+            prop_assert_eq!(fast, by_library(&written, &SourceZone::berlin()), "{}", written);
         }
 
         #[test]
         fn formatted_times_round_trip(nanos: i64) {
             let written = Timestamp(nanos).to_string();
-            prop_assert_eq!(rfc3339(written.as_bytes(), &TimeZone::UTC), Some(Timestamp(nanos)), "{}", written);
+            prop_assert_eq!(rfc3339(written.as_bytes(), &SourceZone::utc()), Some(Timestamp(nanos)), "{}", written);
         }
 
         #[test]
         fn the_fast_path_agrees_with_the_library(written in "(19|20)[0-9]{2}-[01][0-9]-[0-3][0-9]T[0-2][0-9]:[0-5][0-9]:[0-5][0-9](\\.[0-9]{1,9})?(Z|[+-][01][0-9]:[0-5][0-9])") {
-            if let Some(time) = rfc3339(written.as_bytes(), &TimeZone::UTC) {
-                prop_assert_eq!(by_library(&written, &TimeZone::UTC), Some(time));
+            if let Some(time) = rfc3339(written.as_bytes(), &SourceZone::utc()) {
+                prop_assert_eq!(by_library(&written, &SourceZone::utc()), Some(time));
             } else {
-                prop_assert_eq!(by_library(&written, &TimeZone::UTC), None);
+                prop_assert_eq!(by_library(&written, &SourceZone::utc()), None);
             }
         }
 
         #[test]
         fn no_text_causes_a_panic(text in ".{0,40}", head in "[0-9-]{4,10}") {
-            for zone in [TimeZone::UTC, berlin()] {
+            for zone in [SourceZone::utc(), SourceZone::berlin()] {
                 read_text(&text, &zone);
                 read_text(&format!("{head}{text}"), &zone);
             }

@@ -1,14 +1,14 @@
 //! Parses syslog, CEF and Apache timestamps: `Nov 21 2026 10:00:00.123 CET`. A weekday may come first, and the year may
 //! precede the time, follow it or be missing.
 
-use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
+use super::SourceZone;
 use super::civil::{Civil, month, zone};
 use super::{TIME_TEXT_BYTES_MAX, decimals, two};
 
 /// Parses a timestamp. A missing zone defaults to `usual`, and a missing year is inferred from `now`.
-pub(crate) fn read(text: &str, now: Timestamp, usual: &TimeZone) -> Option<Timestamp> {
+pub(crate) fn read(text: &str, now: Timestamp, usual: &SourceZone) -> Option<Timestamp> {
     if text.len() > TIME_TEXT_BYTES_MAX {
         return None;
     }
@@ -69,7 +69,7 @@ mod tests {
     #[test]
     fn forms() {
         let now: Timestamp = "2026-11-21T12:00:00Z".parse().expect("a time");
-        let read = |text| read(text, now, &TimeZone::UTC).map(|time| time.to_string());
+        let read = |text| read(text, now, &SourceZone::utc()).map(|time| time.to_string());
         for (text, expected) in [
             ("Nov 21 2026 10:00:00", "2026-11-21T10:00:00Z"),
             ("Nov 21 2026 10:00:00.123 CET", "2026-11-21T09:00:00.123Z"),

@@ -3,10 +3,10 @@
 //! Logs and tables are read ahead for up to 1 MiB or two seconds. Without evidence the month comes first; a later date
 //! that proves the other order switches it from there on.
 
-use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
 use super::NANOS;
+use super::SourceZone;
 use super::prefix::{Clock, DateOrder};
 
 /// Maximum number of bytes buffered while all dates are ambiguous.
@@ -38,7 +38,7 @@ impl Evidence {
             return None;
         }
         let reads = |order| {
-            let clock = Clock { now: Timestamp(0), zone: &TimeZone::UTC, order };
+            let clock = Clock { now: Timestamp(0), zone: &SourceZone::utc(), order };
             clock.read(text).is_some() || clock.read_whole(text).is_some()
         };
         match (reads(DateOrder::Month), reads(DateOrder::Day)) {
@@ -52,7 +52,7 @@ impl Evidence {
     /// Examines the first timestamp near the start of a line. Later ones belong to the message.
     pub(crate) fn in_line(line: &str) -> Option<Evidence> {
         let bytes = line.as_bytes();
-        let clock = Clock { now: Timestamp(0), zone: &TimeZone::UTC, order: DateOrder::default() };
+        let clock = Clock { now: Timestamp(0), zone: &SourceZone::utc(), order: DateOrder::default() };
         let begins_word =
             |at: &usize| bytes[*at].is_ascii_alphanumeric() && (*at == 0 || !bytes[at - 1].is_ascii_alphanumeric());
         for at in (0..bytes.len().min(FRONT_BYTES_MAX)).filter(begins_word) {

@@ -9,9 +9,9 @@
 //!
 //! The order within an all-numeric date may have to be inferred from other lines: [`DateOrder::of`].
 
-use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
+use super::SourceZone;
 use super::civil::{self, Civil, Zone};
 use super::{NANOS, nine_digits, two};
 
@@ -39,7 +39,7 @@ pub(crate) struct Clock<'a> {
     /// Arrival time of the line, used to infer a missing year.
     pub(crate) now: Timestamp,
     /// Default zone for timestamps without one.
-    pub(crate) zone: &'a TimeZone,
+    pub(crate) zone: &'a SourceZone,
     pub(crate) order: DateOrder,
 }
 
@@ -84,7 +84,7 @@ impl Clock<'_> {
         let ahead = self.now.0.saturating_add(MINUTES_AHEAD_MAX * 60 * NANOS);
         [1, 0, -1].into_iter().find_map(|later| {
             let day = jiff::Timestamp::from_second(self.now.0.div_euclid(NANOS) + later * 86_400).ok()?;
-            let day = self.zone.to_datetime(day).date();
+            let day = self.zone.rules().to_datetime(day).date();
             let year = i64::from(day.year());
             let month = i64::from(day.month());
             let day = i64::from(day.day());
@@ -152,7 +152,7 @@ impl DateOrder {
     /// together, then a recent year. The flag is `false` if day and month might still be swapped.
     pub(crate) fn of<'t>(texts: impl Iterator<Item = &'t str> + Clone, now: Timestamp) -> (DateOrder, bool) {
         let mut orders = [DateOrder::Month, DateOrder::Day, DateOrder::Year].map(|order| {
-            let clock = Clock { now, zone: &TimeZone::UTC, order };
+            let clock = Clock { now, zone: &SourceZone::utc(), order };
             let times = texts
                 .clone()
                 .filter_map(|text| clock.read(text).map(|(time, _)| time).or_else(|| clock.read_whole(text)));
@@ -458,7 +458,7 @@ mod tests {
 
     fn read(text: &str, order: DateOrder) -> Option<(String, &str)> {
         let now = "2026-11-21T12:00:00Z".parse().expect("a time");
-        let clock = Clock { now, zone: &TimeZone::UTC, order };
+        let clock = Clock { now, zone: &SourceZone::utc(), order };
         clock.read(text).map(|(time, rest)| (time.to_string(), rest))
     }
 
@@ -522,10 +522,10 @@ mod tests {
     #[test]
     fn a_time_of_day_is_the_last_one() {
         let now = "2026-11-21T12:00:00Z".parse().expect("a time");
-        let berlin = TimeZone::get("Europe/Berlin").expect("a zone");
+        let berlin = SourceZone::berlin();
         for (zone, hour, expected) in [
-            (&TimeZone::UTC, 11, "2026-11-21T11:00:00Z"),
-            (&TimeZone::UTC, 13, "2026-11-20T13:00:00Z"),
+            (&SourceZone::utc(), 11, "2026-11-21T11:00:00Z"),
+            (&SourceZone::utc(), 13, "2026-11-20T13:00:00Z"),
             (&berlin, 13, "2026-11-21T12:00:00Z"),
             (&berlin, 0, "2026-11-20T23:00:00Z"),
         ] {

@@ -4,10 +4,11 @@ use jiff::fmt::strtime::BrokenDownTime;
 use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
+use super::SourceZone;
 use super::civil::Civil;
 
 /// Parses `text` by a strftime format. A missing zone defaults to `zone`, and a missing year is inferred from `now`.
-pub(crate) fn read(form: &str, text: &str, now: Timestamp, zone: &TimeZone) -> Option<Timestamp> {
+pub(crate) fn read(form: &str, text: &str, now: Timestamp, zone: &SourceZone) -> Option<Timestamp> {
     let parsed = BrokenDownTime::parse(form, text.trim_ascii()).ok()?;
     if let Ok(instant) = parsed.to_timestamp() {
         return i64::try_from(instant.as_nanosecond()).ok().map(Timestamp);
@@ -43,7 +44,7 @@ mod tests {
     #[test]
     fn forms() {
         let now: Timestamp = "2026-11-21T12:00:00Z".parse().expect("a time");
-        let read = |form, text| read(form, text, now, &TimeZone::UTC).map(|time| time.to_string());
+        let read = |form, text| read(form, text, now, &SourceZone::utc()).map(|time| time.to_string());
         for (form, text, expected) in [
             ("%d/%b/%Y %H:%M:%S", "21/Nov/2026 10:00:00", "2026-11-21T10:00:00Z"),
             ("%Y%m%d-%H%M%S%.f %z", "20261121-100000.25 +0200", "2026-11-21T08:00:00.25Z"),

@@ -1,13 +1,13 @@
 //! Parses year-first timestamps, usually in the host's local zone: `2026-11-21 10:00:00.123`, `2026/11/21 10:00:00`.
 
-use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
+use super::SourceZone;
 use super::civil::{Civil, zone};
 use super::{decimals, two};
 
 /// Parses a timestamp, using `usual` if it has no zone.
-pub(crate) fn read(text: &str, usual: &TimeZone) -> Option<Timestamp> {
+pub(crate) fn read(text: &str, usual: &SourceZone) -> Option<Timestamp> {
     let (head, tail) = text.as_bytes().split_first_chunk::<19>()?;
     let marks = head[4] == head[7] && matches!(head[4], b'-' | b'/') && (head[13], head[16]) == (b':', b':');
     if !marks || !matches!(head[10], b' ' | b'T') {
@@ -35,7 +35,7 @@ mod tests {
 
     #[test]
     fn forms() {
-        let berlin = TimeZone::get("Europe/Berlin").expect("a zone");
+        let berlin = SourceZone::berlin();
         let read = |text| read(text, &berlin).map(|time| time.to_string());
         for (text, expected) in [
             ("2026-11-21 10:00:00", "2026-11-21T09:00:00Z"),

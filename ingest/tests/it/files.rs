@@ -8,7 +8,7 @@ use crate::{decode_at, decoder_config};
 /// Late December 2026, so that no date in that year is ruled out as being in the future.
 const NOW: Timestamp = Timestamp(1_798_000_000_000_000_000);
 
-fn events(format: Format, body: &str) -> Vec<String> {
+pub(crate) fn events(format: Format, body: &str) -> Vec<String> {
     let outcome = decode_at(&decoder_config(format), &[body.as_bytes()], NOW);
     assert!(outcome == decode_at(&decoder_config(format), &body.as_bytes().chunks(7).collect::<Vec<_>>(), NOW));
     let shown = |record: &Record<'_>| {
@@ -19,7 +19,7 @@ fn events(format: Format, body: &str) -> Vec<String> {
 }
 
 /// Asserts that there is one event per expectation, containing each of its words.
-fn check(format: Format, body: &str, expected: &[&str]) {
+pub(crate) fn check(format: Format, body: &str, expected: &[&str]) {
     let events = events(format, body);
     assert_eq!(events.len(), expected.len(), "{events:?}");
     for (event, words) in events.iter().zip(expected) {

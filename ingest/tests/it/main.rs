@@ -11,13 +11,16 @@ mod gelf;
 mod journal;
 mod kept;
 mod line_formats;
+mod live;
 mod multiline;
+mod ordinary;
 mod protocols;
 mod rejects;
 mod round_trip;
 mod scrub;
 mod settings;
 mod syslog;
+mod traits;
 mod windows_xml;
 
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Pipeline};

@@ -64,7 +64,7 @@ fn headers_of_files_and_messages_with_a_form_of_their_own() {
             2026-01-01T22:14:15Z host.name="web1" level="error" ~facility.name="auth" ~priority=35 ~severity.name="err" message="failure for ana" process.name="sshd" process.pid=7
             2026-01-01T22:14:15Z level="warn" ~facility.name="daemon" ~priority=28 ~severity.name="warning" message="no servers" process.name="dnsmasq" process.pid=7
             2026-01-01T22:14:15Z host.name="router" level="info" ~facility.name="user" ~priority=14 ~severity.name="info" message="up" process.name="kernel"
-            2026-01-01T22:14:15Z host.name="kdc" message="AS_REQ" process.name="krb5kdc" process.pid=7
+            2026-01-01T22:14:15Z host.name="kdc" level="info" log.level="info" message="AS_REQ" process.name="krb5kdc" process.pid=7
             2026-01-01T22:14:15Z host.name="web1" level="error" msg="no money" order.id=5 process.name="shop" process.pid=7
             2026-01-01T22:14:15Z host.name="web1" http.request.method="GET" http.response.body.bytes=5 http.response.status_code=200 http.version="1.1" message="192.0.2.7 - - [01/Jan/2026:22:14:14 +0000] \"GET /a HTTP/1.1\" 200 5" process.name="nginx" source.ip="192.0.2.7" url.original="/a" url.path="/a"
             2026-01-01T22:14:15Z host.name="ldap" message="conn=1 fd=2 ACCEPT from IP=192.0.2.7:1 (IP=0.0.0.0:636)" process.name="slapd" process.pid=7

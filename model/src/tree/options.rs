@@ -109,7 +109,8 @@ impl<'t, 'f> Options<'t, 'f> {
 
     /// Takes `true` or `false`, defaulting to `usual`.
     pub fn flag(&mut self, key: &'static str, usual: bool) -> bool {
-        self.read(key, |text| text.parse().map_err(|_| format!("`{text}` is not true or false"))).unwrap_or(usual)
+        self.read(key, |text| super::parse_flag(text).ok_or_else(|| format!("`{text}` is not true or false")))
+            .unwrap_or(usual)
     }
 
     /// Takes an integer within bounds.

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use vigil_api::{Network, PublicUrl};
+use vigil_model::tree::parse_flag;
 use vigil_model::units::{duration_text, parse_duration, parse_size, size_text};
 
 use super::list_value;
@@ -117,7 +118,7 @@ impl Kind {
             Kind::Networks(most) => list_value::read(text, &["none"], most, |item| {
                 item.parse::<Network>().map(|_| item.into()).map_err(ValueError::unparsable)
             }),
-            Kind::Flag => text.parse().map(Value::Flag).map_err(|_| self.mismatch(text)),
+            Kind::Flag => parse_flag(text).map(Value::Flag).ok_or_else(|| self.mismatch(text)),
             Kind::Word(words) if words.contains(&text) => Ok(Value::Text(text.into())),
             Kind::Word(words) => {
                 Err(ValueError::UnknownWord { text: text.to_owned(), expected: self.expected(), words })

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use vigil_model::tree::{Content, Entry, Node};
+use vigil_model::tree::{Content, Entry, Node, parse_flag};
 use vigil_model::units::{parse_duration, parse_size};
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
@@ -58,7 +58,8 @@ impl Reader {
                     rules.grace = self.text(&entry).and_then(|text| self.read(&entry, parse_duration(&text)))
                 }
                 ("dry_run", _) => {
-                    let flag = |text: String| text.parse().map_err(|_| ValueError::mismatch(&text, "true or false"));
+                    let flag =
+                        |text: String| parse_flag(&text).ok_or_else(|| ValueError::mismatch(&text, "true or false"));
                     rules.dry_run =
                         self.text(&entry).and_then(|text| self.read(&entry, flag(text))).unwrap_or_default();
                 }

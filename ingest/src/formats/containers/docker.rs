@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::fmt;
 
-use jiff::tz::TimeZone;
 use serde::Deserializer;
 use serde::de::{Error, MapAccess, Visitor};
 use serde_json::Value as Json;
@@ -12,6 +11,7 @@ use vigil_model::Value;
 use super::{Head, Part};
 use crate::draft::Mismatch;
 use crate::time;
+use crate::time::SourceZone;
 
 /// Parses one line of a file, keeping members that Docker adds by configuration (`attrs`).
 pub(super) fn read(line: &str) -> Result<Part<'_>, Mismatch> {
@@ -19,7 +19,7 @@ pub(super) fn read(line: &str) -> Result<Part<'_>, Mismatch> {
     let read = json.deserialize_map(Members).and_then(|members| json.end().map(|()| members));
     let (log, stream, time, mut others) = read.map_err(|error| Mismatch::Form(error.to_string()))?;
     let log = log.ok_or("no text `log`")?;
-    let read_time = time.as_deref().and_then(|time| time::read(Value::Str(time), false, &TimeZone::UTC));
+    let read_time = time.as_deref().and_then(|time| time::read(Value::Str(time), false, &SourceZone::utc()));
     if read_time.is_none()
         && let Some(unread) = time
     {

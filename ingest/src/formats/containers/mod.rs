@@ -13,7 +13,6 @@ mod docker;
 
 use std::borrow::Cow;
 
-use serde::de::IgnoredAny;
 use vigil_model::Timestamp;
 
 use super::cut::Cutter;
@@ -301,5 +300,5 @@ fn put(draft: &mut Draft<'_>, stream: &str, head: &Head, text: &str, why: Option
 /// Whether the text is exactly one JSON object.
 fn is_object(text: &str) -> bool {
     let inner = text.trim_ascii();
-    inner.starts_with('{') && inner.ends_with('}') && serde_json::from_str::<IgnoredAny>(inner).is_ok()
+    inner.starts_with('{') && inner.ends_with('}') && crate::json::is_valid(inner)
 }

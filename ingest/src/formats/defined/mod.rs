@@ -16,7 +16,6 @@ mod user_defined;
 
 use std::sync::{Arc, OnceLock};
 
-use jiff::tz::TimeZone;
 use regex::Regex;
 use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 use vigil_model::{Timestamp, Value, roles};
@@ -31,6 +30,7 @@ use super::{LineParser, custom, logfmt};
 use crate::draft::{Draft, Mismatch};
 use crate::event::{MESSAGE, SOURCE, SOURCE_EXTRACTED};
 use crate::fields::Fields;
+use crate::time::SourceZone;
 use crate::{Pattern, Severity, json, time};
 
 /// How one format is detected and parsed.
@@ -91,7 +91,7 @@ impl Defined {
     /// Returns a format that parses some of these messages of a log, if any.
     pub(super) fn of_messages(messages: &[&str], now: Timestamp) -> Option<Defined> {
         let mut fields = Fields::default();
-        let zone = TimeZone::UTC;
+        let zone = SourceZone::utc();
         Defined::all().filter(|format| format.definition().own_file).find(|format| {
             let mut parser = None;
             messages.iter().filter(|message| format.may_have(message)).any(|message| {
@@ -361,7 +361,7 @@ mod tests {
     #[test]
     fn every_definition_reads_its_samples() {
         let now = "2026-11-21T12:00:00Z".parse().expect("a time");
-        let zone = TimeZone::UTC;
+        let zone = SourceZone::utc();
         for n in 0..ALL {
             let format = Defined(n as u8);
             let definition = format.definition();

@@ -1,12 +1,12 @@
 //! Learns the line layout of a log from its first lines.
 
-use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
 use super::head::{Head, Scan};
 use super::words::{after_group, after_words, level_after, level_among, level_in, level_with_mark};
 use crate::formats::defined::Defined;
 use crate::formats::mixed::is_event;
+use crate::time::SourceZone;
 use crate::time::order::Evidence;
 use crate::time::prefix::{Clock, DateOrder, time_of_day};
 use crate::traces::Traces;
@@ -97,14 +97,14 @@ impl Layout {
 
     /// Returns what a line's timestamp shows about the order of day and month.
     pub(crate) fn evidence(&self, line: &str) -> Option<Evidence> {
-        let zone = TimeZone::UTC;
+        let zone = SourceZone::utc();
         let clock = |order| Clock { now: Timestamp(0), zone: &zone, order };
         let is_timed = |order| self.head(line, &clock(order)).is_some_and(|head| head.time.is_some());
         Evidence::in_line(line).filter(|found| self.lead != Lead::TimeOfDay && is_timed(self.order.after(Some(*found))))
     }
 
     fn begins_in_order(&self, line: &str) -> bool {
-        let clock = Clock { now: Timestamp(0), zone: &TimeZone::UTC, order: self.order };
+        let clock = Clock { now: Timestamp(0), zone: &SourceZone::utc(), order: self.order };
         match self.lead {
             Lead::Any => LEADS.into_iter().any(|lead| Layout { lead, ..*self }.begins_in_order(line)),
             Lead::Time => clock.read(opened(line)).is_some(),
@@ -175,7 +175,7 @@ impl Counted {
 fn learn(lead: Lead, lines: &[String], now: Timestamp, enough: fn(&Counted) -> bool) -> Option<Learned> {
     let (order, certain) = date_order(lead, lines, now);
     let layout = Layout { lead, order, ..Layout::default() };
-    let clock = Clock { now, zone: &TimeZone::UTC, order };
+    let clock = Clock { now, zone: &SourceZone::utc(), order };
     let is_levelled = |line: &&String| layout.head(line, &clock).is_some_and(|head| !head.level.is_empty());
     let mut heads = Vec::new();
     let mut traces = Traces::default();

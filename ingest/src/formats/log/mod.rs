@@ -4,8 +4,9 @@
 //! |---|---|
 //! | time of the event | the timestamp; a bare time of day is its last occurrence before arrival |
 //! | `level`, `log.level` | the level, normalized and as written |
-//! | `process.pid`, `process.thread.name`, `log.logger`, `log.origin.file.name`, `log.origin.file.line` | header elements, if their form identifies them |
-//! | `tags` | a bracketed word of unknown meaning |
+//! | `process.name`, `process.pid`, `process.thread.name`, `log.logger`, `log.origin.file.name`, `log.origin.file.line`, `log.origin.function` | header elements, if their form identifies them |
+//! | `log.timestamp` | a second timestamp, as written |
+//! | `tags` | header elements of unknown meaning |
 //! | `message` | the rest, with its continuation lines |
 //!
 //! Trailing `key=value` pairs or a JSON object on the first line also become fields. Anything not recognized with
@@ -13,13 +14,17 @@
 
 mod head;
 mod layout;
+mod marked;
 mod words;
+
+use std::borrow::Cow;
 
 use vigil_model::Value;
 
 use self::head::Head;
 pub use self::layout::Layout;
 pub(crate) use self::layout::Learned;
+use self::marked::Marked;
 use super::defined::Details;
 use super::mixed::is_event;
 use super::names::Names;
@@ -27,7 +32,7 @@ use super::{LineParser, check_length, delimited, logfmt};
 use crate::draft::{Draft, Mismatch};
 use crate::event::MESSAGE;
 use crate::time::prefix::{Clock, DateOrder};
-use crate::{Refusal, Severity};
+use crate::{Refusal, Severity, json};
 
 /// Parses one event, which may span several lines.
 pub(super) struct Log {
@@ -56,13 +61,18 @@ impl LineParser for Log {
                 head = other;
             }
         }
-        let Some(head) = head else {
+        let Some(mut head) = head else {
             if is_event(text) {
                 return Err("an object of JSON".into());
             }
             // A line before the first event, or a foreign line.
             return Ok(draft.text(MESSAGE, text)?);
         };
+        if head.level.is_empty() {
+            head.level = head.level_in_message;
+        }
+        let message = take_last_columns(&mut head);
+        let head = Head { message: &message, ..head };
         // Continuation lines are stored only in the message.
         check_length(text.lines().next().unwrap_or_default().len())?;
         self.names.clear();
@@ -77,12 +87,19 @@ impl Log {
     fn put(&mut self, head: &Head<'_>, draft: &mut Draft<'_>) -> Result<(), Refusal> {
         draft.time = head.time;
         put_level(head.level, head.severity(), draft)?;
+        let mut tags = Cow::Borrowed(head.tag);
+        for tag in &head.more_tags {
+            tags.to_mut().extend([" ", tag]);
+        }
         let texts = [
+            ("process.name", head.program),
+            ("log.origin.function", head.function),
+            ("log.timestamp", head.inner_time),
             ("process.thread.name", head.thread),
             ("log.logger", head.logger),
             ("log.origin.file.name", head.file),
             ("span", head.span),
-            ("tags", head.tag),
+            ("tags", &*tags),
         ];
         for (name, text) in texts.into_iter().filter(|(_, text)| !text.is_empty()) {
             draft.text(name, text)?;
@@ -102,7 +119,7 @@ impl Log {
             && line.ends_with('}')
         {
             let object = &line[line.len() - object.len() - 1..];
-            if serde_json::from_str::<serde::de::IgnoredAny>(object).is_ok() {
+            if json::is_valid(object) {
                 draft.object(object)?;
                 return Ok(if message.len() == line.len() { text } else { message });
             }
@@ -115,6 +132,35 @@ impl Log {
         }
         Ok(message)
     }
+}
+
+/// Moves a class and a thread that follow the message as columns (`… | org.example.Broker | main`) into the header.
+/// Returns the rest of the message.
+fn take_last_columns<'t>(head: &mut Head<'t>) -> Cow<'t, str> {
+    let whole = Cow::Borrowed(head.message);
+    if !head.has_columns || !head.logger.is_empty() {
+        return whole;
+    }
+    let (line, below) = head.message.split_at(head.message.find('\n').unwrap_or(head.message.len()));
+    let Some((front, last)) = line.rsplit_once(" | ") else { return whole };
+    // Other logs have the thread first and the message last.
+    let is_message = |text: &str| match (words::is_thread(text), words::is_thread(last)) {
+        (false, true) => true,
+        _ => text.matches(' ').count() > last.matches(' ').count(),
+    };
+    let text = match front.rsplit_once(" | ") {
+        Some((text, class)) if words::is_class(class) && head.thread.is_empty() && is_message(text) => {
+            head.logger = class;
+            head.thread = last;
+            text
+        }
+        _ if words::is_class(last) => {
+            head.logger = last;
+            front
+        }
+        _ => return whole,
+    };
+    Cow::Borrowed(text) + below
 }
 
 /// Field names that may be set before the pairs are parsed.
@@ -146,4 +192,9 @@ pub(super) fn level_near_start(text: &str, draft: &Draft<'_>) -> Option<Severity
     }
     let clock = Clock { now: draft.now, zone: draft.zone, order: DateOrder::default() };
     Layout::stamps(text).then(|| Layout::default().head(text, &clock)).flatten()?.severity()
+}
+
+/// Returns a level that is set off among the first words of a text.
+pub(super) fn level_among_first_words(text: &str) -> Option<Severity> {
+    Severity::of_word(Marked::find(text)?.level)
 }

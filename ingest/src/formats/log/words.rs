@@ -1,6 +1,7 @@
 //! Classifies the words and bracketed groups before a message: level, name, number or source location.
 
 use super::layout::{begins_with_time_of_day, opened};
+use super::marked::is_usual_level;
 use crate::Severity;
 use crate::time::prefix::Clock;
 
@@ -100,7 +101,12 @@ pub(super) fn level_after(texts: &[&str]) -> Option<u8> {
                 || next.ends_with(':') && !level.starts_with(|first: char| first.is_ascii_lowercase())
         };
         let several = levels.iter().any(|(level, _)| *level != levels[0].0);
-        *words == 0 && levels.iter().all(structured) || levels.len() >= 3 && several || levels.len() >= 8
+        let are_loud =
+            levels.iter().all(|(level, _)| level.len() > 2 && is_level(level, false) && is_usual_level(level));
+        levels.len() >= 2 && are_loud
+            || *words == 0 && levels.iter().all(structured)
+            || levels.len() >= 3 && several
+            || levels.len() >= 8
     })
 }
 
@@ -157,6 +163,16 @@ pub(super) fn number(text: &str) -> Option<i64> {
     let text = text.trim_ascii();
     let digits = (1..=10).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_digit());
     digits.then(|| text.parse().ok()).flatten()
+}
+
+/// Whether a text consists of letters only.
+pub(super) fn is_plain_word(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphabetic())
+}
+
+/// Splits `name[instance]` into its parts.
+pub(super) fn program(word: &str) -> Option<(&str, &str)> {
+    word.strip_suffix(']')?.split_once('[').filter(|(name, _)| is_name(name))
 }
 
 /// Whether a text may name a module, a class or a logger.

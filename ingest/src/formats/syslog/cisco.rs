@@ -43,9 +43,37 @@ pub(super) fn origin<'a>(counters: Counters<'a>, text: &'a str) -> (Counters<'a>
 /// Maximum length of a header before a mnemonic. A longer text merely mentions it.
 const HEADER_BYTES_MAX: usize = 80;
 
-/// Returns the host and message if only Cisco's own header separates them: counters, a time, a zone or the uptime, none
-/// of which is a host or program.
-pub(super) fn relayed(text: &str) -> Option<(Option<&str>, &str)> {
+/// Whether a word looks like the abbreviation of a time zone: `IST`, `MESZ`.
+fn is_zone_name(word: &str) -> bool {
+    (3..=5).contains(&word.len()) && word.ends_with(['T', 'Z']) && word.bytes().all(|byte| byte.is_ascii_uppercase())
+}
+
+/// Whether `word` is a zone, and `rest` has a host and a mnemonic: `CET asa1 : %ASA-…`.
+pub(super) fn is_zone_before_host(word: &str, rest: &str) -> bool {
+    is_zone_name(word)
+        && rest.trim_start_matches(' ').split_once(' ').is_some_and(|(host, message)| {
+            host != ":" && !host.contains('[') && Mnemonic::of(message.trim_start_matches([':', ' '])).is_some()
+        })
+}
+
+/// Splits off an unknown zone name from the text after a time. `clock timezone` accepts any name, so after the counters
+/// or clock marks of IOS, it is whatever stands before the colon.
+pub(super) fn zone<'a>(counters: Counters<'_>, stamp: &str, text: &'a str) -> Option<(&'a str, &'a str)> {
+    let is_ios = counters.count.is_some() || stamp.starts_with(['*', '.']);
+    if !is_ios && !text.starts_with(|first: char| first.is_ascii_uppercase()) || stamp.trim_end().ends_with(':') {
+        return None;
+    }
+    let (word, rest) = text.split_once(' ')?;
+    match word.strip_suffix(':') {
+        Some(name) if Mnemonic::of(rest).is_some() => (is_ios || is_zone_name(name)).then_some((name, rest)),
+        Some(name) => (is_ios && is_zone_name(name)).then_some((name, rest)),
+        None => is_zone_before_host(word, rest).then_some((word, rest)),
+    }
+}
+
+/// Returns the host, Cisco's own header and the message, if there is such a header: counters, a time, a zone or the
+/// uptime, none of which is a host or program.
+pub(super) fn relayed(text: &str) -> Option<(Option<&str>, &str, &str)> {
     let front = &text.as_bytes()[..text.len().min(HEADER_BYTES_MAX)];
     let at = front.windows(3).position(|mark| mark == b": %")?;
     let header = &text[..at];
@@ -53,8 +81,8 @@ pub(super) fn relayed(text: &str) -> Option<(Option<&str>, &str)> {
     Mnemonic::of(message)?;
     let is_device = |text: &str| text.starts_with(|first: char| first.is_ascii_digit() || matches!(first, '*' | '.'));
     match header.split_once(' ') {
-        Some((host, rest)) if is_device(rest) && !host.ends_with(':') => Some((Some(host), message)),
-        _ => is_device(header).then_some((None, message)),
+        Some((host, rest)) if is_device(rest) && !host.ends_with(':') => Some((Some(host), rest, message)),
+        _ => is_device(header).then_some((None, header, message)),
     }
 }
 
@@ -119,7 +147,8 @@ mod tests {
             ("12w3d: ", None),
             ("00:00:46: ", None),
         ] {
-            assert_eq!(relayed(&format!("{header}{message}")), Some((host, message)), "{header}");
+            let own = header.trim_start_matches("10.0.0.1 ").trim_end_matches(": ");
+            assert_eq!(relayed(&format!("{header}{message}")), Some((host, own, message)), "{header}");
         }
         for text in ["asa1 : %ASA-6-302013: x", "su: he said: %SYS-5-X: y", "12w3d: none", ""] {
             assert_eq!(relayed(text), None, "{text}");

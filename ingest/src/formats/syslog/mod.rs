@@ -6,7 +6,7 @@
 //! | `level` | the severity; from Cisco's `%ASA-6-…` if there is no priority |
 //! | `host.name`, `process.name`, `process.pid`, `log.syslog.msgid` | the header; `-` or a missing value yields no field |
 //! | `log.syslog.structured_data.<id>.<parameter>` | structured data; a list if a parameter is repeated |
-//! | `event.code`, `cisco.facility`, `cisco.message_count`, `event.sequence` | Cisco's header; the message keeps `%…` |
+//! | `event.code`, `cisco.facility`, `cisco.message_count`, `event.sequence`, `event.timezone`, `cisco.header` | Cisco's header; the message keeps `%…` |
 //! | `message` | the rest, verbatim; if it consists of `key=value` pairs, each pair is a field instead |
 //!
 //! Messages of programs and devices with their own format also get the fields of its [definition](super::defined).
@@ -61,7 +61,7 @@ impl Rfc5424Header<'_> {
     /// Whether a header without a version is RFC 5424 rather than prose: it has nil values or structured data, and its
     /// process id is numeric.
     fn is_sure(&self) -> bool {
-        let Origin { host, program, pid } = self.origin;
+        let Origin { host, program, pid, .. } = self.origin;
         let numbered = pid.is_none_or(|pid| pid.bytes().all(|byte| byte.is_ascii_digit()));
         let missing = self.msgid.is_none() && (self.rest.starts_with('-') || self.rest.starts_with('['));
         let structured = self.rest.starts_with('[') && self.rest.split(' ').next().is_some_and(|id| id.contains('@'));
@@ -131,7 +131,7 @@ fn modern(text: &str) -> Option<Rfc5424Header<'_>> {
     let (msgid, rest) = word(rest)?;
     let nil = rest == "-" || rest.starts_with("- ");
     let fits = rest.is_empty() || nil || rest.starts_with('[');
-    fits.then_some(Rfc5424Header { origin: Origin { host, program, pid }, msgid, rest })
+    fits.then_some(Rfc5424Header { origin: Origin { host, program, pid, remark: None }, msgid, rest })
 }
 
 /// Splits off the next word, mapping `-` to `None`.
@@ -176,14 +176,24 @@ fn parse_old(clock: Clock<'_>, priority: Option<Priority>, text: &str, draft: &m
         return put_modern(&header, draft);
     }
     let (priority, parts) = match timed {
-        Some((time, rest)) => {
+        Some((time, mut after_time)) => {
             draft.time = Some(time);
-            let (written, named, rest) = named_priority(rest);
-            let (origin, message) = relayed(rest).unwrap_or_else(|| tag::after_time(rest));
+            let stamp = &rest[..rest.len() - after_time.len()];
+            if let Some((zone, after_zone)) = cisco::zone(counters, stamp, after_time) {
+                draft.text("event.timezone", zone)?;
+                after_time = after_zone;
+            }
+            let (written, named, rest) = named_priority(after_time);
+            let (origin, message) = match relayed(rest, draft)?.unwrap_or_else(|| tag::after_time(rest)) {
+                (origin, _) if priority.or(written).is_none() && origin.is_word_of_message() => {
+                    (Origin::default(), rest)
+                }
+                parts => parts,
+            };
             (priority.or(written), (Origin { host: host.or(named).or(origin.host), ..origin }, message))
         }
         None if Mnemonic::of(rest).is_some() => (priority, (Origin::default(), rest)),
-        None => (priority, relayed(rest).unwrap_or_else(|| tag::program(rest))),
+        None => (priority, relayed(rest, draft)?.unwrap_or_else(|| tag::program(rest))),
     };
     let parts = (Origin { host: device.or(parts.0.host), ..parts.0 }, parts.1);
     // Without priority and time, require something specific to syslog.
@@ -208,10 +218,11 @@ fn named_priority(text: &str) -> (Option<Priority>, Option<&str>, &str) {
     }
 }
 
-/// Returns the origin and message if a Cisco device inserted its own header between them.
-fn relayed(text: &str) -> Option<(Origin<'_>, &str)> {
-    let (host, message) = cisco::relayed(text)?;
-    Some((Origin { host, ..Origin::default() }, message))
+/// Returns the origin and message if a Cisco device inserted its own header between them, which becomes a field.
+fn relayed<'t>(text: &'t str, draft: &mut Draft<'_>) -> Result<Option<(Origin<'t>, &'t str)>, Refusal> {
+    let Some((host, header, message)) = cisco::relayed(text) else { return Ok(None) };
+    draft.text("cisco.header", header)?;
+    Ok(Some((Origin { host, ..Origin::default() }, message)))
 }
 
 /// Parses `host: time`, as written by Cisco's `logging origin-id`.
@@ -235,10 +246,17 @@ fn put_origin_and_message(
             put_level(mnemonic.severity, draft)?;
         }
     }
+    let remarked = origin.remark.and_then(Severity::of_word);
+    if let Some(remark) = origin.remark {
+        draft.text(if remarked.is_some() { "log.level" } else { "tags" }, remark)?;
+    }
+    // Without a tag, the program has a header of its own.
+    let in_own_header = || if origin.program.is_none() { log::level_among_first_words(message) } else { None };
     // `Info: Login`, as daemons write to their own files, or a whole log line.
     let level = || message.split_once(": ").and_then(|(word, _)| Severity::of_word(word));
     if priority.is_none()
-        && let Some(level) = level().or_else(|| log::level_near_start(message, draft))
+        && let Some(level) =
+            remarked.or_else(level).or_else(|| log::level_near_start(message, draft)).or_else(in_own_header)
     {
         draft.text("level", level.name())?;
     }
@@ -264,7 +282,7 @@ fn put_level(severity: u8, draft: &mut Draft<'_>) -> Result<(), Refusal> {
 }
 
 fn put_origin(origin: Origin<'_>, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
-    let Origin { host, program, pid } = origin;
+    let Origin { host, program, pid, .. } = origin;
     if let Some(host) = host {
         draft.text("host.name", host)?;
     }

@@ -8,9 +8,10 @@
 //! Month names may also be those that `journalctl` writes in German, French, Spanish, Italian, Portuguese, Dutch or a
 //! Scandinavian language.
 
-use jiff::tz::TimeZone;
 use vigil_model::Timestamp;
 
+use super::cisco;
+use crate::time::SourceZone;
 use crate::time::civil::{self, Civil, Zone};
 use crate::time::{decimals, two};
 
@@ -22,7 +23,7 @@ pub(super) struct Clock<'a> {
     /// When the line arrived.
     pub(super) now: Timestamp,
     /// The zone for times without one.
-    pub(super) zone: &'a TimeZone,
+    pub(super) zone: &'a SourceZone,
 }
 
 impl Clock<'_> {
@@ -104,7 +105,10 @@ impl Clock<'_> {
                 let (name, rest) = word.split_at(word.bytes().take_while(u8::is_ascii_uppercase).count());
                 let universal =
                     matches!(name, "Z" | "UTC" | "GMT") && (rest.is_empty() || rest.starts_with([' ', ':']));
-                let named = universal || rest.starts_with(": ") || year_after(rest).is_some();
+                let named = universal
+                    || rest.starts_with(": ")
+                    || year_after(rest).is_some()
+                    || cisco::is_zone_before_host(name, rest);
                 (named.then(|| self.by_letters(name)).flatten(), rest)
             }
             _ => (None, text),
@@ -114,15 +118,16 @@ impl Clock<'_> {
 
     fn by_letters(self, name: &str) -> Option<Zone> {
         let own = jiff::Timestamp::from_nanosecond(i128::from(self.now.0)).ok()?;
-        let is_own = self.zone.to_offset_info(own).abbreviation() == name;
-        if is_own { Some(Zone::Rules(self.zone.clone())) } else { civil::zone(name) }
+        let rules = self.zone.rules();
+        let is_own = rules.to_offset_info(own).abbreviation() == name;
+        if is_own { Some(Zone::Rules(rules.clone())) } else { civil::zone(name) }
     }
 }
 
 /// Parses Unix seconds with a fraction: `1563249630.774247467`.
 fn seconds(word: &str) -> Option<Timestamp> {
     let plausible = word.len() > 10 && word.as_bytes()[0].is_ascii_digit() && word.as_bytes().get(10) == Some(&b'.');
-    plausible.then(|| crate::time::read(vigil_model::Value::Str(word), true, &TimeZone::UTC)).flatten()
+    plausible.then(|| crate::time::read(vigil_model::Value::Str(word), true, &SourceZone::utc())).flatten()
 }
 
 /// Splits off a leading month name, skipping a weekday.

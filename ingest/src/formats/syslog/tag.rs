@@ -6,6 +6,19 @@ pub(super) struct Origin<'a> {
     pub(super) host: Option<&'a str>,
     pub(super) program: Option<&'a str>,
     pub(super) pid: Option<&'a str>,
+    /// The word in parentheses after the process id: `krb5kdc[7](info):`.
+    pub(super) remark: Option<&'a str>,
+}
+
+impl Origin<'_> {
+    /// Whether all there is of a header is a capitalised word, which more likely begins the message: `Erased: …`.
+    pub(super) fn is_word_of_message(&self) -> bool {
+        let is_capitalised =
+            |word: &str| matches!(word.as_bytes(), [b'A'..=b'Z', rest @ ..] if rest.iter().all(u8::is_ascii_lowercase));
+        self.host.is_none()
+            && self.pid.is_none()
+            && self.program.is_some_and(|name| name.split('-').all(is_capitalised))
+    }
 }
 
 /// Splits the text after a time into origin and message. If the host is missing, the program comes first and is
@@ -45,7 +58,8 @@ pub(super) fn program(text: &str) -> (Origin<'_>, &str) {
     match split_tag(word) {
         Some((program, pid, used)) => {
             let rest = &text[used..];
-            (Origin { host: None, program: Some(program), pid }, rest.strip_prefix(' ').unwrap_or(rest))
+            let remark = word[..used].strip_suffix("):").and_then(|tag| Some(tag.split_once("](")?.1));
+            (Origin { host: None, program: Some(program), pid, remark }, rest.strip_prefix(' ').unwrap_or(rest))
         }
         None => (Origin::default(), text),
     }
@@ -98,7 +112,7 @@ mod tests {
 
     fn origin<'a>(host: &'a str, program: &'a str, pid: &'a str) -> Origin<'a> {
         let some = |text: &'a str| Some(text).filter(|text| !text.is_empty());
-        Origin { host: some(host), program: some(program), pid: some(pid) }
+        Origin { host: some(host), program: some(program), pid: some(pid), remark: None }
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //!
 //! - An unquoted cell is a number or boolean only in canonical form: `5`, `0.25` and `true`, but not `007` or `1.10`.
 //!   Text such as `["a",1]` becomes a list.
+//! - Scientific notation is a number if it has decimals or a signed exponent: `1.25E+01`, but not the id `12E4`.
 //! - With decimal commas, `12,5`, `1.234,50` and `1 234,5` are numbers, and `1.234` is 1234.
 //! - `"1,234.50"` is a number, and so is `"1,234"` in the same column. On its own it stays text, which is reported.
 
@@ -76,6 +77,22 @@ pub fn typed(text: &str) -> Option<Value<'static>> {
         "true" | "false" => Some(Value::Bool(text == "true")),
         _ => whole().or_else(|| other().map(Value::Float)),
     }
+}
+
+/// Parses scientific notation, with either decimal mark.
+pub(super) fn scientific(text: &str) -> Option<Value<'static>> {
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let after_digits = unsigned.trim_start_matches(|digit: char| digit.is_ascii_digit());
+    // With more digits, `1234E-56` is rather a part number.
+    let is_marked = match after_digits.as_bytes() {
+        [b'.' | b',', ..] => after_digits.contains(['e', 'E']),
+        [b'e' | b'E', b'+' | b'-', ..] => unsigned.len() == after_digits.len() + 1,
+        _ => false,
+    };
+    if !is_marked {
+        return None;
+    }
+    text.replace(',', ".").parse().ok().filter(|number: &f64| number.is_finite()).map(Value::Float)
 }
 
 /// Parses a number with a decimal comma: `12,5`, `1.234,50`.

@@ -7,10 +7,11 @@
 
 use std::borrow::Cow;
 
-use jiff::tz::TimeZone;
 use vigil_model::{Timestamp, Value};
 
-use super::cells::{Cell, cells, grouped_with_point, local_number, number_with_comma, typed};
+use super::cells::{Cell, cells, grouped_with_point, local_number, number_with_comma, scientific, typed};
+use super::serial;
+use crate::time::SourceZone;
 use crate::time::order::Evidence;
 use crate::time::prefix::{Clock, DateOrder, time_of_day};
 
@@ -59,6 +60,8 @@ pub(crate) struct Layout {
     pub(super) columns: Vec<String>,
     /// The time column, or the date and time-of-day columns.
     pub(super) time: Vec<usize>,
+    /// Whether the date is a spreadsheet's count of days.
+    pub(super) serial_dates: bool,
     pub(super) order: DateOrder,
     pub(super) decimal_comma: bool,
     /// The decimal mark of each column, if its cells prove it. The other mark then separates thousands.
@@ -102,6 +105,10 @@ impl Layout {
         let first = if named { head + 1 } else { head };
         let events = &split[first..];
         let time = time_columns(&columns, events, time_field, now);
+        let may_be_serial = time_field.is_some() || time.is_empty() && columns.iter().all(|name| name != "_time");
+        let serial = if may_be_serial { serial_columns(&columns, events, time_field) } else { None };
+        let serial_dates = serial.is_some();
+        let time = serial.unwrap_or(time);
         let order = match time.first() {
             Some(n) => DateOrder::of(column(events, *n), now).0,
             None => DateOrder::default(),
@@ -113,7 +120,7 @@ impl Layout {
         let decimal_comma = separator != b','
             && events.iter().flatten().any(|cell| (quoted || !cell.quoted) && number_with_comma(&cell.text).is_some());
         let marks = (0..columns.len()).map(|n| decimal_mark(column(events, n), decimal_comma)).collect();
-        (Layout { separator, columns, time, order, decimal_comma, marks, own, quoted, named }, first)
+        (Layout { separator, columns, time, serial_dates, order, decimal_comma, marks, own, quoted, named }, first)
     }
 
     /// Returns what a row's date shows about the order of day and month.
@@ -134,6 +141,7 @@ impl Layout {
         local
             .or_else(plain)
             .or_else(|| if self.decimal_comma { number_with_comma(text) } else { grouped_with_point(text) })
+            .or_else(|| if self.own { None } else { scientific(text) })
     }
 
     /// Whether a cell of the row looks like a number but stays a string.
@@ -141,6 +149,17 @@ impl Layout {
         let is_number = |cell: &Cell<'_>| [',', '.'].into_iter().any(|mark| local_number(&cell.text, mark).is_some());
         let mut with_comma = row.iter().enumerate().filter(|(_, cell)| cell.text.contains(','));
         !self.own && with_comma.any(|(n, cell)| is_number(cell) && self.value(n, cell).is_none())
+    }
+
+    /// Whether a row on its own looks like the header of a table with a time column.
+    pub(crate) fn is_header(row: &str) -> bool {
+        let names = cells(row, separator(&[row]));
+        let is_name = |cell: &Cell<'_>| cell.text.starts_with(char::is_alphabetic) && !cell.text.contains(['=', ':']);
+        let is_prose = row.contains(", ") || row.contains("; ");
+        !is_prose
+            && names.len() > 2
+            && names.iter().all(is_name)
+            && names.iter().any(|cell| serial::is_time_name(&cell.text))
     }
 
     /// Whether these rows are unmistakably a table: a header, then rows with as many cells, each with a time.
@@ -241,23 +260,44 @@ fn time_columns(columns: &[String], rows: &[Vec<Cell<'_>>], time_field: Option<&
     }
 }
 
+/// Returns a column of serial dates, and that with their times of day if there is one. Since any number might be such
+/// a date, the column must be the configured one or be named like a time.
+fn serial_columns(columns: &[String], rows: &[Vec<Cell<'_>>], time_field: Option<&str>) -> Option<Vec<usize>> {
+    let holds = |n: usize, fits: fn(&str) -> bool| {
+        are_most(column(rows, n).filter(|text| fits(text)).count(), column(rows, n).count())
+    };
+    let is_named = |n: usize| time_field.map_or_else(|| serial::is_time_name(&columns[n]), |name| name == columns[n]);
+    let date = (0..columns.len()).find(|n| is_named(*n) && holds(*n, serial::is_date))?;
+    let has_time_of_day = column(rows, date).any(|text| text.contains(['.', ',']));
+    if has_time_of_day {
+        return Some(vec![date]);
+    }
+    let is_clock =
+        |n: &usize| serial::is_time_name(&columns[*n]) && holds(*n, |text| serial::day_fraction(text).is_some());
+    Some(std::iter::once(date).chain((0..columns.len()).find(is_clock)).collect())
+}
+
+/// Whether `count` cells are all of a column but a few outliers.
+fn are_most(count: usize, all: usize) -> bool {
+    count > 0 && all - count <= (all / 5).max(1)
+}
+
 /// Classifies a column, tolerating a few outliers such as a totals row.
 fn kind<'t>(texts: impl Iterator<Item = &'t str> + Clone, now: Timestamp) -> Kind {
     if texts.clone().next().is_none() {
         return Kind::Other;
     }
     let orders = [DateOrder::Month, DateOrder::Day, DateOrder::Year];
-    let zone = TimeZone::UTC;
+    let zone = SourceZone::utc();
     let clocks = orders.map(|order| Clock { now, zone: &zone, order });
     let is_date = |text: &str| text.contains(['-', '/', '.']) || text.contains(' ');
     let read = |text: &str| clocks.iter().any(|clock| clock.read_whole(text).is_some());
     let is_time_of_day = |text: &str| text.contains(':') && time_of_day(text).is_some_and(|(_, rest)| rest.is_empty());
     let all = texts.clone().count();
-    let are_most = |count: usize| count > 0 && all - count <= (all / 5).max(1);
     let mut dates = texts.clone().filter(|text| is_date(text) && read(text));
-    if are_most(texts.filter(|text| is_time_of_day(text)).count()) {
+    if are_most(texts.filter(|text| is_time_of_day(text)).count(), all) {
         Kind::TimeOfDay
-    } else if !are_most(dates.clone().count()) {
+    } else if !are_most(dates.clone().count(), all) {
         Kind::Other
     } else if dates.all(|text| text.contains(':')) {
         Kind::Timestamp

@@ -9,6 +9,7 @@
 mod cells;
 mod layout;
 mod returns;
+mod serial;
 
 use vigil_model::{EventId, Timestamp, Value};
 
@@ -268,6 +269,9 @@ fn event_time(layout: &Layout, cells: &[Cell<'_>], draft: &Draft<'_>) -> Option<
     let clock = Clock { now: draft.now, zone: draft.zone, order: layout.order };
     let mut parts = layout.time.iter().filter_map(|n| Some(cells.get(*n)?.text.as_ref()));
     let first = parts.next()?;
+    if layout.serial_dates {
+        return serial::read(first, parts.next(), draft.zone);
+    }
     match parts.next() {
         Some(second) => clock.read_whole(&format!("{first} {second}")),
         None => clock.read_whole(first).or_else(|| time::read(Value::Str(first), true, draft.zone)),

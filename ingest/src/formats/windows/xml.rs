@@ -4,7 +4,6 @@
 //! An event ends at `</Event>`, regardless of line breaks. Declarations, comments and an enclosing `<Events>` are
 //! skipped. Other text before an event, and invalid XML, is stored as plain text with a `parse_error`.
 
-use jiff::tz::TimeZone;
 use quick_xml::Reader;
 use quick_xml::escape::resolve_predefined_entity;
 use quick_xml::events::{BytesRef, BytesStart, Event};
@@ -15,6 +14,7 @@ use crate::draft::{Draft, Mismatch};
 use crate::fields::Fields;
 use crate::formats::{Framing, LineParser, Sink, check_length};
 use crate::partial_input::Carry;
+use crate::time::SourceZone;
 
 const END: &[u8] = b"</Event>";
 
@@ -127,7 +127,7 @@ impl LineParser for WindowsXml {
 /// before the error.
 pub(crate) fn fields_of_xml(xml: &str) -> (RecordBuilder, Option<Timestamp>) {
     let mut fields = Fields::default();
-    let zone = TimeZone::UTC;
+    let zone = SourceZone::utc();
     let mut draft = Draft::new(&mut fields, Timestamp(0), &zone);
     let _partly = WindowsXml::default().read(xml, &mut draft);
     let time = draft.time;

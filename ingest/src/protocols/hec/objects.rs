@@ -4,7 +4,9 @@
 use serde::de::IgnoredAny;
 use vigil_model::Cause;
 
+use crate::json;
 use crate::protocols::unread;
+use crate::scan::Scanner;
 
 /// Iterates over the objects of a body, concatenated or in an array, and separated by whitespace or commas.
 pub(super) struct Objects<'b> {
@@ -69,10 +71,27 @@ impl<'b> Objects<'b> {
                 Ok(object)
             }
             Err(error) => {
+                if let Some(object) = self.with_non_finite_numbers() {
+                    return Ok(object);
+                }
                 self.skip(place(&error, self.rest).max(1));
                 Err(Cause::new(error))
             }
         }
+    }
+
+    /// Returns the next object if only `NaN` or an infinity makes it invalid.
+    fn with_non_finite_numbers(&mut self) -> Option<&'b [u8]> {
+        // In a malformed body, each search for a closing brace could run to the end.
+        if self.why.is_some() {
+            return None;
+        }
+        let (object, rest) = self.rest.split_at(Scanner::default().advance(self.rest)?);
+        if !json::is_valid(&String::from_utf8_lossy(object)) {
+            return None;
+        }
+        self.rest = rest;
+        Some(object)
     }
 
     /// Skips to the next likely object start, after a syntax error at `at`.

@@ -4,7 +4,6 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use jiff::tz::TimeZone;
 use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
@@ -14,6 +13,7 @@ use super::{Entry, Pairs, Push, Stream, Undecodable};
 use crate::limits::LINE_BYTES_MAX;
 use crate::protocols::elements::each;
 use crate::protocols::tally::Tally;
+use crate::time::SourceZone;
 use crate::writer::Writer;
 use crate::{Batch, Refusal, surrogates, time};
 
@@ -60,6 +60,7 @@ struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
 pub fn json(body: &[u8], writer: &mut Writer, now: Timestamp, out: &mut Batch) -> Result<Tally, Undecodable> {
     let text = String::from_utf8_lossy(body);
     let text = surrogates::replaced(&text);
+    let text = crate::numbers::quote_non_finite(&text);
     let Body { streams } = serde_json::from_str(&text)?;
     writer.count_bytes(body.len());
     let mut push = Push::new(writer, now, out);
@@ -126,7 +127,7 @@ fn read_entry(text: &str, stream: &Stream<'_>, push: &mut Push<'_>) {
 
 fn read_old_entry(text: &str, stream: &Stream<'_>, push: &mut Push<'_>) {
     let read = serde_json::from_str(text).map_err(|error| refusal(&error)).and_then(|entry: OldEntry<'_>| {
-        let time = time::read(Value::Str(&entry.ts), true, &TimeZone::UTC).ok_or_else(|| no_time(&entry.ts))?;
+        let time = time::read(Value::Str(&entry.ts), true, &SourceZone::utc()).ok_or_else(|| no_time(&entry.ts))?;
         Ok((time, entry.line, Vec::new()))
     });
     put(read, text, stream, push);

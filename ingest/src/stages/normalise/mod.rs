@@ -24,13 +24,13 @@ mod windows;
 use std::ops::Range;
 use std::sync::Arc;
 
-use jiff::tz::TimeZone;
 use vigil_model::tree::Node;
 use vigil_model::{RecordBuilder, Timestamp, Value};
 use vigil_query::stream::STREAM_FIELDS;
 
 use self::markers::{FieldMarkers, Inner};
 use crate::stage::{Event, Kind, Stage, StageContext, StageOutcome};
+use crate::time::SourceZone;
 use crate::{Severity, time};
 use vigil_model::tree::Options;
 
@@ -175,5 +175,5 @@ fn take_time(event: &mut Event<'_>, time: Option<Timestamp>) {
 #[cold]
 fn product_time(fields: &RecordBuilder) -> Option<Timestamp> {
     let mut known = TIMED.iter().filter(|(_, mark)| fields.contains(mark));
-    known.find_map(|(name, _)| time::read(fields.get(name)?, false, &TimeZone::UTC))
+    known.find_map(|(name, _)| time::read(fields.get(name)?, false, &SourceZone::utc()))
 }

@@ -17,6 +17,7 @@ use crate::event::{SOURCE, SOURCE_EXTRACTED};
 use crate::formats::windows::xml::fields_of_xml;
 use crate::json::fields_of_json;
 use crate::stage::Event;
+use crate::time::SourceZone;
 use crate::{Severity, time};
 
 /// Prefixes that all field names of an event may share.
@@ -175,7 +176,7 @@ pub(super) fn from_agent(event: &mut Event<'_>) {
     let Some(sent) = AgentFields::of(event.fields) else { return };
     let time = if event.time_assumed { sent.first(TIME) } else { None };
     let found = sent.fields();
-    let time = time.and_then(|time| time::read(time, false, &jiff::tz::TimeZone::UTC));
+    let time = time.and_then(|time| time::read(time, false, &SourceZone::utc()));
     take_time(event, time);
     add_all(event, &found);
 }

@@ -115,7 +115,7 @@ fn national_ids(strict: bool, options: &mut Options<'_, '_>) -> NationalIds {
 
 /// `partial` means `on`: recognisers that keep part of a value always do so.
 fn switch(text: &str) -> Option<bool> {
-    match text {
+    match text.to_ascii_lowercase().as_str() {
         "on" | "true" | "partial" => Some(true),
         "off" | "false" => Some(false),
         _ => None,

@@ -44,6 +44,37 @@ pub(crate) fn is_state(word: &[u8]) -> bool {
     word.iter().all(u8::is_ascii_alphabetic) && is_one_of(word, STATES)
 }
 
+/// Whether the word says how an attempt went, in a place where the name of a user might stand.
+pub(crate) fn is_outcome(word: &[u8]) -> bool {
+    #[rustfmt::skip]
+    const OUTCOMES: &[&str] = &[
+        "aborted", "attempt", "canceled", "cancelled", "complete", "completed", "done", "error", "finished", "refused",
+        "request", "requested", "retry", "started", "throttled", "timeout", "unsuccessful",
+    ];
+    is_one_of(word, OUTCOMES) || (is_state(word) && !is_one_of(word, &["anonymous", "basic", "bearer"]))
+}
+
+/// Whether a phrase is about something other than credentials, although its last word can name one: `connection
+/// reset`, `error code`.
+pub(crate) fn is_harmless_phrase(first: &[u8], last: &[u8]) -> bool {
+    #[rustfmt::skip]
+    const CREDENTIALS: &[&str] = &[
+        "account", "credential", "credentials", "email", "key", "login", "mfa", "otp", "pass", "passphrase", "passwd",
+        "password", "pin", "pw", "pwd", "secret", "token",
+    ];
+    #[rustfmt::skip]
+    const SUBJECTS: &[&str] = &[
+        "booking", "correlation", "error", "exit", "failure", "order", "product", "reason", "reference", "request",
+        "response", "result", "status", "support", "trace", "tracking",
+    ];
+    let is_verb = is_one_of(last, &["reset", "verify"]);
+    if is_verb {
+        !first.is_empty() && !is_one_of(first, CREDENTIALS)
+    } else {
+        is_one_of(first, SUBJECTS) && is_one_of(last, &["code", "ticket"])
+    }
+}
+
 /// Whether the word is ordinary prose.
 pub(crate) fn is_common(word: &[u8]) -> bool {
     let word = if let [word @ .., b'.' | b':' | b'!'] = word { word } else { word };

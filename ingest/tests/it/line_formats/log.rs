@@ -113,7 +113,7 @@ fn layouts_of_many_loggers() {
         2026-08-01T12:00:00.123Z level=info log.level=info log.logger=security message=client denied
         2026-08-01T12:00:00Z level=info log.level=INFO message=started
         2026-08-01T12:00:00Z message=started
-        2026-08-01T12:00:00.123456789Z level=error log.level=ERROR message=failed process.thread.name=main
+        2026-08-01T12:00:00.123456789Z level=error log.level=ERROR log.timestamp=2026-08-01 12:00:00 message=failed process.thread.name=main
         2026-08-01T12:00:00Z level=info log.level=INFO message=ana one process.thread.name=exec-1
         2026-08-01T12:00:01Z level=warn log.level=WARN message=ben two process.thread.name=exec-2
         2026-08-01T12:00:02Z level=info log.level=INFO message=ana three process.thread.name=exec-1

@@ -28,11 +28,21 @@ fn lines_without_secrets_stay_as_they_are() {
         "$password = Get-Secret; $t.ProxyPass = $ProxyPass; $c = [Net.CredentialCache]::DefaultCredentials",
         "\"password\": null, \"token\": true, \"secret\": \"\", password=, token=",
         "{\"n\":-4111111111111111,\"id\":4013712455418761064}",
+        "connection reset: hi27Wrk3129B; stream reset: hi27Wrk3129B; failed to verify: hi27Wrk3129B",
+        "error code: hi27Wrk3129B support ticket: hi27Wrk3129B",
+        "login failed/XbEEchPuOm8H login timeout:XbEEchPuOm8H credentials expired/XbEEchPuOm8H",
         "Das Passwort für Jörg wurde geändert — пароль, 密码, \u{1F511}",
     ];
     for line in lines {
         assert_eq!(usual().explain(line), [], "{line}");
         assert_eq!(usual().text(line), line);
+    }
+}
+
+#[test]
+fn the_same_ids_are_masked_after_a_credential_or_a_user() {
+    for text in ["password reset: «hi27Wrk3129B»", "got reset=«hi27Wrk3129B»", "login ann/«XbEEchPuOm8H»"] {
+        super::assert_masks(&usual(), text);
     }
 }
 

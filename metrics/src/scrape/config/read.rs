@@ -174,7 +174,7 @@ impl Defaults {
         skip(options, &IRRELEVANT_KEYS);
         for (key, supported) in FIXED_KEYS {
             if let Some((at, value)) = options.former_text(key)
-                && value != supported
+                && !value.eq_ignore_ascii_case(supported)
             {
                 options.fault(at, format_args!("only `{key}: {supported}` is supported"));
             }

@@ -34,6 +34,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
     Definition {
         name: "mysql-error",
         has: " [",
+        begins: "^[0-9]{4}-?[0-9]{2}",
         patterns: &[
             r"^(?P<timestamp>[0-9-]+(?:T| +)[0-9:.]+(?:Z|[+-][0-9:]+)?) %{INT:process.thread.id:int} \[(?P<level>[A-Za-z]+)\](?: \[(?P<event.code>MY-[0-9]+)\])?(?: \[(?P<log.logger>[A-Za-z0-9_]+)\])? (?P<message>(?s:.*))$",
         ],

@@ -14,7 +14,7 @@ use crate::stages::scrub::names::{NameClass, Names, built_in};
 use crate::stages::scrub::values::{
     Quote, bracket_end, closes, is_escape, is_name_byte, line_end, literal, quoted_line_end, unwrapped,
 };
-use crate::stages::scrub::words::is_common;
+use crate::stages::scrub::words::{is_common, is_harmless_phrase};
 
 /// Words that precede `token` in parser error messages.
 const PARSER_WORDS: &[&str] =
@@ -82,7 +82,7 @@ impl Pair {
     }
 
     pub(super) fn secret(&self, text: &[u8], names: &Names) -> Option<Cut> {
-        if self.is_path(text) || self.is_empty(text) {
+        if self.is_path(text) || self.is_empty(text) || self.ends_harmless_phrase(text) {
             return None;
         }
         let rule = if self.mark == Mark::Option { "option" } else { "assignment" };
@@ -131,6 +131,16 @@ impl Pair {
             _ => false,
         };
         file || is_directory(&text[start..end], value)
+    }
+
+    /// Whether the name only ends a phrase, which an id may follow: `connection reset: …`.
+    fn ends_harmless_phrase(&self, text: &[u8]) -> bool {
+        let Name { start, end, name_class } = self.name;
+        name_class == NameClass::Parameter
+            && self.is_colon()
+            && start > 0
+            && text[start - 1] == b' '
+            && is_harmless_phrase(word_before(text, start - 1), &text[start..end])
     }
 
     /// Whether the value is empty, as in `password= user=ann`.

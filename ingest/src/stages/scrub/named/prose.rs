@@ -11,7 +11,7 @@ use crate::stages::scrub::heuristics::is_random;
 use crate::stages::scrub::judge::{ValueContext, is_evident, is_secret};
 use crate::stages::scrub::names::NameClass;
 use crate::stages::scrub::values::{Quote, SCAN_BYTES_MAX, literal, unwrapped};
-use crate::stages::scrub::words::is_common;
+use crate::stages::scrub::words::{is_common, is_outcome};
 
 /// Words between a name and its value.
 const FILLERS: &[&str] = &[
@@ -46,6 +46,7 @@ pub(super) fn find(text: &[u8], name: Name) -> Option<Cut> {
         _ if quote.is_some() => return next_item(text, name, name.end + quote.len()),
         b' ' if is_one_of(word_before(text, name.end), &["bearer"]) => return bearer(text, name.end + 1),
         b' ' if is_one_of(&text[name.start..name.end], &["sshpass"]) => return None,
+        b' ' if is_outcome_with_id(text, name.end + 1) => return None,
         b' ' | b'\t' => return value(text, name, after_fillers(text, name)).or_else(|| after_user(text, name)),
         b'/' if byte_before(text, name.start) == b'/' => return next_segment(text, name.end + 1),
         // An Erlang tuple.
@@ -54,6 +55,12 @@ pub(super) fn find(text: &[u8], name: Name) -> Option<Cut> {
         _ => return None,
     };
     value(text, name, from)
+}
+
+/// Whether the text at `at` is like `expired/…`, where an id follows and not a password.
+fn is_outcome_with_id(text: &[u8], at: usize) -> bool {
+    let end = run_end(text, at, 16, |byte| byte.is_ascii_alphabetic());
+    byte_at(text, end) == b'/' && is_outcome(&text[at..end])
 }
 
 /// Whether the name is just a word in a sentence, which is the common case.
@@ -90,6 +97,9 @@ pub(crate) fn login(text: &[u8], at: usize) -> Option<Cut> {
     let end = run_end(text, user, 64, |byte| byte.is_ascii_alphanumeric() || b"@.\"".contains(&byte));
     let separators: &[u8] = if imap { b" " } else { b":/" };
     if end == user || !b" =:".contains(&byte_before(text, at)) || !separators.contains(&byte_at(text, end)) {
+        return None;
+    }
+    if is_outcome(&text[user..end]) {
         return None;
     }
     let accepts = |value: &[u8]| {

@@ -1,0 +1,95 @@
+//! The time zone of a source, which also tells apart the two occurrences of an hour when clocks are set back.
+
+use std::cell::Cell;
+
+use jiff::civil::DateTime;
+use jiff::tz::{AmbiguousOffset, TimeZone};
+use vigil_model::Timestamp;
+
+use super::NANOS;
+
+/// How far lines may be out of order, in seconds. A longer step back means that the clock was set back.
+const DISORDER_SECONDS_MAX: i64 = 60;
+/// An occurrence within this many seconds of an event's arrival is the one that is meant.
+const DELAY_SECONDS_MAX: i64 = 300;
+
+/// The zone for times that name none.
+#[derive(Debug)]
+pub(crate) struct SourceZone {
+    rules: TimeZone,
+    /// Set if a local time of the current event occurs twice. Parsers read it as the first occurrence.
+    repeated: Cell<Option<Repeated>>,
+    /// The time of the previous event.
+    previous: Option<Timestamp>,
+}
+
+/// The two occurrences of a local time, in seconds since 1970.
+#[derive(Clone, Copy, Debug)]
+struct Repeated {
+    first: i64,
+    second: i64,
+}
+
+impl SourceZone {
+    pub(crate) fn new(rules: TimeZone) -> SourceZone {
+        SourceZone { rules, repeated: Cell::new(None), previous: None }
+    }
+
+    pub(crate) fn utc() -> SourceZone {
+        SourceZone::new(TimeZone::UTC)
+    }
+
+    #[cfg(test)]
+    pub(crate) fn berlin() -> SourceZone {
+        SourceZone::new(TimeZone::get("Europe/Berlin").expect("the zones are compiled in"))
+    }
+
+    pub(crate) fn rules(&self) -> &TimeZone {
+        &self.rules
+    }
+
+    /// Converts a local time to its first occurrence.
+    pub(super) fn instant(&self, local: DateTime) -> Option<jiff::Timestamp> {
+        let candidates = self.rules.to_ambiguous_timestamp(local);
+        let instant = candidates.compatible().ok()?;
+        if let AmbiguousOffset::Fold { before, after } = candidates.offset() {
+            let first = instant.as_second();
+            let second = first + i64::from(before.seconds() - after.seconds());
+            self.repeated.set(Some(Repeated { first, second }));
+        }
+        Some(instant)
+    }
+
+    /// Returns the time of an event, moved to its second occurrence if the arrival or the previous event shows that
+    /// this is meant. Call it for each event in turn.
+    #[inline]
+    pub(crate) fn settle(&mut self, time: Timestamp, now: Timestamp) -> Timestamp {
+        let time = match self.repeated.take() {
+            Some(repeated) if repeated.is_second(time, self.previous, now) => {
+                Timestamp(time.0.saturating_add(repeated.shift() * NANOS))
+            }
+            _ => time,
+        };
+        self.previous = Some(time);
+        time
+    }
+}
+
+impl Repeated {
+    fn shift(self) -> i64 {
+        self.second - self.first
+    }
+
+    #[cold]
+    fn is_second(self, time: Timestamp, previous: Option<Timestamp>, now: Timestamp) -> bool {
+        let seconds = |time: Timestamp| time.0.div_euclid(NANOS);
+        let is_now = |occurrence: i64| (seconds(now) - occurrence).abs() <= DELAY_SECONDS_MAX;
+        let is_event_time = seconds(time) == self.first;
+        if !is_event_time || is_now(self.first) {
+            return false;
+        }
+        let later = self.first + DISORDER_SECONDS_MAX..self.second + self.shift();
+        let steps_back = previous.is_some_and(|previous| later.contains(&seconds(previous)));
+        is_now(self.second) || steps_back
+    }
+}
