@@ -1,4 +1,4 @@
-//! Tests with rsyslog, over UDP, TCP and TLS.
+//! Tests with rsyslog, over UDP, TCP, TLS and RELP.
 
 use std::fs;
 use std::path::Path;
@@ -17,17 +17,18 @@ pub(crate) fn start(place: &Path, settings: &str) -> Daemon {
     Daemon(command.spawn().expect("rsyslogd can be run"))
 }
 
-/// Has rsyslog read a file and forward it. `action` is the rest of an `omfwd` action.
-fn deliver(node: &Node, port: u16, action: &str, global: &str) {
+/// Has rsyslog read a file and forward it. `action` is the rest of an action of `module`.
+fn deliver(node: &Node, module: &str, port: u16, action: &str, global: &str) {
     let place = node.place.path();
     let lines = numbered_lines(place);
     // The default queue has 1,000 slots, and discards messages that wait more than two seconds for one.
     let settings = format!(
         "global(workDirectory=\"{dir}\" {global})\n\
          module(load=\"imfile\")\n\
+         module(load=\"omrelp\")\n\
          input(type=\"imfile\" File=\"{file}\" Tag=\"shop:\" Severity=\"warning\" Facility=\"local3\" ruleset=\"on\")\n\
          ruleset(name=\"on\") {{\n\
-         action(type=\"omfwd\" target=\"127.0.0.1\" port=\"{port}\" {action} \
+         action(type=\"{module}\" target=\"127.0.0.1\" port=\"{port}\" {action} \
          queue.type=\"linkedList\" queue.size=\"20000\")\n}}\n",
         dir = place.display(),
         file = lines.display(),
@@ -50,20 +51,20 @@ fn node(scheme: &str, more: &str) -> (Node, u16) {
 #[test]
 fn tcp_in_its_own_form() {
     let (node, port) = node("tcp", "");
-    deliver(&node, port, "protocol=\"tcp\"", "");
+    deliver(&node, "omfwd", port, "protocol=\"tcp\"", "");
 }
 
 #[test]
 fn tcp_with_lengths_rfc_5424() {
     let (node, port) = node("tcp", "");
     let action = "protocol=\"tcp\" TCP_Framing=\"octet-counted\" template=\"RSYSLOG_SyslogProtocol23Format\"";
-    deliver(&node, port, action, "");
+    deliver(&node, "omfwd", port, action, "");
 }
 
 #[test]
 fn udp_slowly() {
     let (node, port) = node("udp", "");
-    deliver(&node, port, "protocol=\"udp\" UDP.SendDelay=\"100\"", "");
+    deliver(&node, "omfwd", port, "protocol=\"udp\" UDP.SendDelay=\"100\"", "");
 }
 
 #[test]
@@ -77,5 +78,11 @@ fn tls() {
     let more = format!("    tls_cert: {}\n    tls_key: {}\n", cert.display(), key.display());
     let (node, port) = node("tls", &more);
     let action = "protocol=\"tcp\" StreamDriver=\"gtls\" StreamDriverMode=\"1\" StreamDriverAuthMode=\"anon\"";
-    deliver(&node, port, action, &format!("DefaultNetstreamDriverCAFile=\"{}\"", cert.display()));
+    deliver(&node, "omfwd", port, action, &format!("DefaultNetstreamDriverCAFile=\"{}\"", cert.display()));
+}
+
+#[test]
+fn relp() {
+    let (node, port) = node("tcp", "    input: relp\n");
+    deliver(&node, "omrelp", port, "windowSize=\"1024\"", "");
 }

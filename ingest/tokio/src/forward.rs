@@ -16,6 +16,7 @@ use vigil_ingest::{Refusal, Writer};
 use crate::NotStored;
 use crate::batcher::Batcher;
 use crate::control::Job;
+use crate::drain::Drain;
 use crate::limits::{HANDSHAKE_SECONDS, SOURCE_SILENT_SECONDS};
 use crate::unpack;
 
@@ -47,8 +48,15 @@ enum ConnectionError {
 
 /// Serves one connection until it closes or the job stops.
 pub(crate) async fn serve<S: AsyncRead + AsyncWrite + Unpin>(stream: S, peer: SocketAddr, job: Job) {
-    let mut link =
-        Link { stream, bytes: Vec::new(), at: 0, messages: Messages::default(), gather: Batcher::new(&job), job };
+    let mut link = Link {
+        stream,
+        bytes: Vec::new(),
+        at: 0,
+        messages: Messages::default(),
+        gather: Batcher::new(&job),
+        job,
+        drain: None,
+    };
     if let Err(why) = link.run().await {
         link.job.note(&format!("forward from {}: {why}", peer.ip()));
     }
@@ -64,6 +72,8 @@ struct Link<S> {
     messages: Messages,
     gather: Batcher,
     job: Job,
+    /// Set once the source is told to stop.
+    drain: Option<Drain>,
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Link<S> {
@@ -99,10 +109,16 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Link<S> {
                 // The next message may be smaller and may not come soon.
                 self.bytes.shrink_to(READ_BYTES);
             }
+            if let Some(drain) = &mut self.drain {
+                let mut buffer = vec![0; READ_BYTES];
+                let Some(read) = drain.read(&mut self.stream, &mut buffer, &self.job).await else { return Ok(None) };
+                self.bytes.extend_from_slice(&buffer[..read]);
+                continue;
+            }
             self.bytes.reserve(READ_BYTES);
             tokio::select! {
                 biased;
-                () = self.job.stopping() => return Ok(None),
+                () = self.job.stopping() => self.drain = Some(Drain::begin()),
                 () = self.gather.settle() => {}
                 read = self.stream.read_buf(&mut self.bytes), if room => match read {
                     Ok(0) if self.bytes.is_empty() => return Ok(None),

@@ -42,6 +42,11 @@ pub trait Intake: Send + Sync + 'static {
         allowed
     }
 
+    /// Returns how many files all sources together may have open.
+    fn affordable_files(&self) -> usize {
+        usize::MAX
+    }
+
     /// Returns a client of the Kubernetes API server, if this intake can make HTTP requests.
     fn pod_api(&self, _settings: &Kubernetes) -> Option<Box<dyn PodApi>> {
         None

@@ -6,10 +6,11 @@
 //! and the sender waits, a file is read later, and datagrams, which have no backpressure, are dropped and counted.
 //!
 //! On a crash, streams without acknowledgements lose what was read in the last tenth of a second and is not yet stored.
-//! Files and the forward protocol with acknowledgements lose nothing: unstored data is read or sent again.
+//! Files, RELP and the forward protocol with acknowledgements lose nothing: unstored data is read or sent again.
 
 mod batcher;
 mod control;
+mod drain;
 mod error;
 mod file;
 mod forward;
@@ -18,6 +19,8 @@ mod intake;
 mod kubernetes;
 pub mod limits;
 mod port;
+mod proxy;
+mod relp;
 mod running;
 mod stdin;
 mod stream;

@@ -14,8 +14,14 @@ pub const HANDSHAKE_SECONDS: u64 = 15;
 pub const GATHER_MILLISECONDS: u64 = 100;
 /// Milliseconds of silence after which lines that wait for a continuation become an event.
 pub const CONTINUATION_MILLISECONDS: u64 = 1_000;
-/// Files that one source reads at once; further ones wait until others have been idle for a while.
+/// Milliseconds for which a connection is still read after its source is told to stop.
+pub const DRAIN_MILLISECONDS: u64 = 2_000;
+/// Milliseconds of silence after which such a connection has nothing more under way.
+pub const DRAIN_QUIET_MILLISECONDS: u64 = 300;
+/// Files that one source reads at once; if there are more, they take turns.
 pub const FILES_OPEN_MAX: usize = 1_024;
+/// Files that a source may read at once however few descriptors there are: a log and its rotated predecessors.
+pub const FILES_OPEN_MIN: usize = 4;
 /// Files per source whose position is stored, including deleted ones; those deleted longest ago are evicted.
 pub const FILES_KNOWN_MAX: usize = 8 * 1024;
 /// Kubernetes pods per source whose labels are cached: more than can have a file open.

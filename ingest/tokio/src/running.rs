@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use tokio::sync::watch;
@@ -16,6 +17,7 @@ use vigil_ingest::{InputKind, Listen, Source, Sources, Spec, Transport};
 
 use crate::control::{ControlState, Job};
 use crate::error::SourceError;
+use crate::limits::{FILES_OPEN_MAX, FILES_OPEN_MIN};
 use crate::port::{self, Port, PortKey};
 use crate::stdin::{self, Pipe};
 use crate::tls::SourceTls;
@@ -53,6 +55,8 @@ pub struct Running {
     ports: BTreeMap<PortKey, Port>,
     pipe: Option<Pipe>,
     sources: BTreeMap<String, ActiveSource>,
+    /// How many files each file source may have open.
+    files_per_source: Arc<AtomicUsize>,
 }
 
 /// A running source and its listeners.
@@ -84,8 +88,14 @@ pub struct Plan {
 /// Opens all inputs of the sources, or none. `state` is this crate's own directory for file positions and is created if
 /// missing. Must be called within a runtime with IO and time enabled.
 pub async fn start(sources: &Sources, intake: Arc<dyn Intake>, state: &Path) -> Result<Running, Vec<StartError>> {
-    let mut running =
-        Running { intake, state: state.to_owned(), ports: BTreeMap::new(), pipe: None, sources: BTreeMap::new() };
+    let mut running = Running {
+        intake,
+        state: state.to_owned(),
+        ports: BTreeMap::new(),
+        pipe: None,
+        sources: BTreeMap::new(),
+        files_per_source: Arc::default(),
+    };
     running.replace(sources).await?;
     Ok(running)
 }
@@ -156,6 +166,9 @@ impl Running {
         self.leave(leaving).await;
         self.ports = plan.ports;
         self.pipe = plan.pipe;
+        let file_sources = plan.sources.iter().filter(|(source, _)| source.spec.input_kind == InputKind::File).count();
+        let share = self.intake.affordable_files() / file_sources.max(1);
+        self.files_per_source.store(share.clamp(FILES_OPEN_MIN, FILES_OPEN_MAX), Ordering::Relaxed);
         for (source, tls) in plan.sources {
             let order = ControlState { source, tls, stopping: false };
             match self.sources.get(&order.source.spec.name) {
@@ -167,6 +180,8 @@ impl Running {
 
     /// Stops reading, submits what was read and shuts down. Events not stored within `time_limit` are abandoned.
     pub async fn stop(mut self, time_limit: Duration) {
+        // The listeners now own their sockets and close them at once, so that no sender reconnects in vain.
+        self.ports.clear();
         let all = std::mem::take(&mut self.sources);
         end(all.into_values().collect(), time_limit).await;
     }
@@ -238,7 +253,8 @@ impl Running {
             (InputKind::Stdin, Some(pipe)) => drop(tasks.spawn(stdin::listen(Arc::clone(pipe), job))),
             (InputKind::File, _) => {
                 let state = self.state.clone();
-                drop(tasks.spawn_blocking(move || file::listen(&state, job)));
+                let open_max = Arc::clone(&self.files_per_source);
+                drop(tasks.spawn_blocking(move || file::listen(&state, open_max, job)));
             }
             _ => {}
         }
@@ -277,6 +293,9 @@ async fn end(mut sources: Vec<ActiveSource>, time_limit: Duration) {
         }
     };
     if timeout(time_limit, ended).await.is_err() {
+        tracing::warn!(
+            "the inputs could not store all that they received in time; unacknowledged streams lose the rest"
+        );
         // Dropping the control senders makes the listeners abandon unstored events.
         let tasks: Vec<JoinSet<()>> = sources.into_iter().map(|source| source.tasks).collect();
         for mut tasks in tasks {

@@ -3,13 +3,14 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncReadExt};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite};
 use tokio::time::{Instant, sleep_until};
 use vigil_ingest::limits::LINE_BYTES_MAX;
 use vigil_ingest::{Decoder, InputKind};
 
 use crate::batcher::Batcher;
 use crate::control::{Job, PEER, Unfinished};
+use crate::drain::Drain;
 use crate::gelf::Messages;
 use crate::limits::{CONTINUATION_MILLISECONDS, SOURCE_SILENT_SECONDS};
 
@@ -17,15 +18,19 @@ use crate::limits::{CONTINUATION_MILLISECONDS, SOURCE_SILENT_SECONDS};
 const READ_BYTES: usize = 64 * 1024;
 
 /// Reads one connection until it closes or the job stops.
-pub(crate) async fn read<S: AsyncRead + Unpin>(mut stream: S, peer: SocketAddr, job: Job) {
+pub(crate) async fn read<S: AsyncRead + AsyncWrite + Unpin>(mut stream: S, peer: SocketAddr, job: Job) {
     let mut flow = Flow::new(job, Some(peer));
     let mut buffer = vec![0; READ_BYTES];
     while let Some(read) = flow.next(&mut stream, &mut buffer).await {
         flow.take(&buffer[..read]);
         if flow.unfinished.is_too_much(&flow.job) {
-            break;
+            return flow.end().await;
         }
     }
+    if flow.job.is_stopping() {
+        flow.drain(&mut stream, &mut buffer).await;
+    }
+    drop(stream);
     flow.end().await;
 }
 
@@ -49,7 +54,7 @@ impl Flow {
         let records_sender = matches!(job.source().spec.input_kind, InputKind::Syslog | InputKind::Socket);
         let peer = if records_sender { peer } else { None };
         let gelf = (job.source().spec.input_kind == InputKind::Gelf).then(Messages::default);
-        let decoder = Decoder::new(decoder_config(&job, peer));
+        let decoder = decoder(&job, peer);
         let gather = Batcher::new(&job);
         let unfinished = Unfinished::new(&job);
         Flow { job, peer, decoder, gelf, gather, unfinished, last_read: Instant::now(), ask: None }
@@ -73,6 +78,17 @@ impl Flow {
                     self.pass_time();
                 }
             }
+        }
+    }
+
+    /// Reads what the sender wrote before it could notice that the source stops.
+    async fn drain<S: AsyncRead + AsyncWrite + Unpin>(&mut self, stream: &mut S, buffer: &mut [u8]) {
+        let mut drain = Drain::announce(stream).await;
+        while self.gather.make_room(&mut self.job).await
+            && !self.unfinished.is_too_much(&self.job)
+            && let Some(read) = drain.read(stream, buffer, &self.job).await
+        {
+            self.take(&buffer[..read]);
         }
     }
 
@@ -135,7 +151,7 @@ impl Flow {
     /// Applies the current settings.
     fn follow(&mut self) {
         if self.job.changed() && !self.decoder.follow(decoder_config(&self.job, self.peer)) {
-            let fresh = Decoder::new(decoder_config(&self.job, self.peer));
+            let fresh = decoder(&self.job, self.peer);
             let now = self.gather.now();
             std::mem::replace(&mut self.decoder, fresh).finish(now, &mut self.gather.batch);
         }
@@ -155,7 +171,13 @@ impl Flow {
     }
 }
 
-fn decoder_config(job: &Job, peer: Option<SocketAddr>) -> vigil_ingest::DecoderConfig {
+fn decoder(job: &Job, peer: Option<SocketAddr>) -> Decoder {
+    let mut decoder = Decoder::new(decoder_config(job, peer));
+    decoder.keep_detecting();
+    decoder
+}
+
+pub(crate) fn decoder_config(job: &Job, peer: Option<SocketAddr>) -> vigil_ingest::DecoderConfig {
     job.decoder_config(peer.map(|peer| (PEER, peer.ip().to_string())))
 }
 

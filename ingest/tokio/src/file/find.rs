@@ -25,21 +25,40 @@ pub(super) struct FoundFile {
     pub(super) outside: bool,
 }
 
-/// Returns the matching files by id, so that a file with several names is read once, and the errors for inaccessible
-/// paths.
+/// Returns the matching files by id, so that a file with several names is read once, and the problems of paths that
+/// are inaccessible or match no file.
 pub(super) fn files(globs: &[String]) -> (BTreeMap<FileId, FoundFile>, Vec<String>) {
     let mut found = BTreeMap::new();
     let mut problems = Vec::new();
     for pattern in globs {
         let paths = glob::glob_with(pattern, options()).expect("the globs were checked before");
+        let mut has_file = false;
+        let earlier_problems = problems.len();
         for path in paths {
             match path {
-                Ok(path) => add(&path, &mut found, &mut problems),
+                Ok(path) => {
+                    has_file = has_file || path.is_file();
+                    add(&path, &mut found, &mut problems);
+                }
                 Err(error) => problems.push(error.to_string()),
             }
         }
+        if !has_file && problems.len() == earlier_problems {
+            problems.push(why_no_file(pattern));
+        }
     }
     (found, problems)
+}
+
+fn why_no_file(pattern: &str) -> String {
+    match fs::metadata(pattern) {
+        Ok(metadata) if metadata.is_dir() => {
+            format!("{pattern} is a directory (write {}/* for its files)", pattern.trim_end_matches('/'))
+        }
+        Ok(_) => format!("{pattern} is not a regular file"),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => format!("{pattern} matches no file"),
+        Err(error) => format!("{pattern}: {error}"),
+    }
 }
 
 /// Returns the files in a directory that are wanted by name or inode. The others, which may be very many, are not

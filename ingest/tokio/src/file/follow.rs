@@ -26,6 +26,9 @@ const WHOLE_AFTER: Duration = Duration::from_secs(5);
 /// How long an incomplete event in a renamed file waits for the next file.
 const ROTATED_WITHIN: Duration = Duration::from_secs(5);
 
+/// How long a file with an incomplete event stays open while others wait for a descriptor.
+const TURN: Duration = Duration::from_secs(3);
+
 /// The file that holds the start of an event that continues in another.
 #[derive(Clone, Copy)]
 pub(super) struct Predecessor {
@@ -49,6 +52,7 @@ pub(super) struct Follow {
     again: Vec<Span>,
     /// The offset and pending lines last recorded in the positions.
     kept: Option<(u64, Vec<Span>)>,
+    opened: Instant,
     last_read: Instant,
     /// When to check whether pending lines form a complete event.
     ask: Option<Instant>,
@@ -100,6 +104,7 @@ impl Follow {
             reading,
             kept: known.then(|| (at, again.clone())),
             again,
+            opened: last_read,
             last_read,
             ask: Some(last_read + continuation()),
             found: true,
@@ -285,6 +290,16 @@ impl Follow {
     /// Returns whether the file has been idle for `time`. A file with unread data is never idle.
     pub(super) fn is_silent(&self, time: Duration, now: Instant) -> bool {
         self.is_at_end() && now - self.last_read >= time && !self.input.is_changed(&self.file)
+    }
+
+    /// Returns whether the file can be closed for another, and later be resumed from its recorded position.
+    pub(super) fn may_yield(&self, now: Instant) -> bool {
+        // A file that no longer matches could not be reopened.
+        let is_resumable = self.found && self.is_at_end() && !self.began_before() && !self.reading.is_whole();
+        // Pending lines need a pause to become an event. A file that keeps growing completes them by itself.
+        let has_grown = self.last_read.saturating_duration_since(self.opened) >= TURN;
+        let had_its_turn = !self.has_rest() || self.ask.is_none() || has_grown;
+        is_resumable && had_its_turn && self.kept.as_ref() == Some(&self.reading.place())
     }
 
     /// Returns the path under which the file was found.

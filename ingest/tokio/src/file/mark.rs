@@ -113,8 +113,12 @@ impl Mark {
 
     /// Returns whether a file with these first bytes and this path may be a rotation copy.
     pub(super) fn may_be_of(&self, head: &[u8], path: &str) -> bool {
-        let begins = head.get(..self.head.length).is_some_and(|head| self.head.is_of(head));
-        !self.packed && begins && self.may_be_called(path)
+        self.begins_like(head) && self.may_be_called(path)
+    }
+
+    /// Returns whether the marked file is uncompressed and began like one with these first bytes.
+    pub(super) fn begins_like(&self, head: &[u8]) -> bool {
+        !self.packed && head.get(..self.head.length).is_some_and(|head| self.head.is_of(head))
     }
 
     /// Returns whether the content may appear under this path after a rotation. Short content can occur in several

@@ -31,6 +31,8 @@ mod scan;
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use tokio::runtime::Handle;
@@ -54,8 +56,8 @@ const SCAN: Duration = Duration::from_secs(2);
 const GONE_AFTER: Duration = Duration::from_secs(10);
 /// Idle time after which any file is closed. It is reopened when it grows.
 const CLOSED_AFTER: Duration = Duration::from_secs(300);
-/// Idle time after which a file may be closed so that another can be opened.
-const YIELDS_AFTER: Duration = Duration::from_secs(3);
+/// Interval between scans while files wait for their turn to be opened.
+const CROWDED_SCAN: Duration = Duration::from_millis(600);
 /// Maximum number of chunks read from one file before moving to the next.
 const PIECES: usize = 32;
 /// How long files are read before waiting for their events to be stored.
@@ -73,9 +75,9 @@ pub(crate) fn check(globs: &[String], state: &Path, source: &str) -> Result<(), 
 }
 
 /// Reads until stopped. Blocks the calling thread.
-pub(crate) fn listen(state: &Path, job: Job) {
+pub(crate) fn listen(state: &Path, open_max: Arc<AtomicUsize>, job: Job) {
     match Positions::load(state, &job.source().spec.name) {
-        Ok(positions) => Watcher::new(positions, job).run(),
+        Ok(positions) => Watcher::new(positions, open_max, job).run(),
         Err(error) => job.note(&error.to_string()),
     }
 }
@@ -93,6 +95,12 @@ struct Watcher {
     runtime: Handle,
     positions: Positions,
     open: BTreeMap<FileId, Follow>,
+    /// The source's share of the file descriptors.
+    open_max: Arc<AtomicUsize>,
+    /// The first file for which the last scan had no descriptor. The next scan starts with it.
+    next_to_open: Option<FileId>,
+    /// Why paths cannot be read, as the current scan has found.
+    problems: Vec<String>,
     /// The file read last. The next round starts after it.
     last: Option<FileId>,
     /// Files found by the last scan.
@@ -108,7 +116,7 @@ struct Watcher {
 }
 
 impl Watcher {
-    fn new(positions: Positions, job: Job) -> Watcher {
+    fn new(positions: Positions, open_max: Arc<AtomicUsize>, job: Job) -> Watcher {
         let spec = &job.source().spec;
         let from_end = spec.from_end && !positions.knows(&spec.paths);
         Watcher {
@@ -116,6 +124,9 @@ impl Watcher {
             runtime: Handle::current(),
             positions,
             open: BTreeMap::new(),
+            open_max,
+            next_to_open: None,
+            problems: Vec::new(),
             last: None,
             seen: BTreeMap::new(),
             copies: BTreeMap::new(),
@@ -141,7 +152,7 @@ impl Watcher {
             // A copy is recognised by the content that its original lost, so truncation must be noticed first.
             if scan <= self.now() || self.open.values().any(Follow::is_truncated) {
                 self.scan();
-                scan = self.now() + SCAN;
+                scan = self.now() + if self.next_to_open.is_some() { CROWDED_SCAN } else { SCAN };
                 continue;
             }
             if self.now() - self.saved >= SAVE {
@@ -155,6 +166,7 @@ impl Watcher {
         // Even if the flush is abandoned, the positions cover only stored events.
         self.keep();
         self.save();
+        self.job.counts().set_unread_paths(None);
     }
 
     /// Reads chunks from each file in turn for one round. Returns whether there may be more data.
@@ -284,13 +296,17 @@ impl Watcher {
         self.job.now().0 / 1_000_000_000
     }
 
-    /// Closes the file that has been idle longest. Returns `false` if all are busy.
-    fn make_place(&mut self) -> bool {
+    /// Closes the files that have been idle longest, until `wanted` more can be opened. Returns `false` if too many are
+    /// busy.
+    fn make_place(&mut self, wanted: usize) -> bool {
         let now = self.gather.clock();
-        // A file that no longer matches could not be reopened.
-        let movable = self.open.values().filter(|follow| follow.found && follow.is_at_end() && !follow.began_before());
-        let longest = movable.min_by_key(|follow| follow.last_read());
-        let silent = longest.filter(|follow| follow.is_silent(YIELDS_AFTER, now)).map(|follow| follow.id);
-        silent.is_some_and(|id| self.open.remove(&id).is_some())
+        while self.open.len() + wanted > self.open_max.load(Ordering::Relaxed) {
+            let movable = self.open.values().filter(|follow| follow.may_yield(now));
+            let Some(id) = movable.min_by_key(|follow| follow.last_read()).map(|follow| follow.id) else {
+                return false;
+            };
+            self.open.remove(&id);
+        }
+        true
     }
 }

@@ -88,7 +88,7 @@ enum Copied {
 fn copied(start: &Start, finding: &OpenContext<'_>, positions: &Positions) -> io::Result<Copied> {
     let path = &finding.file.path;
     let head = input::head(&start.file, path)?;
-    let mut originals = positions.originals(&head, path, |id| (finding.name_of)(id).is_some());
+    let mut originals = positions.originals(&head, finding.file, |id| (finding.name_of)(id).is_some());
     // A truncated file that has the same content again was rewritten.
     originals.retain(|mark| mark.id != start.id);
     let mut copied = Copied::Nothing;

@@ -162,12 +162,15 @@ impl Positions {
     }
 
     /// Returns the vanished or truncated files that a new file may be a copy of, longest first.
-    pub(super) fn originals(&self, head: &[u8], path: &str, there: impl Fn(FileId) -> bool) -> Vec<Mark> {
-        // A new file with the same content as a short vanished one is certainly a copy only if it is compressed.
-        let gone =
-            self.known.values().filter(|mark| !there(mark.id) && (mark.is_distinctive() || input::is_packed(path)));
-        let all = gone.chain(self.truncated.iter().rev());
-        let mut found: Vec<Mark> = all.filter(|mark| mark.may_be_of(head, path)).cloned().collect();
+    pub(super) fn originals(&self, head: &[u8], file: &FoundFile, there: impl Fn(FileId) -> bool) -> Vec<Mark> {
+        let path = &file.path;
+        // A new file with the same content as a short vanished one is certainly a copy only if it is compressed, or
+        // if it took that file's place and continues it, as after rsync or an editor.
+        let is_copied = |mark: &Mark| (mark.is_distinctive() || input::is_packed(path)) && mark.may_be_of(head, path);
+        let is_continued = |mark: &Mark| mark.path == *path && (1..file.size).contains(&mark.at) && mark.begins_like(head);
+        let gone = self.known.values().filter(|mark| !there(mark.id) && (is_copied(mark) || is_continued(mark)));
+        let truncated = self.truncated.iter().rev().filter(|mark| mark.may_be_of(head, path));
+        let mut found: Vec<Mark> = gone.chain(truncated).cloned().collect();
         found.sort_by_key(|mark| std::cmp::Reverse(mark.at));
         found
     }

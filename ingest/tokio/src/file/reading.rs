@@ -8,7 +8,7 @@ use crate::batcher::Batcher;
 pub(super) struct Reading {
     decoder: Decoder,
     cut: ResumePoint,
-    /// Multiline joining is configured.
+    /// Multiline joining is configured, or may come with a detected format.
     multiline: bool,
     /// File offset up to which bytes were fed to the decoder.
     fed: u64,
@@ -69,9 +69,10 @@ impl ResumePoint {
 impl Reading {
     /// Starts at offset `at`.
     pub(super) fn new(decoder_config: DecoderConfig, at: u64) -> Reading {
-        let multiline = decoder_config.multiline.is_some();
+        let multiline = decoder_config.multiline.is_some() || decoder_config.format == Format::Detect;
         let cut = ResumePoint::of(decoder_config.format, multiline);
-        let decoder = Decoder::new(decoder_config);
+        let mut decoder = Decoder::new(decoder_config);
+        decoder.keep_detecting();
         let waiting = Vec::new();
         let begun_before = false;
         Reading { decoder, cut, multiline, fed: at, line: at, safe: at, lines: 0, waiting, begun_before, half: None }
@@ -171,10 +172,15 @@ impl Reading {
     /// Feeds the next bytes to the decoder.
     pub(super) fn feed(&mut self, bytes: &[u8], gather: &mut Batcher, counts: &Counts) {
         // Feed line by line to see which line completed the preceding event.
-        if self.cut == ResumePoint::Entries || matches!(self.decoder.format(), Format::Detect | Format::Json) {
-            bytes.split_inclusive(|byte| *byte == b'\n').for_each(|line| self.take(line, gather, counts));
-        } else {
-            self.take(bytes, gather, counts);
+        let mut rest = bytes;
+        while (self.cut == ResumePoint::Entries || matches!(self.decoder.format(), Format::Detect | Format::Json))
+            && let Some(end) = memchr::memchr(b'\n', rest)
+        {
+            self.take(&rest[..=end], gather, counts);
+            rest = &rest[end + 1..];
+        }
+        if !rest.is_empty() {
+            self.take(rest, gather, counts);
         }
         gather.took();
     }

@@ -10,13 +10,15 @@ use super::follow::{Follow, Predecessor};
 use super::mark::{FileId, Mark, SECOND};
 use super::open::{OpenContext, Start};
 use super::{SCAN, Watcher, input};
-use crate::limits::FILES_OPEN_MAX;
 
 /// How long a file that grows with another's content is treated as a possible copy in progress.
 const COPIED_WITHIN: Duration = Duration::from_secs(300);
 
 /// Maximum time a file waits for its predecessor to be read to its end.
 const BEFORE_WITHIN: Duration = Duration::from_secs(5);
+
+/// How many unreadable paths the status names.
+const PROBLEMS_NAMED: usize = 5;
 
 /// State of a file at the last scan.
 pub(super) struct Seen {
@@ -38,7 +40,7 @@ impl Watcher {
     pub(super) fn scan(&mut self) {
         let globs = self.job.source().spec.paths.clone();
         let (mut found, problems) = find::files(&globs);
-        problems.iter().for_each(|problem| self.job.note(problem));
+        self.problems = problems;
         self.open.values_mut().for_each(|follow| follow.found = found.contains_key(&follow.id));
         let from_end = std::mem::take(&mut self.from_end);
         if from_end {
@@ -51,6 +53,8 @@ impl Watcher {
         let beside = self.beside(&found);
         beside.iter().for_each(|(id, file)| self.close_if_replaced(*id, file));
         found.extend(beside);
+        // The share of descriptors shrinks when a source is added.
+        self.make_place(0);
         // Open copies first: a truncated file's incomplete event continues there.
         self.open_new(&found);
         self.resolve_truncated();
@@ -59,7 +63,23 @@ impl Watcher {
         let now = self.seconds();
         found.iter().filter(|(_, file)| !file.outside).for_each(|(id, _)| self.positions.seen(*id, now));
         self.remember(found);
+        self.report_problems();
         self.first = false;
+    }
+
+    fn report_problems(&mut self) {
+        let problems: BTreeSet<String> = self.problems.drain(..).collect();
+        let mut named: Vec<String> = problems.iter().take(PROBLEMS_NAMED).cloned().collect();
+        if problems.len() > named.len() {
+            named.push(format!("and {} more", problems.len() - named.len()));
+        }
+        let description = (!named.is_empty()).then(|| named.join(", "));
+        if let Some(paths) = &description
+            && self.job.counts().unread_paths().is_none()
+        {
+            tracing::warn!(source = self.job.source().spec.name, paths, "some paths cannot be read");
+        }
+        self.job.counts().set_unread_paths(description);
     }
 
     /// Skips the existing content of files that were never read, however late they are opened.
@@ -148,10 +168,16 @@ impl Watcher {
     }
 
     fn open_new(&mut self, files: &Files) {
-        for (id, file) in files {
-            if !self.open.contains_key(id) && self.has_news(*id, file) {
-                self.open_file(*id, file, files);
+        let Some(first) = self.next_to_open.take().or_else(|| files.keys().next().copied()) else { return };
+        for (id, file) in files.range(first..).chain(files.range(..first)) {
+            if self.open.contains_key(id) || !self.has_news(*id, file) {
+                continue;
             }
+            if !self.make_place(1) {
+                self.next_to_open = Some(*id);
+                return;
+            }
+            self.open_file(*id, file, files);
         }
     }
 
@@ -184,9 +210,6 @@ impl Watcher {
     }
 
     fn open_file(&mut self, id: FileId, file: &FoundFile, files: &Files) {
-        if self.open.len() >= FILES_OPEN_MAX && !self.make_place() {
-            return;
-        }
         let young = self.seen.get(&id).is_none_or(|seen| self.now() - seen.since < COPIED_WITHIN);
         let grows = young && self.grows(id, file);
         let name_of = |id: FileId| files.get(&id).map(|file| file.path.clone());
@@ -198,7 +221,9 @@ impl Watcher {
             Err(error) => Err(error),
         };
         if let Err(error) = &opened {
-            self.job.note(&format!("{}: {error}", file.path));
+            let problem = format!("{}: {error}", file.path);
+            self.job.note(&problem);
+            self.problems.push(problem);
         }
         if !matches!(opened, Ok(true)) {
             // Do not decompress the file again until it changes.

@@ -3,7 +3,9 @@
 mod busy;
 mod file;
 mod forward;
+mod paths;
 mod rotation;
+mod senders;
 mod tcp;
 mod tls;
 mod udp;
@@ -35,6 +37,7 @@ pub(crate) struct RecordingIntake {
     since: Instant,
     /// Milliseconds by which the clock was advanced.
     ahead: AtomicU64,
+    pub(crate) affordable_files: AtomicUsize,
 }
 
 impl RecordingIntake {
@@ -47,6 +50,7 @@ impl RecordingIntake {
             waiting: Arc::default(),
             since: Instant::now(),
             ahead: AtomicU64::new(0),
+            affordable_files: AtomicUsize::new(usize::MAX),
         })
     }
 
@@ -141,6 +145,10 @@ impl Intake for RecordingIntake {
 
     fn now(&self) -> Timestamp {
         Timestamp(1_785_585_600_000_000_000 + (self.instant() - self.since).as_nanos() as i64)
+    }
+
+    fn affordable_files(&self) -> usize {
+        self.affordable_files.load(Ordering::Relaxed)
     }
 
     fn instant(&self) -> Instant {

@@ -28,6 +28,10 @@ impl Intake for NodeIntake {
         crate::os::open_files::connections(allowed)
     }
 
+    fn affordable_files(&self) -> usize {
+        crate::os::open_files::followed_files()
+    }
+
     fn pod_api(&self, settings: &Kubernetes) -> Option<Box<dyn PodApi>> {
         Some(Box::new(ApiServer::new(settings)))
     }

@@ -60,6 +60,10 @@ impl LiveNode {
         }
         warnings.extend(self.shared.health.status().into_iter().map(|problem| problem.detail));
         warnings.extend(crate::os::open_files::warning());
+        for source in self.shared.sources.read().all() {
+            let unread = source.counts().unread_paths();
+            warnings.extend(unread.map(|paths| format!("source `{}`: {paths}", source.spec.name)));
+        }
         warnings
     }
 

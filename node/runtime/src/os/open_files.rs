@@ -41,6 +41,11 @@ pub(crate) fn connections(wanted: usize) -> usize {
     usize::try_from(limit() / 4).map_or(wanted, |most| wanted.min(most))
 }
 
+/// Returns how many files all file sources together may have open.
+pub(crate) fn followed_files() -> usize {
+    usize::try_from(limit() / 8).unwrap_or(usize::MAX)
+}
+
 /// Returns how many files the store may keep open; `None` means all. The rest is for the index, sockets and peers.
 pub(crate) fn of_store(limit: u64) -> Option<u32> {
     (limit < PLENTY).then(|| u32::try_from(limit / 2).unwrap_or(u32::MAX))

@@ -54,6 +54,7 @@ export const SOURCES = [
     'app',
   ),
   source('GELF', 'gelf', [listen('udp://127.0.0.1:12201')]),
+  source('RELP (rsyslog)', 'relp', [listen('tcp://127.0.0.1:2514')]),
   source('Fluent forward', 'forward', [listen('tcp://127.0.0.1:24224')]),
   source('Lines on a socket', 'socket', [listen('tcp://127.0.0.1:5170')]),
 ];
