@@ -13,7 +13,7 @@ use vigil_ingest::Format;
 
 use super::compression::unpacked;
 use super::table::{Kind, sheet};
-use crate::output::print_stderr;
+use crate::output::{one_line, print_stderr};
 
 /// Size of the read buffer.
 const CHUNK_BYTES: usize = 256 * 1024;
@@ -48,7 +48,7 @@ pub(crate) enum Chunk {
 
 /// Opens all inputs before any is sent, so that a wrong name fails early. With `tables`, table rows are converted to
 /// JSON lines.
-pub(crate) fn open_all(names: &[String], tables: bool) -> Result<Vec<Input>, Failure> {
+pub(crate) fn open_all(names: &[String], tables: bool, sheet_name: Option<&str>) -> Result<Vec<Input>, Failure> {
     if names.is_empty() {
         return Ok(vec![stdin()]);
     }
@@ -57,7 +57,7 @@ pub(crate) fn open_all(names: &[String], tables: bool) -> Result<Vec<Input>, Fai
     }
     let mut before = 0;
     let open_next = |name: &String| {
-        let input = if name == "-" { stdin() } else { open(name, tables)? };
+        let input = if name == "-" { stdin() } else { open(name, tables, sheet_name)? };
         let input = Input { before, ..input };
         before += input.length;
         Ok(input)
@@ -74,7 +74,7 @@ fn stdin() -> Input {
     Input { name: "stdin".into(), length: 0, before: 0, format: Format::Detect, reader, position, live: true }
 }
 
-fn open(name: &str, tables: bool) -> Result<Input, Failure> {
+fn open(name: &str, tables: bool, sheet_name: Option<&str>) -> Result<Input, Failure> {
     let failed = |error: io::Error| Failure::new(Exit::Usage, format!("cannot read {name}: {error}"));
     let metadata = std::fs::metadata(name).map_err(failed)?;
     if metadata.is_dir() {
@@ -88,7 +88,10 @@ fn open(name: &str, tables: bool) -> Result<Input, Failure> {
         let message = format!("{name} is an archive of signed blocks, not of lines");
         return Err(Failure::new(Exit::Usage, message).hint(format!("vigil import {name}")));
     }
-    if !live && let Some(sheet) = sheet(&mut file).map_err(failed)? {
+    if !live && let Some(sheet) = sheet(&mut file, sheet_name).map_err(failed)? {
+        if let Some(note) = &sheet.note {
+            print_stderr(&one_line(&format!("{name}: {note}")));
+        }
         let format = Format::Csv;
         return Ok(Input {
             name: name.to_owned(),
@@ -96,7 +99,7 @@ fn open(name: &str, tables: bool) -> Result<Input, Failure> {
             before: 0,
             position,
             format,
-            reader: sheet,
+            reader: Box::new(io::Cursor::new(sheet.csv)),
             live,
         });
     }
@@ -265,7 +268,7 @@ mod tests {
         let name = dir.path().display().to_string();
         let failure = |names: &[&str]| {
             let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
-            open_all(&names, true).err().map(|failure| (failure.exit, failure.message))
+            open_all(&names, true, None).err().map(|failure| (failure.exit, failure.message))
         };
         assert_eq!(failure(&[&name]), Some((Exit::Usage, format!("{name} is a directory"))));
         assert!(failure(&["/nonexistent/x.log"]).is_some());

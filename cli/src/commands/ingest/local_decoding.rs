@@ -20,6 +20,8 @@ pub(super) struct Decoding {
     timing: Arc<Mutex<Option<TimeFieldCheck>>>,
     /// Number of rejected lines already returned.
     rejected: u64,
+    /// Whether the input paused before its format was clear.
+    paused_early: bool,
     /// The first bytes of the input, and the decoder config.
     head: Vec<u8>,
     decoder_config: DecoderConfig,
@@ -101,6 +103,7 @@ impl Decoding {
             lines,
             timing,
             rejected: 0,
+            paused_early: false,
             head: Vec::new(),
             decoder_config,
         }
@@ -109,6 +112,11 @@ impl Decoding {
     /// Returns the result of format detection.
     pub(super) fn decision(&self) -> Option<&Decision> {
         self.decoder.decision()
+    }
+
+    /// Returns whether the input is plain text so far, but may be only the banner of a program that logs later.
+    pub(super) fn may_be_banner(&self) -> bool {
+        self.paused_early && self.decoder.format() == Format::Lines
     }
 
     /// Returns whether the input is in an encoding other than UTF-8, which the node could not read.
@@ -145,6 +153,10 @@ impl Decoding {
 
     /// Signals that no input has arrived for a while.
     pub(super) fn idle(&mut self) {
+        if self.decoder.decision().is_none() {
+            self.decoder.keep_detecting();
+            self.paused_early = true;
+        }
         self.decoder.idle(vigil_runtime::now(), &mut self.batch);
     }
 

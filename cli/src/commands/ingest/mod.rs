@@ -70,6 +70,9 @@ pub(crate) struct IngestArgs {
     /// Field that holds the message (JSON)
     #[arg(long, value_name = "FIELD")]
     message_field: Option<String>,
+    /// Sheet of a workbook [default: the largest table of events]
+    #[arg(long, value_name = "NAME")]
+    sheet: Option<String>,
     /// Size of one request
     #[arg(long, default_value = "4MiB", value_parser = batch_bytes, value_name = "SIZE")]
     batch_bytes: usize,
@@ -97,6 +100,8 @@ struct ReadOptions {
     message_field: Option<String>,
     /// Formats, time zone and handling of original lines, from the local settings.
     settings: DecoderConfig,
+    /// Whether `--source` is given.
+    names_source: bool,
     /// Size of one request in bytes.
     size: usize,
 }
@@ -175,7 +180,7 @@ fn resume_key(text: &str) -> Result<String, ValueError> {
 /// Sends all inputs, then reports the result.
 pub(crate) fn run(context: &Context, args: &IngestArgs) -> Result<Exit, Failure> {
     let began = Instant::now();
-    let inputs = input::open_all(&args.files, args.format == Format::Detect)?;
+    let inputs = input::open_all(&args.files, args.format == Format::Detect, args.sheet.as_deref())?;
     if args.dry_run {
         return dry_run::run(context, args, inputs);
     }
@@ -223,6 +228,7 @@ fn batches(input: Input, args: &IngestArgs) -> Result<Receiver<Result<Batch, Fai
         time_format: args.time_format.clone(),
         message_field: args.message_field.clone(),
         settings: crate::commands::parse::local_decoder_config(args.source.as_deref(), args.zone.as_deref())?,
+        names_source: args.source.is_some(),
         size: args.batch_bytes,
     };
     let maker =

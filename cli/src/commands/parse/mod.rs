@@ -65,7 +65,7 @@ pub(crate) fn run(context: &Context, args: &ParseArgs) -> Result<Exit, Failure> 
     let decoder_config =
         in_zone(decoder_config(&args.config, args.source.as_deref(), args.format.as_deref())?, args.zone.as_deref())?;
     let mut exit = Exit::Ok;
-    for input in open_all(&args.files, args.format.is_none())? {
+    for input in open_all(&args.files, args.format.is_none(), None)? {
         let name = input.name.clone();
         let format = input.format;
         let mut head = Vec::new();

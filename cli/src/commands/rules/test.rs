@@ -53,7 +53,7 @@ pub(super) fn run(context: &Context, args: &TestArgs) -> Result<Exit, Failure> {
     let decoder_config = decoder_config(&args.config, args.source.as_deref(), args.format.as_deref())?;
     let mut test =
         Test { judge, trials, unseen: FileCoverage::of(&rules), latest: Timestamp::MIN, events: 0, found: 0 };
-    for input in open_all(&args.events, args.format.is_none())? {
+    for input in open_all(&args.events, args.format.is_none(), None)? {
         let mut chunks = input.into_chunks();
         let mut decoder = Decoder::new(decoder_config.clone());
         let mut batch = Batch::new(Class::Logs);

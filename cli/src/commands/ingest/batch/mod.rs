@@ -42,6 +42,25 @@ pub(crate) struct Batch {
     pub(crate) notes: Vec<&'static str>,
 }
 
+impl Batch {
+    /// Splits the events into two batches of about equal size. Returns `None` if there is only one line.
+    pub(super) fn halves(&self) -> Option<[Batch; 2]> {
+        let inner = self.bytes.strip_suffix(b"\n").unwrap_or(&self.bytes);
+        let middle = inner.len() / 2;
+        let end = memchr::memrchr(b'\n', &inner[..middle]).or_else(|| memchr::memchr(b'\n', inner))?;
+        let (first, second) = self.bytes.split_at(end + 1);
+        let part = |bytes: &[u8], skipped_lines: usize| Batch {
+            file: self.file.clone(),
+            bytes: bytes.to_vec(),
+            content_type: self.content_type,
+            lines: self.lines.after(skipped_lines),
+            decoded: self.decoded,
+            ..Batch::default()
+        };
+        Some([part(first, 0), part(second, memchr::memchr_iter(b'\n', first).count())])
+    }
+}
+
 /// Maps the lines of a batch to line numbers of the input.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Lines {
@@ -58,6 +77,13 @@ impl Default for Lines {
 }
 
 impl Lines {
+    fn after(&self, skipped: usize) -> Lines {
+        match self {
+            Lines::From(first) => Lines::From(first + skipped as u64),
+            Lines::Each(lines) => Lines::Each(lines.iter().skip(skipped).copied().collect()),
+        }
+    }
+
     /// Returns the input line number for line `line` of the batch. Both start at 1.
     pub(crate) fn of(&self, line: u64) -> u64 {
         match self {
@@ -192,7 +218,9 @@ impl<'a> Batcher<'a> {
         let spread = decision.as_ref().is_some_and(|decision| decision.format == Format::JsonObjects);
         // A document with a list of events may be larger than a request.
         let listed = spread && vigil_ingest::list_start(&head).is_some();
-        if is_read_here || listed || decoding.recodes() || reading.is_local() {
+        // The node may have a format for the plain lines of a source.
+        let is_undecided = decoding.may_be_banner() && !reading.names_source;
+        if is_read_here || listed || is_undecided || decoding.recodes() || reading.is_local() {
             self.batch.decision = decision;
             return self.decode(decoding, chunks);
         }

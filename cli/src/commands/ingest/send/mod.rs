@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 use vigil_client::{Client, Exit, Failure, NoAnswer, Refusal, Reply};
-use vigil_model::units::span_round;
+use vigil_model::units::{size_round, span_round};
 
 use super::batch::Batch;
 use super::local_decoding::is_decoded;
@@ -19,6 +19,8 @@ const RETRY_FIRST: Duration = Duration::from_millis(250);
 const RETRY_MOST: Duration = Duration::from_secs(5);
 /// Smaller requests are not worth compressing.
 const PACK_BYTES_LEAST: usize = 1_024;
+/// A smaller request is written whole before a server can hang up.
+const ASK_FIRST_BYTES_LEAST: usize = 64 * 1_024;
 /// A batch of this size fills blocks, so its last one need not wait for the seal interval.
 const FLUSH_BYTES_LEAST: usize = vigil_model::limits::BODY_BYTES_MAX;
 
@@ -30,6 +32,8 @@ pub(super) struct Sender {
     time_limit: Duration,
     run: String,
     batches: u64,
+    /// The size of the smallest request that was refused as too large, usually by a proxy.
+    refused_bytes: Option<usize>,
     /// Whether the node has been reached yet. A node that was never reachable is not retried.
     met: bool,
     totals: Totals,
@@ -59,7 +63,24 @@ enum Attempt {
     Done(Answer),
     /// The attempt should be retried.
     Again(Again),
+    TooLarge,
     Failed(Failure),
+}
+
+/// Outcome of all attempts.
+enum Delivery {
+    Done(Answer),
+    /// Nothing was stored, and smaller requests may pass.
+    TooLarge,
+}
+
+/// One request, which may be repeated.
+struct Request<'a> {
+    batch: &'a Batch,
+    key: &'a str,
+    body: &'a [u8],
+    packed: bool,
+    is_retry: bool,
 }
 
 /// A batch that the node did not accept, or accepted only in part.
@@ -91,6 +112,7 @@ impl Sender {
             time_limit: args.retry_for,
             run,
             batches: 0,
+            refused_bytes: None,
             met: false,
             totals: Totals::default(),
             progress,
@@ -108,8 +130,7 @@ impl Sender {
         }
         if !batch.bytes.is_empty() {
             self.batches += 1;
-            let answer = self.deliver(batch)?;
-            self.count(batch, answer);
+            self.send_in_parts(batch, &format!("{}-{}", self.run, self.batches))?;
         }
         self.progress.update(batch.read, &self.totals);
         Ok(())
@@ -120,24 +141,56 @@ impl Sender {
         (self.totals, self.progress)
     }
 
+    /// Sends a batch, halving it for as long as it is too large. The key of a part follows from its place in the batch,
+    /// so that a resumed run repeats it.
+    fn send_in_parts(&mut self, batch: &Batch, key: &str) -> Result<(), Failure> {
+        if let Delivery::Done(answer) = self.deliver(batch, key)? {
+            self.count(batch, answer);
+            return Ok(());
+        }
+        let Some([first, second]) = batch.halves() else {
+            let reason = "larger than the server or its proxy accepts (413)".to_owned();
+            self.totals.reject(Reject { file: batch.file.clone(), line: batch.lines.of(1), reason });
+            return Ok(());
+        };
+        self.send_in_parts(&first, &format!("{key}a"))?;
+        self.send_in_parts(&second, &format!("{key}b"))
+    }
+
+    fn note_too_large(&mut self, bytes: usize) {
+        if self.refused_bytes.replace(bytes).is_none() {
+            let size = size_round(bytes as u64);
+            self.progress.note(&format!("a request of {size} was refused as too large (413); sending smaller ones"));
+        }
+    }
+
     /// Retries until the node has the whole batch. On timeout, the part that it accepted is still counted.
-    fn deliver(&mut self, batch: &Batch) -> Result<Answer, Failure> {
+    fn deliver(&mut self, batch: &Batch, key: &str) -> Result<Delivery, Failure> {
         let (body, packed) = self.packed(&batch.bytes)?;
+        if self.refused_bytes.is_some_and(|refused| body.len() >= refused) {
+            return Ok(Delivery::TooLarge);
+        }
+        let mut request = Request { batch, key, body: &body, packed, is_retry: false };
         let began = Instant::now();
         let mut pause = RETRY_FIRST;
         let mut warned = false;
         let mut taken = Answer::default();
         loop {
-            let again = match self.attempt(batch, &body, packed) {
+            let again = match self.attempt(&request) {
                 Attempt::Done(answer) => {
                     if warned {
                         self.progress.warn("going on");
                     }
-                    return Ok(answer);
+                    return Ok(Delivery::Done(answer));
+                }
+                Attempt::TooLarge => {
+                    self.note_too_large(body.len());
+                    return Ok(Delivery::TooLarge);
                 }
                 Attempt::Failed(failure) => return Err(self.give_up(&taken, failure)),
                 Attempt::Again(again) => again,
             };
+            request.is_retry = true;
             taken.grow(&again.taken);
             if began.elapsed() >= self.time_limit {
                 let message = format!("gave up after {}: {}", span_round(began.elapsed()), again.why);
@@ -159,9 +212,13 @@ impl Sender {
         failure
     }
 
-    fn attempt(&mut self, batch: &Batch, body: &[u8], packed: bool) -> Attempt {
-        let key = format!("{}-{}", self.run, self.batches);
-        let mut headers = vec![("content-type", batch.content_type), ("idempotency-key", key.as_str())];
+    fn attempt(&mut self, request: &Request<'_>) -> Attempt {
+        let Request { batch, key, body, packed, is_retry } = *request;
+        let mut headers = vec![("content-type", batch.content_type), ("idempotency-key", key)];
+        if is_retry && body.len() >= ASK_FIRST_BYTES_LEAST {
+            // A proxy that hangs up during a large upload can deliver its 413 only if it is asked first.
+            headers.push(("expect", "100-continue"));
+        }
         headers.extend(packed.then_some(("content-encoding", "zstd")));
         // Locally decoded events already have their time and message.
         let query = self.query.iter().filter(|(name, _)| !batch.decoded || *name == "source").cloned();
@@ -213,6 +270,7 @@ fn judge(reply: &Reply) -> Attempt {
         }
         (400, Ok(answer)) if answer.rejected_total > 0 && refusal.code != "broken_body" => Attempt::Done(answer),
         (400, _) if refusal.code == "no_events" => Attempt::Done(Answer::default()),
+        (413, Err(_) | Ok(Answer { accepted: 0, .. })) => Attempt::TooLarge,
         (408 | 429 | 503 | 504 | 507, answer) => Attempt::Again(again(reply, &refusal, answer.unwrap_or_default())),
         _ => Attempt::Failed(reply.refused()),
     }

@@ -16,6 +16,7 @@ fn judged(status: u16, body: &str) -> String {
     match judge(&Reply { status, retry_after: None, body: body.as_bytes().to_vec() }) {
         Attempt::Done(answer) => format!("{} in, {} not", answer.accepted, answer.rejected_total),
         Attempt::Again(again) => format!("{} in, again: {}", again.taken.accepted, again.why),
+        Attempt::TooLarge => "too large".to_owned(),
         Attempt::Failed(failure) => format!("{:?}: {}", failure.exit, failure.message),
     }
 }
@@ -138,6 +139,21 @@ fn the_rest_of_a_request_comes_under_the_same_key_and_is_counted_once() {
     assert_eq!(seen.len(), 4);
     assert!(seen.iter().all(|request| *request == seen[0]), "{seen:?}");
     assert!(!seen[0].0.is_empty(), "there is a key");
+}
+
+#[test]
+fn a_request_that_is_too_large_is_halved_and_keeps_its_line_numbers() {
+    let too_large = (413, "<html>Request Entity Too Large</html>".to_owned());
+    let accepted = |count: u64| (200, format!(r#"{{"accepted":{count}}}"#));
+    let with_reject = (200, r#"{"accepted":3,"rejected":[{"line":2,"reason":"no"}]}"#.to_owned());
+    let (url, node) = fake(vec![too_large.clone(), accepted(4), too_large, accepted(2), with_reject]);
+    let (ended, totals) = send(&url, "0s");
+    ended.expect("the parts are taken");
+    assert_eq!(totals.accepted, 9);
+    assert_eq!(totals.rejects, [Reject { file: "f".into(), line: 8, reason: "no".into() }]);
+    let seen = node.join().expect("the node ends");
+    let seen: Vec<_> = seen.iter().map(|(key, body)| (key.as_str(), body.lines().count())).collect();
+    assert_eq!(seen, [("run-1", 10), ("run-1a", 4), ("run-1b", 6), ("run-1ba", 2), ("run-1bb", 4)]);
 }
 
 #[test]

@@ -12,6 +12,7 @@ use std::sync::atomic::AtomicU64;
 use vigil_index::OwnedValue;
 use vigil_model::EventId;
 
+use self::sheet::Sheet;
 use super::local_decoding::member;
 
 /// Bytes of output produced at a time.
@@ -19,12 +20,12 @@ const PIECE_BYTES: usize = 128 * 1024;
 /// Number of leading bytes used to detect the file type.
 const HEAD_BYTES: u64 = 512;
 
-/// Returns the first sheet of a workbook as CSV, or `None` if the file is not a workbook.
-pub(super) fn sheet(file: &mut File) -> io::Result<Option<Box<dyn Read + Send>>> {
+/// Returns a sheet of a workbook as CSV, or `None` if the file is not a workbook.
+pub(super) fn sheet(file: &mut File, name: Option<&str>) -> io::Result<Option<Sheet>> {
     let mut head = Vec::new();
     file.by_ref().take(4).read_to_end(&mut head)?;
     file.seek(SeekFrom::Start(0))?;
-    let sheet = if head == b"PK\x03\x04" { sheet::rows(file.try_clone()?)? } else { None };
+    let sheet = if head == b"PK\x03\x04" { sheet::read(io::BufReader::new(file.try_clone()?), name)? } else { None };
     // The clone shares the file offset and has advanced it.
     file.seek(SeekFrom::Start(0))?;
     Ok(sheet)

@@ -1,22 +1,74 @@
-//! Converts the first sheet of a workbook to CSV. Header rows and time columns are then detected as for any other
-//! table.
+//! Converts one sheet of a workbook to CSV. Header rows and time columns are then detected as for any other table.
 
-use std::fs::File;
-use std::io::{self, BufReader, Cursor, Read};
+use std::io::{self, Read, Seek};
 
-use calamine::{Data, ExcelDateTime, Range, Reader, Xlsx, XlsxError};
+use calamine::{Data, ExcelDateTime, Range, Reader, SheetVisible, Xlsx};
+use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Pipeline};
+use vigil_model::Class;
 
-/// Returns the first non-empty sheet, or `None` if the file is not a workbook.
-pub(super) fn rows(file: File) -> io::Result<Option<Box<dyn Read + Send>>> {
-    let Ok(mut book) = Xlsx::new(BufReader::new(file)) else { return Ok(None) };
-    let refused = |error: XlsxError| io::Error::new(io::ErrorKind::InvalidData, error.to_string());
-    for name in book.sheet_names() {
-        let sheet = book.worksheet_range(&name).map_err(refused)?;
-        if !sheet.is_empty() {
-            return Ok(Some(Box::new(Cursor::new(text(&sheet)))));
+/// Bytes of a sheet that show whether its rows have times.
+const SAMPLE_BYTES: usize = 64 * 1024;
+
+/// The sheet that is read.
+#[derive(Default)]
+pub(crate) struct Sheet {
+    pub(crate) csv: Vec<u8>,
+    /// Tells the user which other sheets are left out.
+    pub(crate) note: Option<String>,
+}
+
+/// How likely a sheet holds the events, rather than a cover, a summary or a legend. Earlier fields count first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    is_visible: bool,
+    has_times: bool,
+    cells: usize,
+}
+
+/// Returns the sheet named `wanted`, or else the one that ranks best. Returns `None` if the file is not a workbook.
+pub(super) fn read(file: impl Read + Seek, wanted: Option<&str>) -> io::Result<Option<Sheet>> {
+    let Ok(mut book) = Xlsx::new(file) else { return Ok(None) };
+    let mut candidates = book.sheets_metadata().to_vec();
+    if let Some(wanted) = wanted {
+        candidates.retain(|sheet| sheet.name == wanted);
+        if candidates.is_empty() {
+            return Err(io::Error::other(format!("it has no sheet {wanted:?}, only {:?}", book.sheet_names())));
         }
     }
-    Ok(Some(Box::new(io::empty())))
+    let mut filled = Vec::new();
+    let mut best: Option<(Rank, &str, Vec<u8>)> = None;
+    for sheet in candidates.iter().filter(|sheet| sheet.typ == calamine::SheetType::WorkSheet) {
+        let cells = book.worksheet_range(&sheet.name).map_err(io::Error::other)?;
+        if cells.is_empty() {
+            continue;
+        }
+        filled.push(sheet.name.as_str());
+        let csv = text(&cells);
+        let rank = Rank {
+            is_visible: sheet.visible == SheetVisible::Visible,
+            has_times: has_times(&csv),
+            cells: cells.used_cells().count(),
+        };
+        if best.as_ref().is_none_or(|(best, ..)| rank > *best) {
+            best = Some((rank, &sheet.name, csv));
+        }
+    }
+    let Some((_, name, csv)) = best else { return Ok(Some(Sheet::default())) };
+    filled.retain(|other| *other != name);
+    let note = format!("reading the sheet {name:?}, not {filled:?}; `vigil ingest --sheet` names another");
+    Ok(Some(Sheet { csv, note: (!filled.is_empty()).then_some(note) }))
+}
+
+/// Whether most rows have a time. A cover may have a single date.
+fn has_times(csv: &[u8]) -> bool {
+    let config = DecoderConfig { format: Format::Csv, pipeline: Pipeline::none(), ..DecoderConfig::default() };
+    let mut decoder = Decoder::new(config);
+    let mut batch = Batch::new(Class::Logs);
+    let now = vigil_runtime::now();
+    decoder.feed(&csv[..csv.len().min(SAMPLE_BYTES)], now, &mut batch);
+    decoder.finish(now, &mut batch);
+    let timed = batch.accepted() - batch.time_assumed();
+    timed > batch.time_assumed().max(1)
 }
 
 fn text(sheet: &Range<Data>) -> Vec<u8> {
@@ -66,6 +118,27 @@ mod tests {
     use calamine::{Cell, ExcelDateTimeType};
 
     use super::*;
+
+    #[test]
+    fn the_table_of_events_is_preferred_to_a_cover_and_a_longer_legend() {
+        let mut book = rust_xlsxwriter::Workbook::new();
+        let sheets = [
+            ("Cover", vec![["Report", "Line 4"], ["Created", "2026-03-05"]]),
+            ("Data", vec![["Date", "Code"], ["2026-03-03", "a"], ["2026-03-04", "b"]]),
+            ("Legend", vec![["code", "meaning"]; 9]),
+        ];
+        for (name, rows) in sheets {
+            book.add_worksheet().set_name(name).unwrap().write_row_matrix(0, 0, rows).unwrap();
+        }
+        let bytes = book.save_to_buffer().unwrap();
+        let read = |wanted| read(io::Cursor::new(&bytes), wanted).map(Option::unwrap);
+
+        let chosen = read(None).unwrap();
+        assert!(chosen.csv.starts_with(b"\"Date\""));
+        assert!(chosen.note.unwrap().contains(r#""Data", not ["Cover", "Legend"]"#));
+        assert!(read(Some("Legend")).unwrap().csv.starts_with(b"\"code\""));
+        assert!(read(Some("Daten")).is_err_and(|error| error.to_string().contains("\"Data\"")));
+    }
 
     #[test]
     fn dates_and_times_of_day_may_have_columns_of_their_own() {
