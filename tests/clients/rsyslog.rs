@@ -1,4 +1,4 @@
-//! Tests with rsyslog, over UDP, TCP, TLS and RELP.
+//! Tests with rsyslog, over UDP, TCP, TLS, RELP and Elasticsearch's API.
 
 use std::fs;
 use std::path::Path;
@@ -43,6 +43,15 @@ fn deliver(node: &Node, module: &str, port: u16, action: &str, global: &str) {
     assert_fields(&node.one("\"number 4711 of\""), &fields);
 }
 
+fn start(place: &Path, settings: &str) -> Daemon {
+    let file = place.join("rsyslog.conf");
+    fs::write(&file, settings).expect("a file");
+    let mut command = program("usr/sbin/rsyslogd");
+    command.arg("-n").arg("-f").arg(&file).arg("-i").arg(place.join("rsyslog.pid"));
+    command.arg("-M").arg(unpacked("usr/lib/x86_64-linux-gnu/rsyslog"));
+    Daemon(command.spawn().expect("rsyslogd can be run"))
+}
+
 fn node(scheme: &str, more: &str) -> (Node, u16) {
     let port = free_port();
     (Node::with_sources(&format!("  syslog:\n    listen: {scheme}://127.0.0.1:{port}\n{more}")), port)
@@ -85,4 +94,27 @@ fn tls() {
 fn relp() {
     let (node, port) = node("tcp", "    input: relp\n");
     deliver(&node, "omrelp", port, "windowSize=\"1024\"", "");
+}
+
+#[test]
+fn elasticsearch_with_the_default_template() {
+    let node = Node::with_sources("");
+    let place = node.place.path();
+    let (_, port) = node.address().split_once(':').expect("a port");
+    let action = format!(r#"type="omelasticsearch" server="127.0.0.1" serverport="{port}""#);
+    // Without `bulkmode`, each event is a request to another path.
+    let settings = format!(
+        r#"global(workDirectory="{dir}")
+        module(load="imfile")
+        module(load="omelasticsearch")
+        input(type="imfile" File="{file}" Tag="shop:" Severity="warning" ruleset="on")
+        ruleset(name="on") {{
+            if $msg contains "number 4711 of" then action({action}) else action({action} bulkmode="on")
+        }}"#,
+        dir = place.display(),
+        file = numbered_lines(place).display(),
+    );
+    let _daemon = start(place, &settings);
+    node.expect_all("level:warn");
+    assert_fields(&node.one("\"number 4711 of\""), &[("_time_assumed", json!(null))]);
 }

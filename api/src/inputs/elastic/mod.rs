@@ -51,6 +51,8 @@ pub(super) fn routes() -> Vec<Route> {
         ("/{index}/_doc", &[("post", Need::Write)], post(document::document)),
         ("/{index}/_doc/{id}", WRITE, post(document::document_of_id).put(document::document_of_id)),
         ("/{index}/_create/{id}", WRITE, post(document::document_of_id).put(document::document_of_id)),
+        // The mapping type that rsyslog uses unless it is told to send in bulk.
+        ("/{index}/events", &[("post", Need::Write)], post(document::document).fallback(unknown_path)),
         // Any other single-segment path is unknown, whatever the method.
         ("/{index}", &[("put", Need::Write)], put(handshake::create).head(handshake::exists).fallback(unknown_path)),
     ]

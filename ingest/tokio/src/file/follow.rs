@@ -293,7 +293,7 @@ impl Follow {
     }
 
     /// Returns whether the file can be closed for another, and later be resumed from its recorded position.
-    pub(super) fn may_yield(&self, now: Instant) -> bool {
+    pub(super) fn may_yield(&self) -> bool {
         // A file that no longer matches could not be reopened.
         let is_resumable = self.found && self.is_at_end() && !self.began_before() && !self.reading.is_whole();
         // Pending lines need a pause to become an event. A file that keeps growing completes them by itself.

@@ -299,9 +299,8 @@ impl Watcher {
     /// Closes the files that have been idle longest, until `wanted` more can be opened. Returns `false` if too many are
     /// busy.
     fn make_place(&mut self, wanted: usize) -> bool {
-        let now = self.gather.clock();
         while self.open.len() + wanted > self.open_max.load(Ordering::Relaxed) {
-            let movable = self.open.values().filter(|follow| follow.may_yield(now));
+            let movable = self.open.values().filter(|follow| follow.may_yield());
             let Some(id) = movable.min_by_key(|follow| follow.last_read()).map(|follow| follow.id) else {
                 return false;
             };

@@ -167,7 +167,8 @@ impl Positions {
         // A new file with the same content as a short vanished one is certainly a copy only if it is compressed, or
         // if it took that file's place and continues it, as after rsync or an editor.
         let is_copied = |mark: &Mark| (mark.is_distinctive() || input::is_packed(path)) && mark.may_be_of(head, path);
-        let is_continued = |mark: &Mark| mark.path == *path && (1..file.size).contains(&mark.at) && mark.begins_like(head);
+        let is_continued =
+            |mark: &Mark| mark.path == *path && (1..file.size).contains(&mark.at) && mark.begins_like(head);
         let gone = self.known.values().filter(|mark| !there(mark.id) && (is_copied(mark) || is_continued(mark)));
         let truncated = self.truncated.iter().rev().filter(|mark| mark.may_be_of(head, path));
         let mut found: Vec<Mark> = gone.chain(truncated).cloned().collect();

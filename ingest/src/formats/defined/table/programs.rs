@@ -279,7 +279,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "weblogic",
         has: "####<",
         patterns: &[
-            r"^####<(?P<timestamp>[^>]+)> <(?P<level>[^>]+)> <(?P<log.logger>[^>]+)> <(?P<host.name>[^>]+)> <(?P<weblogic.server>[^>]*)> <(?P<process.thread.name>(?:[^<>]|<[^>]*>)*)> (?:<(?:[^<>]|<[^>]*>)*> )*<(?P<event.code>BEA-[0-9]+)> <(?P<message>(?s:.*))> *$",
+            r"^####<(?P<timestamp>[^>]+)> <(?P<level>[^>]+)> <(?P<log.logger>[^>]+)> <(?P<host.name>[^>]+)> <(?P<weblogic.server>[^>]*)> <(?P<process.thread.name>(?:[^<>]|<[^>]*>)*)>(?: (?P<weblogic.context><(?:[^<>]|<[^>]*>|> <)*>))? <(?P<event.code>BEA-[0-9]+)> <(?P<message>(?s:.*))> *$",
         ],
         begins: r"^####<",
         samples: [
@@ -292,7 +292,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "unreal",
         has: "]Log",
         patterns: &[
-            r"^\[(?P<timestamp>[0-9.:-]+)\]\[ *[0-9]+\](?P<log.logger>[A-Za-z0-9_]+): (?:(?P<level>Fatal|Error|Warning|Display|Log|Verbose): )?(?P<message>(?s:.*))$",
+            r"^\[(?P<timestamp>[0-9.:-]+)\]\[ *%{INT:unreal.frame:int}\](?P<log.logger>[A-Za-z0-9_]+): (?:(?P<level>Fatal|Error|Warning|Display|Log|Verbose): )?(?P<message>(?s:.*))$",
         ],
         samples: [
             r"[2026.08.01-12.00.00:123][  0]LogInit: Display: Running engine",
@@ -304,7 +304,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "glassfish",
         has: "] [tid: ",
         patterns: &[
-            r"^\[(?P<timestamp>[^\]]+)\] \[(?P<service.name>[^\]]+)\] \[(?P<level>[A-Z]+)\] \[(?P<event.code>[^\]]*)\] \[(?P<log.logger>[^\]]*)\] \[tid: _ThreadID=%{INT:process.thread.id:int} _ThreadName=(?P<process.thread.name>[^\]]*)\] (?:\[[A-Za-z]+: [^\]]*\] )*\[\[\s*(?P<message>(?s:.*?))\]\]\s*$",
+            r"^\[(?P<timestamp>[^\]]+)\] \[(?P<service.name>[^\]]+)\] \[(?P<level>[A-Z]+)\] \[(?P<event.code>[^\]]*)\] \[(?P<log.logger>[^\]]*)\] \[tid: _ThreadID=%{INT:process.thread.id:int} _ThreadName=(?P<process.thread.name>[^\]]*)\] (?P<glassfish.context>(?:\[[A-Za-z]+: [^\]]*\] )+)?\[\[\s*(?P<message>(?s:.*?))\]\]\s*$",
         ],
         begins: r"^\[[0-9]{4}-",
         samples: [

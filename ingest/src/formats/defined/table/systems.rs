@@ -8,7 +8,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "redis",
         has: ":",
         patterns: &[
-            r"^%{INT:process.pid:int}:signal-handler \((?P<timestamp>[0-9]+)\) (?P<message>(?s:.*))$",
+            r"^%{INT:process.pid:int}:(?P<log.logger>signal-handler) \((?P<timestamp>[0-9]+)\) (?P<message>(?s:.*))$",
             r"^%{INT:process.pid:int}:(?P<redis.role>[XCSM]) (?P<timestamp>[0-9]+ [A-Z][a-z]+(?: [0-9]{4})? [0-9:.]+) (?P<level>[.*#-]) (?P<message>(?s:.*))$",
             r"^\[%{INT:process.pid:int}(?::(?P<redis.role>[XCSM]))?\] (?P<timestamp>[0-9]+ [A-Z][a-z]+(?: [0-9]{4})? [0-9:.]+) (?P<level>[.*#-]) (?P<message>(?s:.*))$",
         ],
@@ -48,8 +48,8 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "mysql-slow",
         has: "# ",
         patterns: &[
-            r"^# Time: (?P<timestamp>[^\n]+)\n# User@Host: (?P<user.name>[^\[\n]*)\[[^\]\n]*\] @ +(?P<source.domain>[^ \n]+)? *\[(?P<source.ip>[^\]\n]+)?\][^\n]*\n(?:#[^\n]*\n)*?# Query_time: %{NUMBER:mysql.query_time:float} +Lock_time: %{NUMBER:mysql.lock_time:float} +Rows_sent: %{INT:mysql.rows_sent:int} +Rows_examined: %{INT:mysql.rows_examined:int}[^\n]*\n(?:#[^\n]*\n)*(?P<message>(?s:.*))$",
-            r"^# User@Host: (?P<user.name>[^\[\n]*)\[[^\]\n]*\] @ +(?P<source.domain>[^ \n]+)? *\[(?P<source.ip>[^\]\n]+)?\][^\n]*\n(?:#[^\n]*\n)*?# Query_time: %{NUMBER:mysql.query_time:float} +Lock_time: %{NUMBER:mysql.lock_time:float} +Rows_sent: %{INT:mysql.rows_sent:int} +Rows_examined: %{INT:mysql.rows_examined:int}[^\n]*\n(?:#[^\n]*\n)*(?P<message>(?:use [^\n]*\n)?(?:SET [a-z_=0-9,]*?timestamp=(?P<timestamp>[0-9]+);)?(?s:.*))$",
+            r"^# Time: (?P<timestamp>[^\n]+)\n# User@Host: (?P<user.name>[^\[\n]*)\[(?P<mysql.login>[^\]\n]+)?\] @ +(?P<source.domain>[^ \n]+)? *\[(?P<source.ip>[^\]\n]+)?\] *(?P<mysql.session>(?:[^\n]|\n#)+?)??\n# Query_time: %{NUMBER:mysql.query_time:float} +Lock_time: %{NUMBER:mysql.lock_time:float} +Rows_sent: %{INT:mysql.rows_sent:int} +Rows_examined: %{INT:mysql.rows_examined:int} *(?P<mysql.statistics>(?:[^\n]|\n#)+)?\n(?P<message>(?s:.*))$",
+            r"^# User@Host: (?P<user.name>[^\[\n]*)\[(?P<mysql.login>[^\]\n]+)?\] @ +(?P<source.domain>[^ \n]+)? *\[(?P<source.ip>[^\]\n]+)?\] *(?P<mysql.session>(?:[^\n]|\n#)+?)??\n# Query_time: %{NUMBER:mysql.query_time:float} +Lock_time: %{NUMBER:mysql.lock_time:float} +Rows_sent: %{INT:mysql.rows_sent:int} +Rows_examined: %{INT:mysql.rows_examined:int} *(?P<mysql.statistics>(?:[^\n]|\n#)+)?\n(?P<message>(?:use [^\n]*\n)?(?:SET [a-z_=0-9,]*?timestamp=(?P<timestamp>[0-9]+);)?(?s:.*))$",
             r"^# Time: (?P<timestamp>[^\n]+)\n(?P<message>(?s:.*))$",
         ],
         begins: "^# (?:Time|User@Host): ",
@@ -65,9 +65,9 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         has: ":  ",
         logsource: &[("service.type", "postgresql")],
         patterns: &[
-            r"^(?P<timestamp>[0-9-]+ [0-9:.]+(?: [A-Z0-9+-]+)?) \[%{INT:process.pid:int}(?:-[0-9]+)?\] (?:(?:\[unknown\]|(?P<user.name>[^ @:]+))?@(?:\[unknown\]|(?P<postgresql.database>[^ @:]+))? )?(?P<level>LOG|ERROR|FATAL|PANIC|WARNING|NOTICE|INFO|DEBUG[1-5]?|DETAIL|HINT|STATEMENT|CONTEXT|QUERY):  (?P<message>(?s:.*))$",
+            r"^(?P<timestamp>[0-9-]+ [0-9:.]+(?: [A-Z0-9+-]+)?) \[%{INT:process.pid:int}(?:-%{INT:postgresql.session_line:int})?\] (?:(?:\[unknown\]|(?P<user.name>[^ @:]+))?@(?:\[unknown\]|(?P<postgresql.database>[^ @:]+))? )?(?P<level>LOG|ERROR|FATAL|PANIC|WARNING|NOTICE|INFO|DEBUG[1-5]?|DETAIL|HINT|STATEMENT|CONTEXT|QUERY):  (?P<message>(?s:.*))$",
             r"^(?P<timestamp>[0-9-]+ [0-9:.]+(?: [A-Z0-9+-]+)?):(?:(?P<source.address>[^ (]+)\(%{INT:source.port:int}\)|\[local\])?:(?:\[unknown\]|(?P<user.name>[^ @:]+))?@(?:\[unknown\]|(?P<postgresql.database>[^ @:]+))?:\[%{INT:process.pid:int}\]: ?(?P<level>LOG|ERROR|FATAL|PANIC|WARNING|NOTICE|INFO|DEBUG[1-5]?|DETAIL|HINT|STATEMENT|CONTEXT|QUERY):  (?P<message>(?s:.*))$",
-            r"^(?P<timestamp>[0-9-]+ [0-9:.]+(?: [A-Z0-9+-]+)?):? ?(?:(?:(?P<postgresql.client>[0-9A-Za-z_.@-]+(?: [0-9A-Za-z_.@-]+)?) )?\[%{INT:process.pid:int}(?:-[0-9]+)?\]:? ?)?(?:(?P<postgresql.session>[^\n]{1,200}?) ?)?(?P<level>LOG|ERROR|FATAL|PANIC|WARNING|NOTICE|INFO|DEBUG[1-5]?|DETAIL|HINT|STATEMENT|CONTEXT|QUERY):  (?P<message>(?s:.*))$",
+            r"^(?P<timestamp>[0-9-]+ [0-9:.]+(?: [A-Z0-9+-]+)?):? ?(?:(?:(?P<postgresql.client>[0-9A-Za-z_.@-]+(?: [0-9A-Za-z_.@-]+)?) )?\[%{INT:process.pid:int}(?:-%{INT:postgresql.session_line:int})?\]:? ?)?(?:(?P<postgresql.session>[^\n]{1,200}?) ?)?(?P<level>LOG|ERROR|FATAL|PANIC|WARNING|NOTICE|INFO|DEBUG[1-5]?|DETAIL|HINT|STATEMENT|CONTEXT|QUERY):  (?P<message>(?s:.*))$",
         ],
         begins: "^[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9:.]+",
         levels: &[("DETAIL", Info), ("HINT", Info), ("STATEMENT", Info), ("CONTEXT", Info), ("QUERY", Info)],
@@ -96,7 +96,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         has: ":",
         begins: r"^\[[a-z_]+:[a-z]+,[0-9]",
         patterns: &[
-            r"^\[(?P<log.logger>[a-z_]+):(?P<level>[a-z]+),(?P<timestamp>[^,]+),(?P<couchbase.node>[^:\]]+)[^\]]*\](?P<message>(?s:.*))$",
+            r"^\[(?P<log.logger>[a-z_]+):(?P<level>[a-z]+),(?P<timestamp>[^,]+),(?P<couchbase.node>[^:\]]+):?(?P<couchbase.context>[^\]]+)?\](?P<message>(?s:.*))$",
         ],
         samples: [
             "[ns_server:info,2026-08-01T12:00:00.123Z,ns_1@10.0.0.1:<0.7.0>:ns_log:init:12]Started",
@@ -122,7 +122,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         has: "]{",
         begins: r"^\[[0-9]+\]\{",
         patterns: &[
-            r"^\[%{INT:process.thread.id:int}\]\{(?:-1|(?P<saphana.connection>[0-9]+))\}\[[0-9/-]+\] (?P<timestamp>[0-9-]+ [0-9:.]+) (?P<level>[a-z]) (?P<log.logger>[^ ]+) +(?P<log.origin.file.name>[^ (]+)\(%{INT:log.origin.file.line:int}\) : (?P<message>(?s:.*))$",
+            r"^\[%{INT:process.thread.id:int}\]\{(?:-1|(?P<saphana.connection>[0-9]+))\}\[(?:-1/-1|(?P<saphana.transaction>[0-9/-]+))\] (?P<timestamp>[0-9-]+ [0-9:.]+) (?P<level>[a-z]) (?P<log.logger>[^ ]+) +(?P<log.origin.file.name>[^ (]+)\(%{INT:log.origin.file.line:int}\) : (?P<message>(?s:.*))$",
         ],
         samples: [
             "[812]{-1}[-1/-1] 2026-08-01 12:00:00.123456 i Logger  Savepoint.cpp(00012) : done",
@@ -134,7 +134,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "samba",
         has: "]",
         patterns: &[
-            r"^\[(?P<timestamp>[0-9/]+ [0-9:.]+), +%{INT:samba.debug_level:int}(?:, pid=%{INT:process.pid:int}[^\]]*)?\] (?P<log.origin.file.name>[^ :\n]+):%{INT:log.origin.file.line:int}\((?P<log.origin.function>[^)\n]+)\)\s*(?P<message>(?s:.*))$",
+            r"^\[(?P<timestamp>[0-9/]+ [0-9:.]+), +%{INT:samba.debug_level:int}(?:, pid=%{INT:process.pid:int}[, ]*(?P<samba.context>[^\]]+)?)?\] (?P<log.origin.file.name>[^ :\n]+):%{INT:log.origin.file.line:int}\((?P<log.origin.function>[^)\n]+)\)\s*(?P<message>(?s:.*))$",
         ],
         begins: r"^\[[0-9]{4}/",
         samples: [
@@ -172,7 +172,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "vmkernel",
         has: "cpu",
         patterns: &[
-            r"^(?P<timestamp>[0-9T:.-]+Z) (?:[A-Z][a-z]\([0-9]+\) [a-z]+: )?cpu[0-9]+:%{INT:process.thread.id:int}(?: opID=(?P<vmware.operation>[^)]+))?\)(?:(?P<level>WARNING|ALERT|ERROR|INFO): )?(?P<message>(?s:.*))$",
+            r"^(?P<timestamp>[0-9T:.-]+Z) (?:(?P<vmware.priority>[A-Z][a-z]\([0-9]+\)) (?P<process.name>[a-z]+): )?cpu%{INT:vmware.cpu:int}:%{INT:process.thread.id:int}(?: opID=(?P<vmware.operation>[^)]+))?\)(?:(?P<level>WARNING|ALERT|ERROR|INFO): )?(?P<message>(?s:.*))$",
         ],
         samples: [
             r"2026-08-01T12:00:00.559Z cpu7:35233)VC: 2002: Device rescan time 704 msec",
@@ -184,7 +184,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "esxi",
         has: ") ",
         patterns: &[
-            r"^(?P<timestamp>[0-9T:.-]+Z) (?P<level>[A-Z][a-z])\([0-9]+\)(?:\[\+\])? (?P<process.name>[^ \[:]+)(?:\[%{INT:process.pid:int}\])?: (?P<message>(?s:.*))$",
+            r"^(?P<timestamp>[0-9T:.-]+Z) (?P<level>[A-Z][a-z])\(%{INT:log.syslog.priority:int}\)(?:\[\+\])? (?P<process.name>[^ \[:]+)(?:\[%{INT:process.pid:int}\])?: (?P<message>(?s:.*))$",
         ],
         begins: r"^[0-9-]+T[0-9:.]+Z [A-Z][a-z]\([0-9]+\)",
         levels: &[
@@ -268,7 +268,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         has: "Log Name:",
         begins: r"^(?:Event\[[0-9]+\]|Log Name: )",
         patterns: &[
-            r"^(?:Event\[[0-9]+\]:?\s+)?Log Name: +(?P<Channel>[^\n]+)\s+Source: +(?P<Provider_Name>[^\n]+)\s+Date: +(?P<timestamp>[^\n]+)\s+Event ID: +%{INT:EventID:int}\s+Task[^\n]*\s+Level: +(?P<level>[^\n]+)(?s:.*?)\n *Computer: +(?P<Computer>[^\n]+)\s+Description:\s*(?P<message>(?s:.*))$",
+            r"^(?:Event\[[0-9]+\]:?\s+)?Log Name: +(?P<Channel>[^\n]+)\s+Source: +(?P<Provider_Name>[^\n]+)\s+Date: +(?P<timestamp>[^\n]+)\s+Event ID: +%{INT:EventID:int}\s+Task(?: Category)?:? *(?P<TaskCategory>[^\n]+)?\s+Level: +(?P<level>[^\n]+)\s*(?P<windows.context>(?s:.+?))??\n *Computer: +(?P<Computer>[^\n]+)\s+Description:\s*(?P<message>(?s:.*))$",
         ],
         samples: [
             "Event[0]:\n  Log Name: System\n  Source: Disk\n  Date: 2026-08-01T12:00:00.123\n  Event ID: 7\n  Task: N/A\n  Level: Error\n  User: N/A\n  Computer: web-1\n  Description: \nA block is bad.",
@@ -304,7 +304,7 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         name: "cmtrace",
         has: "]LOG]!>",
         patterns: &[
-            r#"^<!\[LOG\[(?P<message>(?s:.*?))\]LOG\]!><time="(?P<timestamp.time>[0-9:.]+)(?:(?P<timestamp.bias>[+-][0-9]+))?" date="(?P<timestamp.date>[0-9-]+)" component="(?P<log.logger>[^"]*)" context="[^"]*" type="(?P<level>[0-9])" thread="%{INT:process.thread.id:int}" file="(?P<log.origin.file.name>[^":]*)[^"]*">$"#,
+            r#"^<!\[LOG\[(?P<message>(?s:.*?))\]LOG\]!><time="(?P<timestamp.time>[0-9:.]+)(?:(?P<timestamp.bias>[+-][0-9]+))?" date="(?P<timestamp.date>[0-9-]+)" component="(?P<log.logger>[^"]*)" context="(?P<cmtrace.context>[^"]+)?" type="(?P<level>[0-9])" thread="%{INT:process.thread.id:int}" file="(?P<log.origin.file.name>[^":]*):?(?:%{INT:log.origin.file.line:int}|(?P<cmtrace.location>[^"]+))?">$"#,
         ],
         begins: r"^<!\[LOG\[",
         levels: &[("0", Info), ("1", Info), ("2", Warn), ("3", Error)],
