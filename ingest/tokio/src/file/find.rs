@@ -25,9 +25,18 @@ pub(super) struct FoundFile {
     pub(super) outside: bool,
 }
 
-/// Returns the matching files by id, so that a file with several names is read once, and the problems of paths that
-/// are inaccessible or match no file.
-pub(super) fn files(globs: &[String]) -> (BTreeMap<FileId, FoundFile>, Vec<String>) {
+/// What a source's globs match.
+pub(super) struct Matches {
+    /// The files by id, so that one with several names is read once.
+    pub(super) found: BTreeMap<FileId, FoundFile>,
+    /// The errors for inaccessible paths.
+    pub(super) problems: Vec<String>,
+    /// For each other glob without a file, why it has none.
+    pub(super) unmatched: Vec<String>,
+}
+
+pub(super) fn files(globs: &[String]) -> Matches {
+    let mut unmatched = Vec::new();
     let mut found = BTreeMap::new();
     let mut problems = Vec::new();
     for pattern in globs {
@@ -44,10 +53,10 @@ pub(super) fn files(globs: &[String]) -> (BTreeMap<FileId, FoundFile>, Vec<Strin
             }
         }
         if !has_file && problems.len() == earlier_problems {
-            problems.push(why_no_file(pattern));
+            unmatched.push(why_no_file(pattern));
         }
     }
-    (found, problems)
+    Matches { found, problems, unmatched }
 }
 
 fn why_no_file(pattern: &str) -> String {

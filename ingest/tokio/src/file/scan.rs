@@ -5,7 +5,7 @@ use std::fs::File;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use super::find::{self, FoundFile};
+use super::find::{self, FoundFile, Matches};
 use super::follow::{Follow, Predecessor};
 use super::mark::{FileId, Mark, SECOND};
 use super::open::{OpenContext, Start};
@@ -39,8 +39,9 @@ impl Watcher {
     /// Scans for files and opens those with new data.
     pub(super) fn scan(&mut self) {
         let globs = self.job.source().spec.paths.clone();
-        let (mut found, problems) = find::files(&globs);
-        self.problems = problems;
+        let Matches { mut found, problems, unmatched } = find::files(&globs);
+        problems.iter().for_each(|problem| self.job.note(problem));
+        self.problems = [problems, unmatched].concat();
         self.open.values_mut().for_each(|follow| follow.found = found.contains_key(&follow.id));
         let from_end = std::mem::take(&mut self.from_end);
         if from_end {
