@@ -241,7 +241,7 @@ mod tests {
 
     fn text_of(name: &str) -> String {
         let mut text = String::new();
-        let input = open(name, true).map_err(|failure| failure.to_string()).expect("it opens");
+        let input = open(name, true, None).map_err(|failure| failure.to_string()).expect("it opens");
         { input }.reader.read_to_string(&mut text).expect("it reads");
         text
     }
