@@ -7,16 +7,6 @@ use serde_json::json;
 
 use crate::{Daemon, Node, assert_fields, free_port, numbered_lines, program, unpacked};
 
-/// Starts rsyslog with its files in `place`.
-pub(crate) fn start(place: &Path, settings: &str) -> Daemon {
-    let file = place.join("rsyslog.conf");
-    fs::write(&file, settings).expect("a file");
-    let mut command = program("usr/sbin/rsyslogd");
-    command.arg("-n").arg("-f").arg(&file).arg("-i").arg(place.join("rsyslog.pid"));
-    command.arg("-M").arg(unpacked("usr/lib/x86_64-linux-gnu/rsyslog"));
-    Daemon(command.spawn().expect("rsyslogd can be run"))
-}
-
 /// Has rsyslog read a file and forward it. `action` is the rest of an action of `module`.
 fn deliver(node: &Node, module: &str, port: u16, action: &str, global: &str) {
     let place = node.place.path();
@@ -43,7 +33,8 @@ fn deliver(node: &Node, module: &str, port: u16, action: &str, global: &str) {
     assert_fields(&node.one("\"number 4711 of\""), &fields);
 }
 
-fn start(place: &Path, settings: &str) -> Daemon {
+/// Starts rsyslog with its files in `place`.
+pub(crate) fn start(place: &Path, settings: &str) -> Daemon {
     let file = place.join("rsyslog.conf");
     fs::write(&file, settings).expect("a file");
     let mut command = program("usr/sbin/rsyslogd");
