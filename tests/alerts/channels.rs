@@ -43,19 +43,20 @@ fn acknowledgements_go_to_pagerduty_and_its_resolutions_come_back() {
     decide(site, "acknowledge");
     site.wait("it is passed on", |_| pagerduty.got().iter().any(|event| event["event_action"] == "acknowledge"));
 
-    let agent = json!({"type": "user_reference", "summary": "Bob"});
-    let data = json!({"incident_key": pagerduty.got()[0]["dedup_key"]});
-    let body =
-        json!({"event": {"id": "e1", "event_type": "incident.resolved", "agent": agent, "data": data}}).to_string();
-    let call_back = |secret: &str| {
+    let data = json!({"incident_key": null, "title": pagerduty.got()[0]["payload"]["summary"]});
+    let call_back = |secret: &str, agent: &str| {
+        let agent = json!({"type": agent, "summary": "Bob"});
+        let body =
+            json!({"event": {"id": "e1", "event_type": "incident.resolved", "agent": agent, "data": data}}).to_string();
         let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes()), body.as_bytes());
         let signature = format!("v1=00,v1={}", data_encoding::HEXLOWER.encode(tag.as_ref()));
         let headers = [("x-pagerduty-signature", signature.as_str())];
         site.client().post("/v1/callbacks/pagerduty", &headers, body.as_bytes()).expect("reachable").status
     };
-    assert_eq!(call_back("wrong"), 403);
+    assert_eq!(call_back("wrong", "user_reference"), 403);
+    assert_eq!(call_back("s3cret", "inbound_integration_reference"), 204);
     assert_eq!(state(site), "acknowledged");
-    assert_eq!(call_back("s3cret"), 204);
+    assert_eq!(call_back("s3cret", "user_reference"), 204);
     assert_eq!(state(site), "resolved");
 }
 

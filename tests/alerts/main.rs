@@ -3,6 +3,7 @@
 mod busy_detection;
 mod channels;
 mod escalation;
+mod mail;
 mod operations;
 mod routing;
 mod windows;

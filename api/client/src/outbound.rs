@@ -107,7 +107,7 @@ fn address_of(host: &str) -> Option<IpAddr> {
 fn is_local(host: &str) -> bool {
     match address_of(host) {
         Some(IpAddr::V4(address)) => address.is_loopback() || address.is_link_local(),
-        Some(IpAddr::V6(address)) => address.is_loopback(),
+        Some(IpAddr::V6(address)) => address.is_loopback() || address.is_unicast_link_local(),
         None => host == "localhost",
     }
 }

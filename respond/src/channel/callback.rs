@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use vigil_model::{Hash, NoticeId};
+use vigil_model::{Hash, NoticeId, Timestamp};
 
 /// A service that calls back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,11 +39,15 @@ pub struct Reply {
     pub author: Author,
     /// The note for the timeline. It holds the service's id of the event, so that a repeated callback is recognized.
     pub note: String,
+    /// When it was made, if the service says so. A service may retry a callback for days.
+    pub made_at: Option<Timestamp>,
 }
 
 /// The notification that a reply is about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Subject {
+    /// The one for which the service returned this handle.
+    Handle(String),
     Thread(NoticeId),
     Code(ReplyCode),
     /// The last one that the author got.
@@ -58,6 +62,15 @@ pub enum Intent {
     Resolve,
     /// The service accepted the notification, but could not deliver it.
     ReportFailure,
+    /// No one took the call. Unlike a failure, that needs no operator.
+    ReportNoAnswer,
+}
+
+impl Intent {
+    /// Whether it says that the notification has reached no one.
+    pub fn is_report(self) -> bool {
+        matches!(self, Intent::ReportFailure | Intent::ReportNoAnswer)
+    }
 }
 
 /// Who replied.

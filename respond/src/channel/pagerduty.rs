@@ -23,6 +23,9 @@ const SUMMARY_MAX: usize = 1_024;
 /// Maximum characters of other fields.
 const FIELD_MAX: usize = 255;
 
+/// Begins the tag that names the thread at the end of a summary.
+const TAG_START: &str = " [vigil:";
+
 /// Milliseconds to wait after a 429 response. The rate limit is per minute.
 const LIMITED_WAIT: i64 = 2 * 60 * 1_000;
 
@@ -52,7 +55,7 @@ impl Channel for PagerDuty {
         if notice.status != Status::Firing {
             return Delivery::Http(Request::json(&self.api, &body));
         }
-        body["payload"] = payload(outgoing);
+        body["payload"] = payload(outgoing, &self.summary(outgoing));
         body["client"] = json!("Vigil");
         body["links"] = links::of(notice).iter().map(|link| json!({"href": link.url, "text": link.label})).collect();
         if let Some(url) = &notice.url {
@@ -79,6 +82,24 @@ impl Channel for PagerDuty {
     }
 }
 
+impl PagerDuty {
+    /// The `dedup_key` belongs to the alert, and webhooks describe its incident, whose `incident_key` may be null. They
+    /// do have its title, so the summary names the thread if webhooks are expected.
+    fn summary(&self, outgoing: &Outgoing<'_>) -> String {
+        let tag = if self.secret.is_some() { format!("{TAG_START}{}]", outgoing.notice.thread) } else { String::new() };
+        clip(&outgoing.rendered.title, SUMMARY_MAX - tag.len()) + &tag
+    }
+}
+
+/// Returns the thread of an incident in a webhook. Only the last tag counts, since events can write the text before it.
+fn thread_of(incident: &Value) -> Option<NoticeId> {
+    incident["incident_key"].as_str().and_then(NoticeId::parse).or_else(|| {
+        let (_, rest) = incident["title"].as_str()?.rsplit_once(TAG_START)?;
+        let (thread, _) = rest.split_once(']')?;
+        NoticeId::parse(thread)
+    })
+}
+
 /// The header has several signatures while a secret is being replaced.
 fn is_signed(secret: &Secret, callback: &Callback<'_>) -> bool {
     let mut mac = Hmac::<Sha256>::new_from_slice(secret.reveal().as_bytes()).expect("a key of any length will do");
@@ -100,16 +121,25 @@ fn reply(event: &Value) -> Option<Reply> {
     };
     let shown = |text: &Value| clip(&one_line(text.as_str().unwrap_or_default()), 64);
     let agent = &event["agent"];
-    let author =
-        if agent["type"] == "user_reference" { Author::User(shown(&agent["summary"])) } else { Author::Service };
-    let subject = Subject::Thread(NoticeId::parse(incident["incident_key"].as_str()?)?);
-    Some(Reply { subject, intent, author, note: format!("in PagerDuty, event {}", shown(&event["id"])) })
+    let author = match agent["type"].as_str() {
+        Some("user_reference") => Author::User(shown(&agent["summary"])),
+        // Vigil's own event, possibly from a member whose records have not arrived here.
+        Some(kind) if kind.ends_with("integration_reference") => return None,
+        _ => Author::Service,
+    };
+    Some(Reply {
+        subject: Subject::Thread(thread_of(incident)?),
+        intent,
+        author,
+        note: format!("in PagerDuty, event {}", shown(&event["id"])),
+        made_at: event["occurred_at"].as_str().and_then(|time| time.parse().ok()),
+    })
 }
 
-fn payload(outgoing: &Outgoing<'_>) -> Value {
+fn payload(outgoing: &Outgoing<'_>, summary: &str) -> Value {
     let notice = outgoing.notice;
     json!({
-        "summary": clip(&outgoing.rendered.title, SUMMARY_MAX),
+        "summary": summary,
         "source": clip(host(outgoing).filter(|host| !host.is_empty()).unwrap_or("vigil"), FIELD_MAX),
         "severity": severity(notice.severity),
         "timestamp": notice.from.to_string(),
@@ -211,6 +241,21 @@ mod tests {
               "routing_key": "R0UT1NG"
             }
         "#]].assert_eq(&sent("pagerduty", SETTINGS, &hostile()));
+    }
+
+    #[test]
+    fn a_webhook_names_its_thread_by_key_or_last_tag_and_echoes_are_ignored() {
+        let (ours, other) = (NoticeId([1; 16]), NoticeId([2; 16]));
+        let subject = |agent: &str, data: Value| {
+            let event = json!({"event_type": "incident.resolved", "agent": {"type": agent}, "data": data});
+            reply(&event).map(|reply| reply.subject)
+        };
+        for data in
+            [json!({"incident_key": ours.to_string()}), json!({"title": format!("x [vigil:{other}] [vigil:{ours}]")})]
+        {
+            assert_eq!(subject("user_reference", data.clone()), Some(Subject::Thread(ours)));
+            assert_eq!(subject("inbound_integration_reference", data), None);
+        }
     }
 
     #[test]

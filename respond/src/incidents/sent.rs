@@ -1,6 +1,6 @@
 //! Looks up the records of notifications.
 
-use vigil_model::{IncidentId, NoticeId};
+use vigil_model::{IncidentId, NoticeId, Timestamp};
 
 use super::Incidents;
 use crate::action::{ActionKind, NoticeRecord, Recorded};
@@ -19,6 +19,13 @@ impl Incidents {
     /// Returns the sent notifications about an incident, under any of its ids.
     pub(crate) fn sent_about(&self, names: &[IncidentId]) -> impl Iterator<Item = &NoticeRecord> {
         self.about(names).filter_map(|recorded| as_sent(recorded)).map(|(_, sent)| sent)
+    }
+
+    /// Returns when a decision with this author and note was first recorded, about any incident.
+    pub(crate) fn first_decided(&self, by: &str, note: &str) -> Option<Timestamp> {
+        let actions = self.actions.values().map(|recorded| &recorded.action);
+        let mut decisions = actions.filter(|action| matches!(action.kind, ActionKind::Incident(..)));
+        decisions.find(|action| action.by == by && action.note == note).map(|action| action.at)
     }
 
     /// Whether any node has attempted this very notification about an incident.

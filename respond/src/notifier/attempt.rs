@@ -30,8 +30,7 @@ impl Notifier {
 
         let mut notice =
             Box::new(render::notice(&notice_record, &notification.incidents, self.settings.url.as_deref()));
-        notice.reopens =
-            self.follow_ups.is_reopened_by(&notice_record) && self.takes_acknowledgements(&notice_record.via);
+        notice.reopens = self.reopens(&notice_record, now);
         let names = notification.incidents.iter().flat_map(|incident| incident.names.iter());
         let first = self.incidents.name_at(names, &notice_record.thread, &notice_record.via).map(str::to_owned);
         effects.push(Effect::Send { receiver: notice_record.via.clone(), first, id: notice_record.notice, notice });

@@ -2,7 +2,7 @@
 //! acknowledgement to a receiver that escalates on its own.
 //!
 //! Like notifications, follow-ups are computed from the records, and the members take turns. Each has a topic of its own,
-//! so one that keeps failing delays no notification.
+//! so one that keeps failing blocks no notification.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,8 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_model::{Hash, NoticeId, Timestamp, TopicId};
 
 use super::delivery_state::{ATTEMPT, DeliveryState, Flight, FlightStage};
+use super::outcome::LOSS_TOPIC;
+use super::topic::Thread;
 use super::{Effect, Notifier, earliest, render};
-use crate::action::{FollowUp, NoticeRecord};
+use crate::action::{Failure, FollowUp, NoticeRecord};
 use crate::channel::RecipientKey;
 use crate::incidents::{Incident, State};
 use crate::limits::INCIDENT_DAYS_MAX;
@@ -25,8 +27,17 @@ const FIRST_RETRY: i64 = 1_000;
 #[derive(Debug, Default)]
 pub(super) struct FollowUps {
     mails: BTreeMap<TopicId, PartialMail>,
-    /// When each acknowledgement was passed on.
+    /// When each acknowledgement was last passed on.
     acknowledgements: BTreeMap<TopicId, Timestamp>,
+    /// The sent notifications that will never reach one of their recipients, and since when that is known.
+    losses: BTreeMap<NoticeId, Timestamp>,
+}
+
+/// How many of its recipients a sent notification has reached, as far as is known.
+pub(super) enum Reach {
+    Everyone,
+    Partial,
+    NoOne,
 }
 
 #[derive(Debug)]
@@ -59,7 +70,8 @@ impl FollowUps {
     pub(super) fn add(&mut self, record: &NoticeRecord, follow_up: &FollowUp, at: Timestamp) {
         match follow_up {
             FollowUp::Acknowledged => {
-                self.acknowledgements.insert(record.topic, at);
+                let last = self.acknowledgements.entry(record.topic).or_insert(at);
+                *last = at.max(*last);
             }
             FollowUp::Remaining(remaining) => {
                 let new = || PartialMail { record: record.clone(), remaining: remaining.clone(), since: at };
@@ -70,24 +82,31 @@ impl FollowUps {
         }
     }
 
-    pub(super) fn forget(&mut self, give_up_after: i64, now: Timestamp) {
-        self.mails.retain(|_, mail| now <= mail.since.plus_millis(give_up_after));
-        self.acknowledgements.retain(|_, at| now <= at.plus_millis(INCIDENT_DAYS_MAX * 86_400_000));
+    pub(super) fn note_failure(&mut self, failure: &Failure, at: Timestamp) {
+        if failure.topic == LOSS_TOPIC {
+            self.losses.insert(failure.notice, at);
+        }
     }
 
-    /// Whether recipients of this notification are still waiting for it.
-    pub(super) fn is_incomplete(&self, sent: &NoticeRecord) -> bool {
-        self.mails.get(&topic(sent.thread, sent.repeat)).is_some_and(|mail| !mail.remaining.is_empty())
+    pub(super) fn forget(&mut self, now: Timestamp) {
+        let oldest = now.plus_millis(-INCIDENT_DAYS_MAX * 86_400_000);
+        self.mails.retain(|_, mail| mail.since >= oldest);
+        self.acknowledgements.retain(|_, at| *at >= oldest);
+        self.losses.retain(|_, at| *at >= oldest);
     }
 
-    /// Whether an acknowledgement was passed on after this notification.
-    pub(super) fn is_acknowledged(&self, thread: NoticeId, repeat: u32) -> bool {
-        self.acknowledgements.contains_key(&topic(thread, repeat))
+    pub(super) fn reach(&self, sent: &NoticeRecord) -> Reach {
+        let has_loss = self.losses.contains_key(&sent.notice);
+        match self.mails.get(&topic(sent.thread, sent.repeat)) {
+            Some(mail) if has_loss || !mail.remaining.is_empty() => Reach::Partial,
+            None if has_loss => Reach::NoOne,
+            _ => Reach::Everyone,
+        }
     }
 
-    /// Whether this notification fires in a thread that the receiver holds as acknowledged.
-    pub(super) fn is_reopened_by(&self, record: &NoticeRecord) -> bool {
-        record.status == Status::Firing && record.repeat > 0 && self.is_acknowledged(record.thread, record.repeat - 1)
+    /// Returns when an acknowledgement was last passed on after this notification.
+    fn acknowledged_at(&self, thread: NoticeId, repeat: u32) -> Option<Timestamp> {
+        self.acknowledgements.get(&topic(thread, repeat)).copied()
     }
 }
 
@@ -101,10 +120,13 @@ impl Notifier {
     }
 
     fn mail_task(&self, mail: &PartialMail, now: Timestamp) -> Option<Task> {
+        if mail.remaining.is_empty() || now > mail.since.plus_millis(self.settings.give_up_after) {
+            return None;
+        }
         let (_, latest) = self.incidents.sent_in(&mail.record.thread).next_back()?;
         // A later notification goes to all recipients again.
         let is_superseded = latest.repeat > mail.record.repeat;
-        if mail.remaining.is_empty() || is_superseded || !self.settings.receivers.contains_key(&mail.record.via) {
+        if is_superseded || !self.settings.receivers.contains_key(&mail.record.via) {
             return None;
         }
         let mut incidents = self.incidents_of(&mail.record.thread, now);
@@ -123,22 +145,50 @@ impl Notifier {
         sent.filter(|sent| self.takes_acknowledgements(&sent.via)).map(|sent| sent.thread).collect()
     }
 
-    pub(super) fn takes_acknowledgements(&self, via: &str) -> bool {
+    fn takes_acknowledgements(&self, via: &str) -> bool {
         self.settings.receivers.get(via).is_some_and(Receiver::takes_acknowledgements)
     }
 
     fn acknowledgement_task(&self, thread: NoticeId, now: Timestamp) -> Option<Task> {
         let (_, latest) = self.incidents.sent_in(&thread).next_back()?;
-        let is_paging = latest.status == Status::Firing && !self.follow_ups.is_acknowledged(thread, latest.repeat);
-        if !is_paging || !self.takes_acknowledgements(&latest.via) {
+        if latest.status != Status::Firing || !self.takes_acknowledgements(&latest.via) {
             return None;
         }
         // The receiver has one alert for the whole thread, and must go on paging while any incident is unattended.
         let incidents = self.incidents_of(&thread, now);
-        if incidents.is_empty() || incidents.iter().any(|incident| incident.state == State::Open) {
+        let is_acknowledged = incidents.iter().any(|incident| matches!(incident.state, State::Acknowledged(_)));
+        if !is_acknowledged || incidents.iter().any(|incident| incident.state == State::Open) {
             return None;
         }
-        Some(Task { record: record_after(latest), kind: FollowUp::Acknowledged, incidents })
+        // After an acknowledgement has timed out at the receiver, it needs the next one too.
+        let woke = incidents.iter().filter_map(|incident| incident.woke).filter(|woke| *woke <= now).max();
+        let is_known = self.follow_ups.acknowledged_at(thread, latest.repeat).is_some_and(|at| woke <= Some(at));
+        (!is_known).then(|| Task { record: record_after(latest), kind: FollowUp::Acknowledged, incidents })
+    }
+
+    /// Whether this notification fires in a thread that the receiver may hold as acknowledged, where it would page no one.
+    pub(super) fn reopens(&self, record: &NoticeRecord, now: Timestamp) -> bool {
+        if record.status != Status::Firing || record.repeat == 0 || !self.takes_acknowledgements(&record.via) {
+            return false;
+        }
+        // An acknowledgement that is still due may have arrived, with only its response or its record missing.
+        self.follow_ups.acknowledged_at(record.thread, record.repeat - 1).is_some()
+            || self.acknowledgement_task(record.thread, now).is_some()
+    }
+
+    /// Whether this node is passing on an acknowledgement, which would silence a notification that overtook it.
+    pub(super) fn is_acknowledging(&self, thread: Thread) -> bool {
+        let delivery = self.deliveries.get(&topic(thread.first, thread.sent.saturating_sub(1)));
+        let flight = delivery.and_then(|delivery| delivery.flight.as_ref());
+        flight.is_some_and(|flight| {
+            flight.stage == FlightStage::Sending && flight.follow_up == Some(FollowUp::Acknowledged)
+        })
+    }
+
+    /// Whether the next notification of a thread is due or in flight.
+    fn has_news(&self, thread: &NoticeId) -> bool {
+        let Some((_, latest)) = self.incidents.sent_in(thread).next_back() else { return false };
+        self.deliveries.get(&latest.topic).is_some_and(DeliveryState::is_due)
     }
 
     /// Returns the incidents that were notified in a thread, most severe first.
@@ -179,6 +229,10 @@ impl Notifier {
             return self.wait_for_flight(delivery, now, effects);
         }
         let record = &task.record;
+        // It might arrive after the news, and silence that too.
+        if task.kind == FollowUp::Acknowledged && self.has_news(&record.thread) {
+            return None;
+        }
         let delay = if task.kind == FollowUp::Acknowledged { 0 } else { FIRST_RETRY };
         delivery.due_since.get_or_insert(now.plus_millis(delay));
         let turn = self.turn(&record.topic, delivery, &record.via, now)?;

@@ -307,6 +307,7 @@ impl Notifier {
                 }
             }
             ActionKind::Failed(failure) => {
+                self.follow_ups.note_failure(failure, recorded.action.at);
                 self.pacer.pause(&failure.via, recorded.action.at.min(now), i64::from(failure.pause_ms));
                 if failure.refused && is_new {
                     let refused = self.refused.entry((failure.topic, failure.via.clone())).or_default();
@@ -356,7 +357,7 @@ impl Notifier {
         let surveyed = self.incidents.named(self.unsettled.iter(), &self.settings.terms(), now);
         self.label_waits.update(&surveyed, &self.incidents, &self.settings, self.me, now);
         let survey = Survey::new(surveyed, self, now);
-        self.follow_ups.forget(self.settings.give_up_after, now);
+        self.follow_ups.forget(now);
         let follow_ups = self.follow_up_tasks(&survey.incidents, now);
         // A claim may arrive before the evidence of its incident, so it is kept even without a topic.
         self.deliveries.retain(|topic, delivery| {
@@ -445,6 +446,9 @@ impl Notifier {
         if now < turn.at {
             self.reserve(topic, &notification, delivery, turn, now, effects);
             return Some(turn.at);
+        }
+        if notification.thread.is_some_and(|thread| self.is_acknowledging(thread)) {
+            return Some(now.plus_millis(EVALUATION_INTERVAL_MIN));
         }
         self.send(topic, &notification, delivery, turn.rank, now, effects);
         Some(now.plus_millis(ATTEMPT))

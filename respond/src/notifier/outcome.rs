@@ -10,7 +10,7 @@ use vigil_model::{NoticeId, Timestamp, TopicId};
 use super::delivery_state::{CLAIM_DURATION, DeliveryState, Flight, FlightStage, TRIES_PER_TURN, backoff};
 use super::pacing::RETRY_AFTER_MAX;
 use super::{Effect, Notifier, RECORDED_WITHIN, follow_up};
-use crate::action::{ActionKind, Failure, FollowUp};
+use crate::action::{ActionKind, Failure, FollowUp, NoticeRecord};
 use crate::channel::RecipientKey;
 
 /// The outcome of a delivery attempt.
@@ -106,9 +106,7 @@ impl Notifier {
             None => self.append(flight.success(), "", now, effects),
         }
         if shortfall.has_refusal {
-            // It opens an incident. It names no real topic, which would be blocked for the other recipients too.
-            let failure = Failure { topic: TopicId([0; 16]), refused: true, ..failure(&flight, 1) };
-            self.append(ActionKind::Failed(failure), &why, now, effects);
+            self.append(ActionKind::Failed(loss(&flight.notice_record, true)), &why, now, effects);
         }
         Flight { stage: FlightStage::Recording, since: now, ..flight }
     }
@@ -173,7 +171,7 @@ impl Notifier {
         let until = if hands_over { now } else { next_try.plus_millis(CLAIM_DURATION) };
         delivery.failed(self.me, via, tries, until);
         let goes_on_ms = (until.0.saturating_sub(now.0) / 1_000_000).clamp(0, i64::from(u32::MAX)) as u32;
-        let failure = Failure { goes_on_ms, pause_ms: requested_pause as u32, ..failure(flight, tries) };
+        let failure = Failure { goes_on_ms, pause_ms: requested_pause as u32, ..failure(&flight.notice_record, tries) };
         self.append(ActionKind::Failed(failure), &bounded(response), now, effects);
     }
 
@@ -190,17 +188,25 @@ impl Notifier {
         let tries = delivery.tries(&self.me, via).saturating_add(1);
         self.refused.entry((flight.notice_record.topic, via.clone())).or_default().insert(self.me, now);
         delivery.failed(self.me, via, tries, now);
-        let failure = Failure { refused: true, ..failure(flight, tries) };
+        let failure = Failure { refused: true, ..failure(&flight.notice_record, tries) };
         self.append(ActionKind::Failed(failure), &bounded(response), now, effects);
     }
 }
 
+/// The topic of a [`loss`]. A real one would be blocked for later notifications and other recipients too.
+pub(super) const LOSS_TOPIC: TopicId = TopicId([0; 16]);
+
+/// Returns the record that a sent notification will never reach one of its recipients. If `refused`, it opens an incident.
+pub(super) fn loss(sent: &NoticeRecord, refused: bool) -> Failure {
+    Failure { topic: LOSS_TOPIC, refused, ..failure(sent, 1) }
+}
+
 /// Returns the record of a failure that ends this node's claim and is no refusal.
-fn failure(flight: &Flight, tries: u32) -> Failure {
+fn failure(record: &NoticeRecord, tries: u32) -> Failure {
     Failure {
-        notice: flight.notice_record.notice,
-        topic: flight.notice_record.topic,
-        via: flight.notice_record.via.clone(),
+        notice: record.notice,
+        topic: record.topic,
+        via: record.via.clone(),
         tries,
         goes_on_ms: 0,
         pause_ms: 0,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use vigil_model::{IncidentId, NodeId, SilenceId, Timestamp};
 
 use super::Notifier;
+use super::follow_up::Reach;
 use super::steps::When;
 use super::survey::{Escalation, NotificationKind, Suppression, Survey};
 use super::topic::{Entry, Topic};
@@ -152,9 +153,13 @@ impl Notifier {
                 self.settings.channel_name(&notice_record.receiver)
             )
         };
-        let extent = if self.follow_ups.is_incomplete(notice_record) { " only in part" } else { "" };
+        let result = match self.follow_ups.reach(notice_record) {
+            Reach::Everyone => "was notified",
+            Reach::Partial => "was notified only in part",
+            Reach::NoOne => "did not get what was sent",
+        };
         format!(
-            "{} was notified{extent} at {at} by {by}, {place} in the order{instead} (notification {}).",
+            "{} {result} at {at} by {by}, {place} in the order{instead} (notification {}).",
             self.settings.channel_name(&notice_record.via),
             notice_record.notice
         )

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use vigil_model::{ClusterId, IncidentId, NoticeId, Severity};
 use vigil_respond::channel::{Author, Intent, RecipientKey, Reply, ReplyCode, Subject};
-use vigil_respond::{Action, ActionKind, Decision, Outcome, Shortfall, Status};
+use vigil_respond::{Action, ActionKind, Decision, Notifier, Outcome, Shortfall, Status};
 
 use crate::support::{after, case, settings};
 use crate::world::{Plan, World};
@@ -111,7 +111,7 @@ fn a_deferred_recipient_gets_the_mail_even_if_its_sender_dies() {
         let mut world = World::new(0, Plan { answer, ..plan(3, MAIL) });
         let incident = open(&mut world, 0, "a");
         world.run_to(20);
-        let why = world.nodes[0].machine.as_ref().expect("it runs").why(&incident, world.now).join("\n");
+        let why = why(&world, incident);
         assert!(why.contains("ops has not reached all recipients, and retries 1: bob"), "{why}");
         assert!(why.contains("ops was notified only in part"), "{why}");
         world.kill(victim);
@@ -140,15 +140,121 @@ fn a_pager_learns_once_that_its_whole_group_is_acknowledged_and_pages_again_for_
         assert!(world.deliveries[2].notice.reopens);
 
         let thread = Subject::Thread(NoticeId::parse(&world.deliveries[0].notice.thread).expect("an id"));
-        let resolved_by = |author| react(&world, thread, Intent::Resolve, author, "ops").map(|actions| actions.len());
+        let resolved_by =
+            |author| react(&world, thread.clone(), Intent::Resolve, author, "ops").map(|actions| actions.len());
         assert_eq!(resolved_by(Author::Service), Some(0), "the echo of closing it before reopening");
         assert_eq!(resolved_by(Author::User("Ann".to_owned())), Some(3));
     }
 }
 
+fn reply(subject: Subject, intent: Intent, author: Author) -> Reply {
+    Reply { subject, intent, author, note: "event 1".to_owned(), made_at: None }
+}
+
+fn notifier(world: &World) -> &Notifier {
+    world.nodes[0].machine.as_ref().expect("it runs")
+}
+
 fn react(world: &World, subject: Subject, intent: Intent, author: Author, via: &str) -> Option<Vec<Action>> {
-    let reply = Reply { subject, intent, author, note: "event 1".to_owned() };
-    world.nodes[0].machine.as_ref().expect("it runs").react(&reply, &BTreeSet::from([via.to_owned()]), world.now)
+    notifier(world).react(&reply(subject, intent, author), &BTreeSet::from([via.to_owned()]), world.now)
+}
+
+/// Records what a reply asks for, and returns the incidents that it changes.
+fn call_back(world: &mut World, reply: &Reply) -> Vec<IncidentId> {
+    let actions = notifier(world).react(reply, &BTreeSet::from(["ops".to_owned()]), world.now).expect("known");
+    let changed = actions.iter().flat_map(Action::incidents).collect();
+    for action in actions {
+        world.write(0, action);
+    }
+    changed
+}
+
+fn why(world: &World, incident: IncidentId) -> String {
+    notifier(world).why(&incident, world.now).join("\n")
+}
+
+#[test]
+fn a_replayed_reply_does_not_acknowledge_later_incidents() {
+    for later_rule in [0, 1] {
+        let mut world = World::new(0, plan(1, SMS));
+        let first = open(&mut world, 0, "a");
+        world.run_to(20);
+        let ack = reply(Subject::Latest, Intent::Acknowledge, Author::Phone(String::new()));
+        assert_eq!(call_back(&mut world, &ack), [first]);
+        let later = open(&mut world, later_rule, "b");
+        world.run_to(60);
+        assert_eq!(call_back(&mut world, &ack), []);
+        assert_eq!(call_back(&mut world, &Reply { note: "event 2".to_owned(), ..ack }), [later]);
+    }
+}
+
+#[test]
+fn a_late_webhook_does_not_resolve_later_incidents() {
+    let mut world = World::new(0, plan(1, "pagerduty: key"));
+    let first = open(&mut world, 0, "a");
+    world.run_to(200);
+    open(&mut world, 0, "b");
+    world.run_to(240);
+    let thread = Subject::Thread(NoticeId::parse(&world.deliveries[0].notice.thread).expect("an id"));
+    let resolve = Reply { made_at: Some(after(20)), ..reply(thread, Intent::Resolve, Author::User("Ann".to_owned())) };
+    assert_eq!(call_back(&mut world, &resolve), [first]);
+}
+
+#[test]
+fn an_unconfirmed_acknowledgement_does_not_silence_a_new_incident() {
+    let answer = |now| {
+        let is_down = (after(20)..after(50)).contains(&now);
+        if is_down { Outcome::Failed(Some(40_000), "503".to_owned()) } else { delivered() }
+    };
+    for nodes in [1, 3] {
+        let mut world = World::new(0, Plan { answer, ..plan(nodes, "pagerduty: key") });
+        let first = open(&mut world, 0, "a");
+        world.run_to(25);
+        decide(&mut world, first, Decision::Acknowledge(None));
+        world.run_to(35);
+        open(&mut world, 0, "b");
+        world.run_to(200);
+        assert_eq!(statuses(&world), [Status::Firing, Status::Firing]);
+        assert!(world.deliveries[1].notice.reopens);
+    }
+}
+
+#[test]
+fn a_renewed_acknowledgement_reaches_the_pager_too() {
+    let mut world = World::new(0, plan(1, "pagerduty: key"));
+    let incident = open(&mut world, 0, "a");
+    for (at, decision) in
+        [(20, Decision::Acknowledge(None)), (40, Decision::Unacknowledge), (60, Decision::Acknowledge(None))]
+    {
+        world.run_to(at);
+        decide(&mut world, incident, decision);
+    }
+    world.run_to(200);
+    assert_eq!(statuses(&world), [Status::Firing, Status::Acknowledged, Status::Acknowledged]);
+}
+
+#[test]
+fn what_has_reached_no_one_does_not_count_as_notified() {
+    for (intent, opened) in [(Intent::ReportFailure, 1), (Intent::ReportNoAnswer, 0)] {
+        let mut world = World::new(0, Plan { answer: |_| delivered(), ..plan(1, SMS) });
+        let incident = open(&mut world, 0, "a");
+        world.run_to(20);
+        call_back(&mut world, &reply(Subject::Handle("handle".to_owned()), intent, Author::Service));
+        world.run_to(40);
+        let why = why(&world, incident);
+        assert!(why.contains("ops did not get what was sent") && !why.contains("was notified"), "{why}");
+        assert_eq!(notifier(&world).incidents(world.now).len(), 1 + opened);
+    }
+}
+
+#[test]
+fn a_mail_with_a_refused_recipient_stays_partial() {
+    let answer = |_| Outcome::Partial(Shortfall { remaining: BTreeSet::new(), has_refusal: true, why: "bob".into() });
+    let mut world = World::new(0, Plan { answer, ..plan(1, MAIL) });
+    let incident = open(&mut world, 0, "a");
+    world.run_to(20);
+    let why = why(&world, incident);
+    assert!(why.contains("ops was notified only in part"), "{why}");
 }
 
 #[test]
@@ -160,7 +266,7 @@ fn a_reply_to_a_bundle_acknowledges_exactly_its_incidents() {
     world.run_to(60);
     let bundle = world.deliveries.iter().map(|it| &it.notice).find(|notice| notice.is_bundle).expect("a bundle");
     let code = Subject::Code(ReplyCode::of(&bundle.thread));
-    let reply_from = |via| react(&world, code, Intent::Acknowledge, Author::Phone(String::new()), via);
+    let reply_from = |via| react(&world, code.clone(), Intent::Acknowledge, Author::Phone(String::new()), via);
     let acknowledged: BTreeSet<_> = reply_from("ops").expect("known").iter().flat_map(Action::incidents).collect();
     assert_eq!(acknowledged, bundle.incidents.iter().copied().collect());
     assert_eq!(reply_from("someone-else"), None);

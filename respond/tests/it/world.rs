@@ -298,7 +298,7 @@ impl World {
         }
     }
 
-    fn write(&mut self, place: usize, action: Action) {
+    pub(crate) fn write(&mut self, place: usize, action: Action) {
         assert_eq!(action.check(), Ok(()), "what a node says can be written");
         self.nodes[place].written += 1;
         let recorded = recorded(place as u8 + 1, self.nodes[place].written, action);

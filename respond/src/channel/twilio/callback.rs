@@ -71,20 +71,22 @@ fn progress(medium: Medium, thread: NoticeId, form: &Form) -> Option<Reply> {
         Medium::Voice => ("call", form.get("CallStatus"), form.get("CallSid")),
     };
     let id = shown(id);
-    let subject = Subject::Thread(thread);
     if medium == Medium::Voice && form.get("Digits") == Some(ACKNOWLEDGE_KEY) {
         let author = Author::Phone(form.get("To")?.to_owned());
         return Some(Reply {
-            subject,
+            subject: Subject::Thread(thread),
             intent: Intent::Acknowledge,
             author,
             note: format!("by key press in call {id}"),
+            made_at: None,
         });
     }
     let status = status.filter(|status| FAILURES.contains(status))?;
     let error = form.get("ErrorCode").map_or_else(String::new, |code| format!(", error {}", shown(Some(code))));
     let note = format!("{noun} {id} reached no one ({status}{error})");
-    Some(Reply { subject, intent: Intent::ReportFailure, author: Author::Service, note })
+    let intent =
+        if matches!(status, "failed" | "undelivered") { Intent::ReportFailure } else { Intent::ReportNoAnswer };
+    Some(Reply { subject: Subject::Handle(id), intent, author: Author::Service, note, made_at: None })
 }
 
 fn text_reply(form: &Form) -> Option<Reply> {
@@ -93,6 +95,7 @@ fn text_reply(form: &Form) -> Option<Reply> {
         intent: Intent::Acknowledge,
         author: Author::Phone(form.get("From")?.to_owned()),
         note: format!("by text message {}", shown(form.get("MessageSid"))),
+        made_at: None,
     })
 }
 

@@ -67,6 +67,14 @@ fn is_number(text: &str) -> bool {
     (5..=15).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
+/// Hides the phone numbers in an error, whose record cannot be erased. Status and error codes have fewer digits.
+fn without_numbers(text: &str) -> String {
+    const CODE_DIGITS_MAX: usize = 6;
+    let has_number = |word: &str| word.bytes().filter(u8::is_ascii_digit).count() > CODE_DIGITS_MAX;
+    let words: Vec<&str> = text.split(' ').map(|word| if has_number(word) { "***" } else { word }).collect();
+    words.join(" ")
+}
+
 fn make(medium: Medium, settings: &mut Settings<'_, '_>) -> Option<Box<dyn Channel>> {
     settings.read_recipients(NUMBER);
     let account = settings.options.required("account");
@@ -106,7 +114,7 @@ impl Channel for Twilio {
             Some(status) if callback::FAILURES.contains(&status) => {
                 Outcome::Refused(format!("answered with the status `{status}`"))
             }
-            _ => answer.outcome_with_handle("sid"),
+            _ => answer.outcome_with_handle("sid").map_reason(|why| without_numbers(&why)),
         }
     }
 
@@ -200,12 +208,12 @@ mod tests {
         let answers = [
             (201, r#"{"sid":"SM1","status":"queued"}"#),
             (201, r#"{"sid":"SM1","status":"failed"}"#),
-            (400, r#"{"code":21610,"message":"unsubscribed","status":400}"#),
+            (400, r#"{"code":21610,"message":"+15555550101 unsubscribed","status":400}"#),
         ];
         expect![[r#"
             Delivered("SM1")
             Refused("answered with the status `failed`")
-            Refused("answered 400 unsubscribed")
+            Refused("answered 400 *** unsubscribed")
         "#]]
         .assert_eq(&exchange("sms", SETTINGS, &answers));
     }

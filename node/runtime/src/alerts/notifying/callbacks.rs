@@ -1,12 +1,18 @@
 //! Serves the callbacks of notification services: checks the signature, and records what the reply asks for.
 
 use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
 
 use vigil_backend::{CallbackRequest, CallbackResponse, CallbackService, ClusterFailure, FailureKind, fail};
-use vigil_respond::channel::{Author, Callback, Intent, Receivers, Reply, Service, Verified, twiml_response};
+use vigil_respond::Action;
+use vigil_respond::channel::{Author, Callback, Receivers, Reply, Service, Verified, twiml_response};
 
 use super::{IncidentService, Responder};
 use crate::os::clock;
+
+/// How long a callback waits for the record of its notification. PagerDuty expects the response within five seconds.
+const RECORD_WAIT: Duration = Duration::from_secs(3);
+const RECORD_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) async fn serve(
     incidents: &IncidentService,
@@ -66,14 +72,34 @@ async fn apply(
     if channels.is_empty() {
         return Ok(None);
     }
-    if reply.intent == Intent::ReportFailure {
+    if reply.intent.is_report() {
         tracing::warn!(report = reply.note, "a notification was accepted, but not delivered");
     }
-    let react = move |responder: &mut Responder| {
-        responder.catch_up();
-        responder.notifier.react(&reply, &channels, clock::now())
+    let Some(actions) = react(incidents, &reply, &channels).await? else {
+        tracing::warn!(callback = reply.note, "ignored a callback about a notification that this node does not know");
+        return Ok(Some(0));
     };
-    let actions = incidents.call(react).await?.unwrap_or_default();
     incidents.act_all(&actions).await?;
-    Ok(Some(actions.len()))
+    Ok(Some(actions.iter().flat_map(Action::incidents).count()))
+}
+
+/// Returns the actions that a reply asks for. It may have overtaken the record of its notification, so this waits for it.
+async fn react(
+    incidents: &IncidentService,
+    reply: &Reply,
+    channels: &BTreeSet<String>,
+) -> Result<Option<Vec<Action>>, ClusterFailure> {
+    let began = Instant::now();
+    loop {
+        let (reply, channels) = (reply.clone(), channels.clone());
+        let ask = move |responder: &mut Responder| {
+            responder.catch_up();
+            responder.notifier.react(&reply, &channels, clock::now())
+        };
+        let actions = incidents.call(ask).await?;
+        if actions.is_some() || began.elapsed() >= RECORD_WAIT {
+            return Ok(actions);
+        }
+        tokio::time::sleep(RECORD_POLL_INTERVAL).await;
+    }
 }

@@ -27,6 +27,8 @@ enum Unsent {
     NoToken(String),
     #[error("`token_url` refused the client: {0}")]
     TokenRefused(String),
+    #[error("the access token was not accepted; check `user` and `scope`, and that the server offers XOAUTH2")]
+    TokenRejected,
     #[error("the mail server answered DATA with {0}")]
     OutOfStep(u16),
     #[error(transparent)]
@@ -44,7 +46,7 @@ pub(super) fn send(mail: &Mail, outbound: &Outbound) -> DeliveryResponse {
     submitted.unwrap_or_else(|error| {
         let code = match &error {
             Unsent::Smtp(error) => error.status().map(u16::from),
-            Unsent::TokenRefused(_) => Some(NOT_AUTHENTICATED),
+            Unsent::TokenRefused(_) | Unsent::TokenRejected => Some(NOT_AUTHENTICATED),
             _ => None,
         };
         match code {
@@ -103,7 +105,11 @@ fn connect(relay: &Relay, outbound: &Outbound) -> Result<SmtpConnection, Unsent>
             Login::Password(password) => (DEFAULT_MECHANISMS, password.reveal().to_owned()),
             Login::OAuth(request) => (&[Mechanism::Xoauth2][..], access_token(request, outbound)?),
         };
-        connection.auth(mechanisms, &Credentials::new(user.clone(), secret))?;
+        connection.auth(mechanisms, &Credentials::new(user.clone(), secret)).map_err(|error| match login {
+            // Gmail rejects a token with a challenge, which `lettre` reports without a reply code.
+            Login::OAuth(_) if error.is_client() => Unsent::TokenRejected,
+            _ => Unsent::Smtp(error),
+        })?;
     }
     Ok(connection)
 }
