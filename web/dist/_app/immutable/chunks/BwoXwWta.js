@@ -1,1 +1,0 @@
-import{$t as e,In as t,Mn as n,Nn as r,O as i,Sn as a,en as o,gn as s,nn as c,on as l,q as u,tn as d}from"./Ck5DsU0z.js";function f(f,p){r(p,!0);var m=c(),h=a(m),g=e=>{i(e,{tone:`warn`,children:(e,n)=>{t();var r=l();s(e=>o(r,e),[()=>u(p.status.settings_problem)]),d(e,r)},$$slots:{default:!0}})};e(h,e=>{p.status.settings_problem&&e(g)}),d(f,m),n()}export{f as t};

@@ -1,1 +1,0 @@
-import{An as e,Cn as t,Lt as n,dn as r,gn as i,in as a,tn as o}from"./Ck5DsU0z.js";var s=a(`<svg aria-hidden="true" class="svelte-18e0fb1"><rect height="6" rx="3"></rect></svg>`);function c(a,c){let l=e(()=>c.max>0?Math.min(100,100*c.value/c.max):0);var u=s(),d=t(u);i(()=>n(d,`width`,`${r(l)??``}%`)),o(a,u)}export{c as t};

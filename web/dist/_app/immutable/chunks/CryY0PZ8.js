@@ -1,1 +1,0 @@
-import{Cn as e,Kt as t,Ln as n,Yt as r,en as i,gn as a,mn as o,rn as s,tn as c,wn as l,xn as u,yn as d}from"./Ck5DsU0z.js";var f=s(`<div class="stack panel svelte-1d2xuhy"><h1> </h1> <!></div>`);function p(s,p){var m=f();t(`1d2xuhy`,e=>{o(()=>{d.title=`${p.title??``} · Vigil`})});var h=u(m),g=e(h,!0),_=l(h,2);r(_,()=>p.children),n(m),a(()=>i(g,p.title)),c(s,m)}export{p as t};

@@ -1,1 +1,0 @@
-import{Dn as e,En as t,_n as n,dn as r}from"./Ck5DsU0z.js";function i(i,a=250){let o=e(i());return n(()=>{let e=i(),n=setTimeout(()=>t(o,e),a);return()=>clearTimeout(n)}),{get value(){return r(o)}}}export{i as t};

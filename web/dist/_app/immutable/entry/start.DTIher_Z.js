@@ -1,1 +1,0 @@
-export{wt as load_css,Ct as start}from"../chunks/Ck5DsU0z.js";

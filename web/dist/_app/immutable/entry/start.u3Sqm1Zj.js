@@ -1,0 +1,1 @@
+export{wt as load_css,Ct as start}from"../chunks/CBBXNSxO.js";
