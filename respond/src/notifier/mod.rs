@@ -157,10 +157,15 @@ impl Notifier {
     /// Takes the outcome of an [`Effect::Send`]. Each must have one within 20 s, or 45 s for mail; a timeout is a
     /// failure.
     pub fn handle_outcome(&mut self, notice: NoticeId, outcome: Outcome, now: Timestamp, effects: &mut Vec<Effect>) {
+        self.apply_outcome(notice, outcome, now, effects);
+        self.evaluate_if_due(now, effects);
+    }
+
+    /// Records an outcome, and leaves the evaluation to the next call of [`Notifier::handle`].
+    pub fn apply_outcome(&mut self, notice: NoticeId, outcome: Outcome, now: Timestamp, effects: &mut Vec<Effect>) {
         self.follow_clock(now);
         self.outcome(notice, outcome, now, effects);
         self.schedule_evaluation(now);
-        self.evaluate_if_due(now, effects);
     }
 
     fn evaluate_if_due(&mut self, now: Timestamp, effects: &mut Vec<Effect>) {

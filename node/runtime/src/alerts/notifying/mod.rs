@@ -22,6 +22,7 @@ mod test_notification;
 mod withheld;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
 
 use crossbeam_channel::{Receiver, select};
@@ -145,15 +146,10 @@ impl Responder {
             self.step();
             let pause = if self.outbox.is_empty() { IDLE } else { BUSY };
             select! {
-                recv(calls) -> call => match call {
-                    Ok(Call::Run(run)) => run(&mut self),
-                    Ok(Call::Outcome(id, outcome)) => {
-                        // A failure may be retried at once, which an acknowledgement must prevent.
-                        self.catch_up();
-                        self.notifier.handle_outcome(id, outcome, clock::now(), &mut self.effects);
-                        self.perform_effects();
+                recv(calls) -> call => {
+                    if self.take_call(call.unwrap_or(Call::Stop)).is_break() {
+                        break;
                     }
-                    Ok(Call::Stop) | Err(_) => break,
                 },
                 recv(reports) -> report => match report {
                     Ok(detected) => self.take_report(detected),
@@ -161,8 +157,30 @@ impl Responder {
                 },
                 default(pause) => {}
             }
+            // An evaluation visits every open incident. On a busy machine the next one is due when it ends, so all that
+            // has arrived meanwhile must share that one.
+            reports.try_iter().take(reports.len()).for_each(|detected| self.take_report(detected));
+            if calls.try_iter().take(calls.len()).try_for_each(|call| self.take_call(call)).is_break() {
+                break;
+            }
         }
         self.outbox.flush();
+    }
+
+    fn take_call(&mut self, call: Call) -> ControlFlow<()> {
+        match call {
+            Call::Run(run) => {
+                // A request must see what was written or configured before it.
+                self.catch_up();
+                run(self);
+            }
+            Call::Outcome(id, outcome) => {
+                self.notifier.apply_outcome(id, outcome, clock::now(), &mut self.effects);
+                self.perform_effects();
+            }
+            Call::Stop => return ControlFlow::Break(()),
+        }
+        ControlFlow::Continue(())
     }
 
     fn step(&mut self) {
@@ -174,13 +192,13 @@ impl Responder {
             let mut peer_view = peer_view::build(&self.context.rows, now, &mut self.watermarks);
             peer_view.in_step &= !self.context.state.alerting.is_behind();
             self.send_handover_notices(&peer_view, now);
-            self.feed_notifier(Input::PeerView(peer_view));
+            self.inform_notifier(Input::PeerView(peer_view));
             self.note_overflow(now);
             self.report_member_problems(now);
             self.report_clone(now);
             self.long_silences.write_if_due(self.notifier.memory().silences(), &self.findings, now);
         }
-        if self.notifier.wake_at().is_some_and(|at| at <= now) {
+        if self.notifier.wake_at().is_some_and(|at| at <= clock::now()) {
             self.feed_notifier(Input::Wake);
         }
         self.withheld.log_changes(&self.notifier);
@@ -242,7 +260,7 @@ impl Responder {
         for case in detected.cases {
             // Its labels may have been read before an erasure that has arrived since.
             let case = if self.has_erased_evidence(&case) { self.relabelled(case) } else { case };
-            self.feed_notifier(Input::Case(case));
+            self.inform_notifier(Input::Case(case));
         }
         self.notifier.set_detected_until(detected.until);
     }
@@ -256,7 +274,7 @@ impl Responder {
         let removed: Vec<Case> = known.filter(|case| !stays(case)).map(|case| (**case).clone()).collect();
         for mut case in removed {
             case.episode.withdrawn = true;
-            self.feed_notifier(Input::Case(case));
+            self.inform_notifier(Input::Case(case));
         }
     }
 
