@@ -20,7 +20,7 @@ mod sources;
 mod table;
 
 use vigil_model::{Record, Timestamp, Value};
-use vigil_query::common::SITE;
+use vigil_query::common::{SITE, column_name};
 use vigil_query::{Field, Fields, Filter};
 
 pub(crate) use expression::Expression;
@@ -64,7 +64,7 @@ impl Fields for View<'_> {
         lookups(self.scope, name).iter().enumerate().find_map(|(place, lookup)| match lookup {
             Lookup::Stored(name) => self.record.get(name),
             Lookup::Computed(expression) => {
-                self.computed.get(&(name.to_owned(), place), || expression.value(name, &self.record))
+                self.computed.get(&(name.to_owned(), place), || expression.value(column_name(name), &self.record))
             }
         })
     }

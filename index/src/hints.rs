@@ -7,9 +7,8 @@ mod near;
 
 use std::collections::BTreeSet;
 
-use vigil_model::common::CommonField;
 use vigil_model::{Timestamp, nearest};
-use vigil_query::common::{Reference, SITE, column_name, literal_name};
+use vigil_query::common::{Reference, SITE, STORED_LEVEL, column_name};
 use vigil_query::{Field, FieldTest, Filter, PermittedQuery, Pipe, Query, TimeRange, instead_of_field};
 
 use crate::plan::Plan;
@@ -196,13 +195,21 @@ fn doubtful(query: &Query, answer: &Answer) -> BTreeSet<String> {
 
 /// Whether a missing field deserves a hint. Tests of the stored level are also added by binding.
 fn may_be_mistyped(name: &str) -> bool {
-    !is_reserved(name) && name != SITE && name != literal_name(CommonField::Level.name())
+    !is_reserved(name) && name != SITE && name != STORED_LEVEL
+}
+
+fn tests_stored_level(filter: &Filter) -> bool {
+    matches!(filter, Filter::Field { field: Field::Named(name), .. } if name == STORED_LEVEL)
 }
 
 /// Collects the fields of negated tests if `negated`, otherwise those of positive tests.
 fn tested(filter: &Filter, is_negated: bool, negated: bool, names: &mut BTreeSet<String>) {
     match filter {
         Filter::Not(inner) => tested(inner, !is_negated, negated, names),
+        // Binding has added the other alternatives to a test of the level.
+        Filter::Or(parts) if parts.get(1).is_some_and(tests_stored_level) => {
+            tested(&parts[0], is_negated, negated, names)
+        }
         // Matching rows do not prove that every alternative's field exists, unless all test the same field.
         Filter::Or(parts) if negated && !is_negated => {
             let mut tested_fields = BTreeSet::new();

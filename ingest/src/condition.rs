@@ -1,6 +1,8 @@
 //! Evaluates VQL filters from the settings on events that are not in the log yet.
 
 use vigil_model::Timestamp;
+use vigil_model::tree::{Fault, Place};
+use vigil_query::common::SITE_WARNING;
 use vigil_query::{Field, Filter, Matcher, ParseError, Query, parse_stored};
 
 use crate::fields::OWN_NAMES;
@@ -10,6 +12,7 @@ use crate::stage::Event;
 #[derive(Debug)]
 pub(crate) struct Condition {
     matcher: Matcher,
+    tests_site: bool,
 }
 
 /// Why a text is not a condition.
@@ -45,7 +48,12 @@ impl Condition {
         if let Some(name) = own_name(&query.filter) {
             return Err(ConditionError::StoredField(name.to_owned()));
         }
-        Ok(Condition { matcher: Matcher::for_query(&query) })
+        Ok(Condition { matcher: Matcher::for_query(&query), tests_site: query.filter.tests_site() })
+    }
+
+    /// Returns a warning if the filter of the stage at `at` may not mean what its author expects.
+    pub(crate) fn warning(&self, stage: &str, at: Place) -> Option<Fault> {
+        self.tests_site.then(|| Fault { at, message: format!("{stage}: {SITE_WARNING}") })
     }
 
     /// Whether the event matches.

@@ -52,6 +52,16 @@ impl LabelMatcher {
         self.passes_value(labels.get(&self.label).map_or("", String::as_str))
     }
 
+    /// Like [`LabelMatcher::passes`], for a label that may have a second value in `others`. Naming either value
+    /// selects the incident, or excludes it if the matcher is negative.
+    pub(crate) fn passes_either(&self, labels: &Labels, others: &Labels) -> bool {
+        let Some(other) = others.get(&self.label) else { return self.passes(labels) };
+        match self.relation {
+            Relation::Is | Relation::Like(_) => self.passes(labels) || self.passes_value(other),
+            Relation::IsNot | Relation::Unlike(_) => self.passes(labels) && self.passes_value(other),
+        }
+    }
+
     /// Whether the matcher rejects incidents that lack the label.
     pub fn needs_label(&self) -> bool {
         !self.passes_value("")

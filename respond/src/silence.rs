@@ -68,9 +68,9 @@ impl Silence {
         SilenceId(id)
     }
 
-    /// Whether it matches an incident with these labels.
-    pub fn covers(&self, labels: &Labels) -> bool {
-        self.tests.iter().all(|test| test.passes(labels))
+    /// Whether it matches an incident with these labels, some of which have a second, `literal` value.
+    pub fn covers(&self, labels: &Labels, literal: &Labels) -> bool {
+        self.tests.iter().all(|test| test.passes_either(labels, literal))
     }
 }
 

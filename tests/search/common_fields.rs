@@ -1,6 +1,7 @@
 //! Tests that level, host, service and site mean the same in searches, Loki's API, rules, holds and erasures.
 
 use serde_json::{Value, json};
+use vigil_tests::remote_write::{Series, now_millis};
 use vigil_tests::{Client, Cluster, Site};
 
 const EVENTS: &str = r#"{"time":"2026-08-01T12:00:00Z","level":50,"hostname":"a","name":"shop","msg":"one"}
@@ -81,7 +82,7 @@ fn pushed_lines_have_a_level_and_are_found_through_their_colours() {
     let rule = "title: Mount\nid: mount\nlogsource: {}\n\
                 detection: {words: [failed to mount], on: {host: gate-1, level: error}, condition: words and on}\n";
     assert_eq!(post(site, "/v1/rules", &json!({"rules": [{"text": rule}], "activate": true}))["refused"], json!([]));
-    let time = format!("{}000000", vigil_tests::remote_write::now_millis() - 1000);
+    let time = format!("{}000000", now_millis() - 1000);
     let push = json!({"streams": [
         {"stream": {"job": "a"}, "values": [[time, r#"{"level":30,"msg":"no error"}"#]]},
         {"stream": {"job": "a", "hostname": "gate-1", "severity": "SEVERE"}, "values": [[time, "\x1b[31mFAILED\x1b[0m to mount"]]},
@@ -125,4 +126,88 @@ fn holds_and_erasures_cover_what_a_search_shows() {
     assert_eq!(erasure["held"], 1, "{erasure}");
     site.wait("the event without a hold is gone", |site| site.client().count("two") == 0);
     assert_eq!(site.client().count("one OR three"), 2);
+}
+
+#[test]
+fn a_level_keeps_its_own_words_and_numbers() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    let events = [
+        json!({"level": "notice"}),
+        json!({"severity": "NOTICE"}),
+        json!({"level": "info", "priority": "critical"}),
+        json!({"level": "daemon.err"}),
+        json!({"level": 50, "limit": 60}),
+        json!({"level": 70}),
+    ];
+    client.ingest(&events.map(|event| format!("{event}\n")).concat());
+    for (query, count) in [
+        ("level:info", 3),
+        ("level:notice", 2),
+        ("level:info -level:notice", 1),
+        ("level:critical", 0),
+        ("level:err", 2),
+        ("level:in(50, \"\")", 1),
+        ("level:lt_field(limit)", 1),
+    ] {
+        assert_eq!(client.count(query), count, "{query}");
+    }
+    assert_eq!(client.rows("* | stats sum(level) as n"), [json!({"n": 120})]);
+    assert_eq!(client.rows("level:>0 | count() as n by (level:100) | fields n"), [json!({"n": 2})]);
+}
+
+#[test]
+fn a_backtest_finds_what_the_rule_would() {
+    let cluster = Cluster::start(1);
+    let site = &cluster.sites[0];
+    site.client().ingest(EVENTS);
+    site.client().ingest(r#"{"eventSource":"s3","eventName":"Put","detail":{"service":"vault"},"awsRegion":"x"}"#);
+    let backtest = |rule: &str| {
+        let order = json!({"text": format!("title: T\nid: t\n{rule}\n"), "from": "2020-01-01"});
+        post(site, "/v1/backtest", &order)["results"][0].clone()
+    };
+    let common = "logsource: {}\ndetection: {on: {host: a, level: error, _site: site-a}, condition: on}";
+    assert_eq!(backtest(common)["events"], 2);
+    let nested = "logsource: {product: aws, service: cloudtrail}\ndetection: {on: {service: vault}, condition: on}";
+    assert_eq!(backtest(nested)["events"], 1);
+    assert_eq!(backtest("query: one\nwindow: 1m\nwhen: max of level >= 50")["incidents"][0]["count"], 1);
+}
+
+#[test]
+fn a_selector_erases_series_by_their_own_labels() {
+    let cluster = Cluster::start(1);
+    let site = &cluster.sites[0];
+    let series = ["service", "job"].map(|label| Series::new("up", &[(label, "shop")]).sample(now_millis(), 1.0));
+    site.client().remote_write(&series);
+    let erasure = post(site, "/v1/privacy/erase", &json!({"series": r#"up{service="shop"}"#, "reason": "case-1"}));
+    assert_eq!(erasure["series"]["series"], 1, "{erasure}");
+}
+
+#[test]
+fn a_silence_matches_the_values_that_labels_had_before() {
+    let cluster = Cluster::start(1);
+    let site = &cluster.sites[0];
+    let rule = "title: Disk\nid: disk\nquery: disk\ngroup-by: [level]\nwindow: 1h\nwhen: count >= 1\n";
+    post(site, "/v1/rules", &json!({"rules": [{"text": rule}], "activate": true}));
+    let silence = |tests: [&str; 2]| {
+        post(site, "/v1/silences", &json!({"tests": tests, "until": "now+1h", "comment": "new disk"}))["id"].clone()
+    };
+    silence(["rule=disk", "host!=nas"]);
+    let covering = silence(["level=ERR", "host=nas"]);
+    site.wait("only one silence covers the incident", |site| {
+        site.client().ingest(r#"{"level":"ERR","source":"nas","message":"disk"}"#);
+        let incident = &get(&site.client(), "/v1/incidents", &[])["incidents"][0];
+        incident["silenced_by"] == json!([covering]) && incident["labels"]["host"].is_null()
+    });
+}
+
+#[test]
+fn settings_that_test_the_site_cause_warnings() {
+    let file = tempfile::NamedTempFile::new().expect("a place for tests");
+    let settings = "retention: {logs: {age: 9d}, keep: [{where: '_site:a', age: 30d}]}\n\
+                    pipeline: [{drop: '_site:b'}, {drop: 'literal(_site):c'}]\n";
+    std::fs::write(&file, settings).expect("writable");
+    let output = vigil_tests::run(&["config", "check", &file.path().to_string_lossy()]);
+    let printed = String::from_utf8([output.stdout, output.stderr].concat()).expect("text");
+    assert_eq!(printed.matches("`_site` is a stored field").count(), 2, "{printed}");
 }

@@ -35,6 +35,7 @@ fn near_matches_are_reported() {
     }
     for query in [
         "level:error",
+        "level:in(error, crit)",
         "level:>=warn",
         "host:py level:err*",
         "host:go level:error",

@@ -149,3 +149,17 @@ fn an_old_node_holds_and_erases_by_common_fields() {
     old.wait("the event without a hold is gone", |site| site.client().count("level:30") == 0);
     old.wait("the held event is there", |site| site.client().count("level:50") == 1);
 }
+
+#[test]
+fn a_rule_is_backtested_on_an_old_node() {
+    let Some(cluster) = mixed_cluster() else { return };
+    let old = &cluster.sites[2];
+    old.client().ingest(r#"{"level":"error","message":"Traceback"}"#);
+    let file = tempfile::NamedTempFile::with_suffix(".yml").expect("a place for tests");
+    let rule = "title: T\nid: t\nlogsource: {product: python}\ndetection: {words: [Traceback], condition: words}\n";
+    std::fs::write(&file, rule).expect("writable");
+    let output =
+        vigil_tests::run(&["rules", "backtest", &file.path().to_string_lossy(), "--json", "--url", &old.node().url]);
+    let result: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+    assert_eq!(result["events"], 1, "{output:?}");
+}

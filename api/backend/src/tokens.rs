@@ -135,7 +135,7 @@ impl TokenRequest {
             return Err(wrong(
                 "filter",
                 "`_site` is not part of an event".to_owned(),
-                "test a field that the site adds",
+                "test a field that the site adds; literal(_site) is a stored field of that name",
             ));
         }
         let limits_writes = role != Role::Reader && !filter.is_empty();

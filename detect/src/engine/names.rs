@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, HashMap}; // lookup only: names of a field
 use std::hash::{BuildHasherDefault, Hasher};
 
 use vigil_query::TIME_FIELD;
+use vigil_query::common::column_name;
 
 use crate::LogSource;
 use crate::view::{Expression, Lookup, Scope, lookups};
@@ -73,7 +74,9 @@ impl Names {
                 Lookup::Computed(expression) => expressions.push((rank, *expression)),
             }
         }
-        self.formulas.push((!expressions.is_empty()).then(|| Box::new(Formula { name: name.to_owned(), expressions })));
+        // Expressions such as `find(*)` look for the name that the rule wrote.
+        let formula = Formula { name: column_name(name).to_owned(), expressions };
+        self.formulas.push((!formula.expressions.is_empty()).then(|| Box::new(formula)));
         self.variants.entry(name.to_owned()).or_default().push((lookups, number));
         number
     }

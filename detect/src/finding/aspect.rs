@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{GroupKey, Hash};
+use vigil_query::common::numeric_name;
 use vigil_query::{Fields, Number};
 
 use crate::limits::FINDING_ASPECTS_MAX;
@@ -88,7 +89,7 @@ impl Measured {
                 })
             }
             Measured::Number(name) => {
-                let number = event.value(name).and_then(|value| Number::of(&value));
+                let number = event.resolve(numeric_name(name)).and_then(|value| Number::of(&value));
                 number.and_then(|number| Measure::number(number.to_f64())).unwrap_or(Measure::Nothing)
             }
         }

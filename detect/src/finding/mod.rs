@@ -14,6 +14,7 @@ use vigil_model::common::CommonField;
 use vigil_model::{EventId, GroupKey, Hash, Severity, Timestamp};
 use vigil_query::Fields;
 use vigil_query::common::common_name;
+use vigil_query::stream::SOURCE;
 
 use crate::{Rule, RuleKind};
 
@@ -69,8 +70,9 @@ impl Finding {
     }
 }
 
+/// Events without a host are kept apart by their source, so that silencing one source does not mute the others.
 fn host(event: &dyn Fields) -> GroupKey {
-    let host_value = event.resolve(&common_name(CommonField::Host));
+    let host_value = event.resolve(&common_name(CommonField::Host)).or_else(|| event.value(SOURCE));
     GroupKey::of([host_value.map(|value| value.to_string()).unwrap_or_default().as_str()])
 }
 

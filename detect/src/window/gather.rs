@@ -3,6 +3,7 @@
 use std::mem::discriminant;
 
 use vigil_model::{GroupKey, Hash, Value};
+use vigil_query::common::numeric_name;
 use vigil_query::{Fields, Matcher, Number, collapsed};
 
 use super::numbers::{Histogram, Numbers, summable};
@@ -73,7 +74,7 @@ impl Gather {
 }
 
 fn number_of<F: Fields>(field: &str, event: &F) -> Option<f64> {
-    event.value(field).as_ref().and_then(Number::of).map(Number::to_f64)
+    event.resolve(numeric_name(field)).as_ref().and_then(Number::of).map(Number::to_f64)
 }
 
 /// Hashes the event's values together. Returns `None` if it has none of the fields.

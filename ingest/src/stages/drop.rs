@@ -10,6 +10,7 @@ pub(crate) const KIND: Kind = Kind { name: "drop", make };
 
 fn make(node: &Node, making: &mut StageContext<'_>) -> Option<Box<dyn Stage>> {
     let condition = read::only_condition(node, KIND.name, &mut making.faults)?;
+    making.warnings.extend(condition.warning(KIND.name, node.at));
     Some(Box::new(Drop { condition }))
 }
 

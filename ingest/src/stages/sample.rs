@@ -29,6 +29,9 @@ fn make(node: &Node, making: &mut StageContext<'_>) -> Option<Box<dyn Stage>> {
     };
     let by = read::keys("by", &mut options);
     let condition = read::condition("where", &mut options);
+    if let Ok(Some(condition)) = &condition {
+        making.warnings.extend(condition.warning(KIND.name, node.at));
+    }
     options.finish();
     let share = share?;
     Some(Box::new(Sample { below: below(share), rate: 1.0 / share, by, condition: condition.ok()? }))

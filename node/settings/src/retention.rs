@@ -6,6 +6,7 @@ use vigil_model::tree::{Content, Entry, Node, parse_flag};
 use vigil_model::units::{parse_duration, parse_size};
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
+use vigil_query::common::SITE_WARNING;
 
 use super::problem::{Place, with_hint};
 use crate::retention_rules::{ClassRule, FreeDisk, KeepRule, Rules};
@@ -122,7 +123,12 @@ impl Reader {
         for part in self.entries(item, "`where` and `age`") {
             let Some(text) = self.text(&part) else { continue };
             match part.key.as_str() {
-                "where" => filter = self.read(&part, filter_of(&text)),
+                "where" => {
+                    filter = self.read(&part, filter_of(&text));
+                    if vigil_query::parse_stored(&text, Timestamp(0)).is_ok_and(|query| query.filter.tests_site()) {
+                        self.warnings.push((part.value.at, format!("`retention`: {SITE_WARNING}")));
+                    }
+                }
                 "age" => age_of = self.read(&part, age(&text)),
                 "name" => name = text,
                 key => self.unknown(&part, key, &KEEP_KEYS),

@@ -6,10 +6,12 @@ use std::collections::BTreeSet;
 
 use vigil_model::common::CommonField;
 
-use super::{SITE, SITE_FIELD, column_name, common_name, level, literal_name};
+use super::{SITE, SITE_FIELD, column_name, common_name, level, literal_name, numeric_name};
 use crate::columns::{each_field, each_input};
 use crate::subqueries::filters_mut;
-use crate::{Collapse, Field, FieldTest, Filter, Format, Pipe, Query, Replace, ReplaceRegex, Set};
+use crate::{
+    Collapse, Field, FieldTest, Filter, Format, Function, Pipe, Query, Relation, Replace, ReplaceRegex, Set, Stats,
+};
 
 /// The common fields that `facets` lists. The others have too many values.
 const FACETS: [CommonField; 3] = [CommonField::Level, CommonField::Host, CommonField::Service];
@@ -59,6 +61,24 @@ fn bind_query(query: &mut Query) {
     }
 }
 
+fn reads_numbers(function: Function) -> bool {
+    matches!(
+        function,
+        Function::Sum
+            | Function::Avg
+            | Function::Min
+            | Function::Max
+            | Function::Median
+            | Function::Quantile
+            | Function::QuantileCont
+            | Function::QuantileHigh
+            | Function::Histogram
+            | Function::RateSum
+            | Function::Stddev
+            | Function::Variance
+    )
+}
+
 struct Binder {
     /// The names that no column hides yet.
     visible: BTreeSet<&'static str>,
@@ -75,12 +95,22 @@ impl Binder {
         }
     }
 
+    fn number(&self, name: &mut String) {
+        if self.visible.contains(name.as_str()) {
+            *name = numeric_name(name).to_owned();
+        }
+        self.name(name);
+    }
+
     fn filter(&self, filter: &mut Filter) {
         match filter {
             Filter::All => {}
             Filter::Not(inner) => self.filter(inner),
             Filter::And(parts) | Filter::Or(parts) => parts.iter_mut().for_each(|part| self.filter(part)),
-            Filter::Fields { left, right, .. } => [left, right].into_iter().for_each(|name| self.name(name)),
+            Filter::Fields { left, right, relation: Relation::Equal } => {
+                [left, right].into_iter().for_each(|name| self.name(name));
+            }
+            Filter::Fields { left, right, .. } => [left, right].into_iter().for_each(|name| self.number(name)),
             Filter::Field { field, test } => {
                 if let FieldTest::In(set) | FieldTest::ContainsAll(set) | FieldTest::ContainsAny(set) = test
                     && let Set::Query(inner) = set
@@ -110,11 +140,25 @@ impl Binder {
                 join.by.iter_mut().for_each(|name| self.name(name));
                 bind_query(&mut join.query);
             }
+            Pipe::Stats(stats) => self.stats(stats),
             Pipe::Union(inner) => bind_query(inner),
             Pipe::PackJson(pack) | Pipe::PackLogfmt(pack) => pack.fields.iter_mut().for_each(|name| self.name(name)),
             // These need the list or the number that the sender wrote.
             Pipe::Unroll(_) | Pipe::Math(_) => {}
             pipe => each_input(pipe, &mut |name| self.name(name)),
+        }
+    }
+
+    fn stats(&self, stats: &mut Stats) {
+        for key in &mut stats.by {
+            // Buckets of levels are numbers, and their column keeps the plain name.
+            if key.bucket.is_none() || key.field != CommonField::Level.name() {
+                self.name(&mut key.field);
+            }
+        }
+        for stat in &mut stats.functions {
+            let bind = if reads_numbers(stat.function.function) { Binder::number } else { Binder::name };
+            stat.function.fields.iter_mut().for_each(|name| bind(self, name));
         }
     }
 

@@ -1,23 +1,55 @@
 //! Binds tests of the level, which name levels in any spelling and compare them by severity.
 
 use vigil_model::Level;
-use vigil_model::common::CommonField;
+use vigil_model::common::{CommonField, Reading, Scale};
 
-use super::{common_name, literal_name};
+use super::{STORED_LEVEL, common_name, literal_name};
 use crate::{Bound, Comparison, Field, FieldTest, Filter, GlobPart, Matcher, NoFields, Set};
 
-/// Returns the filter that `level:TEST` means in a search.
+/// The words that stand for a whole level in a filter, besides its name. Others, such as `notice` or `emerg`, may be
+/// only a part of one, and a rule or an erasure that names them must not take all of it.
+const SYNONYMS: [&str; 4] = ["information", "informational", "warning", "err"];
+
+/// Returns the filter that `level:TEST` means in a search. If it has alternatives, the common field comes first and
+/// the stored one second.
 pub(super) fn bound(test: &FieldTest) -> Filter {
-    let mut of_names = of_names(test);
-    let words = words_mut(&mut of_names);
-    let has_only_levels = !words.is_empty() && words.iter().all(|word| Level::of_word(word).is_some());
-    let by_name = Filter::field(&common_name(CommonField::Level), of_names);
-    let is_about_presence = *test == FieldTest::Exists || Matcher::new(&by_name).matches(&NoFields);
-    if has_only_levels || levels_in_range(test).is_some() || is_about_presence || by_name.has_subqueries() {
+    let by_name = Filter::field(&common_name(CommonField::Level), of_names(test));
+    let words = words(test);
+    let is_name = |word: &String| Level::ALL.iter().any(|level| level.name() == word);
+    let has_only_names = !words.is_empty() && words.iter().all(is_name);
+    let is_about_presence = matches!(test, FieldTest::Exists | FieldTest::Empty);
+    if has_only_names || levels_in_range(test).is_some() || is_about_presence || by_name.has_subqueries() {
         return by_name;
     }
     // `level:>=40` and `level:~"^ERR"` mean what the sender wrote.
-    by_name.or(Filter::field(&literal_name(CommonField::Level.name()), test.clone()))
+    let mut alternatives = vec![by_name, as_written(STORED_LEVEL, test)];
+    alternatives.extend(in_other_fields(test, &words));
+    Filter::Or(alternatives)
+}
+
+/// Tests a stored field, which must have a value: the level may come from another one.
+fn as_written(name: &str, test: &FieldTest) -> Filter {
+    let filter = Filter::field(name, test.clone());
+    if Matcher::new(&filter).matches(&NoFields) { filter.and(Filter::field(name, FieldTest::Exists)) } else { filter }
+}
+
+/// Finds words such as `notice` in any field that holds levels, if the event has the level that they belong to.
+fn in_other_fields(test: &FieldTest, words: &[String]) -> Option<Filter> {
+    let narrow_words = words.iter().filter(|word| whole_level(word).is_none());
+    let levels: Vec<String> = narrow_words.filter_map(|word| Some(Level::of_word(word)?.name().to_owned())).collect();
+    if levels.is_empty() {
+        return None;
+    }
+    let has_level = Filter::field(&common_name(CommonField::Level), FieldTest::In(Set::Values(levels)));
+    let fields = CommonField::Level.candidates().iter().filter(|field| field.reading == Reading::Level(Scale::Words));
+    let has_word = fields.map(|field| as_written(&literal_name(field.name), test));
+    Some(has_level.and(Filter::Or(has_word.collect())))
+}
+
+/// Returns the level whose name or synonym a word is.
+fn whole_level(word: &str) -> Option<Level> {
+    let is = |known: &str| known.eq_ignore_ascii_case(word);
+    Level::of_word(word).filter(|level| is(level.name()) || SYNONYMS.into_iter().any(is))
 }
 
 /// Applies [`of_names`] to each test of `common(level)`.
@@ -38,22 +70,29 @@ fn of_names(test: &FieldTest) -> FieldTest {
     if let Some(levels) = levels_in_range(test) {
         return FieldTest::In(Set::Values(levels.iter().map(|level| level.name().to_owned()).collect()));
     }
-    if let FieldTest::Like(glob, _) = test
-        && let [GlobPart::Text(word)] = glob.parts()
-        && let Some(level) = Level::of_word(word)
-    {
+    if let Some(level) = plain_glob(test).and_then(whole_level) {
         return FieldTest::Exact(level.name().to_owned());
     }
     let mut test = test.clone();
     for word in words_mut(&mut test) {
-        if let Some(level) = Level::of_word(word) {
+        if let Some(level) = whole_level(word) {
             level.name().clone_into(word);
         }
     }
     test
 }
 
+/// Returns the text of a pattern without wildcards, as Sigma rules have them.
+fn plain_glob(test: &FieldTest) -> Option<&str> {
+    let FieldTest::Like(glob, _) = test else { return None };
+    if let [GlobPart::Text(word)] = glob.parts() { Some(word) } else { None }
+}
+
 /// Returns the whole words that a test looks for.
+fn words(test: &FieldTest) -> Vec<String> {
+    plain_glob(test).map_or_else(|| words_mut(&mut test.clone()).to_vec(), |word| vec![word.to_owned()])
+}
+
 fn words_mut(test: &mut FieldTest) -> &mut [String] {
     match test {
         FieldTest::Phrase(word) | FieldTest::CasedPhrase(word) | FieldTest::Exact(word) => std::slice::from_mut(word),

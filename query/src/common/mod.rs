@@ -12,9 +12,12 @@ mod stored;
 use vigil_model::common::CommonField;
 
 pub(crate) use level::{levels_in_range, with_level_names};
-pub use site::{SITE, SITE_FIELD, Sited, Sites};
+pub use site::{SITE, SITE_FIELD, SITE_WARNING, Sited, Sites};
 pub use stored::portable_text;
 pub(crate) use stored::spelled_as;
+
+/// The name of the stored field `level`.
+pub const STORED_LEVEL: &str = "literal(level)";
 
 /// What a field name refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +46,11 @@ pub fn common_name(field: CommonField) -> String {
 /// Returns the name that refers to a stored field everywhere.
 pub fn literal_name(name: &str) -> String {
     if is_bound(name) { format!("literal({name})") } else { name.to_owned() }
+}
+
+/// Returns the name under which to read a field as a number. The common level would turn 50 into `error`.
+pub fn numeric_name(name: &str) -> &str {
+    if name == CommonField::Level.name() { STORED_LEVEL } else { name }
 }
 
 /// Returns a name as it was before binding, which is what its column is called in a result.

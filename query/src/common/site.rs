@@ -11,6 +11,9 @@ use crate::Fields;
 pub const SITE_FIELD: &str = "_site";
 /// The name after binding.
 pub const SITE: &str = "_site()";
+/// The warning for a filter in the settings that tests `_site`. It stays valid, since senders may have such a field.
+pub const SITE_WARNING: &str =
+    "here `_site` is a stored field, not the node that ingested the event; write literal(_site) if you mean that field";
 
 /// The names of all nodes that are or were members.
 pub type Sites = Arc<BTreeMap<NodeId, String>>;

@@ -124,6 +124,7 @@ fn a_filter_that_is_stored_for_other_members_selects_what_the_search_does() {
     let values = select(vec![
         Str("ERROR"),
         Str(" warn "),
+        Str("SEVERE"),
         Str("\x1b[1merr"),
         Str("a"),
         Str("a error"),
@@ -140,6 +141,7 @@ fn a_filter_that_is_stored_for_other_members_selects_what_the_search_does() {
         "level:error",
         "-level:>=warn",
         "level:a",
+        "level:severe",
         "level:\"\"",
         "host:a service:*",
         "host:in(a, \"\")",

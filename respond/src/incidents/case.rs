@@ -160,6 +160,8 @@ pub struct Case {
     pub episode: Episode,
     /// `alertname`, `rule`, `severity`, and labels from the events. Never written to a log.
     pub labels: Labels,
+    /// The values that labels had in release `d8d5714`, where they differ. Only silences read them.
+    pub literal_labels: Labels,
     /// What the rule detects, and how to respond.
     pub description: String,
     /// Whether its evidence arrived too late or is dated in the future; no one is notified. It may share its id with an
@@ -192,7 +194,17 @@ impl Case {
         let own = [&episode.title, &episode.rule, episode.severity.name()];
         labels.extend(OWN_LABELS.into_iter().zip(own).map(|(name, value)| (name.to_owned(), value.to_owned())));
         let ending = Ending::WhenQuiet;
-        Case { episode, labels, description, late: false, at_least: false, arrived: None, ending, alert: None }
+        Case {
+            episode,
+            labels,
+            literal_labels: Labels::new(),
+            description,
+            late: false,
+            at_least: false,
+            arrived: None,
+            ending,
+            alert: None,
+        }
     }
 
     /// Returns the time from which its age counts. Old events that arrive today make an incident of today.

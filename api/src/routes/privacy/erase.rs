@@ -139,7 +139,8 @@ fn read_search(app: &App, wanted: &ErasureRequest, permission: &Permission) -> R
     }
     let matchers = vigil_promql::Query::parse_selector(series);
     let matchers = matchers.map_err(|error| Failure::parameter("series", error.to_string()))?;
-    let filter = &filter_of_selector(&matchers).to_string();
+    // A selector names labels: `{service="a"}` must not erase the series of the job `a`.
+    let filter = &filter_of_selector(&matchers).with_literal_fields().to_string();
     let classes = &[Class::Metrics.to_string()];
     Search::read(app, &SearchParams { filter, name: "series", from, to, classes }, permission)
 }

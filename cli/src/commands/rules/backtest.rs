@@ -65,9 +65,11 @@ struct Remote<'a> {
 impl Events for Remote<'_> {
     type Error = Failure;
 
-    fn count(&self, query: &str) -> Result<(u64, bool), Failure> {
-        let body = json!({ "q": query, "from": self.from, "limit": 1, "format": "json" });
-        let counted: Counted = read_json(&self.client.post_json("/v1/query", &[], &body)?)?;
+    fn count(&self, filter: &Filter) -> Result<(u64, bool), Failure> {
+        let counted: Counted = stored_events::ask_any_release(filter, |filter| {
+            let body = json!({ "q": backtest::count_query(filter), "from": self.from, "limit": 1, "format": "json" });
+            read_json(&self.client.post_json("/v1/query", &[], &body)?)
+        })?;
         Ok((counted.rows.first().map_or(0, |row| row.n), counted.complete))
     }
 

@@ -17,6 +17,28 @@ pub(super) fn each(
     limit: usize,
     take: &mut dyn FnMut(Record<'_>, Row),
 ) -> Result<bool, Failure> {
+    ask_any_release(filter, |filter| read_pages(client, filter, from, limit, take))
+}
+
+/// Sends a filter, and again with plain names if the node cannot parse it. Release `d8d5714` lacks `literal(…)`, but
+/// all its names are literal.
+pub(super) fn ask_any_release<T>(
+    filter: &Filter,
+    mut ask: impl FnMut(&Filter) -> Result<T, Failure>,
+) -> Result<T, Failure> {
+    match ask(filter) {
+        Err(failure) if failure.exit == Exit::Usage => ask(&filter.on_stored_fields()),
+        answer => answer,
+    }
+}
+
+fn read_pages(
+    client: &Client,
+    filter: &Filter,
+    from: Option<&str>,
+    limit: usize,
+    take: &mut dyn FnMut(Record<'_>, Row),
+) -> Result<bool, Failure> {
     let question =
         QuerySelection { query: vec![filter.to_string()], from: from.map(str::to_owned), ..QuerySelection::default() };
     let mut pages = Pages::new(client, &question, limit, None);

@@ -4,13 +4,11 @@ use std::fmt;
 
 use serde::Deserializer;
 use serde::de::{IgnoredAny, MapAccess, Visitor};
+use vigil_model::roles;
 use vigil_query::logql::level_of;
 
 use super::Pairs;
 
-/// Names of level fields, matched case-insensitively.
-const KEYS: [&str; 8] =
-    ["level", "log.level", "severity", "severitytext", "lvl", "severity_text", "levelname", "loglevel"];
 /// Maximum object depth searched. The line itself is level 1.
 const DEPTH: usize = 2;
 /// The value for a missing level.
@@ -27,7 +25,7 @@ pub(super) fn of(labels: &Pairs<'_>, metadata: &Pairs<'_>, line: &str) -> Option
 }
 
 fn is_key(name: &str) -> bool {
-    KEYS.iter().any(|key| key.eq_ignore_ascii_case(name))
+    roles::LEVEL.iter().any(|key| key.eq_ignore_ascii_case(name))
 }
 
 fn of_line(line: &str) -> Option<&'static str> {
@@ -83,7 +81,7 @@ impl<'de> Visitor<'de> for Object<'_> {
     }
 }
 
-/// Whether the name of a member is one of [`KEYS`].
+/// Whether the name of a member is one of [`roles::LEVEL`], in any case.
 struct Key(bool);
 
 impl<'de> serde::Deserialize<'de> for Key {

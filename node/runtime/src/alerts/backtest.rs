@@ -18,11 +18,16 @@ use crate::alerts::forwarded::{self, RuleEvaluator};
 pub trait Events {
     type Error;
 
-    /// Runs a query that ends in `stats count() as n`; returns the count and whether it is complete.
-    fn count(&self, query: &str) -> Result<(u64, bool), Self::Error>;
+    /// Runs the [`count_query`] of a filter; returns the count and whether it is complete.
+    fn count(&self, filter: &Filter) -> Result<(u64, bool), Self::Error>;
 
     /// Hands on up to `limit` events that pass the filter, newest first; returns whether the answer was complete.
     fn each(&self, filter: &Filter, limit: usize, take: &mut dyn FnMut(Record<'_>, Row)) -> Result<bool, Self::Error>;
+}
+
+/// Returns the query that counts the events of a filter in the column `n`.
+pub fn count_query(filter: &Filter) -> String {
+    format!("({filter}) | stats count() as n")
 }
 
 /// What a rule found.
@@ -70,7 +75,7 @@ pub fn run<E: Events>(events: &E, rule: &Rule, limit: usize) -> Result<Option<Fo
 
 /// The node counts, and only the events that are shown are fetched.
 fn counted<E: Events>(events: &E, query: &Filter, limit: usize) -> Result<Found, E::Error> {
-    let (count, complete) = events.count(&format!("({query}) | stats count() as n"))?;
+    let (count, complete) = events.count(query)?;
     let mut rows = Vec::new();
     if count > 0 {
         events.each(query, limit, &mut |_, row| rows.push(row))?;

@@ -2,8 +2,10 @@
 
 use vigil_crdt::control::Erasures;
 use vigil_detect::{Rule, RuleKind, RuleSet, Scratch, View, with_site};
+use vigil_model::common::CommonField;
 use vigil_model::{Episode, EventId, Record, Records};
 use vigil_query::Fields;
+use vigil_query::common::literal_name;
 use vigil_respond::Labels;
 use vigil_respond::limits::LABEL_TEST_BYTES_MAX;
 
@@ -14,6 +16,16 @@ use crate::search::source::{FoundEvent, Source};
 /// Number of events to try, since erased or dropped ones are unreadable.
 const EVENTS_TRIED_MAX: usize = 8;
 
+/// The fields that gave the label `host` in release `d8d5714`, whose silences may still be in force.
+const LITERAL_HOSTS: [&str; 6] = ["host", "hostname", "host.name", "Hostname", "computer", "source"];
+
+/// The labels of a [`Case`](vigil_respond::Case) that come from its events.
+#[derive(Default)]
+pub(super) struct EventLabels {
+    pub(super) shown: Labels,
+    pub(super) literal: Labels,
+}
+
 /// Returns the host and the rule's group-by fields from the first event that is still readable.
 ///
 /// Events to be erased are skipped even if they are not hidden yet.
@@ -23,12 +35,12 @@ pub(super) fn labels(
     source: &Source,
     erasures: &Erasures,
     members: &Members,
-) -> Labels {
+) -> EventLabels {
     let evidence = episode.evidence.iter().filter(|id| !erasures.contains(id)).take(EVENTS_TRIED_MAX);
     let Some((id, event)) = evidence.into_iter().find_map(|id| Some((id, readable(source, id)?))) else {
-        return Labels::new();
+        return EventLabels::default();
     };
-    let Some(record) = event.record() else { return Labels::new() };
+    let Some(record) = event.record() else { return EventLabels::default() };
     let sited = with_site(&record, &members.name(&id.log.node));
     let record = sited.get(0).unwrap_or(record);
     let parsed = forwarded::parse(&record);
@@ -44,7 +56,14 @@ pub(super) fn labels(
     let host = non_empty("host").map(|host| ("host".to_owned(), host));
     let groups = rule.map(group_by).unwrap_or_default();
     let grouped = groups.iter().filter_map(|name| Some((name.clone(), non_empty(name)?)));
-    host.into_iter().chain(grouped).collect()
+    let shown: Labels = host.into_iter().chain(grouped).collect();
+
+    let stored_value = |name: &str| non_empty(&literal_name(name));
+    let host = LITERAL_HOSTS.into_iter().find_map(stored_value).map(|host| ("host".to_owned(), host));
+    let grouped = groups.iter().filter(|name| CommonField::named(name).is_some());
+    let grouped = grouped.filter_map(|name| Some((name.clone(), stored_value(name)?)));
+    let literal = host.into_iter().chain(grouped).filter(|(name, value)| shown.get(name) != Some(value)).collect();
+    EventLabels { shown, literal }
 }
 
 /// Returns the event of a parsed line that the rule matched, or all of them if that cannot be determined, as for a

@@ -8,6 +8,7 @@ use tokio::sync::watch;
 use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_crdt::control::{Control, Member, MemberState};
 use vigil_model::NodeId;
+use vigil_query::common::Sites;
 
 use super::home_cluster::{Contact, Home};
 
@@ -79,6 +80,11 @@ impl Members {
     pub(crate) fn name(&self, node: &NodeId) -> String {
         let name = self.snapshot().member(node).map(|member| member.name.clone());
         name.filter(|name| !name.is_empty()).unwrap_or_else(|| node.to_string()[..8].to_owned())
+    }
+
+    /// Returns the names of all present and former members.
+    pub(crate) fn names(&self) -> Sites {
+        Sites::new(self.snapshot().members().keys().map(|node| (*node, self.name(node))).collect())
     }
 
     /// Returns an unused name for `node`, as close to `wanted` as possible.

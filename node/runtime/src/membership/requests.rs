@@ -18,8 +18,7 @@ impl MembershipBackend for Membership {
     }
 
     fn names(&self) -> Sites {
-        let members = self.members.snapshot();
-        Sites::new(members.members().keys().map(|node| (*node, self.members.name(node))).collect())
+        self.members.names()
     }
 
     fn invite(&self, request: InviteRequest, _: Access) -> Boxed<'static, Result<Invite, ClusterFailure>> {

@@ -11,6 +11,7 @@ use vigil_client::row::Row;
 use vigil_index::Cursor;
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_model::{Class, Record, Timestamp};
+use vigil_query::common::Sites;
 use vigil_query::{Filter, TimeRange};
 
 use crate::alerts::backtest::{self, Events, record_of};
@@ -26,11 +27,12 @@ const RULES_MAX: usize = 16;
 pub(super) async fn run(
     queries: Arc<Queries>,
     places: Arc<Semaphore>,
+    sites: Sites,
     order: BacktestOrder,
 ) -> Result<Vec<BacktestResult>, ClusterFailure> {
     let place = places.acquire_owned().await.expect("it is never closed");
     let (_wanted, caller) = watch::channel(());
-    let events = Local { queries, order, asked: clock::now(), runtime: Handle::current(), caller };
+    let events = Local { queries, sites, order, asked: clock::now(), runtime: Handle::current(), caller };
     let work = move || {
         let _place = place;
         events.test()
@@ -41,6 +43,7 @@ pub(super) async fn run(
 /// The events of this node, for a thread that may block.
 struct Local {
     queries: Arc<Queries>,
+    sites: Sites,
     order: BacktestOrder,
     asked: Timestamp,
     runtime: Handle,
@@ -78,11 +81,11 @@ impl Local {
     fn run_query(&self, text: &str, limit: usize, cursor: Option<Cursor>) -> Result<QueryAnswer, ClusterFailure> {
         let mut query = vigil_query::parse(text, self.asked).map_err(|error| untestable(&error.to_string()))?;
         query.narrow(&TimeRange { from: self.order.from, to: Timestamp::MAX });
-        let question = self.order.permission.allow(query, Class::Logs);
+        let question = self.order.permission.allow(query.with_common_fields(), Class::Logs);
         let question =
             question.map_err(|denied| fail(FailureKind::Forbidden, "class_denied", &denied.to_string(), ""))?;
         let request = QueryRequest {
-            permitted: question,
+            permitted: question.with_sites(self.sites.clone()),
             limit,
             reference_time: self.asked,
             cursor,
@@ -109,8 +112,8 @@ impl Local {
 impl Events for Local {
     type Error = ClusterFailure;
 
-    fn count(&self, query: &str) -> Result<(u64, bool), ClusterFailure> {
-        let page = self.run_query(query, 1, None)?;
+    fn count(&self, filter: &Filter) -> Result<(u64, bool), ClusterFailure> {
+        let page = self.run_query(&backtest::count_query(filter), 1, None)?;
         let count = page.answer.rows.first().and_then(|row| row.get("n")?.to_flat_text().parse().ok());
         Ok((count.unwrap_or_default(), is_complete(&page)))
     }

@@ -81,7 +81,7 @@ impl WebBackend for Web {
     }
 
     fn backtest(&self, order: BacktestOrder) -> Answer<Vec<BacktestResult>> {
-        Box::pin(backtest::run(self.queries.clone(), self.backtests.clone(), order))
+        Box::pin(backtest::run(self.queries.clone(), self.backtests.clone(), self.members.names(), order))
     }
 
     fn scrub_test(&self, request: ScrubRequest) -> Answer<ScrubTest> {

@@ -232,7 +232,14 @@ impl Detector {
             let description = rule.map(|rule| rule.description.clone()).unwrap_or_default();
             let arrived = episode.evidence.last().and_then(|event| arrived(&*context.store, event));
             let ending = episode_builder.ending(&episode);
-            Case { late, at_least, arrived, ending, ..Case::new(episode, labels, description) }
+            Case {
+                late,
+                at_least,
+                arrived,
+                ending,
+                literal_labels: labels.literal,
+                ..Case::new(episode, labels.shown, description)
+            }
         };
         changed.into_iter().map(case).collect()
     }

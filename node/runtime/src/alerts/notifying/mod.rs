@@ -306,7 +306,7 @@ impl Responder {
     }
 
     fn relabelled(&self, case: Case) -> Case {
-        let Case { episode, description, late, at_least, arrived, .. } = case;
+        let Case { episode, description, late, at_least, arrived, ending, .. } = case;
         let labels = labels(
             &episode,
             self.rule(&episode.rule),
@@ -314,7 +314,14 @@ impl Responder {
             &self.erasures,
             &self.context.members,
         );
-        Case { late, at_least, arrived, ..Case::new(episode, labels, description) }
+        Case {
+            late,
+            at_least,
+            arrived,
+            ending,
+            literal_labels: labels.literal,
+            ..Case::new(episode, labels.shown, description)
+        }
     }
 
     fn note_overflow(&self, now: Timestamp) {
