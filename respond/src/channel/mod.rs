@@ -75,7 +75,7 @@ impl Outgoing<'_> {
 
     /// Returns green or red as RGB.
     fn color(&self) -> u32 {
-        if self.notice.status == Status::Resolved { 0x2e_7d_32 } else { 0xc6_28_28 }
+        if self.notice.status == Status::Resolved { 0x2e7d32 } else { 0xc62828 }
     }
 }
 
