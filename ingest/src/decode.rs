@@ -69,7 +69,7 @@ impl Decoder {
         let mut decoder =
             Decoder::new(DecoderConfig { counts: None, pipeline: Pipeline::none(), ..decoder_config.clone() });
         let mut discarded = Batch::new(Class::Logs);
-        decoder.feed(whole_rows(head), now, &mut discarded);
+        decoder.feed(formats::table::whole_rows(head), now, &mut discarded);
         decoder.settle(now, &mut discarded);
         decoder.idle(now, &mut discarded);
         (decoder.format() == Format::Csv && decoder.follow(decoder_config)).then_some(decoder)
@@ -228,18 +228,4 @@ impl Decoder {
             self.take(&detector.into_head(), now, out);
         }
     }
-}
-
-/// Cuts the text after its last line feed that is outside quotes.
-fn whole_rows(text: &[u8]) -> &[u8] {
-    let mut is_quoted = false;
-    let mut end = 0;
-    for at in memchr::memchr2_iter(b'"', b'\n', text) {
-        match text[at] {
-            b'"' => is_quoted = !is_quoted,
-            _ if !is_quoted => end = at + 1,
-            _ => {}
-        }
-    }
-    &text[..end]
 }

@@ -3,7 +3,8 @@
 //! - Names are kept as sent: `msg`, `level` and `ts` are recognized under those names anyway.
 //! - Values stay strings: queries compare numeric strings as numbers, and the string distinguishes `1.0` from `1`.
 //! - Quoted values use Go's escapes (`\"`, `\n`, `\u00e9`, `\xc3\xa9`). An unclosed quote is part of the value.
-//! - A word without `=` is true. A line without any `key=value` is not logfmt.
+//! - An unquoted message or error runs up to the next pair: `msg=disk is full`.
+//! - Any other word without `=` is true. A line without any `key=value` is not logfmt.
 //! - The first value of a repeated key wins; later ones become `key_2`, `key_3` ….
 //! - Pairs may also have [another delimiter](delimited) than a space.
 
@@ -46,7 +47,7 @@ impl LineParser for Logfmt {
             return Err("no `key=value`".into());
         }
         let mut rest = line;
-        while let Some((piece, after)) = next(rest) {
+        while let Some((piece, after)) = next_with_prose(rest) {
             let value = match piece.value {
                 Written::Flag => Value::Bool(true),
                 Written::Plain(text) => Value::Str(text),
@@ -71,7 +72,7 @@ fn is_spaced(line: &str) -> bool {
     let mut rest = line;
     let mut pieces = 0_usize;
     let mut pairs = 0_usize;
-    while let Some((piece, after)) = next(rest) {
+    while let Some((piece, after)) = next_with_prose(rest) {
         let is_pair = !matches!(piece.value, Written::Flag) && is_name(piece.key);
         if pieces == 0 && !is_pair {
             return false;
@@ -198,6 +199,23 @@ fn next(text: &str) -> Option<(Piece<'_>, &str)> {
         }
         None => Some((Piece { key, value: Written::Flag }, after)),
     }
+}
+
+/// Like [`next`], but an unquoted message or error includes the words that follow it.
+fn next_with_prose(text: &str) -> Option<(Piece<'_>, &str)> {
+    let (mut piece, mut rest) = next(text)?;
+    // The `msg` of an audit record is its time and number.
+    if let Written::Plain(first) = piece.value
+        && matches!(piece.key, "msg" | "message" | "err" | "error" | "reason")
+        && !first.starts_with("audit(")
+    {
+        let start = text.len() - rest.len() - first.len();
+        while let Some((Piece { value: Written::Flag, .. }, after)) = next(rest) {
+            rest = after;
+        }
+        piece.value = Written::Plain(text[start..text.len() - rest.len()].trim_ascii_start());
+    }
+    Some((piece, rest))
 }
 
 /// Splits off `"some words"` without a key.

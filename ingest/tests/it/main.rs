@@ -1,5 +1,6 @@
 //! Tests that input bytes decode to the expected events, however they are split.
 
+mod ambiguous;
 mod chunks;
 mod containers;
 mod datagrams;

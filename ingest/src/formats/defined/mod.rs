@@ -272,7 +272,12 @@ impl Bodies {
             }
         };
         let time = draft.time;
+        let header_fields = draft.fields.builder.len();
         let read = parser.parse(&message, draft);
+        if read.is_ok() && format.is_none() {
+            prefer_level_of_body(header_fields, draft)?;
+            prefer_host_of_header(draft)?;
+        }
         draft.time = time.or(draft.time);
         draft.fields.forget("timestamp");
         // The `msg` of an audit record is its time and number, and `normalise` needs the record as it was written.
@@ -287,7 +292,7 @@ impl Bodies {
 }
 
 impl Bodies {
-    /// Parses a JSON object body. Its members become fields and override the header's.
+    /// Parses a JSON object body. Its members become fields and override the header's, except for `host`.
     fn object(&mut self, object: &str, message: &str, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
         self.inner.clear();
         if json::read_repaired(object, &mut self.inner, |_| ()).is_err() {
@@ -295,7 +300,10 @@ impl Bodies {
         }
         let has_message = roles::MESSAGE.iter().any(|name| self.inner.has(name));
         draft.fields.forget(MESSAGE);
+        let header_fields = draft.fields.builder.len();
         merge(&mut self.inner, draft, |_| true)?;
+        prefer_level_of_body(header_fields, draft)?;
+        prefer_host_of_header(draft)?;
         if has_message { Ok(()) } else { Ok(draft.text(MESSAGE, message)?) }
     }
 
@@ -305,6 +313,33 @@ impl Bodies {
         let read = self.access.parse(message, &mut Draft::new(&mut self.inner, draft.now, draft.zone));
         if read.is_ok() { merge(&mut self.inner, draft, |name| name != MESSAGE) } else { Ok(()) }
     }
+}
+
+/// Lets the body's level replace the header's under any of its names. The first `header_fields` are not the body's.
+fn prefer_level_of_body(header_fields: usize, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
+    let named = roles::LEVEL[1..].iter().find_map(|name| match draft.fields.builder.get(name)? {
+        Value::Str(word) => Severity::of_word(word),
+        _ => None,
+    });
+    let Some(level) = named else { return Ok(()) };
+    let is_replaced = draft.fields.builder.iter().skip(header_fields).any(|(name, _)| name == "level");
+    if !is_replaced && draft.has("level") {
+        draft.text("level", level.name())?;
+    }
+    Ok(())
+}
+
+/// Keeps the sender as the common host if the body mentions another under a name that would take precedence.
+fn prefer_host_of_header(draft: &mut Draft<'_>) -> Result<(), Mismatch> {
+    let mut stronger_names = roles::HOST.iter().take_while(|name| **name != "host.name");
+    if let Some(mentioned) = stronger_names.find_map(|name| draft.fields.value(name))
+        && let Some(Value::Str(sender)) = draft.fields.value("host.name")
+        && mentioned != Value::Str(sender)
+    {
+        let sender = sender.to_owned();
+        draft.outer("host", Value::Str(&sender))?;
+    }
+    Ok(())
 }
 
 /// Minimum trailing `key=value` pairs in a syslog message. Fewer are treated as prose.

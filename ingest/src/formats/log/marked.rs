@@ -86,7 +86,12 @@ impl<'t> Marked<'t> {
 }
 
 /// Whether a word is a level, and not one that messages commonly use in another sense.
-pub(super) fn is_usual_level(word: &str) -> bool {
+pub(crate) fn is_usual_level(word: &str) -> bool {
+    Severity::of_word(word).is_some() && !is_ambiguous_level(word)
+}
+
+/// Whether a level is also an ordinary word.
+pub(super) fn is_ambiguous_level(word: &str) -> bool {
     const AMBIGUOUS: [&str; 9] = ["log", "note", "success", "fail", "failure", "alert", "fine", "trace", "grave"];
-    Severity::of_word(word).is_some() && !AMBIGUOUS.iter().any(|other| other.eq_ignore_ascii_case(word))
+    AMBIGUOUS.iter().any(|other| other.eq_ignore_ascii_case(word))
 }

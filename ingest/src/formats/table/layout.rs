@@ -16,7 +16,7 @@ use crate::time::order::Evidence;
 use crate::time::prefix::{Clock, DateOrder, time_of_day};
 
 /// Cell separators, in order of preference.
-const SEPARATORS: [u8; 4] = [b'\t', b';', b'|', b','];
+pub(super) const SEPARATORS: [u8; 4] = [b'\t', b';', b'|', b','];
 /// Known tables without a header: minimum column count, the identifying column, its possible values, and the column
 /// names.
 const UNNAMED: [(usize, usize, &[&str], &[&str]); 1] = [(
@@ -86,10 +86,9 @@ enum Kind {
 impl Layout {
     /// Returns the layout of a table and the index of its first event row.
     pub(crate) fn of(rows: &[&str], time_field: Option<&str>, now: Timestamp) -> (Layout, usize) {
-        let declared =
-            rows[0].trim_start_matches('\u{feff}').strip_prefix("sep=").and_then(|declared| declared.bytes().next());
+        let declared = declared_separator(rows);
         let skipped = rows.iter().take_while(|row| row.starts_with("#TYPE ")).count() + usize::from(declared.is_some());
-        let separator = declared.unwrap_or_else(|| separator(rows));
+        let separator = separator(rows);
         let split: Vec<Vec<Cell<'_>>> = rows.iter().map(|row| cells(row, separator)).collect();
         let width = width(&split);
         let is_timed =
@@ -190,8 +189,15 @@ fn decimal_mark<'t>(mut texts: impl Iterator<Item = &'t str> + Clone, decimal_co
     (decimal_comma && !texts.any(has_point)).then_some(',')
 }
 
-/// Returns the separator that yields the most cells in rows of equal width.
-fn separator(rows: &[&str]) -> u8 {
+fn declared_separator(rows: &[&str]) -> Option<u8> {
+    rows.first()?.trim_start_matches('\u{feff}').strip_prefix("sep=")?.bytes().next().filter(u8::is_ascii)
+}
+
+/// Returns the declared separator, or the one that yields the most cells in rows of equal width.
+pub(super) fn separator(rows: &[&str]) -> u8 {
+    if let Some(declared) = declared_separator(rows) {
+        return declared;
+    }
     let cells_of = |separator: &u8| {
         let split: Vec<Vec<Cell<'_>>> = rows.iter().map(|row| cells(row, *separator)).collect();
         let width = width(&split);

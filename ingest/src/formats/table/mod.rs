@@ -8,6 +8,7 @@
 
 mod cells;
 mod layout;
+mod quotes;
 mod returns;
 mod serial;
 
@@ -18,6 +19,8 @@ use crate::limits::{DETECT_BYTES_MAX, LINE_BYTES_MAX};
 pub use self::cells::typed;
 use self::cells::{Cell, cells};
 pub(crate) use self::layout::Layout;
+use self::quotes::Place;
+pub(crate) use self::quotes::whole_rows;
 use self::returns::Returns;
 use super::cut::Cutter;
 use super::{Framing, Sink};
@@ -30,6 +33,7 @@ use crate::{DecoderConfig, Refusal, Severity, time};
 
 /// Number of rows sampled before the first becomes an event.
 const ROWS_LEARNED_FROM: usize = 64;
+const UNCLOSED_QUOTE: &str = "a quoted cell is not closed, and may contain later rows";
 
 /// The framing that joins lines into rows and parses them.
 pub(super) struct Table {
@@ -38,6 +42,8 @@ pub(super) struct Table {
     row: Row,
     /// Whether a quote is open at the end of the row so far.
     open: bool,
+    /// The separator by which the quotes of the current row are read, if it is known.
+    separator: Option<u8>,
     /// Rows buffered until the layout is known.
     waiting: Vec<Row>,
     layout: Option<Layout>,
@@ -54,7 +60,7 @@ pub(crate) struct Row {
     first: u64,
     last: u64,
     pub(crate) text: String,
-    /// Its encoding error, if any.
+    /// Its error of encoding or quoting, if any.
     problem: Option<&'static str>,
 }
 
@@ -64,6 +70,7 @@ impl Table {
             lines: Cutter::new(decoder_config),
             row: Row::default(),
             open: false,
+            separator: None,
             waiting: Vec::new(),
             layout: None,
             lookahead: None,
@@ -82,18 +89,37 @@ impl Table {
             self.row.text.extend(std::iter::repeat_n('\n', (number - self.row.last) as usize));
         } else {
             self.row.first = number;
+            self.separator = self.separator_for(&line);
         }
         self.row.last = number;
         self.row.problem = self.row.problem.or(problem);
         self.row.text.push_str(&line);
-        self.open ^= memchr::memchr_iter(b'"', line.as_bytes()).count() % 2 == 1;
+        let start = if self.open { Place::Quoted } else { Place::CellStart };
+        self.open = start.after(line.as_bytes(), self.separator) == Place::Quoted;
         if !self.open {
             self.end_row(sink);
         }
     }
 
+    /// Returns the separator for the row that starts with this line. Until the layout is known, it is inferred only for
+    /// a line that may end in a quoted cell.
+    fn separator_for(&self, line: &str) -> Option<u8> {
+        if let Some(layout) = &self.layout {
+            return Some(layout.separator);
+        }
+        let has_unpaired_quote = line.matches('"').count() % 2 == 1;
+        let may_be_open = has_unpaired_quote || Place::CellStart.after(line.as_bytes(), None) == Place::Quoted;
+        if !may_be_open || self.waiting.is_empty() {
+            return None;
+        }
+        let rows: Vec<&str> = self.waiting.iter().map(|row| row.text.as_str()).chain([line]).collect();
+        Some(layout::separator(&rows))
+    }
+
     fn end_row(&mut self, sink: &mut Sink<'_>) {
-        self.open = false;
+        if std::mem::take(&mut self.open) {
+            self.row.problem = Some(UNCLOSED_QUOTE);
+        }
         let row = std::mem::take(&mut self.row);
         if row.text.is_empty() {
             return;

@@ -2,11 +2,13 @@
 
 use std::borrow::Cow;
 
+use super::quotes::Place;
+
 /// Inserts the missing line feeds. The end of the first row shows whether they are missing.
 #[derive(Default)]
 pub(super) struct Returns {
     missing: Option<bool>,
-    quoted: bool,
+    place: Place,
     after_return: bool,
 }
 
@@ -18,7 +20,7 @@ impl Returns {
         }
         let mut out = Vec::new();
         for &byte in bytes {
-            if byte == b'\n' && !self.quoted && self.missing.is_none() {
+            if byte == b'\n' && self.place != Place::Quoted && self.missing.is_none() {
                 self.missing = Some(false);
                 return Cow::Borrowed(bytes);
             }
@@ -26,8 +28,8 @@ impl Returns {
                 self.missing = Some(true);
                 out.push(b'\n');
             }
-            self.quoted ^= byte == b'"';
-            self.after_return = byte == b'\r' && !self.quoted;
+            self.place = self.place.after(&[byte], None);
+            self.after_return = byte == b'\r' && self.place != Place::Quoted;
             out.push(byte);
         }
         Cow::Owned(out)

@@ -1,11 +1,30 @@
 //! Parses the elements of a header between the level and the message.
 
 use super::Scan;
+use crate::formats::log::marked::{is_ambiguous_level, is_usual_level};
 use crate::formats::log::words::{
-    file_and_line, group, is_class, is_domain, is_name, is_qualified, is_thread, number, word,
+    file_and_line, group, is_class, is_domain, is_level, is_name, is_qualified, is_thread, level, number, word,
 };
 
 impl<'t> Scan<'t> {
+    /// Parses the real level if what seemed to be one is the name of a component: `[Alert] [INFO]`.
+    pub(super) fn level_after_component(&mut self) {
+        let first = self.head.level;
+        if !self.level_grouped || !is_ambiguous_level(first) || matches!(first, "TRACE" | "trace") {
+            return;
+        }
+        let rest = self.rest.trim_start_matches(' ');
+        if let Some((second, after)) = level(rest, self.open)
+            && second.len() > 2
+            && is_usual_level(second)
+            && is_level(second, rest.starts_with('['))
+        {
+            self.head.add_tag(first);
+            self.head.level = second;
+            self.rest = after;
+        }
+    }
+
     /// Parses `:shop.orders:message` and extra colons after a level.
     pub(super) fn colons_after_level(&mut self) {
         let Some(after) = self.rest.strip_prefix("::").or_else(|| self.rest.strip_prefix(':')) else { return };

@@ -231,6 +231,7 @@ impl<'t> Scan<'t> {
             self.rest = after;
         }
         if !self.head.level.is_empty() {
+            self.level_after_component();
             self.colons_after_level();
             for _ in 0..ELEMENTS_MAX {
                 let attached = self.rest.starts_with('[');
