@@ -25,6 +25,7 @@ use self::head::Head;
 pub use self::layout::Layout;
 pub(crate) use self::layout::Learned;
 use self::marked::Marked;
+pub(crate) use self::marked::is_usual_level;
 use super::defined::Details;
 use super::mixed::is_event;
 use super::names::Names;

@@ -8,14 +8,12 @@ use vigil_model::roles;
 use vigil_query::logql::level_of;
 
 use super::Pairs;
+use super::words::level_word;
 
 /// Maximum object depth searched. The line itself is level 1.
 const DEPTH: usize = 2;
 /// The value for a missing level.
 const UNKNOWN: &str = "unknown";
-/// Words that indicate a level in the middle of a line. The others that [`level_of`] knows too often mean something
-/// else there.
-const WORDS: [&str; 9] = ["trace", "debug", "info", "warn", "warning", "err", "error", "critical", "fatal"];
 
 /// Returns one of the levels of [`level_of`], or `None` if none is found.
 pub(super) fn of(labels: &Pairs<'_>, metadata: &Pairs<'_>, line: &str) -> Option<&'static str> {
@@ -30,7 +28,7 @@ fn is_key(name: &str) -> bool {
 
 fn of_line(line: &str) -> Option<&'static str> {
     let json = line.trim_start().starts_with('{').then(|| of_json(line)).flatten();
-    json.or_else(|| of_logfmt(line)).or_else(|| of_words(line))
+    json.or_else(|| of_logfmt(line)).or_else(|| level_word(line).map(level_of))
 }
 
 fn of_json(line: &str) -> Option<&'static str> {
@@ -50,13 +48,6 @@ fn of_logfmt(line: &str) -> Option<&'static str> {
         let end = value.find([' ', '\t', '"', ',', ']', '}']).unwrap_or(value.len());
         Some(level_of(&value[..end])).filter(|level| *level != UNKNOWN)
     })
-}
-
-/// Returns the level of the first standalone level word. `/api/error` and `error.log` do not count.
-fn of_words(line: &str) -> Option<&'static str> {
-    let starts = line.split([' ', '\t', '\n', '[', '(', '{', '"', '=']);
-    let mut words = starts.filter_map(|start| start.split([']', ')', '}', ':', ',', '!']).next());
-    words.find(|word| WORDS.iter().any(|known| known.eq_ignore_ascii_case(word))).map(level_of)
 }
 
 /// Searches an object for the first level field.
@@ -197,6 +188,8 @@ mod tests {
             ("2026-01-01 [ERROR] disk", Some("error")),
             ("daemon.warn GET /api/error misc:error error.log", None),
             ("a (info): error", Some("info")),
+            ("E1228 10:00:00.000000 1 main.go:1] x", Some("error")),
+            (r#"{"ref":"x?level=error","status":200}"#, None),
             ("terror and information", None),
             ("", None),
             ("=", None),

@@ -11,6 +11,7 @@ mod json;
 mod labels;
 mod level;
 mod protobuf;
+mod words;
 
 use std::borrow::Cow;
 
