@@ -64,6 +64,7 @@ enum Attempt {
     /// The attempt should be retried.
     Again(Again),
     TooLarge,
+    KeyReused(Failure),
     Failed(Failure),
 }
 
@@ -72,6 +73,8 @@ enum Delivery {
     Done(Answer),
     /// Nothing was stored, and smaller requests may pass.
     TooLarge,
+    /// The key was used for another body, which may have been a part of this one.
+    KeyReused(Failure),
 }
 
 /// One request, which may be repeated.
@@ -130,7 +133,7 @@ impl Sender {
         }
         if !batch.bytes.is_empty() {
             self.batches += 1;
-            self.send_in_parts(batch, &format!("{}-{}", self.run, self.batches))?;
+            self.send_in_parts(batch, 0)?;
         }
         self.progress.update(batch.read, &self.totals);
         Ok(())
@@ -141,20 +144,30 @@ impl Sender {
         (self.totals, self.progress)
     }
 
-    /// Sends a batch, halving it for as long as it is too large. The key of a part follows from its place in the batch,
-    /// so that a resumed run repeats it.
-    fn send_in_parts(&mut self, batch: &Batch, key: &str) -> Result<(), Failure> {
-        if let Delivery::Done(answer) = self.deliver(batch, key)? {
-            self.count(batch, answer);
-            return Ok(());
-        }
-        let Some([first, second]) = batch.halves() else {
+    /// Sends the part of the current batch that starts at byte `offset`, halving it for as long as it is too large.
+    ///
+    /// Parts that start at the same byte share a key. So if an earlier run split the batch differently, the node refuses
+    /// the key instead of storing events twice, and halving finds that run's parts unless they were larger.
+    fn send_in_parts(&mut self, batch: &Batch, offset: usize) -> Result<(), Failure> {
+        let key = match offset {
+            0 => format!("{}-{}", self.run, self.batches),
+            _ => format!("{}-{}-{offset}", self.run, self.batches),
+        };
+        let halves = match self.deliver(batch, &key)? {
+            Delivery::Done(answer) => {
+                self.count(batch, answer);
+                return Ok(());
+            }
+            Delivery::TooLarge => batch.halves(),
+            Delivery::KeyReused(failure) => Some(batch.halves().ok_or(failure)?),
+        };
+        let Some([first, second]) = halves else {
             let reason = "larger than the server or its proxy accepts (413)".to_owned();
             self.totals.reject(Reject { file: batch.file.clone(), line: batch.lines.of(1), reason });
             return Ok(());
         };
-        self.send_in_parts(&first, &format!("{key}a"))?;
-        self.send_in_parts(&second, &format!("{key}b"))
+        self.send_in_parts(&first, offset)?;
+        self.send_in_parts(&second, offset + first.bytes.len())
     }
 
     fn note_too_large(&mut self, bytes: usize) {
@@ -187,6 +200,7 @@ impl Sender {
                     self.note_too_large(body.len());
                     return Ok(Delivery::TooLarge);
                 }
+                Attempt::KeyReused(failure) => return Ok(Delivery::KeyReused(failure)),
                 Attempt::Failed(failure) => return Err(self.give_up(&taken, failure)),
                 Attempt::Again(again) => again,
             };
@@ -271,6 +285,10 @@ fn judge(reply: &Reply) -> Attempt {
         (400, Ok(answer)) if answer.rejected_total > 0 && refusal.code != "broken_body" => Attempt::Done(answer),
         (400, _) if refusal.code == "no_events" => Attempt::Done(Answer::default()),
         (413, Err(_) | Ok(Answer { accepted: 0, .. })) => Attempt::TooLarge,
+        _ if refusal.code == "key_reused" => {
+            let hint = "--resume needs the same files and options, and a proxy that still accepts the same requests";
+            Attempt::KeyReused(reply.refused().hint(hint))
+        }
         (408 | 429 | 503 | 504 | 507, answer) => Attempt::Again(again(reply, &refusal, answer.unwrap_or_default())),
         _ => Attempt::Failed(reply.refused()),
     }

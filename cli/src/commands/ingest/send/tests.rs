@@ -17,7 +17,7 @@ fn judged(status: u16, body: &str) -> String {
         Attempt::Done(answer) => format!("{} in, {} not", answer.accepted, answer.rejected_total),
         Attempt::Again(again) => format!("{} in, again: {}", again.taken.accepted, again.why),
         Attempt::TooLarge => "too large".to_owned(),
-        Attempt::Failed(failure) => format!("{:?}: {}", failure.exit, failure.message),
+        Attempt::Failed(failure) | Attempt::KeyReused(failure) => format!("{:?}: {}", failure.exit, failure.message),
     }
 }
 
@@ -153,7 +153,20 @@ fn a_request_that_is_too_large_is_halved_and_keeps_its_line_numbers() {
     assert_eq!(totals.rejects, [Reject { file: "f".into(), line: 8, reason: "no".into() }]);
     let seen = node.join().expect("the node ends");
     let seen: Vec<_> = seen.iter().map(|(key, body)| (key.as_str(), body.lines().count())).collect();
-    assert_eq!(seen, [("run-1", 10), ("run-1a", 4), ("run-1b", 6), ("run-1ba", 2), ("run-1bb", 4)]);
+    assert_eq!(seen, [("run-1", 10), ("run-1", 4), ("run-1-24", 6), ("run-1-24", 2), ("run-1-36", 4)]);
+}
+
+#[test]
+fn a_resumed_run_finds_the_parts_of_the_first_or_fails() {
+    let reused = (422, r#"{"error":{"code":"key_reused","message":"another body"}}"#.to_owned());
+    let accepted = |count: u64| (200, format!(r#"{{"accepted":{count}}}"#));
+    let (url, node) = fake(vec![reused.clone(), accepted(4), accepted(6)]);
+    assert_eq!(send(&url, "0s").1.accepted, 10);
+    node.join().expect("the node ends");
+
+    let (url, node) = fake(vec![(413, String::new()), reused.clone(), reused]);
+    send(&url, "0s").0.expect_err("the first run sent the batch whole");
+    assert!(node.join().expect("the node ends").iter().all(|(key, _)| key == "run-1"));
 }
 
 #[test]
