@@ -59,6 +59,11 @@ impl Joiner {
         !self.matches(line)
     }
 
+    /// Whether a regular expression says that the line continues the pending event.
+    pub(crate) fn continues_by_pattern(&mut self, line: &[u8]) -> bool {
+        matches!(self.multiline.rule, Rule::Start(_) | Rule::Continue(_)) && self.lines > 0 && self.matches(line)
+    }
+
     fn push(&mut self, number: u64, line: &[u8]) {
         self.text.extend_from_slice(line);
         self.lines += 1;

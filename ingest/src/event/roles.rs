@@ -4,7 +4,7 @@
 //! Examples are `requestReceivedTimestamp`, `t.$date`, `Date (UTC)`, `fields.message` and `@l`. A `date` and a `time`
 //! of day are combined. As a last resort, a timestamp such as `createdAt` gives the time and also stays a field.
 
-use vigil_model::{Timestamp, Value, roles};
+use vigil_model::{RecordBuilder, Timestamp, Value, roles};
 
 use super::{MESSAGE, is_date};
 use crate::draft::Draft;
@@ -14,6 +14,8 @@ use crate::{DecoderConfig, Format, Refusal, Severity, time};
 
 /// Number of events from which names are learned.
 const EVENTS_LEARNED_FROM: u8 = 16;
+/// A longer message is not copied, since the event might then have to be truncated.
+const COPIED_BYTES_MAX: usize = 64 * 1024;
 /// Time field names in order of preference, lowercased and without punctuation: `Date (UTC)` is `dateutc`.
 const TIMES: [&str; 39] = [
     "time",
@@ -22,7 +24,7 @@ const TIMES: [&str; 39] = [
     "dateandtime",
     "eventtimestamp",
     "eventtime",
-    "timereported",
+    KEPT_TIME,
     "timegenerated",
     "timecreated",
     "requestreceivedtimestamp",
@@ -87,13 +89,12 @@ const ENVELOPES: [&str; 10] =
     ["_source", "event", "metadata", "meta", "id", "header", "record", "data", "fields", "attributes"];
 /// Names of a time-of-day field that goes with a date.
 const TIMES_OF_DAY: [&str; 3] = ["time", "Time", "TIME"];
-const MESSAGES: [&str; 22] = [
+/// rsyslog's time, which stays a field although its name is conclusive.
+const KEPT_TIME: &str = "timereported";
+/// Fallback names for the message. Queries and Sigma rules use them, so the field is kept.
+const KEPT_MESSAGES: [&str; 5] = ["MESSAGE", "@message", "Msg", "formattedMessage", "displayMessage"];
+const MESSAGES: [&str; 17] = [
     "Message",
-    "MESSAGE",
-    "@message",
-    "Msg",
-    "formattedMessage",
-    "displayMessage",
     "_source.message",
     "fields.message",
     "@m",
@@ -147,12 +148,16 @@ pub(super) struct Roles {
     /// Whether the config names the time field, and the message field. No other is looked for then.
     has_time_field: bool,
     has_message_field: bool,
+    /// Whether every field stays as it was sent, so that the standard names are only added.
+    keeps_fields: bool,
     events: u8,
     time: Option<String>,
     /// Whether the time field's name is conclusive.
     sure: bool,
     /// Events of one source may have their message under different names.
     messages: Vec<&'static str>,
+    /// Those of the names that are copied instead of renamed.
+    kept_messages: Vec<&'static str>,
     level: Option<String>,
     counted: bool,
     /// The order of all-numeric dates, once one was seen.
@@ -162,7 +167,12 @@ pub(super) struct Roles {
 }
 
 impl Roles {
-    pub(super) fn new(decoder_config: &DecoderConfig) -> Roles {
+    /// Creates roles that never rename, change or remove a field.
+    pub(super) fn keeping_fields(decoder_config: &DecoderConfig) -> Roles {
+        Roles { keeps_fields: true, ..Roles::new(decoder_config) }
+    }
+
+    fn new(decoder_config: &DecoderConfig) -> Roles {
         Roles {
             has_time_field: decoder_config.time_field.is_some(),
             has_message_field: decoder_config.message_field.is_some(),
@@ -202,6 +212,7 @@ impl Roles {
             level.map_or(Ok(()), |level| draft.text("level", level.name()))?;
         }
         if self.counted
+            && !self.keeps_fields
             && let Some(Value::Int(number)) = draft.fields.value("level")
             && let Some(level) = usize::try_from(number).ok().and_then(|number| COUNTED.get(number))
         {
@@ -210,6 +221,16 @@ impl Roles {
             draft.text("level", level.name())?;
         }
         Ok(())
+    }
+
+    /// Copies a message that keeps its own name to `message`. Call this after the stages, or the copy would preserve
+    /// what they remove from the original.
+    pub(super) fn copy_message(&self, fields: &mut RecordBuilder) {
+        let Some(Value::Str(text)) = self.kept_messages.iter().find_map(|name| fields.get(name)) else { return };
+        if text.len() <= COPIED_BYTES_MAX && !roles::MESSAGE.iter().any(|name| fields.contains(name)) {
+            let text = text.to_owned();
+            fields.push(MESSAGE, Value::Str(&text));
+        }
     }
 
     /// Extracts the time from the fields: a timestamp, or a date and a time of day.
@@ -225,6 +246,9 @@ impl Roles {
             Some((other, read_time(Value::Str(&format!("{date} {clock}")), self.order, draft)?))
         });
         let time = joined.map(|(_, time)| time).or_else(|| read_time(value, self.order, draft))?;
+        if self.keeps_fields || name == KEPT_TIME {
+            return Some(time);
+        }
         if let Some((other, _)) = joined {
             draft.fields.forget(other);
         }
@@ -247,8 +271,13 @@ impl Roles {
         }
         if !self.has_message_field && !has(&roles::MESSAGE) {
             let is_text = |name: &&str| matches!(draft.fields.value(name), Some(Value::Str(_)));
-            let found = MESSAGES.into_iter().find(is_text).filter(|name| !self.messages.contains(name));
-            self.messages.extend(found);
+            if let Some(name) = MESSAGES.into_iter().chain(KEPT_MESSAGES).find(is_text) {
+                let is_kept = self.keeps_fields || KEPT_MESSAGES.contains(&name);
+                let names = if is_kept { &mut self.kept_messages } else { &mut self.messages };
+                if !names.contains(&name) {
+                    names.push(name);
+                }
+            }
         }
         if self.level.is_none() && !has(&roles::LEVEL) {
             self.level = level_name(draft).map(str::to_owned);

@@ -34,8 +34,8 @@ struct Reader {
     confirmations: usize,
     /// Whether the next line is parsed on trial.
     in_doubt: bool,
-    /// Whether the last line that had the format began with a digit.
-    began_with_digit: Option<bool>,
+    /// How the last line that had the format began.
+    opening: Option<Opening>,
     /// Lines that are set aside, with their numbers.
     aside: Vec<(u64, Vec<u8>)>,
     /// The latest lines since one had the format, including those already written.
@@ -43,6 +43,26 @@ struct Reader {
     /// The layout of the input when it last was a generic log. A few lines might not show its date order again.
     earlier_layout: Option<Layout>,
     budget: Budget,
+}
+
+/// The traits of the start of a line that tell notations of time apart, and cost little to find.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Opening {
+    Text,
+    /// A date and a `T`.
+    IsoTime,
+    /// Other digits, and the byte after them.
+    Digits(Option<u8>),
+}
+
+impl Opening {
+    fn of(line: &[u8]) -> Opening {
+        match line.iter().take_while(|byte| byte.is_ascii_digit()).count() {
+            0 => Opening::Text,
+            4 if line.get("2026-08-01".len()) == Some(&b'T') => Opening::IsoTime,
+            digits => Opening::Digits(line.get(digits).copied()),
+        }
+    }
 }
 
 /// What is left of the current second's detections and trial parses.
@@ -67,7 +87,7 @@ impl Adaptive {
             joiner: joiner(decoder_config),
             confirmations: 0,
             in_doubt: false,
-            began_with_digit: None,
+            opening: None,
             aside: Vec::new(),
             sample: Vec::new(),
             earlier_layout: None,
@@ -127,6 +147,9 @@ impl Reader {
             if self.budget.detections == 0 || matches!(line, [b' ' | b'\t', ..]) {
                 return self.write(number, line, sink);
             }
+            if self.is_joined_by_setting(line, sink) {
+                return self.write(number, line, sink);
+            }
             // The common case in a log, with only one look at the start of the line.
             if !self.in_doubt
                 && !self.begins_differently(line)
@@ -149,6 +172,12 @@ impl Reader {
         }
     }
 
+    /// Whether the source's `multiline` makes the line a part of the pending event, whatever it looks like.
+    fn is_joined_by_setting(&mut self, line: &[u8], sink: &Sink<'_>) -> bool {
+        sink.writer.decoder_config().multiline.is_some()
+            && self.joiner.as_mut().is_some_and(|joiner| joiner.continues_by_pattern(line))
+    }
+
     /// Whether the line looks like the current format.
     fn fits(&mut self, line: &[u8], sink: &Sink<'_>) -> bool {
         if self.begins_differently(line) {
@@ -168,14 +197,14 @@ impl Reader {
         }
     }
 
-    /// A generic log takes any timestamp, and objects too, so only the first byte hints at another format.
+    /// A generic log takes any timestamp, and objects too, so only the first bytes hint at another format.
     fn begins_differently(&self, line: &[u8]) -> bool {
         let (Format::Log, Some(first)) = (self.format, line.first()) else { return false };
-        *first == b'{' || self.began_with_digit.is_some_and(|digit| digit != first.is_ascii_digit())
+        *first == b'{' || self.opening.is_some_and(|opening| opening != Opening::of(line))
     }
 
     fn confirm(&mut self, line: &[u8]) {
-        self.began_with_digit = line.first().map(u8::is_ascii_digit);
+        self.opening = Some(Opening::of(line));
         self.confirmations += 1;
         self.in_doubt = self.confirmations < CONVINCING_LINES;
         self.sample.clear();
@@ -221,6 +250,10 @@ impl Reader {
             Format::Log if self.format == Format::Log => !current.layout.begins(&self.sample[0]),
             _ => Adaptive::reads(format),
         };
+        if format == Format::Log && !is_better {
+            // The layout reads these lines too, so more of them are no reason to detect again.
+            self.opening = None;
+        }
         if !is_better || (format, layout) == (current.format, current.layout) {
             return;
         }
@@ -244,7 +277,7 @@ impl Reader {
         }
         sink.writer.decide(next.format, next.layout);
         self.format = next.format;
-        self.began_with_digit = None;
+        self.opening = None;
         self.joiner = joiner(&next);
         self.confirmations = confirmations;
         self.sample.clear();

@@ -1,6 +1,6 @@
 //! Tests that detection goes on while an input is being written.
 
-use vigil_ingest::{Batch, Decoder, DecoderConfig, Format};
+use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Multiline, Rule};
 use vigil_model::{Class, Record, Records, Timestamp};
 
 use crate::decoder_config;
@@ -16,7 +16,11 @@ const LINES: [&str; 6] = [
 
 /// Feeds the bursts with a pause after each, and returns the events.
 fn follow(bursts: &[&str]) -> Vec<String> {
-    let mut decoder = Decoder::new(DecoderConfig { lenient: true, ..decoder_config(Format::Detect) });
+    follow_joining(None, bursts)
+}
+
+fn follow_joining(multiline: Option<Multiline>, bursts: &[&str]) -> Vec<String> {
+    let mut decoder = Decoder::new(DecoderConfig { lenient: true, multiline, ..decoder_config(Format::Detect) });
     decoder.keep_detecting();
     let mut batch = Batch::new(Class::Logs);
     let mut now = Timestamp(1_798_000_000_000_000_000);
@@ -86,4 +90,23 @@ fn the_first_syslog_line_does_not_wait_for_a_nul_for_long() {
     trickling.feed(b"<13>one\n", Timestamp(0), &mut batch);
     trickling.feed(b"two\n", Timestamp(3_000_000_000), &mut batch);
     assert_eq!(batch.accepted(), 3);
+}
+
+#[test]
+fn a_change_between_formats_that_begin_with_a_date_is_noticed() {
+    for line in
+        ["2026/03/04 05:06:07 [error] 7#7: *1 no change\n", "2026-03-04T05:06:07+00:00 web-1 till[7]: no change\n"]
+    {
+        let lines = line.repeat(5);
+        assert_eq!(follow(&[&LINES[0].repeat(40), &lines])[40..], follow(&[&lines]), "{line}");
+    }
+}
+
+#[test]
+fn detection_does_not_split_what_the_settings_join() {
+    let multiline = Multiline { rule: Rule::Start("^BEGIN".parse().unwrap()), lines: 100 };
+    for line in LINES {
+        let event = format!("BEGIN\n{}", line.repeat(4));
+        assert_eq!(follow_joining(Some(multiline.clone()), &["BEGIN\n", &event, &event]).len(), 3, "{line}");
+    }
 }

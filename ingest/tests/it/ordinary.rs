@@ -37,6 +37,7 @@ fn bulk_requests_of_loggers_and_syslog_daemons_get_time_level_and_message() {
     for document in [
         r#"{"message":"denied","priority":"err","timereported":"2026-03-04T05:06:07Z","timegenerated":"2026-03-04T06:00:00Z"}"#,
         r#"{"MESSAGE":"denied","PRIORITY":"err","@timestamp":"2026-03-04T05:06:07Z"}"#,
+        r#"{"Message":"denied","Level":"Error","UtcTime":"2026-03-04T05:06:07Z"}"#,
     ] {
         let body = format!("{{\"index\":{{\"_index\":\"a\"}},\"attempts\":0}}\n{document}\n");
         let mut batch = Batch::new(Class::Logs);
@@ -46,6 +47,18 @@ fn bulk_requests_of_loggers_and_syslog_daemons_get_time_level_and_message() {
         assert_eq!(event.time().to_string(), "2026-03-04T05:06:07Z");
         assert_eq!(event.get("level"), Some(Value::Str("error")));
         assert_eq!(event.get("message"), Some(Value::Str("denied")));
+        let sent: serde_json::Map<_, _> = serde_json::from_str(document).unwrap();
+        for (name, value) in sent.iter().filter(|(name, _)| *name != "@timestamp") {
+            assert_eq!(event.get(name), value.as_str().map(Value::Str), "{name}");
+        }
+    }
+}
+
+#[test]
+fn a_message_that_rules_know_by_its_own_name_keeps_it() {
+    let outcome = decode(&decoder_config(Format::Detect), &[br#"{"displayMessage":"denied"}"#]);
+    for name in ["displayMessage", "message"] {
+        assert_eq!(outcome.records()[0].get(name), Some(Value::Str("denied")), "{name}");
     }
 }
 

@@ -55,21 +55,22 @@ pub(crate) fn is_outcome(word: &[u8]) -> bool {
 }
 
 /// Whether a phrase is about something other than credentials, although its last word can name one: `connection
-/// reset`, `error code`.
+/// reset`, `error code`. An unknown phrase is not harmless.
 pub(crate) fn is_harmless_phrase(first: &[u8], last: &[u8]) -> bool {
     #[rustfmt::skip]
-    const CREDENTIALS: &[&str] = &[
-        "account", "credential", "credentials", "email", "key", "login", "mfa", "otp", "pass", "passphrase", "passwd",
-        "password", "pin", "pw", "pwd", "secret", "token",
+    const RESETTABLE: &[&str] = &[
+        "adapter", "backoff", "breaker", "buffer", "bus", "cache", "channel", "circuit", "config", "conn", "connection",
+        "controller", "counter", "cursor", "device", "factory", "hard", "index", "job", "limit", "offset", "peer",
+        "pipe", "pool", "port", "queue", "quota", "socket", "soft", "state", "stream", "tcp", "timer", "transport",
+        "upstream", "watchdog", "worker",
     ];
     #[rustfmt::skip]
     const SUBJECTS: &[&str] = &[
         "booking", "correlation", "error", "exit", "failure", "order", "product", "reason", "reference", "request",
-        "response", "result", "status", "support", "trace", "tracking",
+        "result", "status", "support", "trace", "tracking",
     ];
-    let is_verb = is_one_of(last, &["reset", "verify"]);
-    if is_verb {
-        !first.is_empty() && !is_one_of(first, CREDENTIALS)
+    if is_one_of(last, &["reset"]) {
+        is_one_of(first, RESETTABLE)
     } else {
         is_one_of(first, SUBJECTS) && is_one_of(last, &["code", "ticket"])
     }

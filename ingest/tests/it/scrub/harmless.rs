@@ -28,7 +28,7 @@ fn lines_without_secrets_stay_as_they_are() {
         "$password = Get-Secret; $t.ProxyPass = $ProxyPass; $c = [Net.CredentialCache]::DefaultCredentials",
         "\"password\": null, \"token\": true, \"secret\": \"\", password=, token=",
         "{\"n\":-4111111111111111,\"id\":4013712455418761064}",
-        "connection reset: hi27Wrk3129B; stream reset: hi27Wrk3129B; failed to verify: hi27Wrk3129B",
+        "connection reset: hi27Wrk3129B; stream reset: hi27Wrk3129B",
         "error code: hi27Wrk3129B support ticket: hi27Wrk3129B",
         "login failed/XbEEchPuOm8H login timeout:XbEEchPuOm8H credentials expired/XbEEchPuOm8H",
         "Das Passwort für Jörg wurde geändert — пароль, 密码, \u{1F511}",
@@ -41,7 +41,16 @@ fn lines_without_secrets_stay_as_they_are() {
 
 #[test]
 fn the_same_ids_are_masked_after_a_credential_or_a_user() {
-    for text in ["password reset: «hi27Wrk3129B»", "got reset=«hi27Wrk3129B»", "login ann/«XbEEchPuOm8H»"] {
+    for text in [
+        "password reset: «hi27Wrk3129B»",
+        "password was reset: «hi27Wrk3129B»",
+        "apikey reset: «hi27Wrk3129B»",
+        "token to verify: «hi27Wrk3129B»",
+        "oauth response code: «hi27Wrk3129B»",
+        "password «Done/XbEEchPuOm8H»",
+        "got reset=«hi27Wrk3129B»",
+        "login ann/«XbEEchPuOm8H»",
+    ] {
         super::assert_masks(&usual(), text);
     }
 }

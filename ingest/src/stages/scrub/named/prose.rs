@@ -59,8 +59,9 @@ pub(super) fn find(text: &[u8], name: Name) -> Option<Cut> {
 
 /// Whether the text at `at` is like `expired/…`, where an id follows and not a password.
 fn is_outcome_with_id(text: &[u8], at: usize) -> bool {
-    let end = run_end(text, at, 16, |byte| byte.is_ascii_alphabetic());
-    byte_at(text, end) == b'/' && is_outcome(&text[at..end])
+    // A secret may well begin with `Done/` or, by chance, with `ok/`.
+    let end = run_end(text, at, 16, |byte| byte.is_ascii_lowercase());
+    byte_at(text, end) == b'/' && end - at > "ok".len() && is_outcome(&text[at..end])
 }
 
 /// Whether the name is just a word in a sentence, which is the common case.
