@@ -8,7 +8,7 @@ use vigil_model::{Severity, Timestamp};
 use super::{Gap, Policy, Stage, StepRecord, Target, TargetKind, person_of};
 use crate::channel::lacks_recipient;
 use crate::limits::STEP_PAGES_MAX;
-use crate::people::{Page, Person, split_channel};
+use crate::people::{Page, People, Person, split_channel};
 use crate::settings::Settings;
 
 /// What happens at one stage.
@@ -32,7 +32,20 @@ pub enum Skipped {
     EmptyGroup { group: String },
     NoContactMethod { person: String },
     QuietHours { person: String },
+    ExternalMembers { group: String },
+    CannotSend,
     TooManyPages,
+}
+
+impl Skipped {
+    /// Returns why a group may page fewer people than its name suggests.
+    pub(crate) fn of_group(name: &str, people: &People) -> Option<Skipped> {
+        let group = name.to_owned();
+        if people.has_external_members(name) {
+            return Some(Skipped::ExternalMembers { group });
+        }
+        people.group(name)?.is_empty().then_some(Skipped::EmptyGroup { group })
+    }
 }
 
 impl fmt::Display for Skipped {
@@ -43,6 +56,10 @@ impl fmt::Display for Skipped {
             Skipped::EmptyGroup { group } => write!(f, "group `{group}` has no members"),
             Skipped::NoContactMethod { person } => write!(f, "{person} has no contact method for this severity"),
             Skipped::QuietHours { person } => write!(f, "{person} has quiet hours"),
+            Skipped::ExternalMembers { group } => {
+                write!(f, "group `{group}` pages only members added in Vigil, not those from the identity provider")
+            }
+            Skipped::CannotSend => write!(f, "this node cannot send these pages; see `vigil oncall check`"),
             Skipped::TooManyPages => write!(f, "a step sends at most {STEP_PAGES_MAX} pages"),
         }
     }
@@ -83,16 +100,15 @@ impl Settings {
         }
     }
 
-    /// Describes the names in a policy that this node does not know.
-    pub fn policy_problems(&self, policy: &Policy) -> Vec<String> {
-        let is_known = |target: &Target| match target.kind {
-            TargetKind::Person => self.people.find(&target.name).is_some(),
-            TargetKind::Schedule => self.schedules.contains_key(&target.name),
-            TargetKind::Group => self.people.group(&target.name).is_some(),
-            TargetKind::Receiver => self.names.contains_key(&target.name),
-        };
-        let unknown = policy.targets().filter(|target| !is_known(target));
-        unknown.map(|target| Skipped::Unknown(target.clone()).to_string()).collect()
+    /// Whether a channel leads to somebody. One that only serves contact methods does not.
+    pub(crate) fn has_recipient(&self, channel: &str) -> bool {
+        let Some(receiver) = self.receivers.get(channel) else { return false };
+        person_of(channel).is_some() || !lacks_recipient(&receiver.channel)
+    }
+
+    /// Whether this node can page somebody through a channel.
+    fn can_page(&self, channel: &str) -> bool {
+        self.has_recipient(channel) && !self.unavailable.contains_key(channel)
     }
 
     /// Returns a channel id as people read it: `ana/sms` for a person's channel. Never record the result.
@@ -105,7 +121,7 @@ impl Settings {
 
     /// Returns the actor of an action as people read it. Never record the result.
     pub fn actor_name(&self, actor: &str) -> String {
-        let person = actor.strip_prefix("user:").and_then(|id| self.people.find(id));
+        let person = actor.strip_prefix("user:").and_then(|id| self.people.with_id(id));
         person.map_or(actor, |person| &person.name).to_owned()
     }
 
@@ -124,7 +140,7 @@ impl Settings {
     }
 
     fn person_name(&self, id: &str) -> &str {
-        self.people.find(id).map_or("(unknown person)", |person| &person.name)
+        self.people.with_id(id).map_or("(unknown person)", |person| &person.name)
     }
 }
 
@@ -137,9 +153,9 @@ struct Planner<'s> {
 impl<'s> Planner<'s> {
     fn add_step(&mut self, policy: &Policy, index: usize) {
         let step = &policy.steps[index];
-        step.targets.iter().for_each(|target| self.add_target(target));
+        let reaches_somebody = self.add_targets(&step.targets);
         // There is nobody to wait for. The last step waits anyway, or all rounds could pass at once.
-        let is_skipped = self.plan.pages.is_empty() && index + 1 < policy.steps.len();
+        let is_skipped = !reaches_somebody && index + 1 < policy.steps.len();
         self.plan.wait = Some(if is_skipped { 0 } else { step.wait });
         if self.plan.gap.is_some() {
             self.add_last_resort(policy);
@@ -147,27 +163,42 @@ impl<'s> Planner<'s> {
     }
 
     fn add_last_resort(&mut self, policy: &Policy) {
-        let before = self.plan.pages.len();
+        let pages_before = self.plan.pages.len();
         let skipped_before = self.plan.skipped.len();
-        policy.last_resort.iter().for_each(|target| self.add_target(target));
-        if self.plan.pages.len() == before && self.severity != Severity::Critical {
+        if self.add_targets(&policy.last_resort) {
+            return;
+        }
+        if self.severity != Severity::Critical {
             // Nobody comes after the last resort, so its quiet hours give way.
             self.severity = Severity::Critical;
+            self.plan.pages.truncate(pages_before);
             self.plan.skipped.truncate(skipped_before);
             return self.add_last_resort(policy);
         }
-        if self.plan.pages.len() == before {
+        self.note_gap(Gap::Unreachable);
+        self.add_default_receivers();
+    }
+
+    /// Returns whether this node can send any of the added pages. They stay in the plan if not, since they then fail
+    /// visibly, or are sent by a member that returns.
+    fn add_targets(&mut self, targets: &[Target]) -> bool {
+        let before = self.plan.pages.len();
+        targets.iter().for_each(|target| self.add_target(target));
+        let added = &self.plan.pages[before..];
+        let can_send = added.iter().any(|page| self.settings.can_page(&page.channel));
+        if !can_send && !added.is_empty() {
+            self.plan.skipped.push(Skipped::CannotSend);
             self.note_gap(Gap::Unreachable);
-            self.add_default_receivers();
         }
+        can_send
     }
 
     /// Adds the receiver of the topmost route, or else all receivers: a page to the wrong one is better than none.
     fn add_default_receivers(&mut self) {
         let settings = self.settings;
         let of_root = settings.routes.first().and_then(|root| settings.names.get(root.receiver.as_ref()?));
-        let has_recipient = |id: &&String| settings.receivers.get(*id).is_some_and(|it| !lacks_recipient(&it.channel));
-        match of_root {
+        let has_recipient = |id: &&String| settings.has_recipient(id);
+        match of_root.filter(|channels| channels.iter().any(|id| settings.can_page(id))) {
             Some(channels) => self.add_channels(channels.iter()),
             None => self.add_channels(settings.names.values().flatten().filter(has_recipient)),
         }
@@ -195,9 +226,7 @@ impl<'s> Planner<'s> {
     }
 
     fn add_group(&mut self, group: &str, members: &[&Person]) {
-        if members.is_empty() {
-            self.plan.skipped.push(Skipped::EmptyGroup { group: group.to_owned() });
-        }
+        self.plan.skipped.extend(Skipped::of_group(group, &self.settings.people));
         self.add_people(members);
     }
 
@@ -211,7 +240,7 @@ impl<'s> Planner<'s> {
         }
     }
 
-    /// It is a gap if none of them has a contact method. Quiet hours and an empty order are intended, and so are none.
+    /// It is a gap if none of them has a contact method. Quiet hours and an empty order are intended, so they are no gap.
     fn add_people(&mut self, people: &[&Person]) {
         for person in people {
             let pages = person.pages(self.severity, self.plan.at);

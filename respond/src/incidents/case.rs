@@ -10,7 +10,7 @@ use vigil_model::{Episode, EventId, GroupKey, IncidentId, LogId, NodeId, Severit
 
 use crate::action::{ActionKind, Recorded};
 use crate::alerts::AlertDetails;
-use crate::escalation::Gap;
+use crate::escalation::{Gap, person_of};
 use crate::label_matcher::Labels;
 
 /// Rule id of the incidents for a receiver that refuses notifications.
@@ -245,8 +245,10 @@ impl Case {
     /// day.
     fn of_refusal(receiver: &str, at: Timestamp, record: EventId) -> Case {
         let title = format!("Receiver {receiver} refuses notifications");
-        let description =
-            format!("Look at the settings of receiver `{receiver}`: address, key and form of its messages.");
+        let description = match person_of(receiver) {
+            Some(user) => format!("A user's contact method fails. `vigil oncall contacts test {user}` shows why."),
+            None => format!("Look at the settings of receiver `{receiver}`: address, key and form of its messages."),
+        };
         let day = Timestamp(at.day().saturating_mul(Timestamp::DAY));
         let episode = reported(REFUSED_RULE, receiver, day, title, Severity::High, (at, record));
         Case::new(episode, Labels::from([("receiver".to_owned(), receiver.to_owned())]), description)

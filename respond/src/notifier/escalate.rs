@@ -15,7 +15,7 @@ use crate::action::{ActionKind, Recorded};
 use crate::escalation::{Gap, Plan, Position, Stage, StepRecord, person_of};
 use crate::incidents::State;
 use crate::limits::{NOTICE_INCIDENTS_MAX, STEP_UNHEARD_MAX};
-use crate::settings::Settings;
+use crate::settings::{Receiver, Settings};
 
 /// Milliseconds that a member waits for each one before it in the order, and for all of them.
 const STAGGER: i64 = 500;
@@ -98,9 +98,10 @@ impl Notifier {
         let others = || peer_view.members.iter().filter(|(id, member)| member.reachable && **id != self.me);
         let rank = others().filter(|(id, _)| **id < self.me).count() as i64;
         let mut patience = (rank * STAGGER).min(STAGGER_MAX);
-        let may_lack_something = !peer_view.in_step || matches!(plan.gap, Some(Gap::Unreachable | Gap::NoPolicy));
-        if may_lack_something && others().next().is_some() {
-            patience += DOUBT;
+        if others().next().is_some() {
+            // The doubts add up, so that a member that can page goes first even if all lack records.
+            let lacks_target = matches!(plan.gap, Some(Gap::Unreachable | Gap::NoPolicy));
+            patience += DOUBT * (i64::from(!peer_view.in_step) + i64::from(lacks_target));
         }
         Batch { plan, patience, incidents: Vec::new() }
     }
@@ -168,10 +169,21 @@ fn batch_key<'s>(escalation: &'s Escalation, survey: &Survey) -> BatchKey<'s> {
 
 /// Returns the note to record. A provider's error or a program's output may quote a person's address in any spelling.
 pub(super) fn impersonal_note(kind: &ActionKind, note: &str, settings: &Settings) -> String {
-    let is_command = |via: &str| settings.receivers.get(via).is_none_or(|receiver| receiver.kind() == "command");
     match kind {
-        ActionKind::Failed(failure) if person_of(&failure.via).is_some() => status_only(note),
-        ActionKind::Sent(sent) if person_of(&sent.via).is_some() && is_command(&sent.via) => String::new(),
+        ActionKind::Failed(failure) if person_of(&failure.via).is_some() => {
+            if settings.unavailable.contains_key(&failure.via) {
+                return "this node cannot use the contact method; see `vigil oncall check`".to_owned();
+            }
+            status_only(note)
+        }
+        ActionKind::Sent(sent) if person_of(&sent.via).is_some() => {
+            match settings.receivers.get(&sent.via).map(Receiver::kind) {
+                None | Some("command") => String::new(),
+                // Its handle is `CONVERSATION:MESSAGE`, and a reply needs only the message.
+                Some("slack") => note.trim_start_matches(|letter| letter != ':').to_owned(),
+                Some(_) => note.to_owned(),
+            }
+        }
         _ => note.to_owned(),
     }
 }

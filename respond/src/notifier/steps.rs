@@ -104,7 +104,8 @@ impl Steps {
 
     pub(super) fn note_failure(&mut self, channel: &str, at: Timestamp) {
         if person_of(channel).is_some() {
-            self.failed.insert(channel.to_owned(), at);
+            let last = self.failed.entry(channel.to_owned()).or_insert(at);
+            *last = at.max(*last);
         }
     }
 
@@ -183,6 +184,12 @@ impl<'s> IncidentSteps<'s> {
         all.filter(move |taken| taken.step.record.policy == policy)
     }
 
+    /// Whether any policy has taken a step since the incident last opened.
+    pub(super) fn has_begun(&self) -> bool {
+        let mut all = self.histories.iter().flat_map(|history| &history.steps);
+        all.any(|taken| taken.step.record.position.since >= self.restarted)
+    }
+
     /// Returns the channels that were ever paged.
     pub(super) fn paged(&self) -> impl Iterator<Item = &'s str> {
         self.histories.iter().copied().flat_map(|history| &history.paged).map(String::as_str)
@@ -232,15 +239,15 @@ impl<'s> IncidentSteps<'s> {
         owed
     }
 
-    /// A person's next contact method does not wait for one that fails.
+    /// A person's next contact method does not wait for one that fails, even after its provider accepted the page.
     fn due_at(&self, taken: &Taken, index: usize) -> Timestamp {
-        let SharedStep { record, page_ids } = &*taken.step;
+        let record = &taken.step.record;
         let Page { channel, after_ms } = &record.pages[index];
         let planned = taken.began.plus_millis(*after_ms);
         let Some(previous) = index.checked_sub(1) else { return planned };
         let previous_channel = &record.pages[previous].channel;
         let Some(failed) = self.failed.get(previous_channel) else { return planned };
-        let is_failing = *failed >= taken.began && !self.is_delivered(page_ids[previous]);
+        let is_failing = *failed >= taken.began;
         if is_failing && person_of(previous_channel) == person_of(channel) { planned.min(*failed) } else { planned }
     }
 

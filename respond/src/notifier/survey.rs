@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_model::{IncidentId, Timestamp, TopicId};
 
 use super::delivery_state::STALE;
-use super::steps::{NextStep, When};
+use super::steps::NextStep;
 use super::topic::{Entry, Topic};
 use super::{Notifier, earliest};
 use crate::escalation::PageId;
@@ -62,6 +62,8 @@ pub(super) enum Suppression {
     Unlabelled,
     /// The receiver has had its page, and is paged again only if a later step says so.
     Paged,
+    /// The incident is over, which is not worth disturbing a person's quiet hours.
+    QuietHours,
     /// It was detected too late.
     Late,
     /// The receiver failed for so long that retries have stopped.
@@ -169,7 +171,12 @@ impl Survey {
         for (receiver, lead) in leads {
             let last = incidents.last_notified(&incident.names, receiver, now);
             let kind = notification_kind(incident, last, lead.suppression.clone(), detected_until);
-            let kind = lead.refine(kind, settings, now);
+            let kind = match lead.refine(kind, settings, now) {
+                NotificationKind::Resolved if would_disturb(receiver, incident, settings, now) => {
+                    NotificationKind::Nothing(Suppression::QuietHours)
+                }
+                kind => kind,
+            };
             let id = settings.topic(&settings.routes[lead.route], receiver, &incident.case.labels, &incident.id);
             let topic = self.topics.entry(id).or_insert_with(|| Topic::new(id, lead.route, receiver.to_owned()));
             topic.add(Entry { incident: place, last, kind }, now);
@@ -191,7 +198,8 @@ impl Survey {
         let steps = notifier.steps.of(incident);
         let next = steps.next(policy, settings.policies.get(policy));
         let timely_for = settings.routes[lead.route].wait.saturating_add(settings.page_within);
-        let is_late = next.when == When::AfterGrouping && now > incident.fresh.plus_millis(timely_for);
+        // An escalation that began in time goes on if its route changes to another policy.
+        let is_late = !steps.has_begun() && now > incident.fresh.plus_millis(timely_for);
         let paused = match incident.state {
             State::Open => lead.suppression.clone().or(is_late.then_some(Suppression::Late)),
             _ => Some(Suppression::State),
@@ -249,6 +257,13 @@ impl Lead {
             None => NotificationKind::Nothing(Suppression::Paged),
         }
     }
+}
+
+/// Whether the channel would tell a person of the incident's end during their quiet hours.
+fn would_disturb(channel: &str, incident: &Incident, settings: &Settings, now: Timestamp) -> bool {
+    let Some(person) = settings.people.of_channel(channel) else { return false };
+    let wants_resolved = settings.receivers.get(channel).is_some_and(|receiver| receiver.resolved);
+    wants_resolved && person.is_quiet_on(channel, incident.case.episode.severity, now)
 }
 
 fn is_ongoing(incident: &Incident) -> bool {

@@ -192,6 +192,7 @@ impl Notifier {
             Suppression::Unlabelled => {
                 format!("{receiver} is not notified by this node, which lacks the event with the alert's labels.")
             }
+            Suppression::QuietHours => format!("{receiver} is told of the end after quiet hours."),
             Suppression::Paged => format!("{receiver} is paged again only if a later step says so."),
             Suppression::Late => format!("{receiver} is not notified: the incident was detected too late."),
             Suppression::GivenUp => format!("{receiver} is no longer retried: delivery kept failing for too long."),

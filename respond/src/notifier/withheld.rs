@@ -169,7 +169,7 @@ fn suppressed(suppression: &Suppression, place: usize, survey: &Survey) -> Withh
             State::Open | State::Resolved(_) | State::Quiet | State::Withdrawn => WithheldReason::Over,
         },
         Suppression::Inhibited(by) => WithheldReason::Inhibited { by: survey.incidents[*by].id },
-        Suppression::Muted(_) => WithheldReason::Muted,
+        Suppression::Muted(_) | Suppression::QuietHours => WithheldReason::Muted,
         Suppression::Unlabelled => WithheldReason::Unlabelled,
         Suppression::Paged => WithheldReason::AlreadyNotified,
         Suppression::Late => WithheldReason::Late,

@@ -5,7 +5,7 @@
 mod contacts;
 mod workload;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{Severity, Timestamp};
 
@@ -22,6 +22,8 @@ pub struct People {
     ids: BTreeMap<String, String>,
     /// The ids of the members, by the group's name in lower case.
     groups: BTreeMap<String, Vec<String>>,
+    /// The groups with further members that only an identity provider knows, in lower case.
+    external_groups: BTreeSet<String>,
 }
 
 /// A user, or a receiver that stands for someone without an account.
@@ -83,6 +85,15 @@ impl People {
         Some(ids.iter().filter_map(|id| self.by_id.get(id)).collect())
     }
 
+    pub(crate) fn mark_external(&mut self, group: &str) {
+        self.external_groups.insert(group.to_lowercase());
+    }
+
+    /// Whether a group has members that cannot be paged because only an identity provider knows them.
+    pub(crate) fn has_external_members(&self, group: &str) -> bool {
+        self.external_groups.contains(&group.to_lowercase())
+    }
+
     /// Returns the user whose contact method a channel is.
     pub fn of_channel(&self, channel: &str) -> Option<&Person> {
         self.by_id.get(split_channel(channel)?.0)
@@ -127,6 +138,11 @@ impl Person {
     /// Whether quiet hours apply to a page of this severity.
     pub fn is_quiet(&self, severity: Severity, at: Timestamp) -> bool {
         matches!(&self.reach, Reach::Contacts(contacts) if contacts.quiet_at(severity, at).is_some())
+    }
+
+    /// Whether quiet hours keep a message of this severity from one of the person's channels.
+    pub(crate) fn is_quiet_on(&self, channel: &str, severity: Severity, at: Timestamp) -> bool {
+        self.is_quiet(severity, at) && self.pages(severity, at).iter().all(|page| page.channel != channel)
     }
 
     /// Returns all of the person's channels.

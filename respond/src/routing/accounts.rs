@@ -18,8 +18,18 @@ pub struct Account {
     pub email: String,
     /// A disabled user is not paged.
     pub is_disabled: bool,
+    /// It comes from an identity provider, where its holder may be able to choose the name.
+    pub is_external: bool,
     pub groups: Vec<String>,
     pub contacts: Contacts,
+}
+
+/// A group of users.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Group {
+    pub name: String,
+    /// It includes groups of an identity provider, whose members are known only while they sign in.
+    pub has_external_members: bool,
 }
 
 /// Why a contact method does not work.
@@ -70,17 +80,23 @@ impl Routing {
         let providers = self.providers();
         let mut people = People::default();
         for group in &replicated.groups {
-            people.insert_group(group, Vec::new());
+            people.insert_group(&group.name, Vec::new());
+            if group.has_external_members {
+                people.mark_external(&group.name);
+            }
+        }
+        // These come first, so that nobody gets the pages of another by choosing a name at an identity provider.
+        for account in replicated.accounts.iter().filter(|account| !account.is_external) {
+            people.add_alias(&account.name, &account.id);
+        }
+        for account in &replicated.accounts {
+            people.add_alias(&account.email, &account.id);
         }
         for account in &replicated.accounts {
             people.insert(self.add_account(account, &providers));
             for group in &account.groups {
                 people.insert_group(group, vec![account.id.clone()]);
             }
-        }
-        // After all login names, which take precedence.
-        for account in &replicated.accounts {
-            people.add_alias(&account.email, &account.id);
         }
         for (name, channels) in &self.settings.names {
             people.insert(Person::with_channels(name, name, channels.clone()));
@@ -95,7 +111,8 @@ impl Routing {
         let mut contacts = account.contacts.clone();
         if contacts.methods.is_empty() {
             // Getting an account must not end the pages of someone who had none.
-            if let Some(channels) = self.settings.names.get(&account.name.to_lowercase()) {
+            let namesake = self.settings.names.iter().find(|(name, _)| name.eq_ignore_ascii_case(&account.name));
+            if let Some((_, channels)) = namesake {
                 return Person::with_channels(&account.id, &account.name, channels.clone());
             }
             if !account.email.is_empty() && providers.contains_key("email") {

@@ -16,12 +16,13 @@ use vigil_model::Timestamp;
 use vigil_model::tree::{Content, Fault, Node, Place};
 use vigil_oncall::Schedule;
 
-pub use accounts::{Account, MethodError};
+pub use accounts::{Account, Group, MethodError};
 pub use secrets::Secrets;
 
 use crate::Settings;
 use crate::channel::Receivers;
-use crate::escalation::{Policy, TargetKind};
+use crate::escalation::{Policy, Skipped, Target, TargetKind};
+use crate::people::Person;
 
 /// How far ahead the people of a schedule must be reachable.
 const LOOK_AHEAD_MS: i64 = 366 * 86_400_000;
@@ -57,8 +58,8 @@ pub struct Replicated {
     pub documents: BTreeMap<Part, BTreeMap<String, String>>,
     /// Of two with the same name, the first is meant.
     pub accounts: Vec<Account>,
-    /// The names of all groups, including empty ones.
-    pub groups: Vec<String>,
+    /// All groups, including empty ones.
+    pub groups: Vec<Group>,
 }
 
 impl Replicated {
@@ -180,15 +181,30 @@ impl Routing {
     }
 
     fn policy_problems(&self, policy: &Policy) -> Vec<String> {
-        let mut problems = self.settings.policy_problems(policy);
-        let people = policy.targets().filter(|target| target.kind == TargetKind::Person);
-        problems.extend(people.filter_map(|target| self.lacks_methods(&target.name)));
-        problems
+        policy.targets().flat_map(|target| self.target_problems(target)).collect()
     }
 
-    fn lacks_methods(&self, name: &str) -> Option<String> {
-        let has_none = self.settings.people.find(name)?.channels().is_empty();
-        has_none.then(|| format!("`{name}` cannot be paged: the user is disabled or has no contact method"))
+    fn target_problems(&self, target: &Target) -> Vec<String> {
+        let Settings { people, schedules, names, .. } = &self.settings;
+        let name = &target.name;
+        let of_known = match target.kind {
+            TargetKind::Person => people.find(name).map(|person| lacks_methods(person).into_iter().collect()),
+            TargetKind::Group => people.group(name).map(|members| self.group_problems(name, &members)),
+            TargetKind::Receiver => names.get(name).map(|channels| self.channels_without_recipient(channels)),
+            // Its people are reported with the schedule.
+            TargetKind::Schedule => schedules.get(name).map(|_| Vec::new()),
+        };
+        of_known.unwrap_or_else(|| vec![Skipped::Unknown(target.clone()).to_string()])
+    }
+
+    fn group_problems(&self, group: &str, members: &[&Person]) -> Vec<String> {
+        let of_group = Skipped::of_group(group, &self.settings.people).map(|why| why.to_string());
+        members.iter().copied().filter_map(lacks_methods).chain(of_group).collect()
+    }
+
+    fn channels_without_recipient(&self, channels: &[String]) -> Vec<String> {
+        let lacking = channels.iter().filter(|channel| !self.settings.has_recipient(channel));
+        lacking.map(|channel| format!("`{channel}` has no recipient; it only serves contact methods")).collect()
     }
 
     /// A schedule that no policy uses is only a calendar, and may name anybody.
@@ -207,7 +223,7 @@ impl Routing {
     fn unreachable(&self, schedule: &Schedule, now: Timestamp) -> Vec<String> {
         let why = |name: &str| match self.settings.people.find(name) {
             None => Some(format!("`{name}` cannot be paged: there is no user or receiver of this name")),
-            Some(_) => self.lacks_methods(name),
+            Some(person) => lacks_methods(person),
         };
         if schedule.people().into_iter().all(|name| why(name).is_none()) {
             return Vec::new();
@@ -265,6 +281,11 @@ impl Routing {
     fn report_all(&mut self, part: Part, id: &str, checked: Checked) {
         self.report(part, id, checked.errors.into_iter().chain(checked.warnings).map(|fault| fault.message));
     }
+}
+
+fn lacks_methods(person: &Person) -> Option<String> {
+    let has_none = person.channels().is_empty();
+    has_none.then(|| format!("`{}` cannot be paged: the user is disabled or has no contact method", person.name))
 }
 
 fn no_such_receiver(name: &str) -> String {

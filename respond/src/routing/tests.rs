@@ -1,17 +1,22 @@
 //! Tests of composing a file with documents and accounts.
 
 use expect_test::expect;
-use vigil_model::Cause;
+use vigil_model::{Cause, Severity};
 
 use super::*;
 use crate::channel::testing::{NOW, tree};
+use crate::escalation::Stage;
 use crate::people::Contacts;
 
 const FILE: &str = "receivers: {local: {webhook: 'http://local.invalid/'}}\n\
     secrets: {bot: {value: s3cret, hosts: [slack.com, '*.example.com']}}\n";
 
 fn file() -> Routing {
-    let section = tree(FILE);
+    file_with("")
+}
+
+fn file_with(more: &str) -> Routing {
+    let section = tree(&format!("{FILE}{more}"));
     let files = |path: &str| Err(Cause::new(path));
     let mut faults = Vec::new();
     let settings = Settings::read(&section, &mut faults);
@@ -153,4 +158,47 @@ fn a_user_is_reached_by_contacts_or_else_by_mail_but_not_while_disabled() {
         ["ana", "ben", "cy"].map(reached),
         [Some(("x/telegram", "7")), Some(("x/email", "ben@example.com")), None]
     );
+}
+
+#[test]
+fn the_topmost_receiver_stands_in_for_a_missing_policy_or_a_useless_last_resort() {
+    let documents = [
+        (Part::Receiver, "mail", "email: {server: mail.invalid, from: a@b}"),
+        (Part::Receiver, "other", "webhook: http://other.invalid/"),
+        (Part::Route, "a", "policy: p"),
+        (Part::Policy, "p", r#"{"steps":[{"receiver":"other"}],"last_resort":{"receiver":"mail"}}"#),
+    ];
+    let routing = file_with("route: {receiver: local}").with(&replicated(&documents), NOW);
+    let paged = |policy| {
+        let plan = routing.settings.plan(policy, Stage::LastResort, Severity::High, NOW);
+        plan.pages.into_iter().map(|page| page.channel).collect::<Vec<_>>()
+    };
+    assert_eq!(paged(None), ["local"]);
+    assert_eq!(paged(routing.settings.policies.get("p")), ["mail", "local"]);
+    assert_eq!(problems(&routing), "policy p: `mail` has no recipient; it only serves contact methods\n");
+}
+
+#[test]
+fn members_of_a_group_who_would_not_be_paged_are_reported() {
+    let policy = r#"{"steps":[{"group":["empty","SSO"]}],"last_resort":{"receiver":"local"}}"#;
+    let groups = ["empty", "sso"].map(|name| Group { name: name.to_owned(), has_external_members: name == "sso" });
+    let accounts = vec![Account { name: "di".to_owned(), groups: vec!["sso".to_owned()], ..Account::default() }];
+    let shared = Replicated { accounts, groups: groups.into(), ..replicated(&[(Part::Policy, "p", policy)]) };
+    expect![[r#"
+        policy p: `di` cannot be paged: the user is disabled or has no contact method
+        policy p: group `SSO` pages only members added in Vigil, not those from the identity provider
+        policy p: group `empty` has no members
+    "#]]
+    .assert_eq(&problems(&file().with(&shared, NOW)));
+}
+
+#[test]
+fn a_name_from_an_identity_provider_never_takes_the_pages_for_an_address() {
+    let address = "ana@example.com";
+    let accounts = vec![
+        Account { id: "1".to_owned(), name: "ana".to_owned(), email: address.to_owned(), ..Account::default() },
+        Account { id: "2".to_owned(), name: address.to_owned(), is_external: true, ..Account::default() },
+    ];
+    let routing = file().with(&Replicated { accounts, ..Replicated::default() }, NOW);
+    assert_eq!(routing.settings.people.find(address).expect("a user").id, "1");
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use vigil_model::tree::{Content, Entry, Fault, Node, Place};
 
 use super::read::{Routes, named, read_times, receiver, usual_route};
-use super::{Settings, lint};
+use super::{Route, Settings, lint};
 use crate::limits::RECEIVER_CHANNELS_MAX;
 
 impl Settings {
@@ -37,14 +37,14 @@ impl Settings {
         if count == 0 {
             return;
         }
-        self.routes.push(usual_route(Place::default()));
-        let last = self.routes.len() - 1;
-        if last > 0 {
-            // No route has the old root as a child, so all other indexes stay valid.
-            self.routes.swap(0, last);
-            self.routes[last].goes_on = true;
-            self.routes[0].children.push(last);
-        }
+        let Some(of_file) = self.routes.first().cloned() else {
+            self.routes.push(usual_route(Place::default()));
+            return;
+        };
+        // The copy takes every incident, so the root never notifies. It keeps its receiver, which stands in for a
+        // policy that reaches nobody.
+        self.routes[0].children = vec![self.routes.len()];
+        self.routes.push(Route { goes_on: true, ..of_file });
     }
 
     /// Adds a route with its descendants below the root. It may have `times` of its own.

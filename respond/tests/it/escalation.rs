@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use serde_json::{Value, json};
-use vigil_model::{IncidentId, Severity};
+use vigil_model::{IncidentId, NoticeId, Severity, TopicId};
 use vigil_oncall::Schedule;
 use vigil_respond::escalation::{Link, Policy};
 use vigil_respond::people::{Contacts, People, Person};
-use vigil_respond::{ActionKind, Decision, Outcome, Settings, Status};
+use vigil_respond::{ActionKind, Decision, Failure, Outcome, Settings, Status};
 
 use crate::support::{START, after, case, settings};
 use crate::world::{Plan, World};
@@ -210,6 +210,79 @@ fn a_page_that_fails_is_retried_while_the_escalation_goes_on() {
     assert_eq!(pages_until(&mut world, 120), "ben@1");
     world.plan.broken = None;
     assert_eq!(pages_until(&mut world, 170), "ben@1 ana@2 cy@2");
+}
+
+#[test]
+fn an_old_incident_is_still_paged_after_its_route_names_another_policy() {
+    let mut settings = with_policy(&chain());
+    let (mut world, _) = begin(Plan::new(1, settings.clone()));
+    world.rest_to(3_600);
+    settings.policies.insert("renamed".to_owned(), settings.policies["p"].clone());
+    settings.routes[1].policy = Some("renamed".to_owned());
+    world.configure(0, settings);
+    assert_eq!(pages_until(&mut world, 3_670), "ana@0 ben@1 cy@2 ops@3 ana@60 ben@61");
+}
+
+#[test]
+fn a_step_that_no_reachable_node_can_send_is_a_gap() {
+    let mut lacking = with_policy(&chain());
+    lacking.unavailable.insert("ana".to_owned(), "no secret".to_owned());
+    let broken = Some(("ana", Outcome::Refused("no secret".to_owned())));
+    let (mut world, _) = begin(Plan { broken, ..Plan::new(2, lacking.clone()) });
+    assert_eq!(pages_until(&mut world, 30), "ben@0 ops@0");
+    assert_eq!(gap_titles(&world), ["Escalation policy p: a target cannot be reached"]);
+
+    for out_of_sync in [false, true] {
+        let (mut world, _) = begin(Plan { out_of_sync, ..Plan::new(2, lacking.clone()) });
+        world.configure(1, with_policy(&chain()));
+        assert!(pages_until(&mut world, 100).starts_with("ana@"));
+        assert!(gap_titles(&world).is_empty(), "the other node has the secret");
+    }
+}
+
+#[test]
+fn a_resolution_waits_for_the_end_of_quiet_hours() {
+    let mut settings = chain_starting_with(json!({"person": "dora"}));
+    add_dora(&mut settings, &json!({"zone": "UTC", "from": "12:01", "to": "13:00"}));
+    let (mut world, id) = begin(Plan::new(2, settings));
+    decide_at(&mut world, 70, id, Decision::Resolve);
+    let statuses = |world: &World| world.deliveries.iter().map(|sent| sent.notice.status).collect::<Vec<_>>();
+    world.rest_to(3_590);
+    assert_eq!(statuses(&world), [Status::Firing]);
+    world.run_to(3_700);
+    assert_eq!(statuses(&world), [Status::Firing, Status::Resolved]);
+}
+
+#[test]
+fn the_record_of_a_direct_message_omits_its_conversation() {
+    let chat = settings("receivers: {chat: {slack: {token: t, channel: C1}}}").receivers["chat"].clone();
+    let mut settings = chain_starting_with(json!({"person": "dora"}));
+    add_dora(&mut settings, &Value::Null);
+    settings.receivers.insert("person/7/sms".to_owned(), chat);
+    let answer = |_| Outcome::Delivered("D0RA:12.3".to_owned());
+    let (mut world, _) = begin(Plan { answer, ..Plan::new(1, settings) });
+    world.run_to(10);
+    let notes: String = world.records(0).map(|(_, recorded)| recorded.action.note.as_str()).collect();
+    assert_eq!(notes, ":12.3");
+}
+
+#[test]
+fn a_page_that_is_lost_after_the_provider_took_it_starts_the_next_method() {
+    let mut settings = chain_starting_with(json!({"person": "dora"}));
+    add_dora(&mut settings, &Value::Null);
+    let (mut world, _) = begin(Plan::new(1, settings));
+    assert_eq!(pages_until(&mut world, 10), "person/7/sms@0");
+    let loss = Failure {
+        notice: NoticeId::parse(&world.deliveries[0].notice.id).expect("an id"),
+        topic: TopicId([0; 16]),
+        via: "person/7/sms".to_owned(),
+        tries: 1,
+        goes_on_ms: 0,
+        pause_ms: 0,
+        refused: false,
+    };
+    world.act(0, ActionKind::Failed(loss));
+    assert_eq!(pages_until(&mut world, 200), "person/7/sms@0 person/7/voice@0");
 }
 
 #[test]

@@ -81,8 +81,12 @@ impl Alerting {
         let Some(reading) = inputs.source.read_if_changed() else { return false };
         if reading.is_complete {
             self.current.write().unreadable_since = None;
-        } else if self.current.write().unreadable_since.get_or_insert_with(Instant::now).elapsed() < patience {
-            return false;
+        } else {
+            let since = *self.current.write().unreadable_since.get_or_insert_with(Instant::now);
+            // A node that is starting has no previous routing, and its own file must not wait.
+            if inputs.replicated.is_some() && since.elapsed() < patience {
+                return false;
+            }
         }
         let has_changed = inputs.replicated.as_ref() != Some(&reading.replicated);
         inputs.replicated = Some(reading.replicated);

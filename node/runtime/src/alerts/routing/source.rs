@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use vigil_accounts::{CONTACTS_TOPIC, Directory, Person, personal};
+use vigil_accounts::{CONTACTS_TOPIC, Directory, Person, PersonId, personal};
 use vigil_backend::AccountStore;
 use vigil_crdt::control::{Control, DocumentsOfKind};
 use vigil_documents::{Kind, kinds};
 use vigil_model::EventId;
 use vigil_respond::people::Contacts;
-use vigil_respond::routing::{Account, Part, Replicated};
+use vigil_respond::routing::{Account, Group, Part, Replicated};
 
 use crate::documents::ErasableStore;
 use crate::membership::members::Members;
@@ -34,8 +34,8 @@ pub(crate) struct Source {
     seen_directory: Arc<Directory>,
     seen_pointers: Arc<DocumentsOfKind>,
     reread_at: Option<Instant>,
-    /// By the event that holds them, so that only changed ones are decrypted.
-    contacts: BTreeMap<EventId, Contacts>,
+    /// The last readable ones, with the event that holds them, so that only changed ones are decrypted.
+    contacts: BTreeMap<PersonId, (EventId, Contacts)>,
 }
 
 pub(super) struct Reading {
@@ -102,9 +102,14 @@ impl Source {
         for person in directory.people().filter(|person| !person.erased) {
             let location = personal::topic(&pointers, person.id, CONTACTS_TOPIC).and_then(|topic| topic.location());
             let event = location.map(|at| at.event).filter(|event| !control.erasures().contains(event));
-            let contacts = event.and_then(|event| known.remove(&event).or_else(|| self.read_contacts(person)));
-            reading.is_complete &= event.is_none() || (contacts.is_some() && person.profile.is_some());
-            self.contacts.extend(event.zip(contacts.clone()));
+            let contacts = event.and_then(|event| match known.remove(&person.id) {
+                Some(last) if last.0 == event => Some(last),
+                // A partition can come between a change and its content. The old number is then better than none.
+                last => self.read_contacts(person).map(|contacts| (event, contacts)).or(last),
+            });
+            let is_current = contacts.as_ref().map(|(read_from, _)| *read_from) == event;
+            reading.is_complete &= event.is_none() || (is_current && person.profile.is_some());
+            self.contacts.extend(contacts.clone().map(|last| (person.id, last)));
             let Some(profile) = &person.profile else { continue };
             // The holder of a company account may be able to choose the name of a local one.
             let rank = (profile.external.is_some(), person.created);
@@ -114,14 +119,19 @@ impl Source {
                 name: profile.name.clone(),
                 email: profile.email.clone(),
                 is_disabled: person.disabled,
+                is_external: profile.external.is_some(),
                 groups: groups.map(|group| group.settings.name.clone()).collect(),
-                contacts: contacts.unwrap_or_default(),
+                contacts: contacts.map(|(_, contacts)| contacts).unwrap_or_default(),
             };
             ranked.push((rank, account));
         }
         ranked.sort_by_key(|(rank, _)| *rank);
         reading.replicated.accounts = ranked.into_iter().map(|(_, account)| account).collect();
-        reading.replicated.groups = directory.groups().map(|group| group.settings.name.clone()).collect();
+        let groups = directory.groups().map(|group| Group {
+            name: group.settings.name.clone(),
+            has_external_members: !group.settings.external.is_empty(),
+        });
+        reading.replicated.groups = groups.collect();
     }
 
     fn read_contacts(&self, person: &Person) -> Option<Contacts> {
