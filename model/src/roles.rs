@@ -6,7 +6,7 @@ pub const MESSAGE: [&str; 6] = ["message", "msg", "_msg", "body", "log", "event.
 pub const LEVEL: [&str; 8] =
     ["level", "severity", "severity_text", "log.level", "lvl", "levelname", "loglevel", "SeverityText"];
 /// Like [`MESSAGE`], for the host.
-pub const HOST: [&str; 14] = [
+pub const HOST: [&str; 15] = [
     "host",
     "hostname",
     "host.name",
@@ -21,9 +21,10 @@ pub const HOST: [&str; 14] = [
     "fields.host",
     "fields.hostname",
     "fromhost",
+    "Host",
 ];
 /// Like [`MESSAGE`], for the service: what the sender calls itself, then its container, program and logger.
-pub const SERVICE: [&str; 21] = [
+pub const SERVICE: [&str; 22] = [
     "service",
     "service.name",
     "service_name",
@@ -41,14 +42,24 @@ pub const SERVICE: [&str; 21] = [
     "SYSLOG_IDENTIFIER",
     "programname",
     "PROGRAM",
+    "Service",
     "component",
     "workload",
     "job",
     "name",
 ];
 /// Like [`MESSAGE`], for the id of the trace.
-pub const TRACE_ID: [&str; 8] =
-    ["trace_id", "trace.id", "traceId", "traceID", "traceid", "TraceId", "otelTraceID", "dd.trace_id"];
+pub const TRACE_ID: [&str; 9] = [
+    "trace_id",
+    "trace.id",
+    "traceId",
+    "traceID",
+    "traceid",
+    "TraceId",
+    "otelTraceID",
+    "dd.trace_id",
+    "fields.trace_id",
+];
 /// The labels from which Loki derives its label `service_name`, in its order.
 pub const LOKI_SERVICE: [&str; 13] = [
     "service_name",

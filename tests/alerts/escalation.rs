@@ -182,7 +182,6 @@ fn both_sides_of_a_partition_escalate_until_an_acknowledgement_reaches_them() {
 }
 
 #[test]
-#[expect(clippy::print_stderr, reason = "a skipped test must say so")]
 fn an_incident_on_a_member_of_the_last_release_is_escalated_and_can_be_acknowledged_there() {
     let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") else {
         return eprintln!("skipped: VIGIL_RELEASED_BIN is not set");

@@ -51,7 +51,7 @@ fn the_same_ids_are_masked_after_a_credential_or_a_user() {
         "got reset=«hi27Wrk3129B»",
         "login ann/«XbEEchPuOm8H»",
     ] {
-        super::assert_masks(&usual(), text);
+        super::assert_masks(usual(), text);
     }
 }
 

@@ -8,7 +8,7 @@ const SCALES = new Map(
   Object.entries(definition.scales).map(([scale, levels]) => [scale, new Map(Object.entries(levels))]),
 );
 // eslint-disable-next-line no-control-regex -- these are terminal colours
-const COLOURS = /\x1b\[[0-?]*[ -/]*[@-~]/g;
+const COLOURS = /(?:\x1b\(B)?\x1b\[[0-?]*[ -/]*[@-~]/g;
 
 export const isCommon = (name: string): name is CommonField => Object.hasOwn(definition.fields, name);
 
