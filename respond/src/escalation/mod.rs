@@ -19,6 +19,11 @@ pub fn person_of(channel: &str) -> Option<&str> {
     crate::people::split_channel(channel).map(|(account, _)| account)
 }
 
+/// Returns whom a channel reaches: the account id of a person, or else the channel itself.
+pub(crate) fn recipient_of(channel: &str) -> &str {
+    person_of(channel).unwrap_or(channel)
+}
+
 /// Returns in whose name a response to a notification on this channel is recorded.
 pub fn actor_of(channel: &str) -> String {
     match person_of(channel) {

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::Arc;
 
 use vigil_model::{Severity, Timestamp};
 
 use super::{Gap, Policy, Stage, StepRecord, Target, TargetKind, person_of};
 use crate::channel::lacks_recipient;
+use crate::incidents::Incident;
 use crate::limits::STEP_PAGES_MAX;
 use crate::people::{Page, People, Person, split_channel};
 use crate::settings::Settings;
@@ -68,8 +70,7 @@ impl fmt::Display for Skipped {
 impl Settings {
     /// Plans a stage that begins at `at`. `policy` is `None` if the route names one that is not active.
     pub fn plan(&self, policy: Option<&Policy>, stage: Stage, severity: Severity, at: Timestamp) -> Plan {
-        let plan = Plan { at, stage, pages: Vec::new(), wait: None, gap: None, skipped: Vec::new() };
-        let mut planner = Planner { settings: self, severity, plan };
+        let mut planner = Planner::new(self, stage, severity, at);
         match (policy, stage) {
             (None, _) => {
                 planner.plan.stage = Stage::NoPolicy;
@@ -84,6 +85,15 @@ impl Settings {
             (Some(policy), _) => return self.plan(Some(policy), policy.after(stage), severity, at),
         }
         planner.finish()
+    }
+
+    /// Returns the pages to the targets of a step, without a last resort that stands in for them.
+    pub(crate) fn own_pages(&self, policy: &Policy, stage: Stage, severity: Severity, at: Timestamp) -> Vec<Page> {
+        let Stage::Step { step, .. } = stage else { return Vec::new() };
+        let Some(step) = policy.steps.get(step as usize) else { return Vec::new() };
+        let mut planner = Planner::new(self, stage, severity, at);
+        planner.add_targets(&step.targets);
+        planner.finish().pages
     }
 
     /// Plans all stages for an incident that is first paged at `at` and never acknowledged.
@@ -119,6 +129,15 @@ impl Settings {
         }
     }
 
+    /// Names the person in the title of an incident about their contact method. Never record the result.
+    pub(crate) fn with_readable_title(&self, mut incident: Incident) -> Incident {
+        if let Some(channel) = incident.case.refusing_channel() {
+            let title = incident.case.episode.title.replace(channel, &self.channel_name(channel));
+            Arc::make_mut(&mut incident.case).episode.title = title;
+        }
+        incident
+    }
+
     /// Returns the actor of an action as people read it. Never record the result.
     pub fn actor_name(&self, actor: &str) -> String {
         let person = actor.strip_prefix("user:").and_then(|id| self.people.with_id(id));
@@ -151,6 +170,11 @@ struct Planner<'s> {
 }
 
 impl<'s> Planner<'s> {
+    fn new(settings: &'s Settings, stage: Stage, severity: Severity, at: Timestamp) -> Planner<'s> {
+        let plan = Plan { at, stage, pages: Vec::new(), wait: None, gap: None, skipped: Vec::new() };
+        Planner { settings, severity, plan }
+    }
+
     fn add_step(&mut self, policy: &Policy, index: usize) {
         let step = &policy.steps[index];
         let reaches_somebody = self.add_targets(&step.targets);

@@ -53,6 +53,13 @@ pub enum Stage {
 
 impl Stage {
     pub const FIRST: Stage = Stage::Step { round: 0, step: 0 };
+
+    pub(crate) fn round(self) -> Option<u32> {
+        match self {
+            Stage::Step { round, .. } => Some(round),
+            Stage::NoPolicy | Stage::LastResort => None,
+        }
+    }
 }
 
 impl fmt::Display for Stage {

@@ -241,6 +241,11 @@ impl Case {
         self.episode.rule == GAP_RULE
     }
 
+    /// Returns the channel whose refusal it reports.
+    pub(crate) fn refusing_channel(&self) -> Option<&str> {
+        self.labels.get("receiver").filter(|_| self.episode.rule == REFUSED_RULE).map(String::as_str)
+    }
+
     /// Creates the incident for a receiver that refused at `at`, as reported by `record`. There is one per receiver and
     /// day.
     fn of_refusal(receiver: &str, at: Timestamp, record: EventId) -> Case {

@@ -8,19 +8,20 @@ use std::collections::BTreeMap;
 use vigil_model::{IncidentId, Severity, Timestamp, TopicId};
 
 use super::delivery_state::STALE;
+use super::next_stage::Replanned;
 use super::steps::When;
 use super::survey::{Escalation, Survey};
 use super::{EVALUATION_INTERVAL_MIN, Effect, Notifier, PeerView, earliest};
 use crate::action::{ActionKind, Recorded};
 use crate::escalation::{Gap, Plan, Position, Stage, StepRecord, person_of};
-use crate::incidents::State;
+use crate::incidents::{Incident, State};
 use crate::limits::{NOTICE_INCIDENTS_MAX, STEP_UNHEARD_MAX};
 use crate::settings::{Receiver, Settings};
 
 /// Milliseconds that a member waits for each one before it in the order, and for all of them.
 const STAGGER: i64 = 500;
 const STAGGER_MAX: i64 = 5_000;
-/// Milliseconds that a member waits if others may know better: it lacks records, or something that the step names.
+/// Milliseconds that a member waits if others may know better: it lacks records, labels, or something that the step names.
 const DOUBT: i64 = 10_000;
 
 /// Since when this node has seen the next step of a group of incidents as due.
@@ -36,6 +37,7 @@ struct BatchKey<'s> {
     severity: Severity,
     /// They report a gap. If their own escalation reported it again, they would never end.
     are_about_gap: bool,
+    lack_labels: bool,
 }
 
 struct Batch {
@@ -53,11 +55,15 @@ impl Notifier {
         self.steps.forget(&self.incidents, now);
         let due_before = std::mem::take(&mut self.steps_due_since);
         let mut batches = BTreeMap::new();
+        let mut replanned = Replanned::new();
         let mut wake_at = survey.next_page;
         for escalation in &survey.escalations {
             let incident = &survey.incidents[escalation.incident];
             if let State::Acknowledged(acknowledged) = &incident.state {
                 wake_at = earliest(wake_at, acknowledged.until);
+            }
+            if peer_view.in_step && matches!(incident.state, State::Quiet | State::Resolved(_)) {
+                self.steps.note_end(incident);
             }
             if escalation.paused.is_some() {
                 continue;
@@ -75,7 +81,8 @@ impl Notifier {
             let group = (topic, escalation.next.position);
             let due_since = due_before.get(&group).map_or(now, |since| now.min(*since));
 
-            let key = batch_key(escalation, survey);
+            let stage = self.next_stage(escalation, survey, &mut replanned);
+            let key = batch_key(escalation, stage, survey);
             let batch = batches.entry(key).or_insert_with(|| self.new_batch(&key, &peer_view, now));
             let turn = due_since.plus_millis(grouping + batch.patience);
             if now < turn {
@@ -101,7 +108,7 @@ impl Notifier {
         if others().next().is_some() {
             // The doubts add up, so that a member that can page goes first even if all lack records.
             let lacks_target = matches!(plan.gap, Some(Gap::Unreachable | Gap::NoPolicy));
-            patience += DOUBT * (i64::from(!peer_view.in_step) + i64::from(lacks_target));
+            patience += DOUBT * (i64::from(!peer_view.in_step) + i64::from(lacks_target) + i64::from(key.lack_labels));
         }
         Batch { plan, patience, incidents: Vec::new() }
     }
@@ -128,7 +135,7 @@ impl Notifier {
                 incidents: incidents.to_vec(),
             };
             // It counts before it is in the log, so that a node with a full disk still pages.
-            self.steps.add(&record, now);
+            self.steps.add(&record, self.me, now);
             self.append(ActionKind::Escalated(record), "", now, effects);
         }
     }
@@ -137,7 +144,7 @@ impl Notifier {
     pub(super) fn note_for_escalation(&mut self, recorded: &Recorded, now: Timestamp) {
         let at = self.local_time(recorded, now);
         match &recorded.action.kind {
-            ActionKind::Escalated(step) => self.steps.add(step, at),
+            ActionKind::Escalated(step) => self.steps.add(step, recorded.author(), at),
             ActionKind::Sent(sent) => self.steps.note_sent(sent, at),
             ActionKind::Failed(failure) => self.steps.note_failure(&failure.via, at),
             _ => {}
@@ -155,15 +162,16 @@ impl Notifier {
     }
 }
 
-fn batch_key<'s>(escalation: &'s Escalation, survey: &Survey) -> BatchKey<'s> {
-    let case = &survey.incidents[escalation.incident].case;
+fn batch_key<'s>(escalation: &'s Escalation, stage: Stage, survey: &Survey) -> BatchKey<'s> {
+    let Incident { id, case, .. } = &survey.incidents[escalation.incident];
     BatchKey {
         policy: &escalation.policy,
         route: escalation.route,
         position: escalation.next.position,
-        stage: escalation.next.stage,
+        stage,
         severity: case.episode.severity,
         are_about_gap: case.is_about_gap(),
+        lack_labels: survey.unlabelled.contains(id),
     }
 }
 

@@ -13,13 +13,16 @@ mod escalate;
 mod follow_up;
 mod handovers;
 mod label_waits;
+mod next_stage;
 mod outcome;
 mod pacing;
 mod peer_view;
+mod refusals;
 mod render;
 mod replies;
 mod steps;
 mod survey;
+mod takeover;
 mod topic;
 mod why;
 mod withheld;
@@ -37,7 +40,7 @@ use crate::action::{Action, ActionKind, Recorded};
 use crate::incidents::{Case, Incident, Incidents, TimelineEntry};
 use crate::notice::Notice;
 use crate::settings::{Receiver, Settings};
-use delivery_state::{ATTEMPT, ATTEMPT_BY_MAIL, DeliveryState, REFUSED, STALE, Turn, TurnQuery};
+use delivery_state::{ATTEMPT, ATTEMPT_BY_MAIL, DeliveryState, STALE, Turn, TurnQuery};
 use follow_up::FollowUps;
 use label_waits::LabelWaits;
 use pacing::Pacer;
@@ -90,6 +93,8 @@ pub struct Notifier {
     incidents: Incidents,
     peer_view: Option<PeerView>,
     deliveries: BTreeMap<TopicId, DeliveryState>,
+    /// The topics of the notifications in flight as of the last evaluation, which is where flights begin.
+    in_flight: BTreeMap<NoticeId, Vec<TopicId>>,
     /// For each topic and receiver: the nodes that it refused, and when it last did. Kept per topic, since it may
     /// reject just one message.
     refused: BTreeMap<(TopicId, String), BTreeMap<NodeId, Timestamp>>,
@@ -123,6 +128,7 @@ impl Notifier {
             incidents: Incidents::default(),
             peer_view: None,
             deliveries: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             refused: BTreeMap::new(),
             steady: BTreeSet::new(),
             unsettled: BTreeSet::new(),
@@ -260,7 +266,8 @@ impl Notifier {
 
     /// Returns all incidents in their current state.
     pub fn incidents(&self, now: Timestamp) -> Vec<Incident> {
-        self.incidents.all(&self.settings.terms(), now)
+        let all = self.incidents.all(&self.settings.terms(), now);
+        all.into_iter().map(|incident| self.settings.with_readable_title(incident)).collect()
     }
 
     /// Returns, for each incident, the incident that inhibits it, if any.
@@ -273,7 +280,7 @@ impl Notifier {
     pub fn incident(&self, name: &IncidentId, now: Timestamp) -> Option<(Incident, Vec<TimelineEntry>)> {
         let incident = self.incidents.incident(name, &self.settings.terms(), now)?;
         let timeline = self.incidents.timeline(&incident);
-        Some((incident, timeline))
+        Some((self.settings.with_readable_title(incident), timeline))
     }
 
     /// Returns the retained incidents, actions and silences.
@@ -360,6 +367,7 @@ impl Notifier {
         self.incidents.forget(now);
         self.forget_refusals(now);
         let surveyed = self.incidents.named(self.unsettled.iter(), &self.settings.terms(), now);
+        let surveyed: Vec<_> = surveyed.into_iter().map(|it| self.settings.with_readable_title(it)).collect();
         self.label_waits.update(&surveyed, &self.incidents, &self.settings, self.me, now);
         let survey = Survey::new(surveyed, self, now);
         self.follow_ups.forget(now);
@@ -401,17 +409,13 @@ impl Notifier {
     fn prepare_next_survey(&mut self, survey: &Survey, now: Timestamp) {
         self.steady = survey.steady();
         self.unsettled = survey.unsettled(&self.incidents, &self.settings, now);
+        self.in_flight.clear();
         // A notification in flight is watched until its record is in the log, even if its incidents have ended.
-        for flight in self.deliveries.values().filter_map(|delivery| delivery.flight.as_ref()) {
+        for (topic, delivery) in &self.deliveries {
+            let Some(flight) = &delivery.flight else { continue };
+            self.in_flight.entry(flight.notice_record.notice).or_default().push(*topic);
             self.unsettled.extend(flight.notice_record.notified.iter().map(|notified| notified.incident));
         }
-    }
-
-    fn forget_refusals(&mut self, now: Timestamp) {
-        self.refused.retain(|_, nodes| {
-            nodes.retain(|_, at| now < at.plus_millis(REFUSED));
-            !nodes.is_empty()
-        });
     }
 
     /// Sends the topic's notification if it is due, and returns when to evaluate the topic again.
@@ -438,7 +442,8 @@ impl Notifier {
         };
 
         // Is it due?
-        let not_before = notification.not_before.plus_millis(self.cut_off_wait(&notification));
+        let not_before = self.after_head_start(&notification, survey, pending_since);
+        let not_before = not_before.plus_millis(self.cut_off_wait(&notification));
         if now < not_before {
             delivery.due_since = None;
             return Some(not_before);
@@ -489,25 +494,6 @@ impl Notifier {
         }
         let is_cut_off = self.peer_view.as_ref().is_some_and(|peer_view| peer_view.is_cut_off(&self.me));
         if is_cut_off { wait } else { 0 }
-    }
-
-    /// Returns the channel to notify: the topic's receiver, or the first fallback that does not refuse.
-    fn via<'r>(&'r self, topic: &'r Topic) -> &'r str {
-        let refuses = |via: &str| self.refused.contains_key(&(topic.id, via.to_owned()));
-        let mut via = topic.receiver.as_str();
-        // Bounded, since fallbacks may form a cycle.
-        for _ in 0..self.settings.receivers.len() {
-            if !refuses(via) {
-                return via;
-            }
-            let fallback = self.settings.receivers.get(via).and_then(|settings| settings.fallback.as_ref());
-            let Some(channels) = fallback.and_then(|name| self.settings.names.get(name)) else { break };
-            let willing = channels.iter().find(|channel| !refuses(channel));
-            let Some(next) = willing.or(channels.first()) else { break };
-            via = next;
-        }
-        // All of them refuse. The receiver itself is tried again when its refusal has expired.
-        &topic.receiver
     }
 }
 

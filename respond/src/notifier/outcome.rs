@@ -53,14 +53,12 @@ impl Notifier {
     /// Handles an outcome. It is ignored if the notification is no longer in flight.
     pub(super) fn outcome(&mut self, notice: NoticeId, outcome: Outcome, now: Timestamp, effects: &mut Vec<Effect>) {
         let notices = self.pacer.unbundle(notice);
-        let awaits_it = |delivery: &DeliveryState| {
-            let flight = delivery.flight.as_ref();
-            flight.is_some_and(|flight| {
-                notices.contains(&flight.notice_record.notice) && flight.stage == FlightStage::Sending
-            })
+        let is_sending = |topic: &TopicId| {
+            let flight = self.deliveries.get(topic).and_then(|delivery| delivery.flight.as_ref());
+            flight.is_some_and(|flight| flight.stage == FlightStage::Sending)
         };
-        let awaiting = self.deliveries.iter().filter(|(_, delivery)| awaits_it(delivery));
-        let topics: Vec<TopicId> = awaiting.map(|(topic, _)| *topic).collect();
+        let in_flight = notices.iter().filter_map(|notice| self.in_flight.get(notice)).flatten();
+        let topics: BTreeSet<TopicId> = in_flight.copied().filter(is_sending).collect();
         for topic in topics {
             self.end_flight(topic, outcome.clone(), now, effects);
         }

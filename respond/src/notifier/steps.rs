@@ -3,13 +3,14 @@
 //! Everything here is rebuilt from the log after a restart. Steps are ordered by their [`Position`], so neither the
 //! order of arrival nor any clock decides how far an escalation has come.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use vigil_model::{IncidentId, Timestamp};
+use vigil_model::{IncidentId, NodeId, Timestamp};
 
 use crate::action::NoticeRecord;
-use crate::escalation::{PageId, Policy, Position, Stage, StepRecord, person_of};
+use crate::escalation::{PageId, Policy, Position, Stage, StepRecord, person_of, recipient_of};
 use crate::incidents::{Incident, Incidents};
 use crate::limits::{INCIDENT_DAYS_MAX, INCIDENT_STEPS_MAX, INCIDENTS_MAX};
 use crate::notice::Status;
@@ -33,7 +34,9 @@ struct History {
     delivered: BTreeSet<PageId>,
     /// The channels that were paged. They are also told when the incident is over.
     paged: BTreeSet<String>,
-    /// The incident's last change when they were told so.
+    /// The incident's last change that the sender of a page knew.
+    paged_as_of: Option<Timestamp>,
+    /// The incident's last change when it was last known to be over.
     ended: Option<Timestamp>,
     last_record: Option<Timestamp>,
 }
@@ -42,7 +45,22 @@ struct History {
 struct Taken {
     /// By this node's clock.
     began: Timestamp,
+    authors: Vec<NodeId>,
     step: Arc<SharedStep>,
+}
+
+impl Taken {
+    fn ends(&self) -> Timestamp {
+        self.began.plus_millis(self.step.record.wait)
+    }
+}
+
+/// What an escalation has done in one pass through the steps of its policy.
+#[derive(Debug, Default)]
+pub(super) struct Round<'s> {
+    /// The stages up to the current one, and when each last began.
+    pub(super) passed: BTreeMap<Stage, Timestamp>,
+    pub(super) recipients: BTreeSet<&'s str>,
 }
 
 /// A record, which up to a thousand incidents share, with the ids of its pages.
@@ -64,7 +82,7 @@ pub(super) struct NextStep {
 pub(super) enum When {
     /// It is the first step, which waits for more incidents of its group.
     AfterGrouping,
-    /// The escalation was interrupted.
+    /// The escalation was interrupted, or the current step reaches nobody.
     Now,
     At(Timestamp),
 }
@@ -79,11 +97,15 @@ pub(super) struct Owed<'s> {
 }
 
 impl Steps {
-    pub(super) fn add(&mut self, record: &StepRecord, began: Timestamp) {
+    pub(super) fn add(&mut self, record: &StepRecord, author: NodeId, began: Timestamp) {
         let page_ids = record.pages.iter().map(|page| record.page_id(page)).collect();
         let step = Arc::new(SharedStep { record: record.clone(), page_ids });
         for incident in &record.incidents {
-            self.histories.entry(*incident).or_default().add(Taken { began, step: step.clone() });
+            self.histories.entry(*incident).or_default().add(Taken {
+                began,
+                authors: vec![author],
+                step: step.clone(),
+            });
         }
     }
 
@@ -92,12 +114,27 @@ impl Steps {
             if let Some(page) = notified.page {
                 let history = self.histories.entry(notified.incident).or_default();
                 history.delivered.insert(page);
+                history.paged_as_of = history.paged_as_of.max(Some(notified.as_of));
                 history.paged.insert(sent.receiver.clone());
                 history.last_record = history.last_record.max(Some(at));
             } else if sent.status == Status::Resolved
                 && let Some(history) = self.histories.get_mut(&notified.incident)
             {
                 history.ended = history.ended.max(Some(notified.as_of));
+            }
+        }
+    }
+
+    /// Notes that an incident is over. No record says so if it ended by itself and no channel takes resolutions.
+    pub(super) fn note_end(&mut self, incident: &Incident) {
+        let changed = Some(incident.changed);
+        let lacks_evidence = self.of(incident).histories.iter().any(|history| history.paged_as_of > changed);
+        if lacks_evidence {
+            return;
+        }
+        for name in &incident.names {
+            if let Some(history) = self.histories.get_mut(name) {
+                history.ended = history.ended.max(changed);
             }
         }
     }
@@ -134,7 +171,7 @@ impl Steps {
     /// Returns what is known about an incident, under any of its ids.
     pub(super) fn of<'s>(&'s self, incident: &Incident) -> IncidentSteps<'s> {
         let histories: Vec<_> = incident.names.iter().filter_map(|name| self.histories.get(name)).collect();
-        // An incident that went quiet has no decision to show for it, only the notifications of its end.
+        // An incident that went quiet has no decision to show for it.
         let ends = histories.iter().filter_map(|history| history.ended);
         let ended = ends.filter(|ended| *ended < incident.changed).max();
         let restarted = incident.restarted.max(ended).unwrap_or(Position::NEVER);
@@ -148,6 +185,8 @@ impl History {
         self.last_record = self.last_record.max(Some(new.began));
         if let Some(known) = self.steps.iter_mut().find(|known| known.step.record.repeats(&new.step.record)) {
             known.began = known.began.min(new.began);
+            known.authors.retain(|author| !new.authors.contains(author));
+            known.authors.extend(new.authors);
             return;
         }
         self.steps.push(new);
@@ -184,6 +223,54 @@ impl<'s> IncidentSteps<'s> {
         all.filter(move |taken| taken.step.record.policy == policy)
     }
 
+    /// If both sides of a partition took the last step, the earlier timer counts.
+    fn last(&self, policy: &str) -> Option<&'s Taken> {
+        self.taken(policy).max_by_key(|taken| (taken.step.record.position, Reverse(taken.ends())))
+    }
+
+    /// Returns the members that took the last step, on any side of a partition.
+    pub(super) fn last_authors(&self, policy: &str) -> Vec<NodeId> {
+        let position = self.last(policy).map(|last| last.step.record.position);
+        let last = self.taken(policy).filter(|taken| Some(taken.step.record.position) == position);
+        last.flat_map(|taken| &taken.authors).copied().collect()
+    }
+
+    /// Returns the policies that have ever taken a step.
+    pub(super) fn policies(&self) -> BTreeSet<&'s str> {
+        let all = self.histories.iter().copied().flat_map(|history| &history.steps);
+        all.map(|taken| taken.step.record.policy.as_str()).collect()
+    }
+
+    /// Returns the round of the last step. It is empty at the last resort.
+    pub(super) fn current_round(&self, policy: &str) -> Round<'s> {
+        let current = self.taken(policy).filter(|taken| taken.step.record.position.since >= self.restarted);
+        let mut newest_first: Vec<_> = current.collect();
+        newest_first.sort_by_key(|taken| Reverse(taken.step.record.position));
+        let mut round = Round::default();
+        let Some(last) = newest_first.first().map(|taken| taken.step.record.stage) else { return round };
+        for taken in newest_first {
+            let StepRecord { stage, pages, .. } = &taken.step.record;
+            if stage.round().is_none() || stage.round() != last.round() {
+                break;
+            }
+            if *stage <= last {
+                round.passed.entry(*stage).or_insert(taken.began);
+            }
+            round.recipients.extend(pages.iter().map(|page| recipient_of(&page.channel)));
+        }
+        round
+    }
+
+    /// Whether all pages of the current step were refused. The last resort does not count, since nobody follows it.
+    pub(super) fn is_refused(&self, policy: &str, refusing: &BTreeSet<&str>) -> bool {
+        let Some(last) = self.last(policy) else { return false };
+        let SharedStep { record, page_ids } = &*last.step;
+        matches!(record.stage, Stage::Step { .. })
+            && !record.pages.is_empty()
+            && record.pages.iter().all(|page| refusing.contains(page.channel.as_str()))
+            && !page_ids.iter().any(|id| self.is_delivered(*id))
+    }
+
     /// Whether any policy has taken a step since the incident last opened.
     pub(super) fn has_begun(&self) -> bool {
         let mut all = self.histories.iter().flat_map(|history| &history.steps);
@@ -196,11 +283,8 @@ impl<'s> IncidentSteps<'s> {
     }
 
     pub(super) fn next(&self, id: &str, policy: Option<&Policy>) -> NextStep {
-        let ends = |taken: &Taken| taken.began.plus_millis(taken.step.record.wait);
-        // If both sides of a partition took the last step, the earlier timer counts.
-        let last = self.taken(id).max_by_key(|taken| (taken.step.record.position, std::cmp::Reverse(ends(taken))));
         let anew = Position { since: self.since, count: 0 };
-        let Some(last) = last.filter(|last| last.step.record.position.since >= self.restarted) else {
+        let Some(last) = self.last(id).filter(|last| last.step.record.position.since >= self.restarted) else {
             return NextStep { position: anew, stage: Stage::FIRST, when: When::AfterGrouping };
         };
         let StepRecord { position, stage, .. } = last.step.record;
@@ -213,7 +297,7 @@ impl<'s> IncidentSteps<'s> {
         NextStep {
             position: Position { count: position.count.saturating_add(1), ..position },
             stage: policy.map_or(Stage::NoPolicy, |policy| policy.after(stage)),
-            when: if has_appeared { When::Now } else { When::At(ends(last)) },
+            when: if has_appeared { When::Now } else { When::At(last.ends()) },
         }
     }
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_model::{IncidentId, Timestamp, TopicId};
 
 use super::delivery_state::STALE;
-use super::steps::NextStep;
+use super::steps::{NextStep, When};
 use super::topic::{Entry, Topic};
 use super::{Notifier, earliest};
 use crate::escalation::PageId;
@@ -19,6 +19,8 @@ pub(super) struct Survey {
     pub(super) incidents: Vec<Incident>,
     pub(super) topics: BTreeMap<TopicId, Topic>,
     pub(super) escalations: Vec<Escalation>,
+    /// The incidents whose policy this node knows only from step records.
+    pub(super) unlabelled: BTreeSet<IncidentId>,
     /// When the next page of a step that was already taken becomes due.
     pub(super) next_page: Option<Timestamp>,
 }
@@ -76,8 +78,13 @@ impl Survey {
     pub(super) fn new(surveyed: Vec<Incident>, notifier: &Notifier, now: Timestamp) -> Survey {
         let Notifier { incidents, settings, label_waits, .. } = notifier;
         let inhibited = inhibited(&settings.inhibitions, &surveyed);
-        let mut survey =
-            Survey { topics: BTreeMap::new(), incidents: surveyed, escalations: Vec::new(), next_page: None };
+        let mut survey = Survey {
+            topics: BTreeMap::new(),
+            incidents: surveyed,
+            escalations: Vec::new(),
+            unlabelled: BTreeSet::new(),
+            next_page: None,
+        };
         for (place, inhibited) in inhibited.into_iter().enumerate() {
             let unlabelled = label_waits.holds_back(&survey.incidents[place], now).then_some(Suppression::Unlabelled);
             let suppression = unlabelled.or(inhibited.map(Suppression::Inhibited));
@@ -87,7 +94,24 @@ impl Survey {
         for topic in survey.topics.values_mut() {
             topic.suppress_late(&survey.incidents, settings, tried, now);
         }
+        survey.leave_refused_steps(notifier);
         survey
+    }
+
+    /// Nobody can respond to a step whose pages were all refused, so the next one is due.
+    fn leave_refused_steps(&mut self, notifier: &Notifier) {
+        let mut refusing: BTreeMap<usize, BTreeSet<&str>> = BTreeMap::new();
+        for topic in self.topics.values().filter(|topic| notifier.is_refused(topic)) {
+            for entry in topic.entries.iter().filter(|entry| entry.page().is_some()) {
+                refusing.entry(entry.incident).or_default().insert(&topic.receiver);
+            }
+        }
+        for escalation in &mut self.escalations {
+            let Some(channels) = refusing.get(&escalation.incident) else { continue };
+            if notifier.steps.of(&self.incidents[escalation.incident]).is_refused(&escalation.policy, channels) {
+                escalation.next.when = When::Now;
+            }
+        }
     }
 
     /// Returns the ongoing cases for which more evidence would change no decision.
@@ -157,12 +181,22 @@ impl Survey {
                 leads.entry(channel).or_insert_with(|| lead_of(destination, true));
             }
         }
+        let recorded = notifier.recorded_destinations(&self.incidents[place], &destinations, now);
+        if !recorded.is_empty() {
+            self.unlabelled.insert(self.incidents[place].id);
+        }
+        // What holds back all routes rests on labels, which a recorded policy does without.
+        let recorded = recorded.iter().map(|to| {
+            let suppression = to.muted_by.clone().map(Suppression::Muted);
+            (to, Lead { suppression, ..lead_of(to, false) })
+        });
+        let routed = destinations.iter().map(|to| (to, lead_of(to, false)));
         let mut policies = BTreeSet::new();
-        for destination in &destinations {
+        for (destination, lead) in recorded.chain(routed) {
             if let Some(policy) = &destination.policy
                 && policies.insert(policy)
             {
-                self.add_escalation(place, policy, &lead_of(destination, false), &mut leads, notifier, now);
+                self.add_escalation(place, policy, &lead, &mut leads, notifier, now);
             }
         }
 
@@ -220,6 +254,9 @@ impl Survey {
                 known.suppression = None;
             }
         }
+        let is_left_to_peer =
+            self.unlabelled.contains(&incident.id) && notifier.is_led_by_peer(&steps.last_authors(policy));
+        let paused = paused.or(is_left_to_peer.then_some(Suppression::Unlabelled));
         self.escalations.push(Escalation {
             incident: place,
             route: lead.route,

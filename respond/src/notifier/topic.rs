@@ -248,7 +248,7 @@ impl Topic {
 }
 
 impl Entry {
-    fn page(&self) -> Option<PageId> {
+    pub(super) fn page(&self) -> Option<PageId> {
         match self.kind {
             NotificationKind::Page(page) => Some(page),
             _ => None,

@@ -6,6 +6,7 @@ use vigil_model::{IncidentId, NodeId, SilenceId, Timestamp};
 
 use super::Notifier;
 use super::follow_up::Reach;
+use super::next_stage::Replanned;
 use super::steps::When;
 use super::survey::{Escalation, NotificationKind, Suppression, Survey};
 use super::topic::{Entry, Topic};
@@ -34,7 +35,12 @@ impl Notifier {
         let meant: Vec<_> = meant.filter(|(_, entry)| entry.incident == place).collect();
         let escalations: Vec<_> = survey.escalations.iter().filter(|it| it.incident == place).collect();
         if meant.is_empty() && escalations.is_empty() {
-            sentences.push("It matches no route, so no one is notified.".to_owned());
+            let sentence = if incident.case.lacks_labels() {
+                "This node lacks the event with the alert's labels, so it cannot tell which route matches."
+            } else {
+                "It matches no route, so no one is notified."
+            };
+            sentences.push(sentence.to_owned());
         }
         sentences.extend(meant.into_iter().map(|(topic, entry)| self.next(topic, entry, &survey, now)));
         sentences.extend(escalations.into_iter().map(|escalation| self.next_step(escalation, &survey)));
@@ -43,9 +49,12 @@ impl Notifier {
 
     fn next_step(&self, escalation: &Escalation, survey: &Survey) -> String {
         let Escalation { policy, next, .. } = escalation;
-        let stage = next.stage;
+        let stage = self.next_stage(escalation, survey, &mut Replanned::new());
         match (&escalation.paused, next.when) {
             (Some(Suppression::State), _) => format!("Policy {policy} does not escalate it in this state."),
+            (Some(Suppression::Unlabelled), _) => {
+                format!("This node lacks the incident's labels, and for now leaves policy {policy} to other members.")
+            }
             (Some(suppression), _) => self.silent(&format!("Policy {policy}"), suppression, survey),
             (None, When::At(at)) => format!("Unless it is acknowledged, policy {policy} goes on to {stage} at {at}."),
             (None, When::Now) => format!("Policy {policy} is about to resume with {stage}."),

@@ -36,7 +36,7 @@ pub(crate) fn with_policy(policy: &Value) -> Settings {
     settings
 }
 
-fn chain_starting_with(first: Value) -> Settings {
+pub(crate) fn chain_starting_with(first: Value) -> Settings {
     let mut policy = chain();
     policy["steps"][0] = first;
     with_policy(&policy)
@@ -48,7 +48,7 @@ fn add_schedule(settings: &mut Settings, layers: &Value) {
 }
 
 /// Adds the user Dora, who gets a text message and two minutes later a call.
-fn add_dora(settings: &mut Settings, quiet_hours: &Value) {
+pub(crate) fn add_dora(settings: &mut Settings, quiet_hours: &Value) {
     let methods = ["sms", "voice"].map(|via| json!({"via": via, "address": "+15550100"}));
     let (node, mut faults) = vigil_yaml::read(&json!({"methods": methods, "quiet_hours": quiet_hours}).to_string());
     let contacts = Contacts::read(&node.expect("a text"), &mut faults);
@@ -60,7 +60,7 @@ fn add_dora(settings: &mut Settings, quiet_hours: &Value) {
     Arc::make_mut(&mut settings.people).insert(dora);
 }
 
-fn begin(plan: Plan) -> (World, IncidentId) {
+pub(crate) fn begin(plan: Plan) -> (World, IncidentId) {
     let mut world = World::new(1, plan);
     let case = case("r", "web", START, START);
     let id = case.episode.id;
@@ -69,7 +69,7 @@ fn begin(plan: Plan) -> (World, IncidentId) {
 }
 
 /// Lists the pages until `seconds`, each with the minute in which it arrived.
-fn pages_until(world: &mut World, seconds: i64) -> String {
+pub(crate) fn pages_until(world: &mut World, seconds: i64) -> String {
     world.run_to(seconds);
     let firing = world.deliveries.iter().filter(|delivery| delivery.notice.status == Status::Firing);
     let mut pages: Vec<_> = firing.map(|page| ((page.at.0 - START.0) / 60_000_000_000, &page.receiver)).collect();

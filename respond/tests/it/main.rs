@@ -3,6 +3,7 @@
 mod actions;
 mod delivery;
 mod escalation;
+mod escalation_faults;
 mod invariants;
 mod laws;
 mod regressions;

@@ -289,7 +289,8 @@ impl World {
         }
     }
 
-    fn hold(&mut self, place: usize, case: Case) {
+    /// Gives evidence to one node, unless it has evidence that is as recent.
+    pub(crate) fn hold(&mut self, place: usize, case: Case) {
         let id = case.episode.id;
         let known = self.nodes[place].cases.get(&id).is_some_and(|(_, known)| known.episode.to >= case.episode.to);
         if !known {

@@ -74,7 +74,10 @@ impl Alerts {
             return None;
         }
         let names = names.join(", ");
-        Some(format!("escalation policies page nobody from {names} during a partition; upgrade Vigil there"))
+        Some(format!(
+            "escalation policies page nobody from {names} during a partition, alerts posted to the Alertmanager API there \
+             open no incident, and incidents of such alerts cannot be acknowledged there; upgrade Vigil there"
+        ))
     }
 
     /// Only the member that ingests an event evaluates it, so a rule misses the events of one that cannot read it.
