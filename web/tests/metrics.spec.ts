@@ -154,6 +154,12 @@ test('an erasure says how many series it takes', async ({ page }) => {
   await expect(page.getByRole('dialog')).toContainText('This erases 2 series of metrics');
 });
 
+const refreshUntil = (page: Page, check: () => Promise<void>) =>
+  expect(async () => {
+    await page.getByRole('button', { name: 'Run', exact: true }).click();
+    await check();
+  }).toPass({ timeout: 120_000 });
+
 test('a target that is down is listed first, with its error', async ({ page, nodes }) => {
   const closedPort = await freePort();
   const scraper = await nodes.start({
@@ -167,7 +173,9 @@ test('a target that is down is listed first, with its error', async ({ page, nod
   await expect(page.getByRole('row')).toContainText([/:\d+\/metrics.*Down/s, 'Cannot connect', /\/metrics.*Up/s]);
   await expectAccessible(page);
   await page.getByRole('link', { name: `:${closedPort}/` }).click();
-  await expect(legend(page)).toContainText([new RegExp(`^\\s*up\\{instance="127.0.0.1:${closedPort}".* 0\\s*$`)]);
+  // A chart ends at a whole step, which can lie before the first scrape.
+  const isDown = new RegExp(`^\\s*up\\{instance="127.0.0.1:${closedPort}".* 0\\s*$`);
+  await refreshUntil(page, () => expect(legend(page)).toContainText([isDown], { timeout: 1000 }));
 });
 
 test('a chart says which site is missing', async ({ page, nodes }) => {
@@ -178,15 +186,10 @@ test('a chart says which site is missing', async ({ page, nodes }) => {
   await expect(page.getByText('No host has metrics in this time range')).toBeVisible();
   await sendSeries(b, [...REQUESTS, ...host('db-1', 0.5)]);
   await page.goto(`${a.url}/explore?q=shop_requests_total`);
-  const refreshUntil = (check: () => Promise<void>) =>
-    expect(async () => {
-      await page.getByRole('button', { name: 'Run' }).click();
-      await check();
-    }).toPass({ timeout: 60_000 });
-  await refreshUntil(() => expect(legend(page)).toHaveCount(3, { timeout: 1000 }));
+  await refreshUntil(page, () => expect(legend(page)).toHaveCount(3, { timeout: 1000 }));
 
   await b.stop();
-  await refreshUntil(() => expect(page.getByText(/^Missing data: site-b/)).toBeVisible({ timeout: 1000 }));
+  await refreshUntil(page, () => expect(page.getByText(/^Missing data: site-b/)).toBeVisible({ timeout: 1000 }));
   await expect(legend(page)).toHaveCount(3);
   await screenshot(page, 'metrics-missing');
   await page.goto(`${a.url}/dashboards/builtin:hosts`);

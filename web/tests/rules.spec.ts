@@ -17,7 +17,9 @@ test('a query becomes an enabled rule, and a test event opens its incident', asy
   await page.getByLabel('Severity').selectOption('high');
   await page.getByLabel('Threshold').fill('2');
   await page.getByLabel('Group by').fill('host');
-  await expect(page.getByLabel('Rule YAML')).toHaveValue(/group-by: \[host\]\nwindow: 5m\nsliding: true\nwhen: count >= 2/);
+  await expect(page.getByLabel('Rule YAML')).toHaveValue(
+    /group-by: \[host\]\nwindow: 5m\nsliding: true\nwhen: count >= 2/,
+  );
   await page.getByRole('button', { name: 'Run backtest' }).click();
   await expect(page.getByRole('heading', { name: '2 matching events, 1 incident' })).toBeVisible();
   await expectAccessible(page);
