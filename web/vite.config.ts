@@ -10,12 +10,13 @@ const announcerClass: Plugin = {
     id.endsWith('/generated/root.svelte') ? code.replace(/style="position: absolute[^"]*"/, 'class="sr-only"') : null,
 };
 
-/** Puts what every page needs into one file: over HTTP/1.1, every six files cost a round trip. */
+/** Puts what most pages need into one file: over HTTP/1.1, every six files cost a round trip. */
 const sharedChunk: Plugin = {
   name: 'shared-chunk',
   applyToEnvironment: ({ name }) => name === 'client',
   outputOptions(options) {
-    const test = /node_modules\/(svelte|@sveltejs\/kit)\/|src\/lib\/(api\/|ui\/|[^/]+$)|preload-helper/;
+    const test =
+      /node_modules\/(svelte|@sveltejs\/kit)\/|src\/lib\/(api\/|ui\/|search\/(query|row|common|lexer|url)\b|[^/]+$)|preload-helper/;
     return { ...options, codeSplitting: { groups: [{ name: 'shared', test, minShareCount: 2 }] } };
   },
 };

@@ -1,1 +1,0 @@
-import{Dn as e,On as t,fn as n,vn as r}from"./CBBXNSxO.js";function i(i,a=250){let o=t(i());return r(()=>{let t=i(),n=setTimeout(()=>e(o,t),a);return()=>clearTimeout(n)}),{get value(){return n(o)}}}export{i as t};

@@ -1,1 +1,0 @@
-import{Cn as e,Ln as t,Nn as n,O as r,Pn as i,_n as a,en as o,nn as s,q as c,rn as l,sn as u,tn as d}from"./CBBXNSxO.js";function f(f,p){i(p,!0);var m=l(),h=e(m),g=e=>{r(e,{tone:`warn`,children:(e,n)=>{t();var r=u();a(e=>d(r,e),[()=>c(p.status.settings_problem)]),s(e,r)},$$slots:{default:!0}})};o(h,e=>{p.status.settings_problem&&e(g)}),s(f,m),n()}export{f as t};

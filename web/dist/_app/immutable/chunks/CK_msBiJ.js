@@ -1,1 +1,0 @@
-import{r as e,t}from"./YgUTeJPT.js";import{r as n}from"./C2yCQexh.js";import{t as r}from"./CKqnL5h9.js";function i(i={from:`-1h`}){return{placeholder:`level:error timeout | stats count() by host`,tokenize:n,positionAt:e,suggest:t(i),continues:({kind:e})=>e!==`value`&&e!==`column`,check:r}}export{i as t};

@@ -1,1 +1,0 @@
-import{r as e,st as t}from"./CBBXNSxO.js";var n=n=>e(async e=>(await t.get(`/v1/${n}`,{signal:e}))[n],{live:[`accounts`]});export{n as t};

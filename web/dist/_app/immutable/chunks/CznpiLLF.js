@@ -1,1 +1,0 @@
-import{Rt as e,_n as t,an as n,fn as r,jn as i,nn as a,wn as o}from"./CBBXNSxO.js";var s=n(`<svg aria-hidden="true" class="svelte-18e0fb1"><rect height="6" rx="3"></rect></svg>`);function c(n,c){let l=i(()=>c.max>0?Math.min(100,100*c.value/c.max):0);var u=s(),d=o(u);t(()=>e(d,`width`,`${r(l)??``}%`)),a(n,u)}export{c as t};

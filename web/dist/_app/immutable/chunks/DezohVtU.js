@@ -1,1 +1,0 @@
-import{Rn as e,Sn as t,Tn as n,Xt as r,_n as i,bn as a,hn as o,in as s,nn as c,qt as l,tn as u,wn as d}from"./CBBXNSxO.js";var f=s(`<div class="stack panel svelte-1d2xuhy"><h1> </h1> <!></div>`);function p(s,p){var m=f();l(`1d2xuhy`,e=>{o(()=>{a.title=`${p.title??``} · Vigil`})});var h=t(m),g=d(h,!0),_=n(h,2);r(_,()=>p.children),e(m),i(()=>u(g,p.title)),c(s,m)}export{p as t};

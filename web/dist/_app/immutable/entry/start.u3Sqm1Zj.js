@@ -1,1 +1,0 @@
-export{wt as load_css,Ct as start}from"../chunks/CBBXNSxO.js";

@@ -1,1 +1,0 @@
-import{t as e}from"../chunks/DK3Fl9T5.js";import{dt as t,nt as n,tt as r}from"../chunks/CBBXNSxO.js";var i=e({load:()=>a}),a=async({parent:e})=>{await e(),n.needsSetup&&r(307,t(`/setup`)),r(307,t(n.user&&!n.can(`read`)?`/profile`:`/search`))};export{i as universal};
