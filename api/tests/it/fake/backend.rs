@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use vigil_backend::{
     Access, AlertBackend, Backend, Boxed, ClusterFailure, ClusterStatus, Departure, ErasureBackend, ErasureOrder,
-    ErasureStarted, ErasureStatus, Evidence, Handover, IngestBackend, Invite, InviteRequest, InviteStatus, JoinOffer,
-    JoinOfferRequest, JoinRequest, JoinStatus, LogLag, MembershipBackend, Metrics, Missing, PeerStatus, QueryAnswer,
-    QueryFailure, QueryRequest, Removed, ReplicationBackend, RetentionBackend, SearchBackend, SeriesBackend, Status,
-    StorageStatus, SubmitOptions, TailBatch, TailReceiver, TokenBackend, TokenRequest, TokenStatus, Unavailable,
-    VerifyBackend, VerifyRequest, VerifyStatus, WalkStatus,
+    ErasureStarted, ErasureStatus, EscalationBackend, Evidence, Handover, IngestBackend, Invite, InviteRequest,
+    InviteStatus, JoinOffer, JoinOfferRequest, JoinRequest, JoinStatus, LogLag, MembershipBackend, Metrics, Missing,
+    PagingBackend, PeerStatus, QueryAnswer, QueryFailure, QueryRequest, Removed, ReplicationBackend, RetentionBackend,
+    SearchBackend, SeriesBackend, Status, StorageStatus, SubmitOptions, TailBatch, TailReceiver, TokenBackend,
+    TokenRequest, TokenStatus, Unavailable, VerifyBackend, VerifyRequest, VerifyStatus, WalkStatus,
 };
 use vigil_crdt::{IdempotencyRow, PlacedBlock};
 use vigil_index::Row;
@@ -19,6 +19,7 @@ use vigil_node::{Receipt, Refusal, SubmissionId};
 use vigil_query::Permission;
 use vigil_query::common::Sites;
 
+use super::on_call::NoOnCall;
 use super::{Handle, LOG, NOW, UnderWay, cluster};
 
 impl Backend for Handle {
@@ -36,6 +37,14 @@ impl Backend for Handle {
 
     fn alerts(&self) -> Option<Arc<dyn AlertBackend>> {
         self.0.state().script.alerts.then(|| Arc::clone(&self.0.alerts) as Arc<dyn AlertBackend>)
+    }
+
+    fn escalation(&self) -> Option<Arc<dyn EscalationBackend>> {
+        Some(Arc::new(NoOnCall))
+    }
+
+    fn paging(&self) -> Option<Arc<dyn PagingBackend>> {
+        Some(Arc::new(NoOnCall))
     }
 
     fn ready(&self) -> Result<(), Unavailable> {

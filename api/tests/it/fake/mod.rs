@@ -15,6 +15,7 @@ pub(crate) mod alerts;
 mod backend;
 pub(crate) mod cluster;
 mod evidence;
+mod on_call;
 mod retention;
 mod rules;
 mod search;

@@ -1,0 +1,54 @@
+//! The fake's escalation and paging, which refuse every request.
+
+use std::ops::Range;
+
+use vigil_accounts::PersonId;
+use vigil_backend::{
+    Boxed, ClusterFailure, ContactList, ContactMethod, Contacts, DeliveryStatus, EscalationBackend, FailureKind,
+    LinkedIncidents, PageReport, PagingBackend, PolicyPreview, PolicyPreviewRequest, RoutingStatus, fail,
+};
+use vigil_model::Timestamp;
+
+pub(super) struct NoOnCall;
+
+type Answer<T> = Boxed<'static, Result<T, ClusterFailure>>;
+
+fn refuse<T>() -> Answer<T> {
+    Box::pin(async { Err(fail(FailureKind::NotFound, "no_on_call", "the fake has no on-call documents", "")) })
+}
+
+impl EscalationBackend for NoOnCall {
+    fn preview(&self, _: PolicyPreviewRequest) -> Answer<PolicyPreview> {
+        refuse()
+    }
+
+    fn open_link(&self, _: String) -> Answer<LinkedIncidents> {
+        refuse()
+    }
+
+    fn acknowledge_link(&self, _: String) -> Answer<LinkedIncidents> {
+        refuse()
+    }
+}
+
+impl PagingBackend for NoOnCall {
+    fn routing(&self) -> Answer<RoutingStatus> {
+        refuse()
+    }
+
+    fn people(&self, _: Vec<PersonId>) -> Answer<ContactList> {
+        refuse()
+    }
+
+    fn check_contacts(&self, _: Contacts, _: Vec<ContactMethod>) -> Answer<()> {
+        refuse()
+    }
+
+    fn test_contacts(&self, _: PersonId, _: Option<String>) -> Answer<Vec<DeliveryStatus>> {
+        refuse()
+    }
+
+    fn report(&self, _: Range<Timestamp>) -> Answer<PageReport> {
+        refuse()
+    }
+}
