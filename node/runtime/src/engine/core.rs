@@ -85,6 +85,8 @@ impl Core {
         workers: Workers,
         replicator: Replicator,
     ) -> Core {
+        // A query can arrive before this thread first runs. Without a snapshot, it would call its own node missing.
+        replicator.snapshots.refresh(&node);
         Core {
             alerts: ForkAlerts::new(node.control()),
             legal_holds: Arc::new(LegalHolds::read(node.control().holds(), &*store)),
@@ -115,7 +117,6 @@ impl Core {
     /// Runs until the state machine reports that it has stopped.
     pub(crate) fn run(mut self, messages: &Receiver<CoreMessage>) {
         let mut effects = Effects::new();
-        self.replicator.snapshots.refresh(&self.node);
         let mut snapshot_is_current = true;
         while !self.stopped {
             // The last input of a burst must reach the snapshot soon, not with the next round.
