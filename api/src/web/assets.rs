@@ -20,7 +20,7 @@ use crate::http::public_url::PublicUrl;
 /// The single page that shows every route of the interface.
 const INDEX: &str = "index.html";
 /// The first path segments of the pages in `web/src/routes`.
-const SECTIONS: [&str; 16] = [
+const SECTIONS: [&str; 17] = [
     "",
     "dashboards",
     "documents",
@@ -37,6 +37,7 @@ const SECTIONS: [&str; 16] = [
     "setup",
     "silences",
     "sites",
+    "traces",
 ];
 /// Files below this have a hash of their content in their name.
 const IMMUTABLE: &str = "_app/immutable/";
