@@ -49,6 +49,8 @@ pub const LOKI_FIELDS_MAX: usize = 5_000;
 pub const LOKI_PATTERNS_MAX: usize = 500;
 /// Filters that a request adds to its query.
 pub const EXTRA_FILTERS_MAX: usize = 64;
+/// Memory for the spans of one trace, enough for about half a million small ones. A larger trace is marked as partial.
+pub(crate) const TRACE_BYTES_MAX: usize = 512 * 1024 * 1024;
 /// Fields by which a histogram is split.
 pub const HISTOGRAM_FIELDS_MAX: usize = 16;
 /// Buckets of one series of a histogram that has a bucket for each step of its range.

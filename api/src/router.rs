@@ -21,7 +21,7 @@ use crate::middleware::{guard, path_aliases, slashes};
 use crate::routes::{
     accounts, alerts, archive, backup, cold_storage, discover, documents, events, evidence, health, ingest,
     leaked_secrets, local_accounts, logging, membership, paging, peers, privacy, query, rebuild, retention, rules,
-    schedules, sso, sync, tail, tokens, verify,
+    schedules, sso, sync, tail, tokens, traces, verify,
 };
 use crate::web;
 
@@ -51,6 +51,7 @@ fn routes() -> Vec<Route> {
         paging::routes(),
         rules::routes(),
         schedules::routes(),
+        traces::routes(),
         documents::routes(),
         alertmanager::routes(),
         cold_storage::routes(),

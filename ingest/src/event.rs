@@ -5,7 +5,7 @@ mod options;
 mod roles;
 mod text;
 
-use vigil_model::{Timestamp, Value};
+use vigil_model::{Class, Timestamp, Value};
 use vigil_query::decolorize;
 
 use crate::limits::SAMPLE_BYTES_MAX;
@@ -254,6 +254,19 @@ impl EventWriter {
         self.attempt(now, out, fill).unwrap_or_else(|refusal| Err(self.refused(refusal, b"", now)))
     }
 
+    /// Writes a span, to which the source's format and its fields for time and message do not apply.
+    pub(crate) fn span(
+        &mut self,
+        now: Timestamp,
+        out: &mut Batch,
+        fill: impl FnOnce(&mut Draft<'_>) -> Result<Timestamp, Refusal>,
+    ) -> Result<WriteOutcome, Refusal> {
+        self.fields.clear();
+        let filled = fill(&mut Draft::new(&mut self.fields, now, &self.zone));
+        let start = filled.map_err(|refusal| self.refused(refusal, b"", now))?;
+        self.finish(Some(start), now, out)
+    }
+
     /// Like [`EventWriter::filled`], but returns an error from `fill` as the outer error, without counting it.
     fn attempt(
         &mut self,
@@ -402,6 +415,7 @@ impl EventWriter {
         };
         let mut event = Event { fields: &mut self.fields.builder, time, time_assumed, now };
         let outcome = match &mut self.explain {
+            None if out.class() == Class::Traces => self.decoder_config.pipeline.run_span(&mut event),
             None => self.decoder_config.pipeline.run(&mut event, self.decoder_config.keyed),
             Some(explain) => {
                 explain(Shown::Parsed { format: self.decoder_config.format.name(), line: self.number }, &event);

@@ -54,6 +54,7 @@ mod regex_error;
 mod request_options;
 mod scan;
 mod source;
+mod span_structure;
 mod split;
 mod stage;
 mod stages;

@@ -19,6 +19,7 @@ use vigil_model::{RecordBuilder, Timestamp, Value};
 use crate::event::MESSAGE;
 use crate::limits::STAGES_MAX;
 use crate::scrub::Scrubber;
+use crate::span_structure::SpanStructure;
 use crate::stage::{Event, Stage, StageContext, StageOutcome, Summary, SummaryValue};
 use crate::stages;
 use crate::stages::normalise::Normalise;
@@ -92,6 +93,19 @@ impl Pipeline {
                 step.dropped.fetch_add(1, Ordering::Relaxed);
                 return StageOutcome::Drop;
             }
+        }
+        StageOutcome::Keep
+    }
+
+    /// Runs a span through the stages that apply to spans.
+    pub(crate) fn run_span(&self, span: &mut Event<'_>) -> StageOutcome {
+        let structure = SpanStructure::of(span.fields);
+        for step in self.steps.iter().filter(|step| step.stage.applies_to_spans()) {
+            if step.stage.apply(span) == StageOutcome::Drop {
+                step.dropped.fetch_add(1, Ordering::Relaxed);
+                return StageOutcome::Drop;
+            }
+            structure.restore(span.fields);
         }
         StageOutcome::Keep
     }

@@ -61,6 +61,11 @@ pub trait Stage: Send + Sync {
         false
     }
 
+    /// Whether spans pass through it. A stage that thins out or reinterprets log events would tear traces apart.
+    fn applies_to_spans(&self) -> bool {
+        !self.remembers()
+    }
+
     /// Whether it removes secrets. A pipeline without such a stage gets the default one.
     fn scrubs(&self) -> bool {
         false

@@ -93,6 +93,16 @@ impl Writer {
         self.inner.filled(now, out, fill)
     }
 
+    /// Writes a span. `fill` adds its fields and returns its start.
+    pub(crate) fn span(
+        &mut self,
+        now: Timestamp,
+        out: &mut Batch,
+        fill: impl FnOnce(&mut Draft<'_>) -> Result<Timestamp, Refusal>,
+    ) -> Result<WriteOutcome, Refusal> {
+        self.inner.span(now, out, fill)
+    }
+
     /// Like [`Writer::event`], but if the fields make no valid event, calls `fill` again with the reason so that it can
     /// store text instead.
     pub(crate) fn event_or_text(

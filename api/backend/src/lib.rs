@@ -45,6 +45,7 @@ mod sso;
 mod status;
 mod time;
 mod tokens;
+mod traces;
 mod verify;
 mod web;
 
@@ -132,6 +133,10 @@ pub use sso::{SsoCheck, SsoMethod, SsoReport};
 pub use status::{IndexStatus, IngestStatus, ModeCode, ResourceStatus, SourceStatus, Status, StorageStatus, SyncMode};
 pub use time::{InvalidTime, read_time};
 pub use tokens::{TokenBackend, TokenOrder, TokenRequest, TokenState, TokenStatus, scope_warning};
+pub use traces::{
+    CallStatistics, OperationStatistics, ServiceEdge, ServiceMap, ServiceStatistics, SpanAttributes, SpanEvent,
+    SpanLink, SpanScope, TraceBackend, TraceResponse, TraceSpan,
+};
 pub use verify::{DamageStatus, VerifyBackend, VerifyRequest, VerifyStatus, WalkState, WalkStatus};
 pub use web::{
     BacktestIncident, BacktestOrder, BacktestResult, Provenance, ReplicaState, ReplicaStatus, ScrubFinding,

@@ -103,6 +103,11 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
         None
     }
 
+    /// Returns the statistics of spans, if the node computes them.
+    fn traces(&self) -> Option<&dyn crate::TraceBackend> {
+        None
+    }
+
     /// Returns the state of scraping, if the node can scrape.
     fn scraping(&self) -> Option<&dyn crate::ScrapeBackend> {
         None

@@ -23,13 +23,14 @@ pub(super) const QUERY_TEXT: &str = "query.text";
 const PURPOSE_HEADER: &str = "x-vigil-purpose";
 
 /// The beginnings of the routes that read events. `/v1/export` and privacy reports are always audited, by their handlers.
-const ROUTES: [&str; 10] = [
+const ROUTES: [&str; 11] = [
     "/v1/query",
     "/v1/fields",
     "/v1/values/",
     "/v1/hits",
     "/v1/tail",
     "/v1/events/",
+    "/v1/traces",
     "/v1/audit/proof/",
     "/v1/backtest",
     "/loki/api/",

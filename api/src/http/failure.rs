@@ -56,7 +56,7 @@ pub(crate) enum Failure {
     IngestFull,
     #[error("the input `{0}` is closed by the settings of this node")]
     Closed(&'static str),
-    #[error("this node does not store {0}; only logs, at /v1/logs, and metrics, at /v1/metrics")]
+    #[error("this node does not store {0}")]
     Unstored(&'static str),
     #[error("too many request bodies are buffered at once")]
     KeyedFull,
@@ -255,7 +255,7 @@ impl Failure {
                 "free some disk space: ingest then resumes automatically, and queries still work"
             }
             Failure::Refused(Refusal::KeyReused) => "use a new key for a new body",
-            Failure::Unstored(_) => "configure the exporter to send only logs and metrics to this node",
+            Failure::Unstored(_) => "ask another member of the cluster",
             Failure::Closed(_) => "open it: `enabled: true` below the source in `sources`",
             Failure::IngestFull | Failure::KeyedFull => "send the request again after Retry-After seconds",
             Failure::QueryParse { hint, .. } => return hint.clone(),

@@ -30,4 +30,5 @@ pub(crate) mod sso;
 pub(crate) mod sync;
 pub(crate) mod tail;
 pub(crate) mod tokens;
+pub(crate) mod traces;
 pub(crate) mod verify;

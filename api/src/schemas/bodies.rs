@@ -140,9 +140,11 @@ fn responses(bodies: &mut Generator) {
     bodies.response::<vigil_backend::RuleList>();
     bodies.response::<vigil_backend::RulesStored>();
     bodies.response::<vigil_backend::ScrubTest>();
+    bodies.response::<vigil_backend::ServiceMap>();
     bodies.response::<vigil_backend::SsoReport>();
     bodies.response::<vigil_backend::Status>();
     bodies.response::<vigil_backend::TierReport>();
+    bodies.response::<vigil_backend::TraceResponse>();
     bodies.response::<vigil_backend::VerifyStatus>();
     bodies.response::<vigil_backend::schedules::CalendarFeed>();
     bodies.response::<vigil_backend::schedules::CalendarFeedsRevoked>();

@@ -37,6 +37,7 @@ mod rebuild;
 mod restore;
 mod rules;
 mod scrub;
+mod services;
 mod shell;
 mod show;
 mod silence;
@@ -48,6 +49,7 @@ mod targets;
 #[cfg(test)]
 mod tests;
 mod token;
+mod trace;
 mod up;
 mod user;
 mod version;
@@ -89,6 +91,10 @@ pub(crate) enum Command {
     Cardinality(cardinality::CardinalityArgs),
     /// List the targets whose metrics the node scrapes
     Targets(targets::TargetsArgs),
+    /// Show a trace as a waterfall
+    Trace(trace::TraceArgs),
+    /// Show rate, errors and duration of services, and who calls whom
+    Services(services::ServicesArgs),
     /// List and manage incidents
     Alerts(Box<alerts::AlertsArgs>),
     /// Mute notifications for some incidents for a while
@@ -198,6 +204,8 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Promql(args) => promql::run(context, &args),
         Command::Cardinality(args) => cardinality::run(context, &args),
         Command::Targets(args) => targets::run(context, &args),
+        Command::Trace(args) => trace::run(context, &args),
+        Command::Services(args) => services::run(context, args),
         Command::Alerts(args) => alerts::run(context, *args),
         Command::Silence(args) => silence::run(context, args),
         Command::Export(args) => export::run(context, &args),

@@ -4,7 +4,16 @@ use vigil_backend::{Missing, MissingKind};
 use vigil_model::Timestamp;
 use vigil_model::units::events_text;
 
-use super::relative_time::age;
+use super::relative_time::{age, now};
+use super::{OutputStyle, Paint, one_line, print_stderr};
+
+/// Prints a warning to stderr for each missing member and each of `warnings`.
+pub(crate) fn report_gaps(style: &OutputStyle, missing: &[Missing], warnings: &[String]) {
+    let members = missing.iter().map(|missing| format!("missing data: {}", sentence(missing, now())));
+    for warning in members.chain(warnings.iter().cloned()) {
+        print_stderr(&format!("{} {}", style.paint_error(Paint::Yellow, "warning:"), one_line(&warning)));
+    }
+}
 
 /// `site-c: offline; ≈ 88 120 events missing, the oldest 2 h 14 m old; last seen 2 h 15 m ago`.
 pub(crate) fn sentence(missing: &Missing, now: Timestamp) -> String {

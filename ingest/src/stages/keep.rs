@@ -19,6 +19,10 @@ struct Keep {
 }
 
 impl Stage for Keep {
+    fn applies_to_spans(&self) -> bool {
+        false
+    }
+
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
         if self.condition.holds(event) { StageOutcome::Keep } else { StageOutcome::Drop }
     }

@@ -112,6 +112,10 @@ impl Inner {
 }
 
 impl Stage for Parse {
+    fn applies_to_spans(&self) -> bool {
+        false
+    }
+
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
         let Some(text) = event.text(&self.field).map(str::to_owned) else { return StageOutcome::Keep };
         if self.format == Format::Json && !text.trim_ascii_start().starts_with('{') {

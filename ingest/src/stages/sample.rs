@@ -58,6 +58,10 @@ struct Sample {
 }
 
 impl Stage for Sample {
+    fn applies_to_spans(&self) -> bool {
+        self.by == [vigil_traces::fields::TRACE_ID]
+    }
+
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
         if self.condition.as_ref().is_some_and(|condition| !condition.holds(event)) {
             return StageOutcome::Keep;

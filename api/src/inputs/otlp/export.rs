@@ -1,4 +1,4 @@
-//! Ingests an OTLP request with logs, from either transport: decodes it on a separate thread and submits it in chunks.
+//! Ingests an OTLP request with logs or spans: decodes it on a separate thread and submits it in chunks.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -37,13 +37,14 @@ impl IngestSlot {
 pub(super) async fn export(
     app: &Arc<App>,
     place: IngestSlot,
+    class: Class,
     encoding: Encoding,
     body: Vec<u8>,
 ) -> Result<PartialSuccess, Failure> {
     let IngestSlot { decoder_config, _permit } = place;
     let (sender, mut chunks) = mpsc::channel(CHUNKS_BETWEEN);
     let backend = Arc::clone(&app.backend);
-    let batch = Batch::new(Class::Logs);
+    let batch = Batch::new(class);
     let options = inputs::options(batch.class());
     let reading =
         tokio::task::spawn_blocking(move || Reading { decoder_config, backend, sender }.read(encoding, &body, batch));
@@ -88,7 +89,8 @@ impl Reading {
         // One invalid byte must not cause the other records to be lost.
         let text = if encoding == Encoding::Json { String::from_utf8_lossy(body) } else { Cow::default() };
         let body = if encoding == Encoding::Json { text.as_bytes() } else { body };
-        let mut export = Export::open(encoding, body).map_err(|error| Failure::Body(error.to_string()))?;
+        let open = if batch.class() == Class::Traces { Export::open_traces } else { Export::open };
+        let mut export = open(encoding, body).map_err(|error| Failure::Body(error.to_string()))?;
         let mut writer = Writer::new(self.decoder_config);
         writer.count_bytes(body.len());
         let mut done = 0;

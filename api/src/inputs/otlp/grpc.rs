@@ -62,13 +62,9 @@ async fn metrics(State(app): State<Arc<App>>, request: Request) -> Response {
     respond(&app, Signal::Metrics, request).await
 }
 
-async fn traces(request: Request) -> Response {
-    let (parts, body) = request.into_parts();
-    if !is_grpc(&parts.headers) {
-        return not_grpc(&parts, body).await;
-    }
-    body::refuse(&parts.headers, body).await;
-    refusal(&Failure::Unstored("traces"))
+/// `TraceService/Export`
+async fn traces(State(app): State<Arc<App>>, request: Request) -> Response {
+    respond(&app, Signal::Traces, request).await
 }
 
 async fn respond(app: &Arc<App>, signal: Signal, request: Request) -> Response {

@@ -1,5 +1,4 @@
-//! OpenTelemetry over HTTP: `POST /v1/logs` and `/v1/metrics`. Traces are rejected with a message that a collector
-//! displays.
+//! OpenTelemetry over HTTP: `POST /v1/logs`, `/v1/metrics` and `/v1/traces`.
 
 mod export;
 pub(crate) mod grpc;
@@ -16,6 +15,7 @@ use axum::routing::post;
 use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
 use vigil_ingest::protocols::otlp::{Code, Encoding, Signal, Status, export_answer};
 use vigil_ingest::{Format, InputKind};
+use vigil_model::Class;
 
 use super::samples::SampleIntake;
 use super::{WRITE, whole_body};
@@ -53,6 +53,7 @@ struct PartialSuccess {
 enum Admitted {
     Logs(export::IngestSlot),
     Metrics(SampleIntake),
+    Traces(export::IngestSlot),
 }
 
 impl Admitted {
@@ -61,13 +62,14 @@ impl Admitted {
         match signal {
             Signal::Logs => export::IngestSlot::take(app, parts).map(Admitted::Logs),
             Signal::Metrics => SampleIntake::admit(app, InputKind::Otlp, parts).map(Admitted::Metrics),
+            Signal::Traces => export::IngestSlot::take(app, parts).map(Admitted::Traces),
         }
     }
 
     /// Returns the maximum size of the message, before and after decompression.
     fn bytes_max(&self) -> usize {
         match self {
-            Admitted::Logs(_) => WHOLE_BODY_BYTES_MAX,
+            Admitted::Logs(_) | Admitted::Traces(_) => WHOLE_BODY_BYTES_MAX,
             Admitted::Metrics(_) => vigil_metrics::push::REQUEST_BYTES_MAX,
         }
     }
@@ -75,7 +77,10 @@ impl Admitted {
     /// Stores the message, and returns the encoded response.
     async fn export(self, app: &Arc<App>, encoding: Encoding, message: Vec<u8>) -> Result<Vec<u8>, Failure> {
         let (signal, partial) = match self {
-            Admitted::Logs(slot) => (Signal::Logs, export::export(app, slot, encoding, message).await?),
+            Admitted::Logs(slot) => (Signal::Logs, export::export(app, slot, Class::Logs, encoding, message).await?),
+            Admitted::Traces(slot) => {
+                (Signal::Traces, export::export(app, slot, Class::Traces, encoding, message).await?)
+            }
             Admitted::Metrics(intake) => (Signal::Metrics, metrics::export(intake, encoding, message).await?),
         };
         Ok(export_answer(signal, encoding, partial.rejected, &partial.why))
@@ -92,10 +97,9 @@ async fn metrics(State(app): State<Arc<App>>, request: Request) -> Response {
     respond(&app, Signal::Metrics, request).await
 }
 
-async fn traces(request: Request) -> Response {
-    let (parts, body) = request.into_parts();
-    body::refuse(&parts.headers, body).await;
-    refusal(answered_in(&parts.headers), &Failure::Unstored("traces"))
+/// `POST /v1/traces`
+async fn traces(State(app): State<Arc<App>>, request: Request) -> Response {
+    respond(&app, Signal::Traces, request).await
 }
 
 async fn respond(app: &Arc<App>, signal: Signal, request: Request) -> Response {

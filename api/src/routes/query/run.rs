@@ -86,18 +86,25 @@ pub(crate) struct Pager {
     cursor: Option<Cursor>,
     done: bool,
     sensitive: bool,
+    cold_storage: bool,
 }
 
 impl Pager {
     /// Creates a pager positioned before the first page.
     pub(crate) fn new(permitted: PermittedQuery, reference_time: Timestamp, wanted: Option<u64>) -> Pager {
-        Pager { permitted, reference_time, wanted, cursor: None, done: false, sensitive: false }
+        Pager { permitted, reference_time, wanted, cursor: None, done: false, sensitive: false, cold_storage: false }
     }
 
     /// See [`QueryRequest::sensitive`].
     #[must_use]
     pub(crate) fn sensitive(self) -> Pager {
         Pager { sensitive: true, ..self }
+    }
+
+    /// See [`QueryRequest::cold_storage`].
+    #[must_use]
+    pub(crate) fn with_cold_storage(self, cold_storage: bool) -> Pager {
+        Pager { cold_storage, ..self }
     }
 
     /// Whether the last page has been fetched.
@@ -119,7 +126,7 @@ impl Pager {
             cursor: self.cursor.take(),
             sensitive: self.sensitive,
             // Privacy reports and erasures must also cover events in cold storage.
-            cold_storage: self.sensitive,
+            cold_storage: self.sensitive || self.cold_storage,
             hints: false,
         };
         let page = run(app, request, deadline).await?;

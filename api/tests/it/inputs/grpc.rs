@@ -169,7 +169,7 @@ async fn a_full_node_says_when_to_come_again() {
 async fn what_is_not_there_is_unimplemented() {
     let (_served, mut sender) = served(Script::default()).await;
     for path in [
-        "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
+        "/opentelemetry.proto.collector.profiles.v1development.ProfilesService/Export",
         "/opentelemetry.proto.collector.logs.v1.LogsService/Import",
         "/some.other.Service/Method",
     ] {

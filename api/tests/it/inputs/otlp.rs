@@ -116,13 +116,11 @@ async fn a_full_node_is_tried_again_and_never_answers_500() {
 }
 
 #[tokio::test]
-async fn traces_are_refused_for_good() {
+async fn traces_are_accepted_at_every_path() {
     let node = Node::new(Script::default());
     for path in ["/v1/traces", "/otlp/v1/traces", "/insert/opentelemetry/v1/traces"] {
         let answer = node.post(path, &[JSON], "{}").await;
-        assert_eq!((answer.status.as_u16(), &answer.json()["code"]), (404, &json!(12)), "{path}");
-        let why = answer.json()["message"].as_str().expect("a text").to_owned();
-        assert!(why.starts_with("this node does not store "), "{why}");
+        assert_eq!((answer.status.as_u16(), answer.json()), (200, json!({})), "{path}");
     }
 }
 

@@ -54,6 +54,7 @@ pub fn export_answer(signal: Signal, encoding: Encoding, rejected: u64, why: &st
             let name = match signal {
                 Signal::Logs => "rejectedLogRecords",
                 Signal::Metrics => "rejectedDataPoints",
+                Signal::Traces => "rejectedSpans",
             };
             let why = serde_json::Value::from(why);
             // OTLP's JSON encodes 64-bit integers as strings.

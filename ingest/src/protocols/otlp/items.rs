@@ -10,7 +10,7 @@ use super::{Encoding, Malformed, Signal};
 use crate::protocols::wire::{self, Message, Wire};
 use crate::scan::Scanner;
 
-// The messages of metrics have the same numbers as those of logs.
+// The messages of metrics and traces have the same numbers as those of logs.
 
 /// Field number of `resource_logs` in a request.
 const RESOURCES: u32 = 1;
@@ -41,6 +41,8 @@ struct Request<'b> {
     resource_logs: Option<&'b RawValue>,
     #[serde(borrow)]
     resource_metrics: Option<&'b RawValue>,
+    #[serde(borrow)]
+    resource_spans: Option<&'b RawValue>,
 }
 
 #[derive(Deserialize)]
@@ -52,6 +54,8 @@ struct OfResource<'b> {
     scope_logs: Option<&'b RawValue>,
     #[serde(borrow)]
     scope_metrics: Option<&'b RawValue>,
+    #[serde(borrow)]
+    scope_spans: Option<&'b RawValue>,
 }
 
 #[derive(Deserialize)]
@@ -63,6 +67,8 @@ struct OfScope<'b> {
     log_records: Option<&'b RawValue>,
     #[serde(borrow)]
     metrics: Option<&'b RawValue>,
+    #[serde(borrow)]
+    spans: Option<&'b RawValue>,
 }
 
 /// Returns the `ResourceLogs` or `ResourceMetrics` of a body. An empty body is an empty request in either encoding.
@@ -76,6 +82,7 @@ pub(super) fn request(signal: Signal, encoding: Encoding, body: &[u8]) -> Result
             match signal {
                 Signal::Logs => array(request.resource_logs, "resourceLogs", body),
                 Signal::Metrics => array(request.resource_metrics, "resourceMetrics", body),
+                Signal::Traces => array(request.resource_spans, "resourceSpans", body),
             }
         }
     }
@@ -104,6 +111,7 @@ impl<'b> Items<'b> {
         let inner = match signal {
             Signal::Logs => array(parts.scope_logs, "scopeLogs", bytes)?,
             Signal::Metrics => array(parts.scope_metrics, "scopeMetrics", bytes)?,
+            Signal::Traces => array(parts.scope_spans, "scopeSpans", bytes)?,
         };
         Ok(Walked { own: own(parts.resource), inner })
     }
@@ -117,6 +125,7 @@ impl<'b> Items<'b> {
         let inner = match signal {
             Signal::Logs => array(parts.log_records, "logRecords", bytes)?,
             Signal::Metrics => array(parts.metrics, "metrics", bytes)?,
+            Signal::Traces => array(parts.spans, "spans", bytes)?,
         };
         Ok(Walked { own: own(parts.scope), inner })
     }
@@ -165,8 +174,15 @@ fn next_field<'b>(rest: &mut &'b [u8], number: u32) -> Result<Option<&'b [u8]>, 
 }
 
 /// Lists that may be sent instead of the expected one: those of other signals, and those before version 1.
-const OTHER_LISTS: [&str; 5] =
-    ["resourceLogs", "resourceMetrics", "resourceSpans", "instrumentationLibraryLogs", "instrumentationLibraryMetrics"];
+const OTHER_LISTS: [&str; 7] = [
+    "resourceLogs",
+    "resourceMetrics",
+    "resourceSpans",
+    "instrumentationLibraryLogs",
+    "instrumentationLibraryMetrics",
+    "instrumentationLibrarySpans",
+    "batches",
+];
 
 /// Returns the elements of the array `name` in `object`; missing or null is empty. Unknown members are ignored, as the
 /// protocol requires, but a misspelt list is an error rather than silently lost.

@@ -1,5 +1,5 @@
 //! Decodes OTLP's `ExportLogsServiceRequest`, in protobuf or JSON, into events, and builds the response.
-//! [`metrics`] decodes the requests of metrics.
+//! [`metrics`] decodes the requests of metrics, and `spans` maps the spans of an `ExportTraceServiceRequest`.
 //!
 //! How a log record is mapped:
 //!
@@ -25,6 +25,7 @@ mod json;
 mod messages;
 pub mod metrics;
 mod record;
+mod spans;
 mod value;
 
 #[cfg(test)]
@@ -53,6 +54,7 @@ pub enum Encoding {
 pub enum Signal {
     Logs,
     Metrics,
+    Traces,
 }
 
 /// Why a body is not a valid request. Nothing of it was accepted.
@@ -80,20 +82,23 @@ impl<'b> Export<'b> {
     /// Validates a request's structure down to the records. An error inside a record is found later and rejects only
     /// that record.
     pub fn open(encoding: Encoding, body: &'b [u8]) -> Result<Export<'b>, Malformed> {
-        let mut total = 0;
-        for step in Walk::new(Signal::Logs, encoding, body)? {
-            total += u64::from(matches!(step?, Step::Record(_)));
-        }
-        Ok(Export {
-            encoding,
-            total,
-            done: 0,
-            walk: Walk::new(Signal::Logs, encoding, body)?,
-            origin: Ok(Origin::default()),
-        })
+        Export::of(Signal::Logs, encoding, body)
     }
 
-    /// Returns the number of log records.
+    /// Like [`Export::open`], for a request whose records are spans. They belong in a batch of class `traces`.
+    pub fn open_traces(encoding: Encoding, body: &'b [u8]) -> Result<Export<'b>, Malformed> {
+        Export::of(Signal::Traces, encoding, body)
+    }
+
+    fn of(signal: Signal, encoding: Encoding, body: &'b [u8]) -> Result<Export<'b>, Malformed> {
+        let mut total = 0;
+        for step in Walk::new(signal, encoding, body)? {
+            total += u64::from(matches!(step?, Step::Record(_)));
+        }
+        Ok(Export { encoding, total, done: 0, walk: Walk::new(signal, encoding, body)?, origin: Ok(Origin::default()) })
+    }
+
+    /// Returns the number of log records or spans.
     pub fn total(&self) -> u64 {
         self.total
     }
@@ -136,8 +141,12 @@ impl<'b> Export<'b> {
         now: Timestamp,
         batch: &mut Batch,
     ) -> Result<WriteOutcome, Refusal> {
+        let origin = self.origin.as_ref().map_err(Refusal::clone);
+        if self.walk.signal == Signal::Traces {
+            return writer.span(now, batch, |draft| spans::fill(draft, origin?, self.encoding, sized(bytes)?));
+        }
         writer.event(now, batch, |draft| {
-            let origin = self.origin.as_ref().map_err(Refusal::clone)?;
+            let origin = origin?;
             let record = messages::log_record(self.encoding, sized(bytes)?)?;
             record::fill(draft, origin, &record)
         })
@@ -155,7 +164,7 @@ enum Step<'b> {
     Resource(&'b [u8]),
     /// The start of a `ScopeLogs`, with the bytes of its scope, if any.
     Scope(&'b [u8]),
-    /// A `LogRecord` or a `Metric`.
+    /// A `LogRecord`, a `Metric` or a `Span`.
     Record(&'b [u8]),
 }
 

@@ -18,8 +18,8 @@ const SCOPE: &str = "otel.scope.";
 /// The resource and scope of a record.
 #[derive(Default)]
 pub(super) struct Origin {
-    resource: Resource,
-    scope: Scope,
+    pub(super) resource: Resource,
+    pub(super) scope: Scope,
 }
 
 impl Origin {
@@ -50,7 +50,7 @@ pub(super) fn fill(draft: &mut Draft<'_>, origin: &Origin, record: &LogRecord) -
     Ok(())
 }
 
-fn scope(draft: &mut Draft<'_>, scope: &Scope, flattener: &mut Flattener) -> Result<(), Refusal> {
+pub(super) fn scope(draft: &mut Draft<'_>, scope: &Scope, flattener: &mut Flattener) -> Result<(), Refusal> {
     flattener.all(SCOPE, &scope.attributes, &mut |name, value| draft.outer(name, value))?;
     for (name, bytes) in [("otel.scope.name", &scope.name), ("otel.scope.version", &scope.version)] {
         if !bytes.is_empty() {
@@ -145,7 +145,7 @@ fn level(record: &LogRecord) -> Option<Severity> {
 }
 
 /// An all-zero id means that there is none.
-fn is_id(bytes: &[u8]) -> bool {
+pub(super) fn is_id(bytes: &[u8]) -> bool {
     bytes.iter().any(|byte| *byte != 0)
 }
 
@@ -160,6 +160,6 @@ fn time(draft: &mut Draft<'_>, record: &LogRecord) -> Result<(), Refusal> {
 }
 
 /// Converts a time; 0 means that there is none.
-fn readable(nanos: u64) -> Option<Timestamp> {
+pub(super) fn readable(nanos: u64) -> Option<Timestamp> {
     i64::try_from(nanos).ok().filter(|nanos| *nanos != 0).map(Timestamp)
 }

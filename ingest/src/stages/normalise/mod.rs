@@ -101,6 +101,10 @@ fn unpack(markers: &FieldMarkers, event: &mut Event<'_>) {
 }
 
 impl Stage for Normalise {
+    fn applies_to_spans(&self) -> bool {
+        false
+    }
+
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
         let markers = FieldMarkers::of(event.fields);
         if let Some((name, severity)) = severity(&markers, event.fields) {
