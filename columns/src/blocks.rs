@@ -2,12 +2,14 @@
 //!
 //! The directory describes a part by its length and, unless that is 0, its block number. It begins where the previous
 //! part of that block ended. A large part has its own block, so that a query decompresses little else. Small parts
-//! share blocks, because each block costs some bytes and they compress better together.
+//! share blocks, because each block costs some bytes and they compress better together. Block number 0 means
+//! that the bytes follow in the directory itself, which only columns with a summary do.
 
 use std::cell::{Cell, OnceCell};
 
 use vigil_model::{Cause, Reader};
 
+use crate::summary::Written;
 use crate::{ColumnError, Result, cached, put_count, read_count};
 
 /// Size at which a shared block is full.
@@ -38,14 +40,25 @@ pub(crate) struct Writer {
     blocks: Vec<Vec<u8>>,
     /// Index of the open shared block, by [`Content`].
     shared: [Option<usize>; 2],
+    /// The summary so far, if one is written.
+    pub(crate) summary: Option<Vec<u8>>,
+    /// Whether parts go into the directory.
+    pub(crate) is_inline: bool,
+    /// The index of the block that ends with the last part, and where that begins, if it is text.
+    last_text: Option<(usize, usize)>,
 }
 
 impl Writer {
     /// Stores a part and describes it in the directory.
     pub(crate) fn put_part(&mut self, content: Content, bytes: &[u8]) {
         put_count(&mut self.directory, bytes.len());
+        self.last_text = None;
         if bytes.is_empty() {
             return;
+        }
+        if self.is_inline {
+            put_count(&mut self.directory, 0);
+            return self.directory.extend_from_slice(bytes);
         }
         let is_small = bytes.len() < content.own_block_from();
         let shared = &mut self.shared[content as usize];
@@ -57,12 +70,23 @@ impl Writer {
         if is_small {
             *shared = Some(n);
         }
+        if matches!(content, Content::Text) {
+            self.last_text = Some((n, self.blocks[n].len()));
+        }
         self.blocks[n].extend_from_slice(bytes);
         put_count(&mut self.directory, n + 1);
     }
 
+    /// Adds the column whose list was just written to the summary, if there is one.
+    pub(crate) fn summarize(&mut self, column: &Written<'_>) {
+        if let Some(summary) = &mut self.summary {
+            column.put_facts(self.last_text.map_or(&[], |(n, start)| &self.blocks[n][start..]), summary);
+        }
+    }
+
     /// Returns all blocks, the directory first.
     pub(crate) fn finish(mut self) -> Vec<Vec<u8>> {
+        self.directory.extend(self.summary.unwrap_or_default());
         self.blocks.insert(0, self.directory);
         self.blocks
     }
@@ -81,11 +105,14 @@ pub(crate) struct Parser<'a> {
     pub(crate) reader: Reader<'a>,
     /// Where the next part of each block begins.
     ends: Vec<u32>,
+    directory_len: usize,
+    /// The parts of all numbers. One list for all saves an allocation for each.
+    pub(crate) planes: Vec<Part>,
 }
 
 impl<'a> Parser<'a> {
     pub(crate) fn new(directory: &'a [u8], blocks: usize) -> Parser<'a> {
-        Parser { reader: Reader(directory), ends: vec![0; blocks] }
+        Parser { reader: Reader(directory), ends: vec![0; blocks], directory_len: directory.len(), planes: Vec::new() }
     }
 
     pub(crate) fn count(&mut self) -> Option<usize> {
@@ -98,9 +125,19 @@ impl<'a> Parser<'a> {
             return Some(Part::default());
         }
         let block = self.count()?;
+        if block == 0 {
+            return self.inline_part(len as usize);
+        }
         let start = *self.ends.get(block)?;
         self.ends[block] = start.checked_add(len)?;
         Some(Part { block: block as u32, start, len })
+    }
+
+    /// Skips the next `len` bytes of the directory, and returns them as a part.
+    pub(crate) fn inline_part(&mut self, len: usize) -> Option<Part> {
+        let start = self.directory_len - self.reader.0.len();
+        self.reader.0 = self.reader.0.get(len..)?;
+        Some(Part { block: 0, start: start as u32, len: len as u32 })
     }
 }
 
@@ -126,6 +163,8 @@ impl BlockSource for Vec<Vec<u8>> {
 pub(crate) struct Blocks {
     source: Box<dyn BlockSource>,
     loaded: Vec<OnceCell<Vec<u8>>>,
+    /// See [`Parser::planes`].
+    pub(crate) planes: Vec<Part>,
     bytes_loaded: Cell<usize>,
     /// Bytes of text that may still be built from templates and patterns.
     text_left: Cell<usize>,
@@ -134,7 +173,7 @@ pub(crate) struct Blocks {
 impl Blocks {
     pub(crate) fn new(source: Box<dyn BlockSource>, text_max: usize) -> Blocks {
         let loaded = vec![OnceCell::new(); source.count()];
-        Blocks { loaded, source, bytes_loaded: Cell::new(0), text_left: Cell::new(text_max) }
+        Blocks { loaded, source, planes: Vec::new(), bytes_loaded: Cell::new(0), text_left: Cell::new(text_max) }
     }
 
     /// Accounts for text that is built. All columns share the limit, because a few bytes can expand to megabytes.

@@ -8,7 +8,8 @@ use vigil_model::{Reader, tag};
 use crate::blocks::Parser;
 use crate::list::StoredList;
 use crate::numbers::Numbers;
-use crate::{ColumnError, Columns, List, Result, Templates, cached};
+use crate::summary::Facts;
+use crate::{ColumnError, Columns, HexTexts, List, Result, Templates, cached};
 
 /// The type of a column's values. The numbers are part of the format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,7 +49,9 @@ pub(crate) struct StoredColumn {
     /// Length of the list.
     entries: usize,
     stored_codes: Option<Numbers>,
-    stored_list: StoredList,
+    pub(crate) stored_list: StoredList,
+    pub(crate) facts: Facts,
+    pub(crate) counts: OnceCell<Vec<u16>>,
     rows: OnceCell<Vec<u16>>,
     codes: OnceCell<Vec<u16>>,
     list: OnceCell<List>,
@@ -74,6 +77,8 @@ impl StoredColumn {
             entries,
             stored_codes,
             stored_list,
+            facts: Facts::default(),
+            counts: OnceCell::new(),
             rows,
             codes,
             list,
@@ -92,8 +97,14 @@ pub struct Column<'a> {
 }
 
 impl<'a> Column<'a> {
+    #[inline]
     pub fn name(&self) -> &'a str {
         &self.table.names[self.stored.name.clone()]
+    }
+
+    /// Returns the columns that this is one of.
+    pub fn table(&self) -> &'a Columns {
+        self.table
     }
 
     pub fn kind(&self) -> Kind {
@@ -112,6 +123,11 @@ impl<'a> Column<'a> {
 
     pub fn is_in_every_row(&self) -> bool {
         self.stored.values == self.table.rows()
+    }
+
+    /// Whether the rows of this shape have the column; see [`Columns::shape_of_row`].
+    pub fn is_in_shape(&self, shape: usize) -> bool {
+        self.table.shape_has(shape, self.number)
     }
 
     /// Returns the rows that have the column, in ascending order.
@@ -140,10 +156,24 @@ impl<'a> Column<'a> {
         Some(Templates { stored, blocks: &self.table.blocks, texts: self.entries() })
     }
 
+    /// Returns the list as hexadecimal texts, if it is stored that way.
+    pub fn hex_texts(&self) -> Result<Option<HexTexts<'a>>> {
+        let StoredList::Hex(hex) = &self.stored.stored_list else { return Ok(None) };
+        self.locate(hex.open(&self.table.blocks, self.entries())).map(Some)
+    }
+
     /// Whether `text` may occur in one of the column's texts, ignoring case. Decodes nothing.
     pub fn may_contain(&self, text: &str) -> bool {
-        let StoredList::Hex(hex) = &self.stored.stored_list else { return true };
-        !text.is_ascii() || text.bytes().all(|byte| hex.may_contain(byte))
+        match &self.stored.stored_list {
+            StoredList::Hex(hex) => !text.is_ascii() || text.bytes().all(|byte| hex.may_contain(byte)),
+            StoredList::Texts(_) => self.stored.facts.letters.is_none_or(|letters| letters.spell(text.as_bytes())),
+            _ => true,
+        }
+    }
+
+    /// Whether `run` may occur in a variable of the column's templates, ignoring case. Decodes nothing.
+    pub fn variables_may_contain(&self, run: &[u8]) -> bool {
+        self.stored.facts.letters.is_none_or(|letters| letters.spell(run))
     }
 
     /// Adds the column's name to an error.

@@ -7,20 +7,34 @@ use vigil_model::{Record, Records};
 
 use crate::blocks::Writer;
 use crate::intern::Interner;
+use crate::summary::{self, Written};
 use crate::{Kind, list, numbers, put_count};
 
 /// Encodes the records that are not erased, at most [`PACK_RECORDS_MAX`], and returns the uncompressed blocks.
 ///
 /// Returns `None` if a record is not canonical, because it could not be rebuilt exactly.
 pub fn encode(records: &Records) -> Option<Vec<Vec<u8>>> {
+    let mut writer = Writer::default();
+    split(records)?.put(&mut writer)?;
+    Some(writer.finish())
+}
+
+/// Like [`encode`], with a summary that speeds up queries. Earlier releases cannot read it, so it is not for peers.
+pub fn encode_summarized(records: &Records) -> Option<Vec<Vec<u8>>> {
+    let table = split(records)?;
+    let mut writer = Writer::default();
+    writer.summary = Some(summary::start(&table.times));
+    table.put(&mut writer)?;
+    Some(writer.finish())
+}
+
+fn split(records: &Records) -> Option<Table<'_>> {
     assert!(records.live() <= PACK_RECORDS_MAX, "16 bits number every row");
     let mut table = Table::default();
     for bytes in records.iter_raw().filter(|bytes| !bytes.is_empty()) {
         table.add(Record::view(bytes)?)?;
     }
-    let mut writer = Writer::default();
-    table.put(&mut writer)?;
-    Some(writer.finish())
+    Some(table)
 }
 
 /// Records, split into columns. Columns and shapes are numbered in order of first appearance.
@@ -106,7 +120,7 @@ impl<'a> Table<'a> {
             .for_each(|values| numbers::put(writer, values));
         self.put_shapes(&mut writer.directory);
         put_count(&mut writer.directory, self.columns.len());
-        self.column_numbers.values().try_for_each(|column| self.columns[*column].put(writer))
+        self.column_numbers.values().try_for_each(|column| self.columns[*column].put(writer, self.times.len()))
     }
 
     fn put_shapes(&self, out: &mut Vec<u8>) {
@@ -126,7 +140,7 @@ impl<'a> Table<'a> {
 }
 
 impl OpenColumn<'_> {
-    fn put(&self, writer: &mut Writer) -> Option<()> {
+    fn put(&self, writer: &mut Writer, rows: usize) -> Option<()> {
         str::from_utf8(self.name).ok()?;
         put_count(&mut writer.directory, self.name.len());
         writer.directory.extend_from_slice(self.name);
@@ -134,12 +148,20 @@ impl OpenColumn<'_> {
         put_count(&mut writer.directory, self.values.len());
         let Some((interner, codes)) = dictionary(&self.values) else {
             put_count(&mut writer.directory, 0);
-            return list::put(writer, self.kind, &self.values);
+            return put_list(writer, &Written { kind: self.kind, rows, entries: &self.values, codes: None });
         };
         put_count(&mut writer.directory, interner.strings.len());
         numbers::put(writer, &codes);
-        list::put(writer, self.kind, &interner.strings.to_vec())
+        put_list(writer, &Written { kind: self.kind, rows, entries: &interner.strings.to_vec(), codes: Some(&codes) })
     }
+}
+
+fn put_list(writer: &mut Writer, column: &Written<'_>) -> Option<()> {
+    writer.is_inline = writer.summary.is_some() && column.is_inline();
+    list::put(writer, column.kind, column.entries)?;
+    writer.is_inline = false;
+    writer.summarize(column);
+    Some(())
 }
 
 /// Returns the distinct values and the code of each value, or `None` if too few values repeat.

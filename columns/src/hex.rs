@@ -30,6 +30,17 @@ const VALUES: [u8; 256] = {
     values
 };
 
+/// The two digits of each byte.
+const PAIRS: [[u8; 2]; 256] = {
+    let mut pairs = [[0; 2]; 256];
+    let mut byte = 0;
+    while byte < 256 {
+        pairs[byte] = [DIGITS[byte >> 4], DIGITS[byte & 15]];
+        byte += 1;
+    }
+    pairs
+};
+
 /// Texts in this encoding, ready to be written.
 pub(crate) struct Encoded {
     pattern: Vec<u8>,
@@ -96,23 +107,58 @@ impl StoredHex {
         byte.is_ascii_hexdigit() || self.pattern.iter().any(|common| common.eq_ignore_ascii_case(&byte))
     }
 
-    pub(crate) fn read(&self, blocks: &Blocks, count: usize) -> Result<Strings> {
+    pub(crate) fn open<'a>(&'a self, blocks: &'a Blocks, count: usize) -> Result<HexTexts<'a>> {
         let digits = blocks.part(self.digits)?;
         let varying = varying(&self.pattern);
-        let width = varying.len().div_ceil(2);
-        if width == 0 || digits.len() != count * width {
+        if varying.is_empty() || digits.len() != count * varying.len().div_ceil(2) {
             return Err(ColumnError::Malformed("the count of hexadecimal digits is wrong"));
         }
+        Ok(HexTexts { pattern: &self.pattern, varying, digits })
+    }
+
+    pub(crate) fn read(&self, blocks: &Blocks, count: usize) -> Result<Strings> {
+        let texts = self.open(blocks, count)?;
         blocks.charge_text(self.pattern.len() * count)?;
         let mut bytes = self.pattern.repeat(count);
-        for (text, digits) in bytes.chunks_exact_mut(self.pattern.len()).zip(digits.chunks_exact(width)) {
-            for (pair, digits) in varying.chunks(2).zip(digits) {
-                text[pair[0]] = DIGITS[usize::from(digits >> 4)];
-                if let Some(low) = pair.get(1) {
-                    text[*low] = DIGITS[usize::from(digits & 15)];
-                }
+        bytes.chunks_exact_mut(self.pattern.len()).enumerate().for_each(|(n, text)| texts.fill(n, text));
+        Ok(Strings { bytes, ends: (1..=count).map(|n| (n * self.pattern.len()) as u32).collect() })
+    }
+}
+
+/// Texts in this encoding, which can be rebuilt one by one.
+pub struct HexTexts<'a> {
+    pattern: &'a [u8],
+    varying: Vec<usize>,
+    digits: &'a [u8],
+}
+
+impl HexTexts<'_> {
+    /// Returns the length of each text.
+    pub(crate) fn text_len(&self) -> usize {
+        self.pattern.len()
+    }
+
+    /// Appends text `n`.
+    #[inline]
+    pub fn append(&self, n: usize, out: &mut Vec<u8>) {
+        let start = out.len();
+        out.extend_from_slice(self.pattern);
+        self.fill(n, &mut out[start..]);
+    }
+
+    /// Turns a copy of the pattern into text `n`.
+    #[inline]
+    fn fill(&self, n: usize, text: &mut [u8]) {
+        let width = self.varying.len().div_ceil(2);
+        let pairs = self.digits[n * width..][..width].iter().map(|byte| PAIRS[usize::from(*byte)]);
+        if self.varying.len() == text.len() && text.len() == 2 * width {
+            return text.as_chunks_mut().0.iter_mut().zip(pairs).for_each(|(place, pair)| *place = pair);
+        }
+        for (places, [high, low]) in self.varying.chunks(2).zip(pairs) {
+            text[places[0]] = high;
+            if let Some(place) = places.get(1) {
+                text[*place] = low;
             }
         }
-        Ok(Strings { bytes, ends: (1..=count).map(|n| (n * self.pattern.len()) as u32).collect() })
     }
 }

@@ -14,6 +14,7 @@
 //! shapes:  count × { count × gap to the previous column number }
 //! columns: count × { name length │ name │ kind │ values │ dictionary entries, 0 for none
 //!                    │ codes: numbers, with a dictionary │ list }
+//! summary, if there is one (`summary.rs`)
 //! ```
 //! Columns are sorted by name, then kind. The list holds the dictionary's entries or, without one, the values. See
 //! `list.rs` for lists, `numbers.rs` for numbers, and `blocks.rs` for how they refer to the other blocks.
@@ -28,12 +29,14 @@ mod list;
 mod numbers;
 mod read;
 mod strings;
+mod summary;
 mod templates;
 
 pub use blocks::BlockSource;
 pub use body::{BodyColumns, BodyData, Member};
 pub use column::{Column, Kind};
-pub use encode::encode;
+pub use encode::{encode, encode_summarized};
+pub use hex::HexTexts;
 pub use list::List;
 pub use read::Columns;
 pub use strings::Texts;

@@ -6,9 +6,11 @@
 //! A value is `least + scale · n`; with deltas, that is added to the previous value, and for the first to `start`. Part
 //! `k` holds byte `k` of every `n`, so that bytes of like magnitude are compressed together. Arithmetic wraps.
 
+use std::ops::Range;
+
 use vigil_model::{put_varint, unzigzag, zigzag};
 
-use crate::blocks::{Blocks, Content, Parser, Part, Writer};
+use crate::blocks::{Blocks, Content, Parser, Writer};
 use crate::{ColumnError, Result};
 
 /// Writes `values`. The reader must know their count.
@@ -77,7 +79,8 @@ pub(crate) struct Numbers {
     start: Option<i64>,
     least: i64,
     scale: i64,
-    planes: Vec<Part>,
+    /// Positions in [`Blocks::planes`].
+    planes: Range<u32>,
 }
 
 impl Numbers {
@@ -90,7 +93,12 @@ impl Numbers {
         let least = unzigzag(parser.reader.varint()?);
         let scale = parser.reader.varint()? as i64;
         let width = parser.reader.u8().filter(|width| *width <= 8)?;
-        let planes = (0..width).map(|_| parser.part()).collect::<Option<_>>()?;
+        let first = parser.planes.len() as u32;
+        for _ in 0..width {
+            let plane = parser.part()?;
+            parser.planes.push(plane);
+        }
+        let planes = first..first + u32::from(width);
         Some(Numbers { start, least, scale, planes })
     }
 
@@ -134,7 +142,7 @@ impl Numbers {
     }
 
     fn plane<'a>(&self, blocks: &'a Blocks, byte: usize, count: usize) -> Result<&'a [u8]> {
-        let plane = blocks.part(self.planes[byte])?;
+        let plane = blocks.part(blocks.planes[self.planes.start as usize + byte])?;
         if plane.len() == count { Ok(plane) } else { Err(ColumnError::Malformed("the count of numbers is wrong")) }
     }
 }

@@ -2,13 +2,14 @@
 
 use std::cell::OnceCell;
 
-use vigil_model::limits::PACK_RECORDS_MAX;
+use vigil_model::limits::{PACK_RECORDS_MAX, RECORD_FIELDS_MAX};
 use vigil_model::{Record, Records, Timestamp, tag};
 
 use crate::blocks::{Blocks, Parser};
 use crate::column::StoredColumn;
 use crate::numbers::Numbers;
-use crate::{BlockSource, Column, ColumnError, List, Result, TextBuilder, cached, put_count};
+use crate::summary::{self, Facts};
+use crate::{BlockSource, Column, ColumnError, HexTexts, List, Result, TextBuilder, cached, put_count};
 
 /// With more columns times rows than this, one pass finds the rows of all columns, instead of one pass for each.
 const SEPARATE_PASSES_CELLS_MAX: usize = 1 << 20;
@@ -31,6 +32,8 @@ pub struct Columns {
 struct Directory {
     rows: usize,
     times: Numbers,
+    /// The earliest and the latest time, if there is a summary.
+    time_span: Option<(i64, i64)>,
     time_assumed: Numbers,
     shape_of_row: Numbers,
     /// The ascending column numbers of each shape.
@@ -39,18 +42,28 @@ struct Directory {
 }
 
 impl Directory {
-    fn parse(mut parser: Parser<'_>, names: &mut String) -> Option<Directory> {
+    fn parse(parser: &mut Parser<'_>, names: &mut String) -> Option<Directory> {
         let rows = parser.count().filter(|rows| *rows <= PACK_RECORDS_MAX)?;
-        let times = Numbers::parse(&mut parser)?;
-        let time_assumed = Numbers::parse(&mut parser)?;
-        let shape_of_row = Numbers::parse(&mut parser)?;
+        let times = Numbers::parse(parser)?;
+        let time_assumed = Numbers::parse(parser)?;
+        let shape_of_row = Numbers::parse(parser)?;
         let shapes = parser.count().filter(|shapes| *shapes <= rows)?;
-        let shapes: Vec<_> = (0..shapes).map(|_| parse_shape(&mut parser)).collect::<Option<_>>()?;
+        let shapes: Vec<_> = (0..shapes).map(|_| parse_shape(parser)).collect::<Option<_>>()?;
         let count = parser.count()?;
-        let columns = (0..count).map(|_| StoredColumn::parse(&mut parser, rows, names)).collect::<Option<_>>()?;
+        let mut columns = Vec::with_capacity(count.min(RECORD_FIELDS_MAX));
+        for _ in 0..count {
+            columns.push(StoredColumn::parse(parser, rows, names)?);
+        }
+        let mut time_span = None;
+        if !parser.reader.is_empty() {
+            time_span = Some(summary::parse_start(parser)?);
+            for column in &mut columns {
+                column.facts = Facts::parse(parser, column.values)?;
+            }
+        }
         let is_known = |shape: &Vec<u32>| shape.last().is_none_or(|last| (*last as usize) < count);
         let is_sound = parser.reader.is_empty() && shapes.iter().all(is_known);
-        is_sound.then_some(Directory { rows, times, time_assumed, shape_of_row, shapes, columns })
+        is_sound.then_some(Directory { rows, times, time_span, time_assumed, shape_of_row, shapes, columns })
     }
 }
 
@@ -69,9 +82,11 @@ fn parse_shape(parser: &mut Parser<'_>) -> Option<Vec<u32>> {
 impl Columns {
     /// Reads the directory. The records must not be longer than `bytes_max` in all, which bounds time and memory.
     pub fn open(source: Box<dyn BlockSource>, bytes_max: usize) -> Result<Columns> {
-        let blocks = Blocks::new(source, bytes_max);
+        let mut blocks = Blocks::new(source, bytes_max);
         let mut names = String::new();
-        let directory = Directory::parse(Parser::new(blocks.block(0)?, blocks.count()), &mut names);
+        let mut parser = Parser::new(blocks.block(0)?, blocks.count());
+        let directory = Directory::parse(&mut parser, &mut names);
+        blocks.planes = parser.planes;
         // Every value takes bytes in its record.
         let fits =
             |directory: &Directory| directory.columns.iter().map(|column| column.values).sum::<usize>() <= bytes_max;
@@ -95,6 +110,14 @@ impl Columns {
         Ok(cached(&self.times, || self.directory.times.read(&self.blocks, self.rows()))?)
     }
 
+    /// Returns the earliest and the latest event time, or `None` if there are no rows.
+    pub fn time_span(&self) -> Result<Option<(i64, i64)>> {
+        match self.directory.time_span {
+            Some(span) if self.rows() > 0 => Ok(Some(span)),
+            _ => Ok(summary::extremes(self.times()?.iter().copied())),
+        }
+    }
+
     /// Iterates over all columns, sorted by name.
     pub fn all(&self) -> impl Iterator<Item = Column<'_>> {
         (0..self.directory.columns.len()).map(|number| self.column(number))
@@ -111,7 +134,17 @@ impl Columns {
         Column { table: self, stored: &self.directory.columns[number], number }
     }
 
-    fn shape_of_row(&self) -> Result<&[u16]> {
+    /// Returns the number of shapes.
+    pub fn shapes(&self) -> usize {
+        self.directory.shapes.len()
+    }
+
+    pub(crate) fn shape_has(&self, shape: usize, column: usize) -> bool {
+        self.directory.shapes[shape].binary_search(&(column as u32)).is_ok()
+    }
+
+    /// Returns the number of each row's shape.
+    pub fn shape_of_row(&self) -> Result<&[u16]> {
         let Directory { rows, shape_of_row, shapes, .. } = &self.directory;
         Ok(cached(&self.shape_of_row, || shape_of_row.read_codes(&self.blocks, *rows, shapes.len()))?)
     }
@@ -127,9 +160,16 @@ impl Columns {
         let rows: Vec<u16> = if columns.len() * rows > SEPARATE_PASSES_CELLS_MAX {
             cached(&self.rows_of_column, || self.rows_of_all_columns())?[column].clone()
         } else {
-            let has: Vec<bool> = shapes.iter().map(|shape| shape.binary_search(&(column as u32)).is_ok()).collect();
-            let shape_of_row = self.shape_of_row()?;
-            all.filter(|row| has[usize::from(shape_of_row[usize::from(*row)])]).collect()
+            let has: Vec<bool> = (0..shapes.len()).map(|shape| self.shape_has(shape, column)).collect();
+            // Shapes alternate unpredictably, so every row is written and only the right ones are kept.
+            let mut found = vec![0; *rows];
+            let mut len = 0;
+            for (row, shape) in all.zip(self.shape_of_row()?) {
+                found[len] = row;
+                len += usize::from(has[usize::from(*shape)]);
+            }
+            found.truncate(len);
+            found
         };
         if rows.len() == count { Ok(rows) } else { Err(WRONG_COUNT) }
     }
@@ -191,6 +231,7 @@ struct Cursor<'a> {
 
 enum Values<'a> {
     List(&'a List),
+    Hex(HexTexts<'a>),
     /// Builds only the texts that are needed, in a reused buffer.
     Templates(Box<TextBuilder<'a>>, Vec<u8>),
 }
@@ -201,7 +242,10 @@ impl<'a> Cursor<'a> {
             Some(templates) if !column.has_dictionary() => {
                 Values::Templates(Box::new(column.locate(templates.builder())?), Vec::new())
             }
-            _ => Values::List(column.list()?),
+            _ => match column.hex_texts()? {
+                Some(texts) => Values::Hex(texts),
+                None => Values::List(column.list()?),
+            },
         };
         Ok(Cursor { name: column.name(), rows: column.rows()?, codes: column.codes()?, next: 0, values })
     }
@@ -217,6 +261,11 @@ impl<'a> Cursor<'a> {
         out.extend_from_slice(self.name.as_bytes());
         match &mut self.values {
             Values::List(list) => list.get(code).encode(out),
+            Values::Hex(texts) => {
+                out.push(tag::STR);
+                put_count(out, texts.text_len());
+                texts.append(code, out);
+            }
             Values::Templates(builder, text) => {
                 text.clear();
                 builder.append(code, text);

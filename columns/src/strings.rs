@@ -18,7 +18,7 @@ pub(crate) fn put(writer: &mut Writer, strings: &[&[u8]]) {
 
 /// The description of an encoded list.
 pub(crate) struct StoredStrings {
-    lengths: Numbers,
+    pub(crate) lengths: Numbers,
     bytes: Part,
 }
 

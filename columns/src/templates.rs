@@ -192,6 +192,16 @@ impl<'a> Templates<'a> {
         Ok(cached(&stored.codes, || stored.stored_codes.read_codes(self.blocks, self.texts, stored.count))?)
     }
 
+    /// Returns the indexes of the empty texts.
+    pub(crate) fn empty_texts(&self) -> Result<Vec<usize>> {
+        let lengths = self.stored.stored_templates.lengths.read(self.blocks, self.stored.count)?;
+        if !lengths.contains(&0) {
+            return Ok(Vec::new());
+        }
+        let codes = self.codes()?;
+        Ok((0..self.texts).filter(|n| lengths[usize::from(codes[*n])] == 0).collect())
+    }
+
     /// Returns the templates that have a variable of this kind in which `find` finds something. It gets variables
     /// separated by spaces, and returns the position of its first match.
     pub fn with_variable(&self, kind: Variables, find: impl Fn(&[u8]) -> Option<usize>) -> Result<Vec<usize>> {

@@ -12,7 +12,7 @@ use vigil_query::common::{Sited, Sites};
 use vigil_query::{Filter, Matcher, PermittedQuery};
 
 use crate::answer::{Problems, QueryStats};
-use crate::columns::{ColumnPlan, add_posting};
+use crate::columns::{Census, ColumnPlan, add_posting};
 use crate::cursor::Position;
 use crate::gather::Gatherer;
 use crate::order::{Candidate, Content, OrderKey, Place, Tie};
@@ -31,6 +31,8 @@ pub struct Evaluator {
     pub(crate) plan: Plan,
     /// The plan for answering from columns, if possible.
     columns: Option<ColumnPlan>,
+    /// Likewise, for `field_names` and `facets`.
+    census: Option<Census>,
     /// The only event that can match, if the query names one.
     only_event: Option<EventId>,
     pub(crate) class: Class,
@@ -88,6 +90,7 @@ impl Evaluator {
             takes_all: plan.filter == Filter::All,
             steps: Steps::of(&plan.steps),
             columns: ColumnPlan::of(&plan),
+            census: Census::of(&plan),
             only_event: plan.only_event(),
             gatherer,
             plan,

@@ -44,9 +44,11 @@ impl MemoryLog {
         let mut intact: Vec<_> = self.bodies.iter().filter_map(|(at, body)| Some((*at, body.as_deref()?))).collect();
         intact.sort_by_key(|(at, _)| (at.class, at.block));
         let runs = intact.chunk_by(|(a, _), (b, _)| (a.class, a.block.log) == (b.class, b.block.log));
+        // As in a log store, only packs have a summary.
+        let encode = if members > 1 { vigil_columns::encode_summarized } else { vigil_columns::encode };
         let mut packs = BTreeMap::new();
         for bodies in runs.flat_map(|run| run.chunks(members)) {
-            if let Some(pack) = Pack::of(bodies).map(Arc::new) {
+            if let Some(pack) = Pack::of(bodies, encode).map(Arc::new) {
                 packs.extend(bodies.iter().map(|(at, _)| (*at, pack.clone())));
             }
         }
@@ -61,7 +63,7 @@ impl MemoryLog {
 }
 
 impl Pack {
-    fn of(bodies: &[(BodyRef, &Records)]) -> Option<Pack> {
+    fn of(bodies: &[(BodyRef, &Records)], encode: fn(&Records) -> Option<Vec<Vec<u8>>>) -> Option<Pack> {
         let mut all = Records::new();
         let mut members = Vec::new();
         for (at, records) in bodies {
@@ -70,7 +72,7 @@ impl Pack {
             let holes = records.holes().iter().map(|hole| hole.offset).collect();
             members.push(Member { seq: at.block.seq, rows: start..all.live(), holes });
         }
-        Some(Pack { blocks: vigil_columns::encode(&all)?, members })
+        Some(Pack { blocks: encode(&all)?, members })
     }
 }
 

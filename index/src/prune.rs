@@ -49,7 +49,7 @@ impl Prune {
         match filter {
             Filter::All | Filter::Not(_) | Filter::Fields { .. } => Prune::All,
             Filter::And(parts) => Prune::and(parts.iter().map(Prune::of)),
-            Filter::Or(parts) => Prune::or(parts.iter().map(Prune::of)),
+            Filter::Or(parts) => of_alternatives(parts),
             Filter::Field { field: Field::Any, test } => of_any(test),
             Filter::Field { field: Field::Named(name), .. } if name == TIME_FIELD || name == SITE => Prune::All,
             Filter::Field { field: Field::Named(name), test } => match Reference::of(name) {
@@ -103,6 +103,11 @@ impl Prune {
         single_or(kept, Prune::Nothing, Prune::Or)
     }
 
+    /// Returns the conditions that must all hold.
+    fn conditions(&self) -> &[Prune] {
+        if let Prune::And(parts) = self { parts } else { std::slice::from_ref(self) }
+    }
+
     fn short(term: ShortTerm) -> Prune {
         Prune::Term(term.bytes().to_vec())
     }
@@ -130,6 +135,16 @@ fn single_or(mut parts: Vec<Prune>, none: Prune, many: fn(Vec<Prune>) -> Prune) 
         1 => parts.remove(0),
         _ => many(parts),
     }
+}
+
+/// Leaves out alternatives that only narrow the last one. A line filter of LogQL tests each field for the message and
+/// then any field, which would scan the dictionary for each.
+fn of_alternatives(filters: &[Filter]) -> Prune {
+    let Some((last, others)) = filters.split_last() else { return Prune::Nothing };
+    let last = Prune::of(last);
+    let narrows_last = |prune: &Prune| last.conditions().iter().all(|part| prune.conditions().contains(part));
+    let others: Vec<Prune> = others.iter().map(Prune::of).filter(|prune| !narrows_last(prune)).collect();
+    Prune::or(others.into_iter().chain([last]))
 }
 
 fn of_any(test: &FieldTest) -> Prune {

@@ -24,7 +24,7 @@ pub const STREAM: &str = "_stream";
 /// The column of the stream's hash.
 pub const STREAM_ID: &str = "_stream_id";
 /// A copy of `_time`, which `field_names` would leave out.
-const TIME_COPY: &str = "__time";
+pub const TIME_COPY: &str = "__time";
 
 /// A pipe that only LogsQL has.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -244,7 +244,8 @@ fn expanded_stats(mut stats: Stats) -> Vec<Pipe> {
     packs.into_iter().chain([Pipe::Stats(stats)]).chain(renames).collect()
 }
 
-fn time_copy() -> Pipe {
+/// Returns the step that precedes `field_names`.
+pub fn time_copy() -> Pipe {
     Pipe::Copy(vec![(TIME_FIELD.to_owned(), TIME_COPY.to_owned())])
 }
 

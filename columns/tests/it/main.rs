@@ -1,7 +1,7 @@
 //! Tests that records come back from columns exactly, and that arbitrary blocks are refused without a panic.
 
 use proptest::prelude::*;
-use vigil_columns::{ColumnError, Columns, Member, encode};
+use vigil_columns::{ColumnError, Columns, Member, encode, encode_summarized};
 use vigil_model::limits::{BODY_BYTES_MAX, PACK_BYTES_MAX, RECORD_FIELDS_MAX};
 use vigil_model::{List, RecordBuilder, Records, Timestamp, Value};
 
@@ -69,14 +69,24 @@ fn records() -> impl Strategy<Value = Records> {
 }
 
 fn open(records: &Records) -> Columns {
-    Columns::open(Box::new(encode(records).expect("the records are valid")), records.bytes().len())
+    Columns::open(Box::new(encode_summarized(records).expect("the records are valid")), records.bytes().len())
         .expect("the records are valid")
 }
 
 fn read_all(blocks: Vec<Vec<u8>>) -> Result<Records, ColumnError> {
     let columns = Columns::open(Box::new(blocks), BODY_BYTES_MAX)?;
+    summary(&columns)?;
     columns.all().try_for_each(|column| column.list().map(drop))?;
     columns.records(0..columns.rows())
+}
+
+/// Describes everything that a summary can answer.
+fn summary(columns: &Columns) -> Result<Vec<String>, ColumnError> {
+    let mut facts = vec![format!("{:?}", columns.time_span()?)];
+    for column in columns.all() {
+        facts.push(format!("{:?}", (column.filled()?, column.counts()?, column.bounds()?, column.text_bytes()?)));
+    }
+    Ok(facts)
 }
 
 fn build(count: usize, mut fill: impl FnMut(usize, &mut RecordBuilder)) -> Records {
@@ -119,8 +129,14 @@ proptest! {
     }
 
     #[test]
+    fn the_summary_agrees_with_the_decoded_columns(records in records()) {
+        let plain = Columns::open(Box::new(encode(&records).expect("the records are valid")), BODY_BYTES_MAX)?;
+        prop_assert_eq!(summary(&open(&records))?, summary(&plain)?);
+    }
+
+    #[test]
     fn changed_blocks_are_refused_or_read_without_a_panic(records in records(), changes in prop::collection::vec(any::<(bool, usize, usize, u8)>(), 40)) {
-        let blocks = encode(&records).expect("the records are valid");
+        let blocks = encode_summarized(&records).expect("the records are valid");
         for (in_directory, block, at, byte) in changes {
             let mut changed = blocks.clone();
             let block = &mut changed[if in_directory { 0 } else { block % blocks.len() }];
@@ -167,6 +183,24 @@ fn a_column_is_read_without_the_others() {
         columns.named("message").next().expect("the records are valid").templates().expect("the records are valid");
     assert_eq!(message.distinct().expect("the records are valid").joined(), "request 0 of 1 took a very long time");
     assert!(columns.bytes_loaded() < 500, "{}", columns.bytes_loaded());
+}
+
+#[test]
+fn the_summary_and_labels_need_only_the_directory() {
+    let records = build(1_000, |n, builder| {
+        builder.push("host", Value::Str(["a", "b", "a", ""][n % 4]));
+        builder.push("took", Value::Int(n as i64 * 7 % 1_000 - 5));
+    });
+    let mut blocks = encode_summarized(&records).expect("the records are valid");
+    blocks[1..].fill(Vec::new());
+    let columns = Columns::open(Box::new(blocks), BODY_BYTES_MAX).expect("the directory is intact");
+    let [host, took] = ["host", "took"].map(|name| columns.named(name).next().expect(name));
+    assert!(host.codes().is_err() && took.list().is_err());
+    assert_eq!(host.list().map(|list| list.get(1)), Ok(Value::Str("b")));
+    assert_eq!(host.counts(), Ok(&[500, 250, 250][..]));
+    assert_eq!(host.filled(), Ok(750));
+    assert_eq!(took.bounds(), Ok(Some((Value::Int(-5), Value::Int(994)))));
+    assert_eq!(columns.time_span(), Ok(Some((0, 999))));
 }
 
 #[test]

@@ -1,11 +1,12 @@
 //! The values of one field in all rows, whichever columns they come from.
 
-use vigil_columns::{ColumnError, Columns};
+use vigil_columns::{Column, ColumnError, Columns};
 use vigil_model::Value;
-use vigil_model::common::CommonField;
+use vigil_model::common::{CommonField, Reading};
+use vigil_query::RowSet;
 use vigil_query::common::{Reference, SITE};
 
-use super::ColumnBatch;
+use super::{ColumnBatch, rows};
 use crate::value::Cell;
 
 /// The code of a row without the field.
@@ -19,7 +20,69 @@ pub(super) struct Field<'a> {
     pub(super) values: Vec<Option<Value<'a>>>,
 }
 
+/// The value that a field has in every row, or `None` if no row has the field.
+#[derive(Clone, Copy)]
+pub(super) struct Constant<'a>(pub(super) Option<Value<'a>>);
+
+/// Iterates over the columns that may provide a stored or a common field, best first.
+pub(super) fn sources<'a>(name: &'a str, columns: &'a Columns) -> impl Iterator<Item = (Column<'a>, Reading)> {
+    let (stored, candidates) = match Reference::of(name) {
+        Reference::Stored(name) => (Some((name, Reading::Any)), &[][..]),
+        Reference::Common(field) => (None, field.candidates()),
+    };
+    let names = stored.into_iter().chain(candidates.iter().map(|candidate| (candidate.name, candidate.reading)));
+    names.flat_map(|(name, reading)| columns.named(name).map(move |column| (column, reading)))
+}
+
 impl<'a> Field<'a> {
+    /// Returns the field's value if the directory shows that it is the same in all rows.
+    pub(super) fn constant(name: &'a str, batch: &ColumnBatch<'a>) -> Result<Option<Constant<'a>>, ColumnError> {
+        if Reference::of(name) == Reference::Stored(SITE) {
+            return Ok(Some(Constant(batch.site.map(Value::Str))));
+        }
+        for (column, reading) in sources(name, batch.columns) {
+            if column.entries() > 1 || !column.is_in_every_row() {
+                return Ok(None);
+            }
+            if let Some(value) = reading.read(column.list()?.get(0)) {
+                return Ok(Some(Constant(Some(value))));
+            }
+        }
+        Ok(Some(Constant(None)))
+    }
+
+    /// Returns the field's values in the `selected` rows, each with its number of rows. A value may repeat.
+    pub(super) fn counts(
+        name: &'a str,
+        batch: &ColumnBatch<'a>,
+        selected: &RowSet,
+    ) -> Result<Vec<(Option<Value<'a>>, u64)>, ColumnError> {
+        let mut uncounted = selected.len() as u64;
+        if Reference::of(name) == Reference::Stored(SITE) {
+            return Ok(vec![(batch.site.map(Value::Str), uncounted)]);
+        }
+        let mut counts = Vec::new();
+        let mut left = selected.clone();
+        let mut previous = None;
+        for (column, reading) in sources(name, batch.columns) {
+            // Only a further column needs to know which rows are left.
+            if let Some((column, reading)) = previous.replace((column, reading)) {
+                left.subtract(&rows::yielding(column, reading, &left)?);
+            }
+            for (value, rows) in rows::count_values(column, &left)? {
+                if let Some(value) = reading.read(value) {
+                    counts.push((Some(value), rows));
+                    uncounted = uncounted.saturating_sub(rows);
+                }
+            }
+            if uncounted == 0 {
+                return Ok(counts);
+            }
+        }
+        counts.push((None, uncounted));
+        Ok(counts)
+    }
+
     pub(super) fn read(name: &'a str, batch: &ColumnBatch<'a>) -> Result<Field<'a>, ColumnError> {
         let mut field = Field { codes: vec![MISSING; batch.columns.rows()], values: vec![None] };
         match Reference::of(name) {
@@ -27,10 +90,25 @@ impl<'a> Field<'a> {
                 field.values.push(batch.site.map(Value::Str));
                 field.codes.fill(1);
             }
+            _ if field.fill_from_one_column(name, batch.columns)? => {}
             Reference::Stored(name) => field.fill_stored(name, batch.columns)?,
             Reference::Common(common) => field.fill_common(common, batch.columns)?,
         }
         Ok(field)
+    }
+
+    /// Takes all values from the best column if it yields one for every row, as is usual. Returns whether it did.
+    fn fill_from_one_column(&mut self, name: &'a str, columns: &'a Columns) -> Result<bool, ColumnError> {
+        let best = sources(name, columns).next().filter(|(column, _)| column.is_in_every_row());
+        let Some((column, reading)) = best else { return Ok(false) };
+        let list = column.list()?;
+        self.values.extend((0..column.entries()).map(|n| reading.read(list.get(n))));
+        if self.values[1..].iter().any(Option::is_none) {
+            self.values.truncate(1);
+            return Ok(false);
+        }
+        self.codes.iter_mut().zip(column.codes()?).for_each(|(code, entry)| *code = entry + 1);
+        Ok(true)
     }
 
     fn fill_stored(&mut self, name: &'a str, columns: &'a Columns) -> Result<(), ColumnError> {
@@ -85,6 +163,11 @@ impl<'a> Field<'a> {
 
     #[inline]
     pub(super) fn cell(&self, row: usize) -> Option<Cell<'a>> {
-        self.values[usize::from(self.codes[row])].map(Cell::Model)
+        self.value(row).map(Cell::Model)
+    }
+
+    #[inline]
+    pub(super) fn value(&self, row: usize) -> Option<Value<'a>> {
+        self.values[usize::from(self.codes[row])]
     }
 }

@@ -4,13 +4,16 @@
 //! from dictionary codes ([`aggregate`]). For everything else the evaluator rebuilds the selected rows as records.
 
 mod aggregate;
+mod census;
 mod field;
 mod group;
 mod plan;
+mod rows;
 mod select;
 mod sink;
 mod templates;
 
 pub(crate) use aggregate::{add_columns, add_posting};
+pub(crate) use census::Census;
 pub(crate) use plan::ColumnPlan;
 pub(crate) use select::ColumnBatch;

@@ -2,14 +2,14 @@
 
 use vigil_columns::{Column, ColumnError, Columns, Kind, List, Texts};
 use vigil_model::colours::may_be_coloured;
-use vigil_model::common::{CommonField, Reading};
+use vigil_model::common::Reading;
 use vigil_model::{Record, Timestamp, Value};
 use vigil_query::common::{Reference, SITE, Sited};
 use vigil_query::stream::STREAM_FIELDS;
 use vigil_query::{Batch, RequiredText, RowSet, ValueTest};
 
-use super::field::Field;
-use super::templates;
+use super::field::sources;
+use super::{rows, templates};
 use crate::Supervisor;
 
 /// With more required texts, testing each value is faster than one search for each text.
@@ -24,53 +24,72 @@ pub(crate) struct ColumnBatch<'a> {
 }
 
 impl ColumnBatch<'_> {
-    fn stored(&self, name: &str, test: ValueTest<'_>, within: &RowSet) -> Result<RowSet, ColumnError> {
-        let mut matched = any_of(self.columns.named(name), test, within, self.supervisor)?;
-        if test.holds(None) {
-            let mut present = within.cleared();
-            for column in self.columns.named(name) {
-                column.rows()?.iter().for_each(|row| present.insert_if(usize::from(*row), true));
-            }
-            let mut missing = within.clone();
-            missing.subtract(&present);
-            matched.unite(&missing);
-        }
-        Ok(matched)
-    }
-
-    /// Searches each candidate of a common field for a text, so that templates need not be rebuilt. The worst comes
-    /// first, and each better one overrules it in the rows for which it has a value.
-    fn search_candidates(
+    /// Tests, in each row, the first of the columns that yields a value. Later columns are read only if rows are left.
+    fn first_of<'c>(
         &self,
-        field: CommonField,
+        columns: impl Iterator<Item = (Column<'c>, Reading)>,
         test: ValueTest<'_>,
         within: &RowSet,
     ) -> Result<RowSet, ColumnError> {
         let mut matched = within.cleared();
-        for candidate in field.candidates().iter().rev().filter(|candidate| candidate.reading == Reading::NotEmpty) {
-            for column in self.columns.named(candidate.name) {
-                let hits = any_of([column].into_iter(), test, within, self.supervisor)?;
-                matched.subtract(&hits);
-                matched.subtract(&rows_with_value(column, &matched)?);
-                matched.unite(&hits);
+        let mut left = within.clone();
+        for (column, reading) in columns {
+            let decided = rows::yielding(column, reading, &left)?;
+            matched.unite(&match reading {
+                _ if decided.is_empty() => continue,
+                Reading::Any | Reading::NotEmpty => self.search(column, test, &decided)?,
+                _ => self.test_readings(column, reading, test, &decided)?,
+            });
+            left.subtract(&decided);
+            if left.is_empty() {
+                break;
             }
+        }
+        if test.holds(None) {
+            matched.unite(&left);
         }
         Ok(matched)
     }
 
-    /// Tests each distinct value of a field once.
-    fn test_values(&self, name: &str, test: ValueTest<'_>, within: &RowSet) -> Result<RowSet, ColumnError> {
-        let field = Field::read(name, self)?;
-        let holds = |n: usize| !self.supervisor.is_stopped() && test.holds(field.values[n]);
-        let mut matched = RowSet::all(field.values.len()).filtered(holds).look_up(&field.codes);
-        matched.intersect(within);
-        Ok(matched)
+    /// Tests what each entry of a column yields, such as the name of a level.
+    fn test_readings(
+        &self,
+        column: Column<'_>,
+        reading: Reading,
+        test: ValueTest<'_>,
+        within: &RowSet,
+    ) -> Result<RowSet, ColumnError> {
+        let list = column.list()?;
+        let holds = |n: usize| !self.supervisor.is_stopped() && test.holds(reading.read(list.get(n)));
+        rows::with_entries(column, &RowSet::all(column.entries()).filtered(holds), within)
     }
 
-    /// Whether the columns have a common field under another name than its own.
-    fn has_other_names(&self, field: CommonField) -> bool {
-        let mut others = field.candidates().iter().filter(|candidate| candidate.name != field.name());
-        others.any(|candidate| self.columns.named(candidate.name).next().is_some())
+    /// Returns the rows `within` that have a matching value in one of the columns.
+    fn any_of<'c>(
+        &self,
+        columns: impl Iterator<Item = Column<'c>>,
+        test: ValueTest<'_>,
+        within: &RowSet,
+    ) -> Result<RowSet, ColumnError> {
+        let mut left = within.clone();
+        for column in columns {
+            if left.is_empty() || self.supervisor.is_stopped() {
+                break;
+            }
+            left.subtract(&self.search(column, test, &left)?);
+        }
+        Ok(within.without(&left))
+    }
+
+    /// Returns the rows `within` that have a matching value in the column.
+    fn search(&self, column: Column<'_>, test: ValueTest<'_>, within: &RowSet) -> Result<RowSet, ColumnError> {
+        if test.is_about_presence() {
+            let filled = rows::filled(column, within)?;
+            return Ok(if test.holds(None) { rows::present(column, within)?.without(&filled) } else { filled });
+        }
+        let required = test.required();
+        let search = Search { column, test, required: required.as_deref(), within, supervisor: self.supervisor };
+        rows::with_entries(column, &search.matching_entries()?, within)
     }
 }
 
@@ -79,16 +98,15 @@ impl Batch for ColumnBatch<'_> {
 
     fn named(&self, name: &str, test: ValueTest<'_>, within: &RowSet) -> Result<RowSet, ColumnError> {
         match Reference::of(name) {
-            Reference::Stored(SITE) | Reference::Common(CommonField::Level) => self.test_values(name, test, within),
-            Reference::Stored(name) => self.stored(name, test, within),
-            Reference::Common(field) if !self.has_other_names(field) => self.stored(field.name(), test, within),
-            Reference::Common(field) if test.required().is_some() => self.search_candidates(field, test, within),
-            Reference::Common(_) => self.test_values(name, test, within),
+            Reference::Stored(SITE) if test.holds(self.site.map(Value::Str)) => Ok(within.clone()),
+            Reference::Stored(SITE) => Ok(within.cleared()),
+            Reference::Stored(name) if !test.holds(None) => self.any_of(self.columns.named(name), test, within),
+            _ => self.first_of(sources(name, self.columns), test, within),
         }
     }
 
     fn any(&self, test: ValueTest<'_>, within: &RowSet) -> Result<RowSet, ColumnError> {
-        any_of(self.columns.all().filter(|column| column.name() != STREAM_FIELDS), test, within, self.supervisor)
+        self.any_of(self.columns.all().filter(|column| column.name() != STREAM_FIELDS), test, within)
     }
 
     fn time(&self, test: ValueTest<'_>, within: &RowSet) -> Result<RowSet, ColumnError> {
@@ -111,19 +129,6 @@ impl Batch for ColumnBatch<'_> {
     }
 }
 
-/// Returns the rows `within` whose value in the column is not empty.
-fn rows_with_value(column: Column<'_>, within: &RowSet) -> Result<RowSet, ColumnError> {
-    let mut found = within.cleared();
-    if within.is_empty() {
-        return Ok(found);
-    }
-    for (n, row) in column.rows()?.iter().enumerate().filter(|(_, row)| within.contains(usize::from(**row))) {
-        let value = column.list()?.get(usize::from(column.codes()?[n]));
-        found.insert_if(usize::from(*row), Reading::NotEmpty.read(value).is_some());
-    }
-    Ok(found)
-}
-
 /// Returns the texts with terminal colours, which may interrupt any text that a test requires.
 pub(super) fn coloured(texts: &Texts) -> RowSet {
     if !may_be_coloured(texts.joined().as_bytes()) {
@@ -132,28 +137,16 @@ pub(super) fn coloured(texts: &Texts) -> RowSet {
     RowSet::all(texts.len()).filtered(|n| may_be_coloured(texts.get(n).as_bytes()))
 }
 
-/// Returns the rows `within` that have a matching value in one of the columns.
-fn any_of<'a>(
-    columns: impl Iterator<Item = Column<'a>>,
-    test: ValueTest<'_>,
-    within: &RowSet,
-    supervisor: &Supervisor,
-) -> Result<RowSet, ColumnError> {
-    let required = test.required();
-    let mut matched = within.cleared();
-    for column in columns.take_while(|_| !supervisor.is_stopped()) {
-        let search = Search { column, test, required: required.as_deref(), within, supervisor };
-        let Some(entries) = search.matching_entries()?.filter(|entries| !entries.is_empty()) else { continue };
-        let values = if column.has_dictionary() { entries.look_up(column.codes()?) } else { entries };
-        if column.is_in_every_row() {
-            matched.unite(&values);
-        } else {
-            let rows = column.rows()?;
-            values.iter().for_each(|n| matched.insert_if(usize::from(rows[n]), true));
-        }
+/// Returns the texts in which `find` finds something. It gets joined texts, and returns the position of its first match.
+pub(super) fn found_in(texts: &Texts, find: impl Fn(&[u8]) -> Option<usize>) -> RowSet {
+    let mut found = RowSet::none(texts.len());
+    let mut from = 0;
+    while let Some(at) = find(&texts.joined().as_bytes()[from..]) {
+        let n = texts.index_at(from + at);
+        found.insert_if(n, true);
+        from = texts.span(n).end;
     }
-    matched.intersect(within);
-    Ok(matched)
+    found
 }
 
 /// One test on one column.
@@ -167,26 +160,37 @@ pub(super) struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Returns the entries of the column's list that match, at least as far as the rows `within` have them. Returns
-    /// `None` if the encoding alone rules out a match.
-    fn matching_entries(&self) -> Result<Option<RowSet>, ColumnError> {
+    /// Returns the entries of the column's list that match, at least as far as the rows `within` have them.
+    fn matching_entries(&self) -> Result<RowSet, ColumnError> {
+        let entries = self.column.entries();
         let may_occur = |text: &RequiredText<'_>| match self.column.kind() {
             Kind::Text => self.column.may_contain(text.text()),
             Kind::Integer | Kind::Float | Kind::Time => text.is_beyond_text(),
             Kind::Other => true,
         };
         if self.required.is_some_and(|required| !required.iter().any(may_occur)) {
-            return Ok(None);
+            return Ok(RowSet::none(entries));
+        }
+        if self.test.is_threshold()
+            && let Some((least, most)) = self.column.bounds()?
+            && self.holds(least) == self.holds(most)
+        {
+            return Ok(if self.holds(least) { RowSet::all(entries) } else { RowSet::none(entries) });
         }
         if let Some(matching) = templates::search(self)? {
-            return Ok(Some(matching));
+            return Ok(matching);
+        }
+        if self.wants_few()
+            && let Some(texts) = self.column.hex_texts()?
+        {
+            return Ok(self.test_rebuilt(&self.wanted(RowSet::all(entries))?, |n, text| texts.append(n, text)));
         }
         let list = self.column.list()?;
         let candidates = match list {
             List::Texts(texts) => self.candidates(texts),
-            _ => RowSet::all(self.column.entries()),
+            _ => RowSet::all(entries),
         };
-        Ok(Some(self.wanted(candidates)?.filtered(|n| self.holds(list.get(n)))))
+        Ok(self.wanted(candidates)?.filtered(|n| self.holds(list.get(n))))
     }
 
     /// Tests one value. A regular expression can take long over a whole column, so the query may stop in between.
@@ -195,27 +199,42 @@ impl Search<'_> {
         !self.supervisor.is_stopped() && self.test.holds(Some(value))
     }
 
+    /// Returns those of the entries whose text matches. `append` rebuilds a text, and is called in ascending order.
+    pub(super) fn test_rebuilt(&self, entries: &RowSet, mut append: impl FnMut(usize, &mut Vec<u8>)) -> RowSet {
+        let mut text = Vec::new();
+        entries.filtered(|n| {
+            text.clear();
+            append(n, &mut text);
+            str::from_utf8(&text).is_ok_and(|text| self.holds(Value::Str(text)))
+        })
+    }
+
+    /// Whether the rows `within` can have only a small share of the entries.
+    fn wants_few(&self) -> bool {
+        2 * self.within.len() < self.column.entries()
+    }
+
     /// Returns the texts that may contain a required text.
-    pub(super) fn candidates(&self, texts: &Texts) -> RowSet {
+    fn candidates(&self, texts: &Texts) -> RowSet {
         let Some(required) = self.required.filter(|required| required.len() <= SEARCHES_MAX) else {
             return RowSet::all(texts.len());
         };
-        let joined = texts.joined().as_bytes();
         let mut candidates = coloured(texts);
-        for text in required {
-            let mut from = 0;
-            while let Some(at) = text.first_candidate(&joined[from..]) {
-                let n = texts.index_at(from + at);
-                candidates.insert_if(n, true);
-                from = texts.span(n).end;
-            }
-        }
+        required.iter().for_each(|text| candidates.unite(&found_in(texts, |bytes| text.first_candidate(bytes))));
         candidates
     }
 
-    /// Leaves out entries that belong to no row `within`, where each row has its own.
-    pub(super) fn wanted(&self, entries: RowSet) -> Result<RowSet, ColumnError> {
-        if self.column.has_dictionary() || entries.is_empty() {
+    /// Leaves out entries that belong to no row `within`, where that is worth finding out.
+    pub(super) fn wanted(&self, mut entries: RowSet) -> Result<RowSet, ColumnError> {
+        if entries.is_empty() || self.column.has_dictionary() && !self.wants_few() {
+            return Ok(entries);
+        }
+        if self.column.has_dictionary() {
+            let counts = rows::count_entries(self.column, self.within)?;
+            return Ok(entries.filtered(|n| counts[n] > 0));
+        }
+        if self.column.is_in_every_row() {
+            entries.intersect(self.within);
             return Ok(entries);
         }
         let rows = self.column.rows()?;

@@ -3,15 +3,16 @@
 //! Every variable has a digit, and is a whole run of word bytes. So a text without digits can overlap a variable only
 //! with a run at its own start or end, and only if it may match there inside a word. Where no variable of a template
 //! contains such a run, the text occurs in a value exactly where it occurs in the template. A text with digits occurs
-//! only where a variable contains them. Only the values of the remaining templates are rebuilt and tested.
+//! only where a variable contains them, and only in
+//! templates that have its skeleton. Only the values of the remaining templates are rebuilt and tested.
 
 use memchr::memchr2_iter;
 use memchr::memmem::Finder;
-use vigil_columns::{ColumnError, Templates, Variables, is_word_byte};
+use vigil_columns::{Column, ColumnError, Templates, Texts, Variables, is_word_byte};
 use vigil_model::Value;
 use vigil_query::{RequiredText, RowSet};
 
-use super::select::{Search, coloured};
+use super::select::{Search, coloured, found_in};
 
 /// Letters that fold to ASCII letters, though variables end at them.
 const FOLD_TO_ASCII: [char; 2] = ['İ', '\u{212a}'];
@@ -22,16 +23,25 @@ const RUNS_MAX: usize = 16;
 pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError> {
     let Some(templates) = search.column.templates() else { return Ok(None) };
     let Some(required) = search.required else { return Ok(None) };
-    let Some(mut unsure) = overlapping_variables(templates, required)? else { return Ok(None) };
     let distinct = templates.distinct()?;
+    let sieve = Sieve::new(search.column, templates, distinct);
+    let conditions: Vec<_> = [required.to_vec()].into_iter().chain(search.test.also_required()).collect();
+    // The templates alone come first: where they decide, no variable is loaded.
+    let mut unsure = RowSet::all(distinct.len());
+    conditions.iter().for_each(|texts| unsure.intersect(&sieve.with_skeleton(texts)));
     let mut sure = unsure.cleared();
-    if !required.iter().all(|text| has_digit(text.text().as_bytes())) {
-        let candidates = search.candidates(distinct);
-        if search.test.is_text_search() && required.iter().all(matches_like_in_template) {
-            sure = candidates.filtered(|n| search.holds(Value::Str(distinct.get(n))));
-            unsure.subtract(&sure);
-        } else {
-            unsure.unite(&candidates);
+    if search.test.is_text_search() && required.iter().all(matches_like_in_template) && sieve.can_narrow(required) {
+        sure = sieve.with_text(required).filtered(|n| search.holds(Value::Str(distinct.get(n))));
+        unsure.subtract(&sure);
+        if !unsure.is_empty() {
+            unsure.intersect(&sieve.overlapping_variables(required)?);
+        }
+    } else {
+        for texts in conditions.iter().filter(|texts| sieve.can_narrow(texts)) {
+            let only_in_variables = unsure.without(&sieve.with_text(texts));
+            if !only_in_variables.is_empty() {
+                unsure.subtract(&only_in_variables.without(&sieve.overlapping_variables(texts)?));
+            }
         }
     }
     // A colour code is partly a variable, so only the rebuilt text tells what it leaves.
@@ -46,12 +56,7 @@ pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError>
     let unsure = search.wanted(entries_of(&unsure)?)?;
     if !unsure.is_empty() {
         let mut builder = templates.builder()?;
-        let mut text = Vec::new();
-        matching.unite(&unsure.filtered(|n| {
-            text.clear();
-            builder.append(n, &mut text);
-            str::from_utf8(&text).is_ok_and(|text| search.holds(Value::Str(text)))
-        }));
+        matching.unite(&search.test_rebuilt(&unsure, |n, text| builder.append(n, text)));
     }
     Ok(Some(matching))
 }
@@ -62,29 +67,77 @@ fn matches_like_in_template(text: &RequiredText<'_>) -> bool {
     text.text().chars().any(char::is_alphabetic) && !has_digit(text.text().as_bytes())
 }
 
-/// Returns the templates in which a required text may overlap a variable, or `None` if that cannot be narrowed down.
-fn overlapping_variables(
-    templates: Templates<'_>,
-    required: &[RequiredText<'_>],
-) -> Result<Option<RowSet>, ColumnError> {
-    let distinct = templates.distinct()?;
-    let runs: Vec<&[u8]> = required.iter().flat_map(runs_in_variables).collect();
-    let folds_to_ascii = || !distinct.joined().is_ascii() && distinct.joined().contains(FOLD_TO_ASCII);
-    if runs.len() > RUNS_MAX || !runs.is_empty() && folds_to_ascii() {
-        return Ok(None);
+/// Finds the templates whose values may contain one of some texts, unless colours interrupt it.
+struct Sieve<'a> {
+    column: Column<'a>,
+    templates: Templates<'a>,
+    distinct: &'a Texts,
+    folds_to_ascii: bool,
+}
+
+impl<'a> Sieve<'a> {
+    fn new(column: Column<'a>, templates: Templates<'a>, distinct: &'a Texts) -> Sieve<'a> {
+        let folds_to_ascii = !distinct.joined().is_ascii() && distinct.joined().contains(FOLD_TO_ASCII);
+        Sieve { column, templates, distinct, folds_to_ascii }
     }
-    let mut overlapping = RowSet::none(distinct.len());
-    for run in runs {
-        let found = if run.iter().all(u8::is_ascii_digit) {
-            let finder = Finder::new(run);
-            let with = |kind| templates.with_variable(kind, |variables| finder.find(variables));
-            [with(Variables::Numeric)?, with(Variables::Mixed)?].concat()
-        } else {
-            templates.with_variable(Variables::Mixed, |variables| find_ignoring_case(variables, run))?
-        };
-        found.into_iter().for_each(|n| overlapping.insert_if(n, true));
+
+    /// Returns the templates that may have the [`skeleton`] of one of the texts.
+    fn with_skeleton(&self, texts: &[RequiredText<'_>]) -> RowSet {
+        let mut found = RowSet::none(self.distinct.len());
+        for text in texts {
+            let skeleton = skeleton(text.text().as_bytes());
+            if skeleton.is_empty() || !text.text().is_ascii() || self.folds_to_ascii {
+                return RowSet::all(self.distinct.len());
+            }
+            found.unite(&found_in(self.distinct, |bytes| find_ignoring_case(bytes, &skeleton)));
+        }
+        found
     }
-    Ok(Some(overlapping))
+
+    /// Returns the templates that may have one of the texts outside their variables.
+    fn with_text(&self, texts: &[RequiredText<'_>]) -> RowSet {
+        let mut found = RowSet::none(self.distinct.len());
+        for text in texts.iter().filter(|text| !has_digit(text.text().as_bytes())) {
+            found.unite(&found_in(self.distinct, |bytes| text.first_candidate(bytes)));
+        }
+        found
+    }
+
+    /// Whether [`Sieve::overlapping_variables`] is correct and worthwhile for these texts.
+    fn can_narrow(&self, texts: &[RequiredText<'_>]) -> bool {
+        let runs = texts.iter().flat_map(runs_in_variables).count();
+        runs == 0 || runs <= RUNS_MAX && !self.folds_to_ascii
+    }
+
+    /// Returns the templates in which one of the texts may overlap a variable.
+    fn overlapping_variables(&self, texts: &[RequiredText<'_>]) -> Result<RowSet, ColumnError> {
+        let mut overlapping = RowSet::none(self.distinct.len());
+        for run in texts.iter().flat_map(runs_in_variables).filter(|run| self.column.variables_may_contain(run)) {
+            let found = if run.iter().all(u8::is_ascii_digit) {
+                let finder = Finder::new(run);
+                let with = |kind| self.templates.with_variable(kind, |variables| finder.find(variables));
+                [with(Variables::Numeric)?, with(Variables::Mixed)?].concat()
+            } else {
+                self.templates.with_variable(Variables::Mixed, |variables| find_ignoring_case(variables, run))?
+            };
+            found.into_iter().for_each(|n| overlapping.insert_if(n, true));
+        }
+        Ok(overlapping)
+    }
+}
+
+/// Returns what a text leaves in the template of a value that contains it: `10.4.7.1` leaves `.0.0.`. The words at its
+/// ends are dropped, because they may be parts of longer ones.
+fn skeleton(text: &[u8]) -> Vec<u8> {
+    let start = text.iter().position(|byte| !is_word_byte(*byte)).unwrap_or(0);
+    let end = text.iter().rposition(|byte| !is_word_byte(*byte)).map_or(0, |last| last + 1);
+    let runs = text[start..end].chunk_by(|a, b| is_word_byte(*a) == is_word_byte(*b));
+    let in_template = runs.flat_map(|run| match run {
+        _ if !has_digit(run) => run,
+        _ if run.iter().all(u8::is_ascii_digit) => b"0",
+        _ => b"1",
+    });
+    in_template.copied().collect()
 }
 
 /// Returns runs of word bytes, of which a variable contains one if the text overlaps it.

@@ -35,6 +35,13 @@ impl Evaluator {
             }
             partial.stats.rows_by_columns += within.len() as u64;
             partial.stats.rows_matched += selected.len() as u64;
+        } else if let Some(census) = self.census.as_ref().filter(|census| census.suits(columns))
+            && let Gathered::Made(gatherer) = &mut partial.gathered
+        {
+            census.add(&batch, &selected, gatherer)?;
+            partial.memory.set(gatherer.held());
+            partial.stats.rows_by_columns += within.len() as u64;
+            partial.stats.rows_matched += selected.len() as u64;
         } else {
             if !selected.is_empty() {
                 rebuilt_bytes = self.add_as_records(columns, members, log, &selected, partial)?;

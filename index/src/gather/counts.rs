@@ -48,6 +48,12 @@ impl Counts {
         Some(number)
     }
 
+    /// Returns the number of a text, if it was added.
+    pub(crate) fn find(&self, text: &str) -> Option<usize> {
+        let is_text = |number| self.text(number as usize) == text;
+        self.lookup.find(hash_of(text.as_bytes()), text.as_bytes(), is_text).map(|number| number as usize)
+    }
+
     fn find_or_make(&mut self, text: &str, budget: &mut Budget) -> Option<usize> {
         let hash = hash_of(text.as_bytes());
         if let Some(number) = self.lookup.find(hash, text.as_bytes(), |number| self.text(number as usize) == text) {

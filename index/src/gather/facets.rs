@@ -49,6 +49,17 @@ impl Facets {
         self.text = text;
     }
 
+    /// Adds a value that a field has in `events` events. [`Facets::add_events`] counts the events themselves.
+    pub(crate) fn add_value(&mut self, name: &str, text: &str, events: u64) {
+        let number = self.names.add(name, events, &mut self.budget);
+        self.add_text(number, text, events);
+    }
+
+    /// Whether a field has turned out to have too many or too long values.
+    pub(crate) fn has_left_out(&self, name: &str) -> bool {
+        self.names.find(name).is_some_and(|number| !self.has_values(number))
+    }
+
     /// Adds events of which only the count matters.
     pub(crate) fn add_events(&mut self, events: u64) {
         self.events = self.events.saturating_add(events);

@@ -1,5 +1,6 @@
 //! Verifies that queries give the same answers over columns as over records.
 
+mod census;
 mod corpus;
 mod damage;
 mod queries;

@@ -9,6 +9,7 @@ use super::RowSet;
 use super::literal::Literal;
 use super::needle::Needle;
 use super::predicate::Test;
+use crate::Bound;
 use crate::common::Sited;
 
 /// With more texts, looking for each costs more than testing all values.
@@ -48,17 +49,40 @@ impl<'a> ValueTest<'a> {
         match self.0 {
             Test::Text(needle) => Some(vec![folded(needle)]),
             Test::Cased(literal) => Some(vec![RequiredText(Search::Cased(literal))]),
-            Test::Regex(_, needles) if !needles.is_empty() => Some(needles.iter().map(folded).collect()),
+            Test::Regex(_, needles, _) if !needles.is_empty() => Some(needles.iter().map(folded).collect()),
             Test::ContainsAny(any) if any.needles().len() <= REQUIRED_TEXTS_MAX => {
                 Some(any.needles().iter().map(folded).collect())
             }
             Test::ContainsAll(needles, _) => longest(needles),
+            Test::Exact(text) | Test::ExactPrefix(text) => Some(vec![RequiredText(Search::Start(text))]),
             Test::Like(like) => Some(vec![folded(like.needle()?)]),
             Test::Some(tests) => {
                 Some(tests.iter().map(|test| ValueTest(test).required()).collect::<Option<Vec<_>>>()?.concat())
             }
             _ => None,
         }
+    }
+
+    /// Returns further lists like that of [`ValueTest::required`].
+    pub fn also_required(&self) -> Vec<Vec<RequiredText<'a>>> {
+        let folded = |needle| RequiredText(Search::Folded(needle));
+        match self.0 {
+            Test::Regex(_, _, others) => others.iter().map(|needles| needles.iter().map(folded).collect()).collect(),
+            Test::ContainsAll(needles, _) => {
+                needles.iter().take(REQUIRED_TEXTS_MAX).map(|needle| vec![folded(needle)]).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Whether it only matters if a value is empty. An empty value then matches just when a missing field does.
+    pub fn is_about_presence(&self) -> bool {
+        matches!(self.0, Test::Exists | Test::Empty)
+    }
+
+    /// Whether the test is a numeric threshold: if it gives two numbers the same answer, it gives it to all between.
+    pub fn is_threshold(&self) -> bool {
+        matches!(self.0, Test::Compare(_, Bound::Number(_) | Bound::Integer(_)))
     }
 
     /// Whether a text that is not a number matches just when it has one of the required texts, at the word boundaries
@@ -80,6 +104,8 @@ pub struct RequiredText<'a>(Search<'a>);
 enum Search<'a> {
     Folded(&'a Needle),
     Cased(&'a Literal),
+    /// The exact start of the value.
+    Start(&'a str),
 }
 
 impl<'a> RequiredText<'a> {
@@ -88,6 +114,7 @@ impl<'a> RequiredText<'a> {
         match self.0 {
             Search::Folded(needle) => needle.folded(),
             Search::Cased(literal) => literal.text(),
+            Search::Start(text) => text,
         }
     }
 
@@ -96,6 +123,7 @@ impl<'a> RequiredText<'a> {
         match self.0 {
             Search::Folded(needle) => needle.word_boundaries(),
             Search::Cased(literal) => literal.word_boundaries(),
+            Search::Start(_) => (true, false),
         }
     }
 
@@ -104,6 +132,7 @@ impl<'a> RequiredText<'a> {
         match self.0 {
             Search::Folded(needle) => needle.is_beyond_text(),
             Search::Cased(literal) => literal.is_beyond_text(),
+            Search::Start(_) => true,
         }
     }
 
@@ -113,6 +142,7 @@ impl<'a> RequiredText<'a> {
         match self.0 {
             Search::Folded(needle) => needle.first_candidate(bytes),
             Search::Cased(literal) => literal.first_candidate(bytes),
+            Search::Start(text) => memchr::memmem::find(bytes, text.as_bytes()),
         }
     }
 }

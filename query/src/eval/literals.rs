@@ -18,7 +18,7 @@ const TEXT_BYTES_MAX: usize = 64;
 const CLASS_CHARS_MAX: usize = 64;
 /// Maximum conditions per regex. Further ones are dropped.
 const CONDITIONS_MAX: usize = 32;
-/// Maximum alternatives of a condition that is used for scanning.
+/// Maximum conditions that are used for scanning, and alternatives of each.
 const SCANNED_MAX: usize = 4;
 
 /// Returns conditions that every match satisfies. Each is a list of non-empty strings, one of which must occur in the
@@ -31,11 +31,19 @@ pub fn required_literals(pattern: &Pattern) -> Vec<Vec<String>> {
     found.required
 }
 
-/// Returns the best condition for scanning, with few and long strings. Empty if there is none.
-pub(super) fn best_literals(pattern: &Pattern) -> Vec<String> {
+/// Returns the best conditions for scanning, with few and long strings. The best comes first.
+pub(super) fn best_literals(pattern: &Pattern) -> Vec<Vec<String>> {
     let few = |texts: Vec<String>| if texts.len() <= SCANNED_MAX { texts } else { vec![common_part(&texts)] };
-    let usable = required_literals(pattern).into_iter().map(few).filter(|texts| shortest(texts) > 1);
-    usable.max_by_key(|texts| (shortest(texts), std::cmp::Reverse(texts.len()))).unwrap_or_default()
+    let mut usable: Vec<_> =
+        required_literals(pattern).into_iter().map(few).filter(|texts| shortest(texts) > 1).collect();
+    usable.sort_by_key(|texts| (shortest(texts), std::cmp::Reverse(texts.len())));
+    usable.into_iter().rev().take(SCANNED_MAX).collect()
+}
+
+/// Returns the text of a regex that is nothing but a text.
+pub(super) fn plain_text(pattern: &Pattern) -> Option<String> {
+    let HirKind::Literal(literal) = pattern.tree().into_kind() else { return None };
+    String::from_utf8(literal.0.into()).ok()
 }
 
 /// Returns the longest string that all texts contain. Every `s` of a case-insensitive regex doubles its alternatives,
@@ -269,7 +277,9 @@ mod tests {
 
     #[test]
     fn many_alternatives_are_scanned_for_by_their_common_part() {
-        let best = |pattern| best_literals(&Pattern::new(pattern).expect("good")).join("|");
+        let best = |pattern| {
+            best_literals(&Pattern::new(pattern).expect("good")).first().map_or(String::new(), |best| best.join("|"))
+        };
         assert_eq!(best("(?i)failed password for (root|admin)"), "failed pa");
         assert_eq!(best("(?i)sessions opened"), " opened");
         assert_eq!(best("(ab|cd|ef|gh|ij)"), "");

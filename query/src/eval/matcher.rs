@@ -101,11 +101,7 @@ impl Node {
 
     /// Each part is evaluated only on the rows that the parts before it have not decided.
     fn select<B: Batch>(&self, batch: &B, within: &RowSet) -> Result<RowSet, B::Error> {
-        let without = |rows: RowSet| {
-            let mut others = within.clone();
-            others.subtract(&rows);
-            others
-        };
+        let without = |rows: RowSet| within.without(&rows);
         match self {
             _ if within.is_empty() => Ok(within.clone()),
             Node::All => Ok(within.clone()),

@@ -8,21 +8,22 @@ use super::any_of::AnyOf;
 use super::compare::{order, satisfies, within};
 use super::like::Like;
 use super::literal::Literal;
-use super::literals::best_literals;
+use super::literals::{best_literals, plain_text};
 use super::needle::Needle;
 use super::sequence::Sequence;
 use super::set::Texts;
 use super::span::{has_length, is_address_in, is_in_day, is_in_week, type_of};
 use super::text::with_text;
-use crate::{Bound, Case, Comparison, FieldTest, Glob, GlobPart, IpRange, Set};
+use crate::{Bound, Case, Comparison, FieldTest, Glob, GlobPart, IpRange, Pattern, Set};
 
 /// A compiled [`FieldTest`].
 #[derive(Clone, Debug)]
 pub(super) enum Test {
     Text(Needle),
     Cased(Literal),
-    /// A regex and literals of which every match contains one. The list is empty if none are known.
-    Regex(regex::Regex, Vec<Needle>),
+    /// A regex and literals of which every match contains one. The list is empty if none are known. Further such
+    /// lists follow, which are less selective.
+    Regex(regex::Regex, Vec<Needle>, Vec<Vec<Needle>>),
     In(Texts),
     ContainsAll(Vec<Needle>, Items),
     ContainsAny(AnyOf),
@@ -79,10 +80,7 @@ impl Test {
             FieldTest::CasedPrefix(text) => Test::Cased(Literal::phrase(text, true)),
             FieldTest::Substring(text, Case::Folded) => Test::Text(Needle::anywhere(text)),
             FieldTest::Substring(text, Case::Exact) => Test::Cased(Literal::anywhere(text)),
-            FieldTest::Regex(pattern) => {
-                let needles = best_literals(pattern).iter().map(|text| Needle::anywhere(text)).collect();
-                Test::Regex(pattern.regex().clone(), needles)
-            }
+            FieldTest::Regex(pattern) => regex(pattern),
             FieldTest::In(set) => Test::In(Texts::new(values(set))),
             FieldTest::ContainsAll(set) => {
                 let values = values(set);
@@ -113,7 +111,7 @@ impl Test {
         match self {
             Test::Text(needle) => needle.may_be_among(bytes),
             Test::Cased(literal) => literal.may_be_among(bytes),
-            Test::Regex(_, needles) => needles.is_empty() || needles.iter().any(|needle| needle.may_be_among(bytes)),
+            Test::Regex(_, needles, _) => needles.is_empty() || needles.iter().any(|needle| needle.may_be_among(bytes)),
             Test::ContainsAll(needles, _) => needles.iter().all(|needle| needle.may_be_among(bytes)),
             Test::ContainsAny(any) => any.may_be_among(bytes),
             Test::Sequence(sequence) => sequence.may_be_among(bytes),
@@ -130,7 +128,7 @@ impl Test {
             Test::Text(needle) => Some(vec![needle.prefilter()?]),
             Test::ContainsAny(any) => any.needles().iter().map(Needle::prefilter).collect(),
             Test::ContainsAll(needles, _) => Some(vec![needles.iter().find_map(Needle::prefilter)?]),
-            Test::Regex(_, needles) if !needles.is_empty() => needles.iter().map(Needle::prefilter).collect(),
+            Test::Regex(_, needles, _) if !needles.is_empty() => needles.iter().map(Needle::prefilter).collect(),
             Test::Some(tests) => {
                 let all: Option<Vec<Vec<&str>>> = tests.iter().map(Test::prefilters).collect();
                 Some(all?.concat())
@@ -191,7 +189,7 @@ impl Test {
         match self {
             Test::Text(needle) => needle.is_in(item),
             Test::Cased(literal) => literal.is_in(item),
-            Test::Regex(regex, _) => with_text(item, |own| !own.is_empty() && regex.is_match(own)),
+            Test::Regex(regex, ..) => with_text(item, |own| !own.is_empty() && regex.is_match(own)),
             Test::ContainsAny(any) => any.is_in(item),
             Test::Sequence(sequence) => is_not_empty(item) && sequence.is_in(item),
             Test::StringRange(low, high) => with_text(item, |own| {
@@ -240,6 +238,17 @@ fn like(glob: &Glob, case: Case) -> Test {
         ([GlobPart::Many, GlobPart::Text(text), GlobPart::Many], Case::Exact) => Test::Cased(Literal::anywhere(text)),
         _ => Test::Like(Like::new(glob, case)),
     }
+}
+
+/// Compiles a regex, as a search for a text if it is no more than that.
+fn regex(pattern: &Pattern) -> Test {
+    if let Some(text) = plain_text(pattern) {
+        return Test::Cased(Literal::anywhere(&text));
+    }
+    let needles = |texts: Vec<String>| texts.iter().map(|text| Needle::anywhere(text)).collect();
+    let mut conditions = best_literals(pattern).into_iter().map(needles);
+    let best = conditions.next().unwrap_or_default();
+    Test::Regex(pattern.regex().clone(), best, conditions.collect())
 }
 
 /// Returns the texts of a set. An unresolved subquery has none.

@@ -26,9 +26,15 @@ impl RowSet {
     pub fn look_up(&self, codes: &[u16]) -> RowSet {
         let mut table = vec![0_u8; 64 * self.words.len()];
         self.iter().for_each(|n| table[n] = 1);
-        let word =
+        let bits =
             |codes: &[u16]| codes.iter().rev().fold(0, |word, code| word << 1 | u64::from(table[usize::from(*code)]));
-        RowSet { words: codes.chunks(64).map(word).collect() }
+        let word = |codes: &[u16; 64]| {
+            // Rows that are clustered by stream have long runs of one code, and this test is vectorised.
+            let is_run = codes.iter().fold(0, |differences, code| differences | (code ^ codes[0])) == 0;
+            if is_run { bits(&codes[..1]).wrapping_neg() } else { bits(codes) }
+        };
+        let (whole, rest) = codes.as_chunks();
+        RowSet { words: whole.iter().map(word).chain(rest.chunks(64).map(bits)).collect() }
     }
 
     /// Returns an empty set for the same batch.
@@ -63,6 +69,21 @@ impl RowSet {
 
     pub fn is_empty(&self) -> bool {
         self.words.iter().all(|word| *word == 0)
+    }
+
+    /// Whether the set has all rows of its batch, which has `rows` rows.
+    pub fn is_all(&self, rows: usize) -> bool {
+        let (whole, rest) = self.words.split_at(rows / 64);
+        let has_rest = rest.iter().all(|word| word.trailing_ones() as usize == rows % 64);
+        has_rest && whole.iter().fold(u64::MAX, |common, word| common & word) == u64::MAX
+    }
+
+    /// Returns the rows that `other` lacks.
+    #[must_use]
+    pub fn without(&self, other: &RowSet) -> RowSet {
+        let mut rest = self.clone();
+        rest.subtract(other);
+        rest
     }
 
     /// Adds the rows of `other`.

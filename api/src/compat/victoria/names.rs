@@ -1,6 +1,6 @@
 //! `{"values":[{"value","hits"}]}`: the response format for lists of names and values.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -51,6 +51,12 @@ pub(super) fn counted(by: impl IntoIterator<Item = String>) -> Pipe {
 /// Returns the event count of each stream.
 pub(super) async fn streams(args: &Args) -> Result<BTreeMap<Labels, u64>, Failure> {
     let fields = stream_labels::label_fields(&args.answer([stream_labels::by_stream_fields()]).await?.answer.rows);
+    streams_by(args, fields).await
+}
+
+/// Like [`streams`], but streams have only those of their labels that are among `fields`.
+pub(super) async fn streams_by(args: &Args, mut fields: BTreeSet<String>) -> Result<BTreeMap<Labels, u64>, Failure> {
+    fields.remove(STREAM_FIELDS);
     let answer = args.answer([counted(fields.into_iter().chain([STREAM_FIELDS.to_owned()]))]).await?;
     let mut streams = BTreeMap::new();
     for row in &answer.answer.rows {

@@ -1,6 +1,6 @@
 //! `/select/logsql/stream_field_values`: lists the values of a stream label.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
@@ -17,7 +17,7 @@ pub(super) async fn stream_field_values(State(app): State<Arc<App>>, request: Re
     let limit = args.limit()?;
     let field = args.needed("field")?;
     let mut counts: BTreeMap<String, u64> = BTreeMap::new();
-    for (labels, hits) in names::streams(&args).await? {
+    for (labels, hits) in names::streams_by(&args, BTreeSet::from([field.clone()])).await? {
         let values = labels.iter().filter(|(name, _)| *name == field);
         values.for_each(|(_, value)| *counts.entry(value.to_owned()).or_default() += hits);
     }

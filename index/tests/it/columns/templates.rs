@@ -25,8 +25,8 @@ const PARTS: [&str; 44] = [
 
 /// Stores the texts, each `repeats` times, in a column that uses templates.
 fn stored(texts: &[String], repeats: usize) -> Layouts {
-    // Templates need this many bytes in all.
-    let filler = "~".repeat(4 * 1024);
+    // Templates need this many bytes in all, and the summary notes the letters only of many variables.
+    let filler = "~".repeat(4 * 1024) + &" 6q".repeat(200);
     let mut records = Records::new();
     let mut builder = RecordBuilder::new();
     for text in texts.iter().chain([&filler]).cycle().take(repeats * (texts.len() + 1)) {
@@ -66,7 +66,8 @@ fn combined(a: &str, b: &str) -> Vec<FieldTest> {
     // More needles than are searched for one by one.
     let among = |count, word: fn(usize) -> String| Set::Values((0..count).map(word).chain(both()).collect());
     let [x, y] = [a, b].map(|text| text.chars().map(|c| format!("\\x{{{:x}}}", u32::from(c))).collect::<String>());
-    let regexes = [format!("(?i){x}"), format!("{x}.*{y}"), format!("{x}|{y}"), format!("{x}[0-9]"), format!("^{x}")];
+    let regexes =
+        [x.clone(), format!("(?i){x}"), format!("{x}.*{y}"), format!("{x}|{y}"), format!("{x}[0-9]"), format!("^{x}")];
     let mut tests = vec![
         FieldTest::ContainsAny(Set::Values(both())),
         FieldTest::ContainsAny(among(9, |n| "none".repeat(n + 1))),
@@ -102,6 +103,7 @@ fn every_part_of_a_difficult_text_is_found_as_in_the_record() {
         "e\u{301}2 1\u{301}e",
         "错误500x日",
         "_1 _ a_",
+        "a/1.22.x3 b/4",
     ] {
         let layouts = stored(&[text.to_owned()], 1);
         let parts = |form: &String| {

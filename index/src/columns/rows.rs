@@ -1,0 +1,97 @@
+//! Translates between the entries of a column's list and the rows that have them, decoding as little as possible.
+
+use std::borrow::Cow;
+
+use vigil_columns::{Column, ColumnError};
+use vigil_model::Value;
+use vigil_model::common::Reading;
+use vigil_query::RowSet;
+
+/// Returns the rows `within` that have the column.
+pub(super) fn present(column: Column<'_>, within: &RowSet) -> Result<RowSet, ColumnError> {
+    if column.is_in_every_row() || within.is_empty() {
+        return Ok(within.clone());
+    }
+    let table = column.table();
+    let shapes = RowSet::all(table.shapes()).filtered(|shape| column.is_in_shape(shape));
+    let mut rows = shapes.look_up(table.shape_of_row()?);
+    rows.intersect(within);
+    Ok(rows)
+}
+
+/// Returns the rows `within` whose value in the column is not empty.
+pub(super) fn filled(column: Column<'_>, within: &RowSet) -> Result<RowSet, ColumnError> {
+    let mut rows = present(column, within)?;
+    if !rows.is_empty() {
+        let mut empty = RowSet::none(column.entries());
+        column.empty_entries()?.into_iter().for_each(|entry| empty.insert_if(entry, true));
+        rows.subtract(&with_entries(column, &empty, within)?);
+    }
+    Ok(rows)
+}
+
+/// Returns the rows `within` in which the column yields a value when it is read in this way.
+pub(super) fn yielding(column: Column<'_>, reading: Reading, within: &RowSet) -> Result<RowSet, ColumnError> {
+    match reading {
+        Reading::Any => present(column, within),
+        Reading::NotEmpty => filled(column, within),
+        _ => {
+            let list = column.list()?;
+            let entries = RowSet::all(column.entries()).filtered(|n| reading.read(list.get(n)).is_some());
+            with_entries(column, &entries, within)
+        }
+    }
+}
+
+/// Returns the number of the rows that [`filled`] returns.
+pub(super) fn count_filled(column: Column<'_>, within: &RowSet) -> Result<usize, ColumnError> {
+    if within.is_all(column.table().rows()) { column.filled() } else { Ok(filled(column, within)?.len()) }
+}
+
+/// Returns the rows `within` that have one of these entries.
+pub(super) fn with_entries(column: Column<'_>, entries: &RowSet, within: &RowSet) -> Result<RowSet, ColumnError> {
+    if entries.is_empty() {
+        return Ok(within.cleared());
+    }
+    if entries.is_all(column.entries()) {
+        return present(column, within);
+    }
+    let mut found = if column.has_dictionary() { entries.look_up(column.codes()?) } else { entries.clone() };
+    if !column.is_in_every_row() {
+        let rows = column.rows()?;
+        let values = std::mem::replace(&mut found, within.cleared());
+        values.iter().for_each(|n| found.insert_if(usize::from(rows[n]), true));
+    }
+    found.intersect(within);
+    Ok(found)
+}
+
+/// Returns the values that rows `within` have in the column, each with its number of rows. A value may repeat.
+pub(super) fn count_values<'a>(column: Column<'a>, within: &RowSet) -> Result<Vec<(Value<'a>, u64)>, ColumnError> {
+    let counts = count_entries(column, within)?;
+    if counts.iter().all(|count| *count == 0) {
+        return Ok(Vec::new());
+    }
+    let list = column.list()?;
+    let used = counts.iter().enumerate().filter(|(_, count)| **count > 0);
+    Ok(used.map(|(entry, count)| (list.get(entry), u64::from(*count))).collect())
+}
+
+/// Returns, for each entry, the number of rows `within` that have it.
+pub(super) fn count_entries<'a>(column: Column<'a>, within: &RowSet) -> Result<Cow<'a, [u16]>, ColumnError> {
+    if within.is_all(column.table().rows()) {
+        return Ok(column.counts()?.into());
+    }
+    let mut counts = vec![0; column.entries()];
+    if let [only] = &mut counts[..] {
+        *only = present(column, within)?.len() as u16;
+    } else if column.is_in_every_row() {
+        let codes = column.codes()?;
+        within.iter().for_each(|row| counts[usize::from(codes[row])] += 1);
+    } else {
+        for (row, code) in column.rows()?.iter().zip(column.codes()?) {
+            counts[usize::from(*code)] += u16::from(within.contains(usize::from(*row)));
+        }
+    }
+    Ok(counts.into())
+}
