@@ -31,6 +31,7 @@ mod read;
 mod strings;
 mod summary;
 mod templates;
+mod variables;
 
 pub use blocks::BlockSource;
 pub use body::{BodyColumns, BodyData, Member};

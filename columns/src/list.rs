@@ -3,7 +3,7 @@
 //! ```text
 //! integer, time: numbers
 //! float:         decimal places, or 255 for IEEE 754 bits │ numbers
-//! text:          0 │ strings, or 1 │ hexadecimal texts (`hex.rs`), or 2 │ templates (`templates.rs`)
+//! text:          0 │ strings, or 1 │ hexadecimal texts (`hex.rs`), or 2 or 3 │ templates (`templates.rs`)
 //! other:         strings, each a tag and a value as in a record
 //! ```
 
@@ -14,11 +14,14 @@ use crate::hex::{self, StoredHex};
 use crate::numbers::{self, Numbers};
 use crate::strings::{self, StoredStrings, Strings, Texts};
 use crate::templates::{self, StoredTemplates, Templates};
+use crate::variables::Layout;
 use crate::{ColumnError, Kind, Result};
 
 const PLAIN: u8 = 0;
 const HEX: u8 = 1;
 const TEMPLATES: u8 = 2;
+/// Only in columns with a summary.
+const TEMPLATES_BY_PLACEHOLDER: u8 = 3;
 const FLOAT_BITS: u8 = 255;
 const POWERS_OF_TEN: [f64; 10] = [1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
 
@@ -59,8 +62,9 @@ fn put_texts(writer: &mut Writer, texts: &[&[u8]]) {
         writer.directory.push(HEX);
         encoded.put(writer);
     } else if templates::suits(texts) {
-        writer.directory.push(TEMPLATES);
-        templates::put(writer, texts);
+        let layout = if writer.summary.is_some() { Layout::ByPlaceholder } else { Layout::ByText };
+        writer.directory.push(if layout == Layout::ByText { TEMPLATES } else { TEMPLATES_BY_PLACEHOLDER });
+        templates::put(writer, texts, layout);
     } else {
         writer.directory.push(PLAIN);
         strings::put(writer, texts);
@@ -91,7 +95,10 @@ impl StoredList {
             Kind::Text => match parser.reader.u8()? {
                 PLAIN => StoredList::Texts(StoredStrings::parse(parser)?),
                 HEX => StoredList::Hex(StoredHex::parse(parser)?),
-                TEMPLATES => StoredList::Templates(Box::new(StoredTemplates::parse(parser, count)?)),
+                TEMPLATES => StoredList::Templates(Box::new(StoredTemplates::parse(parser, count, Layout::ByText)?)),
+                TEMPLATES_BY_PLACEHOLDER => {
+                    StoredList::Templates(Box::new(StoredTemplates::parse(parser, count, Layout::ByPlaceholder)?))
+                }
                 _ => return None,
             },
             Kind::Other => StoredList::Others(StoredStrings::parse(parser)?),

@@ -59,6 +59,11 @@ impl Strings {
         &self.bytes[span(&self.ends, n)]
     }
 
+    /// Returns the position of string `n` in the bytes.
+    pub(crate) fn start(&self, n: usize) -> usize {
+        span(&self.ends, n).start
+    }
+
     #[inline]
     pub(crate) fn push(&mut self, string: &[u8]) {
         self.bytes.extend_from_slice(string);

@@ -8,8 +8,8 @@
 //! ```text
 //! count of templates │ templates: strings │ template of each text: numbers │ numeric variables: part │ others: part
 //! ```
-//! Templates are sorted, so that similar ones are adjacent. Variables are ordered by template, then by text, and each
-//! ends with a space.
+//! Templates are sorted, so that similar ones are adjacent. Variables are ordered by template, and then as their
+//! [`Layout`] says.
 
 use std::cell::OnceCell;
 
@@ -17,14 +17,14 @@ use crate::blocks::{Blocks, Content, Parser, Part, Writer};
 use crate::intern::Interner;
 use crate::numbers::{self, Numbers};
 use crate::strings::{self, StoredStrings, Strings, Texts};
+use crate::variables::{
+    Layout, ONES, SEPARATOR, SHARED, Stretch, append, put_by_placeholder, skip_variables, variable_len,
+};
 use crate::{ColumnError, Result, cached, put_count};
 
 /// Shorter texts, or fewer bytes in all, are as small and as quick to search without templates.
 const AVERAGE_BYTES_MIN: usize = 24;
 const TOTAL_BYTES_MIN: usize = 4 * 1024;
-const SEPARATOR: u8 = b' ';
-/// A word with 1 in each byte.
-const ONES: u64 = u64::MAX / 0xff;
 
 /// Whether a variable can contain this byte.
 #[inline]
@@ -48,7 +48,7 @@ pub(crate) fn suits(texts: &[&[u8]]) -> bool {
 }
 
 /// Writes `texts`. The reader must know their count.
-pub(crate) fn put(writer: &mut Writer, texts: &[&[u8]]) {
+pub(crate) fn put(writer: &mut Writer, texts: &[&[u8]], layout: Layout) {
     let mut interner = Interner::new(texts.len());
     let mut variables: [Strings; 2] = Default::default();
     let mut template = Vec::new();
@@ -62,9 +62,17 @@ pub(crate) fn put(writer: &mut Writer, texts: &[&[u8]]) {
     strings::put(writer, &templates);
     numbers::put_small(writer, codes.iter().copied());
     let order = by_template(&codes, templates.len());
-    for of_texts in &variables {
+    for (of_texts, placeholder) in variables.iter().zip(b"01") {
         let mut ordered = Vec::with_capacity(of_texts.bytes.len());
-        order.iter().for_each(|n| ordered.extend_from_slice(of_texts.get(*n as usize)));
+        if layout == Layout::ByText {
+            order.iter().for_each(|n| ordered.extend_from_slice(of_texts.get(*n as usize)));
+        } else {
+            for (texts, template) in order.chunk_by(|a, b| codes[*a as usize] == codes[*b as usize]).zip(&templates) {
+                let mut starts: Vec<usize> = texts.iter().map(|n| of_texts.start(*n as usize)).collect();
+                let placeholders = template.iter().filter(|byte| *byte == placeholder).count();
+                put_by_placeholder(&of_texts.bytes, &mut starts, placeholders, &mut ordered);
+            }
+        }
         writer.put_part(Content::Text, &ordered);
     }
 }
@@ -88,19 +96,6 @@ fn split(text: &[u8], template: &mut Vec<u8>, variables: &mut [Strings; 2]) {
     }
     template.extend_from_slice(rest);
     variables.iter_mut().for_each(Strings::end_string);
-}
-
-/// Appends `from[..len]`. Most pieces are short, and a copy of fixed size is several times faster than `memcpy`.
-#[inline(always)]
-fn append(out: &mut Vec<u8>, from: &[u8], len: usize) {
-    match from.first_chunk::<16>() {
-        Some(chunk) if len <= 16 => {
-            let end = out.len() + len;
-            out.extend_from_slice(chunk);
-            out.truncate(end);
-        }
-        _ => out.extend_from_slice(&from[..len]),
-    }
 }
 
 /// Returns the position of the first ASCII digit, testing eight bytes at a time.
@@ -150,13 +145,16 @@ pub(crate) struct StoredTemplates {
     templates: OnceCell<Texts>,
     codes: OnceCell<Vec<u16>>,
     placeholders: OnceCell<Placeholders>,
-    /// For each list of variables, where those of each template begin, and then their end.
-    starts: [OnceCell<Vec<u32>>; 2],
+    layout: Layout,
+    /// For each template, how many texts have an earlier one; then the total.
+    texts_before: OnceCell<Vec<usize>>,
+    /// The division of each list of variables.
+    stretches: [OnceCell<Vec<Stretch>>; 2],
 }
 
 impl StoredTemplates {
     /// `texts` is the number of texts.
-    pub(crate) fn parse(parser: &mut Parser<'_>, texts: usize) -> Option<StoredTemplates> {
+    pub(crate) fn parse(parser: &mut Parser<'_>, texts: usize, layout: Layout) -> Option<StoredTemplates> {
         Some(StoredTemplates {
             count: parser.count().filter(|count| *count <= texts)?,
             stored_templates: StoredStrings::parse(parser)?,
@@ -165,7 +163,9 @@ impl StoredTemplates {
             templates: OnceCell::new(),
             codes: OnceCell::new(),
             placeholders: OnceCell::new(),
-            starts: Default::default(),
+            layout,
+            texts_before: OnceCell::new(),
+            stretches: Default::default(),
         })
     }
 }
@@ -202,32 +202,53 @@ impl<'a> Templates<'a> {
         Ok((0..self.texts).filter(|n| lengths[usize::from(codes[*n])] == 0).collect())
     }
 
-    /// Returns the templates that have a variable of this kind in which `find` finds something. It gets variables
-    /// separated by spaces, and returns the position of its first match.
-    pub fn with_variable(&self, kind: Variables, find: impl Fn(&[u8]) -> Option<usize>) -> Result<Vec<usize>> {
+    /// Returns the texts that have one of the `wanted` templates, and a variable of this kind in which `find` finds
+    /// something. It gets variables separated by other bytes, and returns the position of its first match.
+    pub fn with_variable(
+        &self,
+        kind: Variables,
+        wanted: impl Fn(usize) -> bool,
+        find: impl Fn(&[u8]) -> Option<usize>,
+    ) -> Result<Vec<usize>> {
         let variables = self.blocks.part(self.stored.variables[kind as usize])?;
-        let mut found = Vec::new();
-        let mut from = 0;
-        while let Some(at) = find(&variables[from..]) {
-            let starts = self.starts(kind as usize)?;
-            let next = starts.partition_point(|start| *start as usize <= from + at);
-            let Some(end) = starts.get(next) else { break };
-            found.push(next - 1);
-            from = *end as usize;
+        let Some(first) = find(variables) else { return Ok(Vec::new()) };
+        let before = self.texts_before()?;
+        // In the order of the templates.
+        let mut found = vec![false; self.texts];
+        for stretch in self.stretches(kind as usize)? {
+            let code = usize::from(stretch.template);
+            if stretch.bytes.end as usize > first && wanted(code) {
+                stretch.mark(variables, &find, &mut found[before[code]..before[code + 1]]);
+            }
         }
-        Ok(found)
+        let mut next = before.to_vec();
+        let mut texts = Vec::new();
+        for (n, code) in self.codes()?.iter().enumerate() {
+            let place = &mut next[usize::from(*code)];
+            if found[*place] {
+                texts.push(n);
+            }
+            *place += 1;
+        }
+        Ok(texts)
     }
 
     /// Decodes all parts, for rebuilding texts.
     pub fn builder(&self) -> Result<TextBuilder<'a>> {
         let templates = self.distinct()?;
-        let starts = [self.starts(0)?, self.starts(1)?];
-        let cursor = |code: usize| Cursor { next: starts.map(|starts| starts[code]), skipped: 0 };
+        let stretches = [self.stretches(0)?, self.stretches(1)?];
+        let cursor = |code: usize| Cursor {
+            stretches: stretches.map(|all| all.partition_point(|stretch| usize::from(stretch.template) < code)),
+            skipped: 0,
+        };
         Ok(TextBuilder {
             templates,
             codes: self.codes()?,
             placeholders: self.placeholders()?,
             variables: [self.blocks.part(self.stored.variables[0])?, self.blocks.part(self.stored.variables[1])?],
+            layout: self.stored.layout,
+            stretches,
+            next: stretches.map(|all| all.iter().map(|stretch| stretch.bytes.start).collect()),
             cursors: (0..templates.len()).map(cursor).collect(),
             next_text: 0,
         })
@@ -237,22 +258,25 @@ impl<'a> Templates<'a> {
         cached(&self.stored.placeholders, || self.distinct().map(Placeholders::of))
     }
 
-    fn starts(&self, list: usize) -> Result<&'a [u32]> {
-        let find = || {
-            let variables = self.blocks.part(self.stored.variables[list])?;
-            let counts = &self.placeholders()?.counts;
-            let mut texts = vec![0; counts.len()];
-            self.codes()?.iter().for_each(|code| texts[usize::from(*code)] += 1);
-            let mut starts = vec![0];
-            let mut at = 0;
-            for (counts, texts) in counts.iter().zip(texts) {
-                let end = skip_variables(variables, at, counts[list] as usize * texts);
-                at = end.ok_or(ColumnError::Malformed("a template lacks a variable"))?;
-                starts.push(at as u32);
-            }
-            Ok(starts)
+    fn texts_before(&self) -> Result<&'a [usize]> {
+        let count = || {
+            let mut before = vec![0; self.stored.count + 1];
+            self.codes()?.iter().for_each(|code| before[usize::from(*code) + 1] += 1);
+            (0..self.stored.count).for_each(|code| before[code + 1] += before[code]);
+            Ok(before)
         };
-        Ok(cached(&self.stored.starts[list], find)?)
+        Ok(cached(&self.stored.texts_before, count)?)
+    }
+
+    fn stretches(&self, list: usize) -> Result<&'a [Stretch]> {
+        let divide = || {
+            let variables = self.blocks.part(self.stored.variables[list])?;
+            let texts = self.texts_before()?.windows(2).map(|pair| pair[1] - pair[0]);
+            let placeholders = self.placeholders()?.counts.iter().map(|counts| counts[list]);
+            let stretches = Stretch::all(variables, self.stored.layout, texts.zip(placeholders));
+            stretches.ok_or(ColumnError::Malformed("a template lacks a variable"))
+        };
+        Ok(cached(&self.stored.stretches[list], divide)?)
     }
 }
 
@@ -270,6 +294,10 @@ pub struct TextBuilder<'a> {
     codes: &'a [u16],
     placeholders: &'a Placeholders,
     variables: [&'a [u8]; 2],
+    layout: Layout,
+    stretches: [&'a [Stretch]; 2],
+    /// The position of the next variable in each stretch.
+    next: [Vec<u32>; 2],
     /// One for each template.
     cursors: Vec<Cursor>,
     next_text: usize,
@@ -277,9 +305,9 @@ pub struct TextBuilder<'a> {
 
 /// The progress through the variables of one template.
 struct Cursor {
-    /// Position in each list.
-    next: [u32; 2],
-    /// Texts whose variables begin there, but which were not asked for.
+    /// Its first stretch in each list.
+    stretches: [usize; 2],
+    /// Texts whose variables come next, but which were not asked for.
     skipped: u32,
 }
 
@@ -290,64 +318,40 @@ impl TextBuilder<'_> {
         self.codes[self.next_text..n].iter().for_each(|code| self.cursors[usize::from(*code)].skipped += 1);
         self.next_text = n + 1;
         let code = usize::from(self.codes[n]);
-        let cursor = &mut self.cursors[code];
-        let mut next = cursor.next.map(|at| at as usize);
-        let skipped = std::mem::take(&mut cursor.skipped) as usize;
-        if skipped > 0 {
-            for (list, count) in self.placeholders.counts[code].into_iter().enumerate() {
-                let end = skip_variables(self.variables[list], next[list], skipped * count as usize);
-                next[list] = end.expect("the variables were counted");
-            }
+        if self.cursors[code].skipped > 0 {
+            self.catch_up(code);
         }
+        let mut stretches = self.cursors[code].stretches;
+        let is_by_placeholder = self.layout == Layout::ByPlaceholder;
         let joined = self.templates.joined().as_bytes();
         let span = self.templates.span(code);
         let mut at = span.start;
         for placeholder in self.placeholders.of_template(code).iter().map(|at| *at as usize) {
             append(out, &joined[at..], placeholder - at);
             let list = usize::from(joined[placeholder] & 1);
-            let variable = &self.variables[list][next[list]..];
+            let next = &mut self.next[list][stretches[list]];
+            let is_shared = is_by_placeholder && self.variables[list][*next as usize] == SHARED;
+            let variable = &self.variables[list][*next as usize + usize::from(is_shared)..];
             let len = variable_len(variable);
             append(out, variable, len);
-            next[list] += len + 1;
+            *next += if is_shared { 0 } else { len as u32 + 1 };
+            stretches[list] += usize::from(is_by_placeholder);
             at = placeholder + 1;
         }
         append(out, &joined[at..], span.end - at);
-        cursor.next = next.map(|at| at as u32);
     }
-}
 
-/// Returns a word with the high bit set in each byte that is a separator.
-#[inline]
-fn separators(bytes: [u8; 8]) -> u64 {
-    let zeros = u64::from_le_bytes(bytes) ^ (ONES * SEPARATOR as u64);
-    !(((zeros & (ONES * 0x7f)) + ONES * 0x7f) | zeros) & (ONES * 0x80)
-}
-
-/// Returns the length of the first variable. A separator must follow it.
-#[inline]
-fn variable_len(bytes: &[u8]) -> usize {
-    match bytes.first_chunk().map_or(0, |first| separators(*first)) {
-        0 => bytes.iter().take_while(|byte| **byte != SEPARATOR).count(),
-        found => found.trailing_zeros() as usize / 8,
-    }
-}
-
-/// Returns the position after `count` more variables, or `None` if there are too few.
-fn skip_variables(bytes: &[u8], mut at: usize, mut count: usize) -> Option<usize> {
-    const CHUNK: usize = 32;
-    while let Some(chunk) = bytes[at..].first_chunk::<CHUNK>() {
-        let found = usize::from(chunk.iter().map(|byte| u8::from(*byte == SEPARATOR)).fold(0, u8::wrapping_add));
-        if found >= count {
-            break;
+    /// Passes the variables of the skipped texts of a template.
+    fn catch_up(&mut self, code: usize) {
+        let skipped = std::mem::take(&mut self.cursors[code].skipped) as usize;
+        for (list, first) in self.cursors[code].stretches.into_iter().enumerate() {
+            let own = self.stretches[list][first..].iter().take_while(|stretch| usize::from(stretch.template) == code);
+            for (stretch, next) in own.zip(&mut self.next[list][first..]) {
+                let end = skip_variables(self.variables[list], *next as usize, skipped * stretch.per_text as usize);
+                *next = end.expect("the variables were counted") as u32;
+            }
         }
-        at += CHUNK;
-        count -= found;
     }
-    while count > 0 {
-        count -= usize::from(*bytes.get(at)? == SEPARATOR);
-        at += 1;
-    }
-    Some(at)
 }
 
 /// Where the placeholders of each template are.

@@ -4,7 +4,7 @@
 //! with a run at its own start or end, and only if it may match there inside a word. Where no variable of a template
 //! contains such a run, the text occurs in a value exactly where it occurs in the template. A text with digits occurs
 //! only where a variable contains them, and only in
-//! templates that have its skeleton. Only the values of the remaining templates are rebuilt and tested.
+//! templates that have its skeleton. Only the remaining values are rebuilt and tested.
 
 use memchr::memchr2_iter;
 use memchr::memmem::Finder;
@@ -26,34 +26,21 @@ pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError>
     let distinct = templates.distinct()?;
     let sieve = Sieve::new(search.column, templates, distinct);
     let conditions: Vec<_> = [required.to_vec()].into_iter().chain(search.test.also_required()).collect();
-    // The templates alone come first: where they decide, no variable is loaded.
-    let mut unsure = RowSet::all(distinct.len());
-    conditions.iter().for_each(|texts| unsure.intersect(&sieve.with_skeleton(texts)));
-    let mut sure = unsure.cleared();
-    if search.test.is_text_search() && required.iter().all(matches_like_in_template) && sieve.can_narrow(required) {
-        sure = sieve.with_text(required).filtered(|n| search.holds(Value::Str(distinct.get(n))));
-        unsure.subtract(&sure);
-        if !unsure.is_empty() {
-            unsure.intersect(&sieve.overlapping_variables(required)?);
-        }
-    } else {
-        for texts in conditions.iter().filter(|texts| sieve.can_narrow(texts)) {
-            let only_in_variables = unsure.without(&sieve.with_text(texts));
-            if !only_in_variables.is_empty() {
-                unsure.subtract(&only_in_variables.without(&sieve.overlapping_variables(texts)?));
-            }
-        }
-    }
     // A colour code is partly a variable, so only the rebuilt text tells what it leaves.
     let coloured = coloured(distinct);
-    sure.subtract(&coloured);
-    unsure.unite(&coloured);
-    let entries_of = |which: &RowSet| match which.is_empty() {
-        true => Ok(RowSet::none(search.column.entries())),
-        false => templates.codes().map(|codes| which.look_up(codes)),
-    };
-    let mut matching = entries_of(&sure)?;
-    let unsure = search.wanted(entries_of(&unsure)?)?;
+    let mut possible = RowSet::all(distinct.len()).without(&coloured);
+    conditions.iter().for_each(|texts| possible.intersect(&sieve.with_skeleton(texts)));
+    let mut sure = possible.cleared();
+    let mut unsure;
+    if search.test.is_text_search() && required.iter().all(matches_like_in_template) && sieve.can_narrow(required) {
+        sure = sieve.with_text(required).without(&coloured).filtered(|n| search.holds(Value::Str(distinct.get(n))));
+        unsure = sieve.overlapping_variables(required, &possible.without(&sure))?;
+    } else {
+        unsure = sieve.fulfilling(&conditions, possible)?;
+    }
+    unsure.unite(&sieve.entries_of(&coloured)?);
+    let mut matching = sieve.entries_of(&sure)?;
+    let unsure = search.wanted(unsure)?;
     if !unsure.is_empty() {
         let mut builder = templates.builder()?;
         matching.unite(&search.test_rebuilt(&unsure, |n, text| builder.append(n, text)));
@@ -67,7 +54,7 @@ fn matches_like_in_template(text: &RequiredText<'_>) -> bool {
     text.text().chars().any(char::is_alphabetic) && !has_digit(text.text().as_bytes())
 }
 
-/// Finds the templates whose values may contain one of some texts, unless colours interrupt it.
+/// Finds the templates and the values that may contain one of some texts, unless colours interrupt it.
 struct Sieve<'a> {
     column: Column<'a>,
     templates: Templates<'a>,
@@ -109,20 +96,56 @@ impl<'a> Sieve<'a> {
         runs == 0 || runs <= RUNS_MAX && !self.folds_to_ascii
     }
 
-    /// Returns the templates in which one of the texts may overlap a variable.
-    fn overlapping_variables(&self, texts: &[RequiredText<'_>]) -> Result<RowSet, ColumnError> {
-        let mut overlapping = RowSet::none(self.distinct.len());
-        for run in texts.iter().flat_map(runs_in_variables).filter(|run| self.column.variables_may_contain(run)) {
+    /// Returns the entries with the `possible` templates that may contain one text of each condition.
+    fn fulfilling(&self, conditions: &[Vec<RequiredText<'_>>], mut possible: RowSet) -> Result<RowSet, ColumnError> {
+        let usable = conditions.iter().filter(|texts| self.can_narrow(texts));
+        let (in_templates, others): (Vec<_>, Vec<_>) = usable.partition(|texts| self.runs(texts).is_empty());
+        in_templates.into_iter().for_each(|texts| possible.intersect(&self.with_text(texts)));
+        let mut entries = self.entries_of(&possible)?;
+        for texts in others {
+            // Nearly every value has a given digit somewhere.
+            if entries.is_empty() || self.runs(texts).iter().any(|run| matches!(run, [b'0'..=b'9'])) {
+                continue;
+            }
+            let with_text = self.with_text(texts);
+            let mut found = self.overlapping_variables(texts, &possible.without(&with_text))?;
+            found.unite(&self.entries_of(&with_text)?);
+            entries.intersect(&found);
+        }
+        Ok(entries)
+    }
+
+    /// Returns the entries with the `wanted` templates in which one of the texts may overlap a variable.
+    fn overlapping_variables(&self, texts: &[RequiredText<'_>], wanted: &RowSet) -> Result<RowSet, ColumnError> {
+        let mut overlapping = RowSet::none(self.column.entries());
+        if wanted.is_empty() {
+            return Ok(overlapping);
+        }
+        let is_wanted = |template| wanted.contains(template);
+        for run in self.runs(texts) {
             let found = if run.iter().all(u8::is_ascii_digit) {
                 let finder = Finder::new(run);
-                let with = |kind| self.templates.with_variable(kind, |variables| finder.find(variables));
+                let with = |kind| self.templates.with_variable(kind, is_wanted, |variables| finder.find(variables));
                 [with(Variables::Numeric)?, with(Variables::Mixed)?].concat()
             } else {
-                self.templates.with_variable(Variables::Mixed, |variables| find_ignoring_case(variables, run))?
+                self.templates
+                    .with_variable(Variables::Mixed, is_wanted, |variables| find_ignoring_case(variables, run))?
             };
             found.into_iter().for_each(|n| overlapping.insert_if(n, true));
         }
         Ok(overlapping)
+    }
+
+    /// Returns the [`runs_in_variables`] of the texts that the summary does not rule out.
+    fn runs<'t>(&self, texts: &[RequiredText<'t>]) -> Vec<&'t [u8]> {
+        texts.iter().flat_map(runs_in_variables).filter(|run| self.column.variables_may_contain(run)).collect()
+    }
+
+    fn entries_of(&self, templates: &RowSet) -> Result<RowSet, ColumnError> {
+        if templates.is_empty() {
+            return Ok(RowSet::none(self.column.entries()));
+        }
+        Ok(templates.look_up(self.templates.codes()?))
     }
 }
 

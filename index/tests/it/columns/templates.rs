@@ -26,7 +26,7 @@ const PARTS: [&str; 44] = [
 /// Stores the texts, each `repeats` times, in a column that uses templates.
 fn stored(texts: &[String], repeats: usize) -> Layouts {
     // Templates need this many bytes in all, and the summary notes the letters only of many variables.
-    let filler = "~".repeat(4 * 1024) + &" 6q".repeat(200);
+    let filler = "~".repeat(4 * 1024) + &"~6q".repeat(200);
     let mut records = Records::new();
     let mut builder = RecordBuilder::new();
     for text in texts.iter().chain([&filler]).cycle().take(repeats * (texts.len() + 1)) {
@@ -135,6 +135,9 @@ proptest! {
         repeats in 1usize..3,
         cuts in prop::array::uniform2((any::<Index>(), any::<Index>(), any::<Index>(), 1usize..9)),
     ) {
+        // Texts that share a template differ in some variables and agree in others.
+        let siblings = |text: &String| [text.clone(), text.replace('1', "86"), text.replace(['3', '5'], "2")];
+        let texts: Vec<String> = texts.iter().flat_map(siblings).collect();
         let layouts = stored(&texts, repeats);
         let cut = |(text, form, from, len): Cut| {
             let source = form.get(&forms(text.get::<String>(&texts))).clone();
