@@ -18,14 +18,12 @@ const VERSION: u8 = 1;
 
 /// The number of empty values. Without this flag there are none.
 const EMPTY: u8 = 1;
-/// The total length of the texts.
-const TEXT_BYTES: u8 = 2;
 /// The least and the greatest number.
-const BOUNDS: u8 = 4;
+const BOUNDS: u8 = 2;
 /// The [`Letters`] of plain texts, or of the mixed variables of templates.
-const LETTERS: u8 = 8;
+const LETTERS: u8 = 4;
 /// A length, then the number of rows of each dictionary entry.
-const COUNTS: u8 = 16;
+const COUNTS: u8 = 8;
 
 /// A column that fewer rows than one in this many have is quick to decode, and there may be hundreds of them.
 const RARE_FROM: usize = 8;
@@ -106,18 +104,14 @@ impl Written<'_> {
             Some(codes) => count_codes(codes.iter().map(|code| *code as usize), self.entries.len()),
             None => vec![1; self.entries.len()],
         };
-        let counted = || self.entries.iter().zip(counts.iter().map(|count| usize::from(*count)));
+        let counted = self.entries.iter().zip(counts.iter().map(|count| usize::from(*count)));
         let is_frequent = RARE_FROM * self.values() >= self.rows;
         let flags = out.len();
         out.push(0);
-        let empty: usize = counted().filter(|(entry, _)| self.is_empty(entry)).map(|(_, count)| count).sum();
+        let empty: usize = counted.filter(|(entry, _)| self.is_empty(entry)).map(|(_, count)| count).sum();
         if empty > 0 {
             out[flags] |= EMPTY;
             put_count(out, empty);
-        }
-        if is_frequent && self.kind == Kind::Text && !self.is_inline() {
-            out[flags] |= TEXT_BYTES;
-            put_count(out, counted().map(|(entry, count)| entry.len() * count).sum());
         }
         if is_frequent && let Some(bounds) = self.bounds() {
             out[flags] |= BOUNDS;
@@ -159,7 +153,6 @@ impl Written<'_> {
 #[derive(Default)]
 pub(crate) struct Facts {
     empty: Option<u16>,
-    text_bytes: Option<u32>,
     /// Floats are given by their bits.
     bounds: Option<(i64, i64)>,
     pub(crate) letters: Option<Letters>,
@@ -173,9 +166,6 @@ impl Facts {
         let mut facts = Facts { empty: Some(0), ..Facts::default() };
         if flags & EMPTY != 0 {
             facts.empty = Some(parser.count().filter(|empty| *empty <= values)? as u16);
-        }
-        if flags & TEXT_BYTES != 0 {
-            facts.text_bytes = Some(parser.count()? as u32);
         }
         if flags & BOUNDS != 0 {
             facts.bounds = Some(read_pair(&mut parser.reader)?);
@@ -267,13 +257,16 @@ impl<'a> Column<'a> {
         Ok(bounds.map(|(least, most)| (value(least), value(most))))
     }
 
-    /// Returns the total length of the texts of all rows, or 0 for another kind of column.
-    pub fn text_bytes(&self) -> Result<u64> {
-        if let Some(bytes) = self.stored.facts.text_bytes {
-            return Ok(u64::from(bytes));
+    /// Returns the length of each entry's text form. With a summary, no template's text is rebuilt for this.
+    pub fn lengths(&self) -> Result<Vec<u32>> {
+        if let Some(templates) = self.templates()
+            && let Some(lengths) = self.locate(templates.lengths())?
+        {
+            return Ok(lengths);
         }
-        let List::Texts(texts) = self.list()? else { return Ok(0) };
-        Ok(self.counts()?.iter().enumerate().map(|(n, count)| texts.span(n).len() as u64 * u64::from(*count)).sum())
+        let list = self.list()?;
+        let length = |value: Value<'_>| value.as_str().map_or_else(|| value.to_string().len(), str::len);
+        Ok((0..self.entries()).map(|n| length(list.get(n)) as u32).collect())
     }
 }
 

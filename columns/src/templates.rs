@@ -6,7 +6,9 @@
 //! boundaries stay as they were. A search for a word without digits therefore reads only the few distinct templates.
 //!
 //! ```text
-//! count of templates │ templates: strings │ template of each text: numbers │ numeric variables: part │ others: part
+//! count of templates │ templates: strings │ template of each text: numbers
+//! │ with a summary: least length for each template: numbers │ further length of each text: numbers
+//! │ numeric variables: part │ others: part
 //! ```
 //! Templates are sorted, so that similar ones are adjacent. Variables are ordered by template, and then as their
 //! [`Layout`] says.
@@ -61,6 +63,9 @@ pub(crate) fn put(writer: &mut Writer, texts: &[&[u8]], layout: Layout) {
     put_count(&mut writer.directory, templates.len());
     strings::put(writer, &templates);
     numbers::put_small(writer, codes.iter().copied());
+    if layout == Layout::ByPlaceholder {
+        put_lengths(writer, texts, &codes, templates.len());
+    }
     let order = by_template(&codes, templates.len());
     for (of_texts, placeholder) in variables.iter().zip(b"01") {
         let mut ordered = Vec::with_capacity(of_texts.bytes.len());
@@ -113,6 +118,15 @@ fn first_digit(bytes: &[u8]) -> Option<usize> {
     rest.iter().position(u8::is_ascii_digit).map(|at| 8 * words.len() + at)
 }
 
+/// Writes the lengths of the texts, which vary little within a template.
+fn put_lengths(writer: &mut Writer, texts: &[&[u8]], codes: &[u32], templates: usize) {
+    let lengths = || texts.iter().zip(codes).map(|(text, code)| (text.len() as u32, *code as usize));
+    let mut least = vec![u32::MAX; templates];
+    lengths().for_each(|(length, code)| least[code] = least[code].min(length));
+    numbers::put_small(writer, least.iter().copied());
+    numbers::put_small(writer, lengths().map(|(length, code)| length - least[code]));
+}
+
 /// Returns the templates in sorted order, and renumbers the codes.
 fn sort_templates<'a>(templates: &'a Strings, codes: &mut [u32]) -> Vec<&'a [u8]> {
     let mut sorted: Vec<(&[u8], usize)> = templates.to_vec().into_iter().zip(0..).collect();
@@ -141,6 +155,8 @@ pub(crate) struct StoredTemplates {
     count: usize,
     stored_templates: StoredStrings,
     stored_codes: Numbers,
+    /// What [`put_lengths`] wrote.
+    lengths: Option<[Numbers; 2]>,
     variables: [Part; 2],
     templates: OnceCell<Texts>,
     codes: OnceCell<Vec<u16>>,
@@ -159,6 +175,10 @@ impl StoredTemplates {
             count: parser.count().filter(|count| *count <= texts)?,
             stored_templates: StoredStrings::parse(parser)?,
             stored_codes: Numbers::parse(parser)?,
+            lengths: match layout {
+                Layout::ByText => None,
+                Layout::ByPlaceholder => Some([Numbers::parse(parser)?, Numbers::parse(parser)?]),
+            },
             variables: [parser.part()?, parser.part()?],
             templates: OnceCell::new(),
             codes: OnceCell::new(),
@@ -190,6 +210,14 @@ impl<'a> Templates<'a> {
     pub fn codes(&self) -> Result<&'a [u16]> {
         let stored = self.stored;
         Ok(cached(&stored.codes, || stored.stored_codes.read_codes(self.blocks, self.texts, stored.count))?)
+    }
+
+    /// Returns the length of each text, if that is stored.
+    pub(crate) fn lengths(&self) -> Result<Option<Vec<u32>>> {
+        let Some([least, further]) = &self.stored.lengths else { return Ok(None) };
+        let least = least.read(self.blocks, self.stored.count)?;
+        let texts = self.codes()?.iter().zip(further.read(self.blocks, self.texts)?);
+        Ok(Some(texts.map(|(code, further)| least[usize::from(*code)].wrapping_add(further) as u32).collect()))
     }
 
     /// Returns the indexes of the empty texts.

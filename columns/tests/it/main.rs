@@ -84,7 +84,7 @@ fn read_all(blocks: Vec<Vec<u8>>) -> Result<Records, ColumnError> {
 fn summary(columns: &Columns) -> Result<Vec<String>, ColumnError> {
     let mut facts = vec![format!("{:?}", columns.time_span()?)];
     for column in columns.all() {
-        facts.push(format!("{:?}", (column.filled()?, column.counts()?, column.bounds()?, column.text_bytes()?)));
+        facts.push(format!("{:?}", (column.filled()?, column.counts()?, column.bounds()?, column.lengths()?)));
     }
     Ok(facts)
 }

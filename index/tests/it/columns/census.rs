@@ -45,7 +45,8 @@ fn census() -> impl Strategy<Value = Query> {
     let facets = (2u64..40, 4u64..200, any::<bool>()).prop_map(|(max_values, max_value_len, keep_const)| {
         Pipe::Facets(Facets { limit: 40, max_values, max_value_len, keep_const })
     });
-    let filter = prop_oneof![Just(Filter::All), Just(Filter::field("app", FieldTest::Empty)), queries::filter()];
+    let filter =
+        prop_oneof![Just(Filter::All), Just(Filter::field("app", FieldTest::Empty)), queries::filter().boxed()];
     (world::range(), filter, prop_oneof![Just(Pipe::FieldNames), facets]).prop_map(|(time, filter, pipe)| Query {
         time,
         filter,
