@@ -20,6 +20,7 @@ pub mod rows;
 pub mod rules;
 mod samples;
 pub mod scrape;
+pub mod span_series;
 pub mod writer;
 
 pub use key::{LabelError, SeriesKey};

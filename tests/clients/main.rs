@@ -11,6 +11,7 @@ mod journal;
 mod logger;
 mod loki;
 mod otel;
+mod otel_traces;
 mod rsyslog;
 mod s3;
 mod syslog_ng;
@@ -62,10 +63,10 @@ pub(crate) fn unpacked(path: &str) -> PathBuf {
 }
 
 /// Runs a Python program of `tests/clients/programs` with the modules that were fetched.
-pub(crate) fn python(name: &str, arguments: &[&str]) {
+pub(crate) fn python(name: &str, arguments: &[&str]) -> Output {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("clients/programs").join(name);
     let mut command = Command::new(clients().join("venv/bin/python"));
-    succeed(command.arg(file).args(arguments), name);
+    succeed(command.arg(file).args(arguments), name)
 }
 
 /// Runs a program to completion, and panics with its output if it fails.

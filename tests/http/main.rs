@@ -29,6 +29,7 @@ mod retention;
 mod settings_file;
 mod source_names;
 mod sources;
+mod spans;
 mod sync_interval;
 mod verified;
 mod web;

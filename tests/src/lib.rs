@@ -8,9 +8,11 @@ mod files;
 mod ports;
 mod process;
 mod promql;
+mod protobuf;
 mod proxy;
 mod receiver;
 pub mod remote_write;
+pub mod spans;
 mod usage;
 
 pub use client::{Answer, Client};

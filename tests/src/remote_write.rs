@@ -2,6 +2,7 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use crate::protobuf::{bytes_field, double_field, integer_field, varint};
 use crate::{Answer, Client};
 
 /// The path of remote write.
@@ -146,26 +147,4 @@ fn owned(labels: &[(&str, &str)]) -> Vec<(String, String)> {
 /// Returns the body of a request.
 pub fn compressed(request: &[u8]) -> Vec<u8> {
     snap::raw::Encoder::new().compress_vec(request).expect("the request is smaller than 4 GiB")
-}
-
-fn varint(mut number: u64) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    while number >= 0x80 {
-        bytes.push(number as u8 | 0x80);
-        number >>= 7;
-    }
-    bytes.push(number as u8);
-    bytes
-}
-
-fn integer_field(field: u64, number: i64) -> Vec<u8> {
-    [varint(field << 3), varint(number.cast_unsigned())].concat()
-}
-
-fn double_field(field: u64, number: f64) -> Vec<u8> {
-    [varint(field << 3 | 1), number.to_le_bytes().to_vec()].concat()
-}
-
-fn bytes_field(field: u64, content: &[u8]) -> Vec<u8> {
-    [&varint(field << 3 | 2), &varint(content.len() as u64), content].concat()
 }

@@ -3,6 +3,7 @@
 
 use serde_json::{Value, json};
 use vigil_tests::remote_write::{Series, now_millis};
+use vigil_tests::spans::Span;
 use vigil_tests::{Cluster, Site};
 
 const BOARD: &str = "/v1/dashboards/board";
@@ -162,4 +163,16 @@ fn a_rule_is_backtested_on_an_old_node() {
         vigil_tests::run(&["rules", "backtest", &file.path().to_string_lossy(), "--json", "--url", &old.node().url]);
     let result: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
     assert_eq!(result["events"], 1, "{output:?}");
+}
+
+#[test]
+fn the_release_stores_spans_and_passes_them_on() {
+    let Some(mut cluster) = mixed_cluster() else { return };
+    cluster.sites[1].stop();
+    let root = Span::root(7, "web", 1_769_860_800);
+    cluster.sites[0].client().export_spans(&[root.child(2, "cart"), root]);
+    cluster.sites[2].wait("it finds the spans", |site| get(site, "/v1/query?q=*&class=traces")["rows"][1].is_object());
+    cluster.sites[0].stop();
+    cluster.sites[1].start();
+    cluster.sites[1].wait("it gets them from the release", |site| site.client().service_edges() == ["web>cart 1"]);
 }

@@ -6,6 +6,7 @@
 pub mod fields;
 mod id;
 mod span;
+pub mod statistics;
 mod trace;
 mod value;
 

@@ -44,6 +44,9 @@ million series. The series are those of collector/fixtures/e2e-output.txt in pro
 change at every scrape, following the curves of rca_data/2022-08-22/metric/*_metric.csv in IntelligentDDS/Nezha, which
 the archive must contain. The benchmark fails if Vigil's answer to a query differs from that of Prometheus.
 
+`traces` sends ten million spans, or --events, as OTLP in protobuf. It repeats the traces of --data, a file with one OTLP
+request in JSON on each line, or generated ones. After a restart it looks up 200 traces, and maps a million spans.
+
 `replicate` takes about three minutes on two cores and measures real nodes on loopback:
 
   join      an empty peer joins a node of 1 M events of 300 bytes: seconds until the first is found,

@@ -12,7 +12,8 @@ Runs coverage-guided fuzzing on the parsers: no input may cause a panic, take lo
 Usage: cargo xtask fuzz [TARGET] [--seconds N]
 
   TARGET        a query language (vql, logql, json), an event format (syslog, cef, …), scrub, a protocol
-                (loki, bulk, datadog, alertmanager, remote_write, otlp_metrics), or archive [default: each of them]
+                (loki, bulk, datadog, alertmanager, remote_write, otlp_metrics, otlp_traces), or archive
+                [default: each of them]
   --seconds N   how long each target runs [default: 60]
 
 Needs cargo-fuzz: cargo install cargo-fuzz

@@ -135,7 +135,7 @@ pub use time::{InvalidTime, read_time};
 pub use tokens::{TokenBackend, TokenOrder, TokenRequest, TokenState, TokenStatus, scope_warning};
 pub use traces::{
     CallStatistics, OperationStatistics, ServiceEdge, ServiceMap, ServiceStatistics, SpanAttributes, SpanEvent,
-    SpanLink, SpanScope, TraceBackend, TraceResponse, TraceSpan,
+    SpanLink, SpanScope, TraceBackend, TraceResponse, TraceSpan, TraceStatus,
 };
 pub use verify::{DamageStatus, VerifyBackend, VerifyRequest, VerifyStatus, WalkState, WalkStatus};
 pub use web::{

@@ -24,7 +24,7 @@ pub struct QueryRequest {
     pub sensitive: bool,
     /// Also fetch data that is only in cold storage.
     pub cold_storage: bool,
-    /// If nothing is found, include possible reasons in the response.
+    /// The rows go to a person: if nothing is found, include possible reasons, and show a repeated span once.
     pub hints: bool,
 }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::open_enum::open_enum;
 use crate::secrets::scrub_secrets;
-use crate::{BackupSchedule, CertificateStatus, ProblemStatus, ScrapeStatus, SeriesStatus, SessionStatus};
+use crate::{BackupSchedule, CertificateStatus, ProblemStatus, ScrapeStatus, SeriesStatus, SessionStatus, TraceStatus};
 
 /// A node's identity and health: the response of `GET /v1/status`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
@@ -58,6 +58,9 @@ pub struct Status {
     /// Series and their index; absent if the node has no metrics.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub series: Option<SeriesStatus>,
+    /// Absent if the node has no spans.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub traces: Option<TraceStatus>,
     /// Resource usage of the process. Older nodes do not report it.
     #[serde(default)]
     pub resources: ResourceStatus,

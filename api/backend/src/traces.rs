@@ -14,6 +14,17 @@ pub trait TraceBackend: Send + Sync {
     fn service_map(&self, spans: PermittedQuery) -> Boxed<'static, Result<ServiceMap, QueryFailure>>;
 }
 
+/// The spans of a node, and the cache of their statistics.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, JsonSchema)]
+pub struct TraceStatus {
+    /// Stored spans, including copies.
+    pub spans: u64,
+    pub cache_bytes: u64,
+    pub cache_limit_bytes: u64,
+    /// An estimate of the limit at which a metric rule reads only new spans.
+    pub cache_needed_bytes: u64,
+}
+
 /// Attribute values by name.
 pub type SpanAttributes = BTreeMap<String, serde_json::Value>;
 

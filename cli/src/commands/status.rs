@@ -59,6 +59,10 @@ fn screen(status: &Status, cluster: Option<&ClusterStatus>, style: &OutputStyle)
         line("series", series(status), if status.is_near_limit() { Paint::Yellow } else { Paint::Plain });
         line("samples", samples(status), Paint::Plain);
     }
+    if let Some(traces) = &status.traces {
+        let cached = size_round(traces.cache_bytes);
+        line("spans", format!("{} stored; {cached} of statistics in memory", count_text(traces.spans)), Paint::Plain);
+    }
     let used = &status.resources;
     if *used != ResourceStatus::default() {
         line("process", process(used), Paint::Plain);

@@ -47,6 +47,8 @@ fn top_level_help_shows_examples_first() {
           promql       Query metrics with PromQL
           cardinality  Show which metrics and labels have the most series
           targets      List the targets whose metrics the node scrapes
+          trace        Show a trace as a waterfall
+          services     Show rate, errors and duration of services, and who calls whom
           alerts       List and manage incidents
           silence      Mute notifications for some incidents for a while
           export       Write rows to a file (Parquet, Excel, CSV, NDJSON), or signed blocks

@@ -5,12 +5,13 @@
 
 use vigil_model::Class;
 use vigil_promql::{LabelMatcher, METRIC_NAME, TextTest, Whole};
-use vigil_query::{BadPattern, Denied, Field, FieldTest, Filter, Permission, Query, Set, TimeRange};
+use vigil_query::{BadPattern, Denied, Field, FieldTest, Filter, Permission, PermittedQuery, Query, Set, TimeRange};
 
 /// The series that a caller may see. It can only be made from a [`Permission`].
 #[derive(Clone, Debug)]
 pub struct SeriesScope {
     matchers: Vec<LabelMatcher>,
+    spans: Option<PermittedQuery>,
 }
 
 /// Why a permission admits no series.
@@ -33,14 +34,15 @@ pub enum ScopeError {
 impl SeriesScope {
     /// Returns the scope of the node's own reads, such as those of rules.
     pub fn unlimited() -> SeriesScope {
-        SeriesScope { matchers: Vec::new() }
+        SeriesScope::of(&Permission::everything()).expect("it has all classes and no filter")
     }
 
     /// Returns the series that a permission admits.
     pub fn of(permission: &Permission) -> Result<SeriesScope, ScopeError> {
         let everything = Query { time: TimeRange::ALL, filter: Filter::All, pipes: Vec::new() };
+        let spans = permission.allow(everything.clone(), Class::Traces).ok();
         let permitted = permission.allow(everything, Class::Metrics)?;
-        let mut scope = SeriesScope { matchers: Vec::new() };
+        let mut scope = SeriesScope { matchers: Vec::new(), spans };
         scope.require(&permitted.query().filter, Outcome::Holds)?;
         Ok(scope)
     }
@@ -48,6 +50,11 @@ impl SeriesScope {
     /// Returns the matchers that every visible series passes.
     pub fn matchers(&self) -> &[LabelMatcher] {
         &self.matchers
+    }
+
+    /// Returns a query for the spans from which series may be computed, unless the caller may see none.
+    pub fn spans(&self) -> Option<&PermittedQuery> {
+        self.spans.as_ref()
     }
 
     /// Whether every series is visible.

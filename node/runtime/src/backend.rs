@@ -38,6 +38,7 @@ use super::search::service::SearchService;
 use super::series::SeriesStore;
 use super::shared::Shared;
 use super::subsystem::Subsystem;
+use super::traces::Traces;
 use super::web::Web;
 
 /// A running node.
@@ -57,6 +58,7 @@ pub(crate) struct LiveNode {
     pub(super) ingest: Ingest,
     pub(super) series: SeriesStore,
     pub(super) promql: Promql,
+    pub(super) traces: Traces,
     pub(super) scraping: Scraping,
     pub(super) metric_rules: Arc<MetricRules>,
     pub(super) search: SearchService,
@@ -147,6 +149,10 @@ impl Backend for LiveNode {
 
     fn metric_rules(&self) -> Option<&dyn vigil_backend::MetricRuleBackend> {
         Some(&*self.metric_rules)
+    }
+
+    fn traces(&self) -> Option<&dyn vigil_backend::TraceBackend> {
+        Some(&self.traces)
     }
 
     fn promql(&self) -> Option<&dyn vigil_backend::PromqlBackend> {

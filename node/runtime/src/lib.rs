@@ -35,6 +35,7 @@ mod started;
 mod subsystem;
 mod subsystems;
 mod threads;
+mod traces;
 mod web;
 
 use std::ops::ControlFlow;

@@ -66,6 +66,9 @@ pub const SCRAPE_WRITES_MAX: usize = 128;
 /// Redirects that one scrape follows.
 pub const SCRAPE_REDIRECTS_MAX: usize = 10;
 
+/// Spans that one VQL query reads in order to find copies. It says which times remain, and the next one continues there.
+pub const SPANS_CHECKED_FOR_COPIES_MAX: usize = 2_000_000;
+
 /// Cached host names of addresses.
 pub const NAMES_KEPT_MAX: usize = 64 * 1024;
 /// Addresses queued for a name lookup; beyond this, an event gets no name.

@@ -56,6 +56,7 @@ use crate::search::service::SearchService;
 use crate::search::unindexed::Unindexed;
 use crate::series::SeriesStore;
 use crate::subsystem::{Foundation, Subsystem};
+use crate::traces::{SpanCache, Traces};
 use crate::web::Web;
 
 /// What only some subsystems need of the opened store and of the engine.
@@ -94,6 +95,7 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let privacy = Privacy::new(foundation, &queries, &parts.erasing, parts.cipher.clone());
     let series = SeriesStore::new(foundation, parts.erasing.erasure_mask.clone(), parts.cipher.clone());
     let promql = Promql::new(series.clone(), queries.clone());
+    let traces = Traces { queries: queries.clone() };
     let document_log = ControlLog::new(foundation);
     let rules = Rules::new(document_log.clone());
 
@@ -134,6 +136,7 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let subsystems: Vec<Box<dyn Subsystem>> = vec![
         Box::new(search.clone()),
         Box::new(series.clone()),
+        Box::new(traces.clone()),
         Box::new(access.clone()),
         Box::new(retention.clone()),
         Box::new(cold_storage),
@@ -169,6 +172,7 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         ingest: Ingest::new(foundation),
         series,
         promql,
+        traces,
         scraping,
         metric_rules,
         search,
@@ -191,6 +195,7 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
 
 fn queries(foundation: &Foundation, parts: &Parts) -> Result<Arc<Queries>, RunError> {
     let Foundation { settings, identity, store, shared, .. } = foundation;
+    let memory = crate::search::queries::memory_budget(&settings.query);
     Ok(Arc::new(Queries {
         pool: Pool::start(settings.query.threads)?,
         store: store.clone(),
@@ -206,7 +211,8 @@ fn queries(foundation: &Foundation, parts: &Parts) -> Result<Arc<Queries>, RunEr
         retention: parts.retention.clone(),
         node: identity.log.node,
         limits: settings.query.clone(),
-        memory: crate::search::queries::memory_budget(&settings.query),
+        span_cache: SpanCache::new(memory.limit()),
+        memory,
         permits: Arc::new(Semaphore::new(settings.query.concurrency)),
         waiting: AtomicUsize::new(0),
         tally: Tally::default(),

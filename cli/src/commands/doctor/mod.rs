@@ -9,6 +9,7 @@ mod remote;
 mod schedules;
 mod series;
 mod tokens;
+mod traces;
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -119,6 +120,7 @@ fn check_running_node(client: &Client, status: &Status) -> Vec<Finding> {
     let mut findings = remote::check(client, &health::without_problems(status));
     findings.extend(health::check(status));
     findings.extend(status.series.as_ref().map(series::check));
+    findings.extend(status.traces.as_ref().map(traces::check));
     findings.extend(peers::check(client));
     findings.extend(tokens::check(client));
     findings.extend(schedules::check(client));

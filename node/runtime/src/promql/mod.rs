@@ -15,6 +15,7 @@ use tokio::sync::oneshot;
 use vigil_backend::{Covered, PromqlBackend, PromqlFailure, QueryFailure, SeriesLimits, SeriesRead};
 use vigil_index::Supervisor;
 use vigil_metrics::query::{ScopedReader, SeriesScope, SeriesSearch, TimeSpan};
+use vigil_metrics::span_series::SpanSeries;
 use vigil_metrics::{Cardinality, Listing, Metadata, SeriesExemplars};
 use vigil_promql::{Answer, Engine, LabelSet, Options, Query, StorageError, Times};
 
@@ -22,11 +23,12 @@ pub(crate) use self::missing::IncompleteMember;
 use self::missing::MissingMembers;
 use self::queue::Queue;
 use crate::limits::PROMQL_STACK_BYTES;
-use crate::os::cpu;
+use crate::os::{clock, cpu};
 use crate::search::pool::NICE;
 use crate::search::queries::Queries;
 use crate::search::query_metrics::QueryTime;
 use crate::series::SeriesStore;
+use crate::traces::Spans;
 
 /// The share of `query.memory` that each sample of a query's limit stands for. It is twice the size of a sample, so the
 /// engine reaches its own limit, and divides the query, before the query is stopped for its memory.
@@ -100,7 +102,9 @@ impl Promql {
             on_own_thread(move || {
                 let _slot = slot;
                 let begun = Instant::now();
-                let outcome = promql.covered(&ScopedReader::new(&store, &scope), members, &supervisor, read);
+                let spans = scope.spans().map(|permitted| Spans::new(&promql.queries, permitted, &supervisor));
+                let of_spans = spans.as_ref().map(|statistics| SpanSeries { statistics, now: clock::now().millis() });
+                let outcome = promql.covered(&ScopedReader::new(&store, &scope, of_spans), members, &supervisor, read);
                 let took = QueryTime { wall: begun.elapsed(), cpu: cpu::of_this_thread() };
                 promql.record(&description, took, outcome.is_ok());
                 outcome

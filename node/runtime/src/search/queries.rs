@@ -30,6 +30,7 @@ use crate::os::{cpu, memory};
 use crate::replication::peer_status::PeerRows;
 use crate::retention::RetentionTracker;
 use crate::shared::Shared;
+use crate::traces::{Copies, SpanCache, Spans};
 
 /// How long a query may wait for a slot before it is refused.
 const TIME_LIMIT: Duration = Duration::from_secs(2);
@@ -64,6 +65,7 @@ pub(crate) struct Queries {
     pub(crate) node: NodeId,
     pub(crate) limits: QuerySettings,
     pub(crate) memory: Arc<QueryMemory>,
+    pub(crate) span_cache: SpanCache,
     /// One permit per running query.
     pub(crate) permits: Arc<Semaphore>,
     /// Number of queries waiting for a permit.
@@ -155,7 +157,15 @@ impl Queries {
         let stop = supervisor.stop_flag();
         let cold = Arc::new(self.cold_storage.fetch_for_query(request.cold_storage, class, &fetched, &stop));
         let frontier = self.shared.machine.lock().frontier;
-        let mut answer = self.on_snapshot(request, &cold, supervisor, |snapshot| snapshot.answer(request))?;
+        // The front ends without hints drop copies themselves, or must find them all, as an erasure does.
+        let copies = match class == Class::Traces && request.hints && !request.sensitive {
+            true => Spans::new(self, &request.permitted, supervisor).copies(request.permitted.query())?,
+            false => Copies::default(),
+        };
+        let source = copies.hidden_in(self.source());
+        let mut answer =
+            self.on_snapshot_of(source, request, &cold, supervisor, |snapshot| snapshot.answer(request))?;
+        answer.hints.extend(copies.hint());
         let Coverage { as_of, mut missing } = self.first_pages.coverage(request, &mut answer, coverage);
         // Last, so that data dropped in the meantime is reported.
         let gaps = &self.retention.gaps;
@@ -174,8 +184,19 @@ impl Queries {
         supervisor: &Supervisor,
         work: impl FnOnce(&Snapshot<'_>) -> T,
     ) -> T {
-        // Taken before the index: events that are no longer hidden are no longer in it.
-        let source = Arc::new(Source { cold: Some(cold.clone()), ..self.source() });
+        self.on_snapshot_of(self.source(), request, cold, supervisor, work)
+    }
+
+    /// `source` is taken before the index: events that are no longer hidden are no longer in it.
+    fn on_snapshot_of<T>(
+        &self,
+        source: Source,
+        request: &QueryRequest,
+        cold: &Arc<FetchedData>,
+        supervisor: &Supervisor,
+        work: impl FnOnce(&Snapshot<'_>) -> T,
+    ) -> T {
+        let source = Arc::new(Source { cold: Some(cold.clone()), ..source });
         let snapshot = self.index.snapshot();
         let buffer_after = source.buffer.after;
         let unindexed = &self.unindexed;

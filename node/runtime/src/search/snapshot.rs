@@ -54,7 +54,17 @@ impl Snapshot<'_> {
     /// Returns the bodies of metrics that may have a matching record within `times`, sorted. A body may have several
     /// postings.
     pub(crate) fn metric_postings(&self, filter: &Filter, times: &TimeRange) -> Result<Vec<Posting>, SourceError> {
-        let mut postings = self.sources.index.postings(&Prune::of(filter), Class::Metrics, times)?;
+        self.postings(Class::Metrics, filter, times)
+    }
+
+    /// Like [`Snapshot::metric_postings`], for the class of this snapshot.
+    pub(crate) fn postings(
+        &self,
+        class: Class,
+        filter: &Filter,
+        times: &TimeRange,
+    ) -> Result<Vec<Posting>, SourceError> {
+        let mut postings = self.sources.index.postings(&Prune::of(filter), class, times)?;
         postings.extend(self.sources.tail.iter().filter(|posting| times.overlaps(posting.first, posting.last)));
         postings.sort_unstable_by_key(|posting| posting.at);
         Ok(postings)

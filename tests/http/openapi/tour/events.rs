@@ -1,6 +1,8 @@
 //! Calls the routes that store, find, prove and erase events.
 
 use serde_json::json;
+use vigil_tests::Site;
+use vigil_tests::spans::Span;
 
 use super::{Checker, NO_BODY, text};
 
@@ -20,6 +22,13 @@ pub(super) fn search(api: &mut Checker) -> String {
         api.get(&format!("/v1/events/{event}{part}"));
     }
     event
+}
+
+pub(super) fn traces(api: &mut Checker, site: &Site) {
+    let root = Span::root(7, "web", 1_769_860_800).with("user", "ann");
+    site.client().export_spans(&[root.child(2, "cart"), root]);
+    api.get("/v1/traces/7?limit=1");
+    api.get("/v1/traces/services?from=2026-01-01T00:00:00Z");
 }
 
 pub(super) fn evidence(api: &mut Checker, event: &str) {

@@ -36,6 +36,7 @@ pub(super) fn run() -> Checker {
     let event = events::search(&mut api);
     events::evidence(&mut api, &event);
     events::tools(&mut api);
+    events::traces(&mut api, site);
     alerts::incidents(&mut api, site);
     documents::of_any_kind(&mut api);
     documents::dashboards(&mut api);

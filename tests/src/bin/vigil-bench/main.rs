@@ -13,6 +13,7 @@ mod program;
 mod replicate;
 mod search;
 mod steady;
+mod traces;
 
 use std::process::ExitCode;
 
@@ -48,6 +49,7 @@ const BENCHES: &[Bench] = &[
         about: "remote write, disk and PromQL, next to Prometheus and VictoriaMetrics",
         run: metrics::all,
     },
+    Bench { name: "traces", about: "input, disk, lookup and service map of 10 M spans", run: traces::all },
     Bench { name: "visible", about: "acknowledged to visible in a query at 5,000 events/s", run: latency::visible },
     Bench { name: "single", about: "one event in a request, on an idle node", run: latency::single },
     Bench {

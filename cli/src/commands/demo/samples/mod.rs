@@ -4,6 +4,7 @@ mod hosts;
 mod logins;
 mod otlp;
 mod shop;
+mod spans;
 
 use std::ops::Range;
 
@@ -30,7 +31,7 @@ pub(super) struct Sample {
     pub(super) commands: &'static [&'static str],
 }
 
-pub(super) static SAMPLES: [Sample; 3] = [shop::SAMPLE, logins::SAMPLE, hosts::SAMPLE];
+pub(super) static SAMPLES: [Sample; 4] = [shop::SAMPLE, shop::TRACES, logins::SAMPLE, hosts::SAMPLE];
 
 /// Stores the rules, dashboards and on-call schedule on the first node, and waits until all nodes apply the rules. A
 /// rule sees only the events that arrive after it.

@@ -60,6 +60,6 @@ impl Metric {
     }
 }
 
-fn attributes(pairs: &[(&str, &str)]) -> Value {
+pub(super) fn attributes(pairs: &[(&str, &str)]) -> Value {
     pairs.iter().map(|(key, value)| json!({"key": key, "value": {"stringValue": value}})).collect()
 }

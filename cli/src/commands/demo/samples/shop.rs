@@ -1,10 +1,12 @@
-//! Logs of a web shop. Each request passes the gateway and one or two services, which share its `trace_id`.
+//! Logs and traces of a web shop. Each request passes the gateway and one or two services.
 
 use std::ops::Range;
 
 use serde_json::{Value, json};
 use vigil_model::Timestamp;
+use vigil_traces::Kind;
 
+use super::spans::{self, Call, Chain};
 use super::{Sample, json_lines};
 use crate::commands::demo::world::{Dice, Second, Site, Trouble, World};
 
@@ -18,18 +20,54 @@ pub(super) const SAMPLE: Sample = Sample {
     commands: &["vigil tail level:error", "vigil query 'level:error | stats count() as errors by site, service'"],
 };
 
+pub(super) const TRACES: Sample = Sample {
+    name: "traces",
+    endpoint: "/v1/traces",
+    content_type: "application/json",
+    generate: generate_spans,
+    rules: &[],
+    dashboards: &[],
+    commands: &["vigil services"],
+};
+
 const PRODUCTS: [&str; 8] =
     ["kettle", "desk-lamp", "backpack", "headphones", "notebook", "teapot", "umbrella", "bicycle-bell"];
+const SHOW_PRODUCT: &[Call] = &[
+    Call::new("gateway", Kind::Server, "GET /products/{name}"),
+    Call::new("catalog", Kind::Server, "GetProduct"),
+    Call { attributes: DATABASE, ..Call::new("catalog", Kind::Client, "SELECT products") },
+];
+const SEARCH: &[Call] = &[
+    Call::new("gateway", Kind::Server, "GET /search"),
+    Call::new("search", Kind::Server, "FindProducts"),
+    Call { attributes: DATABASE, ..Call::new("search", Kind::Client, "SELECT products") },
+];
+const CHECK_OUT: &[Call] = &[
+    Call::new("gateway", Kind::Server, "POST /checkout"),
+    Call::new("checkout", Kind::Server, "PlaceOrder"),
+    Call::new("payments", Kind::Server, "Charge"),
+    Call { attributes: &[("server.address", "pay.example")], ..Call::new("payments", Kind::Client, "POST /charges") },
+];
+const DATABASE: &[(&str, &str)] = &[("db.system.name", "postgresql"), ("db.namespace", "products")];
 /// After this long, the payments service gives up on the provider.
 const PROVIDER_TIMEOUT_MS: u64 = 3_000;
 
 fn generate(world: World, site: &Site, seconds: Range<Second>) -> Vec<u8> {
-    json_lines(seconds.flat_map(|second| {
+    json_lines(requests(world, site, seconds).flat_map(|(events, _)| events))
+}
+
+fn generate_spans(world: World, site: &Site, seconds: Range<Second>) -> Vec<u8> {
+    spans::into_body(site, requests(world, site, seconds).map(|(_, chain)| chain))
+}
+
+/// Returns the log events and the calls of each request.
+fn requests(world: World, site: &Site, seconds: Range<Second>) -> impl Iterator<Item = (Vec<Value>, Chain)> {
+    seconds.flat_map(move |second| {
         let mut dice = Dice::new((SAMPLE.name, site.name, second));
         let requests = dice.occurrences(world.traffic(site, second));
         let trouble = world.trouble(site, second);
-        (0..requests).flat_map(move |_| Request::new(site, second, trouble, &mut dice).serve())
-    }))
+        (0..requests).map(move |_| Request::new(site, second, trouble, &mut dice).serve())
+    })
 }
 
 /// A request, and the events that it has caused so far.
@@ -40,6 +78,7 @@ struct Request<'a> {
     time: Timestamp,
     trace_id: String,
     events: Vec<Value>,
+    failures: Vec<(String, String)>,
 }
 
 /// What the gateway logs about a request.
@@ -54,14 +93,14 @@ impl<'a> Request<'a> {
     fn new(site: &'a Site, second: Second, trouble: Option<Trouble>, dice: &'a mut Dice) -> Request<'a> {
         let time = dice.time_in(second);
         let trace_id = format!("{:016x}{:016x}", dice.number(), dice.number());
-        Request { site, trouble, dice, time, trace_id, events: Vec::new() }
+        Request { site, trouble, dice, time, trace_id, events: Vec::new(), failures: Vec::new() }
     }
 
-    fn serve(mut self) -> Vec<Value> {
-        let Response { method, path, status, took_ms } = match self.dice.between(1, 100) {
-            1..=50 => self.show_product(),
-            51..=72 => self.search(),
-            _ => self.check_out(),
+    fn serve(mut self) -> (Vec<Value>, Chain) {
+        let (calls, Response { method, path, status, took_ms }) = match self.dice.between(1, 100) {
+            1..=50 => (SHOW_PRODUCT, self.show_product()),
+            51..=72 => (SEARCH, self.search()),
+            _ => (CHECK_OUT, self.check_out()),
         };
         let level = match status {
             500.. => "error",
@@ -71,7 +110,7 @@ impl<'a> Request<'a> {
         let client = format!("198.51.100.{}", self.dice.between(1, 254));
         let fields = json!({"method": method, "path": path, "status": status, "took_ms": took_ms, "client.ip": client});
         self.log("gateway", level, &format!("{method} {path} {status}"), fields);
-        self.events
+        (self.events, Chain { trace_id: self.trace_id, end: self.time, took_ms, calls, failures: self.failures })
     }
 
     fn show_product(&mut self) -> Response {
@@ -134,6 +173,10 @@ impl<'a> Request<'a> {
         event["service"] = json!(service);
         event["host"] = json!(format!("{}-{}", self.site.code, self.dice.between(1, 3)));
         event["trace_id"] = json!(self.trace_id);
+        event["span_id"] = json!(spans::span_id(&self.trace_id, service, Kind::Server));
+        if level == "error" {
+            self.failures.push((service.to_owned(), message.to_owned()));
+        }
         self.events.push(event);
     }
 }

@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use vigil_metrics::index::IndexReader;
 use vigil_metrics::query::TimeSpan;
 use vigil_metrics::rules::{Doubt, Doubts, Rule, abandoned_series};
+use vigil_metrics::span_series;
 use vigil_model::{Class, NodeId};
 use vigil_promql::{LabelSet, METRIC_NAME, StorageError};
 
 use super::MetricRules;
 use crate::promql::IncompleteMember;
+use crate::traces::members_with_missing_spans;
 
 /// How long the series of a member that is back may take to go on. If it was down, so were its scrapes, and its senders
 /// are waiting to retry.
@@ -35,6 +37,8 @@ pub(super) struct MissingSeries {
     /// Each with a reader of the samples that came through it.
     members: Vec<(Absence, IndexReader)>,
     all: IndexReader,
+    /// The names of the members whose spans are missing.
+    of_spans: Vec<String>,
     /// The metrics that rules write. Any node continues them, so it does not matter who wrote them last.
     derived: BTreeSet<String>,
 }
@@ -47,7 +51,8 @@ impl Absences {
         for member in shared.promql.incomplete_members(time) {
             self.0.insert(member.node, Absence::of(shared, member, time).await);
         }
-        if self.0.is_empty() {
+        let of_spans = members_with_missing_spans(&shared.queries);
+        if self.0.is_empty() && of_spans.is_empty() {
             return None;
         }
         let mut members = Vec::new();
@@ -56,7 +61,7 @@ impl Absences {
         }
         let groups = shared.active_groups();
         let derived = groups.iter().flat_map(|group| &group.rules).flat_map(Rule::outputs).map(str::to_owned).collect();
-        Some(MissingSeries { time, members, all: shared.series.index_reader().await, derived })
+        Some(MissingSeries { time, members, all: shared.series.index_reader().await, of_spans, derived })
     }
 }
 
@@ -94,6 +99,11 @@ impl MissingSeries {
         let inherited = rule.inherited_labels();
         let is_derived = |labels: &LabelSet| labels.get(METRIC_NAME).is_some_and(|name| self.derived.contains(name));
         for dependency in rule.expr.dependencies() {
+            // Any member may hold spans of any service.
+            if !self.of_spans.is_empty() && span_series::is_selected_by(dependency.matchers) {
+                let reason = format!("missing data: this node lacks spans of {}", self.of_spans.join(", "));
+                doubts.insert(Doubt::of_everything(reason, self.time));
+            }
             for (absence, reader) in &self.members {
                 let reason = format!("missing data: this node lacks samples of {}", absence.name);
                 if absence.is_unseen

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::{Mutex, RwLock};
 use vigil_index::Posting;
@@ -18,6 +19,7 @@ pub(crate) struct ErasureMask {
     events: RwLock<Arc<HiddenEvents>>,
     /// Requests whose local events are all hidden, with their event counts at that time.
     requests: Mutex<BTreeMap<RequestId, u64>>,
+    span_changes: AtomicU64,
 }
 
 /// Some events of one body.
@@ -38,12 +40,24 @@ impl ErasureMask {
         self.events.read().clone()
     }
 
+    /// Counts how often spans were hidden or brought back. What was computed from spans is valid until it grows.
+    pub(crate) fn span_changes(&self) -> u64 {
+        self.span_changes.load(Ordering::SeqCst)
+    }
+
+    fn note_change(&self, class: Class) {
+        if class == Class::Traces {
+            self.span_changes.fetch_add(1, Ordering::SeqCst);
+        }
+    }
+
     /// Hides events that are to be destroyed.
     pub(super) fn hide(&self, events: &[BodyEvents]) {
         let mut hidden = self.events.write();
         let hidden = Arc::make_mut(&mut hidden);
         for it in events.iter().filter(|it| !it.offsets.is_empty()) {
             hidden.hide((it.block, it.class), (it.first, it.last), &it.offsets);
+            self.note_change(it.class);
         }
     }
 
@@ -51,12 +65,14 @@ impl ErasureMask {
     pub(super) fn destroy(&self, it: &BodyEvents, batch: u64) {
         let mut hidden = self.events.write();
         Arc::make_mut(&mut hidden).destroy((it.block, it.class), (it.first, it.last), &it.offsets, batch);
+        self.note_change(it.class);
     }
 
     /// Unhides events that a legal hold protects from destruction.
     pub(super) fn keep(&self, block: BlockRef, class: Class, offsets: &[u32]) {
         if !offsets.is_empty() {
             Arc::make_mut(&mut self.events.write()).keep((block, class), offsets);
+            self.note_change(class);
         }
     }
 

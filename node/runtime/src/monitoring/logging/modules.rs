@@ -17,9 +17,13 @@ pub(super) fn targets(module: LogModule) -> &'static [&'static str] {
             "vigil_api::inputs",
             "vigil_api::routes::ingest",
         ],
-        LogModule::Queries => {
-            &["vigil_runtime::search", "vigil_runtime::promql", "vigil_api::routes::query", "vigil_api::routes::tail"]
-        }
+        LogModule::Queries => &[
+            "vigil_runtime::search",
+            "vigil_runtime::promql",
+            "vigil_runtime::traces",
+            "vigil_api::routes::query",
+            "vigil_api::routes::tail",
+        ],
         LogModule::Notification => &["vigil_runtime::alerts"],
         LogModule::Retention => &["vigil_runtime::retention", "vigil_runtime::engine::disk_space"],
         LogModule::Erasure => &["vigil_runtime::erasure"],

@@ -1,0 +1,92 @@
+//! Reads the few fields that statistics need from bodies of spans, as columns where that is possible.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use vigil_columns::{BodyColumns, BodyData, ColumnError, Columns};
+use vigil_index::{BodySource, QueryError, SourceError};
+use vigil_model::{BlockRef, BodyRef, Class, Records, Timestamp, Value};
+use vigil_query::Permission;
+use vigil_traces::statistics::{FIELDS, RecordPlace, SpanValues};
+
+use super::Spans;
+use crate::search::source::Source;
+
+/// Bodies with their local sequence numbers.
+pub(super) type Bodies = BTreeMap<BodyRef, u64>;
+
+type Visit<'a> = &'a mut dyn FnMut(RecordPlace, Timestamp, &SpanValues<'_>);
+
+const NO_VALUES: SpanValues<'static> = [Value::Null; FIELDS.len()];
+
+/// Visits every visible span of the bodies once, and returns why some of them could not be read.
+pub(super) fn read(
+    spans: &Spans<'_>,
+    source: &Source,
+    mut unread: Bodies,
+    visit: Visit<'_>,
+) -> Result<BTreeSet<String>, QueryError> {
+    let permission = spans.visible.permission();
+    let mut problems = BTreeSet::new();
+    while let Some((&at, &local_seq)) = unread.first_key_value() {
+        spans.supervisor.check()?;
+        // A scope may test any field, so it needs whole records.
+        let data = match permission.admits_all(Class::Traces) {
+            true => source.data(at),
+            false => source.records(at).map(|records| records.map(BodyData::Rows)),
+        };
+        let outcome = data.and_then(|data| match data {
+            Some(BodyData::Columns(pack)) => {
+                read_pack(&pack, at, &mut unread, visit).map_err(|error| SourceError::Corrupt(error.to_string()))
+            }
+            Some(BodyData::Rows(records)) => {
+                read_records(&records, local_seq, permission, visit);
+                Ok(())
+            }
+            None => Err(SourceError::Failed(format!("the body of block {} is not stored", at.block.seq))),
+        });
+        problems.extend(outcome.err().map(|error| format!("spans cannot be read: {error}")));
+        unread.remove(&at);
+    }
+    Ok(problems)
+}
+
+fn read_records(records: &Records, local_seq: u64, permission: &Permission, visit: Visit<'_>) {
+    for (record, offset) in records.iter().zip(0..) {
+        let Some(record) = record.filter(|record| permission.admits(Class::Traces, record)) else { continue };
+        let mut values = NO_VALUES;
+        for field in record.raw_fields() {
+            let name = field.name();
+            if let Some(index) = FIELDS.iter().position(|wanted| wanted.as_bytes() == name) {
+                values[index] = field.value().unwrap_or(Value::Null);
+            }
+        }
+        visit(RecordPlace { local_seq, offset }, record.time(), &values);
+    }
+}
+
+/// Reads all members of the pack that are among `unread`, and removes them from there.
+fn read_pack(pack: &BodyColumns, at: BodyRef, unread: &mut Bodies, visit: Visit<'_>) -> Result<(), ColumnError> {
+    let mut take = |seq| unread.remove(&BodyRef { block: BlockRef { seq, ..at.block }, ..at });
+    let wanted: Vec<_> = pack.members.iter().filter_map(|member| Some((member, take(member.seq)?))).collect();
+    let values = values_of(&pack.columns)?;
+    let times = pack.columns.times()?;
+    for &(member, local_seq) in &wanted {
+        for row in member.rows.clone() {
+            visit(RecordPlace { local_seq, offset: member.offset_of(row) }, Timestamp(times[row]), &values[row]);
+        }
+    }
+    Ok(())
+}
+
+fn values_of(columns: &Columns) -> Result<Vec<SpanValues<'_>>, ColumnError> {
+    let mut values = vec![NO_VALUES; columns.rows()];
+    for (index, field) in FIELDS.into_iter().enumerate() {
+        for column in columns.named(field) {
+            let list = column.list()?;
+            for (row, code) in column.rows()?.iter().zip(column.codes()?) {
+                values[usize::from(*row)][index] = list.get(usize::from(*code));
+            }
+        }
+    }
+    Ok(values)
+}
