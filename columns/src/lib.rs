@@ -22,6 +22,7 @@
 mod blocks;
 mod body;
 mod column;
+mod division;
 mod encode;
 mod hex;
 mod intern;
@@ -34,8 +35,9 @@ mod templates;
 mod variables;
 
 pub use blocks::BlockSource;
-pub use body::{BodyColumns, BodyData, Member};
+pub use body::{BodyColumns, BodyData, Location, Member, Outline, Piece, PieceSource, RowIds};
 pub use column::{Column, Kind};
+pub use division::{Division, Size};
 pub use encode::{encode, encode_summarized};
 pub use hex::HexTexts;
 pub use list::List;

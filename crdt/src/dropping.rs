@@ -165,7 +165,7 @@ impl<E: Engine> KeyedStore<E> {
             for (key, value) in &page {
                 let block = rows::parse_block_key(key).filter(|at| at.log == log && at.seq < seqs.end);
                 let Some(block) = block else { return Ok(seqs.end) };
-                // The size of a pack counts with its first member, so the others go too.
+                // A pack goes as a whole, since a split would write its rest again.
                 if taken >= bytes && !packs::is_stub(value) {
                     return Ok(end);
                 }

@@ -122,7 +122,7 @@ impl From<EngineError> for StoreError {
 pub type Row = (Vec<u8>, Vec<u8>);
 
 /// The ordered tables underlying a store. All calls block.
-pub trait Engine: Send + Sync {
+pub trait Engine: Send + Sync + 'static {
     /// Reads one row in place.
     fn read<T>(&self, table: Table, key: &[u8], read: impl FnOnce(&[u8]) -> T) -> Result<Option<T>, EngineError>;
 

@@ -44,8 +44,8 @@ impl<E: Engine> KeyedStore<E> {
         let keys = |(log, _, seqs): &(LogId, Class, Range<u64>)| {
             let log = self.log_number(log)?;
             let at = |seq| rows::block_key(BlockRef { log, seq }).to_vec();
-            // A pack that held the body was stored under the key of an earlier one.
-            Some(at(seqs.start.saturating_sub(PACK_BLOCKS_MAX - 1))..at(seqs.end))
+            // A pack that held the body was spread over the keys of its neighbours.
+            Some(at(seqs.start.saturating_sub(PACK_BLOCKS_MAX - 1))..at(seqs.end.saturating_add(PACK_BLOCKS_MAX - 1)))
         };
         for class in Class::ALL {
             let keys: Vec<_> = bodies.iter().filter(|(_, of, _)| *of == class).filter_map(keys).collect();

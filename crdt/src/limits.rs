@@ -6,6 +6,11 @@ use vigil_model::limits::{DOCUMENT_BYTES_MAX, RECORD_BYTES_MAX};
 /// those that precede it.
 pub const MISSING_RANGES_MAX: usize = 1_024;
 
+/// Bytes of a pack of class `logs`, unencoded. Merging or splitting one holds them in memory.
+pub const LOGS_PACK_BYTES_MAX: usize = 32 << 20;
+/// Bytes of one piece of a pack, unencoded. Larger ones compress better, but take longer to read a single event from.
+pub const PIECE_BYTES_MAX: usize = 6 << 20;
+
 /// Damaged items that a verification reports in detail; the rest are only counted.
 pub const AUDIT_DAMAGES_MAX: usize = 1_000;
 /// Blocks that a verification checks in one step; it can be stopped and resumed between steps.

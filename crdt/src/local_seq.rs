@@ -68,6 +68,6 @@ impl<E: Engine> KeyedStore<E> {
         let key = rows::local_seq_key(local_seq);
         let own = self.engine.read(Table::LocalSeq, &key, |value| rows::get_entry(Table::LocalSeq, &key, value));
         let own = own.ok().flatten().flatten().filter(|entry| entry.backfill);
-        own.or_else(|| recovery::find_local_seq(&self.engine, local_seq).ok().flatten())
+        own.or_else(|| recovery::find_local_seq(self.engine(), local_seq).ok().flatten())
     }
 }

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use vigil_columns::{BodyColumns, BodyData, Member};
+use vigil_columns::BodyData;
 use vigil_model::{BodyRef, Records};
 
 use crate::body::Salts;
 use crate::engine::{Engine, Table};
 use crate::error::BlockError;
-use crate::packs::{self, PlainBody, StoredPack};
+use crate::packs::{self, PackError, PlainBody, StoredPack};
 use crate::rows;
 use crate::store::{EncodedBody, LogStore, StoreError};
 use crate::stored::{self, Layout, StoredBody};
@@ -41,11 +41,10 @@ impl<E: Engine> KeyedStore<E> {
             if !body.is_columnar {
                 return Ok(BodyData::Rows(Arc::new(body.records(self.codec)?)));
             }
-            let member = Member { seq: at.block.seq, rows: 0..body.live() as usize, holes: body.erased() };
-            Ok(BodyData::Columns(Box::new(BodyColumns { columns: body.columns(self.codec)?, members: vec![member] })))
+            Ok(BodyData::Columns(Box::new(body.body_columns(at.block.seq, self.codec))))
         };
         let packed = |first| {
-            let columns = self.read_pack(at, first, |pack| pack.columns(self.codec))?;
+            let columns = self.read_head(at, first)?.columns(self.engine.clone());
             columns.member(at.block.seq).ok_or_else(|| self.corrupt_body(at, NOT_A_MEMBER))?;
             Ok(BodyData::Columns(Box::new(columns)))
         };
@@ -113,24 +112,25 @@ impl<E: Engine> KeyedStore<E> {
         read.transpose().map_err(|error| self.corrupt_body(at, error))
     }
 
-    fn read_pack<T>(
-        &self,
-        at: BodyRef,
-        first: BodyRef,
-        read: impl FnOnce(StoredPack<'_>) -> Result<T, BlockError>,
-    ) -> Result<T, StoreError> {
-        let read = self.read_row(at, first, |row| read(StoredPack::parse(first, row)?))?;
+    fn read_head(&self, at: BodyRef, first: BodyRef) -> Result<StoredPack, StoreError> {
+        let read = self.read_row(at, first, |row| StoredPack::parse(first, row, self.codec))?;
         read.ok_or_else(|| self.corrupt_body(at, "its pack is missing"))
     }
 
     /// Reads one member of a decoded pack.
     fn member<T>(&self, at: BodyRef, first: BodyRef, read: impl FnOnce(&PlainBody) -> T) -> Result<T, StoreError> {
-        let cached = self.pack_cache.lock().get(first);
+        let cached = self.pack_cache.lock().get(first, at.block.seq);
         let bodies = match cached {
             Ok(bodies) => bodies,
-            Err(generation) => {
-                let bodies: Arc<[PlainBody]> = self.read_pack(at, first, |pack| pack.bodies(self.codec))?.into();
-                self.pack_cache.lock().insert(first, bodies.clone(), generation);
+            Err(miss) => {
+                let pack = self.read_head(at, first)?;
+                let window = miss.window(&pack).ok_or_else(|| self.corrupt_body(at, NOT_A_MEMBER))?;
+                let bodies: Arc<[PlainBody]> = match pack.bodies(self.engine(), window) {
+                    Ok(bodies) => bodies.into(),
+                    Err(PackError::Engine(error)) => return Err(self.engine_error(at.class.name(), at.block, error)),
+                    Err(PackError::Damaged(error)) => return Err(self.corrupt_body(at, error)),
+                };
+                self.pack_cache.lock().insert(&miss, bodies.clone());
                 bodies
             }
         };

@@ -52,7 +52,7 @@ impl<E: Engine> KeyedStore<E> {
         let before = first.checked_sub(1).map(|seq| self.header_local_seq(BlockRef { log: head.number, seq }));
         let from = rows::local_seq_key(before.and_then(Result::ok).flatten().unwrap_or(0));
         let mut ops = Vec::new();
-        let walked = recovery::walk(&self.engine, Table::LocalSeq, &from, |key, value| {
+        let walked = recovery::walk(self.engine(), Table::LocalSeq, &from, |key, value| {
             let entry = rows::get_entry(Table::LocalSeq, key, value);
             if let Some(entry) = entry.filter(|entry| !entry.backfill && entry.block.log == head.number)
                 && let Some(header) = accepted.remove(&entry.block.seq)
@@ -174,7 +174,7 @@ impl<E: Engine> KeyedStore<E> {
         let mut found = BTreeSet::new();
         match table {
             Table::Idempotency | Table::Meta | Table::Frontier => {
-                found.extend(readable_keys(&self.engine, table));
+                found.extend(readable_keys(self.engine(), table));
                 found.extend(readable_keys(rest, table));
             }
             Table::LocalSeq | Table::Backfills => {

@@ -1,6 +1,6 @@
 //! The encoding of keys and rows, shared by all stores.
 //!
-//! This is store format 6. The layout is the same in memory and in RocksDB, where each table is a column family.
+//! This is store format 7. The layout is the same in memory and in RocksDB, where each table is a column family.
 //! Numbers in keys are big-endian, so that byte order equals numeric order; numbers in rows are little-endian. Every
 //! row except a body starts with a checksum: the first 8 bytes of the BLAKE3 hash of `table name ‖ key ‖ row`. This
 //! also detects a row under the wrong key.
@@ -13,7 +13,7 @@
 //! - `headers`, by log number u32 ‖ seq u64: local sequence number, 7 bytes ‖ layout u8 = 1 ‖ classes of the bodies
 //!   that came with it, a bit each, u8 ‖ the header's bytes, signature included. Only a repair rewrites these rows.
 //! - `body_control`, `body_audit`, `body_findings`, `body_logs`, `body_metrics` and `body_traces`, by log number u32 ‖
-//!   seq u64: a stored body (`docs/formats/body.md`), with its own checksums; or a pack or a stub (`packs.rs`).
+//!   seq u64: a stored body (`docs/formats/body.md`), with its own checksums; or a row of a pack (`packs.rs`).
 //! - `arrival`, by local sequence number u64: log number u32 ‖ seq u64 ‖ n u8 ‖ n × { class u8 ‖ records u32 ‖ raw
 //!   bytes u32 }. The highest bit of n is set for a backfill.
 //! - `fills`, by local sequence number u64: a copy of each backfill's `arrival` row.
@@ -72,7 +72,9 @@
 //!
 //! # Older formats
 //!
-//! - Format 5: only prefixes are dropped, and a `dropped` row ends before the flag. An older version must not open
+//! - Format 6: a pack is one piece in one row. An older version must not open format 7: it would take the new packs for
+//!   damaged bodies.
+//! - Format 5: also, only prefixes are dropped, and a `dropped` row ends before the flag. An older version must not open
 //!   format 6: it would take the bodies deleted above the floor for damaged ones.
 //! - Format 4: also no columnar bodies and no packs.
 //! - Format 3: also no `erased` rows and no version 2 bodies. An older version must not open format 4: it would treat such a

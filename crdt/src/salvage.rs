@@ -343,7 +343,7 @@ impl<E: Engine> Remains<E> {
             let is_true = receipt.blocks.iter().all(|block| is_copied(receipt.log, block.seq));
             is_true.then(|| Op::put(Table::Idempotency, key, value))
         };
-        readable_keys(&self.0.engine, Table::Idempotency).into_iter().filter_map(row).collect()
+        readable_keys(self.0.engine(), Table::Idempotency).into_iter().filter_map(row).collect()
     }
 
     fn header(&self, block: BlockRef) -> Result<Option<HeaderRow>, CommitError> {

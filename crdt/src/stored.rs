@@ -12,7 +12,7 @@ mod frames;
 mod parts;
 mod slots;
 
-use vigil_columns::Columns;
+use vigil_columns::{BodyColumns, Columns, Member};
 use vigil_model::limits::{BLOCK_RECORDS_MAX, BODY_BYTES_MAX, ENCODED_BODY_BYTES_MAX};
 use vigil_model::{Class, Hole, Reader, Records};
 
@@ -20,8 +20,8 @@ use crate::body::Salts;
 use crate::error::BlockError;
 use crate::store::EncodedBody;
 
+pub(crate) use parts::{Checksum, PartBytes, Parts, checksum, put_blocks, put_piece, table_len};
 pub use parts::{Codec, RawCodec};
-pub(crate) use parts::{Parts, checksum, put_blocks};
 pub(crate) use slots::erased;
 
 const FRAMES_WITH_SEED: u8 = 1;
@@ -166,6 +166,12 @@ impl<'a> StoredBody<'a> {
     pub fn columns(&self, codec: &'static dyn Codec) -> Result<Columns, BlockError> {
         assert!(self.is_columnar, "frames have no columns");
         self.parts.columns(self.live(), self.raw_len, codec)
+    }
+
+    /// Returns a columnar body, that of block `seq`, as queries read it.
+    pub(crate) fn body_columns(&self, seq: u64, codec: &'static dyn Codec) -> BodyColumns {
+        let member = Member { number: 0, seq, positions: 0..self.live() as usize, holes: self.erased() };
+        self.parts.to_shared().into_undivided(vec![member], self.raw_len, codec)
     }
 
     /// Returns all records, checking every part.

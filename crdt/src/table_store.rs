@@ -3,6 +3,7 @@
 //! Row layout, write order, checks and recovery are implemented here once; an [`Engine`] only stores bytes.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use parking_lot::{Mutex, RwLock};
 use vigil_columns::BodyData;
@@ -28,7 +29,8 @@ const PAGE: usize = 1_000;
 
 /// A log store over the tables of `E`.
 pub struct KeyedStore<E> {
-    pub(crate) engine: E,
+    /// Shared with the columns that queries are reading.
+    pub(crate) engine: Arc<E>,
     pub(crate) codec: &'static dyn Codec,
     /// Held during a write; the state changes only under this lock. True if the engine has reopened and its content has
     /// not yet been compared with the state.
@@ -62,14 +64,20 @@ impl<E: Engine> KeyedStore<E> {
     ) -> KeyedStore<E> {
         KeyedStore {
             recovered: state.recovered(cut),
-            engine,
+            engine: Arc::new(engine),
             codec,
             writing: Mutex::new(false),
             state: RwLock::new(state),
             moving: RwLock::new(()),
             pack_cache: Mutex::new(PackCache::new(cache_bytes)),
-            merger: Mutex::default(),
+            merger: Mutex::new(Merger::new(usize::MAX)),
         }
+    }
+
+    /// Keeps new packs of class `logs` below this many bytes of records, for a store with little memory or disk space.
+    #[must_use]
+    pub fn with_pack_bytes(self, bytes: usize) -> KeyedStore<E> {
+        KeyedStore { merger: Mutex::new(Merger::new(bytes)), ..self }
     }
 
     pub fn engine(&self) -> &E {
@@ -90,7 +98,7 @@ impl<E: Engine> KeyedStore<E> {
             return Ok(());
         }
         let expected = self.state.read().clone();
-        let found = recovery::run(&self.engine, self.codec, Some(expected.local_seq));
+        let found = recovery::run(self.engine(), self.codec, Some(expected.local_seq));
         match found {
             Ok((state, _)) if state.equals_but_for_drops(&expected) => {
                 *self.state.write() = state;
@@ -150,7 +158,7 @@ impl<E: Engine> KeyedStore<E> {
             return Ok(entry);
         }
         let lost = || self.corrupt_local_seq(local_seq, "neither its row nor a header identifies the block");
-        match recovery::find_local_seq(&self.engine, local_seq) {
+        match recovery::find_local_seq(self.engine(), local_seq) {
             Ok(found) => found.ok_or_else(lost),
             Err(error) if error.damaged => Err(lost()),
             Err(error) => Err(StoreError::Io(error.why)),
@@ -178,7 +186,7 @@ impl<E: Engine> KeyedStore<E> {
 
     fn expired(&self, before: Timestamp) -> Result<Vec<Op<'static>>, EngineError> {
         let mut expired = Vec::new();
-        recovery::walk(&self.engine, Table::Idempotency, &[], |key, value| {
+        recovery::walk(self.engine(), Table::Idempotency, &[], |key, value| {
             if rows::get_receipt(key, value).is_none_or(|receipt| receipt.at < before) {
                 expired.push(Op::delete(Table::Idempotency, key));
             }

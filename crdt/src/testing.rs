@@ -71,8 +71,8 @@ pub fn queried_bytes(store: &dyn LogStore, at: BodyRef) -> Result<Option<Vec<u8>
     Ok(store.data(at)?.map(|data| match data {
         BodyData::Rows(records) => records.bytes().to_vec(),
         BodyData::Columns(body) => {
-            let rows = body.member(at.block.seq).expect("it was asked for").rows.clone();
-            body.columns.records(rows).expect("sound").bytes().to_vec()
+            let member = body.member(at.block.seq).expect("it was asked for");
+            body.records(std::slice::from_ref(member)).expect("sound")[0].bytes().to_vec()
         }
     }))
 }

@@ -3,6 +3,7 @@
 //! Which bodies share a pack becomes known only when one of them is read. Its reader then claims the others, so that
 //! the pack is decoded once, and whoever reaches their postings later skips them.
 
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use vigil_columns::{BodyColumns, Member};
@@ -14,6 +15,8 @@ pub(crate) struct Claims {
     /// Sorted by body.
     postings: Vec<Posting>,
     claimed: Vec<AtomicBool>,
+    /// Held while the members of a pack are claimed. Two workers that shared them would both decode it.
+    claiming: Mutex<()>,
     /// Indexes of the postings in reading order: latest end time first.
     order: Vec<u32>,
 }
@@ -24,7 +27,12 @@ impl Claims {
         let mut order: Vec<_> = postings.iter().zip(0..).map(|(posting, n)| (posting.last, n)).collect();
         order.sort_unstable();
         let claimed = postings.iter().map(|_| AtomicBool::new(false)).collect();
-        Claims { postings, claimed, order: order.into_iter().rev().map(|(_, n)| n).collect() }
+        Claims {
+            postings,
+            claimed,
+            claiming: Mutex::default(),
+            order: order.into_iter().rev().map(|(_, n)| n).collect(),
+        }
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -50,10 +58,14 @@ impl Claims {
         !self.claimed[self.order[n] as usize].swap(true, Ordering::Relaxed)
     }
 
-    /// Returns the `n`th posting, which the caller has claimed, and claims the others that `body` can answer. They are
-    /// in row order.
+    /// Gives up the claim on the `n`th posting.
+    pub(crate) fn release(&self, n: usize) {
+        self.claimed[self.order[n] as usize].store(false, Ordering::Relaxed);
+    }
+
+    /// Claims the postings that `body`, which holds the `n`th one, can answer. They are in the order of their bodies.
     pub(crate) fn claim_members<'a>(&'a self, n: usize, body: &'a BodyColumns) -> Vec<(&'a Posting, &'a Member)> {
-        let own = self.order[n] as usize;
+        let _alone = self.claiming.lock();
         let log = self.get(n).at.block.log;
         let (Some(first), Some(last)) = (body.members.first(), body.members.last()) else { return Vec::new() };
         let position =
@@ -61,7 +73,7 @@ impl Claims {
         let claim = |index: usize| {
             let posting = &self.postings[index];
             let member = body.member(posting.at.block.seq)?;
-            (index == own || !self.claimed[index].swap(true, Ordering::Relaxed)).then_some((posting, member))
+            (!self.claimed[index].swap(true, Ordering::Relaxed)).then_some((posting, member))
         };
         (position(first.seq)..position(last.seq + 1)).filter_map(claim).collect()
     }

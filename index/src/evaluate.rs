@@ -4,6 +4,7 @@
 //! thread its own partial and [`Partial::merge`] them.
 
 mod columns;
+mod pieces;
 
 use std::sync::Arc;
 
@@ -123,9 +124,14 @@ impl Evaluator {
 
     /// Whether no row of this posting, or of one that ends no later, can change the result.
     pub fn is_settled(&self, partial: &Partial, posting: &Posting) -> bool {
+        self.is_settled_at(partial, posting.last)
+    }
+
+    /// Whether no row of this time, or an earlier one, can change the result.
+    fn is_settled_at(&self, partial: &Partial, time: Timestamp) -> bool {
         let Head::Rows(head) = &self.plan.head else { return false };
         let Gathered::Rows(kept) = &partial.gathered else { return false };
-        head.sort.is_empty() && kept.is_full() && kept.last().is_none_or(|last| last.key().time > posting.last)
+        head.sort.is_empty() && kept.is_full() && kept.last().is_none_or(|last| last.key().time > time)
     }
 
     /// Evaluates a posting without its body if it cannot match or its row count suffices. Returns whether it did.

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use vigil_columns::{BodyColumns, BodyData, Columns, Member};
-use vigil_model::limits::PACK_BYTES_MAX;
-use vigil_model::{BlockRef, BodyRef, Class, LogId, LogNumber, Records};
+use vigil_columns::{
+    BlockSource, BodyColumns, BodyData, ColumnError, Columns, Division, Member, Outline, PieceSource, Size,
+};
+use vigil_model::limits::{PACK_BYTES_MAX, PACK_RECORDS_MAX};
+use vigil_model::{BlockRef, BodyRef, Cause, Class, LogId, LogNumber, Records};
 
 use crate::{BodySource, Posting, SourceError};
 
@@ -15,13 +17,22 @@ pub struct MemoryLog {
     logs: BTreeMap<LogNumber, LogId>,
     /// `None` for a damaged body.
     bodies: BTreeMap<BodyRef, Option<Arc<Records>>>,
-    packs: BTreeMap<BodyRef, Arc<Pack>>,
+    packs: BTreeMap<BodyRef, Pack>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Pack {
-    blocks: Vec<Vec<u8>>,
     members: Vec<Member>,
+    outlines: Vec<Outline>,
+    map: Vec<u8>,
+    pieces: Vec<Blocks>,
+}
+
+/// The blocks of a piece.
+#[derive(Clone, Debug)]
+struct Blocks {
+    all: Arc<[Vec<u8>]>,
+    damaged: Option<usize>,
 }
 
 impl MemoryLog {
@@ -38,7 +49,8 @@ impl MemoryLog {
         Posting::of_records(at, local_seq, records)
     }
 
-    /// Returns a copy that provides columns, each for up to `members` bodies of a log and class.
+    /// Returns a copy that provides columns, each for up to `members` bodies of a log and class. Packs of
+    /// several bodies have several pieces.
     #[must_use]
     pub fn with_columns(&self, members: usize) -> MemoryLog {
         let mut intact: Vec<_> = self.bodies.iter().filter_map(|(at, body)| Some((*at, body.as_deref()?))).collect();
@@ -48,7 +60,7 @@ impl MemoryLog {
         let encode = if members > 1 { vigil_columns::encode_summarized } else { vigil_columns::encode };
         let mut packs = BTreeMap::new();
         for bodies in runs.flat_map(|run| run.chunks(members)) {
-            if let Some(pack) = Pack::of(bodies, encode).map(Arc::new) {
+            if let Some(pack) = Pack::of(bodies, encode) {
                 packs.extend(bodies.iter().map(|(at, _)| (*at, pack.clone())));
             }
         }
@@ -60,19 +72,57 @@ impl MemoryLog {
         self.bodies.insert(at, None);
         self.packs.clear();
     }
+
+    /// Makes one block unreadable in every second piece of each pack. Returns whether any has such a block.
+    pub fn damage_columns(&mut self, block: usize) -> bool {
+        let mut exists = false;
+        for piece in self.packs.values_mut().flat_map(|pack| pack.pieces.iter_mut().step_by(2)) {
+            piece.damaged = Some(block);
+            exists |= block < piece.all.len();
+        }
+        exists
+    }
 }
 
 impl Pack {
     fn of(bodies: &[(BodyRef, &Records)], encode: fn(&Records) -> Option<Vec<Vec<u8>>>) -> Option<Pack> {
-        let mut all = Records::new();
         let mut members = Vec::new();
-        for (at, records) in bodies {
-            let start = all.live();
-            all.append(records);
+        let mut end = 0;
+        for (number, (at, records)) in bodies.iter().enumerate() {
+            let start = end;
+            end += records.live();
             let holes = records.holes().iter().map(|hole| hole.offset).collect();
-            members.push(Member { seq: at.block.seq, rows: start..all.live(), holes });
+            members.push(Member { number, seq: at.block.seq, positions: start..end, holes });
         }
-        Some(Pack { blocks: encode(&all)?, members })
+        let rows = if bodies.len() == 1 { end } else { (2 * end).div_ceil(3).min(PACK_RECORDS_MAX) };
+        let records: Vec<&Records> = bodies.iter().map(|(_, records)| *records).collect();
+        let division = Division::of(&records, Size { rows, bytes: PACK_BYTES_MAX })?;
+        let mut pack = Pack { members, outlines: Vec::new(), map: division.map().to_vec(), pieces: Vec::new() };
+        for (outline, records) in division.pieces() {
+            pack.outlines.push(outline);
+            pack.pieces.push(Blocks { all: encode(&records)?.into(), damaged: None });
+        }
+        Some(pack)
+    }
+}
+
+impl PieceSource for Pack {
+    fn open(&self, piece: usize) -> Result<Columns, ColumnError> {
+        Columns::open(Box::new(self.pieces[piece].clone()), PACK_BYTES_MAX)
+    }
+
+    fn map(&self) -> Result<Vec<u8>, ColumnError> {
+        Ok(self.map.clone())
+    }
+}
+
+impl BlockSource for Blocks {
+    fn count(&self) -> usize {
+        self.all.len()
+    }
+
+    fn load(&self, n: usize) -> Result<Vec<u8>, Cause> {
+        if self.damaged == Some(n) { Err(Cause::new("a checksum differs")) } else { Ok(self.all[n].clone()) }
     }
 }
 
@@ -86,9 +136,8 @@ impl BodySource for MemoryLog {
 
     fn data(&self, at: BodyRef) -> Result<Option<BodyData>, SourceError> {
         let Some(pack) = self.packs.get(&at) else { return Ok(self.records(at)?.map(BodyData::Rows)) };
-        let columns = Columns::open(Box::new(pack.blocks.clone()), PACK_BYTES_MAX);
-        let columns = columns.map_err(|error| SourceError::Corrupt(error.to_string()))?;
-        Ok(Some(BodyData::Columns(Box::new(BodyColumns { columns, members: pack.members.clone() }))))
+        let columns = BodyColumns::new(pack.members.clone(), pack.outlines.clone(), Box::new(pack.clone()));
+        Ok(Some(BodyData::Columns(Box::new(columns))))
     }
 
     fn log_id(&self, number: LogNumber) -> Option<LogId> {

@@ -13,7 +13,7 @@ use crate::{BodySource, Cut, Execution, Partial, Posting};
 
 /// Rows in the first slice: about one page, so that fetching the newest rows reads little more than needed.
 const SLICE_FIRST: usize = 128;
-/// Maximum rows per slice, a few milliseconds of work. Queries take turns slice by slice.
+/// Maximum rows per slice, not counting the rest of their packs. Queries take turns slice by slice.
 const SLICE_MOST: usize = 8_192;
 /// A body counts as at least this many rows, for the cost of fetching it.
 const BODY_ROWS_MIN: usize = 16;
@@ -92,7 +92,7 @@ impl Execution {
                 break;
             }
             if self.postings.claim(item) {
-                self.read(item, bodies, partial);
+                partial.stats.candidates += self.read(item, bodies, partial);
             }
         }
         // Postings are sorted by descending end time, so those after a settled one are settled too.
@@ -101,34 +101,40 @@ impl Execution {
         SliceEnd { settled, cut, spent: partial.fresh_bytes() - before }
     }
 
-    /// Evaluates a claimed posting, and the others of its pack.
-    fn read(&self, item: usize, bodies: &dyn BodySource, partial: &mut Partial) {
+    /// Evaluates a claimed posting, and the others of its pack. Returns how many it evaluated.
+    fn read(&self, item: usize, bodies: &dyn BodySource, partial: &mut Partial) -> u64 {
         let evaluator = &self.evaluator;
         let posting = self.postings.get(item);
-        partial.stats.candidates += 1;
         if evaluator.eval_unread(posting, partial) {
-            return;
+            return 1;
         }
         let Some(log) = bodies.log_id(posting.at.block.log) else {
-            return partial.problems.add(format!("log number {} is not known here", posting.at.block.log.0));
+            partial.problems.add(format!("log number {} is not known here", posting.at.block.log.0));
+            return 1;
         };
         if let Some(unfolding) = bodies.unfolding() {
-            return evaluator.eval_unfolded(posting, log, unfolding, partial);
+            evaluator.eval_unfolded(posting, log, unfolding, partial);
+            return 1;
         }
-        let body = match bodies.data(posting.at) {
-            Ok(Some(BodyData::Columns(body))) => body,
-            Ok(Some(BodyData::Rows(records))) => return evaluator.eval_rows(posting, log, Ok(Some(records)), partial),
-            unread => return evaluator.eval_rows(posting, log, unread.map(|_| None), partial),
-        };
-        assert!(body.member(posting.at.block.seq).is_some(), "columns hold the body that was asked for");
-        let mut members = self.postings.claim_members(item, &body);
-        partial.stats.candidates += members.len() as u64 - 1;
-        members.retain(|(posting, _)| !evaluator.eval_unread(posting, partial));
-        if evaluator.eval_columns(&body.columns, &members, log, partial).is_err() {
-            for (posting, _) in members {
-                evaluator.eval_rows(posting, log, bodies.records(posting.at), partial);
+        // Another worker may be opening the same pack. The faster one takes all its members, so it is decoded once.
+        self.postings.release(item);
+        let records = match bodies.data(posting.at) {
+            Ok(Some(BodyData::Columns(pack))) => {
+                assert!(pack.member(posting.at.block.seq).is_some(), "columns hold the body that was asked for");
+                let mut members = self.postings.claim_members(item, &pack);
+                let claimed = members.len() as u64;
+                members.retain(|(posting, _)| !evaluator.eval_unread(posting, partial));
+                evaluator.eval_pack(&pack, &members, log, bodies, partial);
+                return claimed;
             }
+            Ok(Some(BodyData::Rows(records))) => Ok(Some(records)),
+            unread => unread.map(|_| None),
+        };
+        if !self.postings.claim(item) {
+            return 0;
         }
+        evaluator.eval_rows(posting, log, records, partial);
+        1
     }
 }
 
@@ -146,7 +152,9 @@ impl Work {
         let from = self.next;
         let mut rows = 0;
         while self.next < self.end && rows < self.grain {
-            rows += weight(of.postings.get(self.next));
+            if !of.postings.is_claimed(self.next) {
+                rows += weight(of.postings.get(self.next));
+            }
             self.next += 1;
         }
         self.grain = (self.grain * 2).min(SLICE_MOST);

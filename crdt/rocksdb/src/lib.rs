@@ -57,6 +57,14 @@ pub struct Options {
     pub cipher: Option<Arc<dyn Cipher>>,
 }
 
+impl Options {
+    /// Returns the bytes of records in a pack. A merge holds them in memory, and a size limit drops whole packs.
+    fn pack_bytes(&self) -> usize {
+        let by_disk = self.max_disk.and_then(|max| usize::try_from(max / 64).ok());
+        (self.cache_bytes / 2).min(by_disk.unwrap_or(usize::MAX))
+    }
+}
+
 impl Default for Options {
     fn default() -> Options {
         Options {

@@ -45,7 +45,8 @@ impl RocksStore {
     }
 
     fn recover(engine: RocksEngine, options: &Options) -> Result<RocksStore, StoreError> {
-        let rows = KeyedStore::recover(engine, &ZstdCodec, options.cache_bytes / 2)?;
+        let rows =
+            KeyedStore::recover(engine, &ZstdCodec, options.cache_bytes / 2)?.with_pack_bytes(options.pack_bytes());
         Ok(RocksStore { rows, options: options.clone(), watcher: OnceLock::new() })
     }
 

@@ -13,11 +13,15 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use vigil_columns::Size;
+use vigil_model::limits::{PACK_BLOCKS_MAX, PACK_BYTES_MAX, PACK_RECORDS_MAX};
 use vigil_model::{BlockRef, BodyRef, Class, LogNumber};
 
-use super::{PlainBody, at_seq, fits, fits_size, is_merged, read_row, rows_of};
+use super::encode::rows_of;
+use super::{PlainBody, at_seq, read_row};
 use crate::body::Salts;
 use crate::engine::{Engine, EngineError, Op, Table};
+use crate::limits::LOGS_PACK_BYTES_MAX;
 use crate::rows;
 use crate::store::{BlockEntry, CommitError, LogStore};
 use crate::stored::StoredBody;
@@ -31,8 +35,9 @@ const STEP_BYTES: usize = 16 << 20;
 pub(super) const OPEN_ENTRIES_MAX: u64 = 4_096;
 
 /// The progress of merging.
-#[derive(Default)]
 pub(crate) struct Merger {
+    /// Bytes of records in a pack of class `logs`.
+    logs_pack_bytes: usize,
     /// The local sequence has been read up to here; `None` before the first step.
     read: Option<u64>,
     /// The bodies for the next pack of each log and class.
@@ -47,8 +52,9 @@ struct Run {
     last_seq: u64,
     /// Local sequence number of the first.
     local_seq: u64,
-    records: usize,
-    bytes: usize,
+    size: Size,
+    /// What one pack can hold.
+    limit: Size,
 }
 
 /// Rows whose old values still take space in the engine's files.
@@ -78,8 +84,7 @@ enum Found {
 #[derive(Default)]
 struct Group {
     candidates: Vec<Candidate>,
-    records: usize,
-    bytes: usize,
+    size: Size,
 }
 
 impl Run {
@@ -92,45 +97,60 @@ impl Run {
     }
 
     /// Whether the body at `seq` comes after the run's bodies and fits into one pack with them.
-    fn can_take(&self, seq: u64, records: usize, bytes: usize) -> bool {
+    fn can_take(&self, seq: u64, size: Size) -> bool {
         // A backfill or a repair may bring a body from before the end of the run.
         let is_in_order = self.last_seq < seq;
-        is_in_order && fits(self.first.block.seq..seq, self.records + records, self.bytes + bytes)
+        is_in_order && seq - self.first.block.seq < PACK_BLOCKS_MAX && self.size.plus(size).fits(self.limit)
     }
 }
 
 impl Group {
     /// The run has limited the number of blocks already. Its size must be checked again, because bodies that arrived
     /// out of order lie within the run without having been counted.
-    fn has_room_for(&self, candidate: &Candidate) -> bool {
-        let records = &candidate.body.records;
-        fits_size(self.records + records.len(), self.bytes + records.bytes().len())
+    fn has_room_for(&self, candidate: &Candidate, limit: Size) -> bool {
+        self.size.plus(Size::of(&candidate.body.records)).fits(limit)
     }
 
     fn push(&mut self, candidate: Candidate) {
-        self.records += candidate.body.records.len();
-        self.bytes += candidate.body.records.bytes().len();
+        self.size = self.size.plus(Size::of(&candidate.body.records));
         self.candidates.push(candidate);
     }
 }
 
 impl Merger {
+    pub(crate) fn new(logs_pack_bytes: usize) -> Merger {
+        let logs_pack_bytes = logs_pack_bytes.clamp(PACK_BYTES_MAX, LOGS_PACK_BYTES_MAX);
+        Merger { logs_pack_bytes, read: None, open: BTreeMap::new(), replaced: BTreeMap::new() }
+    }
+
+    /// Returns what a pack can hold, or `None` if the bodies of this class are not merged.
+    fn limit(&self, class: Class) -> Option<Size> {
+        match class {
+            // Control records are few, and read only at startup.
+            Class::Control => None,
+            Class::Logs => Some(Size { rows: usize::MAX, bytes: self.logs_pack_bytes }),
+            // These are mostly read by body or by id, which is fastest from one small piece.
+            Class::Audit | Class::Findings | Class::Metrics | Class::Traces => {
+                Some(Size { rows: PACK_RECORDS_MAX, bytes: PACK_BYTES_MAX })
+            }
+        }
+    }
+
     /// Adds the bodies of an entry to their runs, and returns the runs that this completes.
     fn add(&mut self, entry: &BlockEntry) -> Vec<Run> {
         let BlockEntry { block, local_seq, .. } = *entry;
         let mut complete = Vec::new();
-        for &(class, records, bytes) in entry.bodies.iter().filter(|(class, ..)| is_merged(*class)) {
-            let records = records as usize;
-            let bytes = bytes as usize;
+        for &(class, records, bytes) in &entry.bodies {
+            let Some(limit) = self.limit(class) else { continue };
+            let size = Size { rows: records as usize, bytes: bytes as usize };
             match self.open.get_mut(&(block.log, class)) {
-                Some(run) if run.can_take(block.seq, records, bytes) => {
+                Some(run) if run.can_take(block.seq, size) => {
                     run.last_seq = block.seq;
-                    run.records += records;
-                    run.bytes += bytes;
+                    run.size = run.size.plus(size);
                 }
                 _ => {
                     // The body begins a new run, which completes the open one.
-                    let run = Run { first: BodyRef { block, class }, last_seq: block.seq, local_seq, records, bytes };
+                    let run = Run { first: BodyRef { block, class }, last_seq: block.seq, local_seq, size, limit };
                     let previous = self.open.insert(run.key(), run);
                     complete.extend(previous);
                 }
@@ -155,7 +175,7 @@ impl Merger {
             if bytes >= STEP_BYTES {
                 break;
             }
-            bytes += run.bytes;
+            bytes += run.size.bytes;
             due.push(run.key());
         }
         due.iter().filter_map(|key| self.open.remove(key)).collect()
@@ -240,7 +260,7 @@ impl<E: Engine> KeyedStore<E> {
         let mut bytes = 0;
         for entry in &entries {
             for run in merger.add(entry) {
-                bytes += run.bytes;
+                bytes += run.size.bytes;
                 runs.push(run);
             }
             if bytes >= STEP_BYTES {
@@ -257,7 +277,7 @@ impl<E: Engine> KeyedStore<E> {
         for seq in run.seqs() {
             match self.find_candidate(at_seq(run.first, seq)).map_err(io)? {
                 Found::NoBody => {}
-                Found::Candidate(candidate) if group.has_room_for(&candidate) => group.push(candidate),
+                Found::Candidate(candidate) if group.has_room_for(&candidate, run.limit) => group.push(candidate),
                 // The pack ends before this body, which stays as it is.
                 Found::Candidate(_) | Found::Barrier => {
                     replaced_bytes += self.replace(run.first, std::mem::take(&mut group))?;
@@ -373,7 +393,7 @@ impl<E: Engine> KeyedStore<E> {
 
     /// Splits the pack of a body, if it has one; see [`super::split`]. The caller must hold the write lock.
     pub(crate) fn split_pack(&self, at: BodyRef, apart: u64) -> Result<(), CommitError> {
-        let ops = super::split(&self.engine, self.codec, at, apart).map_err(io)?;
+        let ops = super::split(self.engine(), self.codec, at, apart).map_err(io)?;
         if ops.is_empty() {
             return Ok(());
         }

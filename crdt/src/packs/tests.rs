@@ -1,14 +1,18 @@
 //! Tests that merging changes no read, and that what leaves a pack leaves no copy in it.
 
+mod divided;
+
 use std::fmt::Debug;
 
-use vigil_model::{ClassSet, LogNumber};
+use vigil_model::{Class, ClassSet, LogNumber};
 
 use super::merge::OPEN_ENTRIES_MAX;
 use super::*;
 use crate::body::Salts;
+use crate::engine::Op;
 use crate::memory::{MemoryDisk, MemoryStore};
 use crate::store::{Commit, CommitError, LogStore, StoreError};
+use crate::stored::Layout;
 use crate::testing::{Author, TestBlock, merge_all, pack_members, queried_bytes, records, secret, secret_records};
 
 /// Records in a body of [`sealed`].
@@ -159,14 +163,19 @@ fn merging_keeps_every_read_of_interleaved_logs_and_saves_space() {
 
 #[test]
 fn a_pack_ends_at_its_limit_of_blocks_records_or_bytes() {
-    for (body, members) in [(records(0..1), 256), (records(0..1_024), 16), (secret_records(0..900), 8)] {
-        let store = open(&MemoryDisk::new());
+    for (class, body, members) in [
+        (Class::Logs, records(0..1), 256),
+        (Class::Logs, secret_records(0..900), 12),
+        (Class::Traces, records(0..1_024), 16),
+        (Class::Traces, secret_records(0..900), 8),
+    ] {
+        let store = open(&MemoryDisk::new()).with_pack_bytes(12 * secret_records(0..900).bytes().len());
         let mut author = Author::new(1, 1);
-        (0..=members).for_each(|_| commit(&store, &author.seal(Class::Logs, &body), ClassSet::ALL));
+        (0..=members).for_each(|_| commit(&store, &author.seal(class, &body), ClassSet::ALL));
         merge_all(&store);
-        let pack = |seq| pack_members(&store, BodyRef { block: at(seq), class: Class::Logs });
+        let pack = |seq| pack_members(&store, BodyRef { block: at(seq), class });
         assert_eq!([pack(members - 1), pack(members)], [Vec::from_iter(0..members), vec![members]]);
-        assert_eq!(store.body(at(members - 1), Class::Logs).expect("sound").expect("held").1, body);
+        assert_eq!(store.body(at(members - 1), class).expect("sound").expect("held").1, body);
     }
 }
 
@@ -342,14 +351,32 @@ fn a_damaged_pack_is_reported_for_every_member_and_repaired_by_backfills() {
     for lost in [[0, 1, 2, 3, 4], [2, 4, 0, 1, 3]] {
         repair_and_erase(damaged(&blocks, 0, |_| 20, 1, &lost), &blocks, &lost);
         repair_and_erase(damaged(&blocks, 0, |length| length - 1, 1, &lost), &blocks, &lost);
+        repair_and_erase(damaged(&blocks, 1, |_| 10, 1, &lost), &blocks, &lost);
+        repair_and_erase(damaged(&blocks, 1, |length| length - 1, 1, &lost), &blocks, &lost);
     }
 }
 
 #[test]
 fn a_pack_with_a_damaged_version_is_removed_by_the_first_repair() {
     let blocks = sealed(5);
-    let lost = [2, 4, 0, 1, 3];
-    repair_and_erase(damaged(&blocks, 0, |_| 0, 1, &lost), &blocks, &lost);
+    for lost in [[0, 1, 2, 3, 4], [2, 4, 0, 1, 3]] {
+        for bits in (0..8).map(|bit| 1 << bit) {
+            repair_and_erase(damaged(&blocks, 0, |_| 0, bits, &lost), &blocks, &lost);
+        }
+    }
+}
+
+#[test]
+fn a_pack_that_lost_a_row_is_removed_by_the_first_repair() {
+    let blocks = sealed(5);
+    for lost in [[0, 1, 2, 3, 4], [2, 4, 0, 1, 3]] {
+        for seq in [0, 1] {
+            let stores = Stores::with_pack(&blocks);
+            stores.merged.engine().write(&[Op::delete(LOGS, rows::block_key(at(seq)))], true).expect("healthy");
+            assert!((0..5).all(|seq| stores.merged.body(at(seq), Class::Logs).is_err()));
+            repair_and_erase(stores, &blocks, &lost);
+        }
+    }
 }
 
 /// The repair of one member replaces the pack with a stub. That row is readable, and not in the damaged file.
@@ -372,8 +399,11 @@ fn the_file_of_a_partly_repaired_pack_is_kept_until_its_first_body_is_repaired()
 fn a_damaged_stub_is_reported_alone_and_repaired_by_a_backfill() {
     let blocks = sealed(5);
     for bits in (0..8).map(|bit| 1 << bit) {
-        repair_and_erase(damaged(&blocks, 3, |_| 0, bits, &[3]), &blocks, &[3]);
-        repair_and_erase(damaged(&blocks, 3, |_| 1, bits, &[3]), &blocks, &[3]);
+        // The first has a fragment.
+        for seq in [1, 3] {
+            repair_and_erase(damaged(&blocks, seq, |_| 0, bits, &[seq]), &blocks, &[seq]);
+            repair_and_erase(damaged(&blocks, seq, |_| 1, bits, &[seq]), &blocks, &[seq]);
+        }
     }
 }
 

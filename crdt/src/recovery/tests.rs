@@ -1,5 +1,6 @@
 //! Tests that after any truncation a receipt lists exactly what the log still holds.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use vigil_model::{Class, Hash, Timestamp};
@@ -174,19 +175,19 @@ fn a_recovery_whose_write_fails_is_repeated_once_the_engine_has_reopened() {
     let mark = Op::put(Table::Meta, rows::COMMITTED, rows::put_committed(1));
     let store = request.stored(&disk);
     store.engine().write(&[mark], true).expect("healthy");
-    let failing = || Dying { engine: store.engine(), left: AtomicUsize::new(0) };
+    let failing = || Dying { engine: store.engine.clone(), left: AtomicUsize::new(0) };
     assert!(super::run(&failing(), &RawCodec, None).is_err(), "recovery writes");
     let store = KeyedStore::recover(failing(), &RawCodec, 0).expect("the second attempt succeeds");
     assert_eq!(store.recovered().local_seq, 1);
 }
 
 /// An engine that fails after `left` writes, until it is healed. None is synced, so the last one can also tear.
-struct Dying<'a> {
-    engine: &'a MemoryEngine,
+struct Dying {
+    engine: Arc<MemoryEngine>,
     left: AtomicUsize,
 }
 
-impl Engine for Dying<'_> {
+impl Engine for Dying {
     fn read<T>(&self, table: Table, key: &[u8], read: impl FnOnce(&[u8]) -> T) -> Result<Option<T>, EngineError> {
         self.engine.read(table, key, read)
     }
@@ -229,7 +230,7 @@ fn a_recovery_that_dies_leaves_no_receipt_behind() {
             let store = request.stored(&disk);
             let mark = Op::put(Table::Meta, rows::COMMITTED, rows::put_committed(1));
             store.engine().write(&[mark], true).expect("healthy");
-            let dying = Dying { engine: store.engine(), left: AtomicUsize::new(writes) };
+            let dying = Dying { engine: store.engine.clone(), left: AtomicUsize::new(writes) };
             ends += usize::from(super::run(&dying, &RawCodec, None).is_ok());
             disk.crash(Crash::Torn { keep: disk.unsynced().saturating_sub(1), ops: torn, bytes: 100_000 });
             let store = open(&disk);

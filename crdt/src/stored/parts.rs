@@ -9,7 +9,11 @@
 //! A checksum is a prefix of a BLAKE3 hash. That of a part covers its number and its stored bytes. Only frames have a
 //! count of records; for blocks of columns it is 0.
 
-use vigil_columns::{BlockSource, Columns};
+use std::borrow::Cow;
+use std::ops::Range;
+use std::rc::Rc;
+
+use vigil_columns::{BlockSource, BodyColumns, ColumnError, Columns, Member};
 use vigil_model::{Cause, Reader};
 
 use super::cut_off;
@@ -17,6 +21,8 @@ use crate::error::{BlockError, PartError};
 
 pub(super) const ROW_BYTES: usize = 19;
 const RAW: u8 = 0;
+/// The directory of a piece stays uncompressed if all blocks together are this many times as large.
+const RAW_DIRECTORY_RATIO: usize = 128;
 
 pub(crate) type Checksum = [u8; 8];
 
@@ -68,18 +74,39 @@ pub(crate) fn put_blocks(head: Vec<u8>, blocks: &[Vec<u8>], codec: &dyn Codec) -
     put(head, blocks.iter().map(|block| (0, block)), codec)
 }
 
+/// Returns the table and the blocks of a piece of a pack.
+pub(crate) fn put_piece(blocks: &[Vec<u8>], codec: &dyn Codec) -> Vec<u8> {
+    // Every query reads the directory, and many read nothing else.
+    let has_raw_directory = blocks[0].len() * RAW_DIRECTORY_RATIO <= blocks.iter().map(Vec::len).sum::<usize>();
+    let directory_codec: &dyn Codec = if has_raw_directory { &RawCodec } else { codec };
+    put_each(Vec::new(), blocks.iter().map(|block| (0, block)), |n| if n == 0 { directory_codec } else { codec })
+}
+
+/// Returns the length of a table, from its count to its checksum.
+pub(crate) fn table_len(parts: usize) -> usize {
+    size_of::<u16>() + ROW_BYTES * parts + size_of::<Checksum>()
+}
+
 /// Appends parts, each given with its count of records, to a head.
 pub(super) fn put(
-    mut out: Vec<u8>,
+    head: Vec<u8>,
     parts: impl ExactSizeIterator<Item = (u16, impl AsRef<[u8]>)>,
     codec: &dyn Codec,
+) -> Vec<u8> {
+    put_each(head, parts, |_| codec)
+}
+
+fn put_each<'c>(
+    mut out: Vec<u8>,
+    parts: impl ExactSizeIterator<Item = (u16, impl AsRef<[u8]>)>,
+    codec_of: impl Fn(usize) -> &'c dyn Codec,
 ) -> Vec<u8> {
     out.extend_from_slice(&u16::try_from(parts.len()).expect("parts are large or shared").to_le_bytes());
     let table = out.len();
     let table_end = out.len() + ROW_BYTES * parts.len();
     out.resize(table_end + 8, 0);
     for (n, (records, plain)) in parts.enumerate() {
-        let row = put_part(&mut out, n as u16, records, plain.as_ref(), codec);
+        let row = put_part(&mut out, n as u16, records, plain.as_ref(), codec_of(n));
         out[table + ROW_BYTES * n..][..ROW_BYTES].copy_from_slice(&row);
     }
     let sum = checksum(&[&out[..table_end]]);
@@ -116,7 +143,39 @@ pub(super) struct Row {
     checksum: Checksum,
 }
 
+/// Parses and checks the table at `reader`, the rest of `whole` after the head.
+fn parse_table(whole: &[u8], reader: &mut Reader<'_>) -> Result<Vec<Row>, BlockError> {
+    let mut end = 0;
+    let mut row = |reader: &mut Reader<'_>| {
+        let records = reader.u16()?;
+        let plain_len = reader.u32()?;
+        let stored_len = reader.u32()?;
+        let start = end;
+        end += stored_len as usize;
+        Some(Row { records, plain_len, start, stored_len, codec: reader.u8()?, checksum: reader.array()? })
+    };
+    let count = reader.u16().ok_or_else(cut_off)?;
+    let rows = (0..count).map(|_| row(reader)).collect::<Option<Vec<_>>>().ok_or_else(cut_off)?;
+    let head = &whole[..whole.len() - reader.0.len()];
+    if reader.array().ok_or_else(cut_off)? != checksum(&[head]) {
+        return Err(BlockError::damaged("the checksum of the body's head does not match"));
+    }
+    Ok(rows)
+}
+
+/// Provides the stored bytes that follow a table.
+pub(crate) trait PartBytes {
+    fn read(&self, range: Range<usize>) -> Result<Cow<'_, [u8]>, BlockError>;
+}
+
+impl<B: AsRef<[u8]>> PartBytes for B {
+    fn read(&self, range: Range<usize>) -> Result<Cow<'_, [u8]>, BlockError> {
+        Ok(Cow::Borrowed(&self.as_ref()[range]))
+    }
+}
+
 /// A checked table and the stored bytes of its parts.
+#[derive(Clone)]
 pub(crate) struct Parts<B> {
     pub(super) rows: Vec<Row>,
     stored: B,
@@ -125,31 +184,21 @@ pub(crate) struct Parts<B> {
 impl<'a> Parts<&'a [u8]> {
     /// Parses the table at `reader`, the rest of `whole` after the head.
     pub(crate) fn parse(whole: &'a [u8], mut reader: Reader<'a>) -> Result<Parts<&'a [u8]>, BlockError> {
-        let mut end = 0;
-        let mut row = |reader: &mut Reader<'_>| {
-            let records = reader.u16()?;
-            let plain_len = reader.u32()?;
-            let stored_len = reader.u32()?;
-            let start = end;
-            end += stored_len as usize;
-            Some(Row { records, plain_len, start, stored_len, codec: reader.u8()?, checksum: reader.array()? })
-        };
-        let count = reader.u16().ok_or_else(cut_off)?;
-        let rows = (0..count).map(|_| row(&mut reader)).collect::<Option<Vec<_>>>().ok_or_else(cut_off)?;
-        let head = &whole[..whole.len() - reader.0.len()];
-        if reader.array().ok_or_else(cut_off)? != checksum(&[head]) {
-            return Err(BlockError::damaged("the checksum of the body's head does not match"));
-        }
-        if end != reader.0.len() {
+        let rows = parse_table(whole, &mut reader)?;
+        if rows.last().map_or(0, |last| last.start + last.stored_len as usize) != reader.0.len() {
             return Err(BlockError::damaged("the parts do not add up to the body"));
         }
         Ok(Parts { rows, stored: reader.0 })
     }
 
+    /// Copies the stored bytes.
+    pub(crate) fn to_shared(&self) -> Parts<Rc<[u8]>> {
+        Parts { rows: self.rows.clone(), stored: self.stored.into() }
+    }
+
     /// Opens the parts as the columns of `rows` records of at most `raw_len` bytes.
     pub(crate) fn columns(&self, rows: u32, raw_len: u32, codec: &'static dyn Codec) -> Result<Columns, BlockError> {
-        let parts = Parts { rows: self.rows.clone(), stored: self.stored.to_vec() };
-        let columns = Columns::open(Box::new(ColumnBlocks { parts, codec }), raw_len as usize)?;
+        let columns = self.to_shared().into_columns(raw_len, codec)?;
         if columns.rows() != rows as usize {
             return Err(BlockError::damaged("the columns have another count of rows than the head"));
         }
@@ -157,34 +206,53 @@ impl<'a> Parts<&'a [u8]> {
     }
 }
 
-impl<B: AsRef<[u8]>> Parts<B> {
+impl Parts<Rc<[u8]>> {
+    /// Returns the parts as the only piece of these bodies.
+    pub(crate) fn into_undivided(self, members: Vec<Member>, raw_len: u32, codec: &'static dyn Codec) -> BodyColumns {
+        BodyColumns::undivided(members, move || self.clone().into_columns(raw_len, codec))
+    }
+}
+
+impl<B: PartBytes + 'static> Parts<B> {
+    /// Parses a table without a head.
+    pub(crate) fn with_table(table: &[u8], stored: B) -> Result<Parts<B>, BlockError> {
+        Ok(Parts { rows: parse_table(table, &mut Reader(table))?, stored })
+    }
+
+    /// Opens the parts as the columns of records of at most `raw_len` bytes.
+    pub(crate) fn into_columns(self, raw_len: u32, codec: &'static dyn Codec) -> Result<Columns, ColumnError> {
+        Columns::open(Box::new(ColumnBlocks { parts: self, codec }), raw_len as usize)
+    }
+}
+
+impl<B: PartBytes> Parts<B> {
     /// Returns the total size that the table claims for the uncompressed parts.
     pub(crate) fn plain_bytes(&self) -> u64 {
         self.rows.iter().map(|row| u64::from(row.plain_len)).sum()
     }
 
     /// Checks every part without decompressing it.
-    pub(super) fn check(&self) -> Result<(), BlockError> {
+    pub(crate) fn check(&self) -> Result<(), BlockError> {
         (0..self.rows.len()).try_for_each(|n| self.stored(n).map(drop))
     }
 
-    fn stored(&self, n: usize) -> Result<&[u8], BlockError> {
-        let row = &self.rows[n];
-        let stored = &self.stored.as_ref()[row.start..][..row.stored_len as usize];
-        let is_intact = checksum(&[&(n as u16).to_le_bytes(), stored]) == row.checksum;
+    fn stored(&self, n: usize) -> Result<Cow<'_, [u8]>, BlockError> {
+        let row = self.rows.get(n).ok_or_else(cut_off)?;
+        let stored = self.stored.read(row.start..row.start + row.stored_len as usize)?;
+        let is_intact = checksum(&[&(n as u16).to_le_bytes(), &stored]) == row.checksum;
         if is_intact { Ok(stored) } else { Err(BlockError::Part { number: n, source: PartError::Checksum }) }
     }
 
     /// Checks and decompresses part `n`.
-    pub(super) fn plain(&self, n: usize, codec: &dyn Codec) -> Result<Vec<u8>, BlockError> {
-        let row = &self.rows[n];
+    pub(crate) fn plain(&self, n: usize, codec: &dyn Codec) -> Result<Vec<u8>, BlockError> {
         let stored = self.stored(n)?;
+        let row = &self.rows[n];
         let mut plain = Vec::new();
         let damaged = |source| BlockError::Part { number: n, source };
         match row.codec {
-            RAW => plain.extend_from_slice(stored),
+            RAW => plain = stored.into_owned(),
             number if number == codec.number() => {
-                let unpacked = codec.decompress(stored, row.plain_len as usize, &mut plain);
+                let unpacked = codec.decompress(&stored, row.plain_len as usize, &mut plain);
                 unpacked.map_err(|cause| damaged(PartError::Codec(cause)))?;
             }
             number => return Err(damaged(PartError::UnknownCodec(number))),
@@ -193,12 +261,12 @@ impl<B: AsRef<[u8]>> Parts<B> {
     }
 }
 
-struct ColumnBlocks {
-    parts: Parts<Vec<u8>>,
+struct ColumnBlocks<B> {
+    parts: Parts<B>,
     codec: &'static dyn Codec,
 }
 
-impl BlockSource for ColumnBlocks {
+impl<B: PartBytes> BlockSource for ColumnBlocks<B> {
     fn count(&self) -> usize {
         self.parts.rows.len()
     }

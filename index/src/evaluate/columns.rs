@@ -1,28 +1,25 @@
 //! Evaluates bodies that are stored as columns.
 
-use vigil_columns::{ColumnError, Columns, Member};
-use vigil_model::{LogId, Timestamp};
+use vigil_columns::{ColumnError, Piece};
+use vigil_model::{LogId, LogNumber, Timestamp};
 use vigil_query::RowSet;
 
 use super::{Evaluator, Gathered, Partial};
-use crate::Posting;
 use crate::columns::{ColumnBatch, add_columns};
 use crate::order::OrderKey;
 use crate::plan::Head;
 
-/// Postings of one log, each with its body within some columns, in row order.
-type Members<'a> = &'a [(&'a Posting, &'a Member)];
-
 impl Evaluator {
-    /// Evaluates the rows of these postings. On an error, the result is unchanged.
-    pub(crate) fn eval_columns(
+    /// Evaluates these rows of a piece, and returns the bytes read. On an error, the result is unchanged.
+    pub(super) fn eval_columns(
         &self,
-        columns: &Columns,
-        members: Members<'_>,
+        piece: &Piece<'_>,
+        within: RowSet,
+        number: LogNumber,
         log: LogId,
         partial: &mut Partial,
-    ) -> Result<(), ColumnError> {
-        let within = self.rows_in_time(columns, members)?;
+    ) -> Result<usize, ColumnError> {
+        let columns = &piece.columns;
         let batch = ColumnBatch { columns, site: self.site(log), supervisor: &self.supervisor };
         let selected = self.matcher.select(&batch, &within)?;
         let mut rebuilt_bytes = 0;
@@ -44,46 +41,28 @@ impl Evaluator {
             partial.stats.rows_matched += selected.len() as u64;
         } else {
             if !selected.is_empty() {
-                rebuilt_bytes = self.add_as_records(columns, members, log, &selected, partial)?;
+                rebuilt_bytes = self.add_as_records(piece, number, log, &selected, partial)?;
             }
             partial.stats.rows_read += within.len() as u64;
         }
-        let last = members.iter().map(|(posting, _)| posting.last).max().unwrap_or(Timestamp::MIN);
-        self.count_read(members.len(), columns.bytes_loaded().max(rebuilt_bytes), last, partial);
-        Ok(())
-    }
-
-    /// Returns the rows that the postings and the query's time range admit.
-    fn rows_in_time(&self, columns: &Columns, members: Members<'_>) -> Result<RowSet, ColumnError> {
-        let mut rows = RowSet::none(columns.rows());
-        for (posting, member) in members {
-            let wanted = self
-                .only_event
-                .map_or(member.rows.clone(), |event| member.row_of(event.offset).map_or(0..0, |row| row..row + 1));
-            if posting.rows as usize == member.rows.len() && self.plan.time.covers(posting.first, posting.last) {
-                rows.insert_range(wanted);
-            } else {
-                let range = self.plan.time.intersect(&posting.clip);
-                let times = columns.times()?;
-                wanted.for_each(|row| rows.insert_if(row, range.contains(Timestamp(times[row]))));
-            }
-        }
-        Ok(rows)
+        Ok(columns.bytes_loaded().max(rebuilt_bytes))
     }
 
     /// Rebuilds the selected rows that can affect the result, and passes them on. Returns their size in bytes.
     fn add_as_records(
         &self,
-        columns: &Columns,
-        members: Members<'_>,
+        piece: &Piece<'_>,
+        number: LogNumber,
         log: LogId,
         selected: &RowSet,
         partial: &mut Partial,
     ) -> Result<usize, ColumnError> {
+        let columns = &piece.columns;
         let times = columns.times()?;
+        let ids = piece.ids()?;
         let key = |row: usize| {
-            let (_, member) = members[members.partition_point(|(_, member)| member.rows.end <= row)];
-            OrderKey { time: Timestamp(times[row]), log, seq: member.seq, offset: member.offset_of(row) }
+            let (seq, offset) = ids.of(row);
+            OrderKey { time: Timestamp(times[row]), log, seq, offset }
         };
         let mut rows: Vec<usize> = selected.iter().filter(|row| self.may_count(&key(*row), partial)).collect();
         let matched = rows.len() as u64;
@@ -106,7 +85,7 @@ impl Evaluator {
             // The rows before it may have filled the page, and steps are costly.
             if self.may_count(&key(*row), partial) {
                 let record = records.get(n).expect("a rebuilt record has its prefix");
-                self.add_record(key(*row), members[0].0.at.block.log, &record, partial);
+                self.add_record(key(*row), number, &record, partial);
             }
         }
         Ok(records.bytes().len())

@@ -65,13 +65,18 @@ fn every_encoding_occurs() {
         let bodies: Vec<_> = world.postings.iter().map(|posting| columns_of(&world.log, posting.at)).collect();
         assert_eq!(bodies.iter().map(|body| body.members.len()).max(), Some(most_members));
         assert!(bodies.iter().flat_map(|body| &body.members).any(|member| !member.holes.is_empty()));
-        for (BodyColumns { columns, .. }, _) in bodies.iter().zip(SIZES).filter(|(_, size)| *size == LARGE) {
+        assert_eq!(bodies.iter().any(|body| body.outlines().len() > 1), most_members > 1);
+        let pieces = bodies.iter().flat_map(|body| (0..body.outlines().len()).map(|piece| body.piece(piece)));
+        let pieces: Vec<_> = pieces.map(|piece| piece.expect("intact").columns).collect();
+        let large: Vec<_> = pieces.iter().filter(|columns| columns.rows() > 130).collect();
+        assert!(!large.is_empty());
+        for columns in large {
             let text = |name| columns.named(name).find(|column| column.kind() == Kind::Text).expect(name);
             assert!(text("message").templates().is_some() && text("zone").templates().is_none());
             assert!(text("zone").has_dictionary() && !text("trace").has_dictionary());
             assert!(!text("trace").may_contain("x"), "only hexadecimal texts rule out a letter");
         }
-        let kinds_of_n = bodies.iter().flat_map(|body| body.columns.named("n")).map(|column| column.kind());
+        let kinds_of_n = pieces.iter().flat_map(|columns| columns.named("n")).map(|column| column.kind());
         assert_eq!(kinds_of_n.collect::<BTreeSet<_>>().len(), 5);
     }
 }

@@ -36,7 +36,8 @@ fn stored(texts: &[String], repeats: usize) -> Layouts {
     }
     let layouts = Layouts::of(World::of(&[records]));
     let body = columns_of(&layouts.columns[0].log, layouts.rows.postings[0].at);
-    assert!(body.columns.all().all(|column| column.templates().is_some() && (repeats == 1 || column.has_dictionary())));
+    let columns = body.piece(0).expect("intact").columns;
+    assert!(columns.all().all(|column| column.templates().is_some() && (repeats == 1 || column.has_dictionary())));
     layouts
 }
 

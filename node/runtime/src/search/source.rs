@@ -76,7 +76,8 @@ impl FoundEvent {
 
     /// Returns `None` also for erased events and damaged columns.
     fn in_columns(body: &BodyColumns, id: &EventId) -> Option<FoundEvent> {
-        body.columns.records([body.member(id.seq)?.row_of(id.offset)?]).ok().map(FoundEvent)
+        let location = body.locate(id.seq, id.offset).ok()??;
+        body.piece(location.piece).ok()?.columns.records([location.row]).ok().map(FoundEvent)
     }
 }
 
