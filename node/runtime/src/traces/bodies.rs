@@ -68,11 +68,16 @@ fn read_records(records: &Records, local_seq: u64, permission: &Permission, visi
 fn read_pack(pack: &BodyColumns, at: BodyRef, unread: &mut Bodies, visit: Visit<'_>) -> Result<(), ColumnError> {
     let mut take = |seq| unread.remove(&BodyRef { block: BlockRef { seq, ..at.block }, ..at });
     let wanted: Vec<_> = pack.members.iter().filter_map(|member| Some((member, take(member.seq)?))).collect();
-    let values = values_of(&pack.columns)?;
-    let times = pack.columns.times()?;
-    for &(member, local_seq) in &wanted {
-        for row in member.rows.clone() {
-            visit(RecordPlace { local_seq, offset: member.offset_of(row) }, Timestamp(times[row]), &values[row]);
+    for (number, outline) in pack.outlines().iter().enumerate() {
+        let piece = pack.piece(number)?;
+        let values = values_of(&piece.columns)?;
+        let times = piece.columns.times()?;
+        let ids = piece.ids()?;
+        for &(member, local_seq) in &wanted {
+            for row in outline.rows_of(member) {
+                let (_, offset) = ids.of(row);
+                visit(RecordPlace { local_seq, offset }, Timestamp(times[row]), &values[row]);
+            }
         }
     }
     Ok(())
