@@ -1,0 +1,7 @@
+//! Tests of TraceQL, from the text of a query to its result.
+
+mod metrics;
+mod properties;
+mod search;
+mod support;
+mod syntax;
