@@ -18,6 +18,7 @@ mod routes;
 #[cfg(test)]
 mod schemas;
 mod server;
+mod trace_search;
 mod web;
 
 pub use app::{Clock, HttpOptions, Stop, Stopper};

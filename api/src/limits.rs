@@ -51,6 +51,10 @@ pub const LOKI_PATTERNS_MAX: usize = 500;
 pub const EXTRA_FILTERS_MAX: usize = 64;
 /// Memory for the spans of one trace, enough for about half a million small ones. A larger trace is marked as partial.
 pub(crate) const TRACE_BYTES_MAX: usize = 512 * 1024 * 1024;
+/// Bytes of spans that a search of traces evaluates at once, unless they are of one trace.
+pub(crate) const TRACE_BATCH_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// How far before and after its time range a search looks for the other spans of a trace.
+pub(crate) const TRACE_SEARCH_MARGIN: std::time::Duration = std::time::Duration::from_secs(3_600);
 /// Fields by which a histogram is split.
 pub const HISTOGRAM_FIELDS_MAX: usize = 16;
 /// Buckets of one series of a histogram that has a bucket for each step of its range.

@@ -13,7 +13,7 @@ use vigil_backend::Backend;
 
 use crate::app::{App, HttpOptions};
 use crate::auth::need::Need;
-use crate::compat::{alertmanager, loki, prometheus, victoria};
+use crate::compat::{alertmanager, jaeger, loki, prometheus, tempo, victoria};
 use crate::http::failure::Failure;
 use crate::http::{body, public_url};
 use crate::inputs::{self, Dialect};
@@ -21,7 +21,7 @@ use crate::middleware::{guard, path_aliases, slashes};
 use crate::routes::{
     accounts, alerts, archive, backup, cold_storage, discover, documents, events, evidence, health, ingest,
     leaked_secrets, local_accounts, logging, membership, paging, peers, privacy, query, rebuild, retention, rules,
-    schedules, sso, sync, tail, tokens, traces, verify,
+    schedules, sso, sync, tail, tokens, trace_search, traces, verify,
 };
 use crate::web;
 
@@ -61,6 +61,9 @@ fn routes() -> Vec<Route> {
         victoria::routes(),
         loki::routes(),
         prometheus::routes(),
+        trace_search::routes(),
+        tempo::routes(),
+        jaeger::routes(),
         inputs::routes(),
     ];
     all.into_iter().flatten().collect()

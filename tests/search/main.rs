@@ -8,3 +8,4 @@ mod hints;
 mod malformed;
 mod same;
 mod shapes;
+mod traces;

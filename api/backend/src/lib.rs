@@ -45,6 +45,7 @@ mod sso;
 mod status;
 mod time;
 mod tokens;
+mod trace_search;
 mod traces;
 mod verify;
 mod web;
@@ -133,6 +134,7 @@ pub use sso::{SsoCheck, SsoMethod, SsoReport};
 pub use status::{IndexStatus, IngestStatus, ModeCode, ResourceStatus, SourceStatus, Status, StorageStatus, SyncMode};
 pub use time::{InvalidTime, read_time};
 pub use tokens::{TokenBackend, TokenOrder, TokenRequest, TokenState, TokenStatus, scope_warning};
+pub use trace_search::{FoundService, FoundSpan, FoundTrace, TraceSearchResponse};
 pub use traces::{
     CallStatistics, OperationStatistics, ServiceEdge, ServiceMap, ServiceStatistics, SpanAttributes, SpanEvent,
     SpanLink, SpanScope, TraceBackend, TraceResponse, TraceSpan, TraceStatus,

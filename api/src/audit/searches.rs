@@ -13,7 +13,7 @@ use vigil_model::Timestamp;
 use super::AuditedAction;
 use crate::app::App;
 use crate::auth::need::Need;
-use crate::compat::prometheus;
+use crate::compat::{prometheus, tempo};
 use crate::http::params::Params;
 
 /// The field of the audit event that holds the query as it was written.
@@ -23,7 +23,7 @@ pub(super) const QUERY_TEXT: &str = "query.text";
 const PURPOSE_HEADER: &str = "x-vigil-purpose";
 
 /// The beginnings of the routes that read events. `/v1/export` and privacy reports are always audited, by their handlers.
-const ROUTES: [&str; 11] = [
+const ROUTES: [&str; 12] = [
     "/v1/query",
     "/v1/fields",
     "/v1/values/",
@@ -35,11 +35,12 @@ const ROUTES: [&str; 11] = [
     "/v1/backtest",
     "/loki/api/",
     "/select/",
+    "/jaeger/",
 ];
 
 /// The fields of the audit event, and the names that the front ends have for their parameters.
 const FIELDS: [(&str, &[&str]); 8] = [
-    (QUERY_TEXT, &["q", "query", "match", "match[]"]),
+    (QUERY_TEXT, &["q", "query", "match", "match[]", "service", "operation", "tags", "tag", "query.attributes"]),
     ("query.extra_filters", &["extra_filters", "extra_stream_filters"]),
     ("query.class", &["class"]),
     ("query.from", &["from", "start", "since"]),
@@ -77,7 +78,9 @@ impl SearchAudit {
     /// Starts the audit of an admitted request, if it reads events. Its handler finds it among the extensions.
     pub(crate) fn begin(app: &App, route: &str, request: &mut Request) -> Option<Arc<SearchAudit>> {
         let is_read = request.extensions().get::<Need>() == Some(&Need::Read);
-        let is_search = ROUTES.iter().any(|start| route.starts_with(start)) || prometheus::is_search(route);
+        let is_search = ROUTES.iter().any(|start| route.starts_with(start))
+            || prometheus::is_search(route)
+            || tempo::is_search(route);
         let reads_events = is_read && is_search;
         if !reads_events || app.options.audited_queries == AuditedQueries::Off {
             return None;

@@ -6,11 +6,11 @@ use axum::extract::Request;
 use axum::http::HeaderValue;
 use axum::middleware::Next;
 use axum::response::Response;
-use vigil_backend::QueryAnswer;
+use vigil_backend::{Missing, QueryAnswer};
 
 /// Collects the warnings of all queries that a request runs.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Gaps(Arc<Mutex<Vec<String>>>);
+pub(crate) struct Gaps(Arc<Mutex<Vec<String>>>);
 
 impl Gaps {
     /// Returns the collector that [`report`] gave to the request.
@@ -19,9 +19,19 @@ impl Gaps {
     }
 
     /// Records why the answer is incomplete, if it is.
-    pub(super) fn note(&self, answer: &QueryAnswer) {
+    pub(crate) fn note(&self, answer: &QueryAnswer) {
+        self.warn(warnings(answer));
+    }
+
+    /// Records the members whose events may be missing, if there are any.
+    pub(crate) fn note_missing(&self, missing: &[Missing]) {
+        self.warn(missing_nodes(missing));
+    }
+
+    /// Records each of these warnings once.
+    pub(crate) fn warn(&self, warnings: impl IntoIterator<Item = String>) {
         let mut noted = self.lock();
-        for warning in warnings(answer) {
+        for warning in warnings {
             if !noted.contains(&warning) {
                 noted.push(warning);
             }
@@ -29,7 +39,7 @@ impl Gaps {
     }
 
     /// Returns the warnings so far.
-    pub(super) fn warnings(&self) -> Vec<String> {
+    pub(crate) fn warnings(&self) -> Vec<String> {
         self.lock().clone()
     }
 
@@ -56,13 +66,15 @@ pub(super) async fn report(mut request: Request, next: Next) -> Response {
 /// Returns the warnings about incomplete results.
 pub(super) fn warnings(answer: &QueryAnswer) -> Vec<String> {
     let mut warnings: Vec<String> = answer.answer.partial_reason.iter().cloned().collect();
-    if !answer.missing.is_empty() {
-        let nodes: Vec<&str> = answer.missing.iter().map(|missing| missing.node.as_str()).collect();
-        warnings.push(format!("events of these nodes may be missing: {}", nodes.join(", ")));
-    }
+    warnings.extend(missing_nodes(&answer.missing));
     if !answer.answer.complete && warnings.is_empty() {
         let first = answer.answer.problems.first();
         warnings.push(first.cloned().unwrap_or_else(|| "the answer is not complete".to_owned()));
     }
     warnings
+}
+
+fn missing_nodes(missing: &[Missing]) -> Option<String> {
+    let nodes: Vec<&str> = missing.iter().map(|missing| missing.node.as_str()).collect();
+    (!nodes.is_empty()).then(|| format!("events of these nodes may be missing: {}", nodes.join(", ")))
 }

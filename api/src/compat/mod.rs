@@ -1,9 +1,12 @@
 //! Query and alert APIs compatible with other products. Their ingest endpoints are in `inputs`.
 
 pub(crate) mod alertmanager;
-mod gaps;
+pub(crate) mod gaps;
 mod gzip;
+pub(crate) mod jaeger;
 pub(crate) mod loki;
+mod otlp_messages;
 pub(crate) mod prometheus;
 pub(crate) mod stream_labels;
+pub(crate) mod tempo;
 pub(crate) mod victoria;

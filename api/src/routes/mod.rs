@@ -30,5 +30,6 @@ pub(crate) mod sso;
 pub(crate) mod sync;
 pub(crate) mod tail;
 pub(crate) mod tokens;
+pub(crate) mod trace_search;
 pub(crate) mod traces;
 pub(crate) mod verify;

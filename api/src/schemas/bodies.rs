@@ -81,6 +81,9 @@ fn responses(bodies: &mut Generator) {
     bodies.response::<routes::discover::hits::Hits>();
     bodies.response::<routes::discover::values::Values>();
     bodies.response::<routes::evidence::Listed>();
+    bodies.response::<routes::trace_search::TraceAttributes>();
+    bodies.response::<routes::trace_search::TraceValues>();
+    bodies.response::<vigil_backend::TraceSearchResponse>();
     bodies.response::<routes::ingest::response::IngestAnswer>();
     bodies.response::<routes::local_accounts::account::FactorsStatus>();
     bodies.response::<routes::local_accounts::account::RecoveryCodes>();

@@ -50,6 +50,7 @@ mod targets;
 mod tests;
 mod token;
 mod trace;
+mod traces;
 mod up;
 mod user;
 mod version;
@@ -93,6 +94,8 @@ pub(crate) enum Command {
     Targets(targets::TargetsArgs),
     /// Show a trace as a waterfall
     Trace(trace::TraceArgs),
+    /// Find traces with TraceQL
+    Traces(traces::TracesArgs),
     /// Show rate, errors and duration of services, and who calls whom
     Services(services::ServicesArgs),
     /// List and manage incidents
@@ -204,6 +207,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Promql(args) => promql::run(context, &args),
         Command::Cardinality(args) => cardinality::run(context, &args),
         Command::Targets(args) => targets::run(context, &args),
+        Command::Traces(args) => traces::run(context, args),
         Command::Trace(args) => trace::run(context, &args),
         Command::Services(args) => services::run(context, args),
         Command::Alerts(args) => alerts::run(context, *args),

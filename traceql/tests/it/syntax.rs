@@ -55,3 +55,13 @@ fn trees_that_would_exhaust_the_stack_are_refused() {
         assert!(error.message.contains("more than"), "{repeated}: {error}");
     }
 }
+
+#[test]
+fn the_examples_of_the_guide_parse() {
+    let blocks = include_str!("../../../docs/guides/traceql.md").split("```traceql\n").skip(1);
+    let queries: Vec<&str> = blocks.flat_map(|block| block.lines().take_while(|line| *line != "```")).collect();
+    assert!(!queries.is_empty());
+    for query in queries {
+        parse(query).expect(query);
+    }
+}

@@ -28,7 +28,7 @@ mod sample;
 mod series;
 mod streams;
 mod tail;
-mod time;
+pub(super) mod time;
 mod volume;
 mod volume_range;
 

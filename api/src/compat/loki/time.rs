@@ -19,7 +19,7 @@ const SECONDS_DIGITS: usize = 10;
 const STEPS: i64 = 250;
 
 /// Parses a timestamp parameter.
-pub(super) fn moment(params: &mut Params, name: &str) -> Result<Option<Timestamp>, Failure> {
+pub(crate) fn moment(params: &mut Params, name: &str) -> Result<Option<Timestamp>, Failure> {
     let Some(text) = params.take(name)?.filter(|text| !text.trim().is_empty()) else { return Ok(None) };
     let why = || {
         let why = "write seconds, nanoseconds (more than ten digits) or 2026-01-31T12:00:00Z";
@@ -46,7 +46,7 @@ fn read(text: &str) -> Option<Timestamp> {
 
 /// Parses `start` (inclusive) and `end` (exclusive). `end` defaults to now; `start` defaults to `since` before the
 /// earlier of `end` and now.
-pub(super) fn range(params: &mut Params, now: Timestamp) -> Result<TimeRange, Failure> {
+pub(crate) fn range(params: &mut Params, now: Timestamp) -> Result<TimeRange, Failure> {
     let to = moment(params, "end")?.unwrap_or(now);
     let since = read_step(params, "since")?.unwrap_or(SINCE);
     let from = moment(params, "start")?.unwrap_or(Timestamp(to.min(now).0.saturating_sub(since)));
@@ -54,7 +54,7 @@ pub(super) fn range(params: &mut Params, now: Timestamp) -> Result<TimeRange, Fa
 }
 
 /// Parses `step=`. Defaults to the whole number of seconds that gives about 250 steps.
-pub(super) fn step(params: &mut Params, range: &TimeRange) -> Result<i64, Failure> {
+pub(crate) fn step(params: &mut Params, range: &TimeRange) -> Result<i64, Failure> {
     let seconds = range.to.0.saturating_sub(range.from.0) / SECOND;
     Ok(read_step(params, "step")?.unwrap_or_else(|| (seconds / STEPS).max(1).saturating_mul(SECOND)))
 }

@@ -73,13 +73,21 @@ async fn respond(app: &Arc<App>, signal: Signal, request: Request) -> Response {
         return not_grpc(&parts, body).await;
     }
     match taken(app, signal, &parts, body).await {
-        Ok(message) => Body::new(Unary::of(&message)).into_answer(),
+        Ok(message) => response(&message),
         Err(failure) => refusal(&failure),
     }
 }
 
+/// Responds with one message and status OK.
+pub(crate) fn response(message: &[u8]) -> Response {
+    match Unary::of(message) {
+        Some(unary) => Body::new(unary).into_answer(),
+        None => refusal(&Failure::Query("the result is too large for gRPC".to_owned())),
+    }
+}
+
 /// Rejects a plain HTTP request with a plain HTTP error.
-async fn not_grpc(parts: &Parts, body: Body) -> Response {
+pub(crate) async fn not_grpc(parts: &Parts, body: Body) -> Response {
     body::refuse(&parts.headers, body).await;
     let kind = parts.headers.get(header::CONTENT_TYPE).map(|value| String::from_utf8_lossy(value.as_bytes()));
     Failure::ContentType(kind.unwrap_or_default().into_owned()).into_response()
@@ -98,7 +106,7 @@ async fn taken(app: &Arc<App>, signal: Signal, parts: &Parts, body: Body) -> Res
 }
 
 /// Reads and decompresses the call's single message.
-async fn message(
+pub(crate) async fn message(
     app: &App,
     headers: &HeaderMap,
     body: Body,
@@ -184,10 +192,10 @@ struct Unary {
 }
 
 impl Unary {
-    fn of(message: &[u8]) -> Unary {
-        let length = u32::try_from(message.len()).expect("an answer is a few hundred bytes");
+    fn of(message: &[u8]) -> Option<Unary> {
+        let length = u32::try_from(message.len()).ok()?;
         let framed = [&[0][..], &length.to_be_bytes(), message].concat();
-        Unary { message: Some(framed.into()), ended: false }
+        Some(Unary { message: Some(framed.into()), ended: false })
     }
 }
 

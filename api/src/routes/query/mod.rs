@@ -31,7 +31,7 @@ use crate::routes::accounts;
 
 pub(crate) use envelope::Envelope;
 pub(crate) use language::fault;
-pub(crate) use parsed_query::{Naming, ParsedQuery, extra_filters, moment, narrow, only_filter};
+pub(crate) use parsed_query::{Naming, ParsedQuery, extra_filters, moment, narrow, only_filter, time_range};
 pub(crate) use render::{Format, rows_and};
 pub(crate) use run::{Deadline, Pager, run, run_whole};
 
@@ -50,7 +50,7 @@ const PARAMETERS: &[&str] = &[
     "archive",
 ];
 /// Form encoding takes up to three characters per byte, plus the other parameters.
-const FORM_BYTES_MAX: usize = 4 * QUERY_BYTES_MAX;
+pub(crate) const FORM_BYTES_MAX: usize = 4 * QUERY_BYTES_MAX;
 
 /// Handles `/v1/query`.
 pub(crate) async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {

@@ -127,7 +127,8 @@ pub(crate) fn narrow(query: &mut Query, filter: Filter) {
     query.filter = std::mem::replace(&mut query.filter, Filter::All).and(filter);
 }
 
-fn time_range(params: &mut Params, now: Timestamp) -> Result<TimeRange, Failure> {
+/// Parses `from` and `to`, which default to all time.
+pub(crate) fn time_range(params: &mut Params, now: Timestamp) -> Result<TimeRange, Failure> {
     let from = moment(params, "from", now)?.unwrap_or(Timestamp::MIN);
     let to = moment(params, "to", now)?.unwrap_or(Timestamp::MAX);
     if from > to {

@@ -1,0 +1,106 @@
+//! The routes that Jaeger's own interface has used since version 1, and that Grafana calls by default.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use serde_json::{Value, json};
+use vigil_model::Timestamp;
+use vigil_query::TimeRange;
+
+use super::Call;
+use super::model::Trace;
+use super::search::{Operation, Search};
+use crate::http::failure::Failure;
+use crate::routes::traces::service_map;
+use crate::trace_search::{compute, ordered};
+
+const LOOKBACK_DEFAULT_MS: i64 = 24 * 3_600_000;
+
+/// The body of every response.
+#[derive(Serialize)]
+pub(super) struct Envelope<T> {
+    data: Vec<T>,
+    total: usize,
+    limit: usize,
+    offset: usize,
+    errors: Option<Vec<Value>>,
+}
+
+impl<T> From<Vec<T>> for Envelope<T> {
+    fn from(data: Vec<T>) -> Envelope<T> {
+        Envelope { total: data.len(), data, limit: 0, offset: 0, errors: None }
+    }
+}
+
+pub(super) fn error(failure: &Failure) -> Value {
+    let error = json!({ "code": failure.status().as_u16(), "msg": failure.message() });
+    json!({ "data": null, "total": 0, "limit": 0, "offset": 0, "errors": [error] })
+}
+
+pub(super) async fn services(call: Call) -> Result<Envelope<String>, Failure> {
+    Ok(call.services().await?.into())
+}
+
+pub(super) async fn operation_names(call: Call) -> Result<Envelope<String>, Failure> {
+    Ok(call.operation_names(&call.subject).await?.into())
+}
+
+pub(super) async fn operations(mut call: Call) -> Result<Envelope<Operation>, Failure> {
+    Ok(call.operations().await?.into())
+}
+
+pub(super) async fn trace(call: Call) -> Result<Envelope<Trace>, Failure> {
+    let loaded = call.reader.existing_trace(&call.subject).await?;
+    converted(&call, vec![loaded.trace]).await
+}
+
+pub(super) async fn traces(mut call: Call) -> Result<Envelope<Trace>, Failure> {
+    let ids = call.params.take_all("traceID");
+    if !ids.is_empty() {
+        return traces_by_id(&call, ids).await;
+    }
+    let search = Search::read(&mut call.params)?;
+    converted(&call, call.reader.whole_traces(&search.pipeline, search.time, search.limit).await?).await
+}
+
+/// Loads the traces that the interface compares.
+async fn traces_by_id(call: &Call, ids: Vec<String>) -> Result<Envelope<Trace>, Failure> {
+    let mut found = Vec::new();
+    let mut errors = Vec::new();
+    for id in ids {
+        let loaded = call.reader.trace(&id).await?;
+        match loaded.trace.spans() {
+            [] => errors.push(json!({ "msg": "trace not found", "traceID": id })),
+            _ => found.push(loaded),
+        }
+    }
+    let envelope = converted(call, found.into_iter().map(|loaded| loaded.trace).collect()).await?;
+    Ok(Envelope { errors: (!errors.is_empty()).then_some(errors), ..envelope })
+}
+
+async fn converted(call: &Call, traces: Vec<vigil_traces::Trace>) -> Result<Envelope<Trace>, Failure> {
+    let warnings = call.reader.gaps.warnings();
+    compute(move || traces.into_iter().map(|trace| Trace::new(&trace, &warnings)).collect::<Vec<_>>().into()).await
+}
+
+pub(super) async fn dependencies(mut call: Call) -> Result<Envelope<Value>, Failure> {
+    let reader = &call.reader;
+    let to = call.params.read("endTs")?.map_or(reader.now, Timestamp::from_millis);
+    let lookback: i64 = call.params.read("lookback")?.unwrap_or(LOOKBACK_DEFAULT_MS);
+    let service: Option<String> = call.params.read("service")?;
+    let time = ordered(TimeRange { from: to.plus_millis(lookback.saturating_neg()), to })?;
+    let map = service_map(&reader.app, &reader.permission, time).await?;
+    reader.gaps.note_missing(&map.missing);
+    if !map.complete {
+        reader.gaps.warn(map.warnings);
+    }
+    // Jaeger does not distinguish the types of connection.
+    let mut calls: BTreeMap<[String; 2], u64> = BTreeMap::new();
+    for edge in map.edges {
+        *calls.entry([edge.client, edge.server]).or_default() += edge.statistics.calls;
+    }
+    calls.retain(|ends, _| service.as_ref().is_none_or(|service| ends.contains(service)));
+    let links =
+        calls.iter().map(|([parent, child], count)| json!({ "parent": parent, "child": child, "callCount": count }));
+    Ok(links.collect::<Vec<_>>().into())
+}

@@ -1,0 +1,119 @@
+//! `GET /v1/traces/search`, and the attributes and values from which a search is built.
+
+use axum::http::{StatusCode, Uri};
+use axum::response::Response;
+use axum::routing::get;
+use schemars::JsonSchema;
+use serde::Serialize;
+use vigil_backend::{FoundService, FoundSpan, FoundTrace, TraceSearchResponse};
+use vigil_index::limits::ANSWER_ROWS_MAX;
+use vigil_traceql::{Attribute, ListedSet, ListedSpan, Summary, Value, parse_attribute};
+
+use crate::http::failure::Failure;
+use crate::http::params::Params;
+use crate::http::reply;
+use crate::router::{READ, Route};
+use crate::routes::query::{fault, time_range};
+use crate::trace_search::{LISTED_SPANS_DEFAULT, SpanReader, TRACES_DEFAULT, parse_search, read_limit};
+
+/// The attributes of spans, as TraceQL writes them.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct TraceAttributes {
+    attributes: Vec<String>,
+    /// Why the list may be incomplete.
+    warnings: Vec<String>,
+}
+
+/// The sorted values of an attribute of spans.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct TraceValues {
+    values: Vec<String>,
+    /// Why the list may be incomplete.
+    warnings: Vec<String>,
+}
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        ("/v1/traces/search", READ, get(search)),
+        ("/v1/traces/attributes", READ, get(attributes)),
+        ("/v1/traces/values", READ, get(values)),
+    ]
+}
+
+async fn search(reader: SpanReader, uri: Uri) -> Result<Response, Failure> {
+    let mut params = Params::of_uri(&uri);
+    let pipeline = parse_search(params.take("q")?)?;
+    let time = time_range(&mut params, reader.now)?;
+    let limit = read_limit(&mut params, "limit", TRACES_DEFAULT)?;
+    let spans = params.read("spans")?.unwrap_or(LISTED_SPANS_DEFAULT);
+    params.finish(&["q", "from", "to", "limit", "spans"])?;
+
+    let found = reader.search(&pipeline, time, limit, spans).await?;
+    let traces = found.traces.into_iter().map(found_trace).collect();
+    let warnings = reader.gaps.warnings();
+    let response = TraceSearchResponse { traces, more: found.more, complete: warnings.is_empty(), warnings };
+    reader.app.held(reply::json(StatusCode::OK, &response))
+}
+
+async fn attributes(reader: SpanReader, uri: Uri) -> Result<Response, Failure> {
+    let mut params = Params::of_uri(&uri);
+    let pipeline = parse_search(params.take("q")?)?;
+    let time = time_range(&mut params, reader.now)?;
+    params.finish(&["q", "from", "to"])?;
+
+    let attributes = reader.attributes(&pipeline, time).await?.iter().map(Attribute::to_string).collect();
+    reader.app.held(reply::json(StatusCode::OK, &TraceAttributes { attributes, warnings: reader.gaps.warnings() }))
+}
+
+async fn values(reader: SpanReader, uri: Uri) -> Result<Response, Failure> {
+    let mut params = Params::of_uri(&uri);
+    let name = params.take("attribute")?.ok_or_else(|| Failure::parameter("attribute", "is missing"))?;
+    let attribute = parse_attribute(&name).map_err(|error| fault(error, &name))?;
+    let pipeline = parse_search(params.take("q")?)?;
+    let time = time_range(&mut params, reader.now)?;
+    let limit = read_limit(&mut params, "limit", ANSWER_ROWS_MAX)?;
+    params.finish(&["attribute", "q", "from", "to", "limit"])?;
+
+    let values = reader.texts(&attribute, &pipeline, time, limit).await?;
+    reader.app.held(reply::json(StatusCode::OK, &TraceValues { values, warnings: reader.gaps.warnings() }))
+}
+
+fn found_trace(summary: Summary) -> FoundTrace {
+    let services = summary.services.into_iter();
+    FoundTrace {
+        trace_id: summary.trace_id.to_string(),
+        root_service: summary.root_service,
+        root_name: summary.root_name,
+        start: summary.start.to_string(),
+        duration_ns: summary.duration_ns,
+        span_count: summary.counts.spans,
+        error_count: summary.counts.errors,
+        services: services.map(|(name, own)| FoundService { name, spans: own.spans, errors: own.errors }).collect(),
+        matched: summary.sets.iter().map(|set| set.matched).sum(),
+        spans: summary.sets.iter().flat_map(|set| set.spans.iter().map(move |span| found_span(span, set))).collect(),
+    }
+}
+
+fn found_span(span: &ListedSpan, set: &ListedSet) -> FoundSpan {
+    let own = span.attributes.iter().map(|(attribute, value)| (attribute.to_string(), json(value)));
+    let shared = set.attributes.iter().map(|(label, value)| (label.clone(), json(value)));
+    FoundSpan {
+        span_id: span.span_id.to_string(),
+        service: span.service.clone(),
+        name: span.name.clone(),
+        start: span.start.to_string(),
+        duration_ns: span.duration_ns,
+        attributes: own.chain(shared).collect(),
+    }
+}
+
+fn json(value: &Value<'_>) -> serde_json::Value {
+    match value {
+        Value::Nil => serde_json::Value::Null,
+        Value::Bool(value) => (*value).into(),
+        Value::Int(number) => (*number).into(),
+        Value::Float(number) => (*number).into(),
+        Value::List(items) => items.iter().map(json).collect(),
+        other => other.to_string().into(),
+    }
+}

@@ -1,0 +1,233 @@
+//! Finds matching traces: candidate spans, newest first, name the traces, which are loaded and evaluated in batches.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use vigil_index::limits::ANSWER_ROWS_MAX;
+use vigil_index::{OwnedValue, Reservation, Row};
+use vigil_query::{FieldTest, FieldValues, Filter, Pipe, Set, TimeRange};
+use vigil_traceql::{Pipeline, Plan, SpanSet, Summary, Tree};
+use vigil_traces::{Span, Trace, TraceId, fields};
+
+use super::reader::projection;
+use super::{SpanReader, compute};
+use crate::http::failure::Failure;
+use crate::limits::{TRACE_BATCH_BYTES_MAX, TRACE_SEARCH_MARGIN};
+use crate::routes::query::Pager;
+use crate::routes::traces::span_of;
+
+/// The factor by which a batch grows or shrinks.
+const BATCH_FACTOR: usize = 4;
+/// Traces in the first batch, before their size is known.
+const FIRST_BATCH_LEN: usize = 256;
+
+/// A trace in which a matching span starts within the range.
+pub(super) struct Match {
+    pub(super) tree: Tree,
+    pub(super) sets: Vec<SpanSet>,
+    bytes: usize,
+}
+
+/// The result of a search, newest first.
+pub(crate) struct Found<T> {
+    pub(crate) traces: Vec<T>,
+    /// Whether the limit ended the search.
+    pub(crate) more: bool,
+}
+
+impl SpanReader {
+    /// Returns summaries of the most recent matching traces.
+    pub(crate) async fn search(
+        &self,
+        pipeline: &Pipeline,
+        time: TimeRange,
+        limit: usize,
+        spans_per_set: usize,
+    ) -> Result<Found<Summary>, Failure> {
+        let attributes = pipeline.attributes();
+        let summarize = |found: Match| {
+            let summary = Summary::new(&found.tree, found.sets, &attributes, spans_per_set);
+            self.hold(summary.size())?;
+            Ok(summary)
+        };
+        Matches::new(self, pipeline, pipeline.plan(), time)?.first(limit, summarize).await
+    }
+
+    /// Returns the most recent matching traces with all their spans and fields.
+    pub(crate) async fn whole_traces(
+        &self,
+        pipeline: &Pipeline,
+        time: TimeRange,
+        limit: usize,
+    ) -> Result<Vec<Trace>, Failure> {
+        let plan = Plan { fields: None, ..pipeline.plan() };
+        let keep = |found: Match| self.hold(found.bytes).map(|()| found.tree.into_trace());
+        Ok(Matches::new(self, pipeline, plan, time)?.first(limit, keep).await?.traces)
+    }
+}
+
+/// The rows of some traces.
+type Batch = BTreeMap<TraceId, Vec<Row>>;
+
+/// Yields the matching traces in the order of their newest candidate spans, whatever the size of the batches.
+pub(super) struct Matches<'a> {
+    reader: &'a SpanReader,
+    pipeline: Arc<Pipeline>,
+    plan: Plan,
+    time: TimeRange,
+    candidates: Pager,
+    seen: BTreeSet<TraceId>,
+    waiting: VecDeque<TraceId>,
+    batch_len: usize,
+    batch_memory: Reservation,
+}
+
+impl<'a> Matches<'a> {
+    pub(super) fn new(
+        reader: &'a SpanReader,
+        pipeline: &Pipeline,
+        plan: Plan,
+        time: TimeRange,
+    ) -> Result<Self, Failure> {
+        let only_ids = vec![Pipe::Fields(vec![fields::TRACE_ID.to_owned()])];
+        Ok(Matches {
+            reader,
+            pipeline: Arc::new(pipeline.clone()),
+            candidates: reader.pager(time, plan.candidates.clone(), only_ids)?,
+            plan,
+            time,
+            seen: BTreeSet::new(),
+            waiting: VecDeque::new(),
+            batch_len: FIRST_BATCH_LEN,
+            batch_memory: reader.supervisor.reserve(0),
+        })
+    }
+
+    async fn first<T>(mut self, limit: usize, keep: impl Fn(Match) -> Result<T, Failure>) -> Result<Found<T>, Failure> {
+        self.batch_len = self.batch_len.min(limit);
+        let mut kept = Vec::new();
+        let mut more = false;
+        while kept.len() < limit {
+            let Some(matches) = self.next_batch().await? else { break };
+            let wanted = limit - kept.len();
+            more = matches.len() > wanted;
+            for found in matches.into_iter().take(wanted) {
+                kept.push((found.tree.trace().start(), keep(found)?));
+            }
+        }
+        more |= !self.waiting.is_empty() || !self.candidates.is_done();
+        tracing::debug!(examined = self.seen.len() - self.waiting.len(), found = kept.len(), "searched traces");
+        kept.sort_by_key(|(start, _)| Reverse(*start));
+        Ok(Found { traces: kept.into_iter().map(|(_, trace)| trace).collect(), more })
+    }
+
+    /// Returns the next matches, of which there may be none, or `None` after the last candidate.
+    pub(super) async fn next_batch(&mut self) -> Result<Option<Vec<Match>>, Failure> {
+        self.find_candidates().await?;
+        let ids: Vec<TraceId> = self.waiting.iter().take(self.batch_len).copied().collect();
+        if ids.is_empty() {
+            return Ok(None);
+        }
+        let Some(mut batch) = self.load(ids.clone()).await? else {
+            self.batch_len = ids.len().div_ceil(BATCH_FACTOR);
+            return Ok(Some(Vec::new()));
+        };
+        self.waiting.drain(..ids.len());
+        // Aim at half of the limit, so that few batches have to be repeated.
+        let fitting = ids.len() * (TRACE_BATCH_BYTES_MAX / 2) / self.batch_memory.bytes().max(1);
+        self.batch_len = fitting.min(ids.len() * BATCH_FACTOR).clamp(1, ANSWER_ROWS_MAX);
+
+        let pipeline = Arc::clone(&self.pipeline);
+        let time = self.time;
+        let evaluate = move || ids.iter().filter_map(|id| matched(&pipeline, time, &batch.remove(id)?)).collect();
+        compute(evaluate).await.map(Some)
+    }
+
+    async fn find_candidates(&mut self) -> Result<(), Failure> {
+        while self.waiting.len() < self.batch_len {
+            let Some(rows) = self.reader.page(&mut self.candidates).await? else { break };
+            let seen_before = self.seen.len();
+            self.waiting.extend(rows.iter().filter_map(trace_id).filter(|id| self.seen.insert(*id)));
+            self.reader.hold((self.seen.len() - seen_before) * 2 * size_of::<TraceId>())?;
+        }
+        Ok(())
+    }
+
+    /// Loads those of the traces that can match. Returns `None` if they are too large to be held together.
+    async fn load(&mut self, mut ids: Vec<TraceId>) -> Result<Option<Batch>, Failure> {
+        for filter in &self.plan.required {
+            ids = self.having(&ids, filter).await?;
+        }
+        self.batch_memory.set(0);
+        let mut batch = Batch::new();
+        if ids.is_empty() {
+            return Ok(Some(batch));
+        }
+        let pipes = projection(self.plan.fields.as_ref());
+        let mut pager = self.reader.pager(self.surroundings(), of_traces(&ids), pipes)?;
+        while let Some(rows) = self.reader.surrounding_page(&mut pager).await? {
+            self.batch_memory.grow(size_as_spans(&rows));
+            self.reader.supervisor.check()?;
+            if self.batch_memory.bytes() > TRACE_BATCH_BYTES_MAX && ids.len() > 1 {
+                return Ok(None);
+            }
+            for row in rows {
+                batch.entry(trace_id(&row).unwrap_or_default()).or_default().push(row);
+            }
+        }
+        self.warn_of_long_traces(&batch);
+        Ok(Some(batch))
+    }
+
+    /// Returns those of the traces that have a span which passes the filter. The engine does this on columns.
+    async fn having(&self, ids: &[TraceId], filter: &Filter) -> Result<Vec<TraceId>, Failure> {
+        let mut found = Vec::new();
+        if ids.is_empty() {
+            return Ok(found);
+        }
+        let distinct = Pipe::FieldValues(FieldValues { field: fields::TRACE_ID.to_owned(), limit: None });
+        let mut pager = self.reader.pager(self.surroundings(), filter.clone().and(of_traces(ids)), vec![distinct])?;
+        while let Some(rows) = self.reader.surrounding_page(&mut pager).await? {
+            found.extend(rows.iter().filter_map(trace_id));
+        }
+        Ok(found)
+    }
+
+    /// Returns where the other spans of a trace are looked for. The index is selective for one id but not for hundreds,
+    /// so without this bound every batch would read the whole store.
+    fn surroundings(&self) -> TimeRange {
+        TimeRange { from: self.time.from.minus(TRACE_SEARCH_MARGIN), to: self.time.to.plus(TRACE_SEARCH_MARGIN) }
+    }
+
+    /// A trace with spans in the outer half of the margin may well go on beyond it.
+    fn warn_of_long_traces(&self, batch: &Batch) {
+        let half = TRACE_SEARCH_MARGIN / 2;
+        let near = TimeRange { from: self.time.from.minus(half), to: self.time.to.plus(half) };
+        let is_far = |row: &Row| matches!(row.get("_time"), Some(OwnedValue::Time(start)) if !near.contains(*start));
+        if batch.values().flatten().any(is_far) {
+            let warning = "some traces reach far beyond the time range; widen it to search all of their spans";
+            self.reader.gaps.warn([warning.to_owned()]);
+        }
+    }
+}
+
+fn matched(pipeline: &Pipeline, time: TimeRange, rows: &[Row]) -> Option<Match> {
+    let tree = Tree::new(Trace::new(rows.iter().filter_map(span_of).collect()));
+    let sets = pipeline.evaluate(&tree);
+    let is_in_range = sets.iter().flat_map(|set| &set.spans).any(|span| time.contains(tree.subject(*span).span.start));
+    is_in_range.then(|| Match { tree, sets, bytes: size_as_spans(rows) })
+}
+
+fn size_as_spans(rows: &[Row]) -> usize {
+    rows.iter().map(|row| size_of::<Span>() + row.size()).sum()
+}
+
+fn trace_id(row: &Row) -> Option<TraceId> {
+    let OwnedValue::Str(id) = row.get(fields::TRACE_ID)? else { return None };
+    id.parse().ok()
+}
+
+fn of_traces(ids: &[TraceId]) -> Filter {
+    Filter::field(fields::TRACE_ID, FieldTest::In(Set::Values(ids.iter().map(TraceId::to_string).collect())))
+}

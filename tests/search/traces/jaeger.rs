@@ -1,0 +1,48 @@
+//! Tests both versions of Jaeger's API.
+
+use expect_test::expect;
+use serde_json::json;
+
+use super::{get, numbers, shop};
+
+#[test]
+fn one_span_must_meet_all_conditions_of_a_search() {
+    let cluster = shop();
+    let client = cluster.sites[0].client();
+    let cases: [(&str, &str, &[u64]); 9] = [
+        ("operation", "checkout", &[]),
+        ("tags", r#"{"error": "true", "code": "503", "cause": "timeout", "span.kind": "server"}"#, &[2]),
+        ("tags", r#"{"error": "false"}"#, &[3, 1]),
+        ("tag", "code:200", &[1]),
+        ("minDuration", "501ms", &[]),
+        ("maxDuration", "499999us", &[]),
+        ("start", "1700000002000000", &[3, 2]),
+        ("end", "1700000002000000", &[2, 1]),
+        ("limit", "1", &[3]),
+    ];
+    for (name, value, traces) in cases {
+        let found = get(&client, "/jaeger/api/traces", &[("service", "pay"), (name, value)]);
+        assert_eq!(numbers(&found["data"], "traceID"), traces, "{name}={value}");
+    }
+    let spellings = [("query.serviceName", "pay"), ("query.start_time_min", "2023-11-14T22:13:23Z")];
+    assert_eq!(numbers(&get(&client, "/jaeger/api/v3/trace-summaries", &spellings)["summaries"], "traceId"), [3]);
+}
+
+#[test]
+fn responses_have_jaegers_shapes() {
+    let cluster = shop();
+    let client = cluster.sites[0].client();
+    let ask = |path: &str| client.get(&format!("/jaeger/api/{path}"), &[]).expect("reachable").json();
+    assert_eq!(ask("services")["data"], json!(["pay", "web"]));
+    assert_eq!(ask("services/web/operations")["data"], json!(["checkout"]));
+    assert_eq!(ask("v3/operations?service=pay"), json!({"operations": [{"name": "charge", "spanKind": "server"}]}));
+    assert_eq!(ask("traces/9")["errors"][0]["code"], 404);
+    assert_eq!(ask("v3/traces/oops")["error"]["httpCode"], 400);
+    assert_eq!(
+        ask("v3/traces/2")["result"]["resourceSpans"][0]["scopeSpans"][0]["spans"][0]["spanId"],
+        "0000000000000002"
+    );
+    expect![[""]].assert_eq(&ask("traces/2")["data"][0]["spans"][0].to_string());
+    let edges = json!([{"parent": "web", "child": "pay", "callCount": 3}]);
+    cluster.sites[0].wait("the edge", |_| ask("dependencies?endTs=1700000100000")["data"] == edges);
+}
