@@ -2,6 +2,7 @@
 
 use axum::extract::Request;
 
+use crate::compat::tempo;
 use crate::middleware::slashes::with_path;
 
 /// Exact aliases and their targets.
@@ -20,7 +21,9 @@ const ELASTIC_PREFIXES: [&str; 2] = ["/elastic", "/insert/elasticsearch"];
 
 /// Rewrites the request's path if it is an alias. Runs before authorization.
 pub(crate) async fn resolve(mut request: Request) -> Request {
-    let target = target(request.uri().path()).and_then(|path| with_path(request.uri(), path));
+    let path = request.uri().path();
+    let escaped = tempo::with_escaped_tag(path);
+    let target = target(path).or(escaped.as_deref()).and_then(|path| with_path(request.uri(), path));
     if let Some(uri) = target {
         *request.uri_mut() = uri;
     }

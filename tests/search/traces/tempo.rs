@@ -42,6 +42,7 @@ fn suggestions_are_typed_and_narrowed_by_the_query() {
     assert_eq!(values("status", "{ .code >= 200 }"), json!([{"type": "keyword", "value": "error"}]));
     assert_eq!(values("event.cause", ""), json!([{"type": "string", "value": "timeout"}]));
     assert_eq!(values("rootName", ""), json!([{"type": "string", "value": "checkout"}]));
+    assert_eq!(values("resource.app.kubernetes.io/name", ""), json!([]));
     let scopes = get(&client, "/api/v2/search/tags", &[("scope", "span")]);
     assert_eq!(scopes, json!({"scopes": [{"name": "span", "tags": ["code"]}]}));
     let cut = client.get("/api/search/tag/name/values", &[("limit", "1")]).expect("reachable");

@@ -119,6 +119,8 @@ where
 fn respond(result: Result<impl Message, Failure>) -> Response {
     match result {
         Ok(message) => grpc::response(&message.encode_to_vec()),
+        // The position and the hint have no other place than the message.
+        Err(failure @ Failure::QueryParse { .. }) => grpc::refusal(&Failure::Query(failure.plain())),
         Err(failure) => grpc::refusal(&failure),
     }
 }

@@ -45,6 +45,12 @@ pub(super) fn evidence(api: &mut Checker, event: &str) {
     api.get("/v1/audit/verify");
 }
 
+pub(super) fn trace_search(api: &mut Checker) {
+    for route in ["search", "attributes", "values?attribute=name"] {
+        api.get(&format!("/v1/traces/{route}"));
+    }
+}
+
 pub(super) fn tools(api: &mut Checker) {
     api.call("POST /v1/scrub/test", json!({"text": "password=hunter2"}));
     api.call("POST /v1/scrub/test", json!({"text": r#"{"password":"hunter2"}"#, "event": true}));

@@ -41,6 +41,7 @@ pub(super) fn run() -> Checker {
     documents::of_any_kind(&mut api);
     documents::dashboards(&mut api);
     schedules::all(&mut api);
+    events::trace_search(&mut api);
     node::status(&mut api);
     node::copies(&mut api, site, backups.path());
     events::privacy(&mut api);
