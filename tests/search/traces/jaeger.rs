@@ -42,7 +42,7 @@ fn responses_have_jaegers_shapes() {
         ask("v3/traces/2")["result"]["resourceSpans"][0]["scopeSpans"][0]["spans"][0]["spanId"],
         "0000000000000002"
     );
-    expect![[""]].assert_eq(&ask("traces/2")["data"][0]["spans"][0].to_string());
+    expect![[r#"{"duration":500000,"logs":[{"fields":[{"key":"event","type":"string","value":"retry"},{"key":"cause","type":"string","value":"timeout"}],"timestamp":1700000002500000}],"operationName":"charge","processID":"p1","references":[{"refType":"CHILD_OF","spanID":"0000000000000001","traceID":"00000000000000000000000000000002"}],"spanID":"0000000000000002","startTime":1700000002000000,"tags":[{"key":"code","type":"int64","value":503},{"key":"span.kind","type":"string","value":"server"},{"key":"otel.status_code","type":"string","value":"ERROR"},{"key":"otel.status_description","type":"string","value":"declined"},{"key":"error","type":"bool","value":true}],"traceID":"00000000000000000000000000000002","warnings":[]}"#]].assert_eq(&ask("traces/2")["data"][0]["spans"][0].to_string());
     let edges = json!([{"parent": "web", "child": "pay", "callCount": 3}]);
     cluster.sites[0].wait("the edge", |_| ask("dependencies?endTs=1700000100000")["data"] == edges);
 }

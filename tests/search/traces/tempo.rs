@@ -11,7 +11,7 @@ fn responses_have_the_shapes_that_grafana_decodes() {
     let client = cluster.sites[0].client();
     let search =
         get(&client, "/api/search", &[("q", "{ span.code = 503 }"), ("start", "1700000000"), ("end", "1700000002")]);
-    expect![[""]].assert_eq(&search["traces"][0]["spanSets"].to_string());
+    expect![[r#"[{"attributes":[],"matched":1,"spans":[{"attributes":[{"key":"code","value":{"intValue":"503"}}],"durationNanos":"500000000","name":"charge","spanID":"0000000000000002","startTimeUnixNano":"1700000002000000000"}]}]"#]].assert_eq(&search["traces"][0]["spanSets"].to_string());
     let by_tags = get(&client, "/api/search", &[("tags", r#"service.name="pay" code=503"#), ("minDuration", "1s")]);
     assert_eq!(numbers(&by_tags["traces"], "traceID"), [2]);
 

@@ -64,7 +64,7 @@ fn spans_outside_of_a_scope_are_neither_shown_nor_relatives() {
     let client = site.client();
     let bearer = |token: Value| format!("Bearer {}", token["secret"].as_str().expect("a secret"));
     let admin = bearer(site.post("/v1/tokens", r#"{"name": "admin", "role": "admin"}"#).1);
-    let order = br#"{"name": "pay", "role": "reader", "filter": "service.name:=pay"}"#;
+    let order = br#"{"name": "pay", "role": "reader", "filter": "service.name:=pay", "classes": ["traces"]}"#;
     let reader = bearer(client.post("/v1/tokens", &[("authorization", &admin)], order).expect("reachable").json());
     let ask = |path, query| client.get_with(path, &[("q", query)], &[("authorization", &reader)]).expect("reachable");
     let paths = [SEARCH, "/api/search", "/api/v2/traces/1", "/api/search/tag/name/values", "/jaeger/api/traces"];
@@ -106,5 +106,14 @@ fn the_command_lists_traces_spans_and_metrics() {
         printed(&["{ status = error } | select(span.code)", "--spans", "1"]),
         printed(&["{} | avg_over_time(duration) by (name)", "--from", "2023-01-01"]),
     ];
-    expect_test::expect![[""]].assert_eq(&tables.concat());
+    expect_test::expect![[r#"
+        trace                             start                 duration  spans  errors  service  name
+        00000000000000000000000000000002  2023-11-14T22:13:22Z    1.00 s      2       1  web      checkout
+        trace                             duration  service  name    attributes
+        00000000000000000000000000000002    500 ms  pay      charge  span.code=503 status="error"
+        series         value
+        name=charge      0.5
+        name=checkout      1
+    "#]]
+    .assert_eq(&tables.concat());
 }

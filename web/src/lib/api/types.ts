@@ -962,6 +962,41 @@ export type FoundSeries = {
   unlabelled_values: number;
 };
 
+/** The part of a service in a trace. */
+export type FoundService = {
+  errors: number;
+  name: string;
+  spans: number;
+};
+
+/** A span that matches a search. */
+export type FoundSpan = {
+  /** The attributes that the query names, and the results of its aggregates. */
+  attributes: Record<string, unknown>;
+  duration_ns: number;
+  name: string;
+  service: string;
+  span_id: string;
+  start: string;
+};
+
+/** A trace in the result of a search. */
+export type FoundTrace = {
+  duration_ns: number;
+  error_count: number;
+  /** The number of matching spans. */
+  matched: number;
+  root_name: string | null;
+  /** Null until the root span has arrived. */
+  root_service: string | null;
+  services: FoundService[];
+  span_count: number;
+  /** The first matching spans; with `by`, those of each group. */
+  spans: FoundSpan[];
+  start: string;
+  trace_id: string;
+};
+
 /** A role with its scope. */
 export type Grant = {
   /** The classes that may be queried. */
@@ -1597,6 +1632,21 @@ export type OidcSettings = {
   /** The address to register with the identity provider. */
   redirect_uri: string;
   scopes: string[];
+};
+
+/** The spans of a service with one name and kind. */
+export type OperationStatistics = {
+  calls: number;
+  errors: number;
+  kind: string;
+  mean_ns: number;
+  name: string;
+  p50_ns: number;
+  p95_ns: number;
+  p99_ns: number;
+  /** Calls per second. */
+  rate: number;
+  service: string;
 };
 
 /** A request to add an override. */
@@ -2535,6 +2585,51 @@ export type SeriesStatus = {
   written_samples: number;
 };
 
+/** The calls of one service to another, with the durations that the server measured. */
+export type ServiceEdge = {
+  calls: number;
+  client: string;
+  /** Empty, `messaging_system` or `database`. */
+  connection_type: string;
+  errors: number;
+  mean_ns: number;
+  p50_ns: number;
+  p95_ns: number;
+  p99_ns: number;
+  /** Calls per second. */
+  rate: number;
+  server: string;
+};
+
+/** Services, their operations and the calls between them, for the spans that started in a time range. */
+export type ServiceMap = {
+  /** False if this node could not read all of its spans, or the members in `missing` may hold more. */
+  complete: boolean;
+  edges: ServiceEdge[];
+  /** The start of the range, rounded down to 15 seconds. RFC 3339. */
+  from: string;
+  missing: Missing[];
+  operations: OperationStatistics[];
+  services: ServiceStatistics[];
+  /** The end of the range, rounded up to 15 seconds. RFC 3339. */
+  to: string;
+  warnings: string[];
+};
+
+/** A service. Its calls are its spans of kind server or consumer, and those that have no parent within the service. */
+export type ServiceStatistics = {
+  calls: number;
+  errors: number;
+  mean_ns: number;
+  p50_ns: number;
+  p95_ns: number;
+  p99_ns: number;
+  /** Calls per second. */
+  rate: number;
+  service: string;
+  spans: number;
+};
+
 /** How long a node may accept a session that was revoked on another. */
 export type SessionStatus = {
   /** Seconds for which this node may accept a session that a member in `unheard` has revoked; 0 if no member is offline. */
@@ -2659,6 +2754,30 @@ export type SourceStatus = {
 export type Span = {
   end: number;
   start: number;
+};
+
+/** Something that happened during a span. */
+export type SpanEvent = {
+  attributes: Record<string, unknown>;
+  name: string;
+  /** The time since the start of the trace. */
+  offset_ns: number;
+  /** RFC 3339. */
+  time: string;
+};
+
+/** A reference to a span other than the parent. */
+export type SpanLink = {
+  attributes: Record<string, unknown>;
+  span_id: string;
+  trace_id: string;
+};
+
+/** The library that recorded a span. */
+export type SpanScope = {
+  attributes: Record<string, unknown>;
+  name: string;
+  version: string;
 };
 
 /** The test result of one method. */
@@ -2878,6 +2997,77 @@ export type TotpOffer = {
   secret: string;
   /** The same secret as an `otpauth:` URI, for a QR code. */
   uri: string;
+};
+
+/** The attributes of spans, as TraceQL writes them. */
+export type TraceAttributes = {
+  attributes: string[];
+  /** Why the list may be incomplete. */
+  warnings: string[];
+};
+
+/** One page of a trace. Everything but `spans` and `cursor` describes the whole trace. */
+export type TraceResponse = {
+  /** False if this node could not read all of its spans, or the members in `missing` may hold more. */
+  complete: boolean;
+  /** Fetches the next page. Null on the last. */
+  cursor: string | null;
+  duration_ns: number;
+  error_count: number;
+  missing: Missing[];
+  /** The number of spans whose parent is not in the trace. */
+  missing_parents: number;
+  services: string[];
+  span_count: number;
+  /** Each span is followed by its descendants, also across pages. */
+  spans: TraceSpan[];
+  /** The earliest start of a span, RFC 3339. */
+  start: string;
+  trace_id: string;
+  warnings: string[];
+};
+
+/** The most recent traces that match a TraceQL query, newest first. */
+export type TraceSearchResponse = {
+  /** False if spans may be missing; `warnings` says why. */
+  complete: boolean;
+  /** The limit ended the search, so older traces may match too. */
+  more: boolean;
+  traces: FoundTrace[];
+  warnings: string[];
+};
+
+/** One operation within a trace. */
+export type TraceSpan = {
+  attributes: Record<string, unknown>;
+  /** The number of its ancestors in the trace. */
+  depth: number;
+  duration_ns: number;
+  events: SpanEvent[];
+  /** `unspecified`, `internal`, `server`, `client`, `producer` or `consumer`. */
+  kind: string;
+  links: SpanLink[];
+  name: string;
+  /** The time since the start of the trace. */
+  offset_ns: number;
+  parent_missing: boolean;
+  parent_span_id: string | null;
+  resource: Record<string, unknown>;
+  scope: SpanScope;
+  service: string;
+  span_id: string;
+  /** RFC 3339. */
+  start: string;
+  /** `unset`, `ok` or `error`. */
+  status: string;
+  status_message: string;
+};
+
+/** The sorted values of an attribute of spans. */
+export type TraceValues = {
+  values: string[];
+  /** Why the list may be incomplete. */
+  warnings: string[];
 };
 
 /** A user. */
