@@ -48,6 +48,7 @@ fn top_level_help_shows_examples_first() {
           cardinality  Show which metrics and labels have the most series
           targets      List the targets whose metrics the node scrapes
           trace        Show a trace as a waterfall
+          traces       Find traces with TraceQL
           services     Show rate, errors and duration of services, and who calls whom
           alerts       List and manage incidents
           silence      Mute notifications for some incidents for a while

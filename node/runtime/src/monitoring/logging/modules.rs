@@ -23,6 +23,7 @@ pub(super) fn targets(module: LogModule) -> &'static [&'static str] {
             "vigil_runtime::traces",
             "vigil_api::routes::query",
             "vigil_api::routes::tail",
+            "vigil_api::trace_search",
         ],
         LogModule::Notification => &["vigil_runtime::alerts"],
         LogModule::Retention => &["vigil_runtime::retention", "vigil_runtime::engine::disk_space"],
