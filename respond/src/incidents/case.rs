@@ -11,7 +11,7 @@ use vigil_model::{Episode, EventId, GroupKey, IncidentId, LogId, NodeId, Severit
 use crate::action::{ActionKind, Recorded};
 use crate::alerts::AlertDetails;
 use crate::escalation::{Gap, person_of};
-use crate::label_matcher::Labels;
+use crate::label_matcher::{LabelMatcher, Labels};
 
 /// Rule id of the incidents for a receiver that refuses notifications.
 const REFUSED_RULE: &str = "vigil.receiver.refused";
@@ -160,7 +160,7 @@ pub struct Case {
     pub episode: Episode,
     /// `alertname`, `rule`, `severity`, and labels from the events. Never written to a log.
     pub labels: Labels,
-    /// The values that labels had in release `d8d5714`, where they differ. Only silences read them.
+    /// The values that labels had in release `d8d5714`, where they differ. Silences, routes and inhibitions read them.
     pub literal_labels: Labels,
     /// What the rule detects, and how to respond.
     pub description: String,
@@ -188,6 +188,16 @@ pub enum Ending {
 }
 
 impl Case {
+    /// Whether a label passes the test, by its value or its literal one.
+    pub(crate) fn passes(&self, test: &LabelMatcher) -> bool {
+        test.passes_either(&self.labels, &self.literal_labels)
+    }
+
+    /// Returns the value by which a label tells incidents apart. Those without a host differ by their source.
+    pub(crate) fn grouping_value(&self, label: &str) -> &str {
+        self.labels.get(label).or_else(|| self.literal_labels.get(label)).map_or("", String::as_str)
+    }
+
     /// Creates a case. `labels` come from the evidence: the rule's grouping fields, and `host` if present. The
     /// episode's own labels override them, since events are untrusted.
     pub fn new(episode: Episode, mut labels: Labels, description: String) -> Case {

@@ -77,7 +77,7 @@ impl Notifier {
                 When::AfterGrouping => route.wait,
                 When::At(_) | When::Now => 0,
             };
-            let topic = self.settings.topic(route, &escalation.policy, &incident.case.labels, &incident.id);
+            let topic = self.settings.topic(route, &escalation.policy, &incident.case, &incident.id);
             let group = (topic, escalation.next.position);
             let due_since = due_before.get(&group).map_or(now, |since| now.min(*since));
 

@@ -166,7 +166,7 @@ impl Survey {
     ) {
         let Notifier { incidents, settings, .. } = notifier;
         // A receiver that several routes lead to is notified once, through the first route that is not muted.
-        let mut destinations = settings.destinations(&self.incidents[place].case.labels, now);
+        let mut destinations = settings.destinations_of(&self.incidents[place].case, now);
         destinations.sort_by_key(|destination| destination.muted_by.is_some());
         let lead_of = |destination: &Destination, is_direct| Lead {
             route: destination.route,
@@ -211,7 +211,7 @@ impl Survey {
                 }
                 kind => kind,
             };
-            let id = settings.topic(&settings.routes[lead.route], receiver, &incident.case.labels, &incident.id);
+            let id = settings.topic(&settings.routes[lead.route], receiver, &incident.case, &incident.id);
             let topic = self.topics.entry(id).or_insert_with(|| Topic::new(id, lead.route, receiver.to_owned()));
             topic.add(Entry { incident: place, last, kind }, now);
         }
@@ -312,9 +312,9 @@ pub(super) fn inhibited(inhibitions: &[Inhibition], incidents: &[Incident]) -> V
     let mut inhibited = vec![None; incidents.len()];
     for inhibition in inhibitions {
         let open = incidents.iter().enumerate().filter(|(_, incident)| is_ongoing(incident));
-        let sources = inhibition.sources(open.map(|(place, incident)| (place, &incident.case.labels)));
+        let sources = inhibition.sources(open.map(|(place, incident)| (place, &*incident.case)));
         for (place, incident) in incidents.iter().enumerate() {
-            inhibited[place] = inhibited[place].or_else(|| inhibition.inhibits(&incident.case.labels, &sources));
+            inhibited[place] = inhibited[place].or_else(|| inhibition.inhibits(&incident.case, &sources));
         }
     }
     inhibited

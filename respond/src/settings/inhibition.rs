@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::label_matcher::{LabelMatcher, Labels};
+use crate::Case;
+use crate::label_matcher::LabelMatcher;
 
 /// While an incident that matches `source` is ongoing, those that match `target` are not notified.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -19,29 +20,29 @@ impl Inhibition {
     /// Returns the index of the first source incident for each combination of `equal` values.
     pub(crate) fn sources<'l>(
         &self,
-        incidents: impl Iterator<Item = (usize, &'l Labels)>,
+        incidents: impl Iterator<Item = (usize, &'l Case)>,
     ) -> BTreeMap<Vec<&'l str>, usize> {
         let mut sources = BTreeMap::new();
-        for (place, labels) in incidents.filter(|(_, labels)| passes(&self.source, labels)) {
-            sources.entry(self.agreeing(labels)).or_insert(place);
+        for (place, case) in incidents.filter(|(_, case)| passes(&self.source, case)) {
+            sources.entry(self.agreeing(case)).or_insert(place);
         }
         sources
     }
 
-    /// Returns which of `sources` inhibits an incident with these labels. A source is never inhibited itself, or two
+    /// Returns which of `sources` inhibits an incident. A source is never inhibited itself, or two
     /// would silence each other.
-    pub(crate) fn inhibits(&self, labels: &Labels, sources: &BTreeMap<Vec<&str>, usize>) -> Option<usize> {
-        if sources.is_empty() || !passes(&self.target, labels) || passes(&self.source, labels) {
+    pub(crate) fn inhibits(&self, case: &Case, sources: &BTreeMap<Vec<&str>, usize>) -> Option<usize> {
+        if sources.is_empty() || !passes(&self.target, case) || passes(&self.source, case) {
             return None;
         }
-        sources.get(&self.agreeing(labels)).copied()
+        sources.get(&self.agreeing(case)).copied()
     }
 
-    fn agreeing<'l>(&self, labels: &'l Labels) -> Vec<&'l str> {
-        self.equal.iter().map(|name| labels.get(name).map_or("", String::as_str)).collect()
+    fn agreeing<'l>(&self, case: &'l Case) -> Vec<&'l str> {
+        self.equal.iter().map(|name| case.grouping_value(name)).collect()
     }
 }
 
-fn passes(tests: &[LabelMatcher], labels: &Labels) -> bool {
-    tests.iter().all(|test| test.passes(labels))
+fn passes(tests: &[LabelMatcher], case: &Case) -> bool {
+    tests.iter().all(|test| case.passes(test))
 }

@@ -9,6 +9,7 @@ use vigil_model::tree::Place;
 use vigil_model::{Hash, IncidentId, Timestamp, TopicId};
 
 use super::Settings;
+use crate::Case;
 use crate::label_matcher::{LabelMatcher, Labels};
 
 /// One route. Durations are in milliseconds.
@@ -72,9 +73,18 @@ pub struct Destination {
 impl Settings {
     /// Returns the destinations of an incident with these labels at `now`.
     pub fn destinations(&self, labels: &Labels, now: Timestamp) -> Vec<Destination> {
+        self.destinations_where(&|test| test.passes(labels), now)
+    }
+
+    /// Like [`Settings::destinations`]. A route may also name the literal value of a label.
+    pub fn destinations_of(&self, case: &Case, now: Timestamp) -> Vec<Destination> {
+        self.destinations_where(&|test| case.passes(test), now)
+    }
+
+    fn destinations_where(&self, passes: &dyn Fn(&LabelMatcher) -> bool, now: Timestamp) -> Vec<Destination> {
         let mut routes = Vec::new();
         if !self.routes.is_empty() {
-            self.descend(0, labels, &mut routes);
+            self.descend(0, passes, &mut routes);
         }
         let destination = |route: usize| Destination {
             route,
@@ -85,14 +95,14 @@ impl Settings {
         routes.into_iter().map(destination).collect()
     }
 
-    fn descend(&self, at: usize, labels: &Labels, found: &mut Vec<usize>) -> bool {
+    fn descend(&self, at: usize, passes: &dyn Fn(&LabelMatcher) -> bool, found: &mut Vec<usize>) -> bool {
         let route = &self.routes[at];
-        if !route.tests.iter().all(|test| test.passes(labels)) {
+        if !route.tests.iter().all(passes) {
             return false;
         }
         let before = found.len();
         for child in &route.children {
-            if self.descend(*child, labels, found) && !self.routes[*child].goes_on {
+            if self.descend(*child, passes, found) && !self.routes[*child].goes_on {
                 break;
             }
         }
@@ -113,7 +123,7 @@ impl Settings {
     }
 
     /// Returns the topic of an incident on a route. It is the same on all nodes with equal settings.
-    pub(crate) fn topic(&self, route: &Route, receiver: &str, labels: &Labels, incident: &IncidentId) -> TopicId {
+    pub(crate) fn topic(&self, route: &Route, receiver: &str, case: &Case, incident: &IncidentId) -> TopicId {
         let mut text = format!("{}\n{receiver}", route.tests.len());
         let mut add = |part: &str| {
             text.push_str(&format!("\n{} ", part.len()));
@@ -125,7 +135,7 @@ impl Settings {
             GroupBy::Labels(names) => {
                 for name in names {
                     add(name);
-                    add(labels.get(name).map_or("", String::as_str));
+                    add(case.grouping_value(name));
                 }
             }
         }

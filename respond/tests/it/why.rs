@@ -158,3 +158,26 @@ fn each_node_names_the_reason_for_which_it_does_not_notify() {
     world.run_to(70);
     assert_eq!(reasons(&world), [WithheldReason::Acknowledged; 2]);
 }
+
+#[test]
+fn routes_and_inhibitions_match_the_source_of_events_without_a_host() {
+    let text = r#"
+receivers: { ops: { webhook: https://ops.example.org } }
+inhibit: { source: rule="down", target: [rule="disk", host=~"nas.*"], equal: host }
+route: { receiver: nobody, routes: [{ match: host=~"nas.*", receiver: ops }] }
+"#;
+    let mut world = World::new(3, Plan::new(3, settings(text)));
+    let [_, same, other] = [("down", "nas1"), ("disk", "nas1"), ("disk", "nas2")].map(|(rule, source)| {
+        let mut case = case(rule, source, START, START);
+        case.literal_labels.extend(case.labels.remove_entry("host"));
+        let id = case.episode.id;
+        world.see(0, case);
+        id
+    });
+    world.run_to(60);
+    let machine = world.nodes[0].machine.as_ref().expect("it lives");
+    for (incident, expected) in [(same, "ops is not notified while"), (other, "ops was notified")] {
+        let why = machine.why(&incident, world.now).join("\n");
+        assert!(why.contains(expected), "{why}");
+    }
+}

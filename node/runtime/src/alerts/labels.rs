@@ -16,7 +16,7 @@ use crate::search::source::{FoundEvent, Source};
 /// Number of events to try, since erased or dropped ones are unreadable.
 const EVENTS_TRIED_MAX: usize = 8;
 
-/// The fields that gave the label `host` in release `d8d5714`, whose silences may still be in force.
+/// The fields that gave the label `host` in release `d8d5714`, whose silences and routes may still be in force.
 const LITERAL_HOSTS: [&str; 6] = ["host", "hostname", "host.name", "Hostname", "computer", "source"];
 
 /// The labels of a [`Case`](vigil_respond::Case) that come from its events.

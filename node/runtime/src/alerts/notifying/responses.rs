@@ -90,7 +90,7 @@ pub(super) fn status(
     let ends = incident.fresh.plus_millis(notifier.settings().resolve_after);
     let goes_on = matches!(incident.state, State::Open | State::Acknowledged(_) | State::Silenced { .. });
     let others = incident.names.iter().filter(|name| **name != incident.id);
-    let destinations = notifier.settings().destinations(labels, now);
+    let destinations = notifier.settings().destinations_of(&incident.case, now);
     IncidentStatus {
         id: incident.id.to_string(),
         aliases: others.map(ToString::to_string).collect(),
