@@ -49,7 +49,7 @@ enum Place {
     Start,
     /// Within digits that may be a length. They are buffered in the carry.
     Length,
-    /// After such digits and a space.
+    /// After such digits and a space, until the text shows whether they are its length.
     AfterLength(usize),
     /// Within a line that may instead be several counted messages.
     Doubtful,
@@ -125,7 +125,7 @@ impl Frames {
         match self.place {
             Place::Start => self.start(bytes[0]),
             Place::Length => self.length(bytes[0]),
-            Place::AfterLength(length) => self.after_length(length, bytes[0]),
+            Place::AfterLength(length) => self.after_length(length, bytes, each),
             Place::Doubtful => self.doubtful(bytes, each),
             Place::UntilNul(line_start) => self.until_nul(bytes, line_start, each),
             Place::Counted(left) => self.counted(bytes, left, each),
@@ -163,14 +163,34 @@ impl Frames {
         1
     }
 
-    fn after_length(&mut self, length: usize, byte: u8) -> usize {
-        if self.counts_text || matches!(byte, b'<' | b'{') {
+    fn after_length(&mut self, length: usize, bytes: &[u8], each: &mut impl FnMut(u64, Line<'_>)) -> usize {
+        let held = self.text_after_length().len();
+        let rest = &bytes[..bytes.len().min(length - held)];
+        if held == 0 && (self.counts_text || starts_like_priority(rest)) {
             self.carry.clear();
             self.place = Place::Counted(length);
-        } else {
+            return 0;
+        }
+        let used = self.hold_line(rest);
+        let text = self.text_after_length();
+        let missing = length - text.len();
+        let is_line_over = used < rest.len() || missing == 0;
+        let is_full = self.carry.bytes().len() >= JOINED_BYTES_MAX;
+        let is_counted = starts_like_priority(text)
+            || is_full && matches!(text, [b'<' | b'{', ..])
+            || is_line_over && begins_object(text, missing);
+        if is_counted {
+            let text = text.to_vec();
+            self.carry.clear();
+            self.counted(&text, length, each);
+        } else if is_line_over {
             self.place = Place::Doubtful;
         }
-        0
+        used
+    }
+
+    fn text_after_length(&self) -> &[u8] {
+        split_length(self.carry.bytes()).map_or(&[], |(_, text)| text)
     }
 
     /// Buffers bytes up to the next LF or NUL, or until the carry has [`JOINED_BYTES_MAX`]. Returns their number.
@@ -246,6 +266,23 @@ impl Frames {
     }
 }
 
+/// Whether a text starts with a number in angle brackets. An invalid priority still shows the framing.
+fn starts_like_priority(text: &[u8]) -> bool {
+    let Some(rest) = text.strip_prefix(b"<") else { return false };
+    let digits = rest.iter().take(DIGITS_MAX).take_while(|byte| byte.is_ascii_digit()).count();
+    digits > 0 && rest.get(digits) == Some(&b'>')
+}
+
+/// Whether a line can be the first of an object that has `missing` more bytes.
+fn begins_object(line: &[u8], missing: usize) -> bool {
+    match line.trim_ascii_end() {
+        // The count may include the line end.
+        [b'{', .., b'}'] => missing <= 1,
+        [b'{'] | [b'{', .., b'{' | b'[' | b','] => missing > 0,
+        _ => false,
+    }
+}
+
 /// Splits a length prefix and its space from the rest.
 fn split_length(bytes: &[u8]) -> Option<(usize, &[u8])> {
     let digits = bytes.iter().take(DIGITS_MAX).take_while(|byte| byte.is_ascii_digit()).count();
@@ -310,6 +347,14 @@ mod tests {
     }
 
     #[test]
+    fn a_bracket_after_a_number_is_not_enough_for_a_length() {
+        let lines =
+            ["404 <not found>", "3 <5 ms", "200 {\"ok\":true}", "4 {id} missing", "500 {id} missing", "<13>next"];
+        assert_eq!(texts(true, lines.join("\n").as_bytes()), lines);
+        assert_eq!(texts(true, b"7 {\"a\":1}\n8 {\"a\":2}\n8 {\n\"a\":3}"), ["{\"a\":1}", "{\"a\":2}", "{\n\"a\":3}"]);
+    }
+
+    #[test]
     fn line_breaks_do_not_end_a_message_that_ends_with_nul() {
         let messages = ["<11>failed\nTraceback:\n  File\n\n12 apples\n<html>", "<14>ok", "<11>a\nb"];
         assert_eq!(texts(true, (messages.join("\0") + "\0").as_bytes()), messages);
@@ -331,7 +376,10 @@ mod tests {
     }
 
     fn body() -> impl Strategy<Value = Vec<u8>> {
-        let pieces: [&[u8]; 13] = [
+        let pieces: [&[u8]; 16] = [
+            b"9 <no>",
+            b"2 {}",
+            b"4 {",
             b"5 <1>ab",
             b"<2>line\n",
             b"4 a\nb\n",

@@ -10,6 +10,7 @@
 
 use vigil_model::{Value, quoted};
 
+use super::mixed::is_object;
 use super::names::Names;
 use super::{LineParser, delimited};
 use crate::draft::{Draft, Mismatch};
@@ -38,6 +39,9 @@ enum Written<'t> {
 
 impl LineParser for Logfmt {
     fn parse(&mut self, line: &str, draft: &mut Draft<'_>) -> Result<(), Mismatch> {
+        if is_object(line) {
+            return Err("an object of JSON".into());
+        }
         self.names.clear();
         if let Some(pairs) = delimited::pairs(line) {
             let put = |(key, value): (&str, &str)| self.names.put(draft, key, Value::Str(value)).map(|_| ());

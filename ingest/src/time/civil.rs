@@ -86,7 +86,7 @@ impl Civil {
         seconds.checked_mul(NANOS)?.checked_add(self.nanos).map(Timestamp)
     }
 
-    /// Converts to an instant in `zone`. An ambiguous time resolves to the earlier instant.
+    /// Converts to an instant in `zone`. A repeated time is its first occurrence, until [`SourceZone::settle`] decides.
     pub(crate) fn in_zone(&self, zone: &SourceZone) -> Option<Timestamp> {
         if let Ok(fixed) = zone.rules().to_fixed_offset() {
             return self.at_offset(i64::from(fixed.seconds()));

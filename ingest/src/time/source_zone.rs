@@ -12,6 +12,9 @@ use super::NANOS;
 const DISORDER_SECONDS_MAX: i64 = 60;
 /// An occurrence within this many seconds of an event's arrival is the one that is meant.
 const DELAY_SECONDS_MAX: i64 = 300;
+/// Bounds on one step between events, and on their sum, in seconds. No single step reverses an established order.
+const STEP_SECONDS_MAX: i64 = 120;
+const TREND_SECONDS_MAX: i64 = 600;
 
 /// The zone for times that name none.
 #[derive(Debug)]
@@ -21,6 +24,8 @@ pub(crate) struct SourceZone {
     repeated: Cell<Option<Repeated>>,
     /// The time of the previous event.
     previous: Option<Timestamp>,
+    /// The bounded sum of the steps so far, in seconds. It is negative in a file that has its newest event first.
+    trend: i64,
 }
 
 /// The two occurrences of a local time, in seconds since 1970.
@@ -32,7 +37,7 @@ struct Repeated {
 
 impl SourceZone {
     pub(crate) fn new(rules: TimeZone) -> SourceZone {
-        SourceZone { rules, repeated: Cell::new(None), previous: None }
+        SourceZone { rules, repeated: Cell::new(None), previous: None, trend: 0 }
     }
 
     pub(crate) fn utc() -> SourceZone {
@@ -65,12 +70,15 @@ impl SourceZone {
     #[inline]
     pub(crate) fn settle(&mut self, time: Timestamp, now: Timestamp) -> Timestamp {
         let time = match self.repeated.take() {
-            Some(repeated) if repeated.is_second(time, self.previous, now) => {
+            Some(repeated) if repeated.is_second(time, self, now) => {
                 Timestamp(time.0.saturating_add(repeated.shift() * NANOS))
             }
             _ => time,
         };
-        self.previous = Some(time);
+        if let Some(previous) = self.previous.replace(time) {
+            let step = (seconds(time) - seconds(previous)).clamp(-STEP_SECONDS_MAX, STEP_SECONDS_MAX);
+            self.trend = (self.trend + step).clamp(-TREND_SECONDS_MAX, TREND_SECONDS_MAX);
+        }
         time
     }
 }
@@ -81,15 +89,24 @@ impl Repeated {
     }
 
     #[cold]
-    fn is_second(self, time: Timestamp, previous: Option<Timestamp>, now: Timestamp) -> bool {
-        let seconds = |time: Timestamp| time.0.div_euclid(NANOS);
+    fn is_second(self, time: Timestamp, zone: &SourceZone, now: Timestamp) -> bool {
         let is_now = |occurrence: i64| (seconds(now) - occurrence).abs() <= DELAY_SECONDS_MAX;
         let is_event_time = seconds(time) == self.first;
         if !is_event_time || is_now(self.first) {
             return false;
         }
-        let later = self.first + DISORDER_SECONDS_MAX..self.second + self.shift();
-        let steps_back = previous.is_some_and(|previous| later.contains(&seconds(previous)));
-        is_now(self.second) || steps_back
+        if is_now(self.second) {
+            return true;
+        }
+        let Some(previous) = zone.previous.map(seconds) else { return false };
+        let is_newest_first = zone.trend < -DISORDER_SECONDS_MAX;
+        if is_newest_first {
+            return self.second <= previous + DISORDER_SECONDS_MAX;
+        }
+        (self.first + DISORDER_SECONDS_MAX..self.second + self.shift()).contains(&previous)
     }
+}
+
+fn seconds(time: Timestamp) -> i64 {
+    time.0.div_euclid(NANOS)
 }

@@ -110,3 +110,17 @@ fn detection_does_not_split_what_the_settings_join() {
         assert_eq!(follow_joining(Some(multiline.clone()), &["BEGIN\n", &event, &event]).len(), 3, "{line}");
     }
 }
+
+#[test]
+fn an_object_after_a_panic_is_parsed() {
+    let logfmt = LINES[3].repeat(4);
+    for object in ["{\"k\":1}\n", "{\"k\":1,\"msg\":\"with a=b c=d\"}\n"] {
+        for after in ["", LINES[3], "panic: again\n"] {
+            for pause in ["", "_"] {
+                let text = format!("{logfmt}_panic: boom\n{pause}{object}{after}");
+                let events = follow(&text.split('_').collect::<Vec<_>>());
+                assert!(events[5].contains("(\"k\", Int(1))"), "{text}: {events:?}");
+            }
+        }
+    }
+}

@@ -38,6 +38,7 @@ fn a_word_of_a_sentence_is_not_a_level() {
         "GET /error/ 200",
         "got io::Error: x",
         "job SUCCESS: x",
+        "read error [EIO] on sda",
     ] {
         assert_eq!(
             events(Format::Detect, &format!("2026-03-04 05:06:07 {text}")),
@@ -50,6 +51,11 @@ fn a_word_of_a_sentence_is_not_a_level() {
 fn programs_levels_and_times_are_told_from_the_message() {
     for (line, fields) in [
         ("Mar 04 05:06:07 kdc1 krb5kdc[412](Error): gone", "level=error log.level=Error message=gone"),
+        ("2026.03.04 05:06:07 LOG3[12]: gone", "level=error log.level=LOG3 message=gone"),
+        ("Mar 04 05:06:07 [412] node1 corosync warning [TOTEM ] gone", "level=warn node1 TOTEM"),
+        ("Mar 04 05:06:07 [412] node1 corosync error   [QUORUM] gone", "level=error"),
+        ("Mar  4 05:06:07 sun sshd[412]: [ID 800047 auth.error] gone", "level=error 800047"),
+        ("[412:77:0304/050607.000:ERROR:gpu_init.cc(12)] gone", "level=error process.pid=412 message=gone"),
         ("Mar 04 05:06:07 Erased: teapot-1.2", "message=Erased:"),
         ("2026-03-04T05:06:07Z app[web.1]: gone", "process.name=app tags=web.1 message=gone"),
         ("2026-03-04 05:06:07 0 [Note] ready\nVersion: 10", "Version:"),

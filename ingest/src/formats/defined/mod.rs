@@ -194,7 +194,7 @@ impl LineParser for Parser {
         if let (Some(date), Some(clock)) = (taken(draft, "timestamp.date"), taken(draft, "timestamp.time")) {
             let bias = taken(draft, "timestamp.bias").and_then(|bias| bias.parse::<i64>().ok());
             let zone = bias.map(|bias| if bias > 0 { "-" } else { "+" }.to_owned() + &hours(bias.unsigned_abs()));
-            let written = format!("{date} {clock}{}", zone.unwrap_or_default());
+            let written = format!("{date} {}{}", with_colons(clock), zone.unwrap_or_default());
             draft.time = time::any(&written, draft.now, draft.zone);
         }
         if let Some(line) = taken(draft, "line") {
@@ -233,6 +233,15 @@ pub(super) struct Bodies {
     access: Access,
     /// Scratch fields for parsing a body, since the draft already has the header's.
     inner: Fields,
+}
+
+/// Turns a time of day such as `120000.5` into `12:00:00.5`.
+fn with_colons(mut clock: String) -> String {
+    if clock.bytes().take_while(u8::is_ascii_digit).count() == "HHMMSS".len() {
+        clock.insert("HHMM".len(), ':');
+        clock.insert("HH".len(), ':');
+    }
+    clock
 }
 
 impl Bodies {

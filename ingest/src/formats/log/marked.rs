@@ -10,6 +10,8 @@ use crate::Severity;
 const FRONT_BYTES_MAX: usize = 64;
 /// More ordinary words before a level are a sentence.
 const PLAIN_WORDS_MAX: usize = 2;
+/// The width to which corosync pads the names of its subsystems.
+const SUBSYSTEM_WIDTH: usize = 6;
 
 /// A level and the text around it.
 pub(super) struct Marked<'t> {
@@ -64,6 +66,9 @@ impl<'t> Marked<'t> {
         if precedes_separator && !is_quoted && (follows_separator || is_loud && matches!(left, b' ' | b'.')) {
             return Some(Marked::set_off(before, level, after));
         }
+        if left == b' ' && starts_with_subsystem(after) {
+            return Some(in_message);
+        }
         let is_near = before.split(' ').filter(|word| is_plain_word(word)).count() <= 1;
         (is_loud && is_near && left == b' ' && right == b' ').then_some(in_message)
     }
@@ -83,6 +88,17 @@ impl<'t> Marked<'t> {
         let words = self.before.split([' ', '\t', '|', ';', '[', ']']);
         words.map(|word| word.trim_matches([':', ',', '.'])).filter(|word| !matches!(*word, "" | "-"))
     }
+}
+
+/// Whether a text starts with a name in capitals and brackets, before a message: ` [TOTEM ] token lost`.
+fn starts_with_subsystem(text: &str) -> bool {
+    let Some((name, message)) = text.trim_start_matches(' ').strip_prefix('[').and_then(|rest| rest.split_once("] "))
+    else {
+        return false;
+    };
+    // Only padding tells it from the code in `read error [EIO] on sda`.
+    let is_padded = name.ends_with(' ') || text.starts_with("  ") || name.len() == SUBSYSTEM_WIDTH;
+    is_padded && !message.is_empty() && name.trim_end().bytes().all(|byte| byte.is_ascii_uppercase())
 }
 
 /// Whether a word is a level, and not one that messages commonly use in another sense.

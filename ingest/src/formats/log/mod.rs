@@ -27,7 +27,7 @@ pub(crate) use self::layout::Learned;
 use self::marked::Marked;
 pub(crate) use self::marked::is_usual_level;
 use super::defined::Details;
-use super::mixed::is_event;
+use super::mixed::{is_event, is_object};
 use super::names::Names;
 use super::{LineParser, check_length, delimited, logfmt};
 use crate::draft::{Draft, Mismatch};
@@ -63,7 +63,7 @@ impl LineParser for Log {
             }
         }
         let Some(mut head) = head else {
-            if is_event(text) {
+            if is_event(text) || is_object(text) && json::is_valid(text) {
                 return Err("an object of JSON".into());
             }
             // A line before the first event, or a foreign line.

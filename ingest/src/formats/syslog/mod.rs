@@ -250,8 +250,9 @@ fn put_origin_and_message(
     if let Some(remark) = origin.remark {
         draft.text(if remarked.is_some() { "log.level" } else { "tags" }, remark)?;
     }
-    // Without a tag, the program has a header of its own.
-    let in_own_header = || if origin.program.is_none() { log::level_among_first_words(message) } else { None };
+    // Without a tag, the program has a header of its own. Solaris adds one: `[ID 800047 auth.error]`.
+    let has_own_header = origin.program.is_none() || message.starts_with("[ID ");
+    let in_own_header = || if has_own_header { log::level_among_first_words(message) } else { None };
     // `Info: Login`, as daemons write to their own files, or a whole log line.
     let level = || message.split_once(": ").and_then(|(word, _)| Severity::of_word(word));
     if priority.is_none()

@@ -1,7 +1,7 @@
 //! Infers the layout of a table from its first rows.
 //!
 //! Cells are separated by commas, semicolons, tabs or bars. Titles above the header row, `sep=;` and `#TYPE` are
-//! skipped, and PostgreSQL's `csvlog` is recognised without a header. The time comes from `_time`, else the configured
+//! no rows, and PostgreSQL's `csvlog` is recognised without a header. The time comes from `_time`, else the configured
 //! field, else the first timestamp column, or a date column with a time-of-day column. A totals row gets the arrival
 //! time.
 
@@ -56,6 +56,8 @@ const UNNAMED: [(usize, usize, &[&str], &[&str]); 1] = [(
 /// The layout of a table.
 #[derive(Clone, Debug)]
 pub(crate) struct Layout {
+    /// The text above the header row, until an event has taken it.
+    pub(super) preamble: Option<String>,
     pub(super) separator: u8,
     pub(super) columns: Vec<String>,
     /// The time column, or the date and time-of-day columns.
@@ -99,6 +101,7 @@ impl Layout {
             (width - 1..=width).contains(&row.len()) && (2 * full >= row.len() || is_timed(row))
         };
         let head = split.iter().skip(skipped).position(is_head).map_or(skipped.min(rows.len() - 1), |n| n + skipped);
+        let preamble = (skipped < head).then(|| rows[skipped..head].join("\n"));
         let named = !is_timed(&split[head]);
         let columns = if named { names(&split[head]) } else { usual_names(&split[head]) };
         let first = if named { head + 1 } else { head };
@@ -119,7 +122,22 @@ impl Layout {
         let decimal_comma = separator != b','
             && events.iter().flatten().any(|cell| (quoted || !cell.quoted) && number_with_comma(&cell.text).is_some());
         let marks = (0..columns.len()).map(|n| decimal_mark(column(events, n), decimal_comma)).collect();
-        (Layout { separator, columns, time, serial_dates, order, decimal_comma, marks, own, quoted, named }, first)
+        (
+            Layout {
+                preamble,
+                separator,
+                columns,
+                time,
+                serial_dates,
+                order,
+                decimal_comma,
+                marks,
+                own,
+                quoted,
+                named,
+            },
+            first,
+        )
     }
 
     /// Returns what a row's date shows about the order of day and month.

@@ -1,7 +1,7 @@
 //! Parses delimited tables as exported by spreadsheets and databases. Each row is an event and each cell a field.
 //!
 //! - The separator, header row, time columns and decimal mark are inferred from the first rows ([`Layout`]). Rows above
-//!   the header are not events.
+//!   the header are not events; the first event keeps their text in `log.preamble`.
 //! - Quoted cells are strings and may span lines; the type of other cells is inferred. Empty cells are omitted.
 //! - A cell without a column name becomes `message`, or `column N`.
 //! - The columns that `vigil export` adds (`_id`, `_time_assumed`) are dropped: the event gets new ones.
@@ -33,6 +33,7 @@ use crate::{DecoderConfig, Refusal, Severity, time};
 
 /// Number of rows sampled before the first becomes an event.
 const ROWS_LEARNED_FROM: usize = 64;
+const PREAMBLE: &str = "log.preamble";
 const UNCLOSED_QUOTE: &str = "a quoted cell is not closed, and may contain later rows";
 
 /// The framing that joins lines into rows and parses them.
@@ -221,9 +222,14 @@ impl Framing for Table {
 fn put(layout: &mut Layout, row: &Row, sink: &mut Sink<'_>) {
     let cells = cells(&row.text, layout.separator);
     layout.order = layout.order.after(layout.evidence(&cells));
+    let is_event = cells.iter().any(|cell| !cell.text.is_empty());
+    let preamble = if is_event { layout.preamble.take() } else { None };
     sink.event_or_text(row.last, |draft, refusal| match refusal {
         None => {
             put_cells(layout, &cells, draft)?;
+            if let Some(preamble) = &preamble {
+                draft.text(PREAMBLE, preamble)?;
+            }
             match row.problem {
                 Some(problem) if !draft.skipped && !draft.has(PARSE_ERROR) => draft.text(PARSE_ERROR, problem),
                 _ => Ok(()),

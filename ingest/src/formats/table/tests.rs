@@ -57,7 +57,7 @@ fn separators_titles_dates_and_decimals() {
         "sep=;\nDatum;Maschine;Dauer\n05.04.2026 08:11:20;Presse 3;12,5\n16.04.2026 08:14:02;Presse 3;1.161,0\n",
     ));
     expect![[r#"
-        2026-08-16T17:24:00Z Load=Int(3)
+        2026-08-16T17:24:00Z Load=Int(3) log.preamble=Str("Report of August")
     "#]]
     .assert_eq(&read("Report of August\n\nDate\tTime\tLoad\n16/08/2026\t17:24:00\t3\n"));
     expect![[r#"

@@ -18,6 +18,19 @@ pub(super) const DEFINITIONS: &[Definition] = &[
         ..USUAL
     },
     Definition {
+        name: "chromium",
+        has: "] ",
+        patterns: &[
+            r"^\[(?:%{INT:process.pid:int}:)?(?:%{INT:process.thread.id:int}:)?(?P<timestamp.date>[0-9]{4})/(?P<timestamp.time>[0-9]{6}(?:\.[0-9]+)?):(?P<level>[A-Z]+[0-9]?):(?P<log.origin.file.name>[^ :(\]]+)[(:]%{INT:log.origin.file.line:int}\)?\] (?P<message>(?s:.*))$",
+        ],
+        levels: &[("VERBOSE1", Debug), ("VERBOSE2", Trace), ("VERBOSE3", Trace)],
+        samples: [
+            "[412:77:0801/120000.123456:ERROR:gpu_init.cc(12)] no device",
+            "[0801/120000.123:WARNING:net/socket.cc:7] slow",
+        ],
+        ..USUAL
+    },
+    Definition {
         name: "logcat",
         has: ": ",
         patterns: &[

@@ -76,9 +76,14 @@ impl<'t> Head<'t> {
 
     /// Returns the severity of the level.
     pub(super) fn severity(&self) -> Option<Severity> {
+        // stunnel appends the number of syslog: `LOG3`.
+        if let Some(code) = self.level.strip_prefix("LOG").and_then(number) {
+            return Severity::of_syslog(code);
+        }
         // In ESPHome's `[C][wifi:1505]`, `C` means configuration, not critical.
         let is_component = || self.logger.rsplit_once(':').is_some_and(|(_, line)| number(line).is_some());
-        if self.level == "C" && is_component() { Some(Severity::Info) } else { Severity::of_word(self.level) }
+        let word = self.level.trim_end_matches(|last: char| last.is_ascii_digit());
+        if word == "C" && is_component() { Some(Severity::Info) } else { Severity::of_word(word) }
     }
 
     /// Whether the message starts with a word and a colon, like a logger name.
