@@ -4,6 +4,7 @@
 //! rows were found, only fields absent from all of them are probed.
 
 mod near;
+mod shadowed;
 
 use std::collections::BTreeSet;
 
@@ -45,6 +46,10 @@ pub fn hints(permitted: &PermittedQuery, answer: &Answer, ask: &mut AskWithin<'_
     let mut hints = missing_fields(permitted, answer, usual).unwrap_or_default();
     hints.extend(missing_after_unpacking(permitted, answer, usual).unwrap_or_default());
     let brief = &mut |inner: &Resolved, limit: usize| ask(inner, limit, Some(NEAR_BYTES_MAX));
+    hints.extend(shadowed::stored_site(permitted, brief));
+    if !found {
+        hints.extend(shadowed::stored_names(permitted, brief));
+    }
     if hints.is_empty() {
         hints.extend(if found {
             without_numbers(permitted.query(), answer)
@@ -147,7 +152,9 @@ fn missing_after_unpacking(permitted: &PermittedQuery, answer: &Answer, ask: &mu
     let known: BTreeSet<&str> = rows.iter().flat_map(|row| row.columns().map(|(name, _)| name)).collect();
     let is_known = |name: &str| match Reference::of(name) {
         Reference::Stored(name) => known.contains(name),
-        Reference::Common(field) => field.candidates().iter().any(|candidate| known.contains(candidate.name)),
+        Reference::Common(field) => {
+            field.candidates().iter().any(|candidate| !candidate.is_line() && known.contains(candidate.name))
+        }
     };
     let missing = names.iter().filter(|name| may_be_mistyped(name) && !is_known(name)).map(|name| {
         let name = column_name(name);

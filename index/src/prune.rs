@@ -5,7 +5,7 @@
 
 mod inside;
 
-use vigil_model::common::{CommonField, Reading};
+use vigil_model::common::{CommonField, LINE_KEY, Reading};
 use vigil_query::common::{Reference, SITE};
 use vigil_query::{Field, FieldTest, Filter, GlobPart, Set, TIME_FIELD, required_literals, words};
 
@@ -164,7 +164,12 @@ fn of_common(field: CommonField, test: &FieldTest) -> Prune {
             Reading::NotEmpty | Reading::Any => of_named(name, test),
             Reading::Level(scale) => {
                 let spellings = levels.iter().flat_map(|level| scale.spellings(*level));
-                of_named(name, &FieldTest::In(Set::Values(spellings.collect())))
+                let test = if candidate.is_line() {
+                    FieldTest::ContainsAny(Set::Values(spellings.map(|number| format!("{LINE_KEY}{number}")).collect()))
+                } else {
+                    FieldTest::In(Set::Values(spellings.collect()))
+                };
+                of_named(name, &test)
             }
         }
     }))
@@ -178,6 +183,7 @@ fn of_test(test: &FieldTest, of_whole: &dyn Fn(&[u8]) -> Prune, present: Prune) 
 
 fn as_written(test: &FieldTest, of_whole: &dyn Fn(&[u8]) -> Prune, present: Prune) -> Prune {
     let texts = match test {
+        FieldTest::Verbatim(test) => return of_test(test, of_whole, present),
         FieldTest::Phrase(text) | FieldTest::CasedPhrase(text) => phrase(text, of_whole),
         FieldTest::Exact(text) => whole(text, of_whole),
         FieldTest::Prefix(text) | FieldTest::CasedPrefix(text) if may_be_cut(text) => {

@@ -1,6 +1,6 @@
 //! A pipe's view of one event or row: the original columns, overlaid with the changes of earlier pipes.
 
-use vigil_model::common::CommonField;
+use vigil_model::common::{CommonField, LINE_FIELD};
 use vigil_model::limits::RECORD_FIELDS_MAX;
 use vigil_model::{EventId, Record, Timestamp, Value};
 use vigil_query::common::{Reference, SITE, SITE_FIELD, column_name};
@@ -81,7 +81,11 @@ impl<'a> View<'a> {
         match Reference::of(name) {
             Reference::Stored(stored) if stored.len() != name.len() && self.column(name).is_none() => stored,
             Reference::Stored(_) => column_name(name),
-            Reference::Common(field) => self.common(field).map_or(field.name(), |(holder, _)| holder),
+            Reference::Common(field) => match self.common(field) {
+                // Renaming or editing a level must leave the line from which it was read.
+                None | Some((LINE_FIELD, _)) => field.name(),
+                Some((holder, _)) => holder,
+            },
         }
     }
 

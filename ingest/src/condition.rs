@@ -2,8 +2,8 @@
 
 use vigil_model::Timestamp;
 use vigil_model::tree::{Fault, Place};
-use vigil_query::common::SITE_WARNING;
-use vigil_query::{Field, Filter, Matcher, ParseError, Query, parse_stored};
+use vigil_query::common::{SITE_WARNING, parse_policy};
+use vigil_query::{Field, Filter, Matcher, ParseError, Query};
 
 use crate::fields::OWN_NAMES;
 use crate::stage::Event;
@@ -35,7 +35,7 @@ impl Condition {
     /// Parses a filter.
     pub(crate) fn read(text: &str) -> Result<Condition, ConditionError> {
         let syntax = |source| ConditionError::Syntax { text: text.to_owned(), source };
-        let query = parse_stored(text, Timestamp(0)).map_err(syntax)?;
+        let query = parse_policy(text, Timestamp(0)).map_err(syntax)?;
         if !query.pipes.is_empty() {
             return Err(ConditionError::Pipes);
         }
@@ -64,7 +64,7 @@ impl Condition {
 
 /// Whether the filter depends on the current time. A shift of one nanosecond detects that and cannot saturate.
 fn is_relative(text: &str, query: &Query) -> bool {
-    parse_stored(text, Timestamp(-1)).as_ref() != Ok(query)
+    parse_policy(text, Timestamp(-1)).as_ref() != Ok(query)
 }
 
 /// Returns the first referenced field that only stored events have.

@@ -135,7 +135,7 @@ impl EventWriter {
         self.explain = Some(explain);
     }
 
-    /// Looks for time, message and level under unusual names, whatever the format. The fields keep those names.
+    /// Looks for time and level under unusual names, whatever the format. The fields keep those names.
     pub(crate) fn find_roles(&mut self) {
         self.roles.get_or_insert_with(|| Roles::keeping_fields(&self.decoder_config));
     }
@@ -423,9 +423,6 @@ impl EventWriter {
                 self.decoder_config.pipeline.run_shown(&mut event, &mut shown)
             }
         };
-        if let Some(roles) = &self.roles {
-            roles.copy_message(event.fields);
-        }
         let time = event.time;
         let assumed = event.time_assumed;
         let outcome = match &self.decoder_config.write_filter {

@@ -1,7 +1,8 @@
 //! The filter that limits which events a token may write.
 
 use vigil_model::Timestamp;
-use vigil_query::{Fields, Matcher, ParseError, TimeRange, parse_stored};
+use vigil_query::common::parse_policy;
+use vigil_query::{Fields, Matcher, ParseError, TimeRange};
 
 /// A token's filter. It is tested after the stages, so it admits what a reader with the same filter would see.
 #[derive(Debug)]
@@ -15,7 +16,7 @@ pub struct WriteFilter {
 impl WriteFilter {
     /// Parses a VQL filter. Relative times count from `now`.
     pub fn new(text: &str, now: Timestamp) -> Result<WriteFilter, ParseError> {
-        let query = parse_stored(text, now)?;
+        let query = parse_policy(text, now)?;
         let tests_time = query.time.intersect(&query.filter.time_range()) != TimeRange::ALL;
         Ok(WriteFilter { text: text.to_owned(), matcher: Matcher::for_query(&query), tests_time })
     }

@@ -45,11 +45,30 @@ pub enum Scale {
     Bunyan,
     Syslog,
     OpenTelemetry,
+    /// A whole line of Bunyan or Pino, which Loki's push stores unparsed.
+    Line,
 }
 
-/// Where levels are recognised, after the words in `level` itself, its Bunyan numbers, and the rest of [`roles::LEVEL`].
-const RARER_LEVELS: [(&str, Scale); 9] = [
+/// The field that holds a [`Scale::Line`].
+pub const LINE_FIELD: &str = roles::MESSAGE[0];
+/// What precedes the number in a [`Scale::Line`].
+pub const LINE_KEY: &str = "\"level\":";
+/// A line with this key is from Python, whose numbers mean other levels.
+pub const PYTHON_KEY: &str = "\"levelname\"";
+
+/// Where levels are recognised, best first.
+const LEVELS: [(&str, Scale); 19] = [
+    ("level", Scale::Words),
+    // These name the number in `level`: 40 is an error in Python and a warning in Pino.
+    ("levelname", Scale::Words),
     ("level_name", Scale::Words),
+    ("level", Scale::Bunyan),
+    ("severity", Scale::Words),
+    ("severity_text", Scale::Words),
+    ("log.level", Scale::Words),
+    ("lvl", Scale::Words),
+    ("loglevel", Scale::Words),
+    ("SeverityText", Scale::Words),
     ("log_level", Scale::Words),
     ("Level", Scale::Words),
     ("priority", Scale::Words),
@@ -58,6 +77,8 @@ const RARER_LEVELS: [(&str, Scale); 9] = [
     ("severity_number", Scale::OpenTelemetry),
     // Small numbers are ambiguous, and Loki's level is a guess from the line, so these come last.
     ("level", Scale::Syslog),
+    // Release `d8d5714` guessed the level of such a line from its words.
+    (LINE_FIELD, Scale::Line),
     ("detected_level", Scale::Words),
 ];
 
@@ -104,15 +125,21 @@ impl CommonField {
     fn list_candidates(self) -> Vec<Candidate> {
         let mut candidates = Vec::new();
         if self == CommonField::Level {
-            let mut scales = roles::LEVEL.map(|name| (name, Scale::Words)).to_vec();
-            scales.insert(1, (self.name(), Scale::Bunyan));
-            scales.extend(RARER_LEVELS);
-            candidates
-                .extend(scales.into_iter().map(|(name, scale)| Candidate { name, reading: Reading::Level(scale) }));
+            candidates.extend(LEVELS.map(|(name, scale)| Candidate { name, reading: Reading::Level(scale) }));
         }
         candidates.extend(self.stored_names().iter().map(|name| Candidate { name, reading: Reading::NotEmpty }));
+        if self == CommonField::Message {
+            candidates.extend(roles::RARER_MESSAGES.map(|name| Candidate { name, reading: Reading::NotEmpty }));
+        }
         candidates.push(Candidate { name: self.name(), reading: Reading::Any });
         candidates
+    }
+}
+
+impl Candidate {
+    /// Whether the field is a whole line, of which the common field is only a part.
+    pub fn is_line(&self) -> bool {
+        self.reading == Reading::Level(Scale::Line)
     }
 }
 
@@ -133,13 +160,14 @@ impl Scale {
     pub fn level(self, value: Value<'_>) -> Option<Level> {
         match value {
             Value::Str(text) => self.of_text(text).or_else(|| self.of_text(&decolorize(text)?)),
+            Value::Int(_) if self == Scale::Line => None,
             Value::Int(number) => self.of_number(number),
             Value::Float(_) | Value::Bytes(_) => self.of_text(&value.to_string()),
             Value::Null | Value::Bool(_) | Value::Time(_) | Value::List(_) => None,
         }
     }
 
-    /// Returns the texts that denote a level, in lower case.
+    /// Returns the texts that denote a level, in lower case. In a line they follow [`LINE_KEY`].
     pub fn spellings(self, level: Level) -> Vec<String> {
         if self == Scale::Words {
             return level.spellings().iter().map(|word| (*word).to_owned()).collect();
@@ -151,6 +179,7 @@ impl Scale {
     fn of_text(self, text: &str) -> Option<Level> {
         match (self, text.as_bytes()) {
             (Scale::Words, _) => Level::of_word(text),
+            (Scale::Line, _) => level_of_line(text),
             (_, [b'0'..=b'9'] | [b'1'..=b'9', b'0'..=b'9']) => self.of_number(text.parse().ok()?),
             _ => None,
         }
@@ -159,11 +188,21 @@ impl Scale {
     fn of_number(self, number: i64) -> Option<Level> {
         match self {
             Scale::Words => None,
-            Scale::Bunyan => Level::of_bunyan(number),
+            Scale::Bunyan | Scale::Line => Level::of_bunyan(number),
             Scale::Syslog => Level::of_syslog(number),
             Scale::OpenTelemetry => Level::of_otel(number),
         }
     }
+}
+
+/// Reads `"level":30` among the members of a JSON object that precede any nested one.
+fn level_of_line(line: &str) -> Option<Level> {
+    let members = line.strip_prefix('{')?.split('{').next()?;
+    let level = members.split_inclusive(',').find_map(|member| {
+        let (number, rest) = member.strip_prefix(LINE_KEY)?.split_at_checked(2)?;
+        if rest.starts_with([',', '}']) { Scale::Bunyan.of_text(number) } else { None }
+    })?;
+    (!line.contains(PYTHON_KEY)).then_some(level)
 }
 
 fn is_empty(value: Value<'_>) -> bool {

@@ -2,6 +2,31 @@
 
 /// The first of these that an event has is its message.
 pub const MESSAGE: [&str; 6] = ["message", "msg", "_msg", "body", "log", "event.original"];
+/// Further names of the message. They count for the common field, but not in the APIs of Loki and VictoriaLogs.
+pub const RARER_MESSAGES: [&str; 22] = [
+    "MESSAGE",
+    "Message",
+    "@message",
+    "Msg",
+    "formattedMessage",
+    "displayMessage",
+    "_source.message",
+    "fields.message",
+    "@m",
+    "@mt",
+    "RenderedMessage",
+    "MessageTemplate",
+    "textPayload",
+    "jsonPayload.message",
+    "body.stringValue",
+    "record.message",
+    "short_message",
+    "logMessage",
+    "log_message",
+    "event.message",
+    "payload.message",
+    "text",
+];
 /// Like [`MESSAGE`], for the severity level.
 pub const LEVEL: [&str; 8] =
     ["level", "severity", "severity_text", "log.level", "lvl", "levelname", "loglevel", "SeverityText"];

@@ -5,8 +5,8 @@
 
 use vigil_model::{Class, ClassSet, Record, RecordBuilder, Records, Timestamp};
 
-use crate::common::Sites;
-use crate::{Filter, Matcher, ParseError, Query, parse_stored};
+use crate::common::{Sites, parse_policy};
+use crate::{Filter, Matcher, ParseError, Query};
 
 /// Defines which events a client may see.
 #[derive(Clone, Debug)]
@@ -60,7 +60,7 @@ impl Permission {
         if text.is_empty() {
             return Ok(Permission { classes, ..Permission::everything() });
         }
-        let query = parse_stored(text, now)?;
+        let query = parse_policy(text, now)?;
         if !query.pipes.is_empty() {
             let bar = text.find('|').unwrap_or(0);
             let error = ParseError::new(bar..text.len(), "a scope cannot contain pipes");

@@ -85,6 +85,7 @@ impl fmt::Display for Operand<'_> {
 
 fn write_test(field: &Field, test: &FieldTest, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     match (field, test) {
+        (_, FieldTest::Verbatim(test)) => return write_test(field, test, f),
         (Field::Any, test) if is_term(test) => {}
         // `*:*` is every event, as in Lucene.
         (Field::Any, FieldTest::Exists) => return f.write_str("*:(*)"),

@@ -1,6 +1,9 @@
 //! Finds the subqueries of a query and replaces them with their results.
 
-use crate::{FieldTest, Filter, Pipe, Query, Set, Stats};
+use vigil_model::common::CommonField;
+
+use crate::common::{bound_level, common_name};
+use crate::{Field, FieldTest, Filter, Pipe, Query, Set, Stats};
 
 impl Query {
     /// Whether any filter or pipe contains a subquery.
@@ -43,16 +46,18 @@ impl Filter {
             Filter::All | Filter::Fields { .. } => Ok(()),
             Filter::Not(inner) => inner.fill_sets(values),
             Filter::And(parts) | Filter::Or(parts) => parts.iter_mut().try_for_each(|part| part.fill_sets(values)),
-            Filter::Field {
-                test: FieldTest::In(set) | FieldTest::ContainsAll(set) | FieldTest::ContainsAny(set),
-                ..
-            } => {
-                if let Set::Query(query) = set {
-                    *set = Set::Values(values(query)?);
+            Filter::Field { field, test } => {
+                let (FieldTest::In(set) | FieldTest::ContainsAll(set) | FieldTest::ContainsAny(set)) = test else {
+                    return Ok(());
+                };
+                let Set::Query(query) = set else { return Ok(()) };
+                *set = Set::Values(values(query)?);
+                // The values may spell levels in any way, like those that a user writes out.
+                if *field == Field::Named(common_name(CommonField::Level)) {
+                    *self = bound_level(test);
                 }
                 Ok(())
             }
-            Filter::Field { .. } => Ok(()),
         }
     }
 }

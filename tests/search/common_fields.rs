@@ -211,3 +211,51 @@ fn settings_that_test_the_site_cause_warnings() {
     let printed = String::from_utf8([output.stdout, output.stderr].concat()).expect("text");
     assert_eq!(printed.matches("`_site` is a stored field").count(), 2, "{printed}");
 }
+
+#[test]
+fn a_guessed_level_yields_to_the_number_in_the_line() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    let event = |n| json!({"job": "a", "detected_level": "error", "message": format!(r#"{{"level":30,"n":{n},"msg":"no error"}}"#)});
+    client.ingest(&(0..500).map(|n| event(n).to_string() + "\n").collect::<String>());
+    cluster.sites[0].node().wait_indexed();
+    assert_eq!([client.count("level:info"), client.count("level:error")], [500, 0]);
+    assert_eq!(client.rows("* | rename level as l | count(message) as n"), [json!({"n": 500})]);
+    for stages in ["", r#"| detected_level="info""#, r#"| detected_level!="error""#, "| json | n >= 0"] {
+        let query = format!(r#"sum by (detected_level) (count_over_time({{job="a"}} {stages} [1h]))"#);
+        let series = &get(&client, "/loki/api/v1/query", &[("query", &query)])["data"]["result"][0];
+        assert_eq!([&series["metric"]["detected_level"], &series["value"][1]], ["info", "500"], "{query}");
+    }
+}
+
+#[test]
+fn the_values_of_a_subquery_may_spell_levels_in_any_way() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    client.ingest(EVENTS);
+    client.ingest("{\"wanted\":50}\n{\"wanted\":\"WARNING\"}");
+    assert_eq!(client.count("level:in(wanted:* | fields wanted)"), 2);
+    assert_eq!(client.count("wanted:in(level:* | fields level)"), 2);
+    assert_eq!(client.count("level:* -level:in(wanted:* | fields wanted)"), 1);
+}
+
+#[test]
+fn a_hint_names_the_stored_field_that_would_match() {
+    let cluster = Cluster::start(1);
+    let client = cluster.sites[0].client();
+    client.ingest(r#"{"hostname":"a","_site":"x"}"#);
+    for (query, name) in [("host:\"\"", "literal(host)"), ("-host:a", "literal(host)"), ("_site:x", "literal(_site)")] {
+        let hints = get(&client, "/v1/query", &[("q", query)])["hints"].to_string();
+        assert!(hints.contains(name), "{query}: {hints}");
+    }
+}
+
+#[test]
+fn a_new_hold_looks_through_colours() {
+    let cluster = Cluster::start(1);
+    let site = &cluster.sites[0];
+    site.client().ingest(r#"{"message":"\u001b[31mFAILED\u001b[0m to mount"}"#);
+    site.client().ingest(r#"{"message":"about to mount"}"#);
+    assert_eq!(post(site, "/v1/privacy/holds", &json!({"name": "case-1", "filter": "failed"}))["filter"], "failed");
+    assert_eq!(post(site, "/v1/privacy/erase", &json!({"where": "mount", "reason": "case-2"}))["held"], 1);
+}

@@ -60,6 +60,7 @@ fn of_one(field: Where, test: &FieldTest) -> Clue {
     };
     let inside = |one: &String| text(one, false, false);
     match test {
+        FieldTest::Verbatim(test) => of_test(field, test),
         FieldTest::Like(glob, _) => of_glob(field, glob, &text),
         FieldTest::Exact(whole) => text(whole, true, true),
         FieldTest::ExactPrefix(head) if !head.is_empty() => text(head, true, false),

@@ -2,7 +2,8 @@
 
 use vigil_columns::{Column, ColumnError, Columns};
 use vigil_model::Value;
-use vigil_model::common::{CommonField, Reading};
+use vigil_model::colours::may_be_coloured;
+use vigil_model::common::{CommonField, LINE_KEY, Reading, Scale};
 use vigil_query::RowSet;
 use vigil_query::common::{Reference, SITE};
 
@@ -65,6 +66,9 @@ impl<'a> Field<'a> {
         let mut left = selected.clone();
         let mut previous = None;
         for (column, reading) in sources(name, batch.columns) {
+            if reading == Reading::Level(Scale::Line) && !may_have_level_number(column)? {
+                continue;
+            }
             // Only a further column needs to know which rows are left.
             if let Some((column, reading)) = previous.replace((column, reading)) {
                 left.subtract(&rows::yielding(column, reading, &left)?);
@@ -131,6 +135,9 @@ impl<'a> Field<'a> {
                 if !self.codes.contains(&MISSING) {
                     return Ok(());
                 }
+                if candidate.is_line() && !may_have_level_number(column)? {
+                    continue;
+                }
                 let list = column.list()?;
                 let mut code_of_entry = vec![None; column.entries()];
                 for (row, entry) in column.rows()?.iter().zip(column.codes()?) {
@@ -170,4 +177,12 @@ impl<'a> Field<'a> {
     pub(super) fn value(&self, row: usize) -> Option<Value<'a>> {
         self.values[usize::from(self.codes[row])]
     }
+}
+
+/// Whether a line in the column may have a number as its level. Templates tell that without being rebuilt.
+fn may_have_level_number(column: Column<'_>) -> Result<bool, ColumnError> {
+    let Some(templates) = column.templates() else { return Ok(true) };
+    let joined = templates.distinct()?.joined().as_bytes();
+    let mut keys = memchr::memmem::find_iter(joined, LINE_KEY);
+    Ok(keys.any(|at| joined.get(at + LINE_KEY.len()) != Some(&b'"')) || may_be_coloured(joined))
 }

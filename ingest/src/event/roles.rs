@@ -4,7 +4,7 @@
 //! Examples are `requestReceivedTimestamp`, `t.$date`, `Date (UTC)`, `fields.message` and `@l`. A `date` and a `time`
 //! of day are combined. As a last resort, a timestamp such as `createdAt` gives the time and also stays a field.
 
-use vigil_model::{RecordBuilder, Timestamp, Value, roles};
+use vigil_model::{Timestamp, Value, roles};
 
 use super::{MESSAGE, is_date};
 use crate::draft::Draft;
@@ -14,8 +14,6 @@ use crate::{DecoderConfig, Format, Refusal, Severity, time};
 
 /// Number of events from which names are learned.
 const EVENTS_LEARNED_FROM: u8 = 16;
-/// A longer message is not copied, since the event might then have to be truncated.
-const COPIED_BYTES_MAX: usize = 64 * 1024;
 /// Time field names in order of preference, lowercased and without punctuation: `Date (UTC)` is `dateutc`.
 const TIMES: [&str; 39] = [
     "time",
@@ -91,27 +89,8 @@ const ENVELOPES: [&str; 10] =
 const TIMES_OF_DAY: [&str; 3] = ["time", "Time", "TIME"];
 /// rsyslog's time, which stays a field although its name is conclusive.
 const KEPT_TIME: &str = "timereported";
-/// Fallback names for the message. Queries and Sigma rules use them, so the field is kept.
+/// Queries and Sigma rules use these names of the message, so the field is not renamed.
 const KEPT_MESSAGES: [&str; 5] = ["MESSAGE", "@message", "Msg", "formattedMessage", "displayMessage"];
-const MESSAGES: [&str; 17] = [
-    "Message",
-    "_source.message",
-    "fields.message",
-    "@m",
-    "@mt",
-    "RenderedMessage",
-    "MessageTemplate",
-    "textPayload",
-    "jsonPayload.message",
-    "body.stringValue",
-    "record.message",
-    "short_message",
-    "logMessage",
-    "log_message",
-    "event.message",
-    "payload.message",
-    "text",
-];
 const LEVELS: [&str; 19] = [
     "Level",
     "Ebene",
@@ -148,7 +127,7 @@ pub(super) struct Roles {
     /// Whether the config names the time field, and the message field. No other is looked for then.
     has_time_field: bool,
     has_message_field: bool,
-    /// Whether every field stays as it was sent, so that the standard names are only added.
+    /// Whether every field stays as it was sent, so that `level` is only added.
     keeps_fields: bool,
     events: u8,
     time: Option<String>,
@@ -156,8 +135,6 @@ pub(super) struct Roles {
     sure: bool,
     /// Events of one source may have their message under different names.
     messages: Vec<&'static str>,
-    /// Those of the names that are copied instead of renamed.
-    kept_messages: Vec<&'static str>,
     level: Option<String>,
     counted: bool,
     /// The order of all-numeric dates, once one was seen.
@@ -223,16 +200,6 @@ impl Roles {
         Ok(())
     }
 
-    /// Copies a message that keeps its own name to `message`. Call this after the stages, or the copy would preserve
-    /// what they remove from the original.
-    pub(super) fn copy_message(&self, fields: &mut RecordBuilder) {
-        let Some(Value::Str(text)) = self.kept_messages.iter().find_map(|name| fields.get(name)) else { return };
-        if text.len() <= COPIED_BYTES_MAX && !roles::MESSAGE.iter().any(|name| fields.contains(name)) {
-            let text = text.to_owned();
-            fields.push(MESSAGE, Value::Str(&text));
-        }
-    }
-
     /// Extracts the time from the fields: a timestamp, or a date and a time of day.
     fn take_time(&mut self, draft: &mut Draft<'_>) -> Option<Timestamp> {
         let name = self.time.as_deref()?;
@@ -269,14 +236,13 @@ impl Roles {
             self.time = Some(name);
             self.sure = rank < TIMES.len();
         }
-        if !self.has_message_field && !has(&roles::MESSAGE) {
+        if !self.keeps_fields && !self.has_message_field && !has(&roles::MESSAGE) {
             let is_text = |name: &&str| matches!(draft.fields.value(name), Some(Value::Str(_)));
-            if let Some(name) = MESSAGES.into_iter().chain(KEPT_MESSAGES).find(is_text) {
-                let is_kept = self.keeps_fields || KEPT_MESSAGES.contains(&name);
-                let names = if is_kept { &mut self.kept_messages } else { &mut self.messages };
-                if !names.contains(&name) {
-                    names.push(name);
-                }
+            let mut names = roles::RARER_MESSAGES.into_iter().filter(|name| !KEPT_MESSAGES.contains(name));
+            if let Some(name) = names.find(is_text)
+                && !self.messages.contains(&name)
+            {
+                self.messages.push(name);
             }
         }
         if self.level.is_none() && !has(&roles::LEVEL) {

@@ -69,7 +69,7 @@ fn events_of_the_journal_are_known_by_their_time_field() {
         2026-08-01T12:00:00.123456Z {"PRIORITY": Str("6"), "message": Str("started")}
         2026-08-01T12:00:00.123456Z {"MESSAGE": Str("theirs"), "message": Str("own")}
         2026-08-01T12:00:00.123456Z {"MESSAGE": List([Int(104), Int(105)])}
-        2026-08-01T12:00:00Z {"MESSAGE": Str("of no journal"), "message": Str("of no journal")}
+        2026-08-01T12:00:00Z {"MESSAGE": Str("of no journal")}
     "#]]
     .assert_eq(&show(&decoder_config(Format::Ndjson), body));
     let decoder_config = DecoderConfig {

@@ -2,7 +2,8 @@
 
 use vigil_ingest::protocols::bulk::bulk;
 use vigil_ingest::{Batch, DecoderConfig, Format, Writer, read_zone};
-use vigil_model::{Class, Records, Timestamp, Value};
+use vigil_model::common::CommonField;
+use vigil_model::{Class, Record, Records, Timestamp, Value};
 
 use crate::files::check;
 use crate::{NOW, decode, decode_at, decoder_config};
@@ -46,7 +47,7 @@ fn bulk_requests_of_loggers_and_syslog_daemons_get_time_level_and_message() {
         let event = chunks.iter().flat_map(Records::iter).flatten().next().unwrap();
         assert_eq!(event.time().to_string(), "2026-03-04T05:06:07Z");
         assert_eq!(event.get("level"), Some(Value::Str("error")));
-        assert_eq!(event.get("message"), Some(Value::Str("denied")));
+        assert_message_is_stored_once(&event);
         let sent: serde_json::Map<_, _> = serde_json::from_str(document).unwrap();
         for (name, value) in sent.iter().filter(|(name, _)| *name != "@timestamp") {
             assert_eq!(event.get(name), value.as_str().map(Value::Str), "{name}");
@@ -57,9 +58,14 @@ fn bulk_requests_of_loggers_and_syslog_daemons_get_time_level_and_message() {
 #[test]
 fn a_message_that_rules_know_by_its_own_name_keeps_it() {
     let outcome = decode(&decoder_config(Format::Detect), &[br#"{"displayMessage":"denied"}"#]);
-    for name in ["displayMessage", "message"] {
-        assert_eq!(outcome.records()[0].get(name), Some(Value::Str("denied")), "{name}");
-    }
+    assert_eq!(outcome.records()[0].get("displayMessage"), Some(Value::Str("denied")));
+    assert_message_is_stored_once(&outcome.records()[0]);
+}
+
+fn assert_message_is_stored_once(event: &Record<'_>) {
+    let (_, message) = CommonField::Message.find(|name| event.get(name)).expect("a message");
+    assert_eq!(message, Value::Str("denied"));
+    assert_eq!(event.fields().filter(|(_, value)| *value == message).count(), 1);
 }
 
 /// Returns the times of day in UTC of lines from Berlin. `@` in `line` stands for each of the `clocks`.
@@ -80,6 +86,13 @@ fn a_step_back_selects_the_second_occurrence_of_an_hour() {
         assert_eq!(in_utc(line, &["02:10:00"], "2026-10-25T01:10:01Z"), ["01:10:00"], "{line}");
     }
     assert_eq!(in_utc("2026-10-25 @+02:00 INFO x", &["02:59:59", "02:00:01"], later), ["00:59:59", "00:00:01"]);
+}
+
+#[test]
+fn a_file_with_the_newest_line_first_has_the_second_occurrence_first() {
+    let clocks = ["05:00:00", "04:50:00", "02:50:00", "02:10:00", "02:51:00", "02:11:00", "01:50:00"];
+    let times = ["04:00:00", "03:50:00", "01:50:00", "01:10:00", "00:51:00", "00:11:00", "23:50:00"];
+    assert_eq!(in_utc("2026-10-25 @ INFO x", &clocks, "2026-12-01T00:00:00Z"), times);
 }
 
 #[test]

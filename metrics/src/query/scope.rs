@@ -127,6 +127,7 @@ impl<'a> Choice<'a> {
             return Err(ScopeError::NotALabel(label.to_owned()));
         }
         let values = match test {
+            FieldTest::Verbatim(test) => return Choice::of_test(label, test),
             FieldTest::Exact(value) => vec![LabelValue::Exact(value)],
             FieldTest::Empty => vec![LabelValue::Exact("")],
             FieldTest::ExactPrefix(prefix) => vec![LabelValue::Prefix(prefix)],

@@ -114,6 +114,7 @@ fn may_match_number(test: &FieldTest) -> bool {
         | FieldTest::ExactPrefix(text) => {
             !text.chars().any(|character| character.is_alphabetic() && !NUMBER_CHARACTERS.contains(character))
         }
+        FieldTest::Verbatim(test) => may_match_number(test),
         _ => true,
     }
 }

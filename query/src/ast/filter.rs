@@ -142,6 +142,9 @@ pub enum FieldTest {
         /// Upper bound; `None` is open.
         high: Option<(Bound, bool)>,
     },
+    /// The test holds for the value as it is stored. Other tests also try a text without its terminal colours. This has
+    /// no syntax: it comes from [`parse_policy`](crate::common::parse_policy).
+    Verbatim(Box<FieldTest>),
 }
 
 /// A comparison operator.

@@ -121,7 +121,12 @@ impl Binder {
                     Field::Named(name) if name == CommonField::Level.name() && self.visible.contains(name.as_str()) => {
                         *filter = level::bound(test);
                     }
-                    Field::Named(name) => self.name(name),
+                    Field::Named(name) => {
+                        self.name(name);
+                        if let Some(stored) = level::in_stored_levels(name, test) {
+                            *filter = filter.clone().or(stored);
+                        }
+                    }
                     Field::Any => {}
                 }
             }

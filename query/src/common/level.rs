@@ -4,7 +4,7 @@ use vigil_model::Level;
 use vigil_model::common::{CommonField, Reading, Scale};
 
 use super::{STORED_LEVEL, common_name, literal_name};
-use crate::{Bound, Comparison, Field, FieldTest, Filter, GlobPart, Matcher, NoFields, Set};
+use crate::{Bound, Case, Comparison, Field, FieldTest, Filter, GlobPart, Matcher, NoFields, Pipe, Set};
 
 /// The words that stand for a whole level in a filter, besides its name. Others, such as `notice` or `emerg`, may be
 /// only a part of one, and a rule or an erasure that names them must not take all of it.
@@ -12,7 +12,7 @@ const SYNONYMS: [&str; 4] = ["information", "informational", "warning", "err"];
 
 /// Returns the filter that `level:TEST` means in a search. If it has alternatives, the common field comes first and
 /// the stored one second.
-pub(super) fn bound(test: &FieldTest) -> Filter {
+pub(crate) fn bound(test: &FieldTest) -> Filter {
     let by_name = Filter::field(&common_name(CommonField::Level), of_names(test));
     let words = words(test);
     let is_name = |word: &String| Level::ALL.iter().any(|level| level.name() == word);
@@ -27,6 +27,24 @@ pub(super) fn bound(test: &FieldTest) -> Filter {
     Filter::Or(alternatives)
 }
 
+/// For `severity:in(… | fields level)`, returns the same test of the stored levels, since `severity` is not normalised.
+pub(super) fn in_stored_levels(name: &str, test: &FieldTest) -> Option<Filter> {
+    let FieldTest::In(Set::Query(inner)) = test else { return None };
+    let level = common_name(CommonField::Level);
+    // Copies of nested subqueries would multiply.
+    if name == level || inner.has_subqueries() {
+        return None;
+    }
+    let mut inner = inner.clone();
+    let columns = match inner.pipes.last_mut()? {
+        Pipe::Fields(columns) => columns,
+        Pipe::Uniq(uniq) => &mut uniq.by,
+        _ => return None,
+    };
+    STORED_LEVEL.clone_into(columns.first_mut().filter(|column| **column == level)?);
+    Some(Filter::field(name, FieldTest::In(Set::Query(inner))).and(Filter::field(name, FieldTest::Exists)))
+}
+
 /// Tests a stored field, which must have a value: the level may come from another one.
 fn as_written(name: &str, test: &FieldTest) -> Filter {
     let filter = Filter::field(name, test.clone());
@@ -35,7 +53,7 @@ fn as_written(name: &str, test: &FieldTest) -> Filter {
 
 /// Finds words such as `notice` in any field that holds levels, if the event has the level that they belong to.
 fn in_other_fields(test: &FieldTest, words: &[String]) -> Option<Filter> {
-    let narrow_words = words.iter().filter(|word| whole_level(word).is_none());
+    let narrow_words = words.iter().filter(|word| whole_level(word, test).is_none());
     let levels: Vec<String> = narrow_words.filter_map(|word| Some(Level::of_word(word)?.name().to_owned())).collect();
     if levels.is_empty() {
         return None;
@@ -46,9 +64,14 @@ fn in_other_fields(test: &FieldTest, words: &[String]) -> Option<Filter> {
     Some(has_level.and(Filter::Or(has_word.collect())))
 }
 
-/// Returns the level whose name or synonym a word is.
-fn whole_level(word: &str) -> Option<Level> {
-    let is = |known: &str| known.eq_ignore_ascii_case(word);
+/// Returns the level whose name or synonym a word of this test is.
+fn whole_level(word: &str, test: &FieldTest) -> Option<Level> {
+    // `level:!=ERROR` excludes one spelling, as on any other field.
+    let is_cased = matches!(
+        test,
+        FieldTest::Exact(_) | FieldTest::CasedPhrase(_) | FieldTest::In(_) | FieldTest::Like(_, Case::Exact)
+    );
+    let is = |known: &str| if is_cased { known == word } else { known.eq_ignore_ascii_case(word) };
     Level::of_word(word).filter(|level| is(level.name()) || SYNONYMS.into_iter().any(is))
 }
 
@@ -70,16 +93,16 @@ fn of_names(test: &FieldTest) -> FieldTest {
     if let Some(levels) = levels_in_range(test) {
         return FieldTest::In(Set::Values(levels.iter().map(|level| level.name().to_owned()).collect()));
     }
-    if let Some(level) = plain_glob(test).and_then(whole_level) {
+    if let Some(level) = plain_glob(test).and_then(|word| whole_level(word, test)) {
         return FieldTest::Exact(level.name().to_owned());
     }
-    let mut test = test.clone();
-    for word in words_mut(&mut test) {
-        if let Some(level) = whole_level(word) {
+    let mut renamed = test.clone();
+    for word in words_mut(&mut renamed) {
+        if let Some(level) = whole_level(word, test) {
             level.name().clone_into(word);
         }
     }
-    test
+    renamed
 }
 
 /// Returns the text of a pattern without wildcards, as Sigma rules have them.

@@ -8,16 +8,21 @@ mod bind;
 mod level;
 mod site;
 mod stored;
+mod verbatim;
 
 use vigil_model::common::CommonField;
 
-pub(crate) use level::{levels_in_range, with_level_names};
+pub(crate) use level::{bound as bound_level, levels_in_range, with_level_names};
 pub use site::{SITE, SITE_FIELD, SITE_WARNING, Sited, Sites};
 pub use stored::portable_text;
-pub(crate) use stored::spelled_as;
+pub(crate) use stored::{is_on_scale, spelled_as};
+pub use verbatim::{SEARCH_MARK, parse_policy};
 
 /// The name of the stored field `level`.
 pub const STORED_LEVEL: &str = "literal(level)";
+
+/// The common level, in a column of this name. It can thus be grouped by together with the stored `level`.
+pub(crate) const LEVEL_COLUMN: &str = "common_level()";
 
 /// What a field name refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,6 +38,7 @@ impl Reference<'_> {
         let Some(call) = name.strip_suffix(')') else { return Reference::Stored(name) };
         match call.strip_prefix("common(").and_then(CommonField::named) {
             Some(field) => Reference::Common(field),
+            None if name == LEVEL_COLUMN => Reference::Common(CommonField::Level),
             None => Reference::Stored(call.strip_prefix("literal(").filter(|inner| is_bound(inner)).unwrap_or(name)),
         }
     }
@@ -56,6 +62,7 @@ pub fn numeric_name(name: &str) -> &str {
 /// Returns a name as it was before binding, which is what its column is called in a result.
 pub fn column_name(name: &str) -> &str {
     match Reference::of(name) {
+        Reference::Common(_) if name == LEVEL_COLUMN => name,
         Reference::Common(field) => field.name(),
         Reference::Stored(SITE) => SITE_FIELD,
         Reference::Stored(_) => name,
@@ -64,7 +71,7 @@ pub fn column_name(name: &str) -> &str {
 
 /// Whether a name has the form `common(…)` or `literal(…)`.
 pub(crate) fn is_qualified(name: &str) -> bool {
-    Reference::of(name) != Reference::Stored(name)
+    name != LEVEL_COLUMN && Reference::of(name) != Reference::Stored(name)
 }
 
 /// Whether binding replaces this name.

@@ -5,11 +5,11 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::common::{CommonField, Reading, Scale};
+use vigil_model::common::{CommonField, LINE_KEY, PYTHON_KEY, Reading, Scale};
 use vigil_model::{Level, Timestamp};
 
-use super::Reference;
-use crate::{Field, FieldTest, Filter, Pattern, Query, Set, parse_stored};
+use super::{Reference, SEARCH_MARK};
+use crate::{Case, Field, FieldTest, Filter, Pattern, Query, Set, parse_stored};
 
 /// With more tests of common fields, the spelled-out form would be too long, so no time is spent on it.
 const TESTS_MAX: usize = 256;
@@ -19,11 +19,11 @@ const TESTS_MAX: usize = 256;
 /// If the spelled-out form exceeds `bytes_max` or a limit of the language, the text has `common(…)` instead. An earlier
 /// release cannot parse that, so its holds keep everything and its erasures stay open.
 pub fn portable_text(query: &Query, bytes_max: usize) -> String {
-    let written = query.to_string();
+    let written = query.to_string() + SEARCH_MARK;
     if written.matches("common(").count() > TESTS_MAX {
         return written;
     }
-    let spelled_out = Query { filter: query.filter.on_stored_fields(), ..query.clone() }.to_string();
+    let spelled_out = Query { filter: query.filter.on_stored_fields(), ..query.clone() }.to_string() + SEARCH_MARK;
     let is_usable = spelled_out.len() <= bytes_max && parse_stored(&spelled_out, Timestamp(0)).is_ok();
     if is_usable { spelled_out } else { written }
 }
@@ -60,8 +60,9 @@ fn of_candidates(field: CommonField, test: &FieldTest) -> Filter {
                     .entry(scale)
                     .or_insert_with(|| (one_of_levels(scale, &matching), one_of_levels(scale, &Level::ALL)));
                 let is_single = of(&FieldTest::ValueType("list".to_owned())).negated();
-                let counts = of(is_level).and(is_single.clone());
-                of(is_match).and(is_single).or(counts.negated().and(filter))
+                let is_readable = is_single.and(is_on_scale(candidate.name, scale));
+                let counts = of(is_level).and(is_readable.clone());
+                of(is_match).and(is_readable).or(counts.negated().and(filter))
             }
         };
     }
@@ -72,11 +73,21 @@ fn one_of_levels(scale: Scale, levels: &[Level]) -> FieldTest {
     spelled_as(scale, levels.iter().flat_map(|level| scale.spellings(*level)).collect())
 }
 
+/// Returns what a field must satisfy besides [`spelled_as`].
+pub(crate) fn is_on_scale(name: &str, scale: Scale) -> Filter {
+    if scale != Scale::Line {
+        return Filter::All;
+    }
+    Filter::field(name, FieldTest::Substring(PYTHON_KEY.to_owned(), Case::Exact)).negated()
+}
+
 /// Returns a test for the values that a scale reads as one of these of its spellings.
 pub(crate) fn spelled_as(scale: Scale, spellings: Vec<String>) -> FieldTest {
-    if scale != Scale::Words || spellings.is_empty() {
-        return FieldTest::In(Set::Values(spellings));
-    }
-    let expression = format!(r"(?i-u)^[ \t\n\f\r]*(?:{})[ \t\n\f\r]*$", spellings.join("|"));
+    let choice = spellings.join("|");
+    let expression = match scale {
+        Scale::Words if !spellings.is_empty() => format!(r"(?i-u)^[ \t\n\f\r]*(?:{choice})[ \t\n\f\r]*$"),
+        Scale::Line if !spellings.is_empty() => format!(r"^\{{(?:[^{{]*,)?{LINE_KEY}(?:{choice})[,}}]"),
+        _ => return FieldTest::In(Set::Values(spellings)),
+    };
     FieldTest::Regex(Pattern::new(&expression).expect("levels are plain words"))
 }

@@ -55,6 +55,7 @@ impl<'a> ValueTest<'a> {
             }
             Test::ContainsAll(needles, _) => longest(needles),
             Test::Exact(text) | Test::ExactPrefix(text) => Some(vec![RequiredText(Search::Start(text))]),
+            Test::Verbatim(test) => ValueTest(test).required(),
             Test::Like(like) => Some(vec![folded(like.needle()?)]),
             Test::Some(tests) => {
                 Some(tests.iter().map(|test| ValueTest(test).required()).collect::<Option<Vec<_>>>()?.concat())

@@ -6,7 +6,7 @@ use vigil_model::limits::NESTING_MAX;
 use vigil_model::{Record, Value};
 
 use super::compare::{order, satisfies, time_of, within};
-use super::predicate::values;
+use super::predicate::{Forms, values};
 use super::span::type_of;
 use crate::filter::TIME_FIELD;
 use crate::number::Number;
@@ -55,17 +55,24 @@ fn relate(left: &Value<'_>, relation: Relation, right: &Value<'_>) -> bool {
 
 impl FieldTest {
     fn holds(&self, value: Option<Value<'_>>) -> bool {
-        self.holds_as_written(value) || self.respelled().iter().any(|test| test.holds_as_written(value))
+        let (test, forms) = match self {
+            FieldTest::Verbatim(test) => (&**test, Forms::Stored),
+            test => (test, Forms::StoredOrShown),
+        };
+        test.holds_as_written(value, forms) || test.respelled().iter().any(|test| test.holds_as_written(value, forms))
     }
 
-    fn holds_as_written(&self, value: Option<Value<'_>>) -> bool {
+    fn holds_as_written(&self, value: Option<Value<'_>>, forms: Forms) -> bool {
         let items: Vec<Value<'_>> = value.map(|value| items(value, 0)).unwrap_or_default();
         if let FieldTest::ValueType(name) = self {
             return value.iter().chain(&items).any(|value| type_of(value) == name);
         }
-        let colourless: Vec<String> = items.iter().filter_map(|item| decolorize(item.as_str()?)).collect();
-        let forms = items.into_iter().chain(colourless.iter().map(|text| Value::Str(text)));
-        let full: Vec<Value<'_>> = forms.filter(|item| !item.to_string().is_empty()).collect();
+        let colourless: Vec<String> = match forms {
+            Forms::Stored => Vec::new(),
+            Forms::StoredOrShown => items.iter().filter_map(|item| decolorize(item.as_str()?)).collect(),
+        };
+        let all = items.into_iter().chain(colourless.iter().map(|text| Value::Str(text)));
+        let full: Vec<Value<'_>> = all.filter(|item| !item.to_string().is_empty()).collect();
         match self {
             FieldTest::Exists | FieldTest::Range { low: None, high: None } => !full.is_empty(),
             FieldTest::Empty => full.is_empty(),
@@ -73,7 +80,9 @@ impl FieldTest {
                 full.is_empty()
             }
             FieldTest::Like(glob, _) if glob.parts().is_empty() => full.is_empty(),
-            FieldTest::In(set) => values(set).iter().any(|text| FieldTest::Exact(text.clone()).holds_as_written(value)),
+            FieldTest::In(set) => {
+                values(set).iter().any(|text| FieldTest::Exact(text.clone()).holds_as_written(value, forms))
+            }
             FieldTest::ContainsAll(set) => {
                 values(set).iter().all(|text| full.iter().any(|item| contains_text(item, text, Case::Folded, WHOLE)))
             }
@@ -126,7 +135,8 @@ impl FieldTest {
             | FieldTest::Empty
             | FieldTest::In(_)
             | FieldTest::ContainsAll(_)
-            | FieldTest::ValueType(_) => unreachable!("decided on all items together"),
+            | FieldTest::ValueType(_)
+            | FieldTest::Verbatim(_) => unreachable!("decided on all items together"),
         }
     }
 }

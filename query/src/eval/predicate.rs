@@ -43,6 +43,15 @@ pub(super) enum Test {
     Range(Option<(Bound, bool)>, Option<(Bound, bool)>),
     /// Any of these tests. Used for letters that have several spellings.
     Some(Vec<Test>),
+    Verbatim(Box<Test>),
+}
+
+/// The forms in which a text is tested.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Forms {
+    Stored,
+    /// Also without its terminal colours.
+    StoredOrShown,
 }
 
 /// What `contains_all` requires besides its non-empty texts.
@@ -100,6 +109,7 @@ impl Test {
             FieldTest::Like(glob, case) => like(glob, *case),
             FieldTest::Exists | FieldTest::Range { low: None, high: None } => Test::Exists,
             FieldTest::Empty => Test::Empty,
+            FieldTest::Verbatim(test) => Test::Verbatim(Box::new(Test::new(test))),
             FieldTest::Compare(comparison, bound) => Test::Compare(*comparison, bound.clone()),
             FieldTest::Range { low, high } => Test::Range(low.clone(), high.clone()),
         }
@@ -115,6 +125,7 @@ impl Test {
             Test::ContainsAll(needles, _) => needles.iter().all(|needle| needle.may_be_among(bytes)),
             Test::ContainsAny(any) => any.may_be_among(bytes),
             Test::Sequence(sequence) => sequence.may_be_among(bytes),
+            Test::Verbatim(test) => test.may_hold_among(bytes),
             Test::Like(like) => like.may_be_among(bytes),
             Test::Some(tests) => tests.iter().any(|test| test.may_hold_among(bytes)),
             _ => true,
@@ -125,6 +136,7 @@ impl Test {
     /// with a matching field.
     pub(super) fn prefilters(&self) -> Option<Vec<&str>> {
         match self {
+            Test::Verbatim(test) => test.prefilters(),
             Test::Text(needle) => Some(vec![needle.prefilter()?]),
             Test::ContainsAny(any) => any.needles().iter().map(Needle::prefilter).collect(),
             Test::ContainsAll(needles, _) => Some(vec![needles.iter().find_map(Needle::prefilter)?]),
@@ -144,6 +156,7 @@ impl Test {
             Test::ContainsAll(needles, _) => 1 + needles.len() as u32,
             Test::ContainsAny(any) => 1 + any.needles().len() as u32,
             Test::Some(tests) => tests.iter().map(Test::cost).sum(),
+            Test::Verbatim(test) => test.cost(),
             _ => 1,
         }
     }
@@ -159,18 +172,24 @@ impl Test {
     /// Whether an existing field matches.
     #[inline]
     pub(super) fn holds(&self, value: &Value<'_>) -> bool {
+        self.holds_in(value, Forms::StoredOrShown)
+    }
+
+    #[inline]
+    fn holds_in(&self, value: &Value<'_>, forms: Forms) -> bool {
         match self {
+            Test::Verbatim(test) => test.holds_in(value, Forms::Stored),
             Test::Empty => !is_some(value),
             Test::Exists => is_some(value),
-            Test::In(texts) => some_form(value, |item| texts.has(item)) || (texts.has_empty && !is_some(value)),
+            Test::In(texts) => some_form(value, forms, |item| texts.has(item)) || (texts.has_empty && !is_some(value)),
             Test::ContainsAll(needles, items) => {
                 (*items == Items::None || is_some(value))
-                    && needles.iter().all(|needle| some_form(value, |item| needle.is_in(item)))
+                    && needles.iter().all(|needle| some_form(value, forms, |item| needle.is_in(item)))
             }
             // Nested lists are flattened into their items, and add nothing to the test of the outer list.
-            Test::Some(tests) => tests.iter().any(|test| test.holds(value)),
+            Test::Some(tests) => tests.iter().any(|test| test.holds_in(value, forms)),
             Test::ValueType(name) => type_of(value) == name || some_item(value, 0, &|item| type_of(item) == name),
-            _ => some_form(value, |item| self.holds_for_item(item)),
+            _ => some_form(value, forms, |item| self.holds_for_item(item)),
         }
     }
 
@@ -178,6 +197,7 @@ impl Test {
     fn holds_of_empty(&self) -> bool {
         match self {
             Test::Empty | Test::ContainsAll(_, Items::None) => true,
+            Test::Verbatim(test) => test.holds_of_empty(),
             Test::In(texts) => texts.has_empty,
             Test::Some(tests) => tests.iter().any(Test::holds_of_empty),
             _ => false,
@@ -204,7 +224,13 @@ impl Test {
             Test::Like(like) => like.is(item),
             Test::Compare(comparison, bound) => order(item, bound).is_some_and(|order| satisfies(order, *comparison)),
             Test::Range(low, high) => within(item, low.as_ref(), high.as_ref()),
-            Test::Exists | Test::Empty | Test::In(_) | Test::ContainsAll(..) | Test::ValueType(_) | Test::Some(_) => {
+            Test::Exists
+            | Test::Empty
+            | Test::In(_)
+            | Test::ContainsAll(..)
+            | Test::ValueType(_)
+            | Test::Some(_)
+            | Test::Verbatim(_) => {
                 unreachable!("decided on all items together")
             }
         }
@@ -219,14 +245,14 @@ impl FieldTest {
     }
 }
 
-/// Whether an item satisfies `holds`, either as it is stored or without its terminal colours.
+/// Whether an item satisfies `holds` in one of the forms.
 #[inline]
-fn some_form(value: &Value<'_>, holds: impl Fn(&Value<'_>) -> bool) -> bool {
+fn some_form(value: &Value<'_>, forms: Forms, holds: impl Fn(&Value<'_>) -> bool) -> bool {
     let holds_as_shown = |item: &Value<'_>| {
         let shown = item.as_str().and_then(decolorize);
         shown.is_some_and(|shown| !shown.is_empty() && holds(&Value::Str(&shown)))
     };
-    some_item(value, 0, &|item| holds(item) || holds_as_shown(item))
+    some_item(value, 0, &|item| holds(item) || forms == Forms::StoredOrShown && holds_as_shown(item))
 }
 
 /// Compiles a glob, using a simpler equivalent test where there is one.

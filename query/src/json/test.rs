@@ -198,6 +198,7 @@ fn day(node: &Node<'_>) -> Result<u8> {
 /// Returns the JSON key and value of a test.
 pub(super) fn written(test: &FieldTest) -> (&'static str, Value) {
     match test {
+        FieldTest::Verbatim(test) => written(test),
         FieldTest::Phrase(text) => ("phrase", json!(text)),
         FieldTest::Prefix(text) => ("prefix", json!(text)),
         FieldTest::CasedPhrase(text) => ("cased_phrase", json!(text)),

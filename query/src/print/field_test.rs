@@ -38,6 +38,7 @@ pub(super) fn write(test: &FieldTest, f: &mut fmt::Formatter<'_>) -> fmt::Result
         FieldTest::ExactPrefix(text) => write!(f, "={}*", Text(text)),
         FieldTest::Like(glob, Case::Folded) => write!(f, "like({})", Quoted(&glob.to_string())),
         FieldTest::Like(glob, Case::Exact) => write!(f, "cased_like({})", Quoted(&glob.to_string())),
+        FieldTest::Verbatim(test) => write(test, f),
         FieldTest::Exists => f.write_str("*"),
         FieldTest::Empty => f.write_str("\"\""),
         FieldTest::Compare(comparison, bound) => write!(f, "{}{}", sign(*comparison), Written(bound)),

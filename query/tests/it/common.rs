@@ -9,9 +9,9 @@ use proptest::sample::select;
 use serde_json::json;
 use vigil_model::common::{CommonField, Reading};
 use vigil_model::{Class, ClassSet, Level, List, RecordBuilder, Records, Value, tag};
-use vigil_query::common::portable_text;
+use vigil_query::common::{parse_policy, portable_text};
 use vigil_query::limits::QUERY_BYTES_MAX;
-use vigil_query::{Filter, Matcher, Permission, Query, parse, parse_stored};
+use vigil_query::{Filter, Matcher, Permission, Query, parse};
 
 use crate::support::NOW;
 use Value::{Int, Str};
@@ -55,7 +55,7 @@ fn every_spelling_of_a_level_is_found_and_ordered() {
         ("level", Str("\x1b[31merror\x1b[39m")),
     ];
     for field in errors {
-        for text in ["level:error", "level:=ERR", "level:>=warn", "level:[warning TO fatal}", "level:err*", "level:*"] {
+        for text in ["level:error", "level:ERR", "level:>=warn", "level:[warning TO fatal}", "level:err*", "level:*"] {
             assert!(finds(text, &[field]), "{text} on {field:?}");
         }
         for text in ["level:warn", "level:>error", "level:<=warn", "-level:error", "level:\"\""] {
@@ -99,6 +99,33 @@ fn colours_hide_no_text() {
 }
 
 #[test]
+fn a_scope_does_not_look_through_colours() {
+    let fields = [("msg", Str("\x1b[31mFAILED\x1b[0m"))];
+    for (scope, expected) in
+        [("failed", false), ("msg:in(FAILED)", false), ("-msg:=FAILED", true), ("common(message):failed", true)]
+    {
+        let permission = Permission::new(ClassSet::ALL, scope, NOW).expect(scope);
+        let permitted = permission.allow(search("failed"), Class::Logs).expect("permitted");
+        assert_eq!(matches(&permitted.query().filter, &fields), expected, "{scope}");
+        assert_eq!(permission.admits(Class::Logs, &event(&fields).get(0).expect("one record")), expected, "{scope}");
+    }
+}
+
+#[test]
+fn the_name_of_a_level_beats_its_number_and_the_number_beats_a_guess() {
+    assert!(finds("level:error", &[("level", Int(40)), ("levelname", Str("ERROR"))]));
+    let pushed = |line| [("message", Str(line)), ("detected_level", Str("error"))];
+    assert!(finds("level:info", &pushed(r#"{"level":30,"msg":"no error"}"#)));
+    assert!(finds("level:error", &pushed(r#"{"level":40,"levelname":"ERROR"}"#)));
+}
+
+#[test]
+fn an_exact_test_in_capitals_means_that_spelling() {
+    assert!(finds("level:!=ERROR", &[("level", Str("error"))]));
+    assert!(finds("level:=ERROR level:=error", &[("severity", Str("ERROR"))]));
+}
+
+#[test]
 fn zeros_at_the_end_of_a_fraction_do_not_count() {
     for (text, value, found) in
         [("t:5.5", "5.50", true), ("t:5", "5.00", true), ("t:5", "50", false), ("t:5.5", "5.501", false)]
@@ -115,6 +142,8 @@ fn a_filter_that_is_stored_for_other_members_selects_what_the_search_does() {
         "PRIORITY",
         "severity_number",
         "detected_level",
+        "message",
+        "Message",
         "host",
         "hostname",
         "app",
@@ -130,6 +159,9 @@ fn a_filter_that_is_stored_for_other_members_selects_what_the_search_does() {
         Str("a error"),
         Str(""),
         Str("3"),
+        Str(r#"{"a":1,"level":50}"#),
+        Str(r#"{"level":30,"a":{"b":1,"level":50}}"#),
+        Str(r#"{"level":50,"levelname":"x"}"#),
         Int(50),
         Int(17),
         Value::Float(4.0),
@@ -141,6 +173,7 @@ fn a_filter_that_is_stored_for_other_members_selects_what_the_search_does() {
         "level:error",
         "-level:>=warn",
         "level:a",
+        "message:err",
         "level:severe",
         "level:\"\"",
         "host:a service:*",
@@ -151,7 +184,7 @@ fn a_filter_that_is_stored_for_other_members_selects_what_the_search_does() {
         let stored = portable_text(&query, QUERY_BYTES_MAX);
         assert!(!stored.contains("common(") && !stored.contains("literal("), "{stored}");
         let short = portable_text(&query, 0);
-        let forms = [stored, short].map(|text| Matcher::for_query(&parse_stored(&text, NOW).expect("it is VQL")));
+        let forms = [stored, short].map(|text| Matcher::for_query(&parse_policy(&text, NOW).expect("it is VQL")));
         proptest!(|(fields in &events)| {
             let expected = matches(&query.filter, &fields);
             for form in &forms {

@@ -47,6 +47,7 @@ fn of_test(test: &FieldTest) -> Vec<String> {
         | FieldTest::ValueType(_)
         | FieldTest::DayRange { .. }
         | FieldTest::WeekRange { .. }
+        | FieldTest::Verbatim(_)
         | FieldTest::Exists
         | FieldTest::Empty
         | FieldTest::Compare(..)

@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::Deserializer;
 use serde::de::{IgnoredAny, MapAccess, Visitor};
+use vigil_model::common::PYTHON_KEY;
 use vigil_model::roles;
 use vigil_query::logql::level_of;
 
@@ -35,7 +36,7 @@ fn of_json(line: &str) -> Option<&'static str> {
     let mut found = None;
     let mut json = serde_json::Deserializer::from_str(line);
     // A level found before a syntax error still counts.
-    let _ = json.deserialize_map(Object { found: &mut found, depth: 1 });
+    let _ = json.deserialize_map(Object { found: &mut found, depth: 1, line });
     found
 }
 
@@ -54,6 +55,7 @@ fn of_logfmt(line: &str) -> Option<&'static str> {
 struct Object<'f> {
     found: &'f mut Option<&'static str>,
     depth: usize,
+    line: &'f str,
 }
 
 impl<'de> Visitor<'de> for Object<'_> {
@@ -65,7 +67,7 @@ impl<'de> Visitor<'de> for Object<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         while let Some(Key(is_level)) = map.next_key()? {
-            let value = Member { found: &mut *self.found, depth: self.depth, is_level };
+            let value = Member { found: &mut *self.found, depth: self.depth, line: self.line, is_level };
             map.next_value_seed(value)?;
         }
         Ok(())
@@ -97,6 +99,7 @@ impl<'de> serde::Deserialize<'de> for Key {
 struct Member<'f> {
     found: &'f mut Option<&'static str>,
     depth: usize,
+    line: &'f str,
     is_level: bool,
 }
 
@@ -134,7 +137,7 @@ impl<'de> Visitor<'de> for Member<'_> {
     }
 
     fn visit_u64<E: serde::de::Error>(self, number: u64) -> Result<(), E> {
-        if self.is_level { self.visit_str(&number.to_string()) } else { Ok(()) }
+        if self.is_level && !self.line.contains(PYTHON_KEY) { self.visit_str(&number.to_string()) } else { Ok(()) }
     }
 
     fn visit_f64<E>(self, _: f64) -> Result<(), E> {
@@ -148,7 +151,7 @@ impl<'de> Visitor<'de> for Member<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         match self.depth < DEPTH && self.found.is_none() {
-            true => Object { found: self.found, depth: self.depth + 1 }.visit_map(map),
+            true => Object { found: self.found, depth: self.depth + 1, line: self.line }.visit_map(map),
             false => {
                 while map.next_entry::<IgnoredAny, IgnoredAny>()?.is_some() {}
                 Ok(())
@@ -190,6 +193,7 @@ mod tests {
             ("a (info): error", Some("info")),
             ("E1228 10:00:00.000000 1 main.go:1] x", Some("error")),
             (r#"{"ref":"x?level=error","status":200}"#, None),
+            (r#"{"level":40,"levelname":"ERROR"}"#, Some("error")),
             ("terror and information", None),
             ("", None),
             ("=", None),

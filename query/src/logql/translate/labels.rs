@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use vigil_model::common::LINE_FIELD;
 use vigil_model::roles;
 
 use super::level;
 use crate::Filter;
+use crate::common::LEVEL_COLUMN;
 use crate::logql::pipeline::Category;
 use crate::stream::{self, SOURCE, STREAM_FIELDS, Stream};
 
@@ -157,7 +159,12 @@ impl Lookup {
     /// Returns the fields to group by so that the label can be read from the groups.
     pub fn columns(&self) -> impl Iterator<Item = &str> {
         let by_stream = self.fields.iter().any(|field| self.scope(field, false) != Scope::All);
-        self.fields.iter().map(|field| field.name.as_str()).chain(by_stream.then_some(STREAM_FIELDS))
+        let columns = self.fields.iter().map(|field| match (self.name.as_str(), field.name.as_str()) {
+            // Each line would be a group of its own.
+            (DETECTED_LEVEL, LINE_FIELD) => LEVEL_COLUMN,
+            (_, name) => name,
+        });
+        columns.chain(by_stream.then_some(STREAM_FIELDS))
     }
 
     /// Returns the field if the label is simply the value of one field.

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use vigil_model::common::{CommonField, Reading, Scale};
 use vigil_model::{Level, Value};
 
-use super::DETECTED_LEVEL;
-use crate::common::spelled_as;
+use crate::common::{LEVEL_COLUMN, is_on_scale, spelled_as};
 use crate::logql::ast::TextTest;
 use crate::{FieldTest, Filter, Set};
 
@@ -31,18 +30,22 @@ fn on_scale(scale: Scale, text: &str) -> Option<&'static str> {
     Some(if is_critical { CRITICAL[0] } else { level.name() })
 }
 
-/// Returns the fields in which levels are recognised, best first. A level that was pushed under Loki's name wins.
+/// Returns the fields in which levels are recognised, best first.
 pub(super) fn candidates() -> impl Iterator<Item = (&'static str, Scale)> {
-    let others = CommonField::Level.candidates().iter().filter_map(|candidate| match candidate.reading {
-        Reading::Level(scale) if candidate.name != DETECTED_LEVEL => Some((candidate.name, scale)),
-        _ => None,
-    });
-    [(DETECTED_LEVEL, Scale::Words)].into_iter().chain(others)
+    CommonField::Level.candidates().iter().filter_map(|candidate| match candidate.reading {
+        Reading::Level(scale) => Some((candidate.name, scale)),
+        Reading::NotEmpty | Reading::Any => None,
+    })
 }
 
 /// Returns the level of an event or group whose fields `text` looks up.
 pub(super) fn of_event<'a>(text: &dyn Fn(&str) -> Option<&'a str>) -> &'static str {
-    candidates().find_map(|(name, scale)| on_scale(scale, text(name)?)).unwrap_or(UNKNOWN)
+    let found = candidates().find_map(|(name, scale)| on_scale(scale, text(name)?)).unwrap_or(UNKNOWN);
+    // A group has the common level instead of its lines. The other fields tell only whether it is `critical`.
+    match text(LEVEL_COLUMN).and_then(Level::of_word) {
+        Some(level) if Level::of_word(found) != Some(level) => level.name(),
+        _ => found,
+    }
 }
 
 /// Returns a filter for the events whose level passes the test. Only `fields` can occur.
@@ -50,7 +53,8 @@ pub(super) fn filter(test: &TextTest, fields: &super::test::Fields<'_>) -> Filte
     // If events without a level pass, this finds the events that fail, and negates that.
     let is_negated = test.holds(UNKNOWN);
     let tests_of = |scale: Scale| {
-        let is_wanted = |text: &String| on_scale(scale, text).is_some_and(|level| test.holds(level) != is_negated);
+        let spelling = if scale == Scale::Line { Scale::Bunyan } else { scale };
+        let is_wanted = |text: &String| on_scale(spelling, text).is_some_and(|level| test.holds(level) != is_negated);
         let (wanted, others): (Vec<_>, _) =
             Level::ALL.into_iter().flat_map(|level| scale.spellings(level)).partition(is_wanted);
         // The index cannot prune by an expression with single letters, but it can by words.
@@ -62,8 +66,9 @@ pub(super) fn filter(test: &TextTest, fields: &super::test::Fields<'_>) -> Filte
     let mut found: Option<Filter> = None;
     for (name, scale) in present.into_iter().rev() {
         let (words, wanted, others) = tests.entry(scale).or_insert_with(|| tests_of(scale)).clone();
-        let later = found.map(|later| Filter::field(name, others).negated().and(later));
-        found = Some(later.into_iter().fold(Filter::field(name, words).and(Filter::field(name, wanted)), Filter::or));
+        let has = |test| Filter::field(name, test).and(is_on_scale(name, scale));
+        let later = found.map(|later| has(others).negated().and(later));
+        found = Some(later.into_iter().fold(Filter::field(name, words).and(has(wanted)), Filter::or));
     }
     let found = found.unwrap_or(Filter::All.negated());
     if is_negated { found.negated() } else { found }

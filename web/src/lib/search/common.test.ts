@@ -6,6 +6,8 @@ import type { Row } from './row';
 test('every spelling of a level is shown by its name', () => {
   const rows: Row[] = [
     { level: 50 },
+    { level: 40, levelname: 'ERROR' },
+    { message: '{"level":50,"msg":"no info"}', detected_level: 'info' },
     { levelname: 'SEVERE' },
     { PRIORITY: '3' },
     { level: '\x1b[31merror\x1b[39m' },

@@ -13,7 +13,14 @@ const COLOURS = /(?:\x1b\(B)?\x1b\[[0-?]*[ -/]*[@-~]/g;
 export const isCommon = (name: string): name is CommonField => Object.hasOwn(definition.fields, name);
 
 /** The stored fields that may provide a common field. */
-export const storedNames = (field: CommonField) => definition.fields[field].map(([name]) => name);
+export const storedNames = (field: CommonField) =>
+  definition.fields[field].filter(([, scale]) => scale !== 'Line').map(([name]) => name);
+
+/** The number in an unparsed line of Pino or Bunyan. Python's numbers mean other levels. */
+function levelNumberIn(line: string): string {
+  if (line.includes('"levelname"')) return '';
+  return /^\{(?:[^{]*,)?"level":([1-6]0)[,}]/.exec(line)?.[1] ?? '';
+}
 
 /** The text of a column, and the stored field that provides it. */
 export function cellOf(row: Row, column: string): { name?: string; text: string } {
@@ -22,7 +29,8 @@ export function cellOf(row: Row, column: string): { name?: string; text: string 
     const value = get(row, name);
     if (value === undefined || (scale && Array.isArray(value))) continue;
     const shown = text(value).replace(COLOURS, '');
-    const found = scale ? SCALES.get(scale)?.get(shown.trim().toLowerCase()) : shown;
+    const spelling = scale === 'Line' ? levelNumberIn(shown) : shown;
+    const found = scale ? SCALES.get(scale)?.get(spelling.trim().toLowerCase()) : shown;
     if (found) return { name, text: found };
   }
   return { text: '' };

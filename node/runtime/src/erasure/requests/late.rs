@@ -128,7 +128,7 @@ fn all(notes: &Notes) -> Vec<(RequestId, LateFilter)> {
 
 /// Returns the query of a single filter or, for several, a query that matches at least what each does.
 fn any_of(filters: &[&LateFilter], now: Timestamp) -> Option<Query> {
-    let mut queries = filters.iter().map(|late| vigil_query::parse_stored(&late.filter, now).ok());
+    let mut queries = filters.iter().map(|late| vigil_query::common::parse_policy(&late.filter, now).ok());
     let first = queries.next()??;
     queries.try_fold(first, |all, query| {
         let query = query.filter(|query| all.pipes.is_empty() && query.pipes.is_empty())?;

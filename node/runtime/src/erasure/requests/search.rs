@@ -148,7 +148,8 @@ impl Privacy {
         }
 
         let filter = self.receive_filter(request, search);
-        let query = filter.as_ref().and_then(|filter| vigil_query::parse_stored(&filter.filter, clock::now()).ok());
+        let query =
+            filter.as_ref().and_then(|filter| vigil_query::common::parse_policy(&filter.filter, clock::now()).ok());
         let time = query.as_ref().map_or(TimeRange::ALL, |query| query.time);
         let task = self.task(&control, request, search, &time, known_since);
         if task.is_empty() {

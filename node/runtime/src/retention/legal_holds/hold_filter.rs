@@ -9,7 +9,7 @@ use vigil_crdt::LogStore;
 use vigil_crdt::control::{Control, Hold, Holds, Op};
 use vigil_crdt::limits::HOLD_FILTER_BYTES_MAX;
 use vigil_model::{Class, ClassSet, HoldId, NodeId, RequestId, Timestamp};
-use vigil_query::common::portable_text;
+use vigil_query::common::{SEARCH_MARK, portable_text};
 use vigil_query::limits::QUERY_BYTES_MAX;
 use vigil_query::parse_stored;
 
@@ -27,15 +27,19 @@ pub(crate) fn to_store(written: &str, clear_text: bool, now: Timestamp) -> Resul
     let query = parse_stored(written, now).map_err(|error| invalid(&error.render(written), "correct it"))?;
     let has_qualified_names = written.contains("literal(") || written.contains("common(");
     let bound = query.clone().with_common_fields();
-    if bound == query && !has_qualified_names && !written.starts_with(WRITTEN) {
-        return Ok(written.to_owned());
-    }
     let bytes_max = if clear_text { HOLD_FILTER_BYTES_MAX } else { QUERY_BYTES_MAX };
-    let mut text = format!("{WRITTEN}{}\n", serde_json::Value::from(written));
-    text += &portable_text(&bound, bytes_max.saturating_sub(text.len()));
+    let text = if written.trim().is_empty() {
+        written.to_owned()
+    } else if bound == query && !has_qualified_names && !written.starts_with(WRITTEN) {
+        format!("{written}{SEARCH_MARK}")
+    } else {
+        let comment = format!("{WRITTEN}{}\n", serde_json::Value::from(written));
+        let filter = portable_text(&bound, bytes_max.saturating_sub(comment.len()));
+        comment + &filter
+    };
     if text.len() > bytes_max {
         return Err(invalid(
-            "the filter is too long with its common fields",
+            "the filter is too long in its stored form",
             "shorten it, or do not store it in clear text",
         ));
     }
@@ -45,7 +49,8 @@ pub(crate) fn to_store(written: &str, clear_text: bool, now: Timestamp) -> Resul
 /// Returns a stored filter as its author wrote it.
 pub(crate) fn as_written(stored: String) -> String {
     let comment = stored.strip_prefix(WRITTEN).and_then(|rest| rest.lines().next());
-    comment.and_then(|json| serde_json::from_str(json).ok()).unwrap_or(stored)
+    let written = comment.and_then(|json| serde_json::from_str(json).ok());
+    written.or_else(|| stored.strip_suffix(SEARCH_MARK).map(str::to_owned)).unwrap_or(stored)
 }
 
 fn owner(hold: &HoldId) -> Owner {
