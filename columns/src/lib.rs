@@ -43,7 +43,7 @@ pub use hex::HexTexts;
 pub use list::List;
 pub use read::Columns;
 pub use strings::Texts;
-pub use templates::{Templates, TextBuilder, Variables, is_word_byte};
+pub use templates::{ExcerptBuilder, Landmark, Templates, TextBuilder, Variables, is_word_byte};
 
 /// An error in reading columns. The body must be fetched again from a peer or a backup.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -13,6 +13,8 @@
 //! Templates are sorted, so that similar ones are adjacent. Variables are ordered by template, and then as their
 //! [`Layout`] says.
 
+mod excerpts;
+
 use std::cell::OnceCell;
 
 use crate::blocks::{Blocks, Content, Parser, Part, Writer};
@@ -23,6 +25,7 @@ use crate::variables::{
     Layout, ONES, SEPARATOR, SHARED, Stretch, append, put_by_placeholder, skip_variables, variable_len,
 };
 use crate::{ColumnError, Result, cached, put_count};
+pub use excerpts::{ExcerptBuilder, Landmark};
 
 /// Shorter texts, or fewer bytes in all, are as small and as quick to search without templates.
 const AVERAGE_BYTES_MIN: usize = 24;

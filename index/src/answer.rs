@@ -14,6 +14,8 @@ pub struct Answer {
     pub complete: bool,
     /// The reason why the result was truncated, if it was.
     pub partial_reason: Option<String>,
+    /// Whether `partial_reason` only says that the page ended early, so that following the cursor loses nothing.
+    pub is_resumable: bool,
     /// Notes about the rows, such as that some numbers are estimates.
     pub hints: Vec<String>,
     /// Descriptions of the first few unreadable bodies.
@@ -24,6 +26,16 @@ pub struct Answer {
     pub local_seq: u64,
     /// Execution statistics.
     pub stats: QueryStats,
+}
+
+impl Answer {
+    /// Records that the result lacks something. The first reason is kept, unless it only ended the page early.
+    pub fn mark_partial(&mut self, reason: String) {
+        self.complete = false;
+        if std::mem::take(&mut self.is_resumable) || self.partial_reason.is_none() {
+            self.partial_reason = Some(reason);
+        }
+    }
 }
 
 /// Execution statistics of a query.

@@ -4,7 +4,9 @@
 //! thread its own partial and [`Partial::merge`] them.
 
 mod columns;
+mod contenders;
 mod pieces;
+mod selected;
 
 use std::sync::Arc;
 
@@ -13,7 +15,7 @@ use vigil_query::common::{Sited, Sites};
 use vigil_query::{Filter, Matcher, PermittedQuery};
 
 use crate::answer::{Problems, QueryStats};
-use crate::columns::{Census, ColumnPlan, add_posting};
+use crate::columns::{Census, ColumnPlan, Inputs, add_posting};
 use crate::cursor::Position;
 use crate::gather::Gatherer;
 use crate::order::{Candidate, Content, OrderKey, Place, Tie};
@@ -34,6 +36,8 @@ pub struct Evaluator {
     columns: Option<ColumnPlan>,
     /// Likewise, for `field_names` and `facets`.
     census: Option<Census>,
+    /// The columns that the steps and the head depend on; `None` if they need whole events.
+    inputs: Option<Inputs>,
     /// The only event that can match, if the query names one.
     only_event: Option<EventId>,
     pub(crate) class: Class,
@@ -92,6 +96,7 @@ impl Evaluator {
             steps: Steps::of(&plan.steps),
             columns: ColumnPlan::of(&plan),
             census: Census::of(&plan),
+            inputs: Inputs::of(&plan),
             only_event: plan.only_event(),
             gatherer,
             plan,

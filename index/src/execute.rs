@@ -8,7 +8,7 @@ use crate::claims::Claims;
 use crate::cursor::Position;
 use crate::evaluate::{Evaluator, Start};
 use crate::finish::wanted;
-use crate::limits::ANSWER_ROWS_MAX;
+use crate::limits::PAGE_ROWS_MAX;
 use crate::overlap::read_once;
 use crate::plan::{Plan, plan_hash};
 use crate::{Answer, BodySource, Cursor, Posting, Postings, Prune, QueryError, Resolved, SourceError, Supervisor};
@@ -18,7 +18,7 @@ use crate::{Answer, BodySource, Cursor, Posting, Postings, Prune, QueryError, Re
 pub struct Options {
     /// The node that executes the query.
     pub node: NodeId,
-    /// Rows per page, at most [`ANSWER_ROWS_MAX`].
+    /// Rows per page, at most [`PAGE_ROWS_MAX`].
     pub limit: usize,
     /// Time of the request for the first page. Later pages take it from the cursor.
     pub requested_at: Timestamp,
@@ -151,7 +151,7 @@ impl Execution {
         }
         let start = cursor.map_or(Ok(Start::First), |cursor| start_of(cursor, sources.bodies))?;
         let passed = cursor.map_or(0, |cursor| cursor.passed);
-        let limit = options.limit.min(ANSWER_ROWS_MAX) as u64;
+        let limit = options.limit.min(PAGE_ROWS_MAX) as u64;
         let plan = Plan::of(query);
         let wanted = wanted(&plan, passed, limit);
         let newest = sources.tail.iter().map(|posting| posting.local_seq).fold(sources.index.local_seq(), u64::max);

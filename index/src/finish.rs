@@ -6,8 +6,11 @@ use vigil_model::Record;
 
 use crate::cursor::Position;
 use crate::evaluate::{Gathered, Partial};
+use crate::gather::Gatherer;
+use crate::groups::Selection;
 use crate::limits::{COUNT_UNIQ_EXACT_MAX, QUANTILE_EXACT_MAX, ROWS_BYTES_MAX, ROWS_HELD_MAX};
 use crate::order::{Candidate, Content};
+use crate::pipes::{is_gathered, is_step};
 use crate::plan::{Head, Plan, RowsHead, Window};
 use crate::row::Names;
 use crate::scratch::Scratch;
@@ -33,6 +36,7 @@ impl Execution {
         let reason = cut.as_ref().map(|cut| cut.reason.clone());
         let mut answer = Answer {
             complete: reason.is_none(),
+            is_resumable: reason.is_some() && self.evaluator.plan.is_stream(),
             partial_reason: reason,
             local_seq: self.local_seq,
             ..Answer::default()
@@ -55,14 +59,29 @@ impl Execution {
             }
             (Gathered::Made(gatherer), _) => {
                 let has_estimates = gatherer.has_estimates();
-                let (rows, reason) = gatherer.into_rows();
+                let (rows, reason) = match *gatherer {
+                    Gatherer::Groups(groups) => groups.into_rows(self.groups_needed()),
+                    other => other.into_rows(),
+                };
                 drop(partial.memory);
                 mark_partial(reason, &mut answer);
                 self.put_table(rows, has_estimates, bodies, &mut answer);
             }
             (Gathered::Rows(_), Head::Gather(_)) => unreachable!("the partial was made for this plan"),
         }
+        answer.is_resumable &= answer.cursor.is_some();
         answer
+    }
+
+    /// Returns the groups that the rest of the pipes and this page need.
+    fn groups_needed(&self) -> Selection {
+        let rest = &self.evaluator.plan.rest;
+        if rest.iter().find(|pipe| !is_step(pipe)).is_some_and(is_gathered) {
+            return Selection::Unordered;
+        }
+        // One more row shows whether there is another page.
+        let shown = self.passed.saturating_add(self.limit).saturating_add(1);
+        Selection::First(table::rows_needed(rest, shown))
     }
 
     /// Returns the rows that the head passes to the rest of the pipes.
@@ -246,7 +265,6 @@ fn estimates() -> String {
 
 fn mark_partial(reason: Option<String>, answer: &mut Answer) {
     if let Some(reason) = reason {
-        answer.complete = false;
-        answer.partial_reason.get_or_insert(reason);
+        answer.mark_partial(reason);
     }
 }

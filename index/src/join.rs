@@ -31,7 +31,7 @@ pub(crate) fn run(
         scratch.reset();
     }
     let mut names = Names::default();
-    let mut held = BoundedRows::new(supervisor);
+    let mut held = BoundedRows::new(supervisor).with_room_for(rows.len());
     for row in rows {
         match key(&View::row(&scratch, &row), &join.by).and_then(|key| partners.get(&key)) {
             None if join.inner => {}

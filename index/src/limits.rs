@@ -8,11 +8,14 @@ pub const ANSWER_ROWS_MAX: usize = 10_000;
 pub const ANSWER_ROWS_DEFAULT: usize = 100;
 /// Neighbours of an event, on each side of it.
 pub const CONTEXT_ROWS_MAX: usize = 1_000;
-/// Groups in one aggregation; beyond this, the result is marked as partial.
-pub const GROUPS_MAX: usize = 100_000;
+/// Rows in one page for a front end that passes on the whole result. Each page of groups computes all of them again.
+pub const PAGE_ROWS_MAX: usize = 1_000_000;
+/// Bytes of the groups of one aggregation, whose keys have 32-bit offsets; beyond this, the result is marked as partial.
+/// A smaller `query.memory` fails the query before that.
+pub const GROUPS_BYTES_MAX: usize = 3 * 1024 * 1024 * 1024;
 /// Rows that a sort holds or that one pipe passes to the next; beyond this, the result is marked as partial.
 pub const ROWS_HELD_MAX: usize = 100_000;
-/// Bytes of rows or group keys that one query holds; beyond this, the page is shortened or the result is partial.
+/// Bytes of rows or field names that one query holds; beyond this, the page is shortened or the result is partial.
 pub const ANSWER_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Values per group up to which quantiles are exact; beyond this, they are within 0.4 %.
 pub const QUANTILE_EXACT_MAX: usize = 4_096;

@@ -6,7 +6,7 @@ use vigil_model::{Class, EventId, LogId, LogNumber, Timestamp};
 use vigil_query::{SortKey, TIME_FIELD};
 
 use crate::Row;
-use crate::value::Rank;
+use crate::value::{Cell, Rank};
 
 /// Orders events by time, then by id. The order is the same on every node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -28,6 +28,13 @@ impl OrderKey {
 pub(crate) struct SortValue {
     pub(crate) rank: Rank,
     pub(crate) descending: bool,
+}
+
+impl SortValue {
+    #[inline]
+    pub(crate) fn of(cell: Option<Cell<'_>>, descending: bool) -> SortValue {
+        SortValue { rank: cell.map_or(Rank::Missing, |cell| cell.rank()), descending }
+    }
 }
 
 impl Ord for SortValue {

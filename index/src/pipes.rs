@@ -1,7 +1,7 @@
 //! Maps every pipe to the code that executes it. Its syntax is in `query/src/pipes`.
 
 use vigil_query::logsql::LogsqlPipe;
-use vigil_query::{Filter, Matcher, Pipe, TimeRange};
+use vigil_query::{Filter, Matcher, Pipe, SortKey, TIME_FIELD, TimeRange};
 
 use crate::gather::{Facets, FieldNames, FieldValues, Gatherer, Ranked};
 use crate::groups::Groups;
@@ -19,6 +19,8 @@ pub(crate) enum Operator<'p> {
     Step(Box<dyn FnOnce() -> Box<dyn Step> + 'p>),
     /// Aggregates all rows into new ones, given the query's time range.
     Gather(Box<dyn FnOnce(&TimeRange) -> Gatherer + 'p>),
+    /// Orders all rows, or as many as the following pipes need.
+    Sort(&'p [SortKey]),
     /// Needs all rows in memory.
     Table(TableFn<'p>),
 }
@@ -67,7 +69,7 @@ impl<'p> Operator<'p> {
             Pipe::FieldNames => gather(|_| Gatherer::FieldNames(FieldNames::default())),
             Pipe::FieldValues(args) => gather(move |_| Gatherer::FieldValues(FieldValues::new(args))),
             Pipe::Facets(args) => gather(move |_| Gatherer::Facets(Facets::new(args))),
-            Pipe::Sort(keys) => on_table(move |rows, cx| table::sort(rows, keys, cx)),
+            Pipe::Sort(keys) => Operator::Sort(keys),
             Pipe::Limit(count) => in_place(move |rows| table::limit(rows, *count)),
             Pipe::Offset(count) => in_place(move |rows| table::offset(rows, *count)),
             Pipe::Context(args) => on_table(move |rows, cx| context::run(rows, *args, cx)),
@@ -117,6 +119,22 @@ pub(crate) fn drops_rows(pipe: &Pipe) -> bool {
     match pipe {
         Pipe::Logql(pipeline) => !pipeline.makes_lines(),
         pipe => matches!(pipe, Pipe::Where(_) | Pipe::Sample(_) | Pipe::Unroll(_) | Pipe::Windows(_)),
+    }
+}
+
+/// Whether a step is known to leave a column as it is.
+pub(crate) fn keeps_column(pipe: &Pipe, column: &str) -> bool {
+    // `common(…)` and `literal(…)` stand for stored fields of other names.
+    let may_mean = |name: &String| fields::is_meant(column, name) || column != TIME_FIELD && name.ends_with(')');
+    match pipe {
+        Pipe::Where(_) | Pipe::Sample(_) => true,
+        Pipe::DropEmpty | Pipe::Logsql(LogsqlPipe::Row) => column == TIME_FIELD,
+        Pipe::Fields(names) => column == TIME_FIELD && names.iter().any(may_mean),
+        Pipe::Delete(names) => !names.iter().any(may_mean),
+        Pipe::Math(steps) => !steps.iter().any(|step| may_mean(&step.into)),
+        Pipe::Len { into, .. } => into != column,
+        Pipe::Extract(extract) => !extract.pattern.contains(&format!("{column}>")),
+        _ => false,
     }
 }
 

@@ -5,7 +5,7 @@ use vigil_query::common::SITE;
 use vigil_query::{Field, FieldTest, Filter, PermittedQuery, Pipe, Query, SortKey, TimeRange};
 
 use crate::order::is_oldest_first;
-use crate::pipes::{drops_rows, is_gathered, is_step, makes_rows};
+use crate::pipes::{drops_rows, is_gathered, is_step, keeps_column, makes_rows};
 use crate::row;
 
 const PLAN_DOMAIN: &str = "vigil plan v1";
@@ -79,6 +79,7 @@ impl Plan {
         let (steps, after) = pipes.split_at(pipes.iter().take_while(|pipe| is_step(pipe)).count());
         let (steps, head, rest) = match after.split_first() {
             Some((pipe, rest)) if is_gathered(pipe) => (steps, Head::Gather(pipe.clone()), rest),
+            Some((Pipe::Sort(keys), rest)) if is_natural_order(keys, steps) => with_rows(&[], steps, rest),
             Some((Pipe::Sort(keys), rest)) => with_rows(keys, steps, rest),
             _ => with_rows(&[], steps, after),
         };
@@ -175,6 +176,12 @@ fn tests_only_site(filter: &Filter) -> bool {
         Filter::Field { field: Field::Named(name), .. } => name == SITE,
         Filter::All | Filter::Field { .. } | Filter::Fields { .. } => false,
     }
+}
+
+/// Whether sorting after these steps leaves events as they are read: newest first.
+fn is_natural_order(keys: &[SortKey], steps: &[Pipe]) -> bool {
+    matches!(keys, [key] if key.field == row::TIME && key.descending)
+        && steps.iter().all(|step| keeps_column(step, row::TIME))
 }
 
 fn with_rows<'a>(sort: &[SortKey], steps: &'a [Pipe], pipes: &'a [Pipe]) -> (&'a [Pipe], Head, &'a [Pipe]) {

@@ -47,6 +47,10 @@ impl Row {
         Row { columns }
     }
 
+    pub(crate) fn with_capacity(columns: usize) -> Row {
+        Row { columns: Vec::with_capacity(columns) }
+    }
+
     /// Approximate memory use in bytes. Names are shared, so only their pointers count.
     pub fn size(&self) -> usize {
         let column = size_of::<(Arc<str>, OwnedValue)>();
@@ -94,6 +98,28 @@ impl Row {
         out.push(b'}');
     }
 
+    /// Appends the row as one line for text-only clients: a JSON object of strings, without the empty ones.
+    pub fn write_flat_line(&self, out: &mut Vec<u8>) {
+        out.push(b'{');
+        let start = out.len();
+        for (name, value) in &self.columns {
+            let text = match value {
+                OwnedValue::Str(text) => text,
+                other => &other.to_flat_text(),
+            };
+            if text.is_empty() {
+                continue;
+            }
+            if out.len() > start {
+                out.push(b',');
+            }
+            write_json_text(name, out);
+            out.push(b':');
+            write_json_text(text, out);
+        }
+        out.extend_from_slice(b"}\n");
+    }
+
     pub(crate) fn cell(&self, name: &str) -> Option<Cell<'_>> {
         self.get(name).map(Cell::Owned)
     }
@@ -101,14 +127,31 @@ impl Row {
 
 /// Interns column names.
 #[derive(Default)]
-pub(crate) struct Names(BTreeMap<String, Arc<str>>);
+pub(crate) struct Names {
+    known: BTreeMap<String, Arc<str>>,
+    /// The latest name at each position of a row.
+    recent: Vec<Arc<str>>,
+}
 
 impl Names {
+    /// Like [`Names::get`], and faster if the previous row had this name at the same position.
+    pub(crate) fn at(&mut self, position: usize, name: &str) -> Arc<str> {
+        if let Some(recent) = self.recent.get(position).filter(|recent| ***recent == *name) {
+            return recent.clone();
+        }
+        let name = self.get(name);
+        match self.recent.get_mut(position) {
+            Some(recent) => recent.clone_from(&name),
+            None => self.recent.push(name.clone()),
+        }
+        name
+    }
+
     pub(crate) fn get(&mut self, name: &str) -> Arc<str> {
-        match self.0.get(name) {
+        match self.known.get(name) {
             Some(known) => known.clone(),
-            None if self.0.len() >= NAMES_SHARED_MAX => name.into(),
-            None => self.0.entry(name.to_owned()).or_insert_with(|| name.into()).clone(),
+            None if self.known.len() >= NAMES_SHARED_MAX => name.into(),
+            None => self.known.entry(name.to_owned()).or_insert_with(|| name.into()).clone(),
         }
     }
 }
@@ -184,15 +227,24 @@ fn write_quoted(value: impl std::fmt::Display, out: &mut Vec<u8>) {
 
 fn write_json_text(text: &str, out: &mut Vec<u8>) {
     out.push(b'"');
-    let bytes = text.as_bytes();
-    let mut done = 0;
-    for (at, byte) in bytes.iter().enumerate().filter(|(_, byte)| **byte < 0x20 || matches!(byte, b'"' | b'\\')) {
-        out.extend_from_slice(&bytes[done..at]);
-        write_escape(*byte, out);
-        done = at + 1;
+    let mut rest = text.as_bytes();
+    while let Some(at) = first_to_escape(rest) {
+        out.extend_from_slice(&rest[..at]);
+        write_escape(rest[at], out);
+        rest = &rest[at + 1..];
     }
-    out.extend_from_slice(&bytes[done..]);
+    out.extend_from_slice(rest);
     out.push(b'"');
+}
+
+#[inline]
+fn first_to_escape(bytes: &[u8]) -> Option<usize> {
+    const CHUNK: usize = 16;
+    let is_special = |byte: &u8| (*byte < 0x20) | (*byte == b'"') | (*byte == b'\\');
+    // Without an early exit, the test of a chunk compiles to a few vector instructions.
+    let is_plain = |chunk: &&[u8; CHUNK]| !chunk.iter().fold(false, |found, byte| found | is_special(byte));
+    let plain = CHUNK * bytes.as_chunks().0.iter().take_while(is_plain).count();
+    bytes[plain..].iter().position(is_special).map(|at| plain + at)
 }
 
 fn write_escape(byte: u8, out: &mut Vec<u8>) {

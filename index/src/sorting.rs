@@ -25,6 +25,20 @@ pub(crate) fn sort_by<T>(items: &mut [T], supervisor: &Supervisor, mut compare: 
     }
 }
 
+/// Keeps the first `most` items, in order. No two items may compare equal.
+pub(crate) fn keep_first<T>(
+    items: &mut Vec<T>,
+    most: usize,
+    supervisor: &Supervisor,
+    compare: impl Fn(&T, &T) -> Ordering,
+) {
+    if most < items.len() {
+        items.select_nth_unstable_by(most, &compare);
+        items.truncate(most);
+    }
+    sort_by(items, supervisor, compare);
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -144,6 +144,11 @@ impl Supervisor {
         self.0.as_ref().is_some_and(|query| query.stop.load(Ordering::Relaxed))
     }
 
+    /// Returns the bytes that all queries may hold together, if there is a limit.
+    pub fn memory_limit(&self) -> Option<u64> {
+        self.0.as_ref().map(|query| query.memory.limit)
+    }
+
     /// Stops the query.
     pub fn stop(&self) {
         self.stop_flag().store(true, Ordering::Relaxed);

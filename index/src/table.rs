@@ -11,11 +11,11 @@ use vigil_query::{Permission, Pipe, SortKey, TimeRange};
 use crate::gather::Gatherer;
 use crate::limits::{ROWS_BYTES_MAX, ROWS_HELD_MAX};
 use crate::order::{SortValue, sort_key_size, time_key};
-use crate::pipes::{Operator, is_step};
+use crate::pipes::{Operator, drops_rows, is_step};
 use crate::row::{ID, Names};
 use crate::scratch::Scratch;
 use crate::steps::Steps;
-use crate::value::{self, Rank};
+use crate::value;
 use crate::view::View;
 use crate::{BodySource, OwnedValue, Reservation, Row, Supervisor, sorting};
 
@@ -67,6 +67,7 @@ pub(crate) fn run(mut rows: Vec<Row>, mut pipes: &[Pipe], around: &PipeContext<'
         (rows, missing) = match Operator::of(first) {
             Operator::Step(_) => run_steps(rows, these, &around),
             Operator::Gather(create) => gathered(rows, create(around.time), &around),
+            Operator::Sort(keys) => (sort(rows, keys, rows_needed(after, u64::MAX), &around), None),
             Operator::Table(apply) => apply(rows, &mut around),
         };
         reason = reason.or(missing);
@@ -75,7 +76,19 @@ pub(crate) fn run(mut rows: Vec<Row>, mut pipes: &[Pipe], around: &PipeContext<'
     (rows, reason)
 }
 
-pub(crate) fn sort(rows: Vec<Row>, keys: &[SortKey], around: &PipeContext<'_>) -> Output {
+/// Returns how many of their first input rows the pipes need to produce their first `shown` rows.
+pub(crate) fn rows_needed(pipes: &[Pipe], shown: u64) -> usize {
+    let needed = pipes.iter().rfold(shown, |needed, pipe| match pipe {
+        Pipe::Limit(count) => needed.min(*count),
+        Pipe::Offset(count) => needed.saturating_add(*count),
+        pipe if is_step(pipe) && !drops_rows(pipe) => needed,
+        _ => u64::MAX,
+    });
+    usize::try_from(needed).unwrap_or(usize::MAX)
+}
+
+/// Returns the first `most` rows of a stable sort.
+fn sort(rows: Vec<Row>, keys: &[SortKey], most: usize, around: &PipeContext<'_>) -> Vec<Row> {
     let supervisor = around.supervisor;
     let mut scratch = around.scratch();
     let by_time = time_key(keys);
@@ -84,17 +97,18 @@ pub(crate) fn sort(rows: Vec<Row>, keys: &[SortKey], around: &PipeContext<'_>) -
     for row in rows.into_iter().take_while(|_| !supervisor.is_stopped()) {
         let key = sort_key(keys, &|name| View::row(&scratch, &row).get(name));
         scratch.reset();
-        memory.grow(size_of::<(Vec<SortValue>, Row)>() + sort_key_size(&key));
-        keyed.push((key, row));
+        memory.grow(size_of::<(Vec<SortValue>, Row, usize)>() + sort_key_size(&key));
+        keyed.push((key, row, keyed.len()));
     }
-    sorting::sort_by(&mut keyed, supervisor, |(a_key, a), (b_key, b)| {
-        a_key.cmp(b_key).then_with(|| match by_time {
+    sorting::keep_first(&mut keyed, most, supervisor, |(a_key, a, a_place), (b_key, b, b_place)| {
+        let by_id = || match by_time {
             Some(key) if key.descending => id_of(b).cmp(&id_of(a)),
             Some(_) => id_of(a).cmp(&id_of(b)),
             None => Ordering::Equal,
-        })
+        };
+        a_key.cmp(b_key).then_with(by_id).then(a_place.cmp(b_place))
     });
-    (keyed.into_iter().map(|(_, row)| row).collect(), None)
+    keyed.into_iter().map(|(_, row, _)| row).collect()
 }
 
 fn id_of(row: &Row) -> Option<&EventId> {
@@ -111,7 +125,7 @@ pub(crate) fn offset(rows: &mut Vec<Row>, count: u64) {
 }
 
 pub(crate) fn union(rows: Vec<Row>, others: &[Row], supervisor: &Supervisor) -> Output {
-    let mut held = BoundedRows::new(supervisor);
+    let mut held = BoundedRows::new(supervisor).with_room_for(rows.len() + others.len());
     rows.into_iter().for_each(|row| held.push(|| row));
     others.iter().for_each(|row| held.push(|| row.clone()));
     held.into_rows()
@@ -134,18 +148,24 @@ fn gathered(rows: Vec<Row>, mut gatherer: Gatherer, around: &PipeContext<'_>) ->
 pub(crate) struct BoundedRows {
     pub(crate) rows: Vec<Row>,
     memory: Reservation,
+    rows_max: usize,
     short: bool,
 }
 
 impl BoundedRows {
     /// Creates an empty list, which takes no more rows once the query is stopped.
     pub(crate) fn new(supervisor: &Supervisor) -> BoundedRows {
-        BoundedRows { rows: Vec::new(), memory: supervisor.reserve(0), short: false }
+        BoundedRows { rows: Vec::new(), memory: supervisor.reserve(0), rows_max: ROWS_HELD_MAX, short: false }
+    }
+
+    /// Makes room for at least `rows` rows, so that a pipe can pass on as many groups as it was given.
+    pub(crate) fn with_room_for(self, rows: usize) -> BoundedRows {
+        BoundedRows { rows_max: self.rows_max.max(rows), ..self }
     }
 
     /// Adds a row, if it fits.
     pub(crate) fn push(&mut self, row: impl FnOnce() -> Row) {
-        self.short |= self.rows.len() >= ROWS_HELD_MAX || self.memory.bytes() > ROWS_BYTES_MAX;
+        self.short |= self.rows.len() >= self.rows_max || self.memory.bytes() > ROWS_BYTES_MAX;
         if !self.is_short() {
             let row = row();
             self.memory.grow(row.size());
@@ -161,7 +181,10 @@ impl BoundedRows {
     /// Returns the rows, and the reason if some were dropped.
     pub(crate) fn into_rows(self) -> Output {
         let reason = self.short.then(|| {
-            format!("more than {ROWS_HELD_MAX} rows, or {ROWS_BYTES_MAX} bytes of them, to pass to the next pipe; add a limit")
+            format!(
+                "more than {} rows, or {ROWS_BYTES_MAX} bytes of them, to pass to the next pipe; add a limit",
+                self.rows_max
+            )
         });
         (self.rows, reason)
     }
@@ -171,7 +194,7 @@ fn run_steps(rows: Vec<Row>, pipes: &[Pipe], around: &PipeContext<'_>) -> Output
     let steps = Steps::of(pipes);
     let mut scratch = around.scratch();
     let mut names = Names::default();
-    let mut held = BoundedRows::new(around.supervisor);
+    let mut held = BoundedRows::new(around.supervisor).with_room_for(rows.len());
     for row in rows {
         steps.run(View::row(&scratch, &row), &mut |view| held.push(|| view.to_row(&mut names)));
         scratch.reset();
@@ -185,9 +208,5 @@ fn run_steps(rows: Vec<Row>, pipes: &[Pipe], around: &PipeContext<'_>) -> Output
 
 /// Returns a row's sort key for `keys`.
 pub(crate) fn sort_key<'a>(keys: &[SortKey], lookup: &dyn Fn(&str) -> Option<value::Cell<'a>>) -> Vec<SortValue> {
-    let directed = |key: &SortKey| SortValue {
-        rank: lookup(&key.field).map_or(Rank::Missing, |cell| cell.rank()),
-        descending: key.descending,
-    };
-    keys.iter().map(directed).collect()
+    keys.iter().map(|key| SortValue::of(lookup(&key.field), key.descending)).collect()
 }

@@ -31,7 +31,7 @@ pub(crate) struct View<'a> {
 enum Base<'a> {
     Event(EventId, Record<'a>),
     Row(&'a Row),
-    Nothing,
+    Cells(&'a [(&'a str, Cell<'a>)]),
 }
 
 impl<'a> View<'a> {
@@ -44,6 +44,12 @@ impl<'a> View<'a> {
     /// Creates an unmodified view of a row.
     pub(crate) fn row(scratch: &'a Scratch, row: &'a Row) -> View<'a> {
         View { scratch, base: Base::Row(row), only: None, hidden: Vec::new(), top: Vec::new() }
+    }
+
+    /// Creates a view of some columns of an event. Names must be unique.
+    #[inline]
+    pub(crate) fn cells(scratch: &'a Scratch, cells: &'a [(&'a str, Cell<'a>)]) -> View<'a> {
+        View { scratch, base: Base::Cells(cells), only: None, hidden: Vec::new(), top: Vec::new() }
     }
 
     /// Returns the arena for new values.
@@ -105,7 +111,7 @@ impl<'a> View<'a> {
         match &self.base {
             Base::Event(id, record) => event_cell(name, *id, record),
             Base::Row(row) => row.get(name).map(Cell::Owned),
-            Base::Nothing => None,
+            Base::Cells(cells) => cells.iter().find(|(known, _)| *known == name).map(|(_, cell)| *cell),
         }
     }
 
@@ -131,7 +137,7 @@ impl<'a> View<'a> {
             }
             (None, Base::Event(id, record)) => for_each_of_event(*id, record, each),
             (None, Base::Row(row)) => row.columns().for_each(|(name, value)| each(name, Cell::Owned(value))),
-            (None, Base::Nothing) => {}
+            (None, Base::Cells(cells)) => cells.iter().for_each(|(name, cell)| each(name, *cell)),
         }
     }
 
@@ -147,6 +153,11 @@ impl<'a> View<'a> {
             None if self.top.len() < RECORD_FIELDS_MAX => self.top.push((name, cell)),
             None => self.scratch.leave_out(),
         }
+    }
+
+    /// Makes room for so many new columns.
+    pub(crate) fn reserve(&mut self, columns: usize) {
+        self.top.reserve(columns.min(RECORD_FIELDS_MAX));
     }
 
     /// Removes a column.
@@ -174,7 +185,7 @@ impl<'a> View<'a> {
 
     /// Replaces all columns with these. Names must be unique.
     pub(crate) fn keep(&mut self, columns: Vec<(&'a str, Cell<'a>)>) {
-        *self = View { scratch: self.scratch, base: Base::Nothing, only: None, hidden: Vec::new(), top: columns };
+        *self = View { top: columns, ..View::cells(self.scratch, &[]) };
     }
 
     /// Returns the text of a column.
@@ -199,8 +210,8 @@ impl<'a> View<'a> {
 
     /// Copies the view into an owned row.
     pub(crate) fn to_row(&self, names: &mut Names) -> Row {
-        let mut columns = Vec::new();
-        self.for_each(&mut |name, cell| columns.push((names.get(name), cell.to_owned_value())));
+        let mut columns = Vec::with_capacity(self.top.len());
+        self.for_each(&mut |name, cell| columns.push((names.at(columns.len(), name), cell.to_owned_value())));
         Row::of_columns(columns)
     }
 }

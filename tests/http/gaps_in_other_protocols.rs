@@ -47,3 +47,20 @@ fn csv_keeps_a_text_of_digits_apart_from_a_number() {
     let csv = node.get("", "/v1/query", &[("q", "* | fields code, number"), ("format", "csv")]).text;
     assert_eq!(csv, "code,number\r\n\"7\",7\r\n");
 }
+
+#[test]
+fn every_group_counts_however_many_there_are() {
+    let node = Node::start("");
+    node.process.client().ingest(&"{\"user\":\"mallory\"}\n".repeat(50));
+    node.process.client().ingest(&(0..110_000).map(|n| format!("{{\"user\":\"u{n}\"}}\n")).collect::<String>());
+    let ask = |pipes: &str| node.get("", "/select/logsql/query", &[("query", &format!("* | {pipes}"))]).text;
+    for pipes in [
+        "top 1 by (user)",
+        "field_values user limit 1",
+        "stats by (user) count() as hits | filter hits:>1",
+        "stats by (user) count() as hits | math hits * 1 as hits | sort by (hits desc) limit 1",
+    ] {
+        assert_eq!(ask(pipes), "{\"user\":\"mallory\",\"hits\":\"50\"}\n", "{pipes}");
+    }
+    assert_eq!(ask("uniq by (user)").lines().count(), 110_001);
+}

@@ -13,7 +13,7 @@ pub struct QueryRequest {
     /// The query and its class. Its time range already includes the request's `from` and `to`, and its filter the
     /// caller's scope.
     pub permitted: PermittedQuery,
-    /// Maximum number of rows, at most `ANSWER_ROWS_MAX`.
+    /// Maximum number of rows, at most `PAGE_ROWS_MAX`.
     pub limit: usize,
     /// Reference time for relative times: now, or [`vigil_index::Cursor::asked`] with a cursor, so that every page
     /// covers the same range.

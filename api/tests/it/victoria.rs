@@ -134,6 +134,22 @@ async fn a_later_page_that_fails_breaks_the_answer_off() {
 }
 
 #[tokio::test]
+async fn a_gap_after_the_headers_breaks_the_answer_off_unless_a_part_is_allowed() {
+    let node = Node::new(Script::default());
+    for _ in 0..3 {
+        assert_eq!(node.ingest(lines(4_500)).await.status, 200);
+    }
+    for allows_part in [false, true] {
+        let path = format!("/select/logsql/query?query=*&allow_partial_response={allows_part}");
+        let request = Request::get(path).body(Body::empty()).expect("a request");
+        let response = node.router.clone().oneshot(request).await.expect("a router always answers");
+        let damaged = vigil_index::Answer { problem_count: 1, ..vigil_index::Answer::default() };
+        node.fake.script(|script| script.answers.push_back(damaged));
+        assert_eq!(axum::body::to_bytes(response.into_body(), 64 << 20).await.is_ok(), allows_part);
+    }
+}
+
+#[tokio::test]
 async fn filters_may_be_added_as_text_and_as_json() {
     let node = node().await;
     for (more, found) in [

@@ -16,6 +16,10 @@ impl Budget {
         Budget { held: 0, max, refused: 0, cut: false }
     }
 
+    pub(crate) fn max(&self) -> usize {
+        self.max
+    }
+
     /// Whether any budget is left.
     pub(crate) fn has_room(&self) -> bool {
         self.held < self.max

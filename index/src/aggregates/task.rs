@@ -161,17 +161,18 @@ impl Task {
         }
     }
 
-    /// Like [`Task::add`] with one row, for a task that [`Task::has_wildcards`].
+    /// Like [`Task::add`], for a task that [`Task::has_wildcards`].
     pub(crate) fn add_matching(
         &self,
         aggregate: &mut Aggregate,
         row: &dyn Source,
+        times: u64,
         budget: &mut Budget,
         scratch: &mut Scratch,
     ) {
         row.each(&mut |name, cell| {
             if !row::is_reserved(name) && self.fields.iter().any(|pattern| is_meant(name, pattern)) {
-                self.add(aggregate, &|name| (name == self.fields[0]).then_some(cell), 1, budget, scratch);
+                self.add(aggregate, &|name| (name == self.fields[0]).then_some(cell), times, budget, scratch);
             }
         });
     }

@@ -5,26 +5,34 @@ use vigil_model::{Timestamp, Value};
 use vigil_query::{GroupKey, RowSet};
 
 use super::ColumnBatch;
-use super::field::Field;
-use super::group::{Grouped, TimeBuckets};
-use super::plan::{ColumnPlan, ColumnTask};
+use super::field::{Constant, Field};
+use super::group::{Grouped, TimeBuckets, row_numbers};
+use super::plan::{ColumnPlan, ColumnTask, Operand};
 use super::sink::{Sink, Slot};
 use crate::Posting;
 use crate::gather::Gatherer;
 use crate::value::Cell;
 
-/// Adds all rows of a posting without reading them, if the query only counts them and they are in one group.
+/// Adds all rows of a posting without reading them, if their number and times suffice and they are in one group.
 pub(crate) fn add_posting(plan: &ColumnPlan, posting: &Posting, gatherer: &mut Gatherer) -> bool {
     let is_one_bucket = |key: &GroupKey| {
         TimeBuckets::of(key).is_some_and(|buckets| buckets.around(posting.first.0).contains(&posting.last.0))
     };
-    if !plan.only_counts() || !plan.by.iter().all(is_one_bucket) {
+    if !plan.reads_no_field() || !plan.by.iter().all(is_one_bucket) {
         return false;
     }
     let mut sink = Sink::of(gatherer);
     sink.see_times(posting.first, posting.last);
     let time = Some(Cell::Model(Value::Time(posting.first)));
-    sink.count(&vec![time; plan.by.len()], plan.tasks.len(), u64::from(posting.rows));
+    let rows = u64::from(posting.rows);
+    if let Some(slot) = sink.group(&vec![time; plan.by.len()], rows) {
+        for (number, task) in plan.tasks.iter().enumerate() {
+            match task.operand {
+                Operand::TimeSpan => sink.add_span(slot, number, [posting.first, posting.last]),
+                _ => sink.add(slot, number, None, rows),
+            }
+        }
+    }
     true
 }
 
@@ -35,13 +43,18 @@ pub(crate) fn add_columns(
     selected: &RowSet,
     gatherer: &mut Gatherer,
 ) -> Result<(), ColumnError> {
+    let mut sink = Sink::of(gatherer);
+    let constants = plan.by.iter().map(|key| constant(key, batch)).collect::<Result<Vec<_>, _>>()?;
+    if plan.only_counts() && !sink.sees_times() && add_counts(plan, &constants, batch, selected, &mut sink)? {
+        return Ok(());
+    }
     let ColumnBatch { columns, supervisor, .. } = *batch;
     // A query may have thousands of keys and functions, and each gets its own copy of a field.
     let mut memory = supervisor.reserve(0);
     let mut keys = Vec::new();
     let mut inputs = Vec::new();
-    for key in plan.by.iter().take_while(|_| !supervisor.is_stopped()) {
-        let key = Key::read(key, batch)?;
+    for (key, constant) in plan.by.iter().zip(constants).take_while(|_| !supervisor.is_stopped()) {
+        let key = constant.map_or_else(|| Key::read(key, batch), |Constant(value)| Ok(Key::Constant(value)))?;
         if let Key::Field(field) = &key {
             memory.grow(field.bytes());
         }
@@ -49,27 +62,27 @@ pub(crate) fn add_columns(
     }
     for task in plan.tasks.iter().take_while(|_| !supervisor.is_stopped()) {
         let input = Input::read(task, batch, selected)?;
-        memory.grow(input.field.as_ref().map_or(0, Field::bytes));
+        memory.grow(input.bytes());
         inputs.push(input);
     }
     if supervisor.is_stopped() {
         return Ok(());
     }
-    let mut rows = Vec::with_capacity(selected.len());
-    selected.iter().for_each(|row| rows.push(row as u16));
-    let mut sink = Sink::of(gatherer);
+    let rows = row_numbers(selected);
     if sink.sees_times() {
         let times = columns.times()?;
         rows.iter().map(|row| Timestamp(times[usize::from(*row)])).for_each(|time| sink.see_times(time, time));
     }
     let grouped = keys.iter().fold(Grouped::one(&rows), |grouped, key| match key {
-        Key::Field(field) if field.is_absent() => grouped,
-        Key::Field(field) => grouped.split(field.values.len(), |row| u32::from(field.codes[row])),
+        Key::Constant(_) => grouped,
+        Key::Field(field) => grouped.split_by(field),
         Key::Time(times, buckets) => grouped.split_by_time(times, *buckets),
     });
     let rows_by_group = if plan.only_counts() { Vec::new() } else { grouped.rows_by_group() };
     let mut cells = Vec::with_capacity(keys.len());
     let mut start = 0;
+    let held_before = sink.held();
+    let mut growth = supervisor.reserve(0);
     for (sample, size) in grouped.samples().iter().zip(grouped.sizes()) {
         if supervisor.is_stopped() {
             break;
@@ -85,12 +98,49 @@ pub(crate) fn add_columns(
             }
         }
         start += size;
+        growth.set(sink.held().saturating_sub(held_before));
     }
     Ok(())
 }
 
+/// Counts rows without grouping them one by one, if they differ in at most one field. Returns whether it did.
+fn add_counts<'a>(
+    plan: &'a ColumnPlan,
+    constants: &[Option<Constant<'a>>],
+    batch: &ColumnBatch<'a>,
+    selected: &RowSet,
+    sink: &mut Sink<'_>,
+) -> Result<bool, ColumnError> {
+    let mut cells: Vec<_> = constants.iter().map(|constant| constant.as_ref()?.0.map(Cell::Model)).collect();
+    let mut varying = (0..constants.len()).filter(|key| constants[*key].is_none());
+    match (varying.next(), varying.next()) {
+        (None, _) => sink.count(&cells, plan.tasks.len(), selected.len() as u64),
+        (Some(key), None) if TimeBuckets::of(&plan.by[key]).is_none() => {
+            let counts = Field::counts(&plan.by[key].field, batch, selected)?;
+            let held_before = sink.held();
+            let mut growth = batch.supervisor.reserve(0);
+            let occurring = counts.into_iter().filter(|(_, rows)| *rows > 0);
+            for (value, rows) in occurring.take_while(|_| !batch.supervisor.is_stopped()) {
+                cells[key] = value.map(Cell::Model);
+                sink.count(&cells, plan.tasks.len(), rows);
+                growth.set(sink.held() - held_before);
+            }
+        }
+        _ => return Ok(false),
+    }
+    Ok(true)
+}
+
+/// Returns a value that stands for the key of every row, if the summary shows that there is one.
+fn constant<'a>(key: &'a GroupKey, batch: &ColumnBatch<'a>) -> Result<Option<Constant<'a>>, ColumnError> {
+    let Some(buckets) = TimeBuckets::of(key) else { return Field::constant(&key.field, batch) };
+    let span = batch.columns.time_span()?.filter(|(first, last)| buckets.around(*first).contains(last));
+    Ok(span.map(|(first, _)| Constant(Some(Value::Time(Timestamp(first))))))
+}
+
 /// What rows are grouped by.
 enum Key<'a> {
+    Constant(Option<Value<'a>>),
     Field(Field<'a>),
     Time(&'a [i64], TimeBuckets),
 }
@@ -105,6 +155,7 @@ impl<'a> Key<'a> {
 
     fn cell(&self, row: usize) -> Option<Cell<'a>> {
         match self {
+            Key::Constant(value) => value.map(Cell::Model),
             Key::Field(field) => field.cell(row),
             Key::Time(times, _) => Some(Cell::Model(Value::Time(Timestamp(times[row])))),
         }
@@ -113,20 +164,36 @@ impl<'a> Key<'a> {
 
 /// The input of one function.
 struct Input<'a> {
-    /// `None` for a function that only counts rows.
-    field: Option<Field<'a>>,
+    values: Values<'a>,
     /// The rows that pass its `if`, if it has one.
     only: Option<RowSet>,
-    /// Occurrences of each code in the current group; all 0 between groups.
-    counts: Vec<u32>,
+}
+
+/// An [`Operand`] in all rows.
+enum Values<'a> {
+    Rows,
+    Times(&'a [i64]),
+    /// With the occurrences of each code in the current group; all 0 between groups.
+    Field(Field<'a>, Vec<u32>),
 }
 
 impl<'a> Input<'a> {
     fn read(task: &'a ColumnTask, batch: &ColumnBatch<'a>, selected: &RowSet) -> Result<Input<'a>, ColumnError> {
         let only = task.only_if.as_ref().map(|matcher| matcher.select(batch, selected)).transpose()?;
-        let field = task.field.as_ref().map(|name| Field::read(name, batch)).transpose()?;
-        let counts = vec![0; field.as_ref().map_or(0, |field| field.values.len())];
-        Ok(Input { field, only, counts })
+        let values = match &task.operand {
+            Operand::Rows => Values::Rows,
+            Operand::TimeSpan => Values::Times(batch.columns.times()?),
+            Operand::Field(name) => {
+                let field = Field::read(name, batch)?;
+                let counts = vec![0; field.values.len()];
+                Values::Field(field, counts)
+            }
+        };
+        Ok(Input { values, only })
+    }
+
+    fn bytes(&self) -> usize {
+        if let Values::Field(field, _) = &self.values { field.bytes() } else { 0 }
     }
 
     /// Adds the rows of a group to one of its tasks.
@@ -135,14 +202,24 @@ impl<'a> Input<'a> {
             .iter()
             .map(|row| usize::from(*row))
             .filter(|row| self.only.as_ref().is_none_or(|only| only.contains(*row)));
-        let Some(field) = &self.field else { return sink.add(slot, task, None, included.count() as u64) };
-        if field.values.len() > rows.len() {
-            return included.for_each(|row| sink.add(slot, task, field.cell(row), 1));
-        }
-        // Values repeat within the group, so each is added once, with its count.
-        included.for_each(|row| self.counts[usize::from(field.codes[row])] += 1);
-        for (value, count) in field.values.iter().zip(&mut self.counts) {
-            sink.add(slot, task, value.map(Cell::Model), u64::from(std::mem::take(count)));
+        match &mut self.values {
+            Values::Rows => sink.add(slot, task, None, included.count() as u64),
+            Values::Times(times) => {
+                let spans = included.map(|row| [Timestamp(times[row]); 2]);
+                if let Some(span) = spans.reduce(|[first, last], [time, _]| [first.min(time), last.max(time)]) {
+                    sink.add_span(slot, task, span);
+                }
+            }
+            Values::Field(field, _) if field.values.len() > rows.len() => {
+                included.for_each(|row| sink.add(slot, task, field.cell(row), 1));
+            }
+            Values::Field(field, counts) => {
+                // Values repeat within the group, so each is added once, with its count.
+                included.for_each(|row| counts[usize::from(field.codes[row])] += 1);
+                for (value, count) in field.values.iter().zip(counts) {
+                    sink.add(slot, task, value.map(Cell::Model), u64::from(std::mem::take(count)));
+                }
+            }
         }
     }
 }

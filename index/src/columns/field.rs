@@ -116,14 +116,17 @@ impl<'a> Field<'a> {
     }
 
     fn fill_stored(&mut self, name: &'a str, columns: &'a Columns) -> Result<(), ColumnError> {
-        for column in columns.named(name) {
-            let first = self.values.len() as u16;
-            let list = column.list()?;
-            for (row, code) in column.rows()?.iter().zip(column.codes()?) {
-                self.codes[usize::from(*row)] = first + code;
-            }
-            self.values.extend((0..column.entries()).map(|n| Some(list.get(n))));
+        columns.named(name).try_for_each(|column| self.fill_from(column))
+    }
+
+    /// Takes the values of the rows that have this column.
+    pub(super) fn fill_from(&mut self, column: Column<'a>) -> Result<(), ColumnError> {
+        let first = self.values.len() as u16;
+        let list = column.list()?;
+        for (row, code) in column.rows()?.iter().zip(column.codes()?) {
+            self.codes[usize::from(*row)] = first + code;
         }
+        self.values.extend((0..column.entries()).map(|n| Some(list.get(n))));
         Ok(())
     }
 
@@ -154,14 +157,9 @@ impl<'a> Field<'a> {
     }
 
     /// Adds a value and returns its code.
-    fn add(&mut self, value: Value<'a>) -> u16 {
+    pub(super) fn add(&mut self, value: Value<'a>) -> u16 {
         self.values.push(Some(value));
         (self.values.len() - 1) as u16
-    }
-
-    /// Whether no row has the field.
-    pub(super) fn is_absent(&self) -> bool {
-        self.values.len() == 1
     }
 
     pub(super) fn bytes(&self) -> usize {

@@ -1,10 +1,12 @@
 //! Groups the selected rows of columns by dictionary codes and time buckets.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::ops::RangeInclusive;
 
 use vigil_model::Timestamp;
-use vigil_query::{Bucket, GroupKey, TIME_FIELD};
+use vigil_query::{Bucket, GroupKey, RowSet, TIME_FIELD};
+
+use super::field::Field;
 
 /// Maximum number of slots per row for a direct lookup table. Beyond that, a map is used.
 const SLOTS_PER_ROW: usize = 8;
@@ -12,7 +14,7 @@ const SLOTS_PER_ROW: usize = 8;
 const SLOTS_FREE: usize = 1 << 12;
 
 /// Ranges of event times, each of which lies within one group.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct TimeBuckets {
     width: i64,
     offset: i64,
@@ -39,6 +41,13 @@ impl TimeBuckets {
     }
 }
 
+/// Returns the rows of a set in ascending order.
+pub(super) fn row_numbers(set: &RowSet) -> Vec<u16> {
+    let mut rows = Vec::with_capacity(set.len());
+    set.iter().for_each(|row| rows.push(row as u16));
+    rows
+}
+
 /// Rows with their group numbers.
 pub(super) struct Grouped<'a> {
     rows: &'a [u16],
@@ -54,12 +63,17 @@ impl<'a> Grouped<'a> {
         Grouped { rows, numbers: vec![0; rows.len()], samples: rows.first().copied().into_iter().collect() }
     }
 
+    /// Splits the groups by the value of a field.
+    pub(super) fn split_by(self, field: &Field<'_>) -> Grouped<'a> {
+        self.split(field.values.len(), |row| u32::from(field.codes[row]))
+    }
+
     /// Splits the groups by a code for each row, which must be below `codes`. It is asked for in ascending row order.
     pub(super) fn split(self, codes: usize, code: impl FnMut(usize) -> u32) -> Grouped<'a> {
         const UNASSIGNED: u16 = u16::MAX;
         let slots = self.samples.len() * codes;
         if slots > SLOTS_FREE.max(self.rows.len() * SLOTS_PER_ROW) {
-            let mut numbers = BTreeMap::new();
+            let mut numbers = HashMap::with_capacity(self.rows.len());
             return self.renumber(codes, code, |slot, next| *numbers.entry(slot).or_insert(next));
         }
         let mut numbers = vec![UNASSIGNED; slots];
@@ -126,6 +140,9 @@ impl<'a> Grouped<'a> {
 
     /// Returns the rows, ordered by group.
     pub(super) fn rows_by_group(&self) -> Vec<u16> {
+        if self.samples.len() == 1 {
+            return self.rows.to_vec();
+        }
         let mut next = self.sizes();
         next.iter_mut().fold(0, |start, size| start + std::mem::replace(size, start));
         let mut rows = vec![0; self.rows.len()];

@@ -17,10 +17,19 @@ pub(crate) struct ColumnPlan {
 /// What one function reads of the rows of a group.
 #[derive(Clone, Debug)]
 pub(super) struct ColumnTask {
-    /// The field to read; `None` for a function that only counts rows.
-    pub(super) field: Option<String>,
+    pub(super) operand: Operand,
     /// The filter that a row must pass; `None` if all rows are included.
     pub(super) only_if: Option<Matcher>,
+}
+
+/// The input of a function.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Operand {
+    /// Only the number of rows.
+    Rows,
+    /// Only the earliest and the latest event time.
+    TimeSpan,
+    Field(String),
 }
 
 impl ColumnPlan {
@@ -38,7 +47,12 @@ impl ColumnPlan {
 
     /// Whether the query only counts the rows of each group.
     pub(super) fn only_counts(&self) -> bool {
-        self.tasks.iter().all(|task| task.field.is_none() && task.only_if.is_none())
+        self.tasks.iter().all(|task| task.operand == Operand::Rows && task.only_if.is_none())
+    }
+
+    /// Whether the functions need no more than the number and the time span of the rows.
+    pub(super) fn reads_no_field(&self) -> bool {
+        self.tasks.iter().all(|task| !matches!(task.operand, Operand::Field(_)) && task.only_if.is_none())
     }
 }
 
@@ -51,6 +65,7 @@ fn as_stats(pipe: &Pipe) -> Option<Stats> {
     match pipe {
         Pipe::Stats(stats) => Some(stats.clone()),
         Pipe::Top(top) => counted(&top.by),
+        Pipe::Uniq(uniq) if uniq.hits.is_none() => Some(Stats { functions: Vec::new(), ..counted(&uniq.by)? }),
         Pipe::Uniq(uniq) => counted(&uniq.by),
         Pipe::FieldValues(values) => counted(std::slice::from_ref(&values.field)),
         _ => None,
@@ -62,13 +77,15 @@ fn task(stat: &Stat) -> Option<ColumnTask> {
     let fields = &stat.function.fields;
     let counts = matches!(stat.function.function, Function::Count | Function::Rate);
     let by_place = matches!(stat.function.function, Function::First | Function::Last | Function::Values);
-    let field = match &fields[..] {
-        [] if counts => None,
-        [field] if !by_place && !is_reserved(field) && !field.contains('*') => Some(field.clone()),
+    let is_extreme = matches!(stat.function.function, Function::Min | Function::Max);
+    let operand = match &fields[..] {
+        [] if counts => Operand::Rows,
+        [field] if is_extreme && field == TIME_FIELD => Operand::TimeSpan,
+        [field] if !by_place && !is_reserved(field) && !field.contains('*') => Operand::Field(field.clone()),
         _ => return None,
     };
     let is_on_columns = stat.only_if.as_ref().is_none_or(reads_named_fields);
-    is_on_columns.then(|| ColumnTask { field, only_if: stat.only_if.as_ref().map(Matcher::new) })
+    is_on_columns.then(|| ColumnTask { operand, only_if: stat.only_if.as_ref().map(Matcher::new) })
 }
 
 /// Whether the filter reads only the time and fields that are the same in a row and in its record.

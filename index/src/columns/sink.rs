@@ -1,6 +1,6 @@
 //! Feeds groups of rows to an aggregator. Rows that are equal in all queried fields are added at once.
 
-use vigil_model::Timestamp;
+use vigil_model::{Timestamp, Value};
 
 use crate::gather::{FieldValues, Gatherer};
 use crate::groups::Groups;
@@ -73,6 +73,19 @@ impl<'a> Sink<'a> {
     pub(super) fn count(&mut self, cells: &[Option<Cell<'_>>], tasks: usize, rows: u64) {
         if let Some(slot) = self.group(cells, rows) {
             (0..tasks).for_each(|task| self.add(slot, task, None, rows));
+        }
+    }
+
+    /// Adds the earliest and the latest time of some rows to `min(_time)` or `max(_time)`.
+    pub(super) fn add_span(&mut self, slot: Slot, task: usize, span: [Timestamp; 2]) {
+        span.into_iter().for_each(|time| self.add(slot, task, Some(Cell::Model(Value::Time(time))), 1));
+    }
+
+    /// Returns the bytes that the aggregator has taken.
+    pub(super) fn held(&self) -> usize {
+        match self {
+            Sink::Groups { groups, .. } => groups.held(),
+            Sink::Values(values) => values.held(),
         }
     }
 

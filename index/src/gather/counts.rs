@@ -5,7 +5,6 @@ use std::cmp::Reverse;
 use crate::OwnedValue;
 use crate::aggregates::Budget;
 use crate::groups::lookup::{KEY_BYTES, Lookup, hash_of};
-use crate::limits::GROUPS_MAX;
 
 /// Distinct texts, numbered in order of first appearance, and their counts.
 #[derive(Clone, Debug, Default)]
@@ -58,10 +57,6 @@ impl Counts {
         let hash = hash_of(text.as_bytes());
         if let Some(number) = self.lookup.find(hash, text.as_bytes(), |number| self.text(number as usize) == text) {
             return Some(number as usize);
-        }
-        if self.len() >= GROUPS_MAX {
-            budget.refuse(1);
-            return None;
         }
         budget.take(text.len() + TEXT_BYTES).then(|| {
             self.texts.push_str(text);

@@ -7,7 +7,7 @@ use vigil_query::common::column_name;
 use crate::aggregates::Budget;
 use crate::gather::counts::{Counts, hits};
 use crate::gather::{Source, too_many};
-use crate::limits::ANSWER_BYTES_MAX;
+use crate::limits::GROUPS_BYTES_MAX;
 use crate::{OwnedValue, Row};
 
 /// Counts of the non-empty values of one field.
@@ -26,15 +26,15 @@ impl FieldValues {
             field: config.field.as_str().into(),
             limit: config.limit.map_or(usize::MAX, |limit| usize::try_from(limit).unwrap_or(usize::MAX)),
             counts: Counts::default(),
-            budget: Budget::new(ANSWER_BYTES_MAX),
+            budget: Budget::new(GROUPS_BYTES_MAX),
             text: String::new(),
         }
     }
 
     #[inline]
-    pub(crate) fn add(&mut self, row: &dyn Source) {
+    pub(crate) fn add(&mut self, row: &dyn Source, times: u64) {
         if let Some(cell) = row.cell(&self.field).filter(|cell| !cell.is_empty()) {
-            self.counts.add(cell.text(&mut self.text), 1, &mut self.budget);
+            self.counts.add(cell.text(&mut self.text), times, &mut self.budget);
         }
     }
 

@@ -16,8 +16,7 @@ mod top_uniq;
 use vigil_query::{Matcher, Pipe, TimeRange};
 
 use crate::aggregates::Budget;
-use crate::groups::Groups;
-use crate::limits::{ANSWER_BYTES_MAX, GROUPS_MAX};
+use crate::groups::{Groups, Selection};
 use crate::pipes::Operator;
 use crate::value::Cell;
 use crate::{Row, Supervisor};
@@ -61,7 +60,7 @@ impl Gatherer {
     pub(crate) fn of(pipe: &Pipe, time: &TimeRange) -> Option<Gatherer> {
         match Operator::of(pipe) {
             Operator::Gather(create) => Some(create(time)),
-            Operator::Step(_) | Operator::Table(_) => None,
+            Operator::Step(_) | Operator::Sort(_) | Operator::Table(_) => None,
         }
     }
 
@@ -91,12 +90,18 @@ impl Gatherer {
     /// Adds a row.
     #[inline]
     pub(crate) fn add(&mut self, row: &dyn Source) {
+        self.add_times(row, 1);
+    }
+
+    /// Adds `times` equal rows.
+    #[inline]
+    pub(crate) fn add_times(&mut self, row: &dyn Source, times: u64) {
         match self {
-            Gatherer::Groups(groups) => groups.add(row),
-            Gatherer::Ranked(ranked) => ranked.add(row),
-            Gatherer::FieldNames(names) => names.add(row),
-            Gatherer::FieldValues(values) => values.add(row),
-            Gatherer::Facets(facets) => facets.add(row),
+            Gatherer::Groups(groups) => groups.add(row, times),
+            Gatherer::Ranked(ranked) => ranked.add(row, times),
+            Gatherer::FieldNames(names) => (0..times).for_each(|_| names.add(row)),
+            Gatherer::FieldValues(values) => values.add(row, times),
+            Gatherer::Facets(facets) => (0..times).for_each(|_| facets.add(row)),
         }
     }
 
@@ -120,7 +125,7 @@ impl Gatherer {
     /// Returns the rows, in an order independent of the input order, and the reason if they are incomplete.
     pub(crate) fn into_rows(self) -> (Vec<Row>, Option<String>) {
         match self {
-            Gatherer::Groups(groups) => groups.into_rows(),
+            Gatherer::Groups(groups) => groups.into_rows(Selection::First(usize::MAX)),
             Gatherer::Ranked(ranked) => ranked.into_rows(),
             Gatherer::FieldNames(names) => names.into_rows(),
             Gatherer::FieldValues(values) => values.into_rows(),
@@ -131,9 +136,7 @@ impl Gatherer {
 
 /// Returns the reason why a list of counts is incomplete, if it is.
 fn too_many(budget: &Budget, what: &str) -> Option<String> {
-    budget.has_refused().then(|| {
-        format!(
-            "more than {GROUPS_MAX} {what}, or {ANSWER_BYTES_MAX} bytes of them; the rest is not counted: narrow the filter"
-        )
-    })
+    budget
+        .has_refused()
+        .then(|| format!("more than {} bytes of {what}; the rest is not counted: narrow the filter", budget.max()))
 }

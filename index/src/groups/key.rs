@@ -58,14 +58,13 @@ impl<'a> Part<'a> {
     }
 
     /// Decodes a key into its parts.
-    pub(crate) fn read_all(mut key: &'a [u8]) -> Vec<Part<'a>> {
-        let mut parts = Vec::new();
-        while let Some((tag, rest)) = key.split_first() {
+    pub(crate) fn read_all(mut key: &'a [u8]) -> impl Iterator<Item = Part<'a>> {
+        std::iter::from_fn(move || {
+            let (tag, rest) = key.split_first()?;
             let (part, rest) = Part::read(*tag, rest);
-            parts.push(part);
             key = rest;
-        }
-        parts
+            Some(part)
+        })
     }
 
     fn read(tag: u8, rest: &'a [u8]) -> (Part<'a>, &'a [u8]) {
@@ -233,6 +232,6 @@ mod tests {
         ];
         let mut key = Vec::new();
         parts.iter().for_each(|part| part.write(&mut key));
-        assert_eq!(Part::read_all(&key), parts);
+        assert_eq!(Part::read_all(&key).collect::<Vec<_>>(), parts);
     }
 }

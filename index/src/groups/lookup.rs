@@ -40,11 +40,6 @@ pub(crate) fn strong_hash_of(value: &[u8]) -> u64 {
 }
 
 impl Lookup {
-    /// Returns the number of keys.
-    pub(crate) fn len(&self) -> usize {
-        self.hashes.len()
-    }
-
     /// Returns the number of the key that has this hash and satisfies `is_it`.
     #[inline]
     pub(crate) fn find(&self, hash: u64, key: &[u8], is_it: impl Fn(u32) -> bool) -> Option<u32> {
@@ -120,7 +115,7 @@ mod tests {
                 let found = lookup.find(hash_of(*key), &key.to_le_bytes(), |number| keys[number as usize] == *key);
                 assert_eq!(found.map(u64::from), Some(*key));
             }
-            assert_eq!(lookup.len(), 1_000);
+            assert_eq!(lookup.hashes.len(), 1_000);
         }
     }
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod key;
 pub(crate) mod lookup;
+mod output;
 
 use std::sync::Arc;
 
@@ -9,14 +10,15 @@ use vigil_model::Timestamp;
 use vigil_query::common::column_name;
 use vigil_query::{GroupKey, Stats, TimeRange};
 
+use crate::Supervisor;
 use crate::aggregates::{Aggregate, Budget, Scratch, Span, Task};
 use crate::gather::Source;
-use crate::limits::{ANSWER_BYTES_MAX, GROUPS_MAX, VALUES_BYTES_MAX, VALUES_MAX};
+use crate::limits::GROUPS_BYTES_MAX;
 use crate::row;
 use crate::value::Cell;
-use crate::{OwnedValue, Row, Supervisor, sorting};
 use key::Part;
 use lookup::{KEY_BYTES, Lookup, hash_of};
+pub(crate) use output::Selection;
 
 /// Group-by state, including a record of overflow. Clones of an empty instance share the compiled query.
 ///
@@ -74,7 +76,7 @@ impl Groups {
             keys: Vec::new(),
             ends: Vec::new(),
             aggregates: Vec::new(),
-            budget: Budget::new(ANSWER_BYTES_MAX),
+            budget: Budget::new(GROUPS_BYTES_MAX),
             span,
             scratch: Scratch::default(),
             key: Vec::new(),
@@ -98,8 +100,8 @@ impl Groups {
         self.budget.held()
     }
 
-    /// Adds a row.
-    pub(crate) fn add(&mut self, row: &dyn Source) {
+    /// Adds `times` equal rows.
+    pub(crate) fn add(&mut self, row: &dyn Source, times: u64) {
         self.key.clear();
         for by in &self.shape.by {
             let cell = row.cell(&by.field);
@@ -110,7 +112,7 @@ impl Groups {
         {
             self.span.see(time);
         }
-        let Some(slot) = self.find_or_make() else { return self.budget.refuse(1) };
+        let Some(slot) = self.find_or_make() else { return self.budget.refuse(times) };
         let tasks = &self.shape.tasks;
         let columns = |name: &str| row.cell(name);
         let mut before = None;
@@ -120,12 +122,12 @@ impl Groups {
                 continue;
             }
             if task.has_wildcards {
-                task.add_matching(aggregate, row, &mut self.budget, &mut self.scratch);
+                task.add_matching(aggregate, row, times, &mut self.budget, &mut self.scratch);
                 continue;
             }
             let only = task.only_field();
             if only.is_none() {
-                task.add(aggregate, &columns, 1, &mut self.budget, &mut self.scratch);
+                task.add(aggregate, &columns, times, &mut self.budget, &mut self.scratch);
                 continue;
             }
             // Most tasks read the same field as the previous task, so look it up only once.
@@ -133,7 +135,7 @@ impl Groups {
                 cell = only.and_then(columns);
                 before = only;
             }
-            task.add(aggregate, &|_| cell, 1, &mut self.budget, &mut self.scratch);
+            task.add(aggregate, &|_| cell, times, &mut self.budget, &mut self.scratch);
         }
     }
 
@@ -186,9 +188,8 @@ impl Groups {
         if let Some(number) = self.lookup.find(hash, &self.key, is_it) {
             return Some(number as usize);
         }
-        let fits = self.lookup.len() < GROUPS_MAX && self.budget.has_room();
         // A key is small compared with the budget, so a slight overshoot is acceptable.
-        fits.then(|| {
+        self.budget.has_room().then(|| {
             self.budget.force(self.shape.group_bytes + self.key.len());
             self.keys.extend_from_slice(&self.key);
             self.ends.push(u32::try_from(self.keys.len()).expect("keys are bounded by the budget"));
@@ -236,64 +237,11 @@ impl Groups {
         let grown: usize = self.aggregates.iter().map(Aggregate::bytes).sum();
         self.ends.len() * self.shape.group_bytes + self.keys.len() + grown
     }
-
-    /// Returns one row per group, sorted by key, and the reason if the result is partial.
-    pub(crate) fn into_rows(self) -> (Vec<Row>, Option<String>) {
-        let shape = self.shape.clone();
-        let supervisor = self.supervisor.clone();
-        let (table, reason) = self.into_table();
-        let row = |values: Vec<OwnedValue>| Row::new(shape.names.iter().cloned().zip(values));
-        (table.into_iter().take_while(|_| !supervisor.is_stopped()).map(row).collect(), reason)
-    }
-
-    /// Like [`Groups::into_rows`], but returns bare values: each group's key, followed by its aggregates.
-    pub(crate) fn into_table(mut self) -> (Vec<Vec<OwnedValue>>, Option<String>) {
-        debug_assert_eq!(self.budget.held(), self.bytes(), "what was taken from the budget is what is held");
-        let count = self.ends.len();
-        let key_bytes = size_of::<Vec<Part<'_>>>() + self.shape.by.len() * size_of::<Part<'_>>();
-        let mut memory = self.supervisor.reserve(count * key_bytes);
-        if memory.is_stopped() {
-            return (Vec::new(), None);
-        }
-        let keys: Vec<Vec<Part<'_>>> =
-            (0..count).map(|number| Part::read_all(key_of(&self.keys, &self.ends, number))).collect();
-        let mut order: Vec<usize> = (0..count).collect();
-        sorting::sort_by(&mut order, &self.supervisor, |a, b| keys[*a].cmp(&keys[*b]));
-        let width = self.shape.tasks.len();
-        let mut table = Vec::with_capacity(count);
-        for number in order {
-            if memory.is_stopped() {
-                break;
-            }
-            let mut values: Vec<OwnedValue> = keys[number].iter().map(|part| part.to_value()).collect();
-            let group = &mut self.aggregates[number * width..][..width];
-            for (task, aggregate) in self.shape.tasks.iter().zip(group) {
-                let aggregate = std::mem::replace(aggregate, Aggregate::Count(0));
-                values.push(task.value(aggregate, &self.span, &mut self.budget));
-            }
-            memory.grow(values.iter().map(|value| size_of::<OwnedValue>() + value.heap_bytes()).sum());
-            table.push(values);
-        }
-        (table, partial_reason(&self.budget, count))
-    }
 }
 
 fn key_of<'a>(keys: &'a [u8], ends: &[u32], number: usize) -> &'a [u8] {
     let start = number.checked_sub(1).map_or(0, |before| ends[before] as usize);
     &keys[start..ends[number] as usize]
-}
-
-fn partial_reason(budget: &Budget, groups: usize) -> Option<String> {
-    if budget.has_refused() {
-        return Some(format!(
-            "more than {groups} groups, or {ANSWER_BYTES_MAX} bytes of them; the rest is not counted: narrow the filter or group by fewer fields"
-        ));
-    }
-    budget.has_cut().then(|| {
-        format!(
-            "more than {VALUES_MAX} values of a group, or {VALUES_BYTES_MAX} bytes of them; the rest is left out: give a limit, or group by more fields"
-        )
-    })
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use vigil_model::Value;
 use vigil_query::{Bucket, FieldTest, Filter, Function, GroupKey, Pipe, Stat, StatFunction, Stats, TimeRange};
 
 use super::*;
+use crate::OwnedValue;
 use crate::gather::Gatherer;
 use crate::gather::test_rows::{NAMES, TestRow, answer, check_merges, gathered, test_row};
 use crate::value::Number;
@@ -297,11 +298,12 @@ fn check_function(stat: &Stat, group: &[&TestRow], found: &OwnedValue) -> Result
 }
 
 #[test]
-fn groups_beyond_the_maximum_are_reported_as_missing() {
+fn groups_beyond_the_budget_are_reported_as_missing() {
     let count = Stat { function: StatFunction::of(Function::Count, []), only_if: None, name: "n".into() };
     let stats = Stats { functions: vec![count], by: vec![GroupKey::plain("host")] };
     let mut groups = Groups::new(&stats, &TimeRange::ALL);
-    for n in 0..GROUPS_MAX + 3 {
+    groups.budget = Budget::new(1_000);
+    for n in 0..100 {
         let text = n.to_string();
         match groups.slot(&[Some(Cell::Model(Value::Str(&text)))]) {
             Some(slot) => groups.add_value(slot, 0, None, 1),
@@ -312,7 +314,7 @@ fn groups_beyond_the_maximum_are_reported_as_missing() {
     let slot = again.slot(&[Some(Cell::Model(Value::Str("new")))]).expect("there is room");
     again.add_value(slot, 0, None, 1);
     again.merge(groups);
-    let (rows, reason) = again.into_rows();
-    assert_eq!(rows.len(), GROUPS_MAX);
-    assert!(reason.expect("some are missing").starts_with("more than 100000 groups"));
+    let (rows, reason) = again.into_rows(Selection::Unordered);
+    assert!((2..100).contains(&rows.len()));
+    assert!(reason.expect("some are missing").contains("the rest is not counted"));
 }

@@ -11,6 +11,7 @@ pub(crate) mod extract_regexp;
 pub(crate) mod fields;
 pub(crate) mod filter;
 pub(crate) mod format;
+mod json_members;
 pub(crate) mod len;
 pub(crate) mod logql;
 pub(crate) mod logsql;
@@ -65,7 +66,7 @@ impl Steps {
         debug_assert!(pipes.iter().all(is_step), "the plan takes only steps");
         let compiled = |pipe: &Pipe| match Operator::of(pipe) {
             Operator::Step(compile) => Some(compile()),
-            Operator::Gather(_) | Operator::Table(_) => None,
+            Operator::Gather(_) | Operator::Sort(_) | Operator::Table(_) => None,
         };
         Steps { steps: pipes.iter().filter_map(compiled).collect() }
     }

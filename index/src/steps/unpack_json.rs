@@ -10,6 +10,7 @@ use vigil_model::limits::NESTING_MAX;
 use vigil_query::Unpack;
 
 use super::Step;
+use super::json_members::{Member, members_of};
 use super::unpack::{put, source};
 use crate::scratch::Scratch;
 use crate::value::Cell;
@@ -20,8 +21,19 @@ pub(crate) struct UnpackJson(pub(crate) Unpack);
 impl Step for UnpackJson {
     fn change<'a>(&'a self, view: &mut View<'a>) -> bool {
         let text = source(&self.0, view).filter(|text| text.trim_start().starts_with('{'));
-        if let Some(Json::Object(members)) = text.and_then(|text| parse(&with_long_numbers_quoted(text))) {
-            put_members(&self.0, view, "", &members, 0);
+        let Some(text) = text else { return true };
+        let scratch = view.scratch();
+        let kept = |text: Cow<'a, str>| match text {
+            Cow::Borrowed(text) => text,
+            Cow::Owned(text) => scratch.text(&text),
+        };
+        let members = members_of(kept(with_long_numbers_quoted(text))).unwrap_or_default();
+        view.reserve(members.len());
+        for (name, member) in members.into_iter().take_while(|_| !scratch.is_full()) {
+            match member {
+                Member::Text(text) => put(&self.0, view, kept(name), Cell::Model(Value::Str(kept(text)))),
+                Member::Other(value) => put_member(&self.0, view, kept(name), &value, 0),
+            }
         }
         true
     }
@@ -84,12 +96,16 @@ fn put_members<'a>(unpack: &'a Unpack, view: &mut View<'a>, path: &str, members:
             return;
         }
         let name = if path.is_empty() { scratch.text(name) } else { scratch.text(&format!("{path}.{name}")) };
-        match value {
-            Json::Object(inner) if !inner.is_empty() && depth < NESTING_MAX => {
-                put_members(unpack, view, name, inner, depth + 1);
-            }
-            value => put(unpack, view, name, Cell::Model(value_of(scratch, value))),
+        put_member(unpack, view, name, value, depth);
+    }
+}
+
+fn put_member<'a>(unpack: &'a Unpack, view: &mut View<'a>, name: &'a str, value: &Json, depth: usize) {
+    match value {
+        Json::Object(inner) if !inner.is_empty() && depth < NESTING_MAX => {
+            put_members(unpack, view, name, inner, depth + 1);
         }
+        value => put(unpack, view, name, Cell::Model(value_of(view.scratch(), value))),
     }
 }
 

@@ -4,6 +4,7 @@ mod census;
 mod corpus;
 mod damage;
 mod queries;
+mod steps;
 mod templates;
 
 use proptest::collection::vec;

@@ -51,7 +51,7 @@ fn pack() -> impl Strategy<Value = Pack> {
     (vec(name(), 0..2), from()).prop_map(|(fields, into)| Pack { fields, into })
 }
 
-fn shaping() -> impl Strategy<Value = Pipe> {
+pub(crate) fn shaping() -> impl Strategy<Value = Pipe> {
     let pair = || vec((world::column(), world::column()), 1..3);
     let regex = || prop::sample::select(vec![r"(?P<host>\w+).(?P<out>\w)?", "[aeiou]+", r"(\d)"]);
     let extract_regex =

@@ -57,6 +57,22 @@ impl ExtractPattern {
         self.parts.iter().filter_map(|part| part.name.as_deref())
     }
 
+    /// Returns the literal before the first field, and then that after each field. The first and the last may be empty.
+    pub fn literals(&self) -> impl Iterator<Item = &str> {
+        let finders = [&self.start].into_iter().chain(self.parts.iter().map(|part| &part.then));
+        finders.map(|finder| str::from_utf8(finder.needle()).expect("made from a text"))
+    }
+
+    /// Whether `prefix` matches, and every text that begins with it yields the same fields.
+    pub fn is_decided_by(&self, prefix: &str) -> bool {
+        let Some(at) = self.start.find(prefix.as_bytes()) else { return false };
+        let rest = self.parts.iter().try_fold(&prefix[at + self.start.needle().len()..], |rest, part| {
+            let has_open_quote = !part.plain && rest.starts_with(['"', '`']) && unquote_start(rest).is_none();
+            if has_open_quote || part.then.needle().is_empty() { None } else { part.take(rest, &mut |_, _| {}) }
+        });
+        rest.is_some()
+    }
+
     /// Calls `each` with the name and value of every field found in `text`. Returns `false` if the text does not match;
     /// fields before the mismatch have already been reported.
     pub fn extract(&self, text: &str, each: &mut dyn FnMut(&str, &str)) -> bool {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::Request;
 use serde_json::Value;
-use vigil_backend::{FailureKind, QueryAnswer};
+use vigil_backend::QueryAnswer;
 use vigil_model::{Class, Timestamp};
 use vigil_query::{FieldTest, Filter, ParseOptions, Pipe, Query, Set, TimeRange, logsql};
 
@@ -12,10 +12,12 @@ use super::time;
 use crate::app::App;
 use crate::auth::access;
 use crate::compat::gaps::Gaps;
-use crate::http::failure::{Failure, refusal};
+use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::limits::EXTRA_FILTERS_MAX;
-use crate::routes::query::{self, Deadline, ParsedQuery, extra_filters, fault, narrow, only_filter, run_whole};
+use crate::routes::query::{
+    self, Deadline, ParsedQuery, extra_filters, fault, incomplete, narrow, only_filter, run_whole,
+};
 use crate::routes::sync;
 
 /// A request whose common parameters have been parsed.
@@ -108,15 +110,14 @@ impl Args {
     /// as the whole result.
     pub(super) fn check(&self, answer: &QueryAnswer) -> Result<(), Failure> {
         self.gaps.note(answer);
-        match &answer.answer.partial_reason {
+        self.refuse_part(answer.answer.partial_reason.as_ref())
+    }
+
+    /// Fails if there is a reason why the result is incomplete, unless the client accepts a part.
+    pub(super) fn refuse_part(&self, reason: Option<&String>) -> Result<(), Failure> {
+        match reason {
             Some(reason) if !self.allows_partial => {
-                let hint = "narrow the query, or accept a part with allow_partial_response=1";
-                Err(refusal(
-                    FailureKind::Incomplete,
-                    "partial_result",
-                    &format!("the result would be incomplete: {reason}"),
-                    hint,
-                ))
+                Err(incomplete(reason, "narrow the query, or accept a part with allow_partial_response=1"))
             }
             _ => Ok(()),
         }

@@ -12,7 +12,6 @@ mod hits;
 mod names;
 mod query;
 mod refused;
-mod row;
 mod stats_query;
 mod stats_query_range;
 mod stream_field_names;
@@ -30,8 +29,6 @@ use axum::routing::{MethodRouter, get};
 
 use crate::app::App;
 use crate::router::{READ_GET_OR_POST, Route};
-
-pub(crate) use row::write as write_row;
 
 pub(crate) fn routes() -> Vec<Route> {
     let routes: [(&'static str, MethodRouter<Arc<App>>); 13] = [

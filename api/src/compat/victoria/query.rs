@@ -8,12 +8,11 @@ use axum::extract::{Request, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures::stream;
-use vigil_index::Row;
 use vigil_index::limits::ANSWER_ROWS_MAX;
+use vigil_index::{Reservation, Row};
 
 use super::args::Args;
 use super::refused::Refused;
-use super::row;
 use crate::app::App;
 use crate::audit::searches::Exported;
 use crate::http::failure::Failure;
@@ -26,10 +25,13 @@ const CHUNK_BYTES: usize = 64 * 1024;
 pub(super) async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let mut args = Args::read(app, request).await?;
     let limit = args.limit()?;
-    let pager = Pager::new(args.lowered([]).permitted([])?, args.parsed.reference_time, limit);
-    let mut writer = Writer { args, pager, rows: Vec::new().into_iter() };
+    let pager =
+        Pager::new(args.lowered([]).permitted([])?, args.parsed.reference_time, limit).with_large_pages(&args.app);
+    let memory = args.app.backend.search().supervise_query().reserve(0);
+    let mut writer = Writer { args, pager, rows: Vec::new().into_iter(), memory, headers: Headers::Pending };
     // Fetch the first page up front, so that an immediate failure gets an error status.
     writer.next_page().await?;
+    writer.headers = if writer.args.gaps.warnings().is_empty() { Headers::Complete } else { Headers::Incomplete };
     let pieces = stream::try_unfold(writer, Writer::piece);
     let mut response = ([(header::CONTENT_TYPE, "application/stream+json")], Body::from_stream(pieces)).into_response();
     if limit.is_none_or(|limit| limit >= ANSWER_ROWS_MAX as u64) {
@@ -42,27 +44,46 @@ struct Writer {
     args: Args,
     pager: Pager,
     rows: std::vec::IntoIter<Row>,
+    /// Accounts for the page while the client reads it.
+    memory: Reservation,
+    headers: Headers,
+}
+
+/// What the response's headers have said about the result.
+#[derive(PartialEq)]
+enum Headers {
+    Pending,
+    Complete,
+    Incomplete,
 }
 
 impl Writer {
     /// Fetches the next rows. Returns whether there was another page.
     async fn next_page(&mut self) -> Result<bool, Failure> {
-        let Some(page) = self.pager.next(&self.args.app, self.args.deadline).await? else { return Ok(false) };
-        // A page that has used up `query.max_bytes` is continued by the next, so only the last one decides.
-        match self.pager.is_done() {
-            true => self.args.check(&page)?,
-            false => self.args.gaps.note(&page),
+        self.memory.set(0);
+        let Some(mut page) = self.pager.next(&self.args.app, self.args.deadline).await? else { return Ok(false) };
+        if page.answer.is_resumable {
+            // A page that has used up `query.max_bytes` is continued by the next.
+            page.answer.partial_reason = None;
+            page.answer.complete = page.answer.problem_count == 0;
         }
+        self.args.check(&page)?;
+        if self.headers == Headers::Complete {
+            // It is too late to warn of a gap.
+            self.args.refuse_part(self.args.gaps.warnings().first())?;
+        }
+        self.memory.set(page.answer.rows.iter().map(Row::size).sum());
         self.rows = page.answer.rows.into_iter();
         Ok(true)
     }
 
     /// Returns the next chunk. An error aborts the response, so that it cannot be mistaken for complete.
     async fn piece(mut self) -> io::Result<Option<(Bytes, Writer)>> {
+        self.memory.supervisor().check().map_err(|error| broken(error.into()))?;
         let mut out = Vec::new();
         while out.len() < CHUNK_BYTES {
             match self.rows.next() {
-                Some(row) => row::write(&row, &mut out),
+                Some(row) => row.write_flat_line(&mut out),
                 // Send buffered output before fetching the next page.
                 None if !out.is_empty() => break,
                 None => {

@@ -3,14 +3,18 @@
 use std::time::Duration;
 
 use tokio::time::Instant;
-use vigil_backend::{QueryAnswer, QueryRequest};
-use vigil_index::limits::{ANSWER_ROWS_MAX, GROUPS_MAX};
+use vigil_backend::{FailureKind, QueryAnswer, QueryRequest};
+use vigil_index::limits::{ANSWER_ROWS_MAX, PAGE_ROWS_MAX};
 use vigil_index::{Cursor, Row};
 use vigil_model::Timestamp;
-use vigil_query::PermittedQuery;
+use vigil_query::{PermittedQuery, Pipe};
 
 use crate::app::App;
-use crate::http::failure::Failure;
+use crate::http::failure::{Failure, refusal};
+
+/// Most events in a large page, and the bytes of `query.memory` that there must be for each.
+const LARGE_PAGE_EVENTS_MAX: u64 = 40_000;
+const MEMORY_PER_EVENT: u64 = 32 * 1024;
 
 /// A query deadline and the timeout that it was derived from.
 #[derive(Clone, Copy, Debug)]
@@ -36,18 +40,23 @@ pub(crate) async fn run(app: &App, request: QueryRequest, deadline: Deadline) ->
     Ok(deadline.limit(app.backend.search().query(request)).await??)
 }
 
-/// Collects all pages of a small result, such as groups. Stops fetching at [`GROUPS_MAX`] rows.
+/// Returns the error for a partial result that the client would take for the whole.
+pub(crate) fn incomplete(reason: &str, hint: &'static str) -> Failure {
+    refusal(FailureKind::Incomplete, "partial_result", &format!("the result would be incomplete: {reason}"), hint)
+}
+
+/// Collects all pages of a small result, such as groups. Stops fetching at [`PAGE_ROWS_MAX`] rows.
 pub(crate) async fn run_whole(
     app: &App,
     permitted: PermittedQuery,
     reference_time: Timestamp,
     deadline: Deadline,
 ) -> Result<QueryAnswer, Failure> {
-    let mut pager = Pager::new(permitted, reference_time, None);
+    let mut pager = Pager::new(permitted, reference_time, None).with_large_pages(app);
     let mut whole = pager.next(app, deadline).await?.expect("there is a first page");
     let size_of_page = |page: &QueryAnswer| page.answer.rows.iter().map(Row::size).sum();
     let mut memory = app.backend.search().supervise_query().reserve(size_of_page(&whole));
-    while whole.answer.rows.len() < GROUPS_MAX {
+    while whole.answer.rows.len() < PAGE_ROWS_MAX {
         let Some(page) = pager.next(app, deadline).await? else { return Ok(whole) };
         memory.grow(size_of_page(&page));
         memory.supervisor().check()?;
@@ -55,7 +64,7 @@ pub(crate) async fn run_whole(
     }
     if pager.cursor.is_some() {
         whole.answer.complete = false;
-        whole.answer.partial_reason.get_or_insert_with(|| format!("more than {GROUPS_MAX} rows"));
+        whole.answer.partial_reason.get_or_insert_with(|| format!("more than {PAGE_ROWS_MAX} rows"));
     }
     Ok(whole)
 }
@@ -83,6 +92,7 @@ pub(crate) struct Pager {
     reference_time: Timestamp,
     /// Number of rows still wanted; `None` for all.
     wanted: Option<u64>,
+    page_rows: u64,
     cursor: Option<Cursor>,
     done: bool,
     sensitive: bool,
@@ -92,7 +102,28 @@ pub(crate) struct Pager {
 impl Pager {
     /// Creates a pager positioned before the first page.
     pub(crate) fn new(permitted: PermittedQuery, reference_time: Timestamp, wanted: Option<u64>) -> Pager {
-        Pager { permitted, reference_time, wanted, cursor: None, done: false, sensitive: false, cold_storage: false }
+        Pager {
+            permitted,
+            reference_time,
+            wanted,
+            page_rows: ANSWER_ROWS_MAX as u64,
+            cursor: None,
+            done: false,
+            sensitive: false,
+            cold_storage: false,
+        }
+    }
+
+    /// Fetches fewer, larger pages. Each page of groups computes all of them, and adjacent pages of events decode the
+    /// same packs.
+    #[must_use]
+    pub(crate) fn with_large_pages(self, app: &App) -> Pager {
+        let groups = |pipe: &Pipe| matches!(pipe, Pipe::Stats(_) | Pipe::Top(_) | Pipe::Uniq(_) | Pipe::FieldValues(_));
+        if self.permitted.query().pipes.iter().any(groups) {
+            return Pager { page_rows: PAGE_ROWS_MAX as u64, ..self };
+        }
+        let memory = app.backend.search().supervise_query().memory_limit().unwrap_or(0);
+        Pager { page_rows: (memory / MEMORY_PER_EVENT).clamp(self.page_rows, LARGE_PAGE_EVENTS_MAX), ..self }
     }
 
     /// See [`QueryRequest::sensitive`].
@@ -117,7 +148,7 @@ impl Pager {
         if self.done {
             return Ok(None);
         }
-        let most = ANSWER_ROWS_MAX as u64;
+        let most = self.page_rows;
         let limit = self.wanted.map_or(most, |wanted| wanted.min(most));
         let request = QueryRequest {
             permitted: self.permitted.clone(),

@@ -24,7 +24,7 @@ use crate::app::App;
 use crate::auth::authenticate::AccessRecheck;
 use crate::http::failure::Failure;
 use crate::limits::TAIL_CATCH_UP_BYTES;
-use crate::routes::query::{Deadline, run};
+use crate::routes::query::{Deadline, incomplete, run};
 
 /// One tail: waits for batches and writes the matching events. It holds one batch at a time; any backlog stays in the
 /// sender's ring buffer, which drops the oldest.
@@ -103,6 +103,10 @@ impl Follower {
             hints: false,
         };
         let answer = run(app, request, Deadline::within(app.options.query_timeout)).await?;
+        // A stream of rows has no place for a warning.
+        if let Some(reason) = &answer.answer.partial_reason {
+            return Err(incomplete(reason, "start at a later time, or narrow the query"));
+        }
         let passed = TailCursor::behind(answer.local_seq);
         let mut out = Vec::new();
         let count = answer.answer.rows.len();

@@ -4,7 +4,7 @@ use axum::body::Bytes;
 use vigil_index::Row;
 
 use super::cursor::TailCursor;
-use crate::compat::{loki, victoria};
+use crate::compat::loki;
 
 /// The output format of a tail.
 #[derive(Clone, Debug)]
@@ -58,7 +58,7 @@ impl Writer {
                     row.write_json(out);
                     out.extend_from_slice(b"\n\n");
                 }
-                Format::Victoria => victoria::write_row(row, out),
+                Format::Victoria => row.write_flat_line(out),
                 Format::Loki { categorize } => loki::write_frame(row, *categorize, out),
             }
         }

@@ -138,6 +138,11 @@ impl IngestBackend for Handle {
 }
 
 impl SearchBackend for Handle {
+    /// With this little memory, exports have pages of the usual size.
+    fn supervise_query(&self) -> vigil_index::Supervisor {
+        vigil_index::QueryMemory::new(256 << 20).supervise()
+    }
+
     fn query(&self, request: QueryRequest) -> Boxed<'static, Result<QueryAnswer, QueryFailure>> {
         self.0.state().requests.push(request.clone());
         if self.0.state().script.hang {

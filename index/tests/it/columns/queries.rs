@@ -13,7 +13,7 @@ use crate::world;
 const HOUR: i64 = Timestamp::DAY / 24;
 
 /// Aggregates that read every body and are computed from columns alone.
-pub(super) const OF_VALUES: [&str; 12] = [
+pub(super) const OF_VALUES: [&str; 16] = [
     "common(level):>=warn | stats count() by (common(host), common(service))",
     "common(message):request | top by (common(level))",
     "level:* | stats count() by n",
@@ -26,6 +26,10 @@ pub(super) const OF_VALUES: [&str; 12] = [
     "* | top 2 by (zone)",
     "* | uniq by (level)",
     "* | stats max(message) by zone",
+    "* | stats by (zone) min(_time), max(_time) if (took:>3)",
+    "* | math took * 2 as twice | stats sum(twice) by zone",
+    "* | extract 'of <user> ' | top by (user)",
+    "* | rename zone as z | stats count() by z",
 ];
 
 /// Queries for which the selected rows are rebuilt as records.
@@ -36,7 +40,7 @@ pub(super) const OF_RECORDS: [&str; 8] = [
     "_time_assumed:true message:answered",
     "took:lt_field(n) | fields _id, took, n",
     "request | math took * 2 as twice | where twice:>9",
-    "* | rename zone as z | stats count() by z",
+    "* | fields zo* | stats count() by zone",
     "message:user3 | stats count() by _id",
 ];
 

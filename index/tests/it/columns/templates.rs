@@ -157,3 +157,26 @@ proptest! {
         }
     }
 }
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(1_000))]
+
+    #[test]
+    fn patterns_cut_from_texts_extract_the_same_as_from_the_records(
+        parts in vec((text(), prop::sample::select(vec![" ", "=", "\"", "=\"", "`"])), 1..5),
+        start in any::<Index>(),
+        lengths in prop::array::uniform5(0usize..5),
+    ) {
+        let text: String = parts.iter().flat_map(|(text, sign)| [text.as_str(), *sign]).collect();
+        // The same template with other variables, before the text that the pattern is cut from.
+        let other = text.replace(['0', '1', '3'], "77");
+        let layouts = stored(&[format!("{other} {text}"), other, text.replace('5', "6"), text.clone()], 1);
+        let mut rest = text.chars().skip(start.index(text.chars().count()));
+        let [first, _, second, _, third] = lengths.map(|len| rest.by_ref().take(len).collect::<String>());
+        let pattern = if second.is_empty() { format!("{first}<a>{third}") } else { format!("{first}<a>{second}<b>{third}") };
+        for filter in ["*", "NOT message:*77*"] {
+            let query = super::parse(&format!("{filter} | extract '{pattern}' | stats by (a, b) count()"));
+            layouts.check(&query, super::ALL_ROWS);
+        }
+    }
+}

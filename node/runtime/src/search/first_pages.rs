@@ -47,8 +47,7 @@ impl FirstPages {
             Some(None) => match self.recall(&key) {
                 Some(first) => first,
                 None => {
-                    page.complete = false;
-                    page.partial_reason.get_or_insert_with(|| FORGOTTEN.to_owned());
+                    page.mark_partial(FORGOTTEN.to_owned());
                     return Coverage { as_of: current.as_of.min(key.requested_at.plus_millis(-LAG_MAX_MS)), ..current };
                 }
             },

@@ -83,8 +83,7 @@ impl SampleSource {
         if self.lacks_definitions.load(Ordering::Relaxed) {
             let reason =
                 "some samples are left out: the blocks with their labels are deleted, archived or yet to arrive";
-            answer.complete = false;
-            answer.partial_reason.get_or_insert_with(|| reason.to_owned());
+            answer.mark_partial(reason.to_owned());
         }
         answer
     }
