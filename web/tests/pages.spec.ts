@@ -8,6 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { overflow } from './harness/accessibility';
 import { expect, expectAccessible, screenshot, settled, test, type VigilNode } from './harness';
+import { sendSpans, waitForSpans } from './harness/spans';
 
 const PREFIX = '/tools/vigil';
 const RULE = 'title: Disk full\nid: disk-full\nlevel: high\nquery: disk\nwindow: 5m\nwhen: count > 0\n';
@@ -25,6 +26,7 @@ const ids: Record<string, string> = {
   rules: 'disk-full',
   dashboards: 'builtin:overview',
   documents: 'rules/disk-full',
+  traces: 'ab'.repeat(16),
 };
 const titles = new Map<string, string>();
 
@@ -44,9 +46,16 @@ test.beforeAll(async ({ sharedNodes }) => {
   node = await sharedNodes.start({ name: 'site-a', admin: true, config: `web:\n  public_url: ${root}\n` });
   await node.api('POST', '/v1/rules', { rules: [{ name: 'rule', text: RULE }], activate: true });
   await expect(async () => {
-    await node.ingest(['error', 'warn', 'info'].map((level) => ({ level, host: 'web-1', message: 'disk full' })));
+    await node.ingest(
+      ['error', 'warn', 'info'].map((level) => ({ level, host: 'web-1', message: 'disk full', trace_id: ids.traces })),
+    );
     ids.incidents = (await node.api<{ incidents: { id: string }[] }>('GET', '/v1/incidents')).incidents[0].id;
   }).toPass({ timeout: 60_000 });
+  await sendSpans(node, ids.traces, Date.now() - 60_000, [
+    { id: 1, service: 'web', name: 'POST /upload', duration: 90 },
+    { id: 2, parent: 1, service: 'storage', name: 'write', duration: 40, extra: { status: { code: 2 } } },
+  ]);
+  await waitForSpans(node, ids.traces, 2);
 });
 
 test.afterAll(() => proxy.close().closeAllConnections());

@@ -11,6 +11,8 @@ const ALL_EVENTS = ['logs', 'audit', 'findings'];
 /** Each needs one of `roles`, and access to all of `classes`: without a filter, or with any after a `?`. */
 const PERMISSIONS = {
   read: { roles: READERS, classes: [] },
+  readLogs: { roles: READERS, classes: ['?logs'] },
+  readTraces: { roles: READERS, classes: ['?traces'] },
   readMetrics: { roles: READERS, classes: ['?metrics'] },
   readAllMetrics: { roles: READERS, classes: ['metrics'] },
   readIncidents: { roles: READERS, classes: ['logs', 'findings'] },

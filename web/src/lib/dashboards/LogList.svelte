@@ -3,6 +3,7 @@
   import { href, type Params } from '$lib/nav';
   import { levelOf, messageOf, originOf, pairsOf } from '$lib/search/common';
   import { eventId, text, truncate, type Row } from '$lib/search/row';
+  import TraceLink from '$lib/traces/TraceLink.svelte';
   import { Severity, Time } from '$lib/ui';
 
   let { rows, search, label }: { rows: Row[]; search: Params; label: string } = $props();
@@ -23,6 +24,7 @@
         <span class="muted origin">{truncate(originOf(row), 60)}</span>
         <span class="message">{truncate(messageOf(row), LINE_LENGTH) || pairsOf(row, LINE_LENGTH)}</span>
       </a>
+      <TraceLink {row} />
     </li>
   {/each}
 </ol>
@@ -31,6 +33,10 @@
   ol {
     container-type: inline-size;
     font: var(--size-note) / 1.5 var(--mono);
+  }
+  li {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr) auto;
   }
   a {
     display: grid;

@@ -4,6 +4,8 @@
 -->
 <script lang="ts">
   import { formatNumber, formatTime } from '$lib/format';
+  import ExemplarMarks from '$lib/metrics/ExemplarMarks.svelte';
+  import type { Exemplar } from '$lib/metrics/exemplars';
   import { setParams } from '$lib/nav';
   import ChartLegend from './ChartLegend.svelte';
   import ChartTooltip from './ChartTooltip.svelte';
@@ -34,8 +36,21 @@
     threshold?: number;
     /** From when on a site's data is missing. */
     missingFrom?: number;
+    exemplars?: Exemplar[];
   }
-  let { label, chart, stacked, range, step, unit, height = 184, marked, threshold, missingFrom }: Props = $props();
+  let {
+    label,
+    chart,
+    stacked,
+    range,
+    step,
+    unit,
+    height = 184,
+    marked,
+    threshold,
+    missingFrom,
+    exemplars,
+  }: Props = $props();
 
   const TOP = 8;
   const BOTTOM = 22;
@@ -173,65 +188,68 @@
   }
 </script>
 
-<div
-  class="plot"
-  role="slider"
-  tabindex="0"
-  aria-label="{label}. Shift and the arrow keys select a period, Enter zooms in."
-  aria-valuemin={0}
-  aria-valuemax={last}
-  aria-valuenow={at}
-  aria-valuetext={readout}
-  bind:clientWidth={width}
-  {onkeydown}
-  onpointerdown={point}
-  onpointermove={point}
-  onpointerup={() => (anchor === undefined || anchor === cursor ? (anchor = undefined) : zoom())}
-  onpointerleave={hideCursor}
-  onfocus={() => (cursor ??= last)}
-  onblur={hideCursor}
->
-  {#if missingFrom !== undefined && missingFrom < to}<div class="missing" {@attach placeHatching}></div>{/if}
-  <svg width="100%" {height} aria-hidden="true">
-    {#if marked && marked.from < to && marked.to > from}<rect class="marked" {...band(marked)} />{/if}
-    {#if cursor !== undefined}<rect class="cursor" {...band(selection)} />{/if}
-    {#if cursor === undefined && crosshair.time !== undefined && crosshair.time >= from && crosshair.time <= to}
-      <path class="crosshair" d="M{x(crosshair.time)} {TOP}v{plotHeight}" />
+<div class="frame">
+  <div
+    class="plot"
+    role="slider"
+    tabindex="0"
+    aria-label="{label}. Shift and the arrow keys select a period, Enter zooms in."
+    aria-valuemin={0}
+    aria-valuemax={last}
+    aria-valuenow={at}
+    aria-valuetext={readout}
+    bind:clientWidth={width}
+    {onkeydown}
+    onpointerdown={point}
+    onpointermove={point}
+    onpointerup={() => (anchor === undefined || anchor === cursor ? (anchor = undefined) : zoom())}
+    onpointerleave={hideCursor}
+    onfocus={() => (cursor ??= last)}
+    onblur={hideCursor}
+  >
+    {#if missingFrom !== undefined && missingFrom < to}<div class="missing" {@attach placeHatching}></div>{/if}
+    <svg width="100%" {height} aria-hidden="true">
+      {#if marked && marked.from < to && marked.to > from}<rect class="marked" {...band(marked)} />{/if}
+      {#if cursor !== undefined}<rect class="cursor" {...band(selection)} />{/if}
+      {#if cursor === undefined && crosshair.time !== undefined && crosshair.time >= from && crosshair.time <= to}
+        <path class="crosshair" d="M{x(crosshair.time)} {TOP}v{plotHeight}" />
+      {/if}
+      {#each ticks as { value, label }, index (index)}
+        <path class="grid" d="M{left} {Math.round(y(value)) + 0.5}H{width}" />
+        <text x={left - 8} y={y(value) + 4} text-anchor="end">{label}</text>
+      {/each}
+      {#each timeTicks(from, to, (width - left) / LABEL_WIDTH) as { time, label } (time)}
+        {#if x(time) < width - LABEL_WIDTH / 2}<text x={x(time)} y={height - 4} text-anchor="middle">{label}</text>{/if}
+      {/each}
+      {#if threshold !== undefined}<path class="threshold" d="M{left} {y(threshold)}H{width}" />{/if}
+      {#each drawn as { values, stroke, index }, position (index)}
+        <g color={stroke.color} class:faint={isEmphasizing && index !== pointed}>
+          {#if isCounted}
+            <path class="bars" d={barPath(segments[position], frame)} />
+          {:else if stacked}
+            <path class="area" d={areaPath(values, segments[position], frame)} />
+          {:else}
+            {@const { line, dots } = linePaths(values, frame)}
+            <path class="line" class:thin={unit} d={line} stroke-dasharray={stroke.dashes} />
+            <path class="dots" d={dots} />
+          {/if}
+        </g>
+      {/each}
+      {#each readings.filter(({ index }) => !stacked && index === nearest) as reading (reading.index)}
+        <circle cx={x(times[at] + span / 2)} cy={reading.y} r="4" color={reading.stroke.color} />
+      {/each}
+    </svg>
+    {#if cursor !== undefined}
+      <ChartTooltip
+        time={times[at]}
+        entries={readings.map((reading) => ({ ...reading, isNearest: reading.index === nearest }))}
+        filled={stacked}
+        x={x(times[at] + span / 2)}
+        {width}
+      />
     {/if}
-    {#each ticks as { value, label }, index (index)}
-      <path class="grid" d="M{left} {Math.round(y(value)) + 0.5}H{width}" />
-      <text x={left - 8} y={y(value) + 4} text-anchor="end">{label}</text>
-    {/each}
-    {#each timeTicks(from, to, (width - left) / LABEL_WIDTH) as { time, label } (time)}
-      {#if x(time) < width - LABEL_WIDTH / 2}<text x={x(time)} y={height - 4} text-anchor="middle">{label}</text>{/if}
-    {/each}
-    {#if threshold !== undefined}<path class="threshold" d="M{left} {y(threshold)}H{width}" />{/if}
-    {#each drawn as { values, stroke, index }, position (index)}
-      <g color={stroke.color} class:faint={isEmphasizing && index !== pointed}>
-        {#if isCounted}
-          <path class="bars" d={barPath(segments[position], frame)} />
-        {:else if stacked}
-          <path class="area" d={areaPath(values, segments[position], frame)} />
-        {:else}
-          {@const { line, dots } = linePaths(values, frame)}
-          <path class="line" class:thin={unit} d={line} stroke-dasharray={stroke.dashes} />
-          <path class="dots" d={dots} />
-        {/if}
-      </g>
-    {/each}
-    {#each readings.filter(({ index }) => !stacked && index === nearest) as reading (reading.index)}
-      <circle cx={x(times[at] + span / 2)} cy={reading.y} r="4" color={reading.stroke.color} />
-    {/each}
-  </svg>
-  {#if cursor !== undefined}
-    <ChartTooltip
-      time={times[at]}
-      entries={readings.map((reading) => ({ ...reading, isNearest: reading.index === nearest }))}
-      filled={stacked}
-      x={x(times[at] + span / 2)}
-      {width}
-    />
-  {/if}
+  </div>
+  {#if unit && exemplars?.length}<ExemplarMarks {exemplars} {unit} {x} {y} top={TOP} bottom={TOP + plotHeight} />{/if}
 </div>
 <ChartLegend
   {label}
@@ -244,6 +262,9 @@
 />
 
 <style>
+  .frame {
+    position: relative;
+  }
   .plot {
     position: relative;
     cursor: crosshair;

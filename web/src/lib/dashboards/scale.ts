@@ -20,7 +20,7 @@ export interface Tick {
 const OVERSHOOT = 0.03;
 
 /** Multiples of a round step that span `low` to `high`, in at most about `count` steps of at least `stepMin`. */
-function roundValues(low: number, high: number, count: number, stepMin: number): number[] {
+export function roundValues(low: number, high: number, count: number, stepMin: number): number[] {
   const rough = Math.max((high - low) / (count + OVERSHOOT), stepMin);
   const power = 10 ** Math.floor(Math.log10(rough));
   const step = power * ([1, 2, 5].find((factor) => factor * power >= rough) ?? 10);

@@ -4,7 +4,7 @@ import { UNIT_NAMES, type Unit } from './units';
 
 export const PANEL_TYPES = ['line', 'column', 'bar', 'number', 'table', 'logs'] as const;
 export const METRIC_TYPES = ['line', 'column', 'bar', 'number', 'table'] as const;
-export const CLASSES = ['logs', 'audit', 'findings'] as const;
+export const CLASSES = ['logs', 'audit', 'findings', 'traces'] as const;
 /** Panels flow through a grid of this many columns, in the order of the document. */
 export const GRID_COLUMNS = 12;
 

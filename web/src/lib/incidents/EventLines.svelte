@@ -4,6 +4,7 @@
   import { href } from '$lib/nav';
   import { levelOf, messageOf, originOf, pairsOf } from '$lib/search/common';
   import { eventId, text, truncate, type Row } from '$lib/search/row';
+  import TraceLink from '$lib/traces/TraceLink.svelte';
   import { Severity } from '$lib/ui';
 
   let { rows, query = '' }: { rows: Row[]; query?: string } = $props();
@@ -25,11 +26,16 @@
         <span class="muted">{truncate(originOf(row), 40)}</span>
         <span class="message">{truncate(messageOf(row) || pairsOf(row, 200), 200)}</span>
       </a>
+      <TraceLink {row} />
     </li>
   {/each}
 </ul>
 
 <style>
+  li {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr) auto;
+  }
   li + li {
     border-top: 1px solid var(--line);
   }

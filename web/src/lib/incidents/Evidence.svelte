@@ -8,9 +8,11 @@
   import { eventPath } from '$lib/search/query';
   import type { Row } from '$lib/search/row';
   import { addCondition, equals } from '$lib/search/vql';
+  import { session } from '$lib/session.svelte';
   import { Card, Loaded } from '$lib/ui';
   import type { IncidentDetails } from './api';
   import EventLines from './EventLines.svelte';
+  import EvidenceTraces from './EvidenceTraces.svelte';
   import { eventLabels } from './labels';
 
   let { details }: { details: IncidentDetails } = $props();
@@ -72,6 +74,7 @@
     {/snippet}
   </Loaded>
 </Card>
+{#if session.can('readTraces')}<EvidenceTraces {rows} />{/if}
 
 <style>
   p {

@@ -1,6 +1,7 @@
 <!-- Draws the answer to PromQL queries as a chart, numbers or a table, with its warnings. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
+  import { resource } from '$lib/api/resource.svelte';
   import BarChart from '$lib/dashboards/BarChart.svelte';
   import BigNumber from '$lib/dashboards/BigNumber.svelte';
   import type { MetricPanel } from '$lib/dashboards/schema';
@@ -8,7 +9,10 @@
   import { formatValue, type Unit } from '$lib/dashboards/units';
   import { plural, sentence } from '$lib/format';
   import { truncate } from '$lib/search/row';
+  import { session } from '$lib/session.svelte';
   import type { Period } from './api';
+  import { fetchExemplars } from './exemplars';
+  import ExemplarTable from './ExemplarTable.svelte';
   import type { MetricAnswer } from './load';
   import { DRAWN_MAX, hasHistograms, latestValues, toChart, toSummary, toTable } from './series';
   import SeriesTable from './SeriesTable.svelte';
@@ -39,6 +43,13 @@
   const infos = $derived(brief ? [] : answer.infos.slice(0, INFOS_MAX));
   const histograms = $derived(series.filter(hasHistograms).length);
   const format = (value: number) => formatValue(value, unit);
+
+  // Exemplars follow the chart, so that they never delay it. Until then, those of the previous answer stay.
+  const wantsExemplars = $derived(grid !== undefined && type !== 'table' && session.can('readTraces'));
+  const found = resource(async (signal) => (wantsExemplars ? fetchExemplars(answer, signal) : []));
+  const exemplars = $derived(
+    found.data?.filter(({ time }) => time >= answer.range.from && time <= answer.range.to) ?? [],
+  );
 </script>
 
 <Warnings {warnings} />
@@ -78,7 +89,10 @@
           {marked}
           {threshold}
           missingFrom={missingFrom(answer.warnings)}
+          {exemplars}
         />
+        {#if exemplars.length > 0}<ExemplarTable {exemplars} {unit} />{/if}
+        {#if found.error}<p class="note">Exemplars are not shown. {sentence(found.error.message)}</p>{/if}
       {:else if histograms === 0}
         <p class="muted">Nothing to draw: every value is NaN or infinite, as after a division by zero.</p>
       {/if}

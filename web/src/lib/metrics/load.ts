@@ -24,6 +24,8 @@ export interface Grid extends Period {
 
 export interface MetricAnswer {
   queries: MetricQuery[];
+  /** The queries as they were sent, with their variables replaced. */
+  expressions: string[];
   range: Period;
   /** Absent if the queries were evaluated only at the end of the range. */
   grid?: Grid;
@@ -141,6 +143,7 @@ export async function loadMetrics(request: MetricRequest, signal: AbortSignal): 
   const replies = await Promise.all(queries.map(run));
   return {
     queries,
+    expressions: queries.map(({ query }) => expand(query, context, timing).text),
     range: { from: context.from, to: context.to },
     grid: instant ? undefined : grid,
     series: replies.flatMap(({ data }, index) => seriesOf(data, index)),

@@ -10,6 +10,7 @@
   const CLASSES = [
     { value: 'logs', label: 'Logs' },
     { value: 'metrics', label: 'Metrics' },
+    { value: 'traces', label: 'Traces' },
     { value: 'findings', label: 'Findings' },
     { value: 'audit', label: 'Audit events' },
   ];

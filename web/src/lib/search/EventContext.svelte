@@ -3,6 +3,7 @@
   import { resource } from '$lib/api/resource.svelte';
   import { formatTime } from '$lib/format';
   import { setParams } from '$lib/nav';
+  import TraceLink from '$lib/traces/TraceLink.svelte';
   import { Checkbox, Loaded, Severity } from '$lib/ui';
   import { fetchContext, runQuery } from './query';
   import { levelOf, messageOf, pairsOf } from './common';
@@ -64,6 +65,7 @@
             {#if levelOf(row)}<Severity level={truncate(levelOf(row), 20)} />{/if}
             {truncate(messageOf(row) || pairsOf(row, 200), 200)}
           </button>
+          <TraceLink {row} />
         </li>
       {/each}
     </ol>
@@ -82,6 +84,10 @@
 <style>
   ol {
     margin: var(--s2) calc(-1 * var(--gutter));
+  }
+  li {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr) auto;
   }
   li button {
     display: block;

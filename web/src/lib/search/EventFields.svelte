@@ -1,5 +1,7 @@
 <!-- All fields of an event, each with buttons that filter for its value, exclude it, or show it as a column. -->
 <script lang="ts">
+  import { traceOf } from '$lib/traces/id';
+  import TraceLink from '$lib/traces/TraceLink.svelte';
   import { Icon } from '$lib/ui';
   import LongText from './LongText.svelte';
   import { cellOf } from './common';
@@ -12,6 +14,7 @@
   let limit = $state(STEP);
   const fields = $derived(fieldsOf(event));
   const messageField = $derived(cellOf(event, 'message').name);
+  const traceField = $derived(traceOf(event)?.field);
 </script>
 
 <h3 class="sr-only">Fields</h3>
@@ -23,6 +26,7 @@
         {#if name === messageField}
           <!-- The whole message is at the top of the panel. -->
           <span class="message">{truncate(text(value), 100)}</span>
+        {:else if name === traceField}<TraceLink row={event}>{text(value)}</TraceLink>
         {:else}<LongText value={value === null ? 'null' : text(value)} lines={2} length={160} />{/if}
         <span class="buttons">
           {#if text(value).length <= FILTER_LENGTH_MAX}

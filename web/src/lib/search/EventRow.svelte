@@ -1,6 +1,8 @@
 <!-- One event in the list: time, level, the chosen columns and the first line of the message. -->
 <script lang="ts">
   import { formatTime, plural } from '$lib/format';
+  import { traceOf } from '$lib/traces/id';
+  import TraceLink from '$lib/traces/TraceLink.svelte';
   import { Severity } from '$lib/ui';
   import Marked from './Marked.svelte';
   import { cellOf, levelOf, messageOf, pairsOf } from './common';
@@ -26,8 +28,10 @@
   const time = $derived(text(row._time));
   const message = $derived(messageOf(row).trim());
   const moreLines = $derived(message.split('\n').length - 1);
+  const traceField = $derived(traceOf(row)?.field);
 
   function onclick(event: MouseEvent) {
+    if (event.target instanceof Element && event.target.closest('a')) return;
     // Dragging over a row selects its text and opens nothing.
     if (event.detail === 0 || getSelection()?.isCollapsed !== false) onopen();
   }
@@ -45,7 +49,8 @@
   {#each columns as { name, width } (name)}
     {@const cell = cellOf(row, name)}
     <div role="cell" class="column" title={cell.name} style:--width={width}>
-      {truncate(cell.text, 200)}
+      {#if traceField && cell.name === traceField}<TraceLink {row} {tabbable}>{cell.text}</TraceLink>
+      {:else}{truncate(cell.text, 200)}{/if}
     </div>
   {/each}
   <div role="cell" class="message">
@@ -54,6 +59,7 @@
       {#if lines || !message}<span class:muted={message}>{pairsOf(row, LENGTH)}</span>{/if}
     </span>
     {#if moreLines}<span class="badge">+{plural(moreLines, 'line')}</span>{/if}
+    <TraceLink {row} {tabbable} />
   </div>
 </div>
 

@@ -1,6 +1,8 @@
 <!-- Rows of any shape as a table, such as the result of `stats`. -->
 <script lang="ts">
   import { plural } from '$lib/format';
+  import { traceOf } from '$lib/traces/id';
+  import TraceLink from '$lib/traces/TraceLink.svelte';
   import { columnsOf, get, text, truncate, type Row } from './row';
 
   let { rows, label = 'Results' }: { rows: Row[]; label?: string } = $props();
@@ -29,10 +31,12 @@
     </thead>
     <tbody>
       {#each rows as row, at (at)}
+        {@const traceField = traceOf(row)?.field}
         <tr>
           {#each columns as { name, numeric } (name)}
             {@const value = truncate(text(get(row, name)), CELL_LENGTH_MAX)}
-            <td class:num={numeric} class:long={value.length > 40} class:muted={!value}>{value || '(empty)'}</td>
+            {#if name === traceField}<td class="trace"><TraceLink {row}>{value}</TraceLink></td>{:else}
+              <td class:num={numeric} class:long={value.length > 40} class:muted={!value}>{value || '(empty)'}</td>{/if}
           {/each}
         </tr>
       {/each}
@@ -74,6 +78,9 @@
   }
   th:not(.num) {
     text-align: start;
+  }
+  .trace {
+    padding-block: 3px;
   }
   .long {
     min-width: 40ch;

@@ -1,6 +1,6 @@
 // The common fields of a row. Their definition is generated from the engine's, so lists show what filters find.
 import definition from './common-fields.json';
-import { get, text, truncate, fieldsOf, type Row } from './row';
+import { eventId, get, text, truncate, fieldsOf, type Row } from './row';
 
 export type CommonField = keyof typeof definition.fields;
 
@@ -52,8 +52,10 @@ export function pairsOf(row: Row, length: number): string {
   return line;
 }
 
-/** Host and service, if these rows have them. */
+/** Host and service, if these rows have them. Spans have no message, so they also get what describes them. */
 export function defaultColumns(rows: Row[]): string[] {
   const sample = rows.slice(0, 200);
-  return ['host', 'service'].filter((column) => sample.some((row) => cellOf(row, column).text));
+  const areSpans = sample.every((row) => eventId(row)?.split('.').at(-2) === 'traces');
+  const columns = areSpans ? ['service', 'name', 'duration_ns', 'status'] : ['host', 'service'];
+  return columns.filter((column) => sample.some((row) => cellOf(row, column).text));
 }

@@ -3,7 +3,7 @@ import { href, routePath, type Params } from '$lib/nav';
 import { resolveRange, type TimeRange } from '$lib/time-range';
 import { copyText, toast } from '$lib/ui';
 
-export const CLASSES = ['logs', 'audit', 'findings'];
+export const CLASSES = ['logs', 'audit', 'findings', 'traces'];
 export type PanelTab = 'fields' | 'context' | 'json';
 
 export function readUrl({ searchParams }: URL) {

@@ -3,6 +3,7 @@
   import { navigate } from '$lib/nav';
   import { session } from '$lib/session.svelte';
   import { shortcutGroups } from '$lib/shortcuts.svelte';
+  import { pastedTraceId } from '$lib/traces/id';
   import { tick } from 'svelte';
   import Keys from './Keys.svelte';
   import { overlays } from './overlays.svelte';
@@ -34,6 +35,8 @@
     const q = text.trim();
     const words = q.toLowerCase().split(/\s+/);
     const found = commands.filter(({ label }) => words.every((word) => label.toLowerCase().includes(word)));
+    const traceId = session.can('readTraces') && pastedTraceId(q);
+    if (traceId) found.push({ label: 'Open this trace', run: () => navigate(`/traces/${traceId}`) });
     return q ? [...found, { label: `Search events for “${q}”`, run: () => navigate('/search', { q }) }] : found;
   });
 

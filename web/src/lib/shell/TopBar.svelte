@@ -50,10 +50,15 @@
   </div>
   {#if current && current.pages.length > 1}
     {@const here = currentPage(current, path)}
+    {@const shared = Object.fromEntries((current.shared ?? []).map((name) => [name, page.url.searchParams.get(name)]))}
     <div class="section">
       <Tabs
         label="{current.label} pages"
-        tabs={current.pages.map((item) => ({ label: item.label, href: href(item.path), current: item === here }))}
+        tabs={current.pages.map((item) => ({
+          label: item.label,
+          href: href(item.path, shared),
+          current: item === here,
+        }))}
       />
     </div>
   {/if}

@@ -12,6 +12,8 @@ export interface Destination {
 export interface Section {
   label: string;
   pages: Destination[];
+  /** The URL parameters that carry over from one of its tabs to another. */
+  shared?: string[];
 }
 
 const SECTIONS: Section[] = [
@@ -22,6 +24,14 @@ const SECTIONS: Section[] = [
       { label: 'Explore', path: '/explore', needs: 'readMetrics', key: 'm' },
       { label: 'Cardinality', path: '/explore/cardinality', needs: 'readMetrics' },
       { label: 'Targets', path: '/explore/targets', needs: 'operate' },
+    ],
+  },
+  {
+    label: 'Traces',
+    shared: ['from', 'to', 'service'],
+    pages: [
+      { label: 'Traces', path: '/traces', needs: 'readTraces', key: 't' },
+      { label: 'Services', path: '/traces/services', needs: 'readTraces' },
     ],
   },
   {
@@ -77,9 +87,10 @@ const SECTIONS: Section[] = [
 
 /** The sections and pages that the user may open. */
 export function allowedSections(): Section[] {
-  return SECTIONS.map(({ label, pages }) => ({ label, pages: pages.filter(({ needs }) => session.can(needs)) })).filter(
-    ({ pages }) => pages.length > 0,
-  );
+  return SECTIONS.map((section) => ({
+    ...section,
+    pages: section.pages.filter(({ needs }) => session.can(needs)),
+  })).filter(({ pages }) => pages.length > 0);
 }
 
 /** The page of a section that `path` is, or is below. */

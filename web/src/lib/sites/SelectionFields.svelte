@@ -16,6 +16,7 @@
     { value: 'audit', label: 'Audit' },
     { value: 'findings', label: 'Findings' },
     { value: 'metrics', label: 'Metrics' },
+    { value: 'traces', label: 'Traces' },
   ];
 </script>
 

@@ -15,10 +15,12 @@ export const icons = {
   edit: 'm3 13 .7-3 7-7L13 5.3l-7 7zM9.5 4.5l2 2',
   error: `${circle}M6 6l4 4M10 6l-4 4`,
   filter: 'M2.5 3.5h11L9.5 8.5V13l-3-1.5v-3z',
+  fit: 'M2 4v8M14 4v8M4.5 8h7M6.5 6l-2 2 2 2M9.5 6l2 2-2 2',
   info: `${circle}M8 7.5v3M8 5.3v.1`,
   key: 'M2.5 10.5a3 3 0 1 0 6 0a3 3 0 1 0-6 0M7.7 8.3 13 3M11 5l2 2',
   keyboard: 'M1.5 4h13v8h-13zM4.5 6.7h.1M8 6.7h.1M11.4 6.7h.1M5.5 9.5h5',
   left: 'm10 4-4 4 4 4',
+  lines: 'M4 5h8M4 8h8M4 11h5',
   link: 'm6.5 9.5 3-3M7 4.5l1-1a3.2 3.2 0 0 1 4.5 4.5l-1 1M9 11.5l-1 1A3.2 3.2 0 0 1 3.5 8l1-1',
   menu: 'M2.5 4h11M2.5 8h11M2.5 12h11',
   minus: 'M3.5 8h9',
@@ -37,6 +39,7 @@ export const icons = {
   upload: 'M8 10.5v-8M5 5.5l3-3 3 3M3 13.5h10',
   user: 'M5.5 5a2.5 2.5 0 1 0 5 0a2.5 2.5 0 1 0-5 0M3 13.5c.5-4.7 9.5-4.7 10 0',
   warning: 'M8 2.5 14 13H2zM8 6.5v3M8 11.3v.1',
+  'zoom-in': `${lens}M5 7h4M7 5v4`,
   'zoom-out': `${lens}M5 7h4`,
 };
 

@@ -1,0 +1,17 @@
+<!-- What an answer about spans lacks: sites that this one has not heard from, and the node's other warnings. -->
+<script lang="ts">
+  import { formatTime } from '$lib/format';
+  import Warnings from '$lib/metrics/Warnings.svelte';
+  import { missingSince, type MissingSite } from '$lib/search/query';
+
+  let { answer }: { answer: { missing: MissingSite[]; warnings: string[] } } = $props();
+
+  function describe(site: MissingSite): string {
+    if (site.kind === 'archived') return 'Spans in the archive are not included.';
+    if (site.kind === 'deleted') return 'Spans that have expired on this site are not included.';
+    const since = missingSince(site);
+    return `Spans from ${site.node} may be missing${since ? ` since ${formatTime(since)} UTC` : ''} (${site.reason})`;
+  }
+</script>
+
+<Warnings warnings={[...answer.missing.map(describe), ...answer.warnings]} />

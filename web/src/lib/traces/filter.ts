@@ -1,0 +1,59 @@
+// The search form as URL parameters, and the TraceQL that it stands for.
+import { href, type Params } from '$lib/nav';
+
+/** The keys are also the names of the URL parameters. */
+export interface TraceFilter {
+  service: string;
+  operation: string;
+  status: string;
+  min: string;
+  max: string;
+}
+
+export const NO_FILTER: TraceFilter = { service: '', operation: '', status: '', min: '', max: '' };
+export const SERVICE = 'resource.service.name';
+export const STATUSES = ['error', 'ok', 'unset'];
+
+export function readFilter(params: URLSearchParams): TraceFilter {
+  const get = (name: string) => params.get(name) ?? '';
+  const status = STATUSES.find((each) => each === get('status')) ?? '';
+  return { service: get('service'), operation: get('operation'), status, min: get('min'), max: get('max') };
+}
+
+/** A TraceQL duration. It also reads what the pages print, such as `1.5 min`. A bare number is in milliseconds. */
+export function durationLiteral(input: string): string | undefined {
+  const found = /^(\d+(?:\.\d+)?)\s*(ns|us|µs|ms|s|m|min|h)?$/.exec(input.trim());
+  if (!found) return undefined;
+  const [, count, unit = 'ms'] = found;
+  return count + unit.replace('µ', 'u').replace('min', 'm');
+}
+
+export function durationError(input: string): string | undefined {
+  return input && !durationLiteral(input) ? 'Enter a duration such as 250ms or 1.5s.' : undefined;
+}
+
+/** All conditions apply to the same span. An invalid duration is passed on, so that it fails and is not ignored. */
+export function toTraceql({ service, operation, status, min, max }: Partial<TraceFilter>): string {
+  // Nearly every trace has some short span, so a duration alone is that of the trace.
+  const duration = service || operation ? 'duration' : 'trace:duration';
+  const conditions = [
+    service && `${SERVICE} = ${JSON.stringify(service)}`,
+    operation && `name = ${JSON.stringify(operation)}`,
+    status && `status = ${status}`,
+    min && `${duration} >= ${durationLiteral(min) ?? min}`,
+    max && `${duration} <= ${durationLiteral(max) ?? max}`,
+  ].filter(Boolean);
+  return conditions.length > 0 ? `{ ${conditions.join(' && ')} }` : '{}';
+}
+
+export function attributeName(scope: string, name: string): string {
+  return `${scope}.${/^[a-z_][\w.]*$/i.test(name) ? name : JSON.stringify(name)}`;
+}
+
+const NEAR_MS = 30 * 60_000;
+
+/** A link to a search in the hour around a time. */
+export function searchNear(time: string, params: Params): string {
+  const at = (offset: number) => new Date(Date.parse(time) + offset).toJSON();
+  return href('/traces', { ...params, from: at(-NEAR_MS), to: at(NEAR_MS) });
+}

@@ -1,0 +1,119 @@
+// The state of a waterfall. The open span and the zoom are in the URL.
+import { page } from '$app/state';
+import { setParams } from '$lib/nav';
+import type { Trace } from './api';
+import { confine, readZoom, stretch, type Interval } from './axis';
+import { serviceColor } from './format';
+import { groupBy } from './group';
+import {
+  allCollapsed,
+  buildTree,
+  searchText,
+  visibleNodes,
+  withAncestorsExpanded,
+  withToggled,
+  type SpanNode,
+} from './tree';
+
+const NONE: ReadonlySet<string> = new Set();
+
+const param = (name: string) => page.url.searchParams.get(name) ?? '';
+
+export class WaterfallState {
+  readonly #trace: () => Trace;
+
+  constructor(trace: () => Trace) {
+    this.#trace = trace;
+  }
+
+  get trace(): Trace {
+    return this.#trace();
+  }
+
+  readonly nodes = $derived(buildTree(this.trace.spans));
+  /** In the order of their first span. */
+  readonly services = $derived([...groupBy(this.nodes, ({ span }) => span.service).keys()]);
+  readonly deepest = $derived(this.nodes.reduce((depth, { span }) => Math.max(depth, span.depth), 0));
+  readonly rootCount = $derived(this.nodes.filter(({ parent }) => !parent).length);
+
+  collapsed = $state.raw(NONE);
+  readonly rows = $derived(visibleNodes(this.nodes, this.collapsed));
+
+  readonly openKey = $derived(param('span'));
+  /** The span whose details are shown. */
+  readonly open = $derived(this.nodes.find(({ key }) => key === this.openKey));
+
+  /** A new object for every move, so that the list scrolls back even to the same span. */
+  cursor = $state.raw({ key: '' });
+  /** The row that the keyboard acts on: the span at the cursor, or the collapsed one that hides it. */
+  readonly active = $derived.by(() => {
+    const wanted = this.cursor.key;
+    const index = this.nodes.findIndex(({ key }) => key === wanted);
+    return this.rows.findLast((row) => row.index <= index) ?? this.rows[0];
+  });
+
+  find = $state('');
+  readonly #words = $derived(this.find.toLowerCase().split(/\s+/).filter(Boolean));
+  readonly #texts = $derived(this.trace.spans.map(searchText));
+  readonly matches = $derived.by(() => {
+    const words = this.#words;
+    if (words.length === 0) return [];
+    const texts = this.#texts;
+    return this.nodes.filter(({ index }) => words.every((word) => texts[index].includes(word)));
+  });
+
+  readonly #zoomText = $derived(param('zoom'));
+  readonly zoom = $derived(readZoom(this.#zoomText, this.trace.duration_ns));
+  readonly isZoomed = $derived(this.zoom.end - this.zoom.start < this.trace.duration_ns);
+
+  colorOf = (service: string) => serviceColor(this.services.indexOf(service));
+
+  moveTo(node: SpanNode | undefined) {
+    if (!node) return;
+    this.collapsed = withAncestorsExpanded(this.collapsed, node);
+    this.cursor = { key: node.key };
+  }
+
+  search(text: string) {
+    this.find = text;
+    this.moveTo(this.matches.at(0));
+  }
+
+  showDetails(node: SpanNode | undefined) {
+    this.moveTo(node);
+    void setParams({ span: node?.key }, { replace: true });
+  }
+
+  toggleDetails(node: SpanNode) {
+    this.moveTo(node);
+    this.showDetails(node === this.open ? undefined : node);
+  }
+
+  toggleChildren(node: SpanNode) {
+    this.collapsed = withToggled(this.collapsed, node);
+    this.moveTo(node);
+  }
+
+  toggleAll() {
+    this.collapsed = this.collapsed.size > 0 ? NONE : allCollapsed(this.nodes);
+    this.moveTo(this.active);
+  }
+
+  /** Without an interval, shows the whole trace. */
+  zoomTo(interval?: Interval) {
+    const total = this.trace.duration_ns;
+    const { start, end } = confine(interval ?? { start: 0, end: total }, total);
+    void setParams({ zoom: end - start < total ? `${start}-${end}` : null }, { replace: true });
+  }
+
+  zoomToSpan(node: SpanNode) {
+    this.zoomTo(stretch(node, -0.02, 0.02));
+  }
+
+  /** Halves the interval around the active span, so that it stays in sight. */
+  zoomIn() {
+    const { start, end } = this.zoom;
+    const focus = Math.max(start, Math.min(end, (this.active.start + this.active.end) / 2));
+    this.zoomTo({ start: (start + focus) / 2, end: (end + focus) / 2 });
+  }
+}

@@ -1,0 +1,22 @@
+// Unit tests of the TraceQL that the form writes, and of completion.
+import { expect, test } from 'vitest';
+import { durationLiteral, toTraceql } from './filter';
+import { positionAt } from './language';
+
+test('names stay text', () => {
+  expect(toTraceql({ operation: '" } || { \\' })).toBe(String.raw`{ name = "\" } || { \\" }`);
+});
+
+test('a duration is that of the span if one is named, and else of the trace', () => {
+  expect(toTraceql({ service: 'a', min: '5' })).toBe('{ resource.service.name = "a" && duration >= 5ms }');
+  expect(toTraceql({ max: '1s' })).toBe('{ trace:duration <= 1s }');
+  expect(['1.5 min', '20 µs', 'soon'].map(durationLiteral)).toEqual(['1.5m', '20us', undefined]);
+});
+
+test('completion knows what is being typed', () => {
+  const at = (marked: string) => positionAt(marked.replace('‸', ''), marked.indexOf('‸'));
+  expect(at('{ res‸ }')).toEqual({ kind: 'attribute', prefix: 'res', start: 2, end: 5 });
+  expect(at('{ name = "GE‸T" }')).toEqual({ kind: 'value', attribute: 'name', prefix: 'GE', start: 9, end: 14 });
+  expect(at('{ name = "GET"‸')).toBeUndefined();
+  expect(at('{} && ‸')).toBeUndefined();
+});

@@ -1,0 +1,115 @@
+<!-- Trace search. Its state is the URL: controls change the URL, and a change of the URL runs the search. -->
+<script lang="ts">
+  import { page } from '$app/state';
+  import { resource } from '$lib/api/resource.svelte';
+  import Toolbar from '$lib/dashboards/Toolbar.svelte';
+  import { createView, delayRefresh } from '$lib/dashboards/view.svelte';
+  import { formatNumber, plural } from '$lib/format';
+  import Warnings from '$lib/metrics/Warnings.svelte';
+  import { href, setParams } from '$lib/nav';
+  import { searchTraces, type FoundTrace } from '$lib/traces/api';
+  import { readFilter, toTraceql } from '$lib/traces/filter';
+  import { traceHref } from '$lib/traces/id';
+  import NoTraces from '$lib/traces/NoTraces.svelte';
+  import Scatter from '$lib/traces/Scatter.svelte';
+  import SearchForm from '$lib/traces/SearchForm.svelte';
+  import TraceTable from '$lib/traces/TraceTable.svelte';
+  import { Card, Empty, ErrorMessage, Page } from '$lib/ui';
+
+  const LIMITS = [100, 500, 2000];
+  const ORDERS: { value: string; label: string; rank: (trace: FoundTrace) => number }[] = [
+    { value: '', label: 'Newest first', rank: ({ start }) => Date.parse(start) },
+    { value: 'duration', label: 'Slowest first', rank: ({ duration_ns }) => duration_ns },
+    { value: 'errors', label: 'Most errors first', rank: ({ error_count }) => error_count },
+    { value: 'spans', label: 'Most spans first', rank: ({ span_count }) => span_count },
+  ];
+
+  const params = $derived(page.url.searchParams);
+  // As text, so that another order or time range does not discard what is being typed.
+  const filterJson = $derived(JSON.stringify(readFilter(params)));
+  const filter = $derived(JSON.parse(filterJson));
+  const written = $derived(params.get('q')?.trim() ?? '');
+  const query = $derived(written || toTraceql(filter));
+  const limit = $derived(LIMITS.find((each) => each === Number(params.get('limit'))) ?? LIMITS[0]);
+  const order = $derived(ORDERS.find(({ value }) => value === params.get('sort')) ?? ORDERS[0]);
+
+  const view = createView(
+    () => ({ from: '-1h', variables: [] }),
+    () => query,
+  );
+  const result = resource(
+    async (signal) => view.context && delayRefresh(searchTraces(query, view.context, limit, signal)),
+  );
+  const traces = $derived(result.data?.traces.toSorted((a, b) => order.rank(b) - order.rank(a)) ?? []);
+
+  /** Opens a trace at a matching span, unless all of them match. */
+  function linkTo({ trace_id, spans, matched, span_count }: FoundTrace): string {
+    return traceHref({ traceId: trace_id, spanId: matched < span_count ? spans.at(0)?.span_id : undefined });
+  }
+</script>
+
+<Page title="Traces">
+  {#snippet actions()}<Toolbar {view} panels={[]} />{/snippet}
+  {#if view.context}<SearchForm {filter} query={written} context={view.context} onrepeat={view.refresh} />{/if}
+  <ErrorMessage error={result.error} retry={result.error?.status === 400 ? undefined : result.reload} />
+  {#if result.data}
+    <Warnings warnings={result.data.warnings} />
+    <Card flush>
+      {#if traces.length > 0}
+        <div class="row bar">
+          <p role="status" aria-busy={result.loading}>
+            <strong>{result.data.more ? 'The newest ' : ''}{plural(traces.length, 'trace')}</strong>
+            <span class="note">
+              {#if result.loading}Updating…{:else if result.data.more}Older ones may match too.{/if}
+            </span>
+          </p>
+          <select
+            class="input"
+            aria-label="Order"
+            value={order.value}
+            onchange={(event) => setParams({ sort: event.currentTarget.value })}
+          >
+            {#each ORDERS as { value, label } (value)}<option {value}>{label}</option>{/each}
+          </select>
+          <select
+            class="input"
+            aria-label="Limit"
+            value={limit}
+            onchange={(event) => setParams({ limit: event.currentTarget.value })}
+          >
+            {#each LIMITS as value (value)}<option {value}>Up to {formatNumber(value)}</option>{/each}
+          </select>
+        </div>
+        <Scatter {traces} {linkTo} />
+        <TraceTable {traces} {linkTo} />
+      {:else if /^\{\s*\}$/.test(query)}
+        <NoTraces />
+      {:else}
+        <Empty title="No traces match">
+          Nothing in this time range matches <code>{query}</code>. Names must be exact, and the conditions within braces
+          must hold for the same span.
+          <a class="button" href={href('/traces', view.range)}>Show all traces</a>
+        </Empty>
+      {/if}
+    </Card>
+  {:else if result.loading}
+    <p class="muted" aria-busy="true">Loading…</p>
+  {/if}
+</Page>
+
+<style>
+  .bar {
+    padding-inline: var(--s4);
+    border-bottom: 1px solid var(--line);
+  }
+  .bar p {
+    margin-inline-end: auto;
+    padding-block: var(--s2);
+  }
+  .note {
+    margin-inline-start: var(--s2);
+  }
+  select {
+    width: auto;
+  }
+</style>
