@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use vigil_model::limits::PACK_RECORDS_MAX;
-use vigil_model::{Record, Records};
+use vigil_model::{RawField, Record, Records, bytes};
 
 use crate::blocks::Writer;
 use crate::intern::Interner;
@@ -56,6 +56,8 @@ struct OpenColumn<'a> {
     name: &'a [u8],
     kind: Kind,
     values: Vec<&'a [u8]>,
+    /// The last field and its value. A field that repeats it gets the very same slice as its value.
+    last: (RawField<'a>, &'a [u8]),
     /// The column that last followed this one. It usually does again, which saves a lookup.
     next: usize,
 }
@@ -65,11 +67,19 @@ impl<'a> Table<'a> {
         std::mem::swap(&mut self.shape, &mut self.previous_shape);
         self.shape.clear();
         let mut fields = record.raw_fields();
-        for field in fields.by_ref() {
-            let (kind, value) = Kind::split(field.tagged())?;
-            let column = self.column(field.name(), kind);
-            self.columns[column].values.push(value);
-            self.shape.push(column);
+        let mut expected = self.previous_shape.first().copied().unwrap_or(0);
+        loop {
+            let is_repeated = self.columns.get(expected).is_some_and(|column| fields.skip_repeated(&column.last.0));
+            let number = if is_repeated {
+                expected
+            } else {
+                let Some(field) = fields.next() else { break };
+                self.read_field(field, expected)?
+            };
+            let column = &mut self.columns[number];
+            column.values.push(column.last.1);
+            expected = column.next;
+            self.shape.push(number);
         }
         self.prefix.clear();
         Record::put_prefix(&mut self.prefix, record.time(), record.time_assumed(), self.shape.len());
@@ -83,23 +93,24 @@ impl<'a> Table<'a> {
         Some(())
     }
 
-    /// Returns the number of the column for the record's next field.
+    /// Makes the record's next field the last one of its column, and returns the number of that.
     #[inline]
-    fn column(&mut self, name: &'a [u8], kind: Kind) -> usize {
-        let before = self.shape.last().copied();
-        let guess =
-            before.map_or(self.previous_shape.first().copied().unwrap_or(0), |before| self.columns[before].next);
-        if self.columns.get(guess).is_some_and(|column| column.kind == kind && column.name == name) {
-            return guess;
+    fn read_field(&mut self, field: RawField<'a>, expected: usize) -> Option<usize> {
+        let name = field.name();
+        let (kind, value) = Kind::split(field.tagged())?;
+        let last = (field, value);
+        let mut number = expected;
+        if !self.columns.get(expected).is_some_and(|column| column.kind == kind && bytes::equal(column.name, name)) {
+            number = *self.column_numbers.entry((name, kind)).or_insert_with(|| {
+                self.columns.push(OpenColumn { name, kind, values: Vec::new(), last, next: 0 });
+                self.columns.len() - 1
+            });
+            if let Some(before) = self.shape.last() {
+                self.columns[*before].next = number;
+            }
         }
-        let number = *self.column_numbers.entry((name, kind)).or_insert_with(|| {
-            self.columns.push(OpenColumn { name, kind, values: Vec::new(), next: 0 });
-            self.columns.len() - 1
-        });
-        if let Some(before) = before {
-            self.columns[before].next = number;
-        }
-        number
+        self.columns[number].last = last;
+        Some(number)
     }
 
     /// Returns the number of the current shape, or `None` if its names are not sorted and unique.
@@ -170,8 +181,8 @@ fn dictionary(values: &[&[u8]]) -> Option<(Interner, Vec<i64>)> {
     let head_start = (values.len() / 8).max(64);
     let mut interner = Interner::new(values.len());
     let mut codes = Vec::with_capacity(values.len());
-    for value in values {
-        codes.push(i64::from(interner.intern(value)));
+    for run in values.chunk_by(|a, b| std::ptr::eq(*a, *b)) {
+        codes.extend(std::iter::repeat_n(i64::from(interner.intern(run[0])), run.len()));
         if interner.strings.len() > head_start + codes.len() / 2 {
             return None;
         }

@@ -3,6 +3,7 @@
 use std::hash::Hasher;
 
 use rustc_hash::FxHasher;
+use vigil_model::bytes;
 
 use crate::strings::Strings;
 
@@ -33,7 +34,7 @@ impl Interner {
         for probe in 0..PROBES_MAX {
             let slot = &mut self.slots[hash.wrapping_add(probe) & mask];
             match slot.checked_sub(1) {
-                Some(known) if self.strings.get(known as usize) == string => return known,
+                Some(known) if bytes::equal(self.strings.get(known as usize), string) => return known,
                 Some(_) => {}
                 None => {
                     *slot = next + 1;

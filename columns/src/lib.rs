@@ -29,6 +29,7 @@ mod intern;
 mod list;
 mod numbers;
 mod read;
+mod split;
 mod strings;
 mod summary;
 mod templates;
@@ -43,7 +44,8 @@ pub use hex::HexTexts;
 pub use list::List;
 pub use read::Columns;
 pub use strings::Texts;
-pub use templates::{ExcerptBuilder, Landmark, Templates, TextBuilder, Variables, is_word_byte};
+pub use templates::{ExcerptBuilder, Landmark, Templates, TextBuilder, Variables};
+pub use vigil_model::bytes::is_word_byte;
 
 /// An error in reading columns. The body must be fetched again from a peer or a backup.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -74,6 +76,7 @@ fn read_count(reader: &mut vigil_model::Reader<'_>) -> Option<usize> {
     u32::try_from(reader.varint()?).ok().map(|count| count as usize)
 }
 
+#[inline]
 fn put_count(out: &mut Vec<u8>, count: usize) {
     vigil_model::put_varint(out, count as u64);
 }

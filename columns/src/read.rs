@@ -226,6 +226,8 @@ struct Cursor<'a> {
     codes: &'a [u16],
     /// Index of the first row that has not been passed.
     next: usize,
+    /// The code of the last field, and where that was written. Most fields repeat it.
+    last: Option<(usize, std::ops::Range<usize>)>,
     values: Values<'a>,
 }
 
@@ -247,7 +249,7 @@ impl<'a> Cursor<'a> {
                 None => Values::List(column.list()?),
             },
         };
-        Ok(Cursor { name: column.name(), rows: column.rows()?, codes: column.codes()?, next: 0, values })
+        Ok(Cursor { name: column.name(), rows: column.rows()?, codes: column.codes()?, next: 0, last: None, values })
     }
 
     #[inline]
@@ -257,6 +259,18 @@ impl<'a> Cursor<'a> {
         }
         let code = usize::from(self.codes[self.next]);
         self.next += 1;
+        let start = out.len();
+        match &self.last {
+            Some((last, written)) if *last == code => out.extend_from_within(written.clone()),
+            _ => {
+                self.put_entry(code, out);
+                self.last = Some((code, start..out.len()));
+            }
+        }
+        Ok(())
+    }
+
+    fn put_entry(&mut self, code: usize, out: &mut Vec<u8>) {
         put_count(out, self.name.len());
         out.extend_from_slice(self.name.as_bytes());
         match &mut self.values {
@@ -274,6 +288,5 @@ impl<'a> Cursor<'a> {
                 out.extend_from_slice(text);
             }
         }
-        Ok(())
     }
 }

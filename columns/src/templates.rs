@@ -20,32 +20,15 @@ use std::cell::OnceCell;
 use crate::blocks::{Blocks, Content, Parser, Part, Writer};
 use crate::intern::Interner;
 use crate::numbers::{self, Numbers};
+use crate::split::Splitter;
 use crate::strings::{self, StoredStrings, Strings, Texts};
-use crate::variables::{
-    Layout, ONES, SEPARATOR, SHARED, Stretch, append, put_by_placeholder, skip_variables, variable_len,
-};
+use crate::variables::{Layout, ONES, SHARED, Stretch, append, put_by_placeholder, skip_variables, variable_len};
 use crate::{ColumnError, Result, cached, put_count};
 pub use excerpts::{ExcerptBuilder, Landmark};
 
 /// Shorter texts, or fewer bytes in all, are as small and as quick to search without templates.
 const AVERAGE_BYTES_MIN: usize = 24;
 const TOTAL_BYTES_MIN: usize = 4 * 1024;
-
-/// Whether a variable can contain this byte.
-#[inline]
-pub const fn is_word_byte(byte: u8) -> bool {
-    byte.is_ascii_alphanumeric() || byte == b'_'
-}
-
-const WORD_BYTES: [bool; 256] = {
-    let mut table = [false; 256];
-    let mut byte = 0;
-    while byte < 256 {
-        table[byte] = is_word_byte(byte as u8);
-        byte += 1;
-    }
-    table
-};
 
 /// Whether this encoding is worthwhile for `texts`.
 pub(crate) fn suits(texts: &[&[u8]]) -> bool {
@@ -55,12 +38,10 @@ pub(crate) fn suits(texts: &[&[u8]]) -> bool {
 /// Writes `texts`. The reader must know their count.
 pub(crate) fn put(writer: &mut Writer, texts: &[&[u8]], layout: Layout) {
     let mut interner = Interner::new(texts.len());
-    let mut variables: [Strings; 2] = Default::default();
-    let mut template = Vec::new();
+    let mut splitter = Splitter::default();
     let mut codes = Vec::with_capacity(texts.len());
     for text in texts {
-        split(text, &mut template, &mut variables);
-        codes.push(interner.intern(&template));
+        codes.push(interner.intern(splitter.split(text)));
     }
     let templates = sort_templates(&interner.strings, &mut codes);
     put_count(&mut writer.directory, templates.len());
@@ -70,7 +51,7 @@ pub(crate) fn put(writer: &mut Writer, texts: &[&[u8]], layout: Layout) {
         put_lengths(writer, texts, &codes, templates.len());
     }
     let order = by_template(&codes, templates.len());
-    for (of_texts, placeholder) in variables.iter().zip(b"01") {
+    for (of_texts, placeholder) in splitter.variables.iter().zip(b"01") {
         let mut ordered = Vec::with_capacity(of_texts.bytes.len());
         if layout == Layout::ByText {
             order.iter().for_each(|n| ordered.extend_from_slice(of_texts.get(*n as usize)));
@@ -83,27 +64,6 @@ pub(crate) fn put(writer: &mut Writer, texts: &[&[u8]], layout: Layout) {
         }
         writer.put_part(Content::Text, &ordered);
     }
-}
-
-/// Replaces `template` with that of `text`, and adds one string with the text's variables to each list.
-fn split(text: &[u8], template: &mut Vec<u8>, variables: &mut [Strings; 2]) {
-    let is_word = |byte: &&u8| WORD_BYTES[usize::from(**byte)];
-    template.clear();
-    let mut rest = text;
-    while let Some(digit) = first_digit(rest) {
-        let start = digit - rest[..digit].iter().rev().take_while(is_word).count();
-        let digits_end = digit + rest[digit..].iter().take_while(|byte| byte.is_ascii_digit()).count();
-        let end = digits_end + rest[digits_end..].iter().take_while(is_word).count();
-        let list = u8::from(start < digit || digits_end < end);
-        append(template, rest, start);
-        template.push(b'0' + list);
-        let out = &mut variables[usize::from(list)].bytes;
-        append(out, &rest[start..], end - start);
-        out.push(SEPARATOR);
-        rest = &rest[end..];
-    }
-    template.extend_from_slice(rest);
-    variables.iter_mut().for_each(Strings::end_string);
 }
 
 /// Returns the position of the first ASCII digit, testing eight bytes at a time.
@@ -422,15 +382,7 @@ impl Placeholders {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn words_with_digits_are_variables() {
-        let mut template = Vec::new();
-        let mut variables = <[Strings; 2]>::default();
-        split("größe2 took 12.5 ms on web3, blk_-38 /:9".as_bytes(), &mut template, &mut variables);
-        assert_eq!(String::from_utf8_lossy(&template), "größ1 took 0.0 ms on 1, blk_-0 /:0");
-        assert_eq!([variables[0].get(0), variables[1].get(0)], [b"12 5 38 9 ".as_slice(), b"e2 web3 "]);
-    }
+    use crate::variables::SEPARATOR;
 
     #[test]
     fn every_byte_is_classified_at_every_position() {

@@ -84,17 +84,10 @@ impl Stretch {
     }
 }
 
-/// Appends `from[..len]`. Most pieces are short, and a copy of fixed size is several times faster than `memcpy`.
+/// Appends `from[..len]`, a variable or the text between two, which is usually short.
 #[inline(always)]
 pub(crate) fn append(out: &mut Vec<u8>, from: &[u8], len: usize) {
-    match from.first_chunk::<16>() {
-        Some(chunk) if len <= 16 => {
-            let end = out.len() + len;
-            out.extend_from_slice(chunk);
-            out.truncate(end);
-        }
-        _ => out.extend_from_slice(&from[..len]),
-    }
+    vigil_model::bytes::append::<32>(out, from, len);
 }
 
 #[inline]

@@ -19,6 +19,7 @@ use crate::formats::mixed::Mixed;
 use crate::formats::{self, LineParser};
 use crate::front::front;
 use crate::stage::{Event, StageOutcome};
+use crate::stages::scrub::Harmless;
 use crate::text::text_of;
 use crate::time::SourceZone;
 use crate::watch::Slot;
@@ -72,6 +73,7 @@ pub(crate) struct EventWriter {
     /// Finds time, message and level under other names, for formats that need it.
     roles: Option<Roles>,
     explain: Option<Explain>,
+    harmless: Vec<Harmless>,
     /// The number of the current line or element.
     pub(crate) number: u64,
     pub(crate) guesses: Guesses,
@@ -124,6 +126,7 @@ impl EventWriter {
             labels,
             roles,
             explain: None,
+            harmless: Vec::new(),
             number: 0,
             guesses: Guesses::default(),
             mismatched: false,
@@ -416,7 +419,7 @@ impl EventWriter {
         let mut event = Event { fields: &mut self.fields.builder, time, time_assumed, now };
         let outcome = match &mut self.explain {
             None if out.class() == Class::Traces => self.decoder_config.pipeline.run_span(&mut event),
-            None => self.decoder_config.pipeline.run(&mut event, self.decoder_config.keyed),
+            None => self.decoder_config.pipeline.run(&mut event, self.decoder_config.keyed, &mut self.harmless),
             Some(explain) => {
                 explain(Shown::Parsed { format: self.decoder_config.format.name(), line: self.number }, &event);
                 let mut shown = |stage, event: &Event<'_>, outcome| explain(Shown::Stage(stage, outcome), event);

@@ -6,6 +6,7 @@ use vigil_model::{RecordBuilder, RecordError, Value};
 
 use crate::Refusal;
 use crate::partial_input::KEPT_BYTES;
+use crate::request_options::StreamNames;
 use crate::watch::Watch;
 
 /// Names of the columns that Vigil adds to every row.
@@ -24,6 +25,8 @@ pub(crate) struct Fields {
     pub(crate) huge_number: bool,
     /// Bytes discarded because the event was too long.
     pub(crate) left_out: u64,
+    /// Outlives the event, because the next one usually has the same labels.
+    pub(crate) stream_names: StreamNames,
     /// Spare buffers for lists and for the JSON text of objects in lists.
     spare: Vec<Vec<u8>>,
 }
@@ -56,11 +59,13 @@ impl Fields {
     }
 
     /// Adds a value under a name.
+    #[inline]
     pub(crate) fn add(&mut self, name: &str, value: Value<'_>) -> Result<(), Refusal> {
         Ok(store(name, value, &mut self.watch, &mut self.builder)?)
     }
 
     /// Whether there is a field of this name.
+    #[inline]
     pub(crate) fn has(&self, name: &str) -> bool {
         let held = self.watch.slot(name).is_some_and(|slot| self.watch.value(slot).is_some());
         held || self.builder.contains(name)
@@ -131,7 +136,7 @@ impl Fields {
 }
 
 /// Holds back a watched field's value, or adds it.
-#[inline]
+#[inline(always)]
 fn store(name: &str, value: Value<'_>, watch: &mut Watch, builder: &mut RecordBuilder) -> Result<(), RecordError> {
     if name.len() > FIELD_NAME_BYTES_MAX {
         return Err(RecordError::NameTooLong(name.len()));
@@ -146,7 +151,7 @@ fn store(name: &str, value: Value<'_>, watch: &mut Watch, builder: &mut RecordBu
 }
 
 /// Adds a field, appending an underscore to a reserved name.
-#[inline]
+#[inline(always)]
 fn push(builder: &mut RecordBuilder, name: &str, value: Value<'_>) {
     if name.starts_with('_') && OWN_NAMES.contains(&name) {
         builder.push(&format!("{name}_"), value);

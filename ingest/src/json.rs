@@ -1,5 +1,7 @@
 //! Parses a JSON object directly into fields, without building a tree.
 
+mod quick;
+
 use std::borrow::Cow;
 use std::fmt;
 
@@ -30,6 +32,10 @@ pub fn fields_of_json(text: &str) -> Result<vigil_model::RecordBuilder, Refusal>
 
 /// Like [`read`], for JSON that may need to be [`repaired`]. Clears `fields` first.
 pub(crate) fn read_exact(text: &str, fields: &mut Fields) -> Result<(), Refusal> {
+    fields.clear();
+    if quick::read(text, fields).is_some() {
+        return Ok(());
+    }
     fields.clear();
     read_repaired(text, fields, Fields::clear)
 }

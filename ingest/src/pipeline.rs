@@ -18,11 +18,11 @@ use vigil_model::{RecordBuilder, Timestamp, Value};
 
 use crate::event::MESSAGE;
 use crate::limits::STAGES_MAX;
-use crate::scrub::Scrubber;
 use crate::span_structure::SpanStructure;
 use crate::stage::{Event, Stage, StageContext, StageOutcome, Summary, SummaryValue};
 use crate::stages;
 use crate::stages::normalise::Normalise;
+use crate::stages::scrub::{Harmless, Scrubber};
 
 /// The stages of one source. Nothing leaves `ingest` unscrubbed: a list without a scrubbing stage gets the default one,
 /// unless it says `scrub: off`. Scrubbing runs after the last stage that writes text, and after `normalise`.
@@ -83,13 +83,17 @@ impl Pipeline {
         Pipeline { steps }
     }
 
-    /// Runs an event through the stages. With `keyed`, stateful stages are skipped.
-    pub(crate) fn run(&self, event: &mut Event<'_>, keyed: bool) -> StageOutcome {
-        for step in &self.steps {
+    /// Runs an event through the stages. With `keyed`, stateful stages are skipped. `harmless` holds what each
+    /// scrubbing stage of this pipeline knows from the input's earlier events.
+    pub(crate) fn run(&self, event: &mut Event<'_>, keyed: bool, harmless: &mut Vec<Harmless>) -> StageOutcome {
+        harmless.resize_with(self.steps.len(), Harmless::default);
+        for (step, harmless) in self.steps.iter().zip(harmless) {
             if keyed && step.stage.remembers() {
                 continue;
             }
-            if step.stage.apply(event) == StageOutcome::Drop {
+            if let Some(scrubber) = step.stage.scrubber() {
+                scrubber.next_event(event.fields, harmless);
+            } else if step.stage.apply(event) == StageOutcome::Drop {
                 step.dropped.fetch_add(1, Ordering::Relaxed);
                 return StageOutcome::Drop;
             }

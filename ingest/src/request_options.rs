@@ -30,6 +30,14 @@ pub struct Asked {
     pub stream: Vec<String>,
 }
 
+/// The value of [`STREAM_FIELDS`] for the previous event of a request.
+#[derive(Default)]
+pub(crate) struct StreamNames {
+    /// Whether the event had each of the labels, and then a source.
+    present: Vec<bool>,
+    text: String,
+}
+
 impl Asked {
     /// Whether no option is set.
     pub fn is_empty(&self) -> bool {
@@ -60,9 +68,17 @@ impl Asked {
             return Ok(());
         }
         let labels = self.stream.iter().chain(self.extra.iter().map(|(name, _)| name));
-        let sent = Sent { source: draft.has(SOURCE), parsed: true };
-        let names = stream_fields(labels.map(String::as_str).filter(|name| draft.has(name)), sent);
-        draft.text(STREAM_FIELDS, &names)
+        let labels = labels.map(String::as_str);
+        let mut names = std::mem::take(&mut draft.fields.stream_names);
+        let present = labels.clone().chain([SOURCE]).map(|name| draft.has(name));
+        if !present.clone().eq(names.present.iter().copied()) {
+            let sent = Sent { source: draft.has(SOURCE), parsed: true };
+            let text = stream_fields(labels.filter(|name| draft.has(name)), sent);
+            names = StreamNames { present: present.collect(), text };
+        }
+        let added = draft.text(STREAM_FIELDS, &names.text);
+        draft.fields.stream_names = names;
+        added
     }
 
     /// Moves the time into the envelope. A placeholder (`0`, `-`, empty) is dropped; any other non-time value stays a
@@ -85,7 +101,7 @@ impl Asked {
 
     fn take_message(&self, draft: &mut Draft<'_>) -> Result<(), Refusal> {
         let text = |name: &&String| match draft.fields.value(name) {
-            Some(Value::Str(text)) if !text.is_empty() => Some(text.to_owned()),
+            Some(Value::Str(text)) if !text.is_empty() => Some(text),
             _ => None,
         };
         let found = self.messages.iter().find_map(|name| Some((name, text(&name)?)));
@@ -93,6 +109,7 @@ impl Asked {
         if name == MESSAGE && draft.parser.is_none() {
             return Ok(());
         }
+        let line = line.to_owned();
         draft.fields.forget(name);
         draft.rename(MESSAGE, "message_")?;
         draft.message(&line)

@@ -1,6 +1,6 @@
 //! Buffers selected fields until the whole event is parsed, because time, message and source may appear anywhere in it.
 
-use vigil_model::{Reader, Value};
+use vigil_model::{Reader, Value, bytes};
 
 use crate::partial_input::empty;
 
@@ -10,8 +10,8 @@ pub(crate) struct Watch {
     names: Vec<String>,
     /// Encoded values; empty if none was seen.
     held: Vec<Vec<u8>>,
-    /// Bit n is set if some name has n bytes. The last bit covers all longer names.
-    lengths: u64,
+    /// The [`signature`] of each name, which rules out most others.
+    signatures: [u32; 32],
 }
 
 /// Index of a name in the set.
@@ -23,7 +23,8 @@ impl Watch {
         if let Some(slot) = self.slot(name) {
             return slot;
         }
-        self.lengths |= length_bit(name);
+        let (word, bit) = signature(name);
+        self.signatures[word] |= bit;
         self.names.push(name.to_owned());
         self.held.push(Vec::new());
         self.names.len() - 1
@@ -32,12 +33,11 @@ impl Watch {
     /// Returns the slot of a watched name.
     #[inline]
     pub(crate) fn slot(&self, name: &str) -> Option<Slot> {
-        if self.lengths & length_bit(name) == 0 {
+        let (word, bit) = signature(name);
+        if self.signatures[word] & bit == 0 {
             return None;
         }
-        // The first byte rules out most names and is cheaper than a full comparison.
-        let first = name.as_bytes().first();
-        self.names.iter().position(|watched| watched.as_bytes().first() == first && watched == name)
+        self.names.iter().position(|watched| bytes::equal(watched.as_bytes(), name.as_bytes()))
     }
 
     /// Stores the value, replacing the previous one.
@@ -47,8 +47,10 @@ impl Watch {
     }
 
     /// Returns the stored value, if any.
+    #[inline]
     pub(crate) fn value(&self, slot: Slot) -> Option<Value<'_>> {
-        Value::decode(&mut Reader(&self.held[slot]))
+        let held = &self.held[slot];
+        if held.is_empty() { None } else { Value::decode(&mut Reader(held)) }
     }
 
     /// Yields all names that have a value, in slot order.
@@ -81,6 +83,8 @@ impl Watch {
     }
 }
 
-fn length_bit(name: &str) -> u64 {
-    1 << name.len().min(63)
+/// Returns an index from a name's last byte, and a bit from its length.
+#[inline]
+fn signature(name: &str) -> (usize, u32) {
+    (name.as_bytes().last().map_or(0, |last| usize::from(last % 32)), 1 << (name.len() % 32))
 }

@@ -19,6 +19,7 @@ mod records;
 mod time;
 mod value;
 
+pub mod bytes;
 pub mod cipher;
 pub mod colours;
 pub mod common;

@@ -8,6 +8,7 @@
 //! and stored; they are never re-serialised.
 
 mod builder;
+mod order;
 
 pub use builder::RecordBuilder;
 
@@ -224,6 +225,19 @@ impl RawFields<'_> {
     /// Whether every byte of the record has been read.
     pub fn is_at_end(&self) -> bool {
         self.reader.is_empty()
+    }
+
+    /// Skips the next field if it repeats this field of another record, which is cheaper than reading it. A field with
+    /// a long name is never skipped.
+    #[inline(always)]
+    pub fn skip_repeated(&mut self, field: &RawField<'_>) -> bool {
+        let [name_len @ ..0x80, rest @ ..] = self.reader.0 else { return false };
+        let Some((next, rest)) = rest.split_at_checked(field.bytes.len()) else { return false };
+        let is_repeated = usize::from(*name_len) == field.name_len && crate::bytes::equal(next, field.bytes);
+        if is_repeated {
+            self.reader = Reader(rest);
+        }
+        is_repeated
     }
 }
 

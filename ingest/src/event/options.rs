@@ -1,7 +1,5 @@
 //! Applies a request's options to an event that arrived as a JSON object. See [`Asked`](crate::Asked).
 
-use std::sync::Arc;
-
 use vigil_model::Timestamp;
 
 use super::EventWriter;
@@ -43,7 +41,7 @@ impl EventWriter {
         parses: bool,
         now: Timestamp,
     ) -> Result<Option<Timestamp>, Refusal> {
-        let Some(request_options) = self.decoder_config.request_options.as_ref().map(Arc::clone) else {
+        let Some(request_options) = &self.decoder_config.request_options else {
             return Ok(time);
         };
         let parser = if parses { self.parser.take() } else { None };

@@ -1,6 +1,8 @@
 //! Builds a canonical record from fields in any order.
 
-use super::{PREFIX, Record, RecordError};
+use super::order::{Entry, Sorter, first_bytes};
+use super::{PREFIX, RawField, Record, RecordError};
+use crate::bytes;
 use crate::codec::{Reader, put_varint};
 use crate::limits::{FIELD_NAME_BYTES_MAX, RECORD_BYTES_MAX, RECORD_FIELDS_MAX};
 use crate::time::Timestamp;
@@ -11,10 +13,9 @@ use crate::value::{Value, tag};
 pub struct RecordBuilder {
     /// Names and encoded values, concatenated.
     arena: Vec<u8>,
-    /// (start, end of name, end of value) in the arena, in insertion order.
-    fields: Vec<(u32, u32, u32)>,
-    /// Scratch space for sorting: each field with the first bytes of its name.
-    sorting: Vec<(u64, (u32, u32, u32))>,
+    /// The fields in insertion order.
+    fields: Vec<Entry>,
+    sorter: Sorter,
 }
 
 impl RecordBuilder {
@@ -45,18 +46,27 @@ impl RecordBuilder {
         let start = self.arena.len() as u32;
         self.arena.extend_from_slice(name.as_bytes());
         let name_end = self.arena.len() as u32;
-        value.encode(&mut self.arena);
-        self.fields.push((start, name_end, self.arena.len() as u32));
+        match value {
+            // Most values are short texts, and this is their encoding without a call.
+            Value::Str(text) if text.len() < 0x80 => {
+                self.arena.extend_from_slice(&[tag::STR, text.len() as u8]);
+                self.arena.extend_from_slice(text.as_bytes());
+            }
+            _ => value.encode(&mut self.arena),
+        }
+        self.fields.push(Entry { first: first_bytes(name.as_bytes()), start, name_end, end: self.arena.len() as u32 });
     }
 
     /// Whether a field of this name was pushed.
+    #[inline]
     pub fn contains(&self, name: &str) -> bool {
-        self.fields.iter().any(|field| self.name(field) == name.as_bytes())
+        self.find(name).is_some()
     }
 
     /// Returns the last value pushed under a name.
+    #[inline]
     pub fn get(&self, name: &str) -> Option<Value<'_>> {
-        self.fields.iter().rev().find(|field| self.name(field) == name.as_bytes()).and_then(|field| self.value(field))
+        self.value(self.find(name)?)
     }
 
     /// Iterates over names and values as pushed, including duplicates.
@@ -66,22 +76,22 @@ impl RecordBuilder {
 
     /// Sorts the fields by name and keeps the last of each duplicate. Afterwards, each index refers to a unique field.
     pub fn settle(&mut self) {
-        self.sort_and_drop_earlier_duplicates();
+        self.sorter.settle(&mut self.fields, &self.arena);
     }
 
     /// Removes every field with this name. Returns whether there was one.
     pub fn remove(&mut self, name: &str) -> bool {
         let before = self.fields.len();
         let arena = &self.arena;
-        self.fields.retain(|field| &arena[field.0 as usize..field.1 as usize] != name.as_bytes());
+        let first = first_bytes(name.as_bytes());
+        self.fields.retain(|field| field.first != first || field.name(arena) != name.as_bytes());
         self.fields.len() < before
     }
 
     /// Keeps only the fields whose name passes `keeps`.
     pub fn retain(&mut self, mut keeps: impl FnMut(&str) -> bool) {
         let arena = &self.arena;
-        self.fields
-            .retain(|field| std::str::from_utf8(&arena[field.0 as usize..field.1 as usize]).is_ok_and(&mut keeps));
+        self.fields.retain(|field| std::str::from_utf8(field.name(arena)).is_ok_and(&mut keeps));
     }
 
     /// Replaces all values of a name, or adds the field.
@@ -97,6 +107,18 @@ impl RecordBuilder {
         self.fields.iter().map(|field| self.name(field))
     }
 
+    /// Iterates over the fields in their encoded form, in the order of [`RecordBuilder::iter`].
+    #[inline]
+    pub fn raw_fields(&self) -> impl Iterator<Item = RawField<'_>> {
+        self.fields.iter().map(|field| field.raw(&self.arena))
+    }
+
+    /// Returns the `n`th of [`RecordBuilder::raw_fields`].
+    #[inline]
+    pub fn nth_raw(&self, n: usize) -> Option<RawField<'_>> {
+        Some(self.fields.get(n)?.raw(&self.arena))
+    }
+
     /// Returns the value of the `n`th field in [`RecordBuilder::iter`] order, or `None` if out of range.
     #[inline]
     pub fn nth(&self, n: usize) -> Option<Value<'_>> {
@@ -107,30 +129,31 @@ impl RecordBuilder {
     #[inline]
     pub fn nth_text(&self, n: usize) -> Option<&[u8]> {
         let field = self.fields.get(n)?;
-        let mut reader = Reader(&self.arena[field.1 as usize..field.2 as usize]);
+        let mut reader = Reader(&self.arena[field.name_end as usize..field.end as usize]);
         if reader.u8()? == tag::STR { reader.sized() } else { None }
     }
 
     /// Copies the last value of `from` to `to`, and returns whether there was one. An existing `to` becomes an earlier
     /// duplicate.
     pub fn copy(&mut self, from: &str, to: &str) -> bool {
-        let Some(&(_, name_end, value_end)) =
-            self.fields.iter().rev().find(|field| self.name(field) == from.as_bytes())
-        else {
-            return false;
-        };
+        let Some(&Entry { name_end, end: value_end, .. }) = self.find(from) else { return false };
         let start = self.arena.len() as u32;
         self.arena.extend_from_slice(to.as_bytes());
         let to_end = self.arena.len() as u32;
         self.arena.extend_from_within(name_end as usize..value_end as usize);
-        self.fields.push((start, to_end, self.arena.len() as u32));
+        self.fields.push(Entry {
+            first: first_bytes(to.as_bytes()),
+            start,
+            name_end: to_end,
+            end: self.arena.len() as u32,
+        });
         true
     }
 
     /// Removes every field whose name matches `goes`.
     pub fn remove_where(&mut self, goes: impl Fn(&[u8]) -> bool) {
         let arena = &self.arena;
-        self.fields.retain(|field| !goes(&arena[field.0 as usize..field.1 as usize]));
+        self.fields.retain(|field| !goes(field.name(arena)));
     }
 
     /// Returns an upper bound on the record's size. Replaced and removed values count too.
@@ -143,18 +166,18 @@ impl RecordBuilder {
     /// Replaces the value of the `n`th field in [`RecordBuilder::iter`] order, keeping its name and index. Among
     /// duplicates it then counts as the last, so call [`RecordBuilder::settle`] first.
     pub fn replace(&mut self, n: usize, value: Value<'_>) {
-        let (start, name_end, _) = self.fields[n];
+        let Entry { first, start, name_end, .. } = self.fields[n];
         let moved = self.arena.len() as u32;
         self.arena.extend_from_within(start as usize..name_end as usize);
         let moved_end = self.arena.len() as u32;
         value.encode(&mut self.arena);
-        self.fields[n] = (moved, moved_end, self.arena.len() as u32);
+        self.fields[n] = Entry { first, start: moved, name_end: moved_end, end: self.arena.len() as u32 };
     }
 
     /// Appends the canonical record to `out`; nothing is appended on error. The fields stay until
     /// [`RecordBuilder::clear`].
     pub fn finish(&mut self, time: Timestamp, time_assumed: bool, out: &mut Vec<u8>) -> Result<(), RecordError> {
-        self.sort_and_drop_earlier_duplicates();
+        self.settle();
         if self.fields.len() > RECORD_FIELDS_MAX {
             return Err(RecordError::TooManyFields(self.fields.len()));
         }
@@ -181,47 +204,25 @@ impl RecordBuilder {
                 return Err(RecordError::NameTooLong(name.len()));
             }
             put_varint(out, name.len() as u64);
-            out.extend_from_slice(&self.arena[field.0 as usize..field.2 as usize]);
+            bytes::append::<64>(out, &self.arena[field.start as usize..], (field.end - field.start) as usize);
         }
         Ok(())
     }
 
-    fn name(&self, field: &(u32, u32, u32)) -> &[u8] {
-        &self.arena[field.0 as usize..field.1 as usize]
+    #[inline]
+    fn name(&self, field: &Entry) -> &[u8] {
+        field.name(&self.arena)
     }
 
-    fn value(&self, field: &(u32, u32, u32)) -> Option<Value<'_>> {
-        Value::decode(&mut Reader(&self.arena[field.1 as usize..field.2 as usize]))
+    #[inline]
+    fn value(&self, field: &Entry) -> Option<Value<'_>> {
+        Value::decode(&mut Reader(&self.arena[field.name_end as usize..field.end as usize]))
     }
 
-    fn sort_and_drop_earlier_duplicates(&mut self) {
-        let arena = &self.arena;
-        let name = |field: &(u32, u32, u32)| &arena[field.0 as usize..field.1 as usize];
-        // Fields are sorted before the stages and finished after them; usually nothing changed in between.
-        if self.fields.is_sorted_by(|a, b| name(a) < name(b)) {
-            return;
-        }
-        let order = &mut self.sorting;
-        order.clear();
-        order.extend(self.fields.iter().map(|field| (first_bytes(name(field)), *field)));
-        // Equal names sort latest first, so that deduplication keeps the last one pushed. The numeric prefixes
-        // distinguish most names without reading the arena.
-        order.sort_unstable_by(|(a_first, a), (b_first, b)| {
-            a_first.cmp(b_first).then_with(|| name(a).cmp(name(b))).then(b.0.cmp(&a.0))
-        });
-        order.dedup_by(|(later_first, later), (kept_first, kept)| {
-            later_first == kept_first && name(later) == name(kept)
-        });
-        self.fields.clear();
-        self.fields.extend(order.iter().map(|(_, field)| *field));
+    /// Returns the last field with this name.
+    #[inline]
+    fn find(&self, name: &str) -> Option<&Entry> {
+        let first = first_bytes(name.as_bytes());
+        self.fields.iter().rfind(|field| field.first == first && bytes::equal(self.name(field), name.as_bytes()))
     }
-}
-
-/// Returns the first eight bytes of a name as an order-preserving number, padded with zeros.
-fn first_bytes(name: &[u8]) -> u64 {
-    if let Some(first) = name.first_chunk() {
-        return u64::from_be_bytes(*first);
-    }
-    let word = name.iter().fold(0, |word, byte| word << 8 | u64::from(*byte));
-    if name.is_empty() { 0 } else { word << (64 - 8 * name.len()) }
 }

@@ -1,6 +1,7 @@
 //! Scrubs a whole event: first each field's value and name, then secrets that depend on other fields.
 
 mod edit;
+mod harmless;
 mod name;
 mod siblings;
 mod value;
@@ -10,6 +11,9 @@ use std::collections::BTreeMap;
 use vigil_model::{RecordBuilder, Value};
 
 use self::edit::Edit;
+pub(crate) use self::harmless::Harmless;
+use self::harmless::Known;
+use self::name::Field;
 use super::finding::{Cut, Finding, Kind};
 use super::names::NameClass;
 use super::repeats::Repeats;
@@ -32,7 +36,7 @@ impl Scrubber {
     /// Masks the secrets in an event's fields and returns the findings.
     pub fn explain_event(&self, fields: &mut RecordBuilder) -> Vec<FieldFinding> {
         let mut found = Vec::new();
-        self.event(fields, |name, cuts| {
+        self.event(fields, &mut Harmless::default(), |name, cuts| {
             let field = self.text(&String::from_utf8_lossy(name)).into_owned();
             found.extend(cuts.iter().map(|cut| FieldFinding { field: field.clone(), finding: cut.clone().into() }));
         });
@@ -43,20 +47,30 @@ impl Scrubber {
     pub fn explain_field(&self, name: &str, value: &str) -> Option<String> {
         let mut fields = RecordBuilder::new();
         fields.push(name, Value::Str(value));
-        self.event(&mut fields, |_, _| {});
+        self.next_event(&mut fields, &mut Harmless::default());
         fields.nth(0)?.as_str().filter(|scrubbed| *scrubbed != value).map(str::to_owned)
     }
 
-    pub(super) fn event(&self, fields: &mut RecordBuilder, mut report: impl FnMut(&[u8], &[Cut])) {
+    /// Masks the secrets in the next event of an input. `harmless` must not be used with any other scrubber.
+    pub(crate) fn next_event(&self, fields: &mut RecordBuilder, harmless: &mut Harmless) {
+        self.event(fields, harmless, |_, _| {});
+    }
+
+    fn event(&self, fields: &mut RecordBuilder, harmless: &mut Harmless, mut report: impl FnMut(&[u8], &[Cut])) {
+        harmless.begin_event();
         let mut edits = Edits::new();
         let mut clues = Vec::new();
         let mut renamed = Vec::new();
         let by_name = self.switches.wants(&Kind::Named);
-        for (n, name) in fields.names().enumerate() {
-            if self.names.keeps(name) {
-                continue;
-            }
-            let (field, suspect) = self.read_name(name, by_name);
+        for (n, raw) in fields.raw_fields().enumerate() {
+            let name = raw.name();
+            let (field, suspect) = match harmless.recall(&raw) {
+                Known::Field => continue,
+                Known::PlainName => (Field { name, name_class: NameClass::Nothing, parent: NameClass::Nothing }, false),
+                Known::Nothing if self.names.keeps(name) => continue,
+                Known::Nothing => self.read_name(name, by_name),
+            };
+            harmless.note_searched(n, !field.is_sensitive());
             let text = fields.nth_text(n);
             let edit = match text {
                 Some(text) if !field.is_sensitive() && self.rules_out(text) => None,
@@ -74,7 +88,7 @@ impl Scrubber {
             }
         }
         if edits.is_empty() && clues.is_empty() && renamed.is_empty() {
-            return;
+            return harmless.remember(fields);
         }
         self.follow_clues(fields, &clues, &mut edits);
         if self.switches.wants(&Kind::Repeat) {

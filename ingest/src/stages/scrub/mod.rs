@@ -42,6 +42,7 @@ use vigil_model::tree::{Fault, Node};
 use crate::stage::{Event, Kind as StageKind, Stage, StageContext, StageOutcome};
 
 pub use event::FieldFinding;
+pub(crate) use event::Harmless;
 pub use finding::{Finding, Kind, REDACTED};
 pub use scrubber::Scrubber;
 
@@ -76,7 +77,7 @@ fn backwards(name: &str) -> impl Iterator<Item = u8> {
 impl Stage for Scrub {
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
         if let Some(scrubber) = &self.scrubber {
-            scrubber.event(event.fields, |_, _| {});
+            scrubber.next_event(event.fields, &mut Harmless::default());
         }
         StageOutcome::Keep
     }

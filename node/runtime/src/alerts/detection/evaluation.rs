@@ -86,7 +86,7 @@ impl LogEvaluator {
         if batch.log != self.log || batch.seq < self.from {
             return;
         }
-        if batch.class == Class::Logs {
+        if batch.class == Class::Logs && !self.active.rules.is_empty() {
             self.fresh = true;
             self.tune(&batch.records);
             for (offset, record) in (0..).zip(batch.records.iter()) {
