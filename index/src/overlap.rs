@@ -10,7 +10,8 @@ use crate::Posting;
 /// have two entries in the local sequence.
 pub(crate) fn read_once(postings: &mut Vec<Posting>) {
     let is_clipped = |posting: &Posting| posting.clip != TimeRange::ALL;
-    postings.sort_unstable_by_key(|posting| (posting.at, is_clipped(posting), posting.clip.from, posting.local_seq));
+    // The stable sort merges the sorted runs that the segments of the index yield.
+    postings.sort_by_key(|posting| (posting.at, is_clipped(posting), posting.clip.from, posting.local_seq));
     postings.dedup_by(|next, kept| next.at == kept.at && (!is_clipped(kept) || next.clip == kept.clip));
 }
 

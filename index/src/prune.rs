@@ -10,7 +10,8 @@ use vigil_query::common::{Reference, SITE};
 use vigil_query::{Field, FieldTest, Filter, GlobPart, Set, TIME_FIELD, required_literals, words};
 
 use crate::terms::{
-    NumberRun, ShortTerm, Tokens, cut, field_hash, field_number_hash, is_number, kind, shape, short_number, word_hash,
+    NumberRun, ShortTerm, Tokens, cut, field_hash, field_number_hash, id_hash, is_number, kind, shape, short_number,
+    word_hash,
 };
 use inside::{of_inside, of_random};
 
@@ -290,7 +291,7 @@ fn of_text(text: &str, open: bool, of_whole: &dyn Fn(&[u8]) -> Prune) -> Prune {
 /// Bodies with this case-folded word.
 fn of_word(word: &[u8]) -> Prune {
     match shape(word) {
-        Some(_) => Prune::Hashed(word_hash(word)),
+        Some(_) => Prune::and([word_hash(word)].into_iter().chain(id_hash(word)).map(Prune::Hashed)),
         None => Prune::Term(cut(word).to_vec()),
     }
 }

@@ -1,19 +1,23 @@
 //! Collects the deduplicated terms of many records, using memory bounded by one body.
 
 use std::fmt::Write;
+use std::hash::BuildHasher;
 
+use rustc_hash::FxBuildHasher;
 use vigil_model::colours::decolorize;
 use vigil_model::{RawField, Record, Value};
-use vigil_query::words::without_trailing_zeros;
+use vigil_query::words::{without_trailing_zeros, words};
 
 use super::seen::{RecentWords, Seen};
 use super::{
-    FILTER_TERM, NumberRun, Shape, ShortTerm, Tokens, WORD_BYTES_MAX, bucket_term, cut, field_hash, field_number_hash,
-    filter, has_field_words, is_number, shape, term_hash, trigrams, word_hash,
+    FEW_WORDS, FILTER_TERM, NumberRun, Shape, ShortTerm, Tokens, WORD_BYTES_MAX, bucket_term, cut, field_hash,
+    field_number_hash, filter, has_field_words, id_hash, is_number, shape, term_hash, trigrams, word_hash,
 };
 
-/// Maximum size of a field that is remembered for deduplication.
-const FIELD_BYTES_REMEMBERED: usize = 256;
+/// Distinguishes a line from every field; see [`TermCollector::is_new`].
+const LINE: u32 = u32::MAX;
+/// A shorter text is not searched for repeated lines.
+const MULTILINE_BYTES_MIN: usize = 200;
 /// A body with more hashed terms gets a filter. Each filter costs a search about a microsecond, so the many small
 /// bodies of a quiet node must not have one.
 const BUCKETS_MAX: usize = 256;
@@ -85,7 +89,7 @@ pub struct TermCollector {
     hashes: Vec<u64>,
     recent_hashes: RecentWords,
     recent_words: RecentWords,
-    /// Fields already seen in this body. A repeat with the same value yields no new terms.
+    /// Fields and lines already seen in this body. A repeat with the same value yields no new terms.
     fields: Vec<u8>,
     seen_fields: Seen,
     /// A bit for each [`Shape`] that occurred.
@@ -116,10 +120,26 @@ impl Default for TermCollector {
 }
 
 impl TermCollector {
-    /// Adds the terms of a record.
-    pub fn add(&mut self, record: &Record<'_>) {
-        for field in record.raw_fields() {
-            if self.is_new(&field) {
+    /// Adds the terms of records.
+    pub fn add<'a>(&mut self, records: impl IntoIterator<Item = Record<'a>>) {
+        let mut previous = Vec::new();
+        records.into_iter().for_each(|record| self.add_record(record, &mut previous));
+    }
+
+    /// `previous` has the last field at each position, which most fields repeat.
+    fn add_record<'a>(&mut self, record: Record<'a>, previous: &mut Vec<RawField<'a>>) {
+        let mut fields = record.raw_fields();
+        for position in 0.. {
+            let before = previous.get_mut(position);
+            if before.as_ref().is_some_and(|before| fields.skip_repeated(before)) {
+                continue;
+            }
+            let Some(field) = fields.next() else { return };
+            match before {
+                Some(before) => *before = field,
+                None => previous.push(field),
+            }
+            if self.is_new(field.name_len as u32, field.bytes) {
                 self.add_field(&field);
             }
         }
@@ -153,13 +173,13 @@ impl TermCollector {
         self.trigrams = 0;
     }
 
-    fn is_new(&mut self, field: &RawField<'_>) -> bool {
-        let bytes = field.bytes;
-        if bytes.len() > FIELD_BYTES_REMEMBERED {
-            return true;
-        }
+    /// Whether a field or line is new in this body. `kind` is the length of the field's name, or [`LINE`].
+    #[inline]
+    fn is_new(&mut self, kind: u32, bytes: &[u8]) -> bool {
         let at = self.fields.len() as u32;
-        let is_new = self.seen_fields.is_new(term_hash(field.name_len as u64, bytes), at, bytes, &self.fields);
+        // The set compares the high half exactly, so equal bytes of different kinds are never confused.
+        let hash = FxBuildHasher.hash_one(bytes) ^ u64::from(kind) << 32;
+        let is_new = self.seen_fields.is_new(hash, at, bytes, &self.fields);
         if is_new {
             self.fields.extend_from_slice(bytes);
         }
@@ -203,19 +223,48 @@ impl TermCollector {
     fn add_text(&mut self, field: u64, text: &str) {
         self.add_short(ShortTerm::present(field));
         let mut tokens = std::mem::take(&mut self.tokens);
-        tokens.cut(text);
-        if has_field_words(&tokens) {
-            tokens.iter().for_each(|word| self.add_field_word(field, word));
-        } else {
+        if is_multiline(text) {
             self.add_short(ShortTerm::long(field));
+            self.add_lines(text, &mut tokens);
+        } else {
+            tokens.cut(text);
+            if has_field_words(&tokens) {
+                tokens.iter().for_each(|word| self.add_field_word(field, word));
+            } else {
+                self.add_short(ShortTerm::long(field));
+            }
+            self.add_words(&tokens);
         }
+        self.tokens = tokens;
+    }
+
+    /// Stack traces and Windows events differ in a few of their lines.
+    fn add_lines(&mut self, text: &str, tokens: &mut Tokens) {
+        // A run of numbers may continue on the next line, unless that begins with a letter.
+        let is_boundary = |at: &usize| {
+            let first = text.as_bytes()[at + 1..].iter().find(|byte| !matches!(byte, b' ' | b'\t'));
+            first.is_some_and(u8::is_ascii_alphabetic)
+        };
+        let mut start = 0;
+        for end in memchr::memchr_iter(b'\n', text.as_bytes()).filter(is_boundary).chain([text.len()]) {
+            let line = &text[start..end];
+            if self.is_new(LINE, line.as_bytes()) {
+                tokens.cut(line);
+                self.add_words(tokens);
+            }
+            start = end;
+        }
+    }
+
+    fn add_words(&mut self, tokens: &Tokens) {
         // Whether a word is new is unpredictable, so the new ones are gathered without a branch.
         let mut new = std::mem::take(&mut self.new_words);
         let mut count = 0;
-        new.resize(new.len().max(tokens.len()), 0);
+        if new.len() < tokens.len() {
+            new.resize(tokens.len(), 0);
+        }
         let mut run = NumberRun::default();
-        for n in 0..tokens.len() {
-            let key = tokens.key(n);
+        for (n, key) in tokens.keys().enumerate() {
             new[count] = n;
             count += usize::from(key.is_none_or(|key| self.recent_words.is_new(key)));
             if let Some(hash) = run.next(key.and_then(Tokens::short_number)) {
@@ -224,7 +273,6 @@ impl TermCollector {
         }
         new[..count].iter().for_each(|n| self.add_word(tokens.get(*n)));
         self.new_words = new;
-        self.tokens = tokens;
     }
 
     fn add_word(&mut self, word: &[u8]) {
@@ -234,6 +282,9 @@ impl TermCollector {
         };
         self.shapes |= 1 << shape as u8;
         self.add_hash(word_hash(word));
+        if let Some(hash) = id_hash(word) {
+            self.add_hash(hash);
+        }
         if shape == Shape::Mixed && self.trigrams < TRIGRAMS_MAX {
             for term in trigrams(word) {
                 self.trigrams += usize::from(self.add_term(term.bytes()));
@@ -277,4 +328,12 @@ impl TermCollector {
         }
         is_new
     }
+}
+
+/// Whether a text has several lines, and too many words for field-word terms.
+#[inline]
+fn is_multiline(text: &str) -> bool {
+    text.len() >= MULTILINE_BYTES_MIN
+        && memchr::memchr(b'\n', text.as_bytes()).is_some()
+        && words(text).nth(FEW_WORDS).is_some()
 }

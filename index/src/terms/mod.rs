@@ -12,7 +12,7 @@
 //!
 //! *Hashed* terms can only be looked up whole:
 //!
-//! - numbers and random-looking words;
+//! - numbers and random-looking words, long ones twice;
 //! - per field, that it contains a given short number;
 //! - in runs of short numbers (addresses, dates), each three consecutive numbers from the second one on, because a
 //!   single number occurs everywhere.
@@ -65,6 +65,7 @@ pub(crate) const FEW_WORDS: usize = 4;
 /// Maximum indexed bytes of a word. The rest is checked against the row.
 pub(crate) const WORD_BYTES_MAX: usize = 64;
 
+const ID_BYTES_MIN: usize = 20;
 const BUCKET_BITS: u32 = 17;
 const TRIGRAM_BITS: u32 = 12;
 const FIELD_BITS: u32 = 24;
@@ -121,6 +122,12 @@ pub(crate) fn field_hash(name: &[u8]) -> u64 {
 /// Returns the hashed term of a number or random-looking word.
 pub(crate) fn word_hash(word: &[u8]) -> u64 {
     term_hash(0, word)
+}
+
+/// Returns a second hashed term for a long id. It is usually in a single body, so a search for it would otherwise read
+/// mostly the bodies whose filters err.
+pub(crate) fn id_hash(word: &[u8]) -> Option<u64> {
+    (word.len() >= ID_BYTES_MIN).then(|| term_hash(5, word))
 }
 
 /// Returns the hashed term of a short number in a field.

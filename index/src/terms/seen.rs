@@ -1,5 +1,7 @@
 //! Sets with which the collector skips what it has seen in the current body.
 
+use vigil_model::bytes;
+
 /// A lossy set of byte strings stored in an arena. It may report a known string as new, but never a new one as known,
 /// which would hide a row from the index.
 pub(super) struct Seen {
@@ -46,7 +48,7 @@ impl Seen {
                 return true;
             }
             let same = slot.hash == tag && slot.len as usize == piece.len();
-            if same && arena[slot.start as usize..][..piece.len()] == *piece {
+            if same && bytes::equal(&arena[slot.start as usize..][..piece.len()], piece) {
                 return false;
             }
         }
@@ -71,7 +73,7 @@ impl Seen {
     }
 }
 
-/// A cache of recent [word keys](super::Tokens::key). Like [`Seen`], it never reports a new word as known.
+/// A cache of recent [word keys](super::Tokens::keys). Like [`Seen`], it never reports a new word as known.
 pub(super) struct RecentWords {
     /// A key, with the round in which it was seen in the top byte.
     slots: Box<[u128; RECENT_WORDS]>,

@@ -40,19 +40,14 @@ const CLASSES: [u8; 256] = {
 /// Returns the shape of a case-folded word that is a number or looks random, or `None` for a dictionary word.
 #[inline]
 pub(crate) fn shape(word: &[u8]) -> Option<Shape> {
-    let mut digits = 0;
-    let mut seen = 0;
-    for byte in word {
-        let class = CLASSES[usize::from(*byte)];
-        seen |= class;
-        digits += usize::from(class & DIGIT);
-    }
+    let seen = word.iter().fold(0, |seen, byte| seen | CLASSES[usize::from(*byte)]);
+    let digits = || if seen & DIGIT == 0 { 0 } else { word.iter().filter(|byte| byte.is_ascii_digit()).count() };
     match seen {
         DIGIT => Some(Shape::Digits),
         _ if word.len() < 4 => None,
         HEX_LETTER => (word.len() >= 16).then_some(Shape::Hex),
         _ if seen & OTHER == 0 => Some(Shape::Hex),
-        _ => looks_random(word.len(), digits).then_some(Shape::Mixed),
+        _ => looks_random(word.len(), digits()).then_some(Shape::Mixed),
     }
 }
 
@@ -63,7 +58,7 @@ pub(crate) fn is_number(word: &[u8]) -> bool {
 }
 
 fn looks_random(len: usize, digits: usize) -> bool {
-    (len >= 8 && digits >= 3) || (len >= 20 && digits >= 2) || len >= 40
+    digits >= 5 || (len >= 8 && digits >= 3) || (len >= 20 && digits >= 2) || len >= 40
 }
 
 /// Whether a word of this shape can contain `piece`.
@@ -82,7 +77,7 @@ mod tests {
 
     #[test]
     fn ids_and_counters_look_random_and_words_do_not() {
-        let mixed = ["i0123456789z", "user_20260131", "kx83hd02mz71"];
+        let mixed = ["i0123456789z", "user_20260131", "kx83hd02mz71", "u81248"];
         let hex = ["4f5a", "deadbeefdeadbeef", "7c9e6679f0"];
         let digits = ["7", "2026", "12345", "1608999687919862906"];
         let words = ["error", "web01", "x86_64", "connection", "ipv4", "face", "größe", "v2"];

@@ -1,40 +1,37 @@
 //! Splits a text into case-folded words, once for all consumers.
 
+use vigil_model::bytes::{MASK_BYTES, is_word_byte, mask};
 use vigil_query::words;
 
 /// The case-folded words of a text, in order. The buffers are reused and allocate only to grow.
 #[derive(Default)]
 pub(crate) struct Tokens {
-    /// The words, perhaps with other text between them, and then padding for [`Tokens::key`].
-    folded: String,
+    /// The words, perhaps with other text between them, and then padding for [`Tokens::keys`].
+    folded: Vec<u8>,
     /// Start and end of each word in `folded`, alternating. Only the first `2 * len` count.
     edges: Vec<u32>,
     len: usize,
 }
 
-const PADDING: &str = "                ";
+/// Spaces that fill the last [`mask`], and end the last word.
+const PADDING: [u8; MASK_BYTES] = [b' '; MASK_BYTES];
 
-/// [`words::is_word`] as a lookup table for ASCII.
-const WORD: [bool; 128] = {
-    let mut table = [false; 128];
-    let mut byte = 0;
-    while byte < 128 {
-        table[byte] = (byte as u8).is_ascii_alphanumeric() || byte as u8 == b'_';
-        byte += 1;
+/// The bits of a key, by the length of its word.
+const KEY_BITS: [u128; 16] = {
+    let mut bits = [0; 16];
+    let mut len = 0;
+    while len < 16 {
+        bits[len] = (1 << (8 * len)) - 1;
+        len += 1;
     }
-    table
+    bits
 };
 
 impl Tokens {
     /// Tokenizes and case-folds a text, replacing the previous words.
     pub(crate) fn cut(&mut self, text: &str) {
         self.folded.clear();
-        if text.is_ascii() {
-            self.cut_ascii(text)
-        } else {
-            self.cut_any(text)
-        }
-        self.folded.push_str(PADDING);
+        if text.is_ascii() { self.cut_ascii(text) } else { self.cut_any(text) }
     }
 
     /// Returns the number of words.
@@ -45,20 +42,21 @@ impl Tokens {
     /// Returns the word at index `n`.
     #[inline]
     pub(crate) fn get(&self, n: usize) -> &[u8] {
-        &self.folded.as_bytes()[self.edges[2 * n] as usize..self.edges[2 * n + 1] as usize]
+        &self.folded[self.edges[2 * n] as usize..self.edges[2 * n + 1] as usize]
     }
 
-    /// Returns the bytes of a word of at most 15 as a number, first in the lowest byte. No word contains a zero byte, so
+    /// Returns the bytes of each word of at most 15 as a number, first in the lowest byte. No word contains a zero byte, so
     /// different words have different keys.
     #[inline]
-    pub(crate) fn key(&self, n: usize) -> Option<u128> {
-        let start = self.edges[2 * n] as usize;
-        let len = self.edges[2 * n + 1] - self.edges[2 * n];
-        let bytes = self.folded.as_bytes()[start..].first_chunk().expect("padding follows");
-        (len < 16).then(|| u128::from_le_bytes(*bytes) & ((1 << (8 * len)) - 1))
+    pub(crate) fn keys(&self) -> impl Iterator<Item = Option<u128>> {
+        let folded = &self.folded[..];
+        self.edges.as_chunks::<2>().0[..self.len].iter().map(move |&[start, end]| {
+            let bytes = folded[start as usize..start as usize + 16].try_into().expect("sixteen bytes");
+            KEY_BITS.get(end.wrapping_sub(start) as usize).map(|bits| u128::from_le_bytes(bytes) & bits)
+        })
     }
 
-    /// Like [`short_number`](super::short_number), for a [key](Tokens::key).
+    /// Like [`short_number`](super::short_number), for a [key](Tokens::keys).
     #[inline]
     pub(crate) fn short_number(key: u128) -> Option<u32> {
         // Of the bytes of words, only digits have both of the top two bits clear.
@@ -72,32 +70,43 @@ impl Tokens {
 
     fn cut_any(&mut self, text: &str) {
         self.edges.clear();
+        let mut folded = String::with_capacity(text.len() + PADDING.len());
         for word in words::words(text) {
-            self.edges.push(self.folded.len() as u32);
-            words::fold_into(word, &mut self.folded);
-            self.edges.push(self.folded.len() as u32);
+            self.edges.push(folded.len() as u32);
+            words::fold_into(word, &mut folded);
+            self.edges.push(folded.len() as u32);
         }
+        self.folded = folded.into_bytes();
+        self.folded.extend_from_slice(&PADDING);
         self.len = self.edges.len() / 2;
     }
 
-    /// Fast path without unpredictable branches, since nearly all log text is ASCII.
+    /// Fast path with vector instructions, since nearly all log text is ASCII.
     fn cut_ascii(&mut self, text: &str) {
-        self.folded.push_str(text);
-        self.folded.make_ascii_lowercase();
-        if self.edges.len() <= text.len() {
-            self.edges.resize(text.len() + 1, 0);
+        self.folded.extend_from_slice(text.as_bytes());
+        self.folded.extend_from_slice(&PADDING);
+        if self.edges.len() < self.folded.len() {
+            self.edges.resize(self.folded.len(), 0);
         }
-        let edges = &mut self.edges[..];
         let mut count = 0;
-        let mut in_word = false;
-        for (at, byte) in text.bytes().enumerate() {
-            let is_word = WORD[usize::from(byte & 0x7f)];
-            edges[count] = at as u32;
-            count += usize::from(is_word != in_word);
-            in_word = is_word;
+        let mut ended_in_word = 0;
+        for (n, chunk) in self.folded.as_chunks_mut::<MASK_BYTES>().0.iter_mut().enumerate() {
+            let in_word = mask(chunk, is_word_byte);
+            chunk.make_ascii_lowercase();
+            let mut changes = in_word ^ (in_word << 1 | ended_in_word);
+            ended_in_word = in_word >> (MASK_BYTES - 1);
+            let found = changes.count_ones() as usize;
+            let start = (n * MASK_BYTES) as u32;
+            // Whole groups make the end of the loop easier to predict. The surplus is overwritten or ignored.
+            for group in self.edges[count..].as_chunks_mut::<8>().0.iter_mut().take(found.div_ceil(8)) {
+                for edge in group {
+                    *edge = start | changes.trailing_zeros();
+                    changes &= changes.wrapping_sub(1);
+                }
+            }
+            count += found;
         }
-        edges[count] = text.len() as u32;
-        self.len = count.div_ceil(2);
+        self.len = count / 2;
     }
 }
 
@@ -119,13 +128,13 @@ mod tests {
                 expected.push(folded);
             }
             prop_assert_eq!(cut, expected);
-            for n in 0..tokens.len() {
-                prop_assert_eq!(tokens.key(n).and_then(Tokens::short_number), crate::terms::short_number(tokens.get(n)));
+            for (n, key) in tokens.keys().enumerate() {
+                prop_assert_eq!(key.and_then(Tokens::short_number), crate::terms::short_number(tokens.get(n)));
             }
         }
 
         #[test]
-        fn the_ascii_fast_path_matches_the_general_tokenizer(text in "[\\x00-\\x7f]{0,60}") {
+        fn the_ascii_fast_path_matches_the_general_tokenizer(text in "[\\x00-\\x7f]{0,200}") {
             let mut fast = Tokens::default();
             let mut plain = Tokens::default();
             fast.cut_ascii(&text);

@@ -20,6 +20,7 @@ mod reach;
 mod readers;
 mod replace;
 mod schema;
+mod segment;
 mod snapshot;
 mod writer;
 

@@ -8,12 +8,12 @@ use std::io;
 use memchr::memmem::Finder;
 use tantivy::postings::TermInfo;
 use tantivy::schema::IndexRecordOption;
-use tantivy::store::StoreReader;
 use tantivy::{InvertedIndexReader, SegmentReader};
-use vigil_index::{FILTER_TERM, OPAQUE_TERM, Prune, WORDS_END, bucket_term, filter_may_contain};
+use vigil_index::{FILTER_TERM, OPAQUE_TERM, Posting, Prune, WORDS_END, bucket_term, filter_may_contain};
 use vigil_query::RowSet as Documents;
 
-use crate::schema::{TERMS, stored_filter};
+use crate::schema::TERMS;
+use crate::segment::OpenSegment;
 
 /// The result of looking up a prune in a segment.
 pub(crate) struct Lookup {
@@ -25,7 +25,6 @@ pub(crate) struct Lookup {
 struct Filters {
     /// The documents that have one.
     documents: Documents,
-    store: StoreReader,
     condition: Condition,
 }
 
@@ -45,11 +44,8 @@ impl Lookup {
         let (mut candidates, condition) = dictionary.find(prune, &with_filter)?;
         // The contents of unreadable bodies are unknown.
         candidates.unite(&dictionary.with_term(OPAQUE_TERM)?);
-        let condition = if with_filter.is_empty() { None } else { condition };
-        let filters = match condition {
-            Some(condition) => Some(Filters { documents: with_filter, store: segment.get_store_reader(0)?, condition }),
-            None => None,
-        };
+        let condition = condition.filter(|_| !with_filter.is_empty());
+        let filters = condition.map(|condition| Filters { documents: with_filter, condition });
         Ok(Lookup { candidates, filters })
     }
 
@@ -58,12 +54,25 @@ impl Lookup {
         &self.candidates
     }
 
-    /// Whether a candidate's filter, if it has one, allows it to satisfy the prune.
-    pub(crate) fn passes_filter(&self, document: u32) -> tantivy::Result<bool> {
-        let filters = self.filters.as_ref().filter(|filters| filters.documents.contains(document as usize));
-        let Some(Filters { store, condition, .. }) = filters else { return Ok(true) };
-        let stored = store.get_document_bytes(document)?;
-        Ok(stored_filter(&stored).is_none_or(|filter| condition.holds(document as usize, filter)))
+    /// Adds the postings of those candidates whose filters, if they have one, allow them to satisfy the prune.
+    pub(crate) fn add_passing(
+        &self,
+        segment: &OpenSegment,
+        candidates: &[(u32, Posting)],
+        found: &mut Vec<Posting>,
+    ) -> tantivy::Result<()> {
+        let Some(Filters { documents, condition }) = &self.filters else {
+            found.extend(candidates.iter().map(|(_, posting)| posting));
+            return Ok(());
+        };
+        let mut reader = segment.filters(documents, candidates.len())?;
+        for &(document, posting) in candidates {
+            let filter = if documents.contains(document as usize) { reader.read(document)? } else { None };
+            if filter.is_none_or(|filter| condition.holds(document as usize, &filter)) {
+                found.push(posting);
+            }
+        }
+        Ok(())
     }
 }
 

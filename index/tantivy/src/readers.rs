@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, RwLock};
 use tantivy::directory::{Directory, META_LOCK};
-use tantivy::{Index, Segment, SegmentReader};
+use tantivy::{Index, Segment};
 use vigil_index::Posting;
 
 use crate::IndexError;
 use crate::partition::PartitionId;
-use crate::snapshot::Columns;
+use crate::segment::OpenSegment;
 
 /// Maximum number of partitions open for reading at once.
 const READERS_MAX: usize = 64;
@@ -19,7 +19,7 @@ const READERS_MAX: usize = 64;
 const IDLE_MAX: Duration = Duration::from_secs(5 * 60);
 
 /// The segments of a partition as of one commit or merge.
-type Segments = Arc<[SegmentReader]>;
+type Segments = Arc<[Arc<OpenSegment>]>;
 
 /// Partition readers, opened on demand and closed when idle or least recently used.
 pub(crate) struct Readers {
@@ -78,8 +78,8 @@ impl Readers {
         visit: &mut dyn FnMut(&Posting),
     ) -> Result<(), IndexError> {
         for segment in self.segments(partition)?.iter() {
-            let columns = Columns::open(segment).map_err(IndexError::partition(partition))?;
-            for document in 0..segment.max_doc() {
+            let columns = segment.columns().map_err(IndexError::partition(partition))?;
+            for document in 0..segment.reader.max_doc() {
                 visit(&columns.posting(document).map_err(IndexError::partition(partition))?);
             }
         }
@@ -107,13 +107,13 @@ impl Readers {
 
 /// Opens the committed segments, reusing those in `open` that have not changed. Tantivy's `IndexReader` would open all
 /// of them again after each commit, at a cost that grows with the partition.
-fn open_segments(index: &Index, open: &[SegmentReader]) -> tantivy::Result<Segments> {
+fn open_segments(index: &Index, open: &[Arc<OpenSegment>]) -> tantivy::Result<Segments> {
     // Keeps a finished merge from deleting the listed segments.
     let _lock = index.directory().acquire_lock(&META_LOCK)?;
     let reader = |segment: &Segment| {
         let version = (segment.id(), segment.meta().delete_opstamp());
-        let same = open.iter().find(|reader| (reader.segment_id(), reader.delete_opstamp()) == version);
-        same.cloned().map_or_else(|| SegmentReader::open(segment), Ok)
+        let same = open.iter().find(|it| (it.reader.segment_id(), it.reader.delete_opstamp()) == version);
+        same.cloned().map_or_else(|| OpenSegment::open(segment).map(Arc::new), Ok)
     };
     index.searchable_segments()?.iter().map(reader).collect()
 }
@@ -144,7 +144,7 @@ mod tests {
             readers.refresh(id, &index).expect("readable");
             readers.segments(id).expect("readable")
         };
-        let terms = |segment: &SegmentReader| segment.inverted_index(TERMS).expect("readable");
+        let terms = |segment: &OpenSegment| segment.reader.inverted_index(TERMS).expect("readable");
         add(&writer, b"a");
         add(&writer, b"b");
         let first = terms(&commit(&mut writer)[0]);
@@ -154,7 +154,7 @@ mod tests {
         assert_eq!(reused, 1);
 
         writer.delete_term(Term::from_field_bytes(TERMS, b"a"));
-        assert_eq!(commit(&mut writer).iter().map(SegmentReader::num_docs).sum::<u32>(), 2);
+        assert_eq!(commit(&mut writer).iter().map(|it| it.reader.num_docs()).sum::<u32>(), 2);
     }
 
     #[test]

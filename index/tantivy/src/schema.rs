@@ -1,5 +1,6 @@
 //! The Tantivy schema: each document holds the terms and the location of one body.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use parking_lot::{Condvar, Mutex};
@@ -10,7 +11,7 @@ use vigil_model::{BlockRef, BodyRef, Class, LogNumber, Timestamp};
 use vigil_query::TimeRange;
 
 /// Version of the schema and the term rules. An index with another version is rebuilt.
-pub(crate) const SCHEMA_VERSION: u32 = 6;
+pub(crate) const SCHEMA_VERSION: u32 = 7;
 
 /// Names of the columns.
 pub(crate) mod column {
@@ -32,7 +33,7 @@ pub(crate) fn schema() -> Schema {
 
 /// The terms are field 0 and the filter field 1. The columns follow in their order.
 pub(crate) const TERMS: Field = Field::from_field_id(0);
-const FILTER: Field = Field::from_field_id(1);
+pub(crate) const FILTER: Field = Field::from_field_id(1);
 
 /// The document for a body, or for those of its records that belong to one partition.
 #[derive(Debug)]
@@ -62,14 +63,15 @@ impl BodyDocument {
     }
 }
 
-/// Returns the filter in a serialised document, where it is the only value and so comes last. Tantivy's deserialiser
+/// Locates the filter in a serialised document, where it is the only value and so comes last. Tantivy's deserialiser
 /// would copy it byte by byte, which takes thirty times as long as a lookup.
-pub(crate) fn stored_filter(document: &[u8]) -> Option<&[u8]> {
+pub(crate) fn stored_filter(document: &[u8]) -> Option<Range<usize>> {
     let (rest, len) = document.split_last_chunk()?;
-    rest.get(rest.len().checked_sub(u32::from_le_bytes(*len) as usize)?..)
+    Some(rest.len().checked_sub(u32::from_le_bytes(*len) as usize)?..rest.len())
 }
 
 /// Decodes the columns of a document. Returns `None` if they are invalid.
+#[inline]
 pub(crate) fn posting(columns: [u64; column::ALL.len()]) -> Option<Posting> {
     let [log, seq, packed, first, last, local_seq] = columns;
     let (class, rows) = unpack(packed)?;

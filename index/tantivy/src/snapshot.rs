@@ -14,6 +14,7 @@ use crate::partition::PartitionId;
 use crate::reach::Reach;
 use crate::readers::Readers;
 use crate::schema::{self, column};
+use crate::segment::OpenSegment;
 
 /// A snapshot of the index. Its results stay the same while it is held, except for bodies that are purged in the
 /// meantime.
@@ -99,26 +100,25 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    fn of_segment(&self, segment: &SegmentReader, upto: u64, found: &mut Vec<Posting>) -> tantivy::Result<()> {
-        let columns = Columns::open(segment)?;
+    fn of_segment(&self, segment: &OpenSegment, upto: u64, found: &mut Vec<Posting>) -> tantivy::Result<()> {
+        let columns = segment.columns()?;
         if !columns.may_overlap(self.time) {
             return Ok(());
         }
-        let lookup = Lookup::new(segment, self.prune)?;
-        for document in
-            lookup.candidates().iter().map(|document| document as u32).filter(|document| !segment.is_deleted(*document))
-        {
-            let posting = columns.posting(document)?;
+        let lookup = Lookup::new(&segment.reader, self.prune)?;
+        let documents = lookup.candidates().iter().map(|document| document as u32);
+        let documents: Vec<u32> = documents.filter(|document| !segment.reader.is_deleted(*document)).collect();
+        let mut candidates = Vec::new();
+        columns.each_posting(&documents, |document, posting| {
             // A partition may be ahead of the snapshot; the caller's in-memory buffer has those blocks.
             if posting.local_seq <= upto
                 && posting.at.class == self.class
                 && self.time.overlaps(posting.first, posting.last)
-                && lookup.passes_filter(document)?
             {
-                found.push(posting);
+                candidates.push((document, posting));
             }
-        }
-        Ok(())
+        })?;
+        lookup.add_passing(segment, &candidates, found)
     }
 }
 
@@ -161,8 +161,27 @@ impl Columns {
     }
 
     pub(crate) fn posting(&self, document: u32) -> tantivy::Result<Posting> {
-        let value = |column: &Column<u64>| column.first(document).unwrap_or(u64::MAX);
-        schema::posting(self.0.each_ref().map(value))
-            .ok_or_else(|| tantivy::TantivyError::InternalError(format!("document {document} has no columns")))
+        decode(document, self.0.each_ref().map(|column| column.first(document)))
     }
+
+    /// Like [`Columns::posting`], but faster for many documents.
+    fn each_posting(&self, documents: &[u32], mut visit: impl FnMut(u32, Posting)) -> tantivy::Result<()> {
+        const BATCH: usize = 64;
+        for batch in documents.chunks(BATCH) {
+            let mut values = [[None; BATCH]; column::ALL.len()];
+            for (column, values) in self.0.iter().zip(&mut values) {
+                column.first_vals(batch, &mut values[..batch.len()]);
+            }
+            for (n, document) in batch.iter().enumerate() {
+                visit(*document, decode(*document, std::array::from_fn(|column| values[column][n]))?);
+            }
+        }
+        Ok(())
+    }
+}
+
+#[inline]
+fn decode(document: u32, values: [Option<u64>; column::ALL.len()]) -> tantivy::Result<Posting> {
+    schema::posting(values.map(|value| value.unwrap_or(u64::MAX)))
+        .ok_or_else(|| tantivy::TantivyError::InternalError(format!("document {document} has no columns")))
 }

@@ -18,7 +18,7 @@ struct Held {
 impl Held {
     fn of(records: &Records) -> Held {
         let mut collector = TermCollector::default();
-        records.iter().flatten().for_each(|record| collector.add(&record));
+        collector.add(records.iter().flatten());
         let terms = collector.take();
         let held =
             Held { listed: terms.iter().map(<[u8]>::to_vec).collect(), filter: terms.filter().map(<[u8]>::to_vec) };
@@ -229,7 +229,7 @@ fn a_collector_starts_each_body_afresh() {
     let mut collector = TermCollector::default();
     let records = with_words((0..3).map(id).chain(["web 7".to_owned()]));
     let mut take = |records: &Records| {
-        records.iter().flatten().for_each(|record| collector.add(&record));
+        collector.add(records.iter().flatten());
         collector.take()
     };
     let first = take(&records);
@@ -257,4 +257,22 @@ fn common_fields_prune_by_every_name_and_spelling() {
     let admits = |text| held.admits(&vigil_query::parse(text, Timestamp(0)).expect(text).with_common_fields().filter);
     assert_eq!(["level:warn", "level:>info", "host:gate", "message:no"].map(admits), [true; 4]);
     assert_eq!(["level:error", "level:<warn", "host:web", "service:*"].map(admits), [false; 4]);
+}
+
+#[test]
+fn phrases_are_found_across_repeated_lines() {
+    let text = |n: u32| format!("{}\n\tat port 10.{n}\n 3.4 closed\nGröße: web{n}\n", "a long first line ".repeat(12));
+    let held = Held::of(&with_words((1..3).map(text)));
+    let admits = |text: &str| held.admits(&Filter::field("word", FieldTest::Phrase(text.to_owned())));
+    assert_eq!([&text(1), &text(2), "10.2\n 3.4", "größe", "web2"].map(admits), [true; 5]);
+    assert_eq!(["web3", "10.3\n 3.4"].map(admits), [false; 2]);
+}
+
+#[test]
+fn a_filter_rarely_errs_about_a_trace_id() {
+    let trace = |n: u32| format!("{n:032x}");
+    let held = Held::of(&with_words((0..1_000).map(trace)));
+    let admits = |n: &u32| held.admits(&Filter::any(FieldTest::Phrase(trace(*n))));
+    assert_eq!((0..1_000).filter(admits).count(), 1_000);
+    assert!((1_000..11_000).filter(admits).count() < 10);
 }

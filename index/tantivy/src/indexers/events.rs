@@ -28,8 +28,8 @@ impl EventIndexer {
         for record in records {
             first = first.min(record.time());
             last = last.max(record.time());
-            self.collector.add(record);
         }
+        self.collector.add(records.iter().copied());
         let posting = Posting { at, clip: TimeRange::ALL, first, last, rows: records.len() as u32, local_seq };
         BodyDocument::new(&posting, self.collector.take(), &self.gauge)
     }

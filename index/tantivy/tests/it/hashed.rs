@@ -45,7 +45,7 @@ pub(crate) fn ids(body: u64, count: u64) -> Records {
 
 fn terms(records: &Records) -> BodyTerms {
     let mut collector = TermCollector::default();
-    records.iter().flatten().for_each(|record| collector.add(&record));
+    collector.add(records.iter().flatten());
     collector.take()
 }
 
