@@ -1,14 +1,16 @@
 //! The route table: paths, required permissions and handlers.
 
 use std::collections::BTreeMap;
+use std::ops::Bound;
 use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::http::Method;
-use axum::middleware::{from_fn, from_fn_with_state, map_request, map_request_with_state};
+use axum::middleware::from_fn_with_state;
 use axum::response::Response;
 use axum::routing::{MethodRouter, delete, get, post};
+use tower::util::MapRequest;
 use vigil_backend::Backend;
 
 use crate::app::{App, HttpOptions};
@@ -149,7 +151,9 @@ impl NeedTable {
 
     /// Whether any route starts with this path segment.
     pub(crate) fn begins_with(&self, segment: &str) -> bool {
-        self.0.keys().any(|path| path.split('/').nth(1) == Some(segment))
+        let start = format!("/{segment}");
+        let later = self.0.range::<str, _>((Bound::Included(start.as_str()), Bound::Unbounded));
+        later.map_while(|(path, _)| path.strip_prefix(&start)).any(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 
     /// Returns the permission required for a method and path. Unknown combinations require none, since they only return
@@ -181,18 +185,12 @@ pub(crate) fn routed(app: Arc<App>) -> Router {
     let router = router
         .fallback(unknown_path)
         .method_not_allowed_fallback(wrong_method)
-        .layer(from_fn(web::compress_json))
-        .layer(from_fn_with_state(Arc::clone(&app), web::serve))
-        .layer(from_fn_with_state(Arc::clone(&app), guard::guard))
         // Bodies are capped where they are read, each kind by its own limit.
-        .layer(DefaultBodyLimit::disable())
+        .layer((DefaultBodyLimit::disable(), from_fn_with_state(Arc::clone(&app), guard::guard)))
         .with_state(Arc::clone(&app));
     // A layer on the inner router would only run after route matching.
-    Router::new()
-        .fallback_service(router)
-        .layer(map_request(path_aliases::resolve))
-        .layer(map_request_with_state(app, public_url::unwrap_proxy))
-        .layer(map_request(slashes::collapse))
+    let rewrite = move |request| path_aliases::resolve(public_url::unwrap_proxy(&app, slashes::collapse(request)));
+    Router::new().fallback_service(MapRequest::new(router, rewrite))
 }
 
 pub(crate) async fn unknown_path(request: Request) -> Response {

@@ -26,8 +26,10 @@ pub struct Config {
     /// Sustained rate of partly filled blocks per second for the whole cluster. Each member's interval grows to fit its
     /// share.
     pub part_filled_per_second: u32,
-    /// Maximum number of submissions per second that are sealed immediately at the client's request.
+    /// Sustained rate of blocks per second, for the whole cluster, that are sealed early for a single waiting client.
     pub seal_now_per_second: u32,
+    /// Seconds of that rate that can be saved up.
+    pub seal_now_saved_seconds: u32,
     /// What this node replicates, and the replication timeouts. Its `me`, `instance` and `log` are overridden by the
     /// [`Identity`].
     pub gossip: vigil_gossip::Config,
@@ -47,6 +49,7 @@ impl Default for Config {
             seal_interval_ms: limits::SEAL_INTERVAL_MS,
             part_filled_per_second: limits::PART_FILLED_PER_SECOND_MAX,
             seal_now_per_second: limits::SEAL_NOW_PER_SECOND_MAX,
+            seal_now_saved_seconds: limits::SEAL_NOW_SAVED_SECONDS,
             gossip: vigil_gossip::Config::new(0, LogId::default()),
             drop_replicated: None,
             reserve_bytes: 256 << 20,

@@ -28,7 +28,7 @@ pub struct Submission {
     pub records: u32,
     /// Their total size, at most `BODY_BYTES_MAX`.
     pub bytes: u32,
-    /// The client asked not to wait for the seal interval; honoured within a budget.
+    /// The client waits for its receipt, so the block is sealed as soon as the writer is idle, within a budget.
     pub seal_now: bool,
     /// Present when the request carries an idempotency key.
     pub idempotent: Option<Idempotent>,

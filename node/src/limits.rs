@@ -24,8 +24,10 @@ pub const PART_FILLED_PER_SECOND_MAX: u32 = 100;
 /// waits that long for its receipt.
 pub const SEAL_INTERVAL_MAX_MS: u64 = 1_000;
 
-/// Submissions per second that are sealed immediately at the client's request; further ones wait as usual.
+/// Sustained rate of blocks per second, for the whole cluster, that are sealed early for a single waiting client.
 pub const SEAL_NOW_PER_SECOND_MAX: u32 = 100;
+/// Seconds of that rate that can be saved up for a burst: about 10 MB of headers.
+pub const SEAL_NOW_SAVED_SECONDS: u32 = 300;
 /// Blocks handed to the operating system but not yet synced (`sync: interval`). Beyond this the disk is not keeping up,
 /// and submissions are refused as busy.
 pub const UNSYNCED_BLOCKS_MAX: usize = 8 * PENDING_BLOCKS_MAX;

@@ -30,7 +30,7 @@ use crate::pipeline::{Pipeline, Ready, Work};
 use crate::receive::OfferOutcome;
 use crate::restating::Restating;
 use crate::retiring::Retiring;
-use crate::seal::OpenBlock;
+use crate::seal::{OpenBlock, Reason};
 use crate::space::Space;
 use crate::stop::Phase;
 use crate::submit::write_keys;
@@ -141,7 +141,7 @@ impl Node {
             dropping: Dropping::recover(config.drop_replicated, identity.log, durable),
             retiring: Retiring::default(),
             erasing: Erasing::default(),
-            budget: Budget::new(config.seal_now_per_second),
+            budget: Budget::new(config.seal_now_per_second, config.seal_now_saved_seconds),
             pace: Pace::new(config.seal_interval_ms, config.part_filled_per_second),
             open: OpenBlock::default(),
             pipeline: Pipeline::default(),
@@ -210,7 +210,7 @@ impl Node {
             return None;
         }
         let deadlines = [
-            (self.seal_at(), "seal the open block"),
+            (self.seal_at().map(|(at, _)| at), "seal the open block"),
             (self.space.due_at(), "check disk space"),
             (self.gossip_at(), "talk to peers"),
             (self.alarm_due_at(), "report a fork"),
@@ -296,8 +296,8 @@ impl Node {
     /// Performs all work that has become possible or due.
     fn proceed(&mut self, effects: &mut Effects) {
         let elapsed = self.clock.elapsed();
-        if self.seal_at().is_some_and(|at| at <= elapsed) {
-            self.seal(effects);
+        if let Some((_, reason)) = self.seal_at().filter(|(at, _)| *at <= elapsed) {
+            self.seal(reason, effects);
         }
         self.release(effects);
         if self.phase == Phase::Stopped {
@@ -365,22 +365,31 @@ impl Node {
         self.pipeline.own_blocks() < self.config.limits.pending_blocks
     }
 
-    /// Returns when the open block is due to be sealed; `None` if it is empty or may not be sealed.
-    fn seal_at(&self) -> Option<Elapsed> {
-        if !self.may_seal() {
-            return None;
+    /// Returns when and why the open block is due to be sealed; `None` if it is empty or may not be sealed.
+    fn seal_at(&self) -> Option<(Elapsed, Reason)> {
+        let oldest = self.open.oldest().filter(|_| self.may_seal())?;
+        if self.phase != Phase::Running || self.open.is_full(&self.config.limits) {
+            return Some((oldest, Reason::Full));
         }
-        let running = self.phase == Phase::Running;
-        let wait = |oldest| if running { self.pace.due_at(oldest) } else { oldest };
-        self.open.due_at(wait, &self.config.limits)
+        let usual = (self.pace.due_at(oldest), Reason::Interval);
+        // What arrives during a write gathers in one block, and shares its signature and its sync.
+        let awaited = self.open.awaited().filter(|_| self.pipeline.own_blocks() == 0);
+        let early = awaited.and_then(|submissions| self.budget.allows_at(submissions));
+        Some(early.map_or(usual, |at| usual.min((at.max(oldest), Reason::Awaited))))
     }
 
-    pub(crate) fn seal(&mut self, effects: &mut Effects) {
+    pub(crate) fn seal(&mut self, reason: Reason, effects: &mut Effects) {
         assert!(self.may_seal(), "blocks in flight stay within their limit");
-        if !self.open.is_full(&self.config.limits) {
-            self.pace.sealed(self.clock.elapsed());
-        }
+        let now = self.clock.elapsed();
         let parts = self.open.take();
+        match reason {
+            Reason::Full => {}
+            Reason::Awaited => {
+                self.budget.sealed(parts.len(), now);
+                self.pace.sealed_early(now);
+            }
+            Reason::Interval => self.pace.sealed(now),
+        }
         let submissions = parts.iter().map(|part| part.submission).collect();
         let ticket = self.pipeline.enter(Work::Own(parts));
         effects.push(Effect::Hash { ticket, parts: submissions });

@@ -48,6 +48,14 @@ impl Pace {
         let most = now.0.saturating_add(2 * SAVED * self.earns());
         self.earned = Elapsed((self.earned.max(now).0 + self.earns()).min(most));
     }
+
+    /// Records a block that the budget for waiting clients has paid for. It uses up savings, so that the two rates do
+    /// not add up, but leaves no debt that would delay other records.
+    pub(crate) fn sealed_early(&mut self, now: Elapsed) {
+        let most = Elapsed(now.0.saturating_add(SAVED * self.earns())).max(self.earned);
+        self.sealed(now);
+        self.earned = self.earned.min(most);
+    }
 }
 
 #[cfg(test)]
@@ -84,6 +92,14 @@ mod tests {
     #[test]
     fn the_interval_has_a_maximum() {
         assert_eq!(intervals(1_000, 100).last(), Some(&SEAL_INTERVAL_MAX_MS));
+    }
+
+    #[test]
+    fn early_seals_delay_no_other_record() {
+        let mut pace = Pace::new(20, 100);
+        let now = Elapsed(SECOND);
+        (0..1_000).for_each(|_| pace.sealed_early(now));
+        assert_eq!(pace.due_at(now), now.plus_millis(20));
     }
 
     #[test]

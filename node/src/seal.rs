@@ -20,6 +20,17 @@ pub(crate) struct Part {
     pub(crate) key: Option<(IdempotencyKey, bool)>,
 }
 
+/// Why a block is sealed. Of reasons that are due at the same time, the first counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reason {
+    /// Nothing more fits, or nothing more comes because the node stops.
+    Full,
+    /// A client waits, and the writer is idle.
+    Awaited,
+    /// Its oldest record has waited for the seal interval.
+    Interval,
+}
+
 /// The block that is being filled. Only whole submissions that fit are added, so it never exceeds its limits.
 #[derive(Debug, Default)]
 pub(crate) struct OpenBlock {
@@ -27,7 +38,7 @@ pub(crate) struct OpenBlock {
     records: [u32; Class::ALL.len()],
     bytes: [u32; Class::ALL.len()],
     oldest: Option<Elapsed>,
-    hurried: bool,
+    is_awaited: bool,
 }
 
 impl OpenBlock {
@@ -66,20 +77,17 @@ impl OpenBlock {
         self.records[class] += submission.records;
         self.bytes[class] += submission.bytes;
         self.oldest.get_or_insert(now);
+        self.is_awaited |= submission.seal_now;
     }
 
-    /// Makes the block due immediately instead of after the seal interval.
-    pub(crate) fn hurry(&mut self) {
-        assert!(!self.is_empty(), "only a block that holds something is hurried");
-        self.hurried = true;
+    /// Returns when the first record arrived, or `None` if the block is empty.
+    pub(crate) fn oldest(&self) -> Option<Elapsed> {
+        self.oldest
     }
 
-    /// Returns the seal deadline, or `None` if the block is empty. `wait` maps the time of the oldest record to the
-    /// deadline of a partly filled block.
-    pub(crate) fn due_at(&self, wait: impl Fn(Elapsed) -> Elapsed, limits: &Limits) -> Option<Elapsed> {
-        let oldest = self.oldest?;
-        let at_once = self.hurried || self.is_full(limits);
-        Some(if at_once { oldest } else { wait(oldest) })
+    /// Returns the number of submissions, if the client of one of them waits.
+    pub(crate) fn awaited(&self) -> Option<usize> {
+        self.is_awaited.then_some(self.parts.len())
     }
 
     /// Takes the parts and starts a new block.
@@ -91,10 +99,6 @@ impl OpenBlock {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn wait(oldest: Elapsed) -> Elapsed {
-        oldest.plus_millis(20)
-    }
 
     fn submission(id: u64, class: Class, records: u32, bytes: u32) -> Submission {
         Submission { id: SubmissionId(id), class, records, bytes, seal_now: false, idempotent: None }
@@ -110,10 +114,9 @@ mod tests {
         assert!(!block.fits(&submission(2, Class::Logs, 1, 11), &limits));
         block.add(&submission(2, Class::Logs, 1, 10), &limits, Elapsed(6));
         assert!(block.is_full(&limits));
-        assert_eq!(block.due_at(wait, &limits), Some(Elapsed(5)));
         let firsts: Vec<u32> = block.take().iter().map(|part| part.first).collect();
         assert_eq!(firsts, [0, 4]);
-        assert!(block.is_empty() && block.due_at(wait, &limits).is_none());
+        assert!(block.is_empty() && block.oldest().is_none());
     }
 
     #[test]
@@ -122,8 +125,6 @@ mod tests {
         let mut block = OpenBlock::default();
         block.add(&submission(1, Class::Logs, 1, 20), &limits, Elapsed(1_000_000));
         block.add(&submission(2, Class::Logs, 1, 20), &limits, Elapsed(9_000_000));
-        assert_eq!(block.due_at(wait, &limits), Some(Elapsed(21_000_000)));
-        block.hurry();
-        assert_eq!(block.due_at(wait, &limits), Some(Elapsed(1_000_000)));
+        assert_eq!(block.oldest(), Some(Elapsed(1_000_000)));
     }
 }

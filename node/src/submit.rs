@@ -12,7 +12,7 @@ use crate::input::Submission;
 use crate::intake::is_essential;
 use crate::logs::Placement;
 use crate::node::Node;
-use crate::seal::Part;
+use crate::seal::{Part, Reason};
 use crate::stop::Phase;
 
 const BUSY_QUEUE_MS: u64 = 100;
@@ -74,7 +74,7 @@ impl Node {
 
     fn accept(&mut self, submission: &Submission, effects: &mut Effects) {
         if !self.open.fits(submission, &self.config.limits) {
-            self.seal(effects);
+            self.seal(Reason::Full, effects);
         }
         let elapsed = self.clock.elapsed();
         if let Some(request) = &submission.idempotent {
@@ -83,9 +83,6 @@ impl Node {
         self.ledger.accept(submission);
         self.space.accepted(submission.bytes);
         self.open.add(submission, &self.config.limits, elapsed);
-        if submission.seal_now && self.budget.take(elapsed) {
-            self.open.hurry();
-        }
     }
 
     pub(crate) fn acknowledge(&mut self, part: &Part, place: &Placement, effects: &mut Effects) {

@@ -102,6 +102,7 @@ fn config(random: &mut Random) -> Config {
         seal_interval_ms: random.pick(&[1, 5, 20, 100]),
         part_filled_per_second: random.pick(&[100, UNPACED]),
         seal_now_per_second: random.pick(&[0, 10, 100]),
+        seal_now_saved_seconds: 1,
         limits: if random.chance(30) { Limits::default() } else { tight(random) },
         ..Config::default()
     }

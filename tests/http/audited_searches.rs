@@ -22,6 +22,8 @@ fn exports_are_audited_by_default_and_searches_are_not() {
     let (node, [admin, reader]) = node_with_reader("");
     node.get(&reader, "/v1/query", &[("q", "searched")]);
     node.get(&reader, "/select/logsql/query", &[("query", "searched"), ("limit", "10")]);
+    node.get(&reader, "/select/logsql/query", &[("query", "searched | limit 10")]);
+    node.get(&reader, "/select/logsql/query", &[("query", "searched | stats count()")]);
     node.post(&reader, "/v1/query", &json!({"q": "as_csv", "format": "csv"}).to_string());
     node.get(&reader, "/select/logsql/query", &[("query", "unlimited")]);
     let mut export = vigil_tests::clean_command();

@@ -19,6 +19,13 @@ pub struct Rate {
     pub burst: f64,
 }
 
+impl Rate {
+    /// Returns a rate that allows the requests of two seconds as a burst.
+    pub fn per_second(requests: u64) -> Rate {
+        Rate { per_second: requests as f64, burst: 2.0 * requests as f64 }
+    }
+}
+
 /// The request rate limits. Local programs that need no token are exempt.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Rates {
@@ -34,8 +41,8 @@ pub struct Rates {
 impl Default for Rates {
     fn default() -> Rates {
         Rates {
-            token: Rate { per_second: 5_000.0, burst: 10_000.0 },
-            address: Rate { per_second: 10_000.0, burst: 20_000.0 },
+            token: Rate::per_second(50_000),
+            address: Rate::per_second(100_000),
             refusals: Rate { per_second: 0.2, burst: 20.0 },
         }
     }

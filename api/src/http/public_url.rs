@@ -3,9 +3,8 @@
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::str::FromStr;
-use std::sync::Arc;
 
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::{HeaderMap, Uri};
 
 use crate::app::App;
@@ -136,7 +135,7 @@ impl FromStr for Network {
 struct ForwardedFor(IpAddr);
 
 /// Strips the path prefix if the proxy has not, and determines the client's address.
-pub(crate) async fn unwrap_proxy(State(app): State<Arc<App>>, mut request: Request) -> Request {
+pub(crate) fn unwrap_proxy(app: &App, mut request: Request) -> Request {
     // A prefix such as `/loki` is indistinguishable from a route, so the proxy must strip it.
     let is_route = |path: &str| path.split('/').nth(1).is_some_and(|first| app.needs.begins_with(first));
     let path = app.options.public.as_ref().and_then(|public| public.strip(request.uri().path()));

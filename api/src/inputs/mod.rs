@@ -158,9 +158,9 @@ pub(crate) fn deliverer(app: &App) -> Submitter {
     Submitter::new(Arc::clone(&app.backend), app.options.busy_timeout, REQUEST_SUBMISSIONS_MAX, 0)
 }
 
-/// Returns the submit options that all inputs use for a batch of this class.
+/// Returns the submit options that all inputs use for a batch of this class. Their clients wait for the response.
 pub(crate) fn options(class: Class) -> SubmitOptions {
-    SubmitOptions { class, seal_now: false, idempotent: None }
+    SubmitOptions { class, seal_now: true, idempotent: None }
 }
 
 /// Waits until everything offered has been committed or refused.

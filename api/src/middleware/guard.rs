@@ -27,6 +27,7 @@ use crate::auth::rate_limits::RateKey;
 use crate::http::failure::Failure;
 use crate::http::{body, public_url};
 use crate::inputs::{self, Dialect};
+use crate::web;
 
 /// Admits or refuses a request, counts it, and turns a panic into an error response.
 pub(crate) async fn guard(State(app): State<Arc<App>>, mut request: Request, next: Next) -> Response {
@@ -41,7 +42,7 @@ pub(crate) async fn guard(State(app): State<Arc<App>>, mut request: Request, nex
     let response = match admit(&app, &route, need, &mut request) {
         Ok(()) => {
             let search = SearchAudit::begin(&app, &route, &mut request);
-            let answer = answer_closing(request, next, dialect).instrument(span.clone()).await;
+            let answer = answer_closing(&app, request, next, dialect).instrument(span.clone()).await;
             let answer = app.held(answer).unwrap_or_else(|failure| dialect.refusal(failure));
             if let Some(search) = search {
                 search.end(&app, &answer).await;
@@ -70,21 +71,21 @@ async fn refused(request: Request, failure: Failure, dialect: Dialect) -> Respon
 
 /// Sets `Connection: close` if part of the body was left unread, since the bytes that follow are not a request. Not
 /// needed in HTTP/2, where each request has its own stream.
-async fn answer_closing(request: Request, next: Next, dialect: Dialect) -> Response {
+async fn answer_closing(app: &App, request: Request, next: Next, dialect: Dialect) -> Response {
     if request.body().is_end_stream() || request.version() == Version::HTTP_2 {
-        return answer(request, next, dialect).await;
+        return answer(app, request, next, dialect).await;
     }
     let (parts, body) = request.into_parts();
     let (body, read) = body::noted(body);
-    let mut response = answer(Request::from_parts(parts, body), next, dialect).await;
+    let mut response = answer(app, Request::from_parts(parts, body), next, dialect).await;
     if !read.load(Ordering::Relaxed) {
         response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
     }
     response
 }
 
-async fn answer(request: Request, next: Next, dialect: Dialect) -> Response {
-    match AssertUnwindSafe(next.run(request)).catch_unwind().await {
+async fn answer(app: &App, request: Request, next: Next, dialect: Dialect) -> Response {
+    match AssertUnwindSafe(web::serve(app, request, next)).catch_unwind().await {
         Ok(response) => response,
         Err(_) => {
             tracing::error!("a request handler panicked; see the panic message above");

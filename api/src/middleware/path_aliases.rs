@@ -20,7 +20,7 @@ const PATHS: [(&str, &str); 8] = [
 const ELASTIC_PREFIXES: [&str; 2] = ["/elastic", "/insert/elasticsearch"];
 
 /// Rewrites the request's path if it is an alias. Runs before authorization.
-pub(crate) async fn resolve(mut request: Request) -> Request {
+pub(crate) fn resolve(mut request: Request) -> Request {
     let path = request.uri().path();
     let escaped = tempo::with_escaped_tag(path);
     let target = target(path).or(escaped.as_deref()).and_then(|path| with_path(request.uri(), path));

@@ -5,7 +5,7 @@ use axum::http::Uri;
 use axum::http::uri::PathAndQuery;
 
 /// Replaces each run of slashes in the path with one. `%2F` and the query string are unchanged.
-pub(crate) async fn collapse(mut request: Request) -> Request {
+pub(crate) fn collapse(mut request: Request) -> Request {
     if request.uri().path().contains("//")
         && let Some(uri) = collapsed(request.uri())
     {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, OnceLock};
+use std::sync::OnceLock;
 
 use axum::body::Bytes;
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
@@ -71,16 +71,16 @@ struct Asset {
 }
 
 /// Answers requests for files and pages, and passes all others on.
-pub(crate) async fn serve(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
-    if let Some(name) = wanted(&app, &request)
-        && let Some(asset) = find(&app, name).await
+pub(crate) async fn serve(app: &App, request: Request, next: Next) -> Response {
+    if let Some(name) = wanted(app, &request)
+        && let Some(asset) = find(app, name).await
     {
         return asset.respond(request.headers());
     }
-    let is_page = is_for_interface(&app, &request) && cookies::wants_html(request.headers());
+    let is_page = is_for_interface(app, &request) && cookies::wants_html(request.headers());
     if is_page
         && !request.uri().path().starts_with("/_")
-        && let Some(index) = find(&app, INDEX).await
+        && let Some(index) = find(app, INDEX).await
     {
         let mut page = index.respond(request.headers());
         // Some HTTP libraries accept HTML by default, and a mistyped health check must not succeed.
@@ -89,7 +89,7 @@ pub(crate) async fn serve(State(app): State<Arc<App>>, request: Request, next: N
         }
         return page;
     }
-    next.run(request).await
+    gzip::compress_json(request, next).await.into_response()
 }
 
 fn first_segment(request: &Request) -> &str {

@@ -19,7 +19,7 @@ const JSON_BYTES: std::ops::Range<u64> = 8 * 1024..8 * 1024 * 1024;
 
 /// Compresses JSON that a script of a page asks for. Other origins cannot ask so with a session, and so cannot learn
 /// from sizes.
-pub(crate) async fn compress_json(request: Request, next: Next) -> Result<Response, Failure> {
+pub(super) async fn compress_json(request: Request, next: Next) -> Result<Response, Failure> {
     let is_wanted = cookies::is_script(request.headers()) && is_accepted(request.headers());
     let response = next.run(request).await;
     let headers = response.headers();

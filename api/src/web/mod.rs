@@ -20,7 +20,6 @@ use crate::router::{READ, Route};
 
 pub use assets::Assets;
 pub(crate) use assets::{AssetCache, serve};
-pub(crate) use gzip::compress_json;
 pub(crate) use live::STREAMS_MAX;
 
 pub(crate) fn routes() -> Vec<Route> {

@@ -96,7 +96,7 @@ async fn content_types_and_parameters() {
 #[tokio::test]
 async fn flush_and_its_alias_seal_at_once() {
     let node = Node::new(Script::default());
-    for (parameters, seal_now) in [("flush=true", true), ("seal=now", true), ("flush=false", false), ("", false)] {
+    for (parameters, seal_now) in [("flush=true", true), ("seal=now", true), ("flush=false", false), ("", true)] {
         assert_eq!(node.post(&format!("/v1/ingest?{parameters}"), &[], "x").await.status, 200, "{parameters}");
         let (_, last) = node.fake.submitted().pop().expect("submitted");
         assert_eq!(last.seal_now, seal_now, "{parameters}");

@@ -2,9 +2,10 @@
 
 use std::ops::Range;
 
-use super::{Templates, is_word_byte, split};
-use crate::Result;
+use super::Templates;
+use crate::split::Splitter;
 use crate::variables::{Layout, append, skip_variables, variable_len};
+use crate::{Result, is_word_byte};
 
 /// A literal text, prepared for finding where it may occur in the texts of a template.
 #[derive(Clone, Debug)]
@@ -22,8 +23,7 @@ impl Landmark {
     pub fn of(literal: &str) -> Option<Landmark> {
         let start = literal.bytes().position(|byte| !is_word_byte(byte))?;
         let end = literal.bytes().rposition(|byte| !is_word_byte(byte))? + 1;
-        let mut core = Vec::new();
-        split(&literal.as_bytes()[start..end], &mut core, &mut Default::default());
+        let core = Splitter::default().split(&literal.as_bytes()[start..end]).to_vec();
         let core = String::from_utf8(core).expect("only ASCII was replaced");
         Some(Landmark { lead: literal[..start].to_owned(), core, has_tail: end < literal.len() })
     }

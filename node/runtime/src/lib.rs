@@ -45,7 +45,7 @@ use std::time::Duration;
 
 use tokio::net::TcpListener;
 use tokio::sync::watch;
-use vigil_api::{HttpOptions, Server, Stopper, TlsOptions};
+use vigil_api::{HttpOptions, Rate, Rates, Server, Stopper, TlsOptions};
 use vigil_backend::Backend;
 use vigil_settings::{Layers, Loaded};
 use vigil_settings::{Settings, Tls};
@@ -134,6 +134,11 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         // Whoever configures credentials expects them to be required, also where they could not be created.
         open: settings.insecure_http && !access::bootstrap::is_asked_for(&settings.bootstrap),
         connections: os::open_files::connections(settings.connections),
+        rates: Rates {
+            token: Rate::per_second(settings.requests_per_token),
+            address: Rate::per_second(settings.requests_per_address),
+            ..Rates::default()
+        },
         tls: tls.clone(),
         sso: loaded.sso.clone(),
         public: settings.public_url.clone(),

@@ -455,6 +455,18 @@ pub const SETTINGS: &[Setting] = &[
         help: "Maximum number of HTTP connections. Beyond it the longest idle one is closed; if none is idle, the new \
             one gets 503.",
     },
+    Setting {
+        path: "limits.requests_per_token",
+        kind: Kind::Count(1, 10_000_000),
+        default: "50000",
+        help: "HTTP requests per second with one token or by one user, and twice as many in a burst; others get 429.",
+    },
+    Setting {
+        path: "limits.requests_per_address",
+        kind: Kind::Count(1, 10_000_000),
+        default: "100000",
+        help: "HTTP requests per second from one address or IPv6 /64, and twice as many in a burst; others get 429.",
+    },
 ];
 
 /// Looks up a setting by its current or former path.

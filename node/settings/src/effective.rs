@@ -28,6 +28,8 @@ impl Loaded {
             name: at("name").to_string().trim_matches('"').to_owned(),
             insecure_http: *at("insecure_http") == Value::Flag(true),
             connections: usize::try_from(number_of(at("limits.connections"))).unwrap_or(usize::MAX),
+            requests_per_token: number_of(at("limits.requests_per_token")),
+            requests_per_address: number_of(at("limits.requests_per_address")),
             tls: tls(&at),
             certificate_warning: Duration::from_millis(number_of(at("certificates.warn_before"))),
             backup: backup(&at),

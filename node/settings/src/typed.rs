@@ -47,6 +47,10 @@ pub struct Settings {
     pub insecure_http: bool,
     /// `limits.connections`: maximum number of open HTTP connections.
     pub connections: usize,
+    /// `limits.requests_per_token`, in a second.
+    pub requests_per_token: u64,
+    /// `limits.requests_per_address`, in a second.
+    pub requests_per_address: u64,
     /// TLS mode of the HTTP server.
     pub tls: Tls,
     /// `certificates.warn_before`

@@ -39,7 +39,7 @@ fn peers_check(script: &str, expected: Expect) {
 
 fn small() -> Config {
     let limits = Limits { block_records: 10, pending_blocks: 2, pending_bytes: 300_000, ..Limits::default() };
-    Config { limits, seal_now_per_second: 1, ..Config::default() }
+    Config { limits, seal_now_per_second: 1, seal_now_saved_seconds: 1, ..Config::default() }
 }
 
 #[test]
@@ -152,6 +152,29 @@ fn sealing_at_once_has_a_budget() {
                 check space
         "#]],
     );
+}
+
+#[test]
+fn waiting_clients_share_the_block_after_the_current_write() {
+    let script = "@0 submit 1 logs 1 now
+         @1 submit 2 logs 1 now
+         @1 hashed 1
+         @2 submit 3 logs 1 now
+         @3 persisted 1";
+    expect![[r#"
+        @0 submit 1 logs 1 now
+            hash 1 of 1
+            expire receipts before -86400000 ms
+        @1 submit 2 logs 1 now
+        @1 hashed 1
+            persist 1 as seq 0 after nothing, local seq 1
+        @2 submit 3 logs 1 now
+        @3 persisted 1
+            acknowledge 1: seq 0 logs 0..1
+            follow 1
+            hash 2 of 2 3
+    "#]]
+    .assert_eq(&script::play(Config::default(), script));
 }
 
 #[test]

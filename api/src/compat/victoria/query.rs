@@ -10,6 +10,7 @@ use axum::response::{IntoResponse, Response};
 use futures::stream;
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_index::{Reservation, Row};
+use vigil_query::Pipe;
 
 use super::args::Args;
 use super::refused::Refused;
@@ -25,16 +26,19 @@ const CHUNK_BYTES: usize = 64 * 1024;
 pub(super) async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let mut args = Args::read(app, request).await?;
     let limit = args.limit()?;
-    let pager =
-        Pager::new(args.lowered([]).permitted([])?, args.parsed.reference_time, limit).with_large_pages(&args.app);
+    let permitted = args.lowered([]).permitted([])?;
+    let reduces = |pipe: &Pipe| matches!(pipe, Pipe::Limit(_) | Pipe::Stats(_) | Pipe::Top(_));
+    let is_reduced = permitted.query().pipes.iter().any(reduces);
+    let pager = Pager::new(permitted, args.parsed.reference_time, limit).with_large_pages(&args.app);
     let memory = args.app.backend.search().supervise_query().reserve(0);
     let mut writer = Writer { args, pager, rows: Vec::new().into_iter(), memory, headers: Headers::Pending };
     // Fetch the first page up front, so that an immediate failure gets an error status.
     writer.next_page().await?;
     writer.headers = if writer.args.gaps.warnings().is_empty() { Headers::Complete } else { Headers::Incomplete };
+    let is_small = is_reduced && writer.pager.is_done() && writer.rows.len() < ANSWER_ROWS_MAX;
     let pieces = stream::try_unfold(writer, Writer::piece);
     let mut response = ([(header::CONTENT_TYPE, "application/stream+json")], Body::from_stream(pieces)).into_response();
-    if limit.is_none_or(|limit| limit >= ANSWER_ROWS_MAX as u64) {
+    if !is_small && limit.is_none_or(|limit| limit >= ANSWER_ROWS_MAX as u64) {
         response.extensions_mut().insert(Exported);
     }
     Ok(response)

@@ -240,7 +240,7 @@ fn flush(params: &mut Params) -> Result<bool, Failure> {
     };
     match (params.read::<bool>("flush")?, seal) {
         (Some(_), Some(_)) => Err(Failure::parameter("flush", "cannot be combined with its alias `seal`")),
-        (flush, seal) => Ok(flush.or(seal).unwrap_or(false)),
+        (flush, seal) => Ok(flush.or(seal).unwrap_or(true)),
     }
 }
 
