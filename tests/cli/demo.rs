@@ -96,6 +96,10 @@ fn three_sites_live_and_alert_until_ctrl_c_removes_them() {
     assert_eq!(number("count(node_boot_time_seconds)"), "3");
     assert_eq!(number("sum(resets(node_cpu_seconds_total[10m]))"), "0");
     wait("the metric rules record", || number("count(instance:cpus:count)") == "3");
+    let failed = last.rows("level:error service:payments | limit 1").remove(0);
+    let trace = format!("/v1/traces/{}", failed["trace_id"].as_str().expect("an id"));
+    wait("an error leads to its span", || get(&trace).json()["spans"][2]["span_id"] == failed["span_id"]);
+    assert!(last.service_edges().iter().any(|edge| edge.starts_with("checkout>payments")));
     let before = last.count("site:frankfurt");
     wait("new events arrive", || last.count("site:frankfurt") > before);
 

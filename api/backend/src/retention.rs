@@ -220,7 +220,7 @@ impl HoldRequest {
         }
         let hint = "a filter is the part of a query before the first `|`";
         Permission::new(ClassSet::ALL, filter, now).map_err(|error| wrong("filter", &error.render(filter), hint))?;
-        if let Some(place) = PLACES.into_iter().find(|place| filter.contains(place)) {
+        if let Some(place) = PLACES.into_iter().find(|place| names_field(filter, place)) {
             return Err(wrong(
                 "filter",
                 &format!("`{place}` is not part of an event"),
@@ -232,6 +232,12 @@ impl HoldRequest {
         }
         Ok(filter.to_owned())
     }
+}
+
+/// Whether `field` occurs other than at the end of a longer name, such as `trace_id:`.
+fn names_field(filter: &str, field: &str) -> bool {
+    let continues_name = |before: char| before.is_alphanumeric() || matches!(before, '_' | '.');
+    filter.match_indices(field).any(|(at, _)| !filter[..at].ends_with(continues_name))
 }
 
 fn time(name: &str, text: Option<&str>) -> Result<Option<Timestamp>, ClusterFailure> {

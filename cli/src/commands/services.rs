@@ -69,7 +69,7 @@ fn table<'a, const N: usize>(
         let CallStatistics { calls, errors, rate, p50_ns, p95_ns, p99_ns, .. } = *statistics;
         let mut cells = names.map(|name| Cell::text(name).paint(Paint::Cyan)).to_vec();
         cells.push(Cell::number(&calls.to_string()));
-        cells.push(Cell::number(&format!("{rate:.3}")));
+        cells.push(Cell::number(&format!("{rate:.4}")));
         cells.push(Cell::number(&errors.to_string()).paint(if errors > 0 { Paint::Red } else { Paint::Plain }));
         cells.extend([p50_ns, p95_ns, p99_ns].map(|duration| Cell::number(&latency(duration))));
         table.push(cells);

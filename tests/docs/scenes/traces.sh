@@ -1,1 +1,2 @@
 start_node
+before 'vigil token create' use_token

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use vigil_tests::{Cluster, files_with};
 
-use super::{NOON, call, promql};
+use super::{NOON, call, promql, vql};
 
 #[test]
 fn a_scope_limits_traces_the_map_and_series() {
@@ -60,6 +60,11 @@ fn an_erasure_takes_every_copy_of_a_span_and_its_counts() {
         assert_eq!(promql(&client, "sum(traces_spanmetrics_calls_total)", NOON + 60), ["{} 2"]);
         site.wait("no file has the name", |site| files_with(&site.dir, WHO).is_empty());
     }
+
+    let site = &cluster.sites[0];
+    let order = json!({"ids": [vql(&site.client(), "service:cart")[0]["_id"]], "reason": "asked for"});
+    assert_eq!(site.post("/v1/privacy/erase", &order.to_string()).0, 200);
+    site.wait("no copy takes its place", |site| site.client().trace(2, &[])["span_count"] == 1);
 }
 
 #[test]

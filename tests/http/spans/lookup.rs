@@ -60,6 +60,15 @@ fn the_command_draws_a_waterfall() {
     let orphan = Span { id: 3, parent: 9, duration_ns: 0, ..root.clone() };
     cluster.sites[0].client().export_spans(&[orphan, child, root]);
     let trace = |id| run(&["trace", id, "--url", &cluster.sites[0].node().url]);
-    expect![[""]].assert_eq(&String::from_utf8_lossy(&trace("7").stdout));
+    expect![[r#"
+        trace 00000000000000000000000000000007  2026-01-31T12:00:00Z  10.0 ms
+        spans: 3, failed: 1, services: 2
+
+        web: work                    10.0 ms ██████████████████████████████
+          cart\u{1b}[2J: work        2.00 ms                ██████
+              error: (no message)
+        (parent missing) web: work      0 ns █
+    "#]]
+    .assert_eq(&String::from_utf8_lossy(&trace("7").stdout));
     assert_eq!(["7", "8", "x"].map(|id| trace(id).status.code()), [Some(0), Some(1), Some(2)]);
 }

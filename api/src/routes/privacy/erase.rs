@@ -2,6 +2,7 @@
 //!
 //! The filter is never logged or audited, because it may identify a person.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,8 +21,8 @@ use vigil_model::limits::BLOCK_RECORDS_MAX;
 use vigil_model::{Class, EventId};
 use vigil_query::Permission;
 
-use super::accounts;
 use super::search::{self, Finder, Search, SearchParams};
+use super::{accounts, span_copies};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
@@ -170,11 +171,13 @@ async fn named(
     }
     ids.sort_unstable();
     ids.dedup();
+    let mut spans = BTreeSet::new();
     for ids in ids.chunks(BLOCK_RECORDS_MAX) {
         for (id, row) in ids.iter().zip(app.backend.search().events(ids.to_vec(), permission.clone()).await?) {
             match row {
                 Some(row) => {
                     find.row(&row, false);
+                    spans.extend(span_copies::key_of(id, &row));
                 }
                 None if by.is_limited() => {
                     return Err(Failure::EventMissing { id: id.to_string(), behind: String::new() });
@@ -183,5 +186,6 @@ async fn named(
             }
         }
     }
+    span_copies::add(app, permission, &spans, find, &mut ids).await?;
     Ok(ids)
 }

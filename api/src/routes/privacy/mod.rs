@@ -5,6 +5,7 @@ mod erase;
 mod report;
 mod search;
 mod search_terms;
+mod span_copies;
 pub(crate) mod status;
 
 use crate::auth::need::Need;

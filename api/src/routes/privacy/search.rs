@@ -133,7 +133,7 @@ impl Search {
     }
 }
 
-fn check_count(ids: &[EventId]) -> Result<(), Failure> {
+pub(super) fn check_count(ids: &[EventId]) -> Result<(), Failure> {
     if ids.len() > ERASURE_EVENTS_MAX {
         let why = format!("more than {ERASURE_EVENTS_MAX} events match; narrow it by from and to");
         return Err(Failure::parameter("where", why));
@@ -148,7 +148,7 @@ pub(super) struct Finder<'a> {
     pub(super) of_accounts: BTreeSet<EventId>,
     names: BTreeMap<String, String>,
     texts: &'a [String],
-    deadline: Deadline,
+    pub(super) deadline: Deadline,
     oldest: Option<Timestamp>,
     newest: Option<Timestamp>,
 }
