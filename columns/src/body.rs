@@ -5,7 +5,7 @@
 //! of rows in each. The *map* names the piece of every position, and is read only when a row's id is needed.
 
 use std::cell::OnceCell;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
 use vigil_model::{Records, Timestamp};
@@ -162,13 +162,31 @@ impl BodyColumns {
         Ok(Some(Location { piece, row: rows.nth(rows_before).ok_or(WRONG_MAP)? }))
     }
 
+    /// Rebuilds some records of a member from only their pieces. Returns `None` if one was erased or does not exist.
+    pub fn records_at(&self, seq: u64, offsets: RangeInclusive<u32>) -> Result<Option<Records>> {
+        let locations: Option<Vec<Location>> = offsets.map(|offset| self.locate(seq, offset)).collect::<Result<_>>()?;
+        let Some(locations) = locations else { return Ok(None) };
+        let of_pieces = self.rebuild(|piece| {
+            locations.iter().filter(|location| location.piece == piece).map(|location| location.row).collect()
+        })?;
+        let mut unread: Vec<_> = of_pieces.iter().map(Records::iter_raw).collect();
+        let records: Vec<&[u8]> = locations.iter().filter_map(|location| unread[location.piece].next()).collect();
+        Ok(Some(join(&records)))
+    }
+
+    /// Rebuilds the chosen rows of each piece.
+    fn rebuild(&self, rows_of: impl Fn(usize) -> Vec<usize>) -> Result<Vec<Records>> {
+        let rebuild = |piece| {
+            let rows = rows_of(piece);
+            if rows.is_empty() { Ok(Records::new()) } else { self.piece(piece)?.columns.records(rows) }
+        };
+        (0..self.outlines.len()).map(rebuild).collect()
+    }
+
     /// Rebuilds the remaining records of each of these members, which must ascend.
     pub fn records(&self, members: &[Member]) -> Result<Vec<Records>> {
-        let mut of_pieces = Vec::new();
-        for (number, outline) in self.outlines.iter().enumerate() {
-            let rows: Vec<usize> = members.iter().flat_map(|member| outline.rows_of(member)).collect();
-            of_pieces.push(if rows.is_empty() { Records::new() } else { self.piece(number)?.columns.records(rows)? });
-        }
+        let of_pieces =
+            self.rebuild(|piece| members.iter().flat_map(|member| self.outlines[piece].rows_of(member)).collect())?;
         let mut unread: Vec<_> = of_pieces.iter().map(Records::iter_raw).collect();
         let mut bodies = Vec::new();
         for member in members {

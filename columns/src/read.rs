@@ -3,16 +3,18 @@
 use std::cell::OnceCell;
 
 use vigil_model::limits::{PACK_RECORDS_MAX, RECORD_FIELDS_MAX};
-use vigil_model::{Record, Records, Timestamp, tag};
+use vigil_model::{Record, Records, Timestamp, Value, tag};
 
 use crate::blocks::{Blocks, Parser};
 use crate::column::StoredColumn;
 use crate::numbers::Numbers;
 use crate::summary::{self, Facts};
-use crate::{BlockSource, Column, ColumnError, HexTexts, List, Result, TextBuilder, cached, put_count};
+use crate::{BlockSource, Column, ColumnError, HexTexts, List, Result, TextBuilder, Texts, cached, put_count};
 
 /// With more columns times rows than this, one pass finds the rows of all columns, instead of one pass for each.
 const SEPARATE_PASSES_CELLS_MAX: usize = 1 << 20;
+/// If at most one row in this many is rebuilt, only the texts of those rows are.
+const FEW_ROWS_RATIO: usize = 8;
 
 /// Encoded records. Blocks are loaded and decoded on first use.
 ///
@@ -194,17 +196,17 @@ impl Columns {
         let shape_of_row = self.shape_of_row()?;
         let time_assumed = self.directory.time_assumed.read(&self.blocks, self.rows())?;
         let mut cursors: Vec<Option<Cursor<'_>>> = self.all().map(|_| None).collect();
-        let rows = rows.into_iter();
-        let count = rows.size_hint().0;
+        let rows: Vec<usize> = rows.into_iter().collect();
+        let count = rows.len();
         let mut ends = Vec::new();
         let mut bytes = Vec::with_capacity(self.bytes_max * count / self.rows().max(1));
-        for row in rows {
+        for &row in &rows {
             let shape = &self.directory.shapes[usize::from(shape_of_row[row])];
             Record::put_prefix(&mut bytes, Timestamp(times[row]), time_assumed[row] != 0, shape.len());
             for column in shape.iter().map(|column| *column as usize) {
                 let cursor = match &mut cursors[column] {
                     Some(cursor) => cursor,
-                    unused => unused.insert(Cursor::new(self.column(column))?),
+                    unused => unused.insert(Cursor::new(self.column(column), &rows)?),
                 };
                 cursor.put_field(row as u16, &mut bytes)?;
                 if bytes.len() > self.bytes_max {
@@ -218,6 +220,17 @@ impl Columns {
 }
 
 const WRONG_COUNT: ColumnError = ColumnError::Malformed("the shapes do not match the count of values");
+
+/// Returns the distinct codes that a column has in these rows, in ascending order.
+fn codes_of(column: Column<'_>, wanted: &[usize]) -> Result<Vec<u16>> {
+    let rows = column.rows()?;
+    let all = column.codes()?;
+    let found = wanted.iter().filter_map(|row| rows.binary_search(&(*row as u16)).ok());
+    let mut codes: Vec<u16> = found.map(|n| all[n]).collect();
+    codes.sort_unstable();
+    codes.dedup();
+    Ok(codes)
+}
 
 /// Writes the fields of one column for ascending rows.
 struct Cursor<'a> {
@@ -236,11 +249,18 @@ enum Values<'a> {
     Hex(HexTexts<'a>),
     /// Builds only the texts that are needed, in a reused buffer.
     Templates(Box<TextBuilder<'a>>, Vec<u8>),
+    /// The ascending codes that are needed, and their texts.
+    Chosen(Vec<u16>, Texts),
 }
 
 impl<'a> Cursor<'a> {
-    fn new(column: Column<'a>) -> Result<Cursor<'a>> {
+    fn new(column: Column<'a>, wanted: &[usize]) -> Result<Cursor<'a>> {
         let values = match column.templates() {
+            Some(templates) if wanted.len() * FEW_ROWS_RATIO <= column.table.rows() => {
+                let codes = codes_of(column, wanted)?;
+                let texts = column.locate(templates.chosen_texts(&codes, column.table.bytes_max))?;
+                Values::Chosen(codes, texts)
+            }
             Some(templates) if !column.has_dictionary() => {
                 Values::Templates(Box::new(column.locate(templates.builder())?), Vec::new())
             }
@@ -275,6 +295,10 @@ impl<'a> Cursor<'a> {
         out.extend_from_slice(self.name.as_bytes());
         match &mut self.values {
             Values::List(list) => list.get(code).encode(out),
+            Values::Chosen(codes, texts) => {
+                let chosen = codes.partition_point(|other| usize::from(*other) < code);
+                Value::Str(texts.get(chosen)).encode(out);
+            }
             Values::Hex(texts) => {
                 out.push(tag::STR);
                 put_count(out, texts.text_len());

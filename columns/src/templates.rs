@@ -226,8 +226,35 @@ impl<'a> Templates<'a> {
 
     /// Decodes all parts, for rebuilding texts.
     pub fn builder(&self) -> Result<TextBuilder<'a>> {
+        self.builder_with([true; 2])
+    }
+
+    /// Rebuilds the texts with these ascending indexes. A list of variables is decoded only if they need it.
+    pub(crate) fn chosen_texts(&self, chosen: &[u16], bytes_max: usize) -> Result<Texts> {
+        let codes = self.codes()?;
+        let counts = &self.placeholders()?.counts;
+        let is_needed = |list: usize| chosen.iter().any(|n| counts[usize::from(codes[usize::from(*n)])][list] > 0);
+        let mut builder = self.builder_with([0, 1].map(is_needed))?;
+        let mut texts = Strings::default();
+        for n in chosen {
+            builder.append(usize::from(*n), &mut texts.bytes);
+            texts.end_string();
+            if texts.bytes.len() > bytes_max {
+                return Err(ColumnError::Malformed("the texts are too long"));
+            }
+        }
+        texts.into_texts()
+    }
+
+    /// Returns a builder for the texts that have variables only in these lists.
+    fn builder_with(&self, lists: [bool; 2]) -> Result<TextBuilder<'a>> {
         let templates = self.distinct()?;
-        let stretches = [self.stretches(0)?, self.stretches(1)?];
+        let mut stretches: [&[Stretch]; 2] = [&[], &[]];
+        let mut variables: [&[u8]; 2] = [&[], &[]];
+        for list in (0..2).filter(|list| lists[*list]) {
+            stretches[list] = self.stretches(list)?;
+            variables[list] = self.blocks.part(self.stored.variables[list])?;
+        }
         let cursor = |code: usize| Cursor {
             stretches: stretches.map(|all| all.partition_point(|stretch| usize::from(stretch.template) < code)),
             skipped: 0,
@@ -236,7 +263,7 @@ impl<'a> Templates<'a> {
             templates,
             codes: self.codes()?,
             placeholders: self.placeholders()?,
-            variables: [self.blocks.part(self.stored.variables[0])?, self.blocks.part(self.stored.variables[1])?],
+            variables,
             layout: self.stored.layout,
             stretches,
             next: stretches.map(|all| all.iter().map(|stretch| stretch.bytes.start).collect()),

@@ -126,6 +126,16 @@ pub trait Engine: Send + Sync + 'static {
     /// Reads one row in place.
     fn read<T>(&self, table: Table, key: &[u8], read: impl FnOnce(&[u8]) -> T) -> Result<Option<T>, EngineError>;
 
+    /// Like [`Engine::read`], for a row that is not worth a place in the cache.
+    fn read_uncached<T>(
+        &self,
+        table: Table,
+        key: &[u8],
+        read: impl FnOnce(&[u8]) -> T,
+    ) -> Result<Option<T>, EngineError> {
+        self.read(table, key, read)
+    }
+
     /// Returns up to `limit` rows in ascending order, starting at the first key not below `from`.
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, EngineError>;
 

@@ -64,9 +64,9 @@ pub(crate) fn at_seq(of: BodyRef, seq: u64) -> BodyRef {
     BodyRef { block: BlockRef { seq, ..of.block }, ..of }
 }
 
-/// Reads the row of a body. One that the engine finds damaged counts as absent.
+/// Reads the row of a body that is about to be replaced. One that the engine finds damaged counts as absent.
 fn read_row<E: Engine, T>(engine: &E, at: BodyRef, read: impl FnOnce(&[u8]) -> T) -> Result<Option<T>, EngineError> {
-    match engine.read(Table::Body(at.class), &rows::block_key(at.block), read) {
+    match engine.read_uncached(Table::Body(at.class), &rows::block_key(at.block), read) {
         Err(error) if error.damaged => Ok(None),
         read => read,
     }

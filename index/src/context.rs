@@ -3,11 +3,12 @@
 //! Neighbours are events of the same log and class, in ingest order. Those that the caller may not see are skipped and
 //! do not count.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use vigil_columns::BodyData;
 use vigil_model::{BlockRef, BodyRef, EventId, LogId, LogNumber, Record, Records, Timestamp};
 use vigil_query::{Context, Permission};
 
@@ -17,6 +18,8 @@ use crate::{BodySource, OwnedValue, Row, SourceError, Supervisor};
 
 /// Number of decoded bodies that are kept for the next events.
 const RECENT_BODIES_MAX: usize = 16;
+/// Number of events for which only the neighbours are rebuilt. Many events share bodies, which are then worth decoding.
+const EXCERPTS_MAX: usize = 32;
 
 /// Returns an event and its neighbours in log order: at most `before` and `after`, capped at [`CONTEXT_ROWS_MAX`] per
 /// side, and fewer at the end of the log or after [`CONTEXT_BLOCKS_MAX`] blocks. Returns `None` if the event is not
@@ -47,12 +50,14 @@ struct RecentBodies<'a> {
     source: &'a dyn BodySource,
     /// The newest first.
     recent: RefCell<VecDeque<(BodyRef, Arc<Records>)>>,
+    /// How often [`Walk::excerpt`] was tried.
+    excerpts: Cell<usize>,
     supervisor: Supervisor,
 }
 
 impl<'a> RecentBodies<'a> {
     fn of(source: &'a dyn BodySource, supervisor: &Supervisor) -> RecentBodies<'a> {
-        RecentBodies { source, recent: RefCell::default(), supervisor: supervisor.clone() }
+        RecentBodies { source, recent: RefCell::default(), excerpts: Cell::new(0), supervisor: supervisor.clone() }
     }
 
     fn records(&self, at: BodyRef) -> Result<Option<Arc<Records>>, SourceError> {
@@ -91,8 +96,11 @@ fn neighbours<'a>(
 ) -> Result<Option<Vec<Neighbour>>, SourceError> {
     let Some(number) = bodies.source.log_number(id.log) else { return Ok(None) };
     let walk = Walk { bodies, permission, id, number };
-    let Some(event) = walk.event()? else { return Ok(None) };
     let most = |count: u64| usize::try_from(count).unwrap_or(usize::MAX).min(CONTEXT_ROWS_MAX);
+    if let Some(found) = walk.excerpt(most(around.before) as u32, most(around.after) as u32) {
+        return Ok(Some(found));
+    }
+    let Some(event) = walk.event()? else { return Ok(None) };
     let mut found = walk.side(Side::Before, most(around.before))?;
     found.reverse();
     found.push(event);
@@ -101,6 +109,21 @@ fn neighbours<'a>(
 }
 
 impl Walk<'_> {
+    /// Returns the event with its neighbours if they are all in its body and visible, and that is stored as columns.
+    /// This spares the other pieces of its pack. Errors are left to the full walk, which locates them.
+    fn excerpt(&self, before: u32, after: u32) -> Option<Vec<Neighbour>> {
+        let tried = self.bodies.excerpts.get();
+        if tried == EXCERPTS_MAX {
+            return None;
+        }
+        self.bodies.excerpts.set(tried + 1);
+        let EventId { seq, offset, .. } = self.id;
+        let offsets = offset.checked_sub(before)?..=offset.checked_add(after)?;
+        let Ok(Some(BodyData::Columns(body))) = self.bodies.source.data(self.body(seq)) else { return None };
+        let records = body.records_at(seq, offsets.clone()).ok()??;
+        offsets.zip(records.iter()).map(|(offset, record)| self.admitted((seq, offset), &record?)).collect()
+    }
+
     fn event(&self) -> Result<Option<Neighbour>, SourceError> {
         let records = self.bodies.records(self.body(self.id.seq))?;
         let record = records.as_ref().and_then(|records| records.get(self.id.offset as usize));

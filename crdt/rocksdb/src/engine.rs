@@ -313,6 +313,20 @@ impl Engine for RocksEngine {
         })
     }
 
+    fn read_uncached<T>(
+        &self,
+        table: Table,
+        key: &[u8],
+        read: impl FnOnce(&[u8]) -> T,
+    ) -> Result<Option<T>, EngineError> {
+        let mut options = ReadOptions::default();
+        options.fill_cache(false);
+        self.reading(|database| {
+            let value = database.get_pinned_cf_opt(family(database, table), key, &options)?;
+            Ok(value.map(|value| read(&self.guard.plain(table, key, &value))))
+        })
+    }
+
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, EngineError> {
         self.reading(|database| {
             let rows = database.iterator_cf(family(database, table), IteratorMode::From(from, Direction::Forward));

@@ -55,6 +55,8 @@ struct Run {
     size: Size,
     /// What one pack can hold.
     limit: Size,
+    /// Whether it ends with the latest body of its log and class.
+    is_newest: bool,
 }
 
 /// Rows whose old values still take space in the engine's files.
@@ -115,6 +117,20 @@ impl Group {
         self.size = self.size.plus(Size::of(&candidate.body.records));
         self.candidates.push(candidate);
     }
+
+    /// Divides the group so that its end is a small pack, unless it is small itself.
+    fn split_off_newest(self) -> [Group; 2] {
+        let mut bytes_left = self.size.bytes;
+        let is_large = bytes_left > 2 * PACK_BYTES_MAX;
+        let mut older = Group::default();
+        let mut newest = Group::default();
+        for candidate in self.candidates {
+            let part = if is_large && bytes_left > PACK_BYTES_MAX { &mut older } else { &mut newest };
+            bytes_left -= candidate.body.records.bytes().len();
+            part.push(candidate);
+        }
+        [older, newest]
+    }
 }
 
 impl Merger {
@@ -150,7 +166,8 @@ impl Merger {
                 }
                 _ => {
                     // The body begins a new run, which completes the open one.
-                    let run = Run { first: BodyRef { block, class }, last_seq: block.seq, local_seq, size, limit };
+                    let first = BodyRef { block, class };
+                    let run = Run { first, last_seq: block.seq, local_seq, size, limit, is_newest: false };
                     let previous = self.open.insert(run.key(), run);
                     complete.extend(previous);
                 }
@@ -235,7 +252,7 @@ impl<E: Engine> KeyedStore<E> {
     fn next_runs(&self, merger: &mut Merger, read: u64, upto: u64) -> Result<Vec<Run>, CommitError> {
         if read >= upto {
             // No more entries will fill the open runs in this pass.
-            return Ok(merger.take_open(read));
+            return Ok(merger.take_open(read).into_iter().map(|run| Run { is_newest: true, ..run }).collect());
         }
         let overdue = merger.take_open(read.saturating_sub(OPEN_ENTRIES_MAX));
         if !overdue.is_empty() {
@@ -284,6 +301,12 @@ impl<E: Engine> KeyedStore<E> {
                 }
             }
         }
+        if run.is_newest {
+            // Most searches show the latest events, which a large pack would scatter over all its pieces.
+            let [older, newest] = group.split_off_newest();
+            replaced_bytes += self.replace(run.first, older)?;
+            group = newest;
+        }
         replaced_bytes += self.replace(run.first, group)?;
         Ok(replaced_bytes)
     }
@@ -293,7 +316,7 @@ impl<E: Engine> KeyedStore<E> {
             return Ok(Found::Barrier);
         }
         let key = rows::block_key(at.block);
-        match self.engine.read(Table::Body(at.class), &key, |row| self.decode_candidate(at, row)) {
+        match self.engine.read_uncached(Table::Body(at.class), &key, |row| self.decode_candidate(at, row)) {
             Ok(Some(found)) => Ok(found),
             Ok(None) => Ok(Found::NoBody),
             Err(error) if error.damaged => Ok(Found::Barrier),

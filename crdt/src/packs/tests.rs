@@ -180,6 +180,16 @@ fn a_pack_ends_at_its_limit_of_blocks_records_or_bytes() {
 }
 
 #[test]
+fn the_newest_bodies_get_a_small_pack() {
+    let store = open(&MemoryDisk::new());
+    let mut author = Author::new(1, 1);
+    let body = secret_records(0..900);
+    (0..20).for_each(|_| commit(&store, &author.seal(Class::Logs, &body), ClassSet::ALL));
+    merge_all(&store);
+    assert_eq!(packs_of(&store, LogNumber(0), Class::Logs), [Vec::from_iter(0..12), Vec::from_iter(12..20)]);
+}
+
+#[test]
 fn no_pack_spans_a_missing_body_or_one_with_holes() {
     let blocks = sealed(8);
     let stores = Stores::with(&blocks[..2]);

@@ -7,8 +7,9 @@ use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 use vigil_columns::{BodyColumns, BodyData, Kind};
-use vigil_index::{BodySource, MemoryLog};
-use vigil_model::{BodyRef, RecordBuilder, Records, Value};
+use vigil_index::{BodySource, MemoryLog, context};
+use vigil_model::{BodyRef, ClassSet, EventId, RecordBuilder, Records, Timestamp, Value};
+use vigil_query::Permission;
 
 use super::Layouts;
 use crate::pages::World;
@@ -78,5 +79,20 @@ fn every_encoding_occurs() {
         }
         let kinds_of_n = pieces.iter().flat_map(|columns| columns.named("n")).map(|column| column.kind());
         assert_eq!(kinds_of_n.collect::<BTreeSet<_>>().len(), 5);
+    }
+}
+
+#[test]
+fn neighbours_are_the_same_from_rows_and_from_pieces() {
+    let scoped = Permission::new(ClassSet::ALL, "NOT user3", Timestamp(0)).expect("a filter");
+    for permission in [Permission::everything(), scoped] {
+        for BodyRef { block, class } in CORPUS.rows.postings.iter().map(|posting| posting.at) {
+            let log = CORPUS.rows.log.log_id(block.log).expect("named");
+            for offset in 0..22 {
+                let id = EventId { log, seq: block.seq, class, offset };
+                let found = |world: &World| format!("{:?}", context(&world.log, id, 2, 1, &permission));
+                assert_eq!(found(&CORPUS.columns[1]), found(&CORPUS.rows), "{id}");
+            }
+        }
     }
 }

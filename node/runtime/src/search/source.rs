@@ -76,8 +76,7 @@ impl FoundEvent {
 
     /// Returns `None` also for erased events and damaged columns.
     fn in_columns(body: &BodyColumns, id: &EventId) -> Option<FoundEvent> {
-        let location = body.locate(id.seq, id.offset).ok()??;
-        body.piece(location.piece).ok()?.columns.records([location.row]).ok().map(FoundEvent)
+        body.records_at(id.seq, id.offset..=id.offset).ok()?.map(FoundEvent)
     }
 }
 
