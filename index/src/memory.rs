@@ -73,10 +73,10 @@ impl MemoryLog {
         self.packs.clear();
     }
 
-    /// Makes one block unreadable in every second piece of each pack. Returns whether any has such a block.
-    pub fn damage_columns(&mut self, block: usize) -> bool {
+    /// Makes one block unreadable in every `nth` piece of each pack. Returns whether any has such a block.
+    pub fn damage_columns(&mut self, block: usize, nth: usize) -> bool {
         let mut exists = false;
-        for piece in self.packs.values_mut().flat_map(|pack| pack.pieces.iter_mut().step_by(2)) {
+        for piece in self.packs.values_mut().flat_map(|pack| pack.pieces.iter_mut().step_by(nth)) {
             piece.damaged = Some(block);
             exists |= block < piece.all.len();
         }

@@ -60,7 +60,7 @@ fn whichever_block_is_damaged_the_answer_comes_from_the_records() {
         let query = parse(text);
         let expected = CORPUS.rows.ask(&query, LIMIT, None).expect("no cursor");
         for block in 0.. {
-            if !log.packs.damage_columns(block) {
+            if !log.packs.damage_columns(block, 2) {
                 break;
             }
             assert_same(&log.ask(&query), &expected, &query);
@@ -78,6 +78,6 @@ fn only_the_body_whose_records_are_lost_too_is_reported() {
     let query = parse("* | rename zone as z | stats count() by z");
     let expected = rows.ask(&query, LIMIT, None).expect("no cursor");
     assert_eq!((expected.complete, expected.problem_count), (false, 1));
-    log.packs.damage_columns(0);
+    log.packs.damage_columns(0, 1);
     assert_same(&log.ask(&query), &expected, &query);
 }
