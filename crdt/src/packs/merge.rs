@@ -33,6 +33,8 @@ const STEP_BYTES: usize = 16 << 20;
 /// A run that is not full is merged once this many entries follow its first. Otherwise a quiet log would hold back the
 /// stored progress, and a restart would read everything again.
 pub(super) const OPEN_ENTRIES_MAX: u64 = 4_096;
+/// The average size from which records count as wide, as those of Windows do.
+const WIDE_RECORD_BYTES: usize = 1_024;
 
 /// The progress of merging.
 pub(crate) struct Merger {
@@ -139,11 +141,15 @@ impl Merger {
         Merger { logs_pack_bytes, read: None, open: BTreeMap::new(), replaced: BTreeMap::new() }
     }
 
-    /// Returns what a pack can hold, or `None` if the bodies of this class are not merged.
-    fn limit(&self, class: Class) -> Option<Size> {
+    /// Returns what a pack that begins with such a body can hold, or `None` if this class is not merged.
+    fn limit(&self, class: Class, body: Size) -> Option<Size> {
         match class {
             // Control records are few, and read only at startup.
             Class::Control => None,
+            // Large packs mainly spare queries work on many rows. For few, wide ones they are not worth their memory.
+            Class::Logs if body.bytes >= body.rows * WIDE_RECORD_BYTES => {
+                Some(Size { rows: usize::MAX, bytes: self.logs_pack_bytes.min(LOGS_PACK_BYTES_MAX / 2) })
+            }
             Class::Logs => Some(Size { rows: usize::MAX, bytes: self.logs_pack_bytes }),
             // These are mostly read by body or by id, which is fastest from one small piece.
             Class::Audit | Class::Findings | Class::Metrics | Class::Traces => {
@@ -157,8 +163,8 @@ impl Merger {
         let BlockEntry { block, local_seq, .. } = *entry;
         let mut complete = Vec::new();
         for &(class, records, bytes) in &entry.bodies {
-            let Some(limit) = self.limit(class) else { continue };
             let size = Size { rows: records as usize, bytes: bytes as usize };
+            let Some(limit) = self.limit(class, size) else { continue };
             match self.open.get_mut(&(block.log, class)) {
                 Some(run) if run.can_take(block.seq, size) => {
                     run.last_seq = block.seq;
