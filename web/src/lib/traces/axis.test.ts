@@ -28,3 +28,7 @@ test('differences of times keep their nanoseconds', () => {
 test('all rates of a page have the unit of the highest', () => {
   expect([120, 30].map(rateFormat(120, 3600))).toEqual(['2/min', '0.5/min']);
 });
+
+test('all time has totals instead of rates', () => {
+  expect(rateFormat(1200, 1.8e9)(1200)).toBe('1.2k total');
+});

@@ -8,9 +8,12 @@ export const formatNanos = (nanos: number, digits = 3) => formatValue(nanos / 1e
 export const formatShare = (part: number, whole: number) => formatValue(whole ? part / whole : 0, 'ratio', 2);
 
 const RATE_UNITS = Object.entries({ s: 1, min: 60, h: 3600, d: 86_400 });
+/** A longer time range is "All time", and a mean since 1970 would mislead. */
+const RATE_SECONDS_MAX = 20 * 365 * 86_400;
 
 /** Writes rates in the shortest unit of time in which the `highest` count reaches one. */
 export function rateFormat(highest: number, seconds: number): (count: number) => string {
+  if (seconds > RATE_SECONDS_MAX) return (count) => `${formatValue(count, 'none', 2)} total`;
   const [unit, size] = RATE_UNITS.find(([, size]) => highest * size >= seconds) ?? RATE_UNITS[RATE_UNITS.length - 1];
   return (count) => `${formatValue((count * size) / seconds, 'none', 2)}/${unit}`;
 }
