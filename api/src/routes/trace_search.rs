@@ -41,12 +41,12 @@ pub(crate) fn routes() -> Vec<Route> {
 }
 
 async fn search(reader: SpanReader, uri: Uri) -> Result<Response, Failure> {
-    let mut params = Params::of_uri(&uri);
+    let mut params = own_parameters(&uri);
     let pipeline = parse_search(params.take("q")?)?;
     let time = time_range(&mut params, reader.now)?;
     let limit = read_limit(&mut params, "limit", TRACES_DEFAULT)?;
     let spans = params.read("spans")?.unwrap_or(LISTED_SPANS_DEFAULT);
-    params.finish(&["q", "from", "to", "limit", "spans"])?;
+    params.finish(&["q", "from", "to", "limit", "spans", "timeout"])?;
 
     let found = reader.search(&pipeline, time, limit, spans).await?;
     let traces = found.traces.into_iter().map(found_trace).collect();
@@ -56,26 +56,33 @@ async fn search(reader: SpanReader, uri: Uri) -> Result<Response, Failure> {
 }
 
 async fn attributes(reader: SpanReader, uri: Uri) -> Result<Response, Failure> {
-    let mut params = Params::of_uri(&uri);
+    let mut params = own_parameters(&uri);
     let pipeline = parse_search(params.take("q")?)?;
     let time = time_range(&mut params, reader.now)?;
-    params.finish(&["q", "from", "to"])?;
+    params.finish(&["q", "from", "to", "timeout"])?;
 
     let attributes = reader.attributes(&pipeline, time).await?.iter().map(Attribute::to_string).collect();
     reader.app.held(reply::json(StatusCode::OK, &TraceAttributes { attributes, warnings: reader.gaps.warnings() }))
 }
 
 async fn values(reader: SpanReader, uri: Uri) -> Result<Response, Failure> {
-    let mut params = Params::of_uri(&uri);
+    let mut params = own_parameters(&uri);
     let name = params.take("attribute")?.ok_or_else(|| Failure::parameter("attribute", "is missing"))?;
     let attribute = parse_attribute(&name).map_err(|error| fault(error, &name))?;
     let pipeline = parse_search(params.take("q")?)?;
     let time = time_range(&mut params, reader.now)?;
     let limit = read_limit(&mut params, "limit", ANSWER_ROWS_MAX)?;
-    params.finish(&["attribute", "q", "from", "to", "limit"])?;
+    params.finish(&["attribute", "q", "from", "to", "limit", "timeout"])?;
 
     let values = reader.texts(&attribute, &pipeline, time, limit).await?;
     reader.app.held(reply::json(StatusCode::OK, &TraceValues { values, warnings: reader.gaps.warnings() }))
+}
+
+/// Returns the parameters besides `timeout`, which the [`SpanReader`] has read.
+fn own_parameters(uri: &Uri) -> Params {
+    let mut params = Params::of_uri(uri);
+    params.take_all("timeout");
+    params
 }
 
 fn found_trace(summary: Summary) -> FoundTrace {

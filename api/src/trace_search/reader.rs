@@ -15,7 +15,9 @@ use crate::app::App;
 use crate::auth::access;
 use crate::compat::gaps::Gaps;
 use crate::http::failure::{Failure, refusal};
+use crate::http::params::Params;
 use crate::routes::query::{Deadline, Pager};
+use crate::routes::sync;
 use crate::routes::traces::{LoadedTrace, load_trace};
 
 /// Reads spans for one request.
@@ -36,13 +38,14 @@ impl FromRequestParts<Arc<App>> for SpanReader {
     async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<SpanReader, Failure> {
         let now = app.backend.now();
         let access = parts.extensions.get::<Access>().expect("the guard has admitted the request");
+        let time_limit = sync::time_limit(&mut Params::of_uri(&parts.uri))?.unwrap_or(app.options.query_timeout);
         let supervisor = app.backend.search().supervise_query();
         Ok(SpanReader {
             app: Arc::clone(app),
             permission: access::permission(access, now)?,
             now,
             gaps: parts.extensions.get().cloned().unwrap_or_default(),
-            deadline: Deadline::within(app.options.query_timeout),
+            deadline: Deadline::within(time_limit),
             held: Mutex::new(supervisor.reserve(0)),
             supervisor,
         })

@@ -18,7 +18,7 @@ fn the_newest_matches_are_returned() {
     assert_eq!(found(&client, "{ rootServiceName = `web` }"), [3, 2, 1]);
     assert_eq!(found(&client, "{ event.cause =~ `time.*` } < {}"), [2]);
     assert_eq!(found(&client, "{ .code >= 200 } !< { name = `checkout` }"), [3, 1]);
-    let page = get(&client, SEARCH, &[("limit", "2")]);
+    let page = get(&client, SEARCH, &[("limit", "2"), ("timeout", "60s")]);
     assert_eq!(numbers(&page["traces"], "trace_id"), [3, 2]);
     assert_eq!(page["more"], true);
     assert_eq!(get(&client, SEARCH, &[("limit", "3")])["more"], false);
