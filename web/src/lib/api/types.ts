@@ -2859,6 +2859,8 @@ export type Status = {
   started: string;
   /** State of the log store. */
   storage: StorageStatus;
+  /** Absent if the node has no spans. */
+  traces?: TraceStatus;
   /** Seconds since the process started. */
   uptime_s: number;
   /** Program version. */
@@ -3061,6 +3063,16 @@ export type TraceSpan = {
   /** `unset`, `ok` or `error`. */
   status: string;
   status_message: string;
+};
+
+/** The spans of a node, and the cache of their statistics. */
+export type TraceStatus = {
+  cache_bytes: number;
+  cache_limit_bytes: number;
+  /** An estimate of the limit at which a metric rule reads only new spans. */
+  cache_needed_bytes: number;
+  /** Stored spans, including copies. */
+  spans: number;
 };
 
 /** The sorted values of an attribute of spans. */
