@@ -16,7 +16,7 @@ use self::validate::{resolve, violations};
 const EMULATED: [&str; 3] = ["/v1/input", "/v1/logs", "/v1/metrics"];
 
 /// The operations that respond with JSON and that the tour does not call.
-const NOT_CALLED: [&str; 5] = [
+const NOT_CALLED: [&str; 6] = [
     // Only a node can compute the proof of the shared secret.
     "POST /v1/join/offer",
     // This needs a client certificate. It returns the same type as `POST /v1/auth/login`.
@@ -26,6 +26,8 @@ const NOT_CALLED: [&str; 5] = [
     // These two need an identity provider.
     "POST /v1/sso/oidc/device",
     "POST /v1/sso/oidc/device/token",
+    // OpenTelemetry defines this one, but the routes below its path are ours.
+    "POST /v1/traces",
 ];
 
 #[test]
