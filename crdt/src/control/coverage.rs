@@ -19,7 +19,7 @@ use super::fold::{Control, Key, StoredRecord};
 use super::read::{Fields, ReadError, unpack};
 use super::validate::{at_most, front};
 use super::write::{kind, push_classes};
-use super::{ColdObject, ControlError, Op, Receipt, Request};
+use super::{ColdObject, ControlError, Op, Receipt, RecordPosition, Request};
 use crate::limits::{CONTROL_REASON_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
 use crate::shared_map::SharedMap;
 
@@ -107,6 +107,8 @@ struct Coverage {
     search: Option<(Key, Search, SearchOrigin)>,
     extents: BTreeMap<NodeId, Extent>,
     searched_removed: BTreeSet<NodeId>,
+    /// Where the members reported their searches.
+    reports: BTreeSet<RecordPosition>,
     obstacles: BTreeMap<NodeId, ((Timestamp, Key), Vec<String>)>,
     cleaned: BTreeMap<NodeId, Cleaned>,
 }
@@ -133,6 +135,7 @@ impl Coverages {
             CoverageStep::Searched { extent, removed } => {
                 extent.iter().for_each(|extent| keep_greatest(&mut coverage.extents, author, *extent));
                 coverage.searched_removed.extend(removed);
+                coverage.reports.insert(key.0);
             }
             CoverageStep::Unreached { obstacles } => {
                 keep_greatest(&mut coverage.obstacles, author, ((record.at, *key), obstacles.clone()));
@@ -221,7 +224,39 @@ impl Control {
     pub fn final_receipt(&self, id: &RequestId, member: &NodeId) -> Option<&Receipt> {
         let request = self.erasures().request(id)?;
         let receipt = self.erasures().receipts(id).get(member)?;
-        (receipt.covers(request) && self.search_due(id, member).is_none()).then_some(receipt)
+        let is_final = receipt.covers(request) && self.search_due(id, member).is_none();
+        (is_final && !self.may_lack_matches(id)).then_some(receipt)
+    }
+
+    /// Whether the end of a search may have overtaken records in other logs that name its matches.
+    fn may_lack_matches(&self, id: &RequestId) -> bool {
+        let Some(coverage) = self.coverage(id) else { return false };
+        let closing = closing_request(id);
+        // A member confirms the closing request once it has what came before, or knows that no member has.
+        if self.active_members().all(|member| self.erasures().receipts(&closing).contains_key(member)) {
+            return false;
+        }
+        let closed_at = self.erasures().request(&closing).map(Request::position);
+        !self.has_all_before(coverage.reports.iter().copied().chain(closed_at))
+    }
+
+    /// Whether every record is here that these records had seen, directly or through others.
+    fn has_all_before(&self, places: impl Iterator<Item = RecordPosition>) -> bool {
+        let mut wanted: Vec<(LogId, u64)> = places.map(|place| (place.log, place.seq + 1)).collect();
+        let mut followed: BTreeMap<LogId, u64> = BTreeMap::new();
+        while let Some((log, blocks)) = wanted.pop() {
+            let next = followed.entry(log).or_default();
+            let start = (RecordPosition { log, seq: *next, offset: 0 }, Hash::ZERO);
+            let records = self.records.range(start..);
+            for ((place, _), record) in records.take_while(|((place, _), _)| place.log == log && place.seq < blocks) {
+                wanted.extend(record.seen.iter().copied());
+                *next = place.seq + 1;
+            }
+            if *next < blocks {
+                return false;
+            }
+        }
+        true
     }
 
     /// Returns what last kept a member from finishing a request.

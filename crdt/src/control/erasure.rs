@@ -62,6 +62,11 @@ impl Request {
         self.seen.iter().map(|(log, blocks)| (log, *blocks))
     }
 
+    /// Returns the position of one of its records.
+    pub(super) fn position(&self) -> super::RecordPosition {
+        self.first.0
+    }
+
     /// Returns the affected bodies, each with its ascending, unique offsets.
     pub fn bodies(&self) -> impl Iterator<Item = (&LogId, u64, Class, &[u32])> {
         self.bodies.iter().map(|((log, seq, class), offsets)| (log, *seq, *class, offsets.as_slice()))
