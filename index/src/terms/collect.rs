@@ -8,7 +8,7 @@ use vigil_model::colours::decolorize;
 use vigil_model::{RawField, Record, Value};
 use vigil_query::words::{without_trailing_zeros, words};
 
-use super::seen::{RecentWords, Seen};
+use super::seen::{Recent, Seen};
 use super::{
     FEW_WORDS, FILTER_TERM, NumberRun, Shape, ShortTerm, Tokens, WORD_BYTES_MAX, bucket_term, cut, field_hash,
     field_number_hash, filter, has_field_words, id_hash, is_number, shape, term_hash, trigrams, word_hash,
@@ -87,8 +87,8 @@ pub struct TermCollector {
     seen_terms: Seen,
     /// The hashed terms; a few may repeat.
     hashes: Vec<u64>,
-    recent_hashes: RecentWords,
-    recent_words: RecentWords,
+    recent_hashes: Recent<u64>,
+    recent_words: Recent<u128>,
     /// Fields and lines already seen in this body. A repeat with the same value yields no new terms.
     fields: Vec<u8>,
     seen_fields: Seen,
@@ -106,8 +106,8 @@ impl Default for TermCollector {
             terms: BodyTerms::default(),
             seen_terms: Seen::new(),
             hashes: Vec::new(),
-            recent_hashes: RecentWords::new(),
-            recent_words: RecentWords::new(),
+            recent_hashes: Recent::new(),
+            recent_words: Recent::new(),
             fields: Vec::new(),
             seen_fields: Seen::new(),
             shapes: 0,
@@ -122,6 +122,9 @@ impl Default for TermCollector {
 impl TermCollector {
     /// Adds the terms of records.
     pub fn add<'a>(&mut self, records: impl IntoIterator<Item = Record<'a>>) {
+        // Clearing the tables right before their use brings them into the CPU's cache faster than the lookups would.
+        self.recent_hashes.forget();
+        self.recent_words.forget();
         let mut previous = Vec::new();
         records.into_iter().for_each(|record| self.add_record(record, &mut previous));
     }
@@ -166,8 +169,6 @@ impl TermCollector {
     fn forget(&mut self) {
         self.seen_terms.forget();
         self.seen_fields.forget();
-        self.recent_hashes.forget();
-        self.recent_words.forget();
         self.hashes.clear();
         self.fields.clear();
         self.trigrams = 0;
@@ -305,7 +306,7 @@ impl TermCollector {
 
     #[inline]
     fn add_hash(&mut self, hash: u64) {
-        if self.recent_hashes.is_new(u128::from(hash)) {
+        if self.recent_hashes.is_new(hash) {
             self.hashes.push(hash);
         }
     }

@@ -73,32 +73,29 @@ impl Seen {
     }
 }
 
-/// A cache of recent [word keys](super::Tokens::keys). Like [`Seen`], it never reports a new word as known.
-pub(super) struct RecentWords {
-    /// A key, with the round in which it was seen in the top byte.
-    slots: Box<[u128; RECENT_WORDS]>,
-    round: u8,
+/// A cache of recent [word keys](super::Tokens::keys) or hashes. Like [`Seen`], it never reports a new one as known.
+pub(super) struct Recent<T> {
+    /// A key, or 0 for none.
+    slots: Box<[T; RECENT_KEYS]>,
 }
 
-const RECENT_WORDS: usize = 1 << 13;
+const RECENT_KEYS: usize = 1 << 13;
 
-impl RecentWords {
-    pub(super) fn new() -> RecentWords {
-        RecentWords { slots: Box::new([0; RECENT_WORDS]), round: 1 }
+impl<T: Copy + Default + Eq + Into<u128>> Recent<T> {
+    pub(super) fn new() -> Recent<T> {
+        Recent { slots: Box::new([T::default(); RECENT_KEYS]) }
     }
 
     pub(super) fn forget(&mut self) {
-        match self.round.checked_add(1) {
-            Some(round) => self.round = round,
-            None => *self = RecentWords::new(),
-        }
+        self.slots.fill(T::default());
     }
 
-    /// Whether the word is new. If so, it is recorded.
-    #[inline]
-    pub(super) fn is_new(&mut self, key: u128) -> bool {
-        let hash = (key as u64 ^ ((key >> 64) as u64).rotate_left(5)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-        let stamped = key | u128::from(self.round) << 120;
-        std::mem::replace(&mut self.slots[(hash >> (64 - RECENT_WORDS.ilog2())) as usize], stamped) != stamped
+    /// Whether the key is new. If so, it is recorded.
+    #[inline(always)]
+    pub(super) fn is_new(&mut self, key: T) -> bool {
+        let wide: u128 = key.into();
+        let hash = (wide as u64 ^ ((wide >> 64) as u64).rotate_left(5)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let before = std::mem::replace(&mut self.slots[(hash >> (64 - RECENT_KEYS.ilog2())) as usize], key);
+        (before != key) | (wide == 0)
     }
 }
