@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use vigil_columns::{BodyColumns, Member};
 
 use crate::Posting;
+use crate::plan::ReadingOrder;
 
 /// The postings of a query, and which of them have been claimed.
 pub(crate) struct Claims {
@@ -17,14 +18,15 @@ pub(crate) struct Claims {
     claimed: Vec<AtomicBool>,
     /// Held while the members of a pack are claimed. Two workers that shared them would both decode it.
     claiming: Mutex<()>,
-    /// Indexes of the postings in reading order: latest end time first.
+    /// Indexes of the postings in reading order.
     order: Vec<u32>,
 }
 
 impl Claims {
     /// `postings` must be sorted by body.
-    pub(crate) fn new(postings: Vec<Posting>) -> Claims {
-        let mut order: Vec<_> = postings.iter().zip(0..).map(|(posting, n)| (posting.last, n)).collect();
+    pub(crate) fn new(postings: Vec<Posting>, reading: ReadingOrder) -> Claims {
+        let mut order: Vec<_> =
+            postings.iter().zip(0..).map(|(posting, n)| (reading.urgency(posting.first, posting.last), n)).collect();
         order.sort_unstable();
         let claimed = postings.iter().map(|_| AtomicBool::new(false)).collect();
         Claims {

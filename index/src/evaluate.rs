@@ -19,7 +19,7 @@ use crate::columns::{Census, ColumnPlan, Inputs, add_posting};
 use crate::cursor::Position;
 use crate::gather::Gatherer;
 use crate::order::{Candidate, Content, OrderKey, Place, Tie};
-use crate::plan::{Head, Plan};
+use crate::plan::{Head, Plan, ReadingOrder};
 use crate::row::{self, Names};
 use crate::scratch::Scratch;
 use crate::steps::Steps;
@@ -38,6 +38,7 @@ pub struct Evaluator {
     census: Option<Census>,
     /// The columns that the steps and the head depend on; `None` if they need whole events.
     inputs: Option<Inputs>,
+    order: ReadingOrder,
     /// The only event that can match, if the query names one.
     only_event: Option<EventId>,
     pub(crate) class: Class,
@@ -97,6 +98,7 @@ impl Evaluator {
             columns: ColumnPlan::of(&plan),
             census: Census::of(&plan),
             inputs: Inputs::of(&plan),
+            order: plan.reading_order(),
             only_event: plan.only_event(),
             gatherer,
             plan,
@@ -127,16 +129,16 @@ impl Evaluator {
         }
     }
 
-    /// Whether no row of this posting, or of one that ends no later, can change the result.
+    /// Whether no row of this posting, or of one after it in reading order, can change the result.
     pub fn is_settled(&self, partial: &Partial, posting: &Posting) -> bool {
-        self.is_settled_at(partial, posting.last)
+        self.is_settled_at(partial, posting.first, posting.last)
     }
 
-    /// Whether no row of this time, or an earlier one, can change the result.
-    fn is_settled_at(&self, partial: &Partial, time: Timestamp) -> bool {
-        let Head::Rows(head) = &self.plan.head else { return false };
+    /// Whether no row between these times can change the result.
+    fn is_settled_at(&self, partial: &Partial, first: Timestamp, last: Timestamp) -> bool {
         let Gathered::Rows(kept) = &partial.gathered else { return false };
-        head.sort.is_empty() && kept.is_full() && kept.last().is_none_or(|last| last.key().time > time)
+        let precedes = |time| self.order.urgency(time, time) > self.order.urgency(first, last);
+        self.order != ReadingOrder::Any && kept.is_full() && kept.last().is_none_or(|row| precedes(row.key().time))
     }
 
     /// Evaluates a posting without its body if it cannot match or its row count suffices. Returns whether it did.

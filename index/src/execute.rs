@@ -159,7 +159,7 @@ impl Execution {
         let partitions = sources.index.partitions(&plan.time);
         let mut postings = gather(&plan, class, sources, local_seq)?;
         skip_other_sites(&mut postings, &plan.site_filter(), permitted.sites(), sources.bodies);
-        let postings = Claims::new(postings);
+        let postings = Claims::new(postings, plan.reading_order());
         let evaluator = Evaluator::new(plan, permitted, start, wanted);
         Ok(Execution {
             postings,

@@ -95,7 +95,7 @@ impl Execution {
                 partial.stats.candidates += self.read(item, bodies, partial);
             }
         }
-        // Postings are sorted by descending end time, so those after a settled one are settled too.
+        // Postings are in reading order, so those after a settled one are settled too.
         let is_settled = |posting: &Posting| self.evaluator.is_settled(partial, posting);
         let settled = settled.unwrap_or_else(|| self.postings.first_from(slice.items.end, is_settled));
         SliceEnd { settled, cut, spent: partial.fresh_bytes() - before }

@@ -132,6 +132,7 @@ pub(crate) fn keeps_column(pipe: &Pipe, column: &str) -> bool {
         Pipe::Fields(names) => column == TIME_FIELD && names.iter().any(may_mean),
         Pipe::Delete(names) => !names.iter().any(may_mean),
         Pipe::Math(steps) => !steps.iter().any(|step| may_mean(&step.into)),
+        Pipe::Logql(_) => column == TIME_FIELD,
         Pipe::Len { into, .. } => into != column,
         Pipe::Extract(extract) => !extract.pattern.contains(&format!("{column}>")),
         _ => false,

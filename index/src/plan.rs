@@ -1,6 +1,6 @@
 //! Plans a query: divides its pipes into filter, per-row steps, head and in-memory rest.
 
-use vigil_model::{EventId, Hash};
+use vigil_model::{EventId, Hash, Timestamp};
 use vigil_query::common::SITE;
 use vigil_query::{Field, FieldTest, Filter, PermittedQuery, Pipe, Query, SortKey, TimeRange};
 
@@ -43,6 +43,23 @@ pub(crate) struct RowsHead {
     pub(crate) window: Window,
     /// One-to-one steps, applied only to rows that are returned or passed on.
     pub(crate) shape: Vec<Pipe>,
+}
+
+/// How event times decide the order of the head's rows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ReadingOrder {
+    NewestFirst,
+    OldestFirst,
+    /// Every body must be read.
+    Any,
+}
+
+impl ReadingOrder {
+    /// Returns the urgency of rows between these times. The most urgent are read first.
+    pub(crate) fn urgency(self, first: Timestamp, last: Timestamp) -> i64 {
+        // The complement reverses the order, and cannot overflow.
+        if self == ReadingOrder::OldestFirst { !first.0 } else { last.0 }
+    }
 }
 
 /// An offset and a limit.
@@ -105,6 +122,19 @@ impl Plan {
     pub(crate) fn is_stream(&self) -> bool {
         let in_order = matches!(&self.head, Head::Rows(rows) if rows.sort.is_empty());
         in_order && self.rest.is_empty() && !self.makes_rows()
+    }
+
+    /// Returns the order in which bodies are read, so that a page is full as early as possible.
+    pub(crate) fn reading_order(&self) -> ReadingOrder {
+        let Head::Rows(head) = &self.head else { return ReadingOrder::Any };
+        match head.sort.first() {
+            None => ReadingOrder::NewestFirst,
+            Some(key) if key.field != row::TIME || !self.steps.iter().all(|step| keeps_column(step, row::TIME)) => {
+                ReadingOrder::Any
+            }
+            Some(key) if key.descending => ReadingOrder::NewestFirst,
+            Some(_) => ReadingOrder::OldestFirst,
+        }
     }
 
     /// Whether the rows of the head are next sorted by ascending time.

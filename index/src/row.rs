@@ -238,13 +238,27 @@ fn write_json_text(text: &str, out: &mut Vec<u8>) {
 }
 
 #[inline]
+const fn needs_escape(byte: u8) -> bool {
+    (byte < 0x20) | (byte == b'"') | (byte == b'\\')
+}
+
+const NEEDS_ESCAPE: [bool; 256] = {
+    let mut table = [false; 256];
+    let mut byte = 0;
+    while byte < 256 {
+        table[byte] = needs_escape(byte as u8);
+        byte += 1;
+    }
+    table
+};
+
+#[inline]
 fn first_to_escape(bytes: &[u8]) -> Option<usize> {
     const CHUNK: usize = 16;
-    let is_special = |byte: &u8| (*byte < 0x20) | (*byte == b'"') | (*byte == b'\\');
     // Without an early exit, the test of a chunk compiles to a few vector instructions.
-    let is_plain = |chunk: &&[u8; CHUNK]| !chunk.iter().fold(false, |found, byte| found | is_special(byte));
+    let is_plain = |chunk: &&[u8; CHUNK]| !chunk.iter().fold(false, |found, byte| found | needs_escape(*byte));
     let plain = CHUNK * bytes.as_chunks().0.iter().take_while(is_plain).count();
-    bytes[plain..].iter().position(is_special).map(|at| plain + at)
+    bytes[plain..].iter().position(|byte| NEEDS_ESCAPE[usize::from(*byte)]).map(|at| plain + at)
 }
 
 fn write_escape(byte: u8, out: &mut Vec<u8>) {

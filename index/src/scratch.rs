@@ -29,6 +29,8 @@ pub(crate) struct Scratch {
     short: Counter<bool>,
     /// Cache of stream ids by stream text. Unlike the arena, it outlives a row.
     stream_ids: RefCell<BTreeMap<String, String>>,
+    /// The text and the id of the previous stream, because events come in bursts.
+    last_stream: RefCell<(String, String)>,
     supervisor: Supervisor,
     sites: Sites,
 }
@@ -71,6 +73,15 @@ impl Scratch {
     /// Returns the [`stream::id`] of this text, allocated in the arena. Cached, because most rows share their stream
     /// with many others.
     pub(crate) fn stream_id(&self, text: &str) -> &str {
+        let (last_text, last_id) = &mut *self.last_stream.borrow_mut();
+        if last_id.is_empty() || last_text.as_str() != text {
+            text.clone_into(last_text);
+            self.look_up_stream_id(text).clone_into(last_id);
+        }
+        self.text(last_id)
+    }
+
+    fn look_up_stream_id(&self, text: &str) -> &str {
         let mut ids = self.stream_ids.borrow_mut();
         if let Some(id) = ids.get(text) {
             return self.text(id);

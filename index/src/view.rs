@@ -147,6 +147,7 @@ impl<'a> View<'a> {
     }
 
     /// Sets a column, in place if it exists, otherwise at the end.
+    #[inline]
     pub(crate) fn set(&mut self, name: &'a str, cell: Cell<'a>) {
         match self.top.iter().position(|(known, _)| *known == name) {
             Some(at) => self.top[at].1 = cell,
@@ -211,7 +212,12 @@ impl<'a> View<'a> {
     /// Copies the view into an owned row.
     pub(crate) fn to_row(&self, names: &mut Names) -> Row {
         let mut columns = Vec::with_capacity(self.top.len());
-        self.for_each(&mut |name, cell| columns.push((names.at(columns.len(), name), cell.to_owned_value())));
+        let mut copy =
+            |name: &str, cell: Cell<'_>| columns.push((names.at(columns.len(), name), cell.to_owned_value()));
+        match self.base {
+            Base::Cells([]) => self.top.iter().for_each(|(name, cell)| copy(name, *cell)),
+            _ => self.for_each(&mut |name, cell| copy(name, cell)),
+        }
         Row::of_columns(columns)
     }
 }

@@ -11,6 +11,7 @@ use super::plan::{ColumnPlan, ColumnTask, Operand};
 use super::sink::{Sink, Slot};
 use crate::Posting;
 use crate::gather::Gatherer;
+use crate::groups::BATCH_KEYS;
 use crate::value::Cell;
 
 /// Adds all rows of a posting without reading them, if their number and times suffice and they are in one group.
@@ -119,10 +120,8 @@ fn add_counts<'a>(
             let counts = Field::counts(&plan.by[key].field, batch, selected)?;
             let held_before = sink.held();
             let mut growth = batch.supervisor.reserve(0);
-            let occurring = counts.into_iter().filter(|(_, rows)| *rows > 0);
-            for (value, rows) in occurring.take_while(|_| !batch.supervisor.is_stopped()) {
-                cells[key] = value.map(Cell::Model);
-                sink.count(&cells, plan.tasks.len(), rows);
+            for counts in counts.chunks(BATCH_KEYS).take_while(|_| !batch.supervisor.is_stopped()) {
+                sink.count_all(&mut cells, key, plan.tasks.len(), counts);
                 growth.set(sink.held() - held_before);
             }
         }

@@ -6,6 +6,9 @@ use crate::gather::{FieldValues, Gatherer};
 use crate::groups::Groups;
 use crate::value::Cell;
 
+/// Keys of more fields are looked up one by one.
+const BATCHED_PARTS_MAX: usize = 4;
+
 /// The interface of an aggregator for adding groups instead of single rows.
 pub(super) enum Sink<'a> {
     /// Groups. With `skips_empty`, rows in which every key is missing or empty are ignored.
@@ -73,6 +76,27 @@ impl<'a> Sink<'a> {
     pub(super) fn count(&mut self, cells: &[Option<Cell<'_>>], tasks: usize, rows: u64) {
         if let Some(slot) = self.group(cells, rows) {
             (0..tasks).for_each(|task| self.add(slot, task, None, rows));
+        }
+    }
+
+    /// Like [`Sink::count`] for each of these values in place of the key cell at `varying`.
+    pub(super) fn count_all<'v>(
+        &mut self,
+        cells: &mut [Option<Cell<'v>>],
+        varying: usize,
+        tasks: usize,
+        counts: &[(Option<Value<'v>>, u64)],
+    ) {
+        let counts = counts.iter().filter(|(_, rows)| *rows > 0).map(|(value, rows)| (value.map(Cell::Model), *rows));
+        // The keys of a batch are not accounted for, so they must be short.
+        if let Sink::Groups { groups, skips_empty: false } = self
+            && cells.len() <= BATCHED_PARTS_MAX
+        {
+            return groups.count_all(cells, varying, counts);
+        }
+        for (cell, rows) in counts {
+            cells[varying] = cell;
+            self.count(cells, tasks, rows);
         }
     }
 

@@ -11,8 +11,8 @@ use super::selected::KeyOf;
 use super::{Evaluator, Gathered, Partial};
 use crate::columns::{ColumnBatch, Projection, all_sort_after, rows_up_to};
 use crate::order::{OrderKey, Place, Tie, sort_key_size};
-use crate::plan::Head;
-use crate::row::{TIME, is_reserved};
+use crate::plan::{Head, ReadingOrder};
+use crate::row::is_reserved;
 use crate::table::sort_key;
 use crate::view::View;
 
@@ -119,12 +119,12 @@ impl Evaluator {
 
     fn leading(&self) -> Leading<'_> {
         let Head::Rows(head) = &self.plan.head else { return Leading::Unknown };
-        match head.sort.first() {
-            None => Leading::Time { descending: true },
-            Some(_) if !self.steps.is_empty() => Leading::Unknown,
-            Some(key) if key.field == TIME => Leading::Time { descending: key.descending },
-            Some(key) if is_reserved(&key.field) => Leading::Unknown,
-            Some(key) => Leading::Field(&key.field),
+        match (self.order, head.sort.first()) {
+            (ReadingOrder::Any, Some(key)) if self.steps.is_empty() && !is_reserved(&key.field) => {
+                Leading::Field(&key.field)
+            }
+            (ReadingOrder::Any, _) => Leading::Unknown,
+            (order, _) => Leading::Time { descending: order == ReadingOrder::NewestFirst },
         }
     }
 }

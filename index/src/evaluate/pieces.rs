@@ -25,8 +25,9 @@ impl Evaluator {
     ) {
         let Some(last) = members.iter().map(|(posting, _)| posting.last).max() else { return };
         let mut pieces: Vec<usize> = (0..pack.outlines().len()).collect();
-        // The newest rows may fill the page, which makes the other pieces too late.
-        pieces.sort_by_key(|piece| Reverse(pack.outlines()[*piece].last));
+        let urgency = |outline: &Outline| self.order.urgency(outline.first, outline.last);
+        // The first rows may fill the page, which makes the other pieces too late.
+        pieces.sort_by_key(|piece| Reverse(urgency(&pack.outlines()[*piece])));
         let mut bytes = 0;
         let mut failed = Vec::new();
         for piece in pieces.into_iter().take_while(|_| !self.supervisor.is_stopped()) {
@@ -61,7 +62,9 @@ impl Evaluator {
         partial: &mut Partial,
     ) -> Result<usize, ColumnError> {
         let outline = &pack.outlines()[number];
-        if !self.plan.time.overlaps(outline.first, outline.last) || self.is_settled_at(partial, outline.last) {
+        if !self.plan.time.overlaps(outline.first, outline.last)
+            || self.is_settled_at(partial, outline.first, outline.last)
+        {
             return Ok(0);
         }
         let mut members = members.to_vec();

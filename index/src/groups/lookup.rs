@@ -56,6 +56,13 @@ impl Lookup {
         if self.overflowing.is_empty() { None } else { self.overflowing.get(key).copied() }
     }
 
+    /// Returns the number of the key that most likely has this hash.
+    #[inline]
+    pub(crate) fn guess(&self, hash: u64) -> Option<usize> {
+        let place = self.places.get(hash as usize & self.places.len().wrapping_sub(1))?;
+        (*place as usize).checked_sub(1)
+    }
+
     /// Adds a key that is not yet present and returns its number, counted from 0. `key_of` must return any key by
     /// number, including the new one.
     pub(crate) fn push<K: AsRef<[u8]>>(&mut self, hash: u64, key_of: impl Fn(u32) -> K) -> u32 {

@@ -1,5 +1,6 @@
 //! Groups rows by key and computes aggregates for each group.
 
+mod batch;
 pub(crate) mod key;
 pub(crate) mod lookup;
 mod output;
@@ -16,6 +17,7 @@ use crate::gather::Source;
 use crate::limits::GROUPS_BYTES_MAX;
 use crate::row;
 use crate::value::Cell;
+pub(crate) use batch::BATCH_KEYS;
 use key::Part;
 use lookup::{KEY_BYTES, Lookup, hash_of};
 pub(crate) use output::Selection;
@@ -183,15 +185,22 @@ impl Groups {
     /// Finds or creates the group for `self.key`.
     #[inline]
     fn find_or_make(&mut self) -> Option<usize> {
-        let hash = hash_of(&self.key);
-        let is_it = |number: u32| key_of(&self.keys, &self.ends, number as usize) == self.key;
-        if let Some(number) = self.lookup.find(hash, &self.key, is_it) {
+        let key = std::mem::take(&mut self.key);
+        let slot = self.find_or_make_hashed(&key, hash_of(&key));
+        self.key = key;
+        slot
+    }
+
+    #[inline]
+    fn find_or_make_hashed(&mut self, key: &[u8], hash: u64) -> Option<usize> {
+        let is_it = |number: u32| key_of(&self.keys, &self.ends, number as usize) == key;
+        if let Some(number) = self.lookup.find(hash, key, is_it) {
             return Some(number as usize);
         }
         // A key is small compared with the budget, so a slight overshoot is acceptable.
         self.budget.has_room().then(|| {
-            self.budget.force(self.shape.group_bytes + self.key.len());
-            self.keys.extend_from_slice(&self.key);
+            self.budget.force(self.shape.group_bytes + key.len());
+            self.keys.extend_from_slice(key);
             self.ends.push(u32::try_from(self.keys.len()).expect("keys are bounded by the budget"));
             self.aggregates.extend(self.shape.tasks.iter().map(Task::start));
             self.lookup.push(hash, |number| key_of(&self.keys, &self.ends, number as usize)) as usize
@@ -205,23 +214,21 @@ impl Groups {
         self.span.merge(other.span);
         let width = self.shape.tasks.len();
         let mut from = other.aggregates.into_iter();
-        for number in 0..other.ends.len() {
+        for first in (0..other.ends.len()).step_by(BATCH_KEYS) {
             if self.supervisor.is_stopped() {
                 return;
             }
-            self.key.clear();
-            self.key.extend_from_slice(key_of(&other.keys, &other.ends, number));
-            let group = from.by_ref().take(width);
-            match self.find_or_make() {
-                None => {
+            let numbers = first..other.ends.len().min(first + BATCH_KEYS);
+            for slot in self.slots_of(numbers.map(|number| key_of(&other.keys, &other.ends, number))) {
+                let group = from.by_ref().take(width);
+                let Some(slot) = slot else {
                     group.for_each(drop);
                     self.budget.refuse(1);
-                }
-                Some(slot) => {
-                    let into = &mut self.aggregates[slot * width..][..width];
-                    for ((task, into), from) in self.shape.tasks.iter().zip(into).zip(group) {
-                        task.merge(into, from, &mut self.budget);
-                    }
+                    continue;
+                };
+                let into = &mut self.aggregates[slot * width..][..width];
+                for ((task, into), from) in self.shape.tasks.iter().zip(into).zip(group) {
+                    task.merge(into, from, &mut self.budget);
                 }
             }
         }
@@ -239,6 +246,7 @@ impl Groups {
     }
 }
 
+#[inline]
 fn key_of<'a>(keys: &'a [u8], ends: &[u32], number: usize) -> &'a [u8] {
     let start = number.checked_sub(1).map_or(0, |before| ends[before] as usize);
     &keys[start..ends[number] as usize]

@@ -13,7 +13,9 @@ const MEMBERS_USUAL: usize = 12;
 /// The value of a member.
 pub(super) enum Member<'a> {
     Text(Cow<'a, str>),
-    Other(Json),
+    Int(i64),
+    /// Boxed, because members are moved and sorted.
+    Other(Box<Json>),
 }
 
 type Members<'a> = Vec<(Cow<'a, str>, Member<'a>)>;
@@ -48,6 +50,7 @@ impl<'a> Visitor<'a> for ObjectVisitor {
 }
 
 impl<'a> Deserialize<'a> for Member<'a> {
+    #[inline]
     fn deserialize<D: Deserializer<'a>>(parser: D) -> Result<Member<'a>, D::Error> {
         parser.deserialize_any(MemberVisitor)
     }
@@ -71,31 +74,31 @@ impl<'a> Visitor<'a> for MemberVisitor {
     }
 
     fn visit_unit<E>(self) -> Result<Member<'a>, E> {
-        Ok(Member::Other(Json::Null))
+        Ok(Member::Other(Box::new(Json::Null)))
     }
 
     fn visit_bool<E>(self, value: bool) -> Result<Member<'a>, E> {
-        Ok(Member::Other(value.into()))
+        Ok(Member::Other(Box::new(value.into())))
     }
 
     fn visit_i64<E>(self, value: i64) -> Result<Member<'a>, E> {
-        Ok(Member::Other(value.into()))
+        Ok(Member::Int(value))
     }
 
     fn visit_u64<E>(self, value: u64) -> Result<Member<'a>, E> {
-        Ok(Member::Other(value.into()))
+        Ok(i64::try_from(value).map_or_else(|_| Member::Other(Box::new(value.into())), Member::Int))
     }
 
     fn visit_f64<E>(self, value: f64) -> Result<Member<'a>, E> {
-        Ok(Member::Other(value.into()))
+        Ok(Member::Other(Box::new(value.into())))
     }
 
     fn visit_seq<A: SeqAccess<'a>>(self, items: A) -> Result<Member<'a>, A::Error> {
-        Json::deserialize(SeqAccessDeserializer::new(items)).map(Member::Other)
+        Box::deserialize(SeqAccessDeserializer::new(items)).map(Member::Other)
     }
 
     fn visit_map<A: MapAccess<'a>>(self, object: A) -> Result<Member<'a>, A::Error> {
-        Json::deserialize(MapAccessDeserializer::new(object)).map(Member::Other)
+        Box::deserialize(MapAccessDeserializer::new(object)).map(Member::Other)
     }
 }
 
@@ -107,7 +110,8 @@ mod tests {
     fn members_are_those_of_a_parsed_object() {
         let json = |member| match member {
             Member::Text(text) => Json::from(text),
-            Member::Other(value) => value,
+            Member::Int(value) => Json::from(value),
+            Member::Other(value) => *value,
         };
         for text in [
             r#" {"b":1,"a":"x\ty","\u0062":{"c":[1,{"d":null}]},"e":-2.5,"f":true,"g":null,"h":[],"i":-3} "#,

@@ -65,7 +65,7 @@ fn as_row(view: &mut View<'_>, values: bool) {
         (MESSAGE, message.and_then(text).map(as_cell)),
     ];
     columns.retain_mut(|(name, cell)| {
-        if !is_reserved(name) && (values || cell.is_empty()) {
+        if cell.as_str().is_none() && !is_reserved(name) && (values || cell.is_empty()) {
             *cell = as_cell(json_text(view, *cell));
         }
         !matches!(*name, row::TIME | STREAM | STREAM_ID | MESSAGE) && Some(*name) != message && !stream.hides(name)

@@ -32,6 +32,7 @@ impl Step for UnpackJson {
         for (name, member) in members.into_iter().take_while(|_| !scratch.is_full()) {
             match member {
                 Member::Text(text) => put(&self.0, view, kept(name), Cell::Model(Value::Str(kept(text)))),
+                Member::Int(value) => put(&self.0, view, kept(name), Cell::Model(Value::Int(value))),
                 Member::Other(value) => put_member(&self.0, view, kept(name), &value, 0),
             }
         }

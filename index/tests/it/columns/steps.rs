@@ -80,10 +80,12 @@ proptest! {
 }
 
 #[test]
-fn sorting_by_descending_time_equals_a_full_sort() {
+fn sorting_by_time_equals_a_full_sort() {
     for step in STEPS {
         let rows = |keys: &str| texts(&CORPUS.check(&parse(&format!("* | {step} | sort by ({keys})")), 30).rows);
-        assert_eq!(rows("_time desc"), rows("_time desc, absent"), "{step}");
+        for keys in ["_time desc", "_time", "_time desc, zone"] {
+            assert_eq!(rows(keys), rows(&format!("absent, {keys}")), "{step} | {keys}");
+        }
     }
     assert!(vigil_index::explain(&crate::pages::permit(&parse("* | sort by (_time desc) limit 5"))).streams);
 }
