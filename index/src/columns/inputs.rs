@@ -24,7 +24,7 @@ pub(crate) struct Inputs {
     /// Common fields whose candidates no step changes, so that those after one that every row has do not matter.
     pub(super) common: BTreeSet<CommonField>,
     /// The pattern of a leading `extract` and the fields that it may read. Of these, it needs only excerpts.
-    pub(super) excerpts: Option<(Excerpts, Vec<String>)>,
+    pub(super) excerpts: Option<(Excerpts, BTreeSet<String>)>,
     /// The buckets of the event time by which the head groups.
     pub(super) time_buckets: Vec<TimeBuckets>,
     /// Whether the labels of an event's stream matter too. Their names are in the event.
@@ -175,7 +175,7 @@ impl Inputs {
     }
 
     fn add_message(&mut self) {
-        self.names.extend(roles::MESSAGE.map(str::to_owned));
+        self.names.extend(message_fields());
     }
 
     fn add_all<'n>(&mut self, names: impl IntoIterator<Item = &'n String>) {
@@ -194,16 +194,20 @@ impl Inputs {
     }
 }
 
+/// Returns the stored fields that may hold the message.
+fn message_fields() -> BTreeSet<String> {
+    CommonField::Message.candidates().iter().map(|candidate| candidate.name.to_owned()).collect()
+}
+
 /// Returns the pattern and the stored fields that the step may read, if it reads nothing but their text.
-fn excerpts_for(extract: &Extract) -> Option<(Excerpts, Vec<String>)> {
-    let messages = || roles::MESSAGE.map(str::to_owned).to_vec();
+fn excerpts_for(extract: &Extract) -> Option<(Excerpts, BTreeSet<String>)> {
     let from = extract.from.as_deref().unwrap_or(roles::MESSAGE[0]);
     let sources = match Reference::of(from) {
         _ if extract.only_if.is_some() || is_reserved(from) => return None,
-        Reference::Common(CommonField::Message) => messages(),
+        Reference::Common(CommonField::Message) => message_fields(),
         Reference::Common(_) | Reference::Stored(SITE | STREAM | STREAM_ID) => return None,
-        _ if roles::MESSAGE.contains(&from) => messages(),
-        Reference::Stored(stored) if stored == from => vec![from.to_owned()],
+        _ if roles::MESSAGE.contains(&from) => message_fields(),
+        Reference::Stored(stored) if stored == from => BTreeSet::from([from.to_owned()]),
         Reference::Stored(_) => return None,
     };
     Some((Excerpts::of(&extract.pattern)?, sources))

@@ -2,12 +2,13 @@
 
 use proptest::collection::vec;
 use proptest::prelude::*;
-use vigil_model::Timestamp;
+use vigil_model::common::CommonField;
+use vigil_model::{RecordBuilder, Records, Timestamp, Value};
 use vigil_query::{ParseOptions, Query, logsql, parse_with};
 
 use super::corpus::CORPUS;
-use super::{ALL_ROWS, parse, queries};
-use crate::pages::texts;
+use super::{ALL_ROWS, Layouts, parse, queries};
+use crate::pages::{World, texts};
 use crate::steps_world;
 
 const STEPS: [&str; 20] = [
@@ -88,6 +89,21 @@ fn sorting_by_time_equals_a_full_sort() {
         }
     }
     assert!(vigil_index::explain(&crate::pages::permit(&parse("* | sort by (_time desc) limit 5"))).streams);
+}
+
+#[test]
+fn steps_find_the_message_under_each_of_its_names() {
+    let mut records = Records::new();
+    for candidate in CommonField::Message.candidates() {
+        let mut fields = RecordBuilder::new();
+        fields.push(candidate.name, Value::Str("code=7 ok"));
+        records.push(&mut fields, Timestamp(0), false).expect("small");
+    }
+    let layouts = Layouts::of(World::of(&[records]));
+    for step in ["extract 'code=<code> '", "unpack_logfmt"] {
+        let groups = layouts.check(&parse(&format!("* | {step} | stats by (code) count()")), ALL_ROWS).rows;
+        assert_eq!(groups.len(), 1, "{step}");
+    }
 }
 
 #[test]
