@@ -108,8 +108,8 @@ proptest! {
         let (a, b) = rows.split_at(cut.min(rows.len()));
         let mut first = empty.clone();
         let mut second = empty;
-        a.iter().for_each(|row| first.add(row));
-        b.iter().for_each(|row| second.add(row));
+        a.iter().for_each(|row| first.add(row, 1));
+        b.iter().for_each(|row| second.add(row, 1));
         second.merge(first);
         prop_assert_eq!(second.budget.held(), second.bytes());
     }
@@ -127,8 +127,8 @@ proptest! {
         let (a, b) = rows.split_at(cut.min(rows.len()));
         let mut first = empty.clone();
         let mut second = empty;
-        a.iter().for_each(|row| first.add(row));
-        b.iter().for_each(|row| second.add(row));
+        a.iter().for_each(|row| first.add(row, 1));
+        b.iter().for_each(|row| second.add(row, 1));
         second.merge(first);
         prop_assert_eq!(second.budget.held(), second.bytes());
         // The budget may be exceeded by the last group, and by the carry terms of float sums.
@@ -183,7 +183,7 @@ proptest! {
         let mut weighted = Groups::new(&stats, &time);
         prop_assume!(weighted.shape.tasks[0].takes_values());
         for (row, times) in &rows {
-            (0..*times).for_each(|_| one_by_one.add(row));
+            (0..*times).for_each(|_| one_by_one.add(row, 1));
             if *times > 0 {
                 let slot = weighted.slot(&[row.cell("x")]).expect("there is room");
                 weighted.add_value(slot, 0, row.cell("n"), *times);
