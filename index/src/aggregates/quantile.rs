@@ -227,9 +227,11 @@ mod tests {
             let whole = gathered(&values);
             let (a, b) = values.split_at((cut * times).min(values.len()));
             let mut merged = gathered(b);
-            merged.merge(gathered(a), &mut Budget::new(usize::MAX));
+            let mut budget = Budget::new(usize::MAX);
+            budget.force(merged.bytes());
+            merged.merge(gathered(a), &mut budget);
             let mut weighted = Quantile::default();
-            some.iter().for_each(|value| weighted.add(*value, times as u64, &mut Budget::new(usize::MAX)));
+            some.iter().for_each(|value| weighted.add(*value, times as u64, &mut budget));
             prop_assert_eq!(merged.value(share), whole.value(share));
             prop_assert_eq!(weighted.value(share), whole.value(share));
 
