@@ -42,7 +42,7 @@ impl Member {
     }
 
     /// Returns the position of the record at `offset`, or `None` if it was erased or does not exist.
-    fn position_of(&self, offset: u32) -> Option<usize> {
+    pub fn position_of(&self, offset: u32) -> Option<usize> {
         let holes_before = self.holes.binary_search(&offset).err()?;
         let position = self.positions.start + offset as usize - holes_before;
         self.positions.contains(&position).then_some(position)

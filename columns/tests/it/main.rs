@@ -215,10 +215,10 @@ fn columns_cannot_expand_beyond_the_stated_length() {
 
 #[test]
 fn offsets_skip_holes() {
-    let member = Member { seq: 0, rows: 10..13, holes: vec![0, 2, 3] };
+    let member = Member { number: 0, seq: 0, positions: 10..13, holes: vec![0, 2, 3] };
     assert_eq!([10, 11, 12].map(|row| member.offset_of(row)), [1, 4, 5]);
     assert_eq!(
-        [0, 1, 2, 3, 4, 5, 6].map(|offset| member.row_of(offset)),
+        [0, 1, 2, 3, 4, 5, 6].map(|offset| member.position_of(offset)),
         [None, Some(10), None, None, Some(11), Some(12), None]
     );
 }
