@@ -92,9 +92,16 @@ pub(crate) fn append(out: &mut Vec<u8>, from: &[u8], len: usize) {
 
 #[inline]
 fn count_separators(bytes: &[u8]) -> usize {
+    let mut total = 0;
     // Sums that fit a byte are vectorised best.
-    let count = |chunk: &[u8]| chunk.iter().map(|byte| u8::from(*byte == SEPARATOR)).fold(0, u8::wrapping_add);
-    bytes.chunks(128).map(|chunk| usize::from(count(chunk))).sum()
+    for chunk in bytes.chunks(128) {
+        let mut count = 0_u8;
+        for byte in chunk {
+            count = count.wrapping_add(u8::from(*byte == SEPARATOR));
+        }
+        total += usize::from(count);
+    }
+    total
 }
 
 /// Returns a word with the high bit set in each byte that is a separator.

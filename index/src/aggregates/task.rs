@@ -104,7 +104,6 @@ impl Task {
     pub(crate) fn takes_values(&self) -> bool {
         match self.function {
             Function::First | Function::Last => false,
-            Function::SumLen => self.fields.len() == 1,
             _ => self.fields.len() <= 1,
         }
     }

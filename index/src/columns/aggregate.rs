@@ -5,7 +5,7 @@ use vigil_model::{Timestamp, Value};
 use vigil_query::{GroupKey, RowSet};
 
 use super::ColumnBatch;
-use super::field::{Constant, Field};
+use super::field::{Constant, Field, lengths};
 use super::group::{Grouped, TimeBuckets, row_numbers};
 use super::plan::{ColumnPlan, ColumnTask, Operand};
 use super::sink::{Sink, Slot};
@@ -172,6 +172,7 @@ struct Input<'a> {
 enum Values<'a> {
     Rows,
     Times(&'a [i64]),
+    Lengths(Vec<u32>),
     /// With the occurrences of each code in the current group; all 0 between groups.
     Field(Field<'a>, Vec<u32>),
 }
@@ -182,6 +183,7 @@ impl<'a> Input<'a> {
         let values = match &task.operand {
             Operand::Rows => Values::Rows,
             Operand::TimeSpan => Values::Times(batch.columns.times()?),
+            Operand::Lengths(names) => Values::Lengths(lengths(names, batch.columns, selected)?),
             Operand::Field(name) => {
                 let field = Field::read(name, batch)?;
                 let counts = vec![0; field.values.len()];
@@ -192,7 +194,11 @@ impl<'a> Input<'a> {
     }
 
     fn bytes(&self) -> usize {
-        if let Values::Field(field, _) = &self.values { field.bytes() } else { 0 }
+        match &self.values {
+            Values::Field(field, _) => field.bytes(),
+            Values::Lengths(lengths) => size_of_val(&lengths[..]),
+            Values::Rows | Values::Times(_) => 0,
+        }
     }
 
     /// Adds the rows of a group to one of its tasks.
@@ -208,6 +214,11 @@ impl<'a> Input<'a> {
                 if let Some(span) = spans.reduce(|[first, last], [time, _]| [first.min(time), last.max(time)]) {
                     sink.add_span(slot, task, span);
                 }
+            }
+            Values::Lengths(lengths) => {
+                // To a sum of lengths, so many bytes are the same as so many texts of one byte.
+                let bytes = included.map(|row| u64::from(lengths[row])).sum();
+                sink.add(slot, task, Some(Cell::Model(Value::Str("."))), bytes);
             }
             Values::Field(field, _) if field.values.len() > rows.len() => {
                 included.for_each(|row| sink.add(slot, task, field.cell(row), 1));

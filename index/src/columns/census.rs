@@ -2,12 +2,13 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use vigil_columns::{Column, ColumnError, Columns, Kind};
 use vigil_model::{Value, roles};
 use vigil_query::common::Reference;
 use vigil_query::logsql::{LogsqlPipe, MESSAGE, STREAM, STREAM_ID, TIME_COPY, time_copy};
-use vigil_query::stream::{self, STREAM_FIELDS, Stream};
+use vigil_query::stream::{self, SOURCE, STREAM_FIELDS, Stream};
 use vigil_query::{Pipe, RowSet};
 
 use super::field::{Constant, Field};
@@ -17,7 +18,7 @@ use crate::plan::{Head, Plan};
 use crate::row::is_reserved;
 use crate::value::Cell;
 
-/// Each list of stream labels takes a pass over the columns. With more lists, rebuilding the rows is faster.
+/// Each list of stream labels takes a pass over the rows. With more lists, rebuilding the rows is faster.
 const LABEL_LISTS_MAX: usize = 64;
 
 /// The form in which `field_names` or `facets` sees the events.
@@ -134,26 +135,23 @@ impl<'a> Tally<'a, '_> {
     }
 
     fn add_logsql(&mut self, within: &RowSet) -> Result<(), ColumnError> {
+        self.add_logsql_fields(within)?;
         let mut not_pushed = within.clone();
         for lists in self.batch.columns.named(STREAM_FIELDS) {
             for entry in 0..lists.entries() {
                 let mut only = RowSet::none(lists.entries());
                 only.insert_if(entry, true);
                 let pushed = rows::with_entries(lists, &only, within)?;
-                self.add_logsql_rows(Stream::of(lists.list()?.get(entry).as_str()), &pushed)?;
+                self.add_streams(Stream::of(lists.list()?.get(entry).as_str()), &pushed)?;
                 not_pushed.subtract(&pushed);
             }
         }
-        self.add_logsql_rows(Stream::of(None), &not_pushed)
+        self.add_streams(Stream::of(None), &not_pushed)
     }
 
-    /// Adds rows that have the same list of labels.
-    fn add_logsql_rows(&mut self, stream: Stream<'a>, within: &RowSet) -> Result<(), ColumnError> {
-        if within.is_empty() {
-            return Ok(());
-        }
+    /// Adds the fields that do not depend on the list of labels.
+    fn add_logsql_fields(&mut self, within: &RowSet) -> Result<(), ColumnError> {
         let columns = self.batch.columns;
-        self.add_streams(stream, within)?;
         let mut without_message = within.clone();
         let other_names = roles::MESSAGE.into_iter().filter(|name| *name != MESSAGE);
         for column in [MESSAGE].into_iter().chain(other_names).flat_map(|name| columns.named(name)) {
@@ -164,15 +162,24 @@ impl<'a> Tally<'a, '_> {
                 self.add_logsql_column(column, &within.without(&as_message))?;
             }
         }
-        let is_shown = |name: &str| !is_reserved(name) && !roles::MESSAGE.contains(&name) && !stream.hides(name);
+        let is_shown = |name: &str| {
+            !is_reserved(name) && !roles::MESSAGE.contains(&name) && !matches!(name, STREAM_FIELDS | SOURCE)
+        };
         for column in columns.all().filter(|column| is_shown(column.name())) {
             self.add_logsql_column(column, within)?;
         }
         Ok(())
     }
 
-    /// Adds the fields that every row of LogsQL has.
+    /// Adds the remaining fields of rows that have the same list of labels.
     fn add_streams(&mut self, stream: Stream<'a>, within: &RowSet) -> Result<(), ColumnError> {
+        if within.is_empty() {
+            return Ok(());
+        }
+        if !stream.hides(SOURCE) {
+            let columns = self.batch.columns;
+            columns.named(SOURCE).try_for_each(|column| self.add_logsql_column(column, within))?;
+        }
         if self.facets.is_none() {
             let rows = within.len() as u64;
             self.found.extend([TIME_COPY, STREAM, STREAM_ID].map(|name| Found { name, text: Cow::default(), rows }));
@@ -242,13 +249,17 @@ fn count_streams<'a>(
             varying.insert(name, Field::read(name, batch)?);
         }
     }
-    // Adjacent rows are usually of the same stream.
-    let codes: Vec<&[u16]> = varying.values().map(|field| &field.codes[..]).collect();
-    let rows: Vec<usize> = within.iter().collect();
     let mut groups: BTreeMap<Vec<u16>, (usize, u64)> = BTreeMap::new();
-    for run in rows.chunk_by(|a, b| codes.iter().all(|codes| codes[*a] == codes[*b])) {
-        let (_, count) = groups.entry(codes.iter().map(|codes| codes[run[0]]).collect()).or_insert((run[0], 0));
-        *count += run.len() as u64;
+    let mut key = Vec::new();
+    for run in equal_runs(varying.values(), batch.columns.rows()) {
+        let rows = run.clone().filter(|row| within.contains(*row)).count() as u64;
+        key.clear();
+        key.extend(varying.values().map(|field| field.codes[run.start]));
+        if let Some((_, count)) = groups.get_mut(&key) {
+            *count += rows;
+        } else if rows > 0 {
+            groups.insert(key.clone(), (run.start, rows));
+        }
     }
     let text = |row: usize| {
         let value = |name| varying.get(name).map_or_else(|| constant[name], |field| field.value(row));
@@ -256,6 +267,24 @@ fn count_streams<'a>(
         stream::text(labels.iter().filter(|(_, text)| !text.is_empty()).map(|(name, text)| (*name, &**text)))
     };
     Ok(groups.into_values().map(|(row, count)| (text(row), count)).collect())
+}
+
+/// Divides the rows into ranges within which none of the fields changes. Streams write in bursts, so there are few.
+fn equal_runs<'a: 'f, 'f>(fields: impl Iterator<Item = &'f Field<'a>>, rows: usize) -> Vec<Range<usize>> {
+    let mut ends_run = vec![0_u8; rows];
+    ends_run[rows - 1] = 1;
+    for field in fields {
+        for ((ends, code), next) in ends_run.iter_mut().zip(&field.codes).zip(&field.codes[1..]) {
+            *ends |= u8::from(code != next);
+        }
+    }
+    let mut runs = Vec::new();
+    let mut start = 0;
+    for last in memchr::memchr_iter(1, &ends_run) {
+        runs.push(start..last + 1);
+        start = last + 1;
+    }
+    runs
 }
 
 fn text_of(value: Value<'_>) -> Cow<'_, str> {

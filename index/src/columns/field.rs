@@ -32,7 +32,36 @@ pub(super) fn sources<'a>(name: &'a str, columns: &'a Columns) -> impl Iterator<
         Reference::Common(field) => (None, field.candidates()),
     };
     let names = stored.into_iter().chain(candidates.iter().map(|candidate| (candidate.name, candidate.reading)));
-    names.flat_map(|(name, reading)| columns.named(name).map(move |column| (column, reading)))
+    // A damaged column is kept, so that reading it reports the error.
+    let may_yield = |(column, reading): &(Column<'a>, Reading)| {
+        *reading != Reading::Level(Scale::Line) || may_have_level_number(*column).unwrap_or(true)
+    };
+    names.flat_map(|(name, reading)| columns.named(name).map(move |column| (column, reading))).filter(may_yield)
+}
+
+/// Whether the values of a field are those of its [`sources`], unchanged.
+pub(super) fn is_as_stored(name: &str) -> bool {
+    !matches!(Reference::of(name), Reference::Stored(SITE) | Reference::Common(CommonField::Level))
+}
+
+/// Returns, for each `selected` row, the length of the first field that is not empty, or 0. See [`is_as_stored`].
+pub(super) fn lengths(names: &[String], columns: &Columns, selected: &RowSet) -> Result<Vec<u32>, ColumnError> {
+    let mut lengths = vec![0; columns.rows()];
+    let mut left = selected.clone();
+    for (column, _) in names.iter().flat_map(|name| sources(name, columns)) {
+        let filled = rows::filled(column, &left)?;
+        if filled.is_empty() {
+            continue;
+        }
+        let of_entries = column.lengths()?;
+        for (row, code) in column.rows()?.iter().zip(column.codes()?) {
+            if filled.contains(usize::from(*row)) {
+                lengths[usize::from(*row)] = of_entries[usize::from(*code)];
+            }
+        }
+        left.subtract(&filled);
+    }
+    Ok(lengths)
 }
 
 impl<'a> Field<'a> {
@@ -66,9 +95,6 @@ impl<'a> Field<'a> {
         let mut left = selected.clone();
         let mut previous = None;
         for (column, reading) in sources(name, batch.columns) {
-            if reading == Reading::Level(Scale::Line) && !may_have_level_number(column)? {
-                continue;
-            }
             // Only a further column needs to know which rows are left.
             if let Some((column, reading)) = previous.replace((column, reading)) {
                 left.subtract(&rows::yielding(column, reading, &left)?);

@@ -1,7 +1,9 @@
 //! Decides which aggregations can be computed from columns without rebuilding rows.
 
+use vigil_model::roles;
 use vigil_query::{Field, Filter, Function, GroupKey, Matcher, Pipe, Stat, StatFunction, Stats, TIME_FIELD};
 
+use super::field::is_as_stored;
 use super::group::TimeBuckets;
 use crate::plan::{self, Plan};
 use crate::row::is_reserved;
@@ -29,6 +31,8 @@ pub(super) enum Operand {
     Rows,
     /// Only the earliest and the latest event time.
     TimeSpan,
+    /// Only the length of the first of these fields that is not empty.
+    Lengths(Vec<String>),
     Field(String),
 }
 
@@ -52,7 +56,9 @@ impl ColumnPlan {
 
     /// Whether the functions need no more than the number and the time span of the rows.
     pub(super) fn reads_no_field(&self) -> bool {
-        self.tasks.iter().all(|task| !matches!(task.operand, Operand::Field(_)) && task.only_if.is_none())
+        self.tasks
+            .iter()
+            .all(|task| matches!(task.operand, Operand::Rows | Operand::TimeSpan) && task.only_if.is_none())
     }
 }
 
@@ -78,10 +84,14 @@ fn task(stat: &Stat) -> Option<ColumnTask> {
     let counts = matches!(stat.function.function, Function::Count | Function::Rate);
     let by_place = matches!(stat.function.function, Function::First | Function::Last | Function::Values);
     let is_extreme = matches!(stat.function.function, Function::Min | Function::Max);
+    let measures = stat.function.function == Function::SumLen;
     let operand = match &fields[..] {
         [] if counts => Operand::Rows,
         [field] if is_extreme && field == TIME_FIELD => Operand::TimeSpan,
-        [field] if !by_place && !is_reserved(field) && !field.contains('*') => Operand::Field(field.clone()),
+        [] if measures => Operand::Lengths(roles::MESSAGE.map(str::to_owned).to_vec()),
+        [field] if by_place || is_reserved(field) || field.contains('*') => return None,
+        [field] if measures && is_as_stored(field) => Operand::Lengths(vec![field.clone()]),
+        [field] => Operand::Field(field.clone()),
         _ => return None,
     };
     let is_on_columns = stat.only_if.as_ref().is_none_or(reads_named_fields);

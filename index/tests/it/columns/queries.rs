@@ -13,10 +13,11 @@ use crate::world;
 const HOUR: i64 = Timestamp::DAY / 24;
 
 /// Aggregates that read every body and are computed from columns alone.
-pub(super) const OF_VALUES: [&str; 16] = [
+pub(super) const OF_VALUES: [&str; 17] = [
     "common(level):>=warn | stats count() by (common(host), common(service))",
     "common(message):request | top by (common(level))",
     "level:* | stats count() by n",
+    "* | stats sum_len(message) as a, sum_len(n) as b by zone",
     "request | stats count()",
     "trace:*a1* OR message:user3 | stats avg(took) by zone",
     "* | stats min(n) by absent",
@@ -111,7 +112,7 @@ pub(super) fn filter() -> impl Strategy<Value = Filter> {
 fn function() -> impl Strategy<Value = StatFunction> {
     prop_oneof![
         2 => Just(StatFunction::of(Function::Count, [])),
-        1 => Just(StatFunction::of(Function::Rate, [])),
+        1 => prop::sample::select(vec![Function::Rate, Function::SumLen]).prop_map(|name| StatFunction::of(name, [])),
         8 => (prop::sample::select(FUNCTIONS.to_vec()), field()).prop_map(|(name, field)| {
             let share = (name == Function::Quantile).then_some(0.95);
             StatFunction { share, ..StatFunction::of(name, [field]) }
