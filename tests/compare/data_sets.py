@@ -1,0 +1,43 @@
+"""Pairs each kind of events with its queries and ingest parameters."""
+
+import argparse
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from events import Cluster, windows_events
+from queries import Query, cluster_queries, windows_queries
+
+
+@dataclass
+class DataSet:
+    name: str
+    events: Callable[[Path, int, int], Iterator[str]]
+    queries: Callable[[int], list[Query]]
+    ingest: dict[str, str]
+
+    def file(self, options: argparse.Namespace) -> tuple[Path, int]:
+        """Returns the path of the events and the time of their end; writes them unless an earlier run did."""
+        for path in options.work.glob(f"{self.name}-{options.events}-*.ndjson"):
+            return path, int(path.stem.split("-")[-1])
+        end, draft = int(time.time()) // 300 * 300, options.work / "draft"
+        with draft.open("w") as out:
+            out.writelines(self.events(options.data, options.events, end))
+        return draft.rename(options.work / f"{self.name}-{options.events}-{end}.ndjson"), end
+
+
+DATA_SETS = [
+    DataSet(
+        "cluster",
+        lambda data, count, end: Cluster(data).events(count, end),
+        cluster_queries,
+        {"_time_field": "time", "_msg_field": "message", "_stream_fields": "cluster,namespace,service,pod,host"},
+    ),
+    DataSet(
+        "windows",
+        windows_events,
+        windows_queries,
+        {"_time_field": "@timestamp", "_msg_field": "Message", "_stream_fields": "Hostname,Channel"},
+    ),
+]
