@@ -22,6 +22,7 @@ mod replace;
 mod schema;
 mod segment;
 mod snapshot;
+mod words;
 mod writer;
 
 pub use error::IndexError;

@@ -4,16 +4,17 @@
 //! candidate after all listed terms.
 
 use std::io;
+use std::sync::OnceLock;
 
-use memchr::memmem::Finder;
+use tantivy::InvertedIndexReader;
 use tantivy::postings::TermInfo;
 use tantivy::schema::IndexRecordOption;
-use tantivy::{InvertedIndexReader, SegmentReader};
-use vigil_index::{FILTER_TERM, OPAQUE_TERM, Posting, Prune, WORDS_END, bucket_term, filter_may_contain};
+use vigil_index::{FILTER_TERM, OPAQUE_TERM, Posting, Prune, bucket_term, filter_may_contain};
 use vigil_query::RowSet as Documents;
 
 use crate::schema::TERMS;
 use crate::segment::OpenSegment;
+use crate::words::WordList;
 
 /// The result of looking up a prune in a segment.
 pub(crate) struct Lookup {
@@ -37,9 +38,9 @@ enum Condition {
 }
 
 impl Lookup {
-    pub(crate) fn new(segment: &SegmentReader, prune: &Prune) -> tantivy::Result<Lookup> {
-        let terms = segment.inverted_index(TERMS)?;
-        let dictionary = Dictionary { terms: &terms, count: segment.max_doc() as usize };
+    pub(crate) fn new(segment: &OpenSegment, prune: &Prune) -> tantivy::Result<Lookup> {
+        let terms = segment.reader.inverted_index(TERMS)?;
+        let dictionary = Dictionary { terms: &terms, words: &segment.words, count: segment.reader.max_doc() as usize };
         let with_filter = dictionary.with_term(FILTER_TERM)?;
         let (mut candidates, condition) = dictionary.find(prune, &with_filter)?;
         // The contents of unreadable bodies are unknown.
@@ -90,6 +91,7 @@ impl Condition {
 /// The listed terms of a segment.
 struct Dictionary<'a> {
     terms: &'a InvertedIndexReader,
+    words: &'a OnceLock<WordList>,
     /// Number of documents.
     count: usize,
 }
@@ -174,14 +176,19 @@ impl Dictionary<'_> {
         Ok(found)
     }
 
-    /// Scans the whole word dictionary: tens of thousands of words per segment.
     fn with_word_that_holds(&self, piece: &[u8], at_end: bool) -> io::Result<Documents> {
+        let fresh;
+        let words = match self.words.get() {
+            Some(kept) => kept,
+            None => {
+                fresh = WordList::read(self.terms)?;
+                if WordList::all_fit() { self.words.get_or_init(|| fresh) } else { &fresh }
+            }
+        };
         let mut found = Documents::none(self.count);
-        let finder = Finder::new(piece);
-        let mut terms = self.terms.terms().range().lt(WORDS_END).into_stream()?;
-        while let Some((term, info)) = terms.next() {
-            if if at_end { term.ends_with(piece) } else { finder.find(term).is_some() } {
-                self.read(info, &mut found)?;
+        for word in words.containing(piece, at_end) {
+            if let Some(info) = self.terms.terms().get(word)? {
+                self.read(&info, &mut found)?;
             }
         }
         Ok(found)

@@ -12,6 +12,7 @@ use vigil_query::RowSet as Documents;
 
 use crate::schema::stored_filter;
 use crate::snapshot::Columns;
+use crate::words::WordList;
 
 /// The filters are located once a search needs those of one document in this many, because that reads all of them.
 const LOCATE_SHARE: usize = 4;
@@ -22,6 +23,8 @@ const DOCUMENT_BYTES_MAX: usize = 16;
 /// A segment that is open for searches.
 pub(crate) struct OpenSegment {
     pub(crate) reader: SegmentReader,
+    /// Set by the first search for a substring, if there is room.
+    pub(crate) words: OnceLock<WordList>,
     store_file: FileSlice,
     columns: OnceLock<Columns>,
     /// The place of filters in the store's file, by ascending document. Tantivy's reader would copy kilobytes for each
@@ -43,6 +46,7 @@ impl OpenSegment {
     pub(crate) fn open(segment: &Segment) -> tantivy::Result<OpenSegment> {
         Ok(OpenSegment {
             reader: SegmentReader::open(segment)?,
+            words: OnceLock::new(),
             store_file: segment.open_read(SegmentComponent::Store)?,
             columns: OnceLock::new(),
             places: OnceLock::new(),

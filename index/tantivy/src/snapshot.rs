@@ -105,7 +105,7 @@ impl Search<'_> {
         if !columns.may_overlap(self.time) {
             return Ok(());
         }
-        let lookup = Lookup::new(&segment.reader, self.prune)?;
+        let lookup = Lookup::new(segment, self.prune)?;
         let documents = lookup.candidates().iter().map(|document| document as u32);
         let documents: Vec<u32> = documents.filter(|document| !segment.reader.is_deleted(*document)).collect();
         let mut candidates = Vec::new();

@@ -103,7 +103,8 @@ impl Selection {
         } else {
             Selection::log(text)?
         };
-        let labels = fields::known(args, &format!("{text} {labels}"), time).await?;
+        let labels =
+            fields::known(args, &format!("{text} {labels}"), time, fields::relevant_events(&log, time)).await?;
         Ok(Selection { log, labels, time, now: args.now })
     }
 

@@ -4,23 +4,28 @@ use std::collections::BTreeSet;
 
 use vigil_model::common::CommonField;
 use vigil_model::roles;
-use vigil_query::logql::{self, DETECTED_LEVEL, UNKNOWN_SERVICE, label_of};
-use vigil_query::{Filter, Pipe, Query, TimeRange};
+use vigil_query::logql::{
+    self, DETECTED_LEVEL, LabelFilter, LabelMatcher, LogQuery, StageKind, TextTest, UNKNOWN_SERVICE, label_of,
+};
+use vigil_query::{FieldTest, Filter, Pipe, Query, TimeRange};
 
 use super::args::Args;
 use crate::http::failure::Failure;
 use crate::routes::discover;
 
-/// Resolves the labels in `text` against the events of a time range. Field names are queried only if a label is
+/// A value of this many hexadecimal digits and hyphens is an id, which few events have.
+const ID_BYTES_MIN: usize = 16;
+
+/// Resolves the labels in `text` against the events that match `filter`. Field names are queried only if a label is
 /// ambiguous: `http_status_code` may be `http.status_code`.
-pub(super) async fn known(args: &Args, text: &str, time: TimeRange) -> Result<logql::Labels, Failure> {
+pub(super) async fn known(args: &Args, text: &str, time: TimeRange, filter: Filter) -> Result<logql::Labels, Failure> {
     let streams: Vec<String> = roles::LABELS.map(label_of).to_vec();
     let requested: BTreeSet<&str> =
         text.split(|c| !is_of_name(c)).filter(|word| may_be_several(word, &streams)).collect();
     if requested.is_empty() {
         return Ok(logql::Labels::new(role_fields()));
     }
-    let rows = args.whole(Query { time, filter: Filter::All, pipes: vec![Pipe::FieldNames] }).await?.rows;
+    let rows = args.whole(Query { time, filter, pipes: vec![Pipe::FieldNames] }).await?.rows;
     let seen = rows.iter().map(|row| discover::text(row, "name"));
     let seen = seen.filter(|name| requested.contains(label_of(name).as_str()));
     // Fields that do not exist yet may appear during a tail.
@@ -32,6 +37,32 @@ pub(super) async fn known(args: &Args, text: &str, time: TimeRange) -> Result<lo
         }
     }
     Ok(logql::Labels::new(fields))
+}
+
+/// Returns a filter for the events whose field names can matter. If the query asks for an id, as Grafana's link from a
+/// trace does, only the events that have it in some field do, and the index finds them.
+pub(super) fn relevant_events(log: &LogQuery, time: TimeRange) -> Filter {
+    // The events of a tail have yet to arrive.
+    if time.to == TimeRange::ALL.to {
+        return Filter::All;
+    }
+    for stage in &log.stages {
+        match &stage.kind {
+            StageKind::Label(LabelFilter::Text(LabelMatcher { label, test: TextTest::Equal(value) }))
+                if is_id(value) && !label.starts_with('_') =>
+            {
+                return Filter::any(FieldTest::Exact(value.clone()));
+            }
+            StageKind::Label(_) | StageKind::Line(_) => {}
+            // After any other stage, a label need not be a stored field.
+            _ => break,
+        }
+    }
+    Filter::All
+}
+
+fn is_id(value: &str) -> bool {
+    value.len() >= ID_BYTES_MIN && value.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-')
 }
 
 /// Returns the fields that are always considered, whether or not any event has them.

@@ -3,9 +3,9 @@
 use axum::response::Response;
 use vigil_index::{Reservation, Row, Supervisor};
 use vigil_model::Timestamp;
-use vigil_query::TimeRange;
 use vigil_query::logql::{self, Gather, Metric};
 use vigil_query::series::{Matrix, Steps};
+use vigil_query::{Filter, TimeRange};
 
 use super::args::{Args, metric_failure};
 use super::cells::Cells;
@@ -31,7 +31,7 @@ pub(super) async fn respond(
     render: Render,
 ) -> Result<Response, Failure> {
     let seen = TimeRange { from: Timestamp(steps.start.saturating_sub(FIELDS_SINCE)), to: Timestamp(steps.end) };
-    let labels = fields::known(args, text, seen).await?;
+    let labels = fields::known(args, text, seen, Filter::All).await?;
     let plan = logql::plan(metric, steps, &labels, args.now.0).map_err(metric_failure)?;
     let supervisor = args.app.backend.search().supervise_query();
     let _cancel = supervisor.stop_on_drop();
