@@ -1,5 +1,6 @@
 //! Removes ranges of bodies from a store in one write, whether they are stored or still missing.
 
+use std::cmp::Reverse;
 use std::ops::Range;
 
 use vigil_model::ranges::{self, Ranges};
@@ -50,7 +51,8 @@ impl<E: Engine> KeyedStore<E> {
     fn split_packs_in_turn(&self, log: &LogId, class: Class, seqs: &[Range<u64>]) -> Result<(), CommitError> {
         let Some((number, row)) = self.row(log) else { return Ok(()) };
         let ends = seqs.iter().flat_map(|range| [range.start, range.end]);
-        for seq in ends.filter(|seq| *seq < row.chain.next_seq() && !row.has_dropped(class, *seq)) {
+        let cuts = ends.filter(|seq| *seq < row.chain.next_seq() && !row.has_dropped(class, *seq));
+        for seq in middle_first(cuts) {
             self.alone(|_| self.split_pack(BodyRef { block: BlockRef { log: number, seq }, class }, 0))?;
         }
         Ok(())
@@ -66,6 +68,13 @@ impl<E: Engine> KeyedStore<E> {
         };
         (from..range.end).find(lists).unwrap_or(range.end)
     }
+}
+
+/// Orders ascending cuts so that each halves those left in its pack. From the front, each would encode the whole rest.
+fn middle_first(cuts: impl Iterator<Item = u64>) -> impl Iterator<Item = u64> {
+    let mut numbered: Vec<(u64, u64)> = cuts.zip(1..).collect();
+    numbered.sort_by_key(|(_, number)| Reverse(number.trailing_zeros()));
+    numbered.into_iter().map(|(seq, _)| seq)
 }
 
 /// Leaves out the ranges that would exceed [`DROPPED_RANGES_MAX`]. One that adjoins a deleted range always fits.

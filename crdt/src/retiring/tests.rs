@@ -126,3 +126,15 @@ fn audit_may_be_retired() {
     assert!(store.body(BlockRef { log: LOG, seq: 0 }, Class::Logs).expect("sound").is_some());
     assert!(store.dropped().iter().all(|(_, _, dropped)| dropped.is_retired()));
 }
+
+#[test]
+fn many_cuts_encode_a_pack_only_a_few_times() {
+    let mut bounds = vec![0, 256];
+    let mut encoded_bodies = 0;
+    for cut in super::middle_first(1..256) {
+        let after = bounds.binary_search(&cut).expect_err("each cut comes once");
+        encoded_bodies += bounds[after] - bounds[after - 1];
+        bounds.insert(after, cut);
+    }
+    assert_eq!((bounds.len(), encoded_bodies), (257, 8 * 256));
+}
