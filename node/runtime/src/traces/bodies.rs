@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_columns::{BodyColumns, BodyData, ColumnError, Columns};
+use vigil_columns::{BodyColumns, BodyData, ColumnError, Columns, Member};
 use vigil_index::{BodySource, QueryError, SourceError};
 use vigil_model::{BlockRef, BodyRef, Class, Records, Timestamp, Value};
 use vigil_query::Permission;
@@ -36,7 +36,14 @@ pub(super) fn read(
         };
         let outcome = data.and_then(|data| match data {
             Some(BodyData::Columns(pack)) => {
-                read_pack(&pack, at, &mut unread, visit).map_err(|error| SourceError::Corrupt(error.to_string()))
+                let Err(error) = read_pack(&pack, at, &mut unread, visit) else { return Ok(()) };
+                // A pack fails if it is damaged, or if it has been split meanwhile. The records tell which.
+                let Ok(Some(records)) = source.records(at) else {
+                    take_members(&pack, at, &mut unread);
+                    return Err(SourceError::Corrupt(error.to_string()));
+                };
+                read_records(&records, local_seq, permission, visit);
+                Ok(())
             }
             Some(BodyData::Rows(records)) => {
                 read_records(&records, local_seq, permission, visit);
@@ -64,15 +71,21 @@ fn read_records(records: &Records, local_seq: u64, permission: &Permission, visi
     }
 }
 
-/// Reads all members of the pack that are among `unread`, and removes them from there.
-fn read_pack(pack: &BodyColumns, at: BodyRef, unread: &mut Bodies, visit: Visit<'_>) -> Result<(), ColumnError> {
+/// Removes the members of the pack from `unread`, and returns those that were there with their local sequence numbers.
+fn take_members<'a>(pack: &'a BodyColumns, at: BodyRef, unread: &mut Bodies) -> Vec<(&'a Member, u64)> {
     let mut take = |seq| unread.remove(&BodyRef { block: BlockRef { seq, ..at.block }, ..at });
-    let wanted: Vec<_> = pack.members.iter().filter_map(|member| Some((member, take(member.seq)?))).collect();
-    for (number, outline) in pack.outlines().iter().enumerate() {
-        let piece = pack.piece(number)?;
-        let values = values_of(&piece.columns)?;
-        let times = piece.columns.times()?;
-        let ids = piece.ids()?;
+    pack.members.iter().filter_map(|member| Some((member, take(member.seq)?))).collect()
+}
+
+/// Reads all members of the pack that are among `unread`, and removes them from there. On an error, it has read none.
+fn read_pack(pack: &BodyColumns, at: BodyRef, unread: &mut Bodies, visit: Visit<'_>) -> Result<(), ColumnError> {
+    let pieces = (0..pack.outlines().len()).map(|number| pack.piece(number)).collect::<Result<Vec<_>, _>>()?;
+    let mut decoded = Vec::new();
+    for piece in &pieces {
+        decoded.push((values_of(&piece.columns)?, piece.columns.times()?, piece.ids()?));
+    }
+    let wanted = take_members(pack, at, unread);
+    for (outline, (values, times, ids)) in pack.outlines().iter().zip(decoded) {
         for &(member, local_seq) in &wanted {
             for row in outline.rows_of(member) {
                 let (_, offset) = ids.of(row);
