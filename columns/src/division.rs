@@ -14,7 +14,8 @@ use vigil_model::{Record, Records, Timestamp, roles};
 use crate::Outline;
 use crate::body::join;
 
-const STREAM_FIELDS: &str = "_stream_fields";
+/// The field that lists the labels of a record. `vigil-query` defines it, but is in the same layer as this crate.
+pub const STREAM_FIELDS: &str = "_stream_fields";
 
 /// Records from which the labels are chosen.
 const SAMPLES: usize = 512;

@@ -23,6 +23,7 @@ mod lost_disks;
 mod openapi;
 mod permissions;
 mod query_limits;
+mod rate_limits;
 mod reload;
 mod resources;
 mod retention;

@@ -400,3 +400,56 @@ fn the_object_with_more_erasures_wins_until_it_expires() {
     assert!(control.insert(place(0, 0, 10), record(Op::Retire { positions: vec![(log(0, 0), Class::Logs, 4)] })));
     assert_eq!(control.cold_objects().count(), 1);
 }
+
+/// Returns the records of a search that node 0 opens and confirms, and the one in which node 1 names another match.
+fn search_with_a_late_match() -> (Vec<Record>, Record) {
+    let search = CoverageStep::Search(Search { filter: "a".to_owned(), classes: ClassSet::ALL });
+    let ops = [admit(1), admit(2), erase(1, vec![target(0, 9, &[0])]), coverage(1, search), erased(1, [1, 0, 0])];
+    let opened = ops.into_iter().zip(0..).map(|(op, seq)| (place(0, 0, seq), record(op))).collect();
+    (opened, (place(1, 0, 0), record(erase(1, vec![target(0, 9, &[1])]))))
+}
+
+/// Returns a record whose author had seen the first block of node `n`.
+fn after_first_of(n: u8, op: Op) -> ControlRecord {
+    ControlRecord { seen: vec![(log(n, 0), 1)], ..record(op) }
+}
+
+fn is_final(records: &[Record]) -> bool {
+    fold(records).final_receipt(&request(1), &key(0)).is_some()
+}
+
+#[test]
+fn a_search_is_not_done_while_its_end_has_overtaken_a_match() {
+    let report = coverage(1, CoverageStep::Searched { extent: Some(Extent::Cluster), removed: Vec::new() });
+    for end in [report, erase_filter()] {
+        let direct = vec![(place(2, 0, 0), after_first_of(1, end.clone()))];
+        let through_another_log =
+            vec![(place(2, 0, 0), after_first_of(1, rename(2, "two"))), (place(2, 1, 0), after_first_of(2, end))];
+        for overtaking in [direct, through_another_log] {
+            let (mut records, late_match) = search_with_a_late_match();
+            records.extend(overtaking);
+            assert!(!is_final(&records), "the match is unknown");
+            records.push(late_match);
+            assert!(!is_final(&records), "the match is not erased");
+            records.push((place(0, 0, 5), record(erased(1, [2, 0, 0]))));
+            assert!(is_final(&records));
+        }
+    }
+}
+
+#[test]
+fn a_lost_record_delays_a_search_only_until_all_members_confirm_its_end() {
+    let (mut records, _lost) = search_with_a_late_match();
+    records.push((place(2, 0, 0), after_first_of(3, erase_filter())));
+    for member in 0..3 {
+        assert!(!is_final(&records));
+        let receipt = Op::Erased { request: closing_request(&request(1)), destroyed: 1, absent: 0, held: 0 };
+        records.push((place(member, 0, 5), record(receipt)));
+    }
+    assert!(is_final(&records));
+}
+
+/// Closes the search of request 1.
+fn erase_filter() -> Op {
+    Op::Erase { request: closing_request(&request(1)), targets: vec![target(0, 8, &[0])], reason: "done".to_owned() }
+}
