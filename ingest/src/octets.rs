@@ -277,7 +277,7 @@ fn starts_like_priority(text: &[u8]) -> bool {
 fn begins_object(line: &[u8], missing: usize) -> bool {
     match line.trim_ascii_end() {
         // The count may include the line end.
-        [b'{', .., b'}'] => missing <= 1,
+        [b'{', members @ .., b'}'] => missing <= 1 && matches!(members.trim_ascii_start(), [] | [b'"', ..]),
         [b'{'] | [b'{', .., b'{' | b'[' | b','] => missing > 0,
         _ => false,
     }
