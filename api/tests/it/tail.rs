@@ -72,6 +72,28 @@ async fn a_slow_reader_is_notified_of_skipped_events() {
     assert_eq!(next(&mut stream).await, "{\"message\":\"7a\"}\n{\"message\":\"7b\"}\n");
 }
 
+#[tokio::test]
+async fn a_logsql_tail_loses_neither_a_long_past_nor_what_a_slow_reader_missed() {
+    let node = Node::new(Script::default());
+    let row = |n: usize| format!("{{\"_msg\":\"e{n}\"}}\n");
+    for first in (0..10_500).step_by(500) {
+        let lines: Vec<String> = (first..first + 500).map(|n| format!("e{n}\n")).collect();
+        node.fake.publish(records(&lines.concat()));
+    }
+    let response = open(&node, "/select/logsql/tail?query=*%20%7C%20fields%20_msg", "*/*").await;
+    let mut stream = response.into_body().into_data_stream();
+    assert_eq!(next(&mut stream).await, (0..10_500).map(row).collect::<String>());
+
+    let response = open(&node, "/select/logsql/tail?query=*%20%7C%20fields%20_msg&start_offset=0s", "*/*").await;
+    let mut stream = response.into_body().into_data_stream();
+    node.fake.publish(records("e0\n"));
+    assert_eq!(next(&mut stream).await, row(0));
+    for n in 1..10 {
+        node.fake.publish(records(&format!("e{n}\n")));
+    }
+    assert_eq!(next(&mut stream).await, (1..10).map(row).collect::<String>());
+}
+
 /// Opens a tail of the message field and returns its body stream.
 async fn messages(node: &Node, more: &str) -> BodyDataStream {
     let response = open(node, &format!("/v1/tail?q=*%20%7C%20fields%20message{more}"), "*/*").await;

@@ -27,7 +27,7 @@ pub(super) async fn tail(State(app): State<Arc<App>>, request: Request) -> Resul
         0 => Start::Now,
         back => {
             let since = Timestamp(args.parsed.reference_time.0.saturating_sub(back));
-            Start::Since(Box::new(parsed.since(since)?))
+            Start::AllSince(Box::new(parsed.since(since)?))
         }
     };
     let tail =

@@ -11,7 +11,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::Instant;
 use vigil_backend::{Backend, QueryRequest, TailBatch, TailReceiver};
-use vigil_index::limits::ANSWER_ROWS_MAX;
+use vigil_index::limits::{ANSWER_BYTES_MAX, ANSWER_ROWS_MAX};
 use vigil_model::Timestamp;
 use vigil_query::PermittedQuery;
 
@@ -24,7 +24,9 @@ use crate::app::App;
 use crate::auth::authenticate::AccessRecheck;
 use crate::http::failure::Failure;
 use crate::limits::TAIL_CATCH_UP_BYTES;
-use crate::routes::query::{Deadline, incomplete, run};
+use crate::routes::query::{Deadline, Pager, incomplete, run};
+
+const SHORTER_PAST: &str = "start at a later time, or narrow the query";
 
 /// One tail: waits for batches and writes the matching events. It holds one batch at a time; any backlog stays in the
 /// sender's ring buffer, which drops the oldest.
@@ -79,6 +81,7 @@ impl Follower {
         match start {
             Start::Now => follower.first = Some(follower.begin()).filter(|first| !first.is_empty()),
             Start::Since(permitted) => follower.start_in_past(app, *permitted).await?,
+            Start::AllSince(permitted) => follower.start_with_whole_past(app, *permitted).await?,
             Start::Behind(cursor) => (follower.passed, follower.behind) = (cursor, true),
         }
         Ok(follower)
@@ -105,7 +108,7 @@ impl Follower {
         let answer = run(app, request, Deadline::within(app.options.query_timeout)).await?;
         // A stream of rows has no place for a warning.
         if let Some(reason) = &answer.answer.partial_reason {
-            return Err(incomplete(reason, "start at a later time, or narrow the query"));
+            return Err(incomplete(reason, SHORTER_PAST));
         }
         let passed = TailCursor::behind(answer.local_seq);
         let mut out = Vec::new();
@@ -119,6 +122,34 @@ impl Follower {
         self.passed = passed;
         self.behind = true;
         self.first = Some(Bytes::from(out)).filter(|first| !first.is_empty());
+        Ok(())
+    }
+
+    /// Like [`Follower::start_in_past`], but reads every page. All are held, because the oldest comes last.
+    async fn start_with_whole_past(&mut self, app: &App, permitted: PermittedQuery) -> Result<(), Failure> {
+        let deadline = Deadline::within(app.options.query_timeout);
+        let mut pager = Pager::new(permitted, self.reference_time, None);
+        let mut pages: Vec<Vec<u8>> = Vec::new();
+        let mut bytes = 0;
+        while let Some(mut page) = pager.next(app, deadline).await? {
+            if let Some(reason) = &page.answer.partial_reason {
+                return Err(incomplete(reason, SHORTER_PAST));
+            }
+            if pages.is_empty() {
+                self.passed = TailCursor::behind(page.local_seq);
+            }
+            let mut out = Vec::new();
+            page.answer.rows.reverse();
+            self.writer.rows(&page.answer.rows, None, &mut out);
+            bytes += out.len();
+            if bytes > ANSWER_BYTES_MAX {
+                return Err(incomplete(&format!("more than {ANSWER_BYTES_MAX} bytes of past events"), SHORTER_PAST));
+            }
+            pages.push(out);
+        }
+        pages.reverse();
+        self.behind = true;
+        self.first = Some(Bytes::from(pages.concat())).filter(|first| !first.is_empty());
         Ok(())
     }
 
@@ -194,6 +225,7 @@ impl Follower {
                 self.announce_skipped(&batch, &mut out);
                 self.show(&batch, &mut out);
             }
+            Err(RecvError::Lagged(_)) if !self.writer.format.reports_gaps() => self.behind = true,
             // The next batch reveals how many records were missed. If no batch was received yet, catch up from the log.
             Err(RecvError::Lagged(_)) => self.behind = self.expected.is_none(),
             Err(RecvError::Closed) => return None,

@@ -23,6 +23,11 @@ pub(crate) enum Format {
 }
 
 impl Format {
+    /// Whether a client can be told that events were skipped.
+    pub(super) fn reports_gaps(&self) -> bool {
+        !matches!(self, Format::Victoria)
+    }
+
     pub(super) fn content_type(&self) -> &'static str {
         match self {
             Format::Ndjson { .. } | Format::Victoria | Format::Loki { .. } => "application/x-ndjson",

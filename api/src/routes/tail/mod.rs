@@ -52,6 +52,8 @@ pub(crate) enum Start {
     Now,
     /// With up to one page of this query's results, followed by new events.
     Since(Box<PermittedQuery>),
+    /// With all of this query's results, followed by new events. The past events have no cursors.
+    AllSince(Box<PermittedQuery>),
     /// After the position that an earlier tail reached.
     Behind(TailCursor),
 }
