@@ -109,6 +109,11 @@ impl Prune {
         if let Prune::And(parts) = self { parts } else { std::slice::from_ref(self) }
     }
 
+    /// Returns the conditions of which one must hold.
+    fn into_alternatives(self) -> Vec<Prune> {
+        if let Prune::Or(parts) = self { parts } else { vec![self] }
+    }
+
     fn short(term: ShortTerm) -> Prune {
         Prune::Term(term.bytes().to_vec())
     }
@@ -144,7 +149,8 @@ fn of_alternatives(filters: &[Filter]) -> Prune {
     let Some((last, others)) = filters.split_last() else { return Prune::Nothing };
     let last = Prune::of(last);
     let narrows_last = |prune: &Prune| last.conditions().iter().all(|part| prune.conditions().contains(part));
-    let others: Vec<Prune> = others.iter().map(Prune::of).filter(|prune| !narrows_last(prune)).collect();
+    let others = others.iter().map(Prune::of).flat_map(Prune::into_alternatives);
+    let others: Vec<Prune> = others.filter(|prune| !narrows_last(prune)).collect();
     Prune::or(others.into_iter().chain([last]))
 }
 

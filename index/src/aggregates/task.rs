@@ -1,6 +1,6 @@
 //! One compiled column of `stats`: its row filter, its inputs and its result.
 
-use vigil_model::roles;
+use vigil_query::common::message_names;
 use vigil_query::{Bucket, Function, Matcher, Stat, Stats};
 
 use crate::OwnedValue;
@@ -228,7 +228,7 @@ impl Task {
         };
         if self.fields.is_empty() {
             // Empty fields do not count as the message.
-            let _ = roles::MESSAGE.into_iter().find_map(|name| add(columns(name)));
+            let _ = message_names().find_map(|name| add(columns(name)));
         } else {
             self.fields.iter().for_each(|name| _ = add(columns(name)));
         }

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use vigil_columns::{Column, ColumnError, Columns, Kind};
 use vigil_model::{Value, roles};
-use vigil_query::common::Reference;
+use vigil_query::common::{Reference, message_names};
 use vigil_query::logsql::{LogsqlPipe, MESSAGE, STREAM, STREAM_ID, TIME_COPY, time_copy};
 use vigil_query::stream::{self, SOURCE, STREAM_FIELDS, Stream};
 use vigil_query::{Pipe, RowSet};
@@ -153,12 +153,12 @@ impl<'a> Tally<'a, '_> {
     fn add_logsql_fields(&mut self, within: &RowSet) -> Result<(), ColumnError> {
         let columns = self.batch.columns;
         let mut without_message = within.clone();
-        let other_names = roles::MESSAGE.into_iter().filter(|name| *name != MESSAGE);
+        let other_names = message_names().filter(|name| *name != MESSAGE);
         for column in [MESSAGE].into_iter().chain(other_names).flat_map(|name| columns.named(name)) {
             let as_message = rows::filled(column, &without_message)?;
             self.add_column(MESSAGE, column, &as_message)?;
             without_message.subtract(&as_message);
-            if column.name() != MESSAGE {
+            if column.name() != MESSAGE && roles::MESSAGE.contains(&column.name()) {
                 self.add_logsql_column(column, &within.without(&as_message))?;
             }
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use vigil_model::common::CommonField;
 use vigil_model::roles;
-use vigil_query::common::{Reference, SITE};
+use vigil_query::common::{Reference, SITE, message_names};
 use vigil_query::logsql::{LogsqlPipe, STREAM, STREAM_ID};
 use vigil_query::stream::STREAM_FIELDS;
 use vigil_query::template::{FormatPart, FormatTemplate};
@@ -196,7 +196,7 @@ impl Inputs {
 
 /// Returns the stored fields that may hold the message.
 fn message_fields() -> BTreeSet<String> {
-    CommonField::Message.candidates().iter().map(|candidate| candidate.name.to_owned()).collect()
+    message_names().map(str::to_owned).collect()
 }
 
 /// Returns the pattern and the stored fields that the step may read, if it reads nothing but their text.

@@ -1,6 +1,6 @@
 //! Decides which aggregations can be computed from columns without rebuilding rows.
 
-use vigil_model::roles;
+use vigil_query::common::message_names;
 use vigil_query::{Field, Filter, Function, GroupKey, Matcher, Pipe, Stat, StatFunction, Stats, TIME_FIELD};
 
 use super::field::is_as_stored;
@@ -60,6 +60,11 @@ impl ColumnPlan {
             .iter()
             .all(|task| matches!(task.operand, Operand::Rows | Operand::TimeSpan) && task.only_if.is_none())
     }
+
+    /// Whether all rows form one group, of which no field is read.
+    pub(crate) fn is_total(&self) -> bool {
+        self.by.is_empty() && self.reads_no_field()
+    }
 }
 
 /// Returns the equivalent `stats` of a pipe, or `None` if it does not group.
@@ -88,7 +93,7 @@ fn task(stat: &Stat) -> Option<ColumnTask> {
     let operand = match &fields[..] {
         [] if counts => Operand::Rows,
         [field] if is_extreme && field == TIME_FIELD => Operand::TimeSpan,
-        [] if measures => Operand::Lengths(roles::MESSAGE.map(str::to_owned).to_vec()),
+        [] if measures => Operand::Lengths(message_names().map(str::to_owned).collect()),
         [field] if by_place || is_reserved(field) || field.contains('*') => return None,
         [field] if measures && is_as_stored(field) => Operand::Lengths(vec![field.clone()]),
         [field] => Operand::Field(field.clone()),

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use vigil_model::{Value, roles};
+use vigil_query::common::message_names;
 use vigil_query::logsql::{LogsqlPipe, MESSAGE, STREAM, STREAM_ID};
 use vigil_query::stream::{self, STREAM_FIELDS, Stream};
 use vigil_query::words::words;
@@ -56,7 +57,9 @@ fn as_row(view: &mut View<'_>, values: bool) {
     });
     let id = made(STREAM_ID).unwrap_or_else(|| if values { scratch.stream_id(labels) } else { STREAM_ID });
     let has = |name: &&str| get(name).is_some_and(|cell| !cell.is_empty());
-    let message = [MESSAGE].into_iter().chain(roles::MESSAGE).find(has);
+    let message = [MESSAGE].into_iter().chain(message_names()).find(has);
+    // A field with a rarer name of the message stays, because queries refer to it by that name.
+    let renamed = message.filter(|name| roles::MESSAGE.contains(name));
     let as_cell = |text| Cell::Model(Value::Str(text));
     let first = [
         (row::TIME, get(row::TIME)),
@@ -68,7 +71,7 @@ fn as_row(view: &mut View<'_>, values: bool) {
         if cell.as_str().is_none() && !is_reserved(name) && (values || cell.is_empty()) {
             *cell = as_cell(json_text(view, *cell));
         }
-        !matches!(*name, row::TIME | STREAM | STREAM_ID | MESSAGE) && Some(*name) != message && !stream.hides(name)
+        !matches!(*name, row::TIME | STREAM | STREAM_ID | MESSAGE) && Some(*name) != renamed && !stream.hides(name)
     });
     columns.splice(0..0, first.into_iter().filter_map(|(name, cell)| Some((name, cell?))).collect::<Vec<_>>());
     view.keep(columns);

@@ -11,6 +11,7 @@ mod stored;
 mod verbatim;
 
 use vigil_model::common::CommonField;
+use vigil_model::roles;
 
 pub(crate) use level::{bound as bound_level, levels_in_range, with_level_names};
 pub use site::{SITE, SITE_FIELD, SITE_WARNING, Sited, Sites};
@@ -47,6 +48,11 @@ impl Reference<'_> {
 /// Returns the name that refers to a common field everywhere.
 pub fn common_name(field: CommonField) -> String {
     format!("common({})", field.name())
+}
+
+/// Returns the stored fields that may hold the message. The first that is not empty does.
+pub fn message_names() -> impl Iterator<Item = &'static str> {
+    roles::MESSAGE.iter().chain(&roles::RARER_MESSAGES).copied()
 }
 
 /// Returns the name that refers to a stored field everywhere.

@@ -12,8 +12,6 @@ use super::cells::Cells;
 use super::fields;
 use crate::http::failure::Failure;
 
-/// How far before the first step to look for field names, in nanoseconds.
-const FIELDS_SINCE: i64 = 3_600_000_000_000;
 /// Rows that are gathered before other requests get a turn. One row may count for every step.
 const ROWS_PER_TURN: usize = 32;
 /// Memory of a sample while it is rendered: two numbers as values, and as JSON.
@@ -21,6 +19,25 @@ const RENDERED_SAMPLE_BYTES: usize = 96;
 
 /// Makes the response from the series and the warnings. It may leave off once the supervisor is stopped.
 pub(super) type Render = fn(Matrix, Vec<String>, &Supervisor) -> Response;
+
+/// Returns a time range that covers all windows of the expression.
+fn times_read(metric: &Metric, steps: &Steps) -> TimeRange {
+    let windows = |length: i64, offset: i64| TimeRange {
+        from: Timestamp(steps.start.saturating_sub(offset).saturating_sub(length)),
+        to: Timestamp(steps.end.saturating_sub(offset).saturating_add(1)),
+    };
+    match metric {
+        Metric::Range(aggregation) => windows(aggregation.range.length, aggregation.range.offset),
+        Metric::Vector(aggregation) => times_read(&aggregation.inner, steps),
+        Metric::LabelReplace(replace) => times_read(&replace.inner, steps),
+        Metric::Binary(binary) => {
+            let left = times_read(&binary.left, steps);
+            let right = times_read(&binary.right, steps);
+            TimeRange { from: left.from.min(right.from), to: left.to.max(right.to) }
+        }
+        Metric::Constant(_) | Metric::Literal(_) => windows(0, 0),
+    }
+}
 
 /// Responds with the series at these steps.
 pub(super) async fn respond(
@@ -30,7 +47,7 @@ pub(super) async fn respond(
     steps: Steps,
     render: Render,
 ) -> Result<Response, Failure> {
-    let seen = TimeRange { from: Timestamp(steps.start.saturating_sub(FIELDS_SINCE)), to: Timestamp(steps.end) };
+    let seen = times_read(metric, &steps);
     let labels = fields::known(args, text, seen, Filter::All).await?;
     let plan = logql::plan(metric, steps, &labels, args.now.0).map_err(metric_failure)?;
     let supervisor = args.app.backend.search().supervise_query();

@@ -8,7 +8,8 @@ use axum::response::Response;
 use serde::Serialize;
 use serde_json::Number;
 use vigil_index::Row;
-use vigil_model::roles;
+use vigil_model::common::CommonField;
+use vigil_query::common::common_name;
 use vigil_query::logql::{DETECTED_LEVEL, Lookup, level_of};
 use vigil_query::{Bucket, Collapse, GroupKey, Pipe, TIME_FIELD};
 
@@ -55,14 +56,15 @@ pub(super) async fn patterns(State(app): State<Arc<App>>, request: Request) -> R
 fn pipes(width: i64, level: &Lookup) -> [Pipe; 2] {
     let bucket = Bucket::Time { width, offset: 0 };
     let mut by = vec![GroupKey { field: TIME_FIELD.to_owned(), bucket: Some(bucket) }];
-    by.extend(level.columns().chain(roles::MESSAGE).map(GroupKey::plain));
+    by.extend(level.columns().map(GroupKey::plain));
+    by.push(GroupKey::plain(common_name(CommonField::Message)));
     [Pipe::Collapse(Collapse { at: None, only_if: None }), counted(by, [])]
 }
 
 fn most_frequent(rows: &[Row], level: &Lookup) -> Vec<Pattern> {
     let mut found: BTreeMap<(String, &'static str), Counts> = BTreeMap::new();
     for row in rows {
-        let message = roles::MESSAGE.iter().find_map(|field| key(row, field));
+        let message = key(row, CommonField::Message.name());
         let (Some(message), Some(at)) = (message, cells::time(row)) else { continue };
         let level = level_of(level.value(&|field| key(row, field)).unwrap_or_default());
         *found.entry((pattern(message), level)).or_default().entry(at).or_default() += Size::of(row).events;

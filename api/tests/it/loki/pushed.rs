@@ -116,3 +116,45 @@ async fn an_empty_label_makes_a_series_of_its_own() {
     let query = r#"sum by (user) (count_over_time({shard="b"} | label_format user="" [1m]))"#;
     assert_eq!(instant(&node().await, query).await[0]["metric"], json!({"user": ""}));
 }
+
+#[tokio::test]
+async fn a_search_for_an_id_finds_every_field_behind_its_label() {
+    let node = Node::new(Script::default());
+    let id = "4bf92f3577b34da6";
+    for field in ["req_id", "req.id", "req-id", "other"] {
+        let event = json!({"_time": "2026-01-31T11:59:55Z", "_msg": field, "app": "cart", field: id});
+        assert!(node.post("/insert/jsonline?_stream_fields=app", &[], event.to_string()).await.status.is_success());
+    }
+    let query = format!(r#"{{app="cart"}} | req_id="{id}""#);
+    assert_eq!(lines(&node, &[("query", &query)]).await, ["req-id", "req.id", "req_id"]);
+    // No event has the id that a stage makes up, yet `req-id` must be known.
+    let query = format!(r#"{{app="cart"}} | label_format made="{id}0" | made="{id}0" | req_id="""#);
+    assert_eq!(lines(&node, &[("query", &query)]).await, ["other"]);
+}
+
+#[tokio::test]
+async fn a_message_with_a_rarer_name_is_the_line() {
+    for name in ["MESSAGE", "@message", "displayMessage"] {
+        let node = Node::new(Script::default());
+        let event = json!({"_time": "2026-01-31T11:59:55Z", name: "denied", "app": "gate"});
+        assert!(node.post("/insert/jsonline?_stream_fields=app", &[], event.to_string()).await.status.is_success());
+        assert_eq!(lines(&node, &[("query", r#"{app="gate"} |= "denied" != "gate""#)]).await, ["denied"], "{name}");
+        assert_eq!(instant(&node, r#"sum(bytes_over_time({app="gate"}[1m]))"#).await[0]["value"][1], "6", "{name}");
+        let patterns = json(&node, "patterns", &[("query", r#"{app="gate"}"#)]).await;
+        assert_eq!(patterns["data"][0]["pattern"], "denied", "{name}");
+        let row = node.get("/select/logsql/query?query=denied").await.json();
+        assert_eq!(row["_msg"], "denied", "{name}");
+        assert_eq!(row[name], "denied");
+    }
+}
+
+#[tokio::test]
+async fn a_metric_knows_the_fields_of_its_whole_window() {
+    let node = Node::new(Script::default());
+    let line = r#"{"_time":"2026-01-31T09:00:00Z","_msg":"paid","app":"cart","user-name":"cy"}"#;
+    assert!(node.post("/insert/jsonline?_stream_fields=app", &[], line).await.status.is_success());
+    for window in ["[4h]", "[1m] offset 3h"] {
+        let query = format!(r#"2 * sum(count_over_time({{app="cart"}} | user_name="cy" {window}))"#);
+        assert_eq!(instant(&node, &query).await[0]["value"][1], "2", "{window}");
+    }
+}

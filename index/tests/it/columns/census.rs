@@ -11,7 +11,8 @@ use crate::pages::World;
 use crate::world;
 
 /// Fields with a special meaning, and lists of labels that name them.
-const NAMES: [&str; 9] = ["message", "msg", "_msg", "source", "host", "hostname", "app", "level", "severity"];
+const NAMES: [&str; 11] =
+    ["message", "msg", "_msg", "MESSAGE", "text", "source", "host", "hostname", "app", "level", "severity"];
 const LABELS: [&str; 6] = ["", ",", "app,host", "app;source", "source", "level,message"];
 
 /// Generates events with random values under those names.
@@ -101,5 +102,25 @@ fn variables_are_not_loaded_where_the_summary_and_the_templates_decide() {
         assert_eq!(layouts.check(&query, ALL_ROWS).rows.len(), 3, "{filter}");
         let stats = layouts.columns[1].ask(&query, ALL_ROWS, None).expect("no cursor").stats;
         assert!(stats.bytes_read < 500, "{filter} read {} bytes", stats.bytes_read);
+    }
+}
+
+#[test]
+fn addresses_and_whole_values_are_found_without_the_mixed_variables() {
+    let mut records = Records::new();
+    let mut builder = RecordBuilder::new();
+    for n in 0..2_000_u128 {
+        let (before, after) = [("", ""), ("v", ""), ("", "a"), ("a1.", ".b2")][n as usize % 4];
+        let key = n.wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
+        builder.clear();
+        builder.push("msg", Value::Str(&format!("k{key:x}{key:x} is from {before}1.0.{}.1{after}", n / 4)));
+        records.push(&mut builder, Timestamp(0), false).expect("small");
+    }
+    let layouts = Layouts::of(World::of(&[records]));
+    for (test, matches) in [(FieldTest::Phrase("1.0.77.1".into()), 2), (FieldTest::Exact("9e3779b9".into()), 0)] {
+        let query = Query { filter: Filter::any(test), ..parse("* | stats count()") };
+        assert_eq!(layouts.check(&query, ALL_ROWS).stats.rows_matched, matches, "{query}");
+        let stats = layouts.columns[1].ask(&query, ALL_ROWS, None).expect("no cursor").stats;
+        assert!(stats.bytes_read < 50_000, "{query} read {} bytes", stats.bytes_read);
     }
 }

@@ -104,6 +104,8 @@ fn steps_find_the_message_under_each_of_its_names() {
         let groups = layouts.check(&parse(&format!("* | {step} | stats by (code) count()")), ALL_ROWS).rows;
         assert_eq!(groups.len(), 1, "{step}");
     }
+    let [.., as_logsql] = dialects("* | stats by (_msg) count() n");
+    assert_eq!(layouts.check(&as_logsql, ALL_ROWS).rows.len(), 1);
 }
 
 #[test]

@@ -4,6 +4,7 @@ use vigil_model::{Value, roles};
 
 use super::entry::{Category, Entry};
 use super::{Event, Output, Pipeline};
+use crate::common::message_names;
 use crate::logql::translate::{DETECTED_LEVEL, Lookup, SERVICE_NAME, is_label, label_of};
 use crate::stream::{STREAM_FIELDS, Stream};
 
@@ -20,9 +21,11 @@ impl Pipeline {
             event.each(&mut |field, value| fields.push((field, value)));
             let text = |name: &str| Some(text_of(fields.iter().find(|(field, _)| *field == name)?.1, event));
             self.given.iter().for_each(|lookup| look_up(lookup, &text, stream, &mut entry));
+            let labels: Vec<&str> = stream.labels().collect();
             for &(field, value) in &fields {
-                if Some(field) != message && !stream.hides(field) && (!labels_only || stream.has_label(field)) {
-                    add(field, value, event, stream, &mut entry);
+                let category = if labels.contains(&field) { Category::Stream } else { Category::Metadata };
+                if Some(field) != message && !stream.hides(field) && (!labels_only || category == Category::Stream) {
+                    add(field, value, event, category, &mut entry);
                 }
             }
         }
@@ -37,8 +40,9 @@ impl Pipeline {
 
 /// Returns the name of the message field and the line. An event without a message uses its fields as JSON instead.
 fn line<'a>(event: &dyn Event<'a>, stream: Stream<'_>) -> (Option<&'static str>, &'a str) {
-    let found = roles::MESSAGE.into_iter().filter_map(|field| Some((field, event.text(field)?)));
-    if let Some((field, line)) = found.into_iter().find(|(_, line)| stream.is_pushed() || !line.is_empty()) {
+    let may_be_empty = |field: &str| stream.is_pushed() && roles::MESSAGE.contains(&field);
+    let mut found = message_names().filter_map(|field| Some((field, event.text(field)?)));
+    if let Some((field, line)) = found.find(|(field, line)| !line.is_empty() || may_be_empty(field)) {
         return (Some(field), line);
     }
     let mut members = serde_json::Map::new();
@@ -63,13 +67,13 @@ fn json(value: Value<'_>) -> serde_json::Value {
 
 /// Adds a field as a label. If several fields map to one label, the one with exactly that name wins, otherwise the
 /// first.
-fn add<'a>(field: &'a str, value: Value<'a>, event: &dyn Event<'a>, stream: Stream<'_>, entry: &mut Entry<'a>) {
+fn add<'a>(field: &'a str, value: Value<'a>, event: &dyn Event<'a>, category: Category, entry: &mut Entry<'a>) {
     let text = text_of(value, event);
     let name = if is_label(field) { field } else { event.keep(&label_of(field)) };
     if text.is_empty() || matches!(name, SERVICE_NAME | DETECTED_LEVEL) || name != field && entry.get(name).is_some() {
         return;
     }
-    entry.set(name, text, if stream.has_label(field) { Category::Stream } else { Category::Metadata });
+    entry.set(name, text, category);
 }
 
 fn text_of<'a>(value: Value<'a>, event: &dyn Event<'a>) -> &'a str {

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::common::LINE_FIELD;
+use vigil_model::common::{CommonField, LINE_FIELD};
 use vigil_model::roles;
 
 use super::level;
 use crate::Filter;
-use crate::common::LEVEL_COLUMN;
+use crate::common::{LEVEL_COLUMN, common_name, message_names};
 use crate::logql::pipeline::Category;
 use crate::stream::{self, SOURCE, STREAM_FIELDS, Stream};
 
@@ -85,10 +85,13 @@ impl Labels {
         [SERVICE_NAME, DETECTED_LEVEL].map(|label| self.lookup(label))
     }
 
-    /// Returns the fields that may hold the line.
-    pub fn messages(&self) -> Vec<&'static str> {
-        let known: Vec<&str> = roles::MESSAGE.into_iter().filter(|field| self.may_have(field)).collect();
-        if known.is_empty() { roles::MESSAGE.to_vec() } else { known }
+    /// Returns the name under which a filter reads the line.
+    pub(super) fn message(&self) -> String {
+        let mut known = message_names().filter(|field| self.may_have(field));
+        match (known.next(), known.next()) {
+            (Some(only), None) => only.to_owned(),
+            _ => common_name(CommonField::Message),
+        }
     }
 
     fn may_have(&self, field: &str) -> bool {
@@ -236,7 +239,7 @@ mod tests {
         assert_eq!(fields(&known, "detected_level"), ["severity"]);
         assert_eq!(fields(&known, "service_name"), ["service.name"]);
         assert_eq!(fields(&known, "host"), ["host"]);
-        assert_eq!(known.messages(), ["msg"]);
+        assert_eq!(known.message(), "msg");
     }
 
     #[test]

@@ -21,7 +21,8 @@ fn found(needle: &Needle, labels: &Labels) -> Filter {
         Needle::Like(_, pattern) => vec![FieldTest::Regex(pattern.clone())],
         Needle::Ip(address) => vec![FieldTest::Regex(address.pattern.clone())],
     };
-    let fields: Vec<_> = labels.messages().into_iter().map(|field| (field, Filter::All)).collect();
+    let message = labels.message();
+    let fields = [(message.as_str(), Filter::All)];
     let each = tests.into_iter().map(|test| {
         let missing = Filter::any(test.clone());
         first_of(&fields, &|field| Filter::field(field, test.clone()), Some(missing))
