@@ -14,6 +14,8 @@ use crate::{ColumnError, Result, cached, put_count, read_count};
 
 /// Size at which a shared block is full.
 const SHARED_BYTES_MAX: usize = 64 * 1024;
+/// Few directories describe more parts of numbers.
+const USUAL_PLANES: usize = 128;
 
 /// What a part contains. Only like parts share a block.
 #[derive(Clone, Copy)]
@@ -112,7 +114,8 @@ pub(crate) struct Parser<'a> {
 
 impl<'a> Parser<'a> {
     pub(crate) fn new(directory: &'a [u8], blocks: usize) -> Parser<'a> {
-        Parser { reader: Reader(directory), ends: vec![0; blocks], directory_len: directory.len(), planes: Vec::new() }
+        let planes = Vec::with_capacity(USUAL_PLANES);
+        Parser { reader: Reader(directory), ends: vec![0; blocks], directory_len: directory.len(), planes }
     }
 
     pub(crate) fn count(&mut self) -> Option<usize> {

@@ -77,6 +77,9 @@ impl Claims {
             let member = body.member(posting.at.block.seq)?;
             (!self.claimed[index].swap(true, Ordering::Relaxed)).then_some((posting, member))
         };
-        (position(first.seq)..position(last.seq + 1)).filter_map(claim).collect()
+        let indexes = position(first.seq)..position(last.seq + 1);
+        let mut claimed = Vec::with_capacity(indexes.len());
+        claimed.extend(indexes.filter_map(claim));
+        claimed
     }
 }

@@ -281,15 +281,21 @@ impl Evaluator {
         self.start.time().is_none_or(|start| time < start)
     }
 
+    /// Whether all rows of the posting match, and their number is known without reading its body.
+    fn matches_whole(&self, posting: &Posting) -> bool {
+        self.takes_all && !posting.is_opaque() && self.plan.time.covers(posting.first, posting.last)
+    }
+
+    /// Whether it is certain that the posting is evaluated without its body.
+    pub(crate) fn only_counts(&self, posting: &Posting) -> bool {
+        self.columns.as_ref().is_some_and(ColumnPlan::is_total) && self.matches_whole(posting)
+    }
+
     /// Counts without reading the body, if the query needs only the number of rows.
     fn add_count(&self, posting: &Posting, partial: &mut Partial) -> bool {
         let Some(plan) = &self.columns else { return false };
         let Gathered::Made(gatherer) = &mut partial.gathered else { return false };
-        // The row count of an opaque posting is unknown without reading its body.
-        let counts = self.takes_all
-            && !posting.is_opaque()
-            && self.plan.time.covers(posting.first, posting.last)
-            && add_posting(plan, posting, gatherer);
+        let counts = self.matches_whole(posting) && add_posting(plan, posting, gatherer);
         if counts {
             partial.memory.set(gatherer.held());
             partial.stats.rows_matched += u64::from(posting.rows);

@@ -153,7 +153,8 @@ impl Work {
         let mut rows = 0;
         while self.next < self.end && rows < self.grain {
             if !of.postings.is_claimed(self.next) {
-                rows += weight(of.postings.get(self.next));
+                let posting = of.postings.get(self.next);
+                rows += if of.evaluator.only_counts(posting) { 1 } else { weight(posting) };
             }
             self.next += 1;
         }

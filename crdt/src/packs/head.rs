@@ -7,7 +7,7 @@ use std::sync::Arc;
 use vigil_columns::{BodyColumns, ColumnError, Columns, Member, Outline, PieceSource};
 use vigil_model::{BodyRef, Cause, Reader, SaltSeed, Timestamp};
 
-use super::fragments::{Fragments, PackError, PieceBytes, read_fragment};
+use super::fragments::{Fragments, PackError, PieceBytes, WHOLE, read_fragment};
 use super::{HEAD, PlainBody, UNDIVIDED, at_seq};
 use crate::engine::Engine;
 use crate::error::BlockError;
@@ -108,7 +108,7 @@ impl StoredPack {
             return self.parts.into_undivided(self.members, self.raw_len, self.codec);
         };
         let count = stubs.len();
-        let load = Box::new(move |number: usize| read_fragment(&*engine, stubs[number]));
+        let load = Box::new(move |number: usize, range| read_fragment(&*engine, stubs[number], range));
         let fragments = Rc::new(Fragments::lazy(table.fragment_len, count, load));
         let pieces = Pieces { extents: table.extents, fragments, map: self.parts, codec: self.codec };
         BodyColumns::new(self.members, table.outlines, Box::new(pieces))
@@ -145,7 +145,7 @@ impl StoredPack {
         let mut fragments = Vec::new();
         let Some(table) = &self.pieces else { return Ok(fragments) };
         for stub in self.stubs() {
-            let fragment = read_fragment(engine, stub)?;
+            let fragment = read_fragment(engine, stub, WHOLE)?;
             let is_last = fragment.len() < table.fragment_len;
             fragments.push(fragment);
             if is_last {
@@ -180,11 +180,12 @@ struct Pieces {
 
 impl Pieces {
     fn blocks(&self, extent: &Extent) -> Result<Parts<PieceBytes>, BlockError> {
-        let table = self.fragments.read(extent.table.clone())?;
+        let bytes = PieceBytes::open(self.fragments.clone(), extent.table.clone())?;
+        let table = bytes.table()?;
         if !table.ends_with(&extent.checksum) {
             return Err(BlockError::damaged("a piece does not belong to its pack"));
         }
-        Parts::with_table(&table, PieceBytes { fragments: self.fragments.clone(), start: extent.table.end })
+        Parts::with_table(&table, bytes)
     }
 }
 

@@ -23,15 +23,21 @@ pub(super) const ROW_BYTES: usize = 19;
 const RAW: u8 = 0;
 /// The directory of a piece stays uncompressed if all blocks together are this many times as large.
 const RAW_DIRECTORY_RATIO: usize = 128;
+/// After a short prefix, BLAKE3 hashes the first chunks one at a time. At these sizes, a joined copy is faster.
+const JOINED_BYTES: Range<usize> = 4 * 1024..32 * 1024;
 
 pub(crate) type Checksum = [u8; 8];
 
 /// Returns a prefix of the hash of the concatenated `parts`.
 pub(crate) fn checksum(parts: &[&[u8]]) -> Checksum {
     let mut hasher = blake3::Hasher::new();
-    parts.iter().for_each(|part| {
-        hasher.update(part);
-    });
+    if parts.len() > 1 && JOINED_BYTES.contains(&parts.iter().map(|part| part.len()).sum::<usize>()) {
+        hasher.update(&parts.concat());
+    } else {
+        for part in parts {
+            hasher.update(part);
+        }
+    }
     *hasher.finalize().as_bytes().first_chunk().expect("a hash is longer than a checksum")
 }
 
@@ -155,7 +161,10 @@ fn parse_table(whole: &[u8], reader: &mut Reader<'_>) -> Result<Vec<Row>, BlockE
         Some(Row { records, plain_len, start, stored_len, codec: reader.u8()?, checksum: reader.array()? })
     };
     let count = reader.u16().ok_or_else(cut_off)?;
-    let rows = (0..count).map(|_| row(reader)).collect::<Option<Vec<_>>>().ok_or_else(cut_off)?;
+    let mut rows = Vec::with_capacity(usize::from(count).min(reader.0.len() / ROW_BYTES));
+    for _ in 0..count {
+        rows.push(row(reader).ok_or_else(cut_off)?);
+    }
     let head = &whole[..whole.len() - reader.0.len()];
     if reader.array().ok_or_else(cut_off)? != checksum(&[head]) {
         return Err(BlockError::damaged("the checksum of the body's head does not match"));

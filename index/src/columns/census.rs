@@ -88,7 +88,7 @@ impl Census {
         selected: &RowSet,
         facets: Option<&Facets>,
     ) -> Result<Vec<Found<'a>>, ColumnError> {
-        let mut tally = Tally { batch, facets, found: Vec::new() };
+        let mut tally = Tally { batch, facets, found: Vec::with_capacity(batch.columns.all().count()) };
         match self {
             Census::Stored { copies } => tally.add_stored(copies, selected)?,
             Census::Logsql => tally.add_logsql(selected)?,

@@ -74,7 +74,9 @@ pub(super) fn count_values<'a>(column: Column<'a>, within: &RowSet) -> Result<Ve
     }
     let list = column.list()?;
     let used = counts.iter().enumerate().filter(|(_, count)| **count > 0);
-    Ok(used.map(|(entry, count)| (list.get(entry), u64::from(*count))).collect())
+    let mut values = Vec::with_capacity(counts.len());
+    values.extend(used.map(|(entry, count)| (list.get(entry), u64::from(*count))));
+    Ok(values)
 }
 
 /// Returns, for each entry, the number of rows `within` that have it.

@@ -1,6 +1,7 @@
 //! Chooses the pieces of a pack that a query must read, and their rows.
 
 use std::cmp::Reverse;
+use std::ops::Range;
 use std::sync::Arc;
 
 use vigil_columns::{BodyColumns, ColumnError, Columns, Member, Outline};
@@ -12,6 +13,20 @@ use crate::{BodySource, Posting, SourceError};
 
 /// Postings of one log, each with its body within a pack.
 type Members<'a> = &'a [(&'a Posting, &'a Member)];
+
+/// Consecutive members, which are one range of rows in each piece. There are several only if all their rows are read.
+struct Run<'a> {
+    /// The posting of the first member.
+    posting: &'a Posting,
+    first: &'a Member,
+    last: &'a Member,
+}
+
+impl Run<'_> {
+    fn rows(&self, outline: &Outline) -> Range<usize> {
+        outline.rows_of(self.first).start..outline.rows_of(self.last).end
+    }
+}
 
 impl Evaluator {
     /// Evaluates the rows of these postings.
@@ -28,10 +43,11 @@ impl Evaluator {
         let urgency = |outline: &Outline| self.order.urgency(outline.first, outline.last);
         // The first rows may fill the page, which makes the other pieces too late.
         pieces.sort_by_key(|piece| Reverse(urgency(&pack.outlines()[*piece])));
+        let runs = self.runs(members);
         let mut bytes = 0;
         let mut failed = Vec::new();
         for piece in pieces.into_iter().take_while(|_| !self.supervisor.is_stopped()) {
-            match self.eval_piece(pack, piece, members, log, partial) {
+            match self.eval_piece(pack, piece, &runs, log, partial) {
                 Ok(read) => bytes += read,
                 Err(_) => failed.push(piece),
             }
@@ -52,12 +68,30 @@ impl Evaluator {
         self.count_read(complete, bytes, last, partial);
     }
 
+    /// Joins members, so that the cost of a piece does not grow with their number.
+    fn runs<'a>(&self, members: Members<'a>) -> Vec<Run<'a>> {
+        // A query for rows may skip any member once its page is full.
+        let aggregates = self.gatherer.is_some();
+        let runs = members.chunk_by(|(posting, member), (next_posting, next)| {
+            aggregates
+                && member.number + 1 == next.number
+                && self.is_whole(posting, member)
+                && self.is_whole(next_posting, next)
+        });
+        runs.map(|run| Run { posting: run[0].0, first: run[0].1, last: run[run.len() - 1].1 }).collect()
+    }
+
+    /// Whether the posting and the query's time range admit all rows of the member.
+    fn is_whole(&self, posting: &Posting, member: &Member) -> bool {
+        posting.rows as usize == member.positions.len() && self.plan.time.covers(posting.first, posting.last)
+    }
+
     /// Returns the bytes read. On an error, the result is unchanged.
     fn eval_piece(
         &self,
         pack: &BodyColumns,
         number: usize,
-        members: Members<'_>,
+        runs: &[Run<'_>],
         log: LogId,
         partial: &mut Partial,
     ) -> Result<usize, ColumnError> {
@@ -67,9 +101,9 @@ impl Evaluator {
         {
             return Ok(0);
         }
-        let mut members = members.to_vec();
-        members.retain(|(posting, member)| !outline.rows_of(member).is_empty() && !self.is_settled(partial, posting));
-        let Some((posting, _)) = members.first() else { return Ok(0) };
+        let mut runs: Vec<&Run<'_>> = runs.iter().collect();
+        runs.retain(|run| !run.rows(outline).is_empty() && !self.is_settled(partial, run.posting));
+        let Some(Run { posting, .. }) = runs.first() else { return Ok(0) };
         let only_row = match self.only_event {
             Some(event) => match pack.locate(event.seq, event.offset)? {
                 Some(location) if location.piece == number => Some(location.row),
@@ -78,7 +112,7 @@ impl Evaluator {
             None => None,
         };
         let piece = pack.piece(number)?;
-        let mut within = self.rows_in_time(&piece.columns, outline, &members)?;
+        let mut within = self.rows_in_time(&piece.columns, outline, &runs)?;
         if let Some(only_row) = only_row {
             within = within.filtered(|row| row == only_row);
         }
@@ -86,18 +120,15 @@ impl Evaluator {
     }
 
     /// Returns the rows that the postings and the query's time range admit.
-    fn rows_in_time(&self, columns: &Columns, outline: &Outline, members: Members<'_>) -> Result<RowSet, ColumnError> {
-        let is_whole = |posting: &Posting, member: &Member| {
-            posting.rows as usize == member.positions.len() && self.plan.time.covers(posting.first, posting.last)
-        };
+    fn rows_in_time(&self, columns: &Columns, outline: &Outline, runs: &[&Run<'_>]) -> Result<RowSet, ColumnError> {
         let mut rows = RowSet::none(columns.rows());
-        for (posting, member) in members {
-            if is_whole(posting, member) {
-                rows.insert_range(outline.rows_of(member));
+        for run in runs {
+            if self.is_whole(run.posting, run.first) {
+                rows.insert_range(run.rows(outline));
             } else {
-                let range = self.plan.time.intersect(&posting.clip);
+                let range = self.plan.time.intersect(&run.posting.clip);
                 let times = columns.times()?;
-                outline.rows_of(member).for_each(|row| rows.insert_if(row, range.contains(Timestamp(times[row]))));
+                run.rows(outline).for_each(|row| rows.insert_if(row, range.contains(Timestamp(times[row]))));
             }
         }
         Ok(rows)
