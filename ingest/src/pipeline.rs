@@ -105,7 +105,7 @@ impl Pipeline {
     pub(crate) fn run_span(&self, span: &mut Event<'_>) -> StageOutcome {
         let structure = SpanStructure::of(span.fields);
         for step in self.steps.iter().filter(|step| step.stage.applies_to_spans()) {
-            if step.stage.apply(span) == StageOutcome::Drop {
+            if step.stage.apply_to_span(span) == StageOutcome::Drop {
                 step.dropped.fetch_add(1, Ordering::Relaxed);
                 return StageOutcome::Drop;
             }

@@ -2,7 +2,13 @@
 //! an operator's pattern for keys.
 
 use vigil_model::{List, RecordBuilder, Value};
+use vigil_query::SPAN_ATTRIBUTE_PREFIXES;
 use vigil_traces::fields::{DURATION, EVENT_PREFIX, IDS, KIND, LINK_PREFIX, STATUS};
+
+/// Returns the name that the sender gave to an attribute of a span, or of one of its events or links.
+pub(crate) fn attribute_key(field: &[u8]) -> Option<&[u8]> {
+    SPAN_ATTRIBUTE_PREFIXES.iter().find_map(|prefix| field.strip_prefix(prefix.as_bytes()))
+}
 
 /// Copies of fields of a span, from before the stages.
 pub(crate) struct SpanStructure {

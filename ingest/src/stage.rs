@@ -66,6 +66,11 @@ pub trait Stage: Send + Sync {
         !self.remembers()
     }
 
+    /// Modifies or drops a span.
+    fn apply_to_span(&self, span: &mut Event<'_>) -> StageOutcome {
+        self.apply(span)
+    }
+
     /// Whether it removes secrets. A pipeline without such a stage gets the default one.
     fn scrubs(&self) -> bool {
         false

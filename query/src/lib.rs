@@ -25,6 +25,7 @@ mod period;
 mod permission;
 mod pipes;
 mod print;
+mod span_attributes;
 mod subqueries;
 
 pub mod common;
@@ -55,4 +56,5 @@ pub use pipes::{
     Pack, Pipe, Replace, ReplaceRegex, SortKey, Stat, StatFunction, Stats, Top, Uniq, Unpack, Unroll, Windows,
     function_names, pipe_names,
 };
+pub use span_attributes::SPAN_ATTRIBUTE_PREFIXES;
 pub use vigil_model::colours::decolorize;

@@ -16,6 +16,8 @@ pub struct Permission {
     /// The filter's source text. It identifies the permission even if the filter is relative to the time of parsing.
     text: String,
     matcher: Matcher,
+    /// Replaces `matcher` for spans.
+    span_matcher: Option<Box<Matcher>>,
     /// Records that stay hidden although `filter` admits them, by class.
     withheld: Vec<(Class, Filter)>,
 }
@@ -48,6 +50,7 @@ impl Permission {
             filter: Filter::All,
             text: String::new(),
             matcher: Matcher::new(&Filter::All),
+            span_matcher: None,
             withheld: Vec::new(),
         }
     }
@@ -68,6 +71,18 @@ impl Permission {
         }
         let matcher = Matcher::for_query(&query);
         Ok(Permission { classes, matcher, ..Permission::of_filter(query.filter, text)? })
+    }
+
+    /// Like [`Permission::new`], for the filter of an erasure or a legal hold. [`Permission::admits`] then also tests
+    /// the [attributes of spans](Filter::with_span_attributes).
+    pub fn with_span_attributes(classes: ClassSet, filter: &str, now: Timestamp) -> Result<Permission, ParseError> {
+        let mut permission = Permission::new(classes, filter, now)?;
+        if !permission.text.is_empty() {
+            let mut query = parse_policy(&permission.text, now)?;
+            query.filter = query.filter.with_span_attributes();
+            permission.span_matcher = Some(Box::new(Matcher::for_query(&query)));
+        }
+        Ok(permission)
     }
 
     /// Creates a permission from a parsed filter. Subqueries are rejected: no permission would cover them, and the
@@ -98,7 +113,8 @@ impl Permission {
 
     /// Whether this event may be seen.
     pub fn admits(&self, class: Class, record: &Record<'_>) -> bool {
-        self.classes.has(class) && self.matcher.matches(record) && !self.withheld_of(class).any(|it| it.matches(record))
+        let matcher = self.span_matcher.as_deref().filter(|_| class == Class::Traces).unwrap_or(&self.matcher);
+        self.classes.has(class) && matcher.matches(record) && !self.withheld_of(class).any(|it| it.matches(record))
     }
 
     /// Whether the caller may know of every event of this class that it exists, whatever its contents.

@@ -2,6 +2,7 @@
 
 use vigil_model::tree::{Content, Fault, Node};
 
+use crate::span_structure::attribute_key;
 use crate::stage::{Event, Kind, Stage, StageContext, StageOutcome};
 
 pub(crate) const KIND: Kind = Kind { name: "remove", make };
@@ -52,6 +53,12 @@ impl Name {
 impl Stage for Remove {
     fn apply(&self, event: &mut Event<'_>) -> StageOutcome {
         event.fields.remove_where(|field| self.names.iter().any(|name| name.is(field)));
+        StageOutcome::Keep
+    }
+
+    fn apply_to_span(&self, span: &mut Event<'_>) -> StageOutcome {
+        let is_named = |field: &[u8]| self.names.iter().any(|name| name.is(field));
+        span.fields.remove_where(|field| is_named(field) || attribute_key(field).is_some_and(is_named));
         StageOutcome::Keep
     }
 

@@ -64,14 +64,16 @@ fn a_span_comes_back_whole_and_an_invalid_one_is_reported() {
 #[test]
 fn secrets_are_scrubbed_everywhere_but_no_stage_changes_an_id() {
     const SECRET: &str = "tulipxqzvkw";
-    let settings = "pipeline: [{scrub: {fields: [span_id]}}, {remove: [trace_id]}, {keep: 'level:error'}]";
+    let settings =
+        "pipeline: [{scrub: {fields: [span_id, user.badge]}}, {remove: [trace_id, note]}, {keep: 'level:error'}]";
     let cluster = Cluster::with_settings(&[("site", settings)]);
     let site = &cluster.sites[0];
     let password = |number: u8| json!([attribute("password", &format!("{SECRET}{number}"))]);
+    let configured = ["user.badge", "note"].map(|key| attribute(key, &format!("{SECRET}-{key}")));
     let mut span = span();
     span["name"] = json!(format!("GET https://ann:{SECRET}0@shop.example"));
     span["attributes"] = password(1);
-    span["events"] = json!([{"name": "first"}, {"name": "login", "attributes": password(2)}]);
+    span["events"] = json!([{"name": "first", "attributes": configured}, {"name": "login", "attributes": password(2)}]);
     span["links"] = json!([{"traceId": format!("{TRACE:x}"), "spanId": CARD, "attributes": password(3)}]);
     assert_eq!(export(&site.client(), &[span]), json!({}));
     let shown = &site.client().trace(TRACE, &[])["spans"][0];

@@ -49,7 +49,7 @@ fn an_erasure_takes_every_copy_of_a_span_and_its_counts() {
     for site in &cluster.sites {
         assert_eq!(site.client().service_edges(), ["web>cart 2"]);
     }
-    let order = json!({"where": WHO, "reason": "asked for", "no_late": true});
+    let order = json!({"where": format!("user:={WHO}"), "reason": "asked for", "no_late": true});
     assert_eq!(cluster.sites[0].post("/v1/privacy/erase", &order.to_string()).0, 200);
     for site in &cluster.sites {
         let client = site.client();
@@ -73,9 +73,9 @@ fn spans_expire_unless_they_are_held() {
     let site = &cluster.sites[0];
     let client = site.client();
     client.export_spans(&call(1, "cart", NOON));
-    client.export_spans(&call(2, "held", NOON));
+    client.export_spans(&call(2, "held", NOON).map(|span| span.with("case", "seven")));
     assert_eq!(client.service_edges().len(), 2);
-    let hold = json!({"name": "case-7", "filter": format!("trace_id:=\"{:032x}\"", 2)});
+    let hold = json!({"name": "case-7", "filter": "case:=seven"});
     assert_eq!(site.post("/v1/privacy/holds", &hold.to_string()).0, 200);
     site.write_settings("retention: {grace: 0s, traces: {age: 1s}}");
     site.wait("one expires", |_| client.service_edges() == ["web>held 1"]);

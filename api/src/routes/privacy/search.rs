@@ -20,6 +20,8 @@ use crate::routes::query::{Deadline, Pager, fault, only_filter};
 pub(super) struct Search {
     /// One query per class.
     pub(super) queries: Vec<PermittedQuery>,
+    /// The first query, before it is extended to the attributes of spans. Each member does that itself.
+    shared: Option<PermittedQuery>,
     reference_time: Timestamp,
     /// The strings that the filter searches for.
     pub(super) texts: Vec<String>,
@@ -55,13 +57,15 @@ impl Search {
             ));
         }
         let filter = filter.with_common_fields();
-        let permitted = |class: Class| {
-            let query = Query { time, filter: filter.clone(), pipes: Vec::new() };
-            Ok(permission.allow(query, class)?)
-        };
-        let queries: Result<_, Failure> = classes(params.classes, permission)?.into_iter().map(permitted).collect();
+        let permitted =
+            |class: Class, filter: Filter| permission.allow(Query { time, filter, pipes: Vec::new() }, class);
+        let classes = classes(params.classes, permission)?;
+        let shared = classes.first().map(|class| permitted(*class, filter.clone())).transpose()?;
+        let filter_of =
+            |class: Class| if class == Class::Traces { filter.with_span_attributes() } else { filter.clone() };
+        let queries: Result<Vec<_>, _> = classes.into_iter().map(|class| permitted(class, filter_of(class))).collect();
         let is_narrowed = time != TimeRange::ALL || !params.classes.is_empty();
-        Ok(Search { queries: queries?, reference_time: now, texts, is_narrowed })
+        Ok(Search { queries: queries?, shared, reference_time: now, texts, is_narrowed })
     }
 
     /// Returns the ids of all matching events in ascending order, and passes each row to `find`.
@@ -274,10 +278,10 @@ fn moment(text: &str, name: &str, now: Timestamp) -> Result<Option<Timestamp>, F
     read_time(text, now).map(Some).map_err(|why| Failure::parameter(name, why))
 }
 
-/// Returns the query as text for other members. The queries differ only in class, so the first is used.
+/// Returns the query as text for other members.
 pub(super) fn text(search: &Search) -> String {
     search
-        .queries
-        .first()
+        .shared
+        .as_ref()
         .map_or_else(|| Filter::All.to_string(), |permitted| portable_text(permitted.query(), QUERY_BYTES_MAX))
 }

@@ -10,6 +10,7 @@ use std::sync::LazyLock;
 use super::automaton::PATTERN_MAX;
 use super::bytes::{is_one_of, run_start};
 use super::trie::{Trie, class};
+use crate::span_structure::attribute_key;
 
 /// What a name implies about its value; [`super::judge`] has the exact conditions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -229,7 +230,8 @@ impl Names {
     /// Whether settings declare the name secret.
     #[inline]
     pub(crate) fn adds(&self, name: &[u8]) -> bool {
-        !self.added.is_empty() && is_listed(name, &self.added)
+        let is_added = |name: &[u8]| is_listed(name, &self.added);
+        !self.added.is_empty() && (is_added(name) || attribute_key(name).is_some_and(is_added))
     }
 
     /// The names that settings add, folded.

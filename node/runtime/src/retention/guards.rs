@@ -71,7 +71,8 @@ impl Guard {
         let filter = hold.filter.trim();
         // Relative times in a hold's filter always refer to when it was placed.
         let placed = if hold.at == Timestamp(0) { now } else { hold.at };
-        let filter = if filter.is_empty() { None } else { Permission::new(ClassSet::ALL, filter, placed).ok() };
+        let filter =
+            if filter.is_empty() { None } else { Permission::with_span_attributes(ClassSet::ALL, filter, placed).ok() };
         Guard { name: format!("hold {}", hold.name).into(), span: Span::Within(time), classes: hold.classes, filter }
     }
 

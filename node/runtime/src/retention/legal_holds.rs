@@ -69,7 +69,7 @@ impl LegalHolds {
 impl LegalHold {
     fn of(hold: &Hold) -> LegalHold {
         // Relative times in the filter refer to when the hold was placed, so it always protects the same records.
-        let filter = Permission::new(ClassSet::ALL, &hold.filter, hold.at);
+        let filter = Permission::with_span_attributes(ClassSet::ALL, &hold.filter, hold.at);
         if let Err(error) = &filter {
             tracing::warn!(hold = %hold.id, %error, "the filter of a legal hold cannot be read: it keeps everything");
         }

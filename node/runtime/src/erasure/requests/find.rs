@@ -61,7 +61,11 @@ impl Privacy {
                 }
                 continue;
             }
-            let permitted = Permission::everything().allow(of_events.clone(), class)?;
+            let mut of_class = of_events.clone();
+            if class == Class::Traces {
+                of_class.filter = of_class.filter.with_span_attributes();
+            }
+            let permitted = Permission::everything().allow(of_class, class)?;
             let mut cursor: Option<Cursor> = None;
             loop {
                 let request = QueryRequest {

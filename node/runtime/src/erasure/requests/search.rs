@@ -302,7 +302,7 @@ impl Privacy {
         task: &Task,
     ) -> Result<ColdMatches, SearchError> {
         let classes = search.classes;
-        let matching = Permission::new(classes, &filter.filter, clock::now()).ok();
+        let matching = Permission::with_span_attributes(classes, &filter.filter, clock::now()).ok();
         let cold_storage = self.queries.cold_storage.clone();
         let me = self.members.me();
         let id = *request;
