@@ -53,7 +53,7 @@ pub const EXTRA_FILTERS_MAX: usize = 64;
 pub(crate) const TRACE_BYTES_MAX: usize = 512 * 1024 * 1024;
 /// Bytes of spans that a search of traces evaluates at once, unless they are of one trace.
 pub(crate) const TRACE_BATCH_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// How far before and after its time range a search looks for the other spans of a trace.
+/// How far before its time range a search first looks for the root of a trace, and before that for spans of slow clocks.
 pub(crate) const TRACE_SEARCH_MARGIN: std::time::Duration = std::time::Duration::from_secs(3_600);
 /// Fields by which a histogram is split.
 pub const HISTOGRAM_FIELDS_MAX: usize = 16;

@@ -14,7 +14,7 @@ pub(crate) struct Gaps(Arc<Mutex<Vec<String>>>);
 
 impl Gaps {
     /// Returns the collector that [`report`] gave to the request.
-    pub(super) fn of(request: &Request) -> Gaps {
+    pub(crate) fn of(request: &Request) -> Gaps {
         request.extensions().get().cloned().unwrap_or_default()
     }
 
@@ -49,7 +49,7 @@ impl Gaps {
 }
 
 /// Middleware that marks an incomplete response with the headers that `/v1/query` uses for rows without an envelope.
-pub(super) async fn report(mut request: Request, next: Next) -> Response {
+pub(crate) async fn report(mut request: Request, next: Next) -> Response {
     let gaps = Gaps::default();
     request.extensions_mut().insert(gaps.clone());
     let mut response = next.run(request).await;

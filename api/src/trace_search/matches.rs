@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_index::{OwnedValue, Reservation, Row};
+use vigil_model::Timestamp;
 use vigil_query::{FieldTest, FieldValues, Filter, Pipe, Set, TimeRange};
 use vigil_traceql::{Pipeline, Plan, SpanSet, Summary, Tree};
 use vigil_traces::{Span, Trace, TraceId, fields};
@@ -21,6 +22,8 @@ use crate::routes::traces::span_of;
 const BATCH_FACTOR: usize = 4;
 /// Traces in the first batch, before their size is known.
 const FIRST_BATCH_LEN: usize = 256;
+/// The index finds this many ids at any age. For hundreds, it would admit most of the store.
+const SELECTIVE_IDS_MAX: usize = 32;
 
 /// A trace in which a matching span starts within the range.
 pub(super) struct Match {
@@ -129,7 +132,7 @@ impl<'a> Matches<'a> {
         if ids.is_empty() {
             return Ok(None);
         }
-        let Some(mut batch) = self.load(ids.clone()).await? else {
+        let Some(mut batch) = self.load(&ids).await? else {
             self.batch_len = ids.len().div_ceil(BATCH_FACTOR);
             return Ok(Some(Vec::new()));
         };
@@ -155,60 +158,57 @@ impl<'a> Matches<'a> {
     }
 
     /// Loads those of the traces that can match. Returns `None` if they are too large to be held together.
-    async fn load(&mut self, mut ids: Vec<TraceId>) -> Result<Option<Batch>, Failure> {
-        for filter in &self.plan.required {
-            ids = self.having(&ids, filter).await?;
-        }
+    async fn load(&mut self, ids: &[TraceId]) -> Result<Option<Batch>, Failure> {
         self.batch_memory.set(0);
         let mut batch = Batch::new();
-        if ids.is_empty() {
-            return Ok(Some(batch));
-        }
-        let pipes = projection(self.plan.fields.as_ref());
-        let mut pager = self.reader.pager(self.surroundings(), of_traces(&ids), pipes)?;
-        while let Some(rows) = self.reader.surrounding_page(&mut pager).await? {
-            self.batch_memory.grow(size_as_spans(&rows));
-            self.reader.supervisor.check()?;
-            if self.batch_memory.bytes() > TRACE_BATCH_BYTES_MAX && ids.len() > 1 {
-                return Ok(None);
+        for (time, mut group) in self.by_extent(ids).await? {
+            for filter in &self.plan.required {
+                group = self.having(&group, filter, time).await?;
             }
-            for row in rows {
-                batch.entry(trace_id(&row).unwrap_or_default()).or_default().push(row);
+            if group.is_empty() {
+                continue;
+            }
+            let mut pager = self.reader.pager(time, of_traces(&group), projection(self.plan.fields.as_ref()))?;
+            while let Some(rows) = self.reader.surrounding_page(&mut pager).await? {
+                self.batch_memory.grow(size_as_spans(&rows));
+                self.reader.supervisor.check()?;
+                if self.batch_memory.bytes() > TRACE_BATCH_BYTES_MAX && ids.len() > 1 {
+                    return Ok(None);
+                }
+                for row in rows {
+                    batch.entry(trace_id(&row).unwrap_or_default()).or_default().push(row);
+                }
             }
         }
-        self.warn_of_long_traces(&batch);
         Ok(Some(batch))
     }
 
+    /// Groups traces by the times at which they can have spans. A trace may go on at any time, but it begins with its
+    /// root, so the store's past is searched only for those without a recent root.
+    async fn by_extent(&self, ids: &[TraceId]) -> Result<Vec<(TimeRange, Vec<TraceId>)>, Failure> {
+        if ids.len() <= SELECTIVE_IDS_MAX || self.time.from == Timestamp::MIN {
+            return Ok(vec![(TimeRange::ALL, ids.to_vec())]);
+        }
+        let recent = TimeRange { from: self.time.from.minus(TRACE_SEARCH_MARGIN), ..self.time };
+        let is_root = Filter::field(fields::PARENT_SPAN_ID, FieldTest::Empty);
+        let rooted = BTreeSet::from_iter(self.having(ids, &is_root, recent).await?);
+        let (with_root, others) = ids.iter().copied().partition(|id| rooted.contains(id));
+        let since_roots = TimeRange { from: recent.from.minus(TRACE_SEARCH_MARGIN), to: Timestamp::MAX };
+        Ok(vec![(since_roots, with_root), (TimeRange::ALL, others)])
+    }
+
     /// Returns those of the traces that have a span which passes the filter. The engine does this on columns.
-    async fn having(&self, ids: &[TraceId], filter: &Filter) -> Result<Vec<TraceId>, Failure> {
+    async fn having(&self, ids: &[TraceId], filter: &Filter, time: TimeRange) -> Result<Vec<TraceId>, Failure> {
         let mut found = Vec::new();
         if ids.is_empty() {
             return Ok(found);
         }
         let distinct = Pipe::FieldValues(FieldValues { field: fields::TRACE_ID.to_owned(), limit: None });
-        let mut pager = self.reader.pager(self.surroundings(), filter.clone().and(of_traces(ids)), vec![distinct])?;
+        let mut pager = self.reader.pager(time, filter.clone().and(of_traces(ids)), vec![distinct])?;
         while let Some(rows) = self.reader.surrounding_page(&mut pager).await? {
             found.extend(rows.iter().filter_map(trace_id));
         }
         Ok(found)
-    }
-
-    /// Returns where the other spans of a trace are looked for. The index is selective for one id but not for hundreds,
-    /// so without this bound every batch would read the whole store.
-    fn surroundings(&self) -> TimeRange {
-        TimeRange { from: self.time.from.minus(TRACE_SEARCH_MARGIN), to: self.time.to.plus(TRACE_SEARCH_MARGIN) }
-    }
-
-    /// A trace with spans in the outer half of the margin may well go on beyond it.
-    fn warn_of_long_traces(&self, batch: &Batch) {
-        let half = TRACE_SEARCH_MARGIN / 2;
-        let near = TimeRange { from: self.time.from.minus(half), to: self.time.to.plus(half) };
-        let is_far = |row: &Row| matches!(row.get("_time"), Some(OwnedValue::Time(start)) if !near.contains(*start));
-        if batch.values().flatten().any(is_far) {
-            let warning = "some traces reach far beyond the time range; widen it to search all of their spans";
-            self.reader.gaps.warn([warning.to_owned()]);
-        }
     }
 }
 

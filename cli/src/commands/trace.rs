@@ -8,7 +8,7 @@ use vigil_backend::{Missing, SpanAttributes, TraceResponse, TraceSpan};
 use vigil_client::row::Row;
 use vigil_client::{Client, Exit, Failure, read_json};
 use vigil_index::limits::ANSWER_ROWS_MAX;
-use vigil_traces::{Status, TraceId, fields};
+use vigil_traces::{SpanId, Status, TraceId, fields};
 
 use crate::Context;
 use crate::args::template;
@@ -22,6 +22,9 @@ const INDENT_LEVELS_MAX: usize = 12;
 /// The width of a line if stdout is no terminal.
 const WIDTH_DEFAULT: usize = 120;
 const DURATION_COLUMNS: usize = 9;
+/// The fields in which loggers name a span.
+const SPAN_FIELDS: [&str; 8] =
+    [fields::SPAN_ID, "span.id", "spanId", "spanID", "spanid", "SpanId", "otelSpanID", "fields.span_id"];
 
 /// Arguments of `vigil trace`.
 #[derive(Debug, Args)]
@@ -63,7 +66,7 @@ pub(crate) fn run(context: &Context, args: &TraceArgs) -> Result<Exit, Failure> 
         return Err(Failure::new(Exit::Usage, "--logs cannot be combined with --json").hint(hint));
     }
     let client = context.client()?;
-    let mut trace = fetch_trace(&client, args)?;
+    let mut trace = fetch_trace(&client, args).map_err(|failure| explained(failure, args))?;
     let logs = if args.logs { fetch_logs(&client, args, &mut trace)? } else { LogsBySpan::new() };
     if context.style.json {
         print_json(&serde_json::to_vec(&trace).expect("it was read from JSON"))?;
@@ -72,6 +75,17 @@ pub(crate) fn run(context: &Context, args: &TraceArgs) -> Result<Exit, Failure> 
     }
     report_gaps(&context.style, &trace.missing, &trace.warnings);
     Ok(if trace.complete { Exit::Ok } else { Exit::Partial })
+}
+
+/// A trace that is not found may still exist if the node lacks spans, and one that was not sampled may have log events.
+fn explained(failure: Failure, args: &TraceArgs) -> Failure {
+    match failure.code.as_str() {
+        "no_such_trace" if failure.message.contains("may be missing") => Failure { exit: Exit::Partial, ..failure },
+        "no_such_trace" if args.logs => {
+            failure.hint(format!("it may not be sampled; `vigil query trace_id:={}` finds its log events", args.id))
+        }
+        _ => failure,
+    }
 }
 
 fn fetch_trace(client: &Client, args: &TraceArgs) -> Result<TraceResponse, Failure> {
@@ -86,15 +100,35 @@ fn fetch_trace(client: &Client, args: &TraceArgs) -> Result<TraceResponse, Failu
     Ok(trace)
 }
 
+/// Loggers write an id in either case, and some leave out its leading zeros or its empty upper half. Datadog's
+/// libraries write the lower half as a decimal number.
+fn log_filter(TraceId(id): TraceId) -> String {
+    let spellings = format!(r#""{id:032x}", "{id:016x}", "{id:x}""#);
+    let lower_half = id as u64;
+    format!(r#"trace_id:in({spellings}, {}) OR dd.trace_id:="{lower_half}""#, spellings.to_ascii_uppercase())
+}
+
+fn span_named_by(row: &Row) -> Option<SpanId> {
+    let hexadecimal = SPAN_FIELDS.iter().find_map(|field| row.text(field)?.parse::<SpanId>().ok());
+    hexadecimal.or_else(|| row.text("dd.span_id")?.parse().ok().map(SpanId))
+}
+
 /// Fetches the log events, and notes in `trace` what they lack.
 fn fetch_logs(client: &Client, args: &TraceArgs, trace: &mut TraceResponse) -> Result<LogsBySpan, Failure> {
     let parameters = [
-        ("q", format!("trace_id:=\"{}\"", args.id)),
+        ("q", log_filter(args.id)),
         ("limit", ANSWER_ROWS_MAX.to_string()),
         ("archive", args.archive.to_string()),
         ("format", "json".to_owned()),
     ];
-    let logs: Logs = read_json(&client.fetch("/v1/query", &parameters)?)?;
+    let logs: Logs = match client.fetch("/v1/query", &parameters) {
+        Err(failure) if failure.exit == Exit::Denied => {
+            trace.complete = false;
+            trace.warnings.push(format!("log events are not shown: {}", failure.message));
+            return Ok(LogsBySpan::new());
+        }
+        response => read_json(&response?)?,
+    };
     let too_many = logs.cursor.map(|_| format!("only the latest {} log events are shown", logs.rows.len()));
     let shortfall = logs.partial_reason.or(too_many);
     trace.complete &= shortfall.is_none() && logs.missing.is_empty();
@@ -104,7 +138,7 @@ fn fetch_logs(client: &Client, args: &TraceArgs, trace: &mut TraceResponse) -> R
     }
     let mut by_span = LogsBySpan::new();
     for row in logs.rows.into_iter().rev() {
-        let span_id = row.text(fields::SPAN_ID).unwrap_or_default().into_owned();
+        let span_id = span_named_by(&row).map(|id| id.to_string()).unwrap_or_default();
         by_span.entry(span_id).or_default().push(row.without(|name, _| fields::IDS.contains(&name)));
     }
     Ok(by_span)

@@ -32,6 +32,9 @@ fn a_trace_from_two_sites_is_whole_and_says_what_is_missing() {
         answers.iter().all(|answer| answer["complete"] == false && answer["missing"][0]["node"] == "there")
             && here.trace(8, &[])["error"].to_string().contains("spans of there may be missing")
     });
+    cluster.sites[0].wait("an unknown trace is in doubt", |site| {
+        run(&["trace", "8", "--url", &site.node().url]).status.code() == Some(6)
+    });
 }
 
 #[test]

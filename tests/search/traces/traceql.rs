@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use vigil_tests::{Client, Cluster};
 
-use super::{EPOCH, SECOND, get, numbers, send, shop, span};
+use super::{EPOCH, get, numbers, send, shop, span};
 
 const SEARCH: &str = "/v1/traces/search";
 
@@ -42,18 +42,26 @@ fn nothing_is_lost_or_counted_twice_between_pages_and_batches() {
 }
 
 #[test]
-fn relatives_outside_of_the_range_count_and_distant_ones_cause_a_warning() {
-    let cluster = shop();
+fn relatives_count_however_far_they_are_from_the_range() {
+    const DAY: u64 = 86_400;
+    let cluster = Cluster::start(1);
     let client = cluster.sites[0].client();
-    for (minutes, is_complete) in [(10, true), (50, false)] {
-        let second = EPOCH + minutes * 60;
-        let mut late = span(1, minutes, "late");
-        late["startTimeUnixNano"] = json!((second * SECOND).to_string());
-        late["endTimeUnixNano"] = late["startTimeUnixNano"].clone();
-        send(&client, "mail", &[late]);
-        let result = get(&client, SEARCH, &[("q", "{ name = `checkout` } > {}"), ("from", &second.to_string())]);
-        assert_eq!(numbers(&result["traces"], "trace_id"), [1]);
-        assert_eq!(result["complete"], is_complete);
+    let late = |trace| {
+        let mut late = span(trace + 2 * DAY, 2, "mail");
+        late["traceId"] = json!(format!("{trace:032x}"));
+        late
+    };
+    let spans: Vec<Value> = (1..=50).flat_map(|trace| [span(trace, 1, "checkout"), late(trace)]).collect();
+    send(&client, "web", &spans);
+    let [start, between, end] = [0, DAY, 3 * DAY].map(|offset| (EPOCH + offset).to_string());
+    for (query, from, to) in
+        [("{ name = `checkout` } > {}", &between, &end), ("{ name = `mail` } < {}", &start, &between)]
+    {
+        for limit in [5, 50] {
+            let result =
+                get(&client, SEARCH, &[("q", query), ("from", from), ("to", to), ("limit", &limit.to_string())]);
+            assert_eq!(numbers(&result["traces"], "trace_id").len(), limit, "{query}");
+        }
     }
 }
 
@@ -84,9 +92,12 @@ fn a_trace_from_two_sites_matches_on_both_and_a_missing_site_is_reported() {
         site.wait("both spans", |site| found(&site.client(), "{ name = `checkout` } > { name = `charge` }") == [1]);
     }
     cluster.sites[1].stop();
-    for (path, pointer) in
-        [(SEARCH, "/warnings"), ("/api/v2/traces/1", "/message"), ("/jaeger/api/traces/1", "/data/0/warnings")]
-    {
+    for (path, pointer) in [
+        (SEARCH, "/warnings"),
+        ("/api/search", "/traces/0/spanSets/0/attributes"),
+        ("/api/v2/traces/1", "/message"),
+        ("/jaeger/api/traces/1", "/data/0/warnings"),
+    ] {
         cluster.sites[0].wait(path, |site| {
             get(&site.client(), path, &[]).pointer(pointer).is_some_and(|text| text.to_string().contains("site-b"))
         });

@@ -61,7 +61,7 @@ struct Log {
     fields: Vec<Tag>,
 }
 
-#[derive(Serialize)]
+#[derive(PartialEq, Serialize)]
 struct Tag {
     key: String,
     #[serde(rename = "type")]
@@ -100,7 +100,7 @@ impl Span {
             references: parent.into_iter().chain(links).collect(),
             start_time: span.start.0 / NANOS_PER_MICRO,
             duration: span.duration_ns / NANOS_PER_MICRO,
-            tags: tags_of(&span.attributes).chain(tags_of(&span.scope_attributes)).chain(properties(span)).collect(),
+            tags: span_tags(span),
             logs: span.events.iter().map(log).collect(),
             process_id: process_id.to_owned(),
             warnings: Vec::new(),
@@ -110,6 +110,15 @@ impl Span {
 
 fn reference(kind: &'static str, trace_id: TraceId, span_id: SpanId) -> Reference {
     Reference { kind, trace_id: trace_id.to_string(), span_id: span_id.to_string() }
+}
+
+/// Some libraries also send a span's kind and status as attributes, which are shown once.
+fn span_tags(span: &vigil_traces::Span) -> Vec<Tag> {
+    let properties = properties(span);
+    let attributes = tags_of(&span.attributes).chain(tags_of(&span.scope_attributes));
+    let mut tags: Vec<Tag> = attributes.filter(|tag| !properties.contains(tag)).collect();
+    tags.extend(properties);
+    tags
 }
 
 /// Returns tags for what Jaeger's spans have no field for.

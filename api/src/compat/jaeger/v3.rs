@@ -40,8 +40,9 @@ pub(super) async fn traces(mut call: Call) -> Result<Spans, Failure> {
     let search = Search::read(&mut call.params)?;
     let traces = call.reader.whole_traces(&search.pipeline, search.time, search.limit).await?;
     if traces.is_empty() {
+        let message = [vec!["No traces found".to_owned()], call.reader.gaps.warnings()].concat().join("; ");
         // Jaeger's clients expect this status for an empty result.
-        return Err(refusal(FailureKind::NotFound, "no_such_trace", "No traces found", ""));
+        return Err(refusal(FailureKind::NotFound, "no_such_trace", &message, ""));
     }
     compute(move || Spans { result: TracesData::new(traces.iter().flat_map(Trace::spans)) }).await
 }

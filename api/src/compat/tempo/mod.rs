@@ -1,7 +1,7 @@
 //! Tempo's query API, as Grafana's data source and Traces Drilldown call it.
 //!
 //! Each response is one type for protobuf and JSON. Grafana refuses JSON fields that it does not know, so what a search
-//! may lack is reported in headers.
+//! may lack is reported in headers, and as an attribute of the traces that it finds.
 
 mod grpc;
 mod metrics;
@@ -120,7 +120,7 @@ impl Call {
         !self.warning().is_empty()
     }
 
-    /// An incomplete result has an unfinished job, which is the only way to say so in a search response.
+    /// An incomplete result has an unfinished job, which is the only way to say so in an empty search response.
     fn progress(&self) -> Progress {
         Progress { completed_jobs: 1, total_jobs: 1 + u32::from(self.is_partial()) }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use prost::Message;
 use serde::Serialize;
 use vigil_query::template::unquote_start;
-use vigil_traceql::{Comparison, Expression, Intrinsic, ListedSet, ListedSpan, Summary};
+use vigil_traceql::{Comparison, Expression, Intrinsic, ListedSet, ListedSpan, Summary, Value};
 
 use super::tags::attribute_named;
 use super::{Call, Progress};
@@ -15,6 +15,8 @@ use crate::trace_search::{LISTED_SPANS_DEFAULT, TRACES_DEFAULT, parse_search, re
 
 /// Grafana recognizes this text.
 const NO_ROOT: &str = "<root span not yet received>";
+/// The attribute of span sets that says what a result may lack. Grafana makes a column of it.
+const WARNING: &str = "vigil.warning";
 
 #[derive(Clone, Message, Serialize)]
 pub(super) struct SearchResponse {
@@ -99,7 +101,13 @@ pub(super) async fn search(mut call: Call) -> Result<SearchResponse, Failure> {
         0 => usize::MAX,
         count => count,
     };
-    let found = call.reader.search(&pipeline, time, limit, spans_per_set).await?;
+    let mut found = call.reader.search(&pipeline, time, limit, spans_per_set).await?;
+    if call.is_partial() {
+        let warning = (WARNING.to_owned(), Value::from(call.warning()));
+        for set in found.traces.iter_mut().flat_map(|trace| &mut trace.sets) {
+            set.attributes.push(warning.clone());
+        }
+    }
     Ok(SearchResponse { traces: found.traces.into_iter().map(found_trace).collect(), metrics: call.progress() })
 }
 

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
+use axum::middleware::from_fn;
 use axum::response::Response;
 use axum::routing::get;
 use vigil_backend::{FailureKind, Missing, MissingKind, ServiceMap, fail};
@@ -21,6 +22,7 @@ use self::cursor::TraceCursor;
 pub(crate) use self::load::{LoadedTrace, load_trace, span_of};
 use crate::app::App;
 use crate::auth::access;
+use crate::compat::gaps::{self, Gaps};
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
@@ -30,10 +32,14 @@ use crate::routes::query::{self, Deadline};
 const MAP_RANGE_DEFAULT: Duration = Duration::from_secs(3_600);
 
 pub(crate) fn routes() -> Vec<Route> {
-    vec![("/v1/traces/services", READ, get(services)), ("/v1/traces/{id}", READ, get(trace))]
+    vec![
+        ("/v1/traces/services", READ, get(services)),
+        ("/v1/traces/{id}", READ, get(trace).layer(from_fn(gaps::report))),
+    ]
 }
 
 async fn trace(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
+    let gaps = Gaps::of(&request);
     let access = access::of(&request).clone();
     let permission = access::permission(&access, app.backend.now())?;
     let id: TraceId = id.parse().map_err(|error| Failure::parameter("id", error))?;
@@ -49,6 +55,8 @@ async fn trace(State(app): State<Arc<App>>, Path(id): Path<String>, request: Req
     };
     loaded.missing = Missing::shown_to(&access, loaded.missing);
     if loaded.trace.spans().is_empty() {
+        gaps.note_missing(&loaded.missing);
+        gaps.warn(loaded.partial_reason.clone());
         return Err(not_found(id, &loaded));
     }
     let first = cursor.map_or(0, |cursor| cursor.passed);
@@ -61,6 +69,7 @@ fn not_found(id: TraceId, loaded: &LoadedTrace) -> Failure {
     message.extend(loaded.partial_reason.clone());
     let hint = match loaded.missing.iter().any(|missing| missing.kind == MissingKind::Archived) {
         true => "`archive=true`, or `--archive` in a command, also searches cold storage",
+        false if !loaded.missing.is_empty() => "ask another node, or try again once this one has caught up",
         false => "a span is sent some seconds after it ends, and only if its trace is sampled",
     };
     fail(FailureKind::NotFound, "no_such_trace", &message.join("; "), hint).into()
