@@ -125,7 +125,10 @@ impl BodyColumns {
 
     /// Returns the member with this seq.
     pub fn member(&self, seq: u64) -> Option<&Member> {
-        self.members.get(self.members.binary_search_by_key(&seq, |member| member.seq).ok()?)
+        // Seqs rarely have gaps.
+        let distance = seq.checked_sub(self.members.first()?.seq)?;
+        let guessed = self.members.get(distance as usize).filter(|member| member.seq == seq);
+        guessed.or_else(|| self.members.get(self.members.binary_search_by_key(&seq, |member| member.seq).ok()?))
     }
 
     /// Returns the outline of each piece.
@@ -221,11 +224,19 @@ impl Piece<'_> {
     pub fn ids(&self) -> Result<RowIds<'_>> {
         let find = || {
             let mut positions = Vec::with_capacity(self.columns.rows());
-            for (piece, position) in self.body.map()?.iter().zip(0..) {
-                if usize::from(*piece) == self.number {
-                    positions.push(position);
+            let own = self.number as u8;
+            let (chunks, rest) = self.body.map()?.as_chunks::<16>();
+            let mut add = |pieces: &[u8], start: usize| {
+                let found = pieces.iter().enumerate().filter(|(_, piece)| **piece == own);
+                positions.extend(found.map(|(n, _)| (start + n) as u32));
+            };
+            for (n, chunk) in chunks.iter().enumerate() {
+                // Streams write in bursts, so most chunks fail this vectorised test.
+                if chunk.iter().fold(false, |found, piece| found | (*piece == own)) {
+                    add(chunk, n * chunk.len());
                 }
             }
+            add(rest, chunks.as_flattened().len());
             if positions.len() == self.columns.rows() { Ok(positions) } else { Err(WRONG_MAP) }
         };
         Ok(RowIds { members: &self.body.members, positions: cached(&self.positions, find)? })

@@ -7,7 +7,7 @@ use vigil_model::{Reader, tag};
 
 use crate::blocks::Parser;
 use crate::list::StoredList;
-use crate::numbers::Numbers;
+use crate::numbers::{Numbers, WRONG_CODE};
 use crate::summary::Facts;
 use crate::{ColumnError, Columns, HexTexts, List, Result, Templates, cached};
 
@@ -145,6 +145,16 @@ impl<'a> Column<'a> {
         Ok(self.locate(cached(codes, read))?)
     }
 
+    /// Returns those of [`Column::codes`] that have these ascending indexes.
+    pub(crate) fn codes_at(&self, indexes: &[usize]) -> Result<Vec<u16>> {
+        let Some(stored) = &self.stored.stored_codes else {
+            return Ok(indexes.iter().map(|index| *index as u16).collect());
+        };
+        let codes = self.locate(stored.read_at(&self.table.blocks, self.stored.values, indexes))?;
+        let checked = |code: i64| if (code as usize) < self.entries() { Ok(code as u16) } else { Err(WRONG_CODE) };
+        self.locate(codes.into_iter().map(checked).collect())
+    }
+
     /// Returns the list of values.
     pub fn list(&self) -> Result<&'a List> {
         self.locate(cached(&self.stored.list, || self.stored.stored_list.read(&self.table.blocks, self.entries())))
@@ -165,7 +175,7 @@ impl<'a> Column<'a> {
     /// Whether `text` may occur in one of the column's texts, ignoring case. Decodes nothing.
     pub fn may_contain(&self, text: &str) -> bool {
         match &self.stored.stored_list {
-            StoredList::Hex(hex) => !text.is_ascii() || text.bytes().all(|byte| hex.may_contain(byte)),
+            StoredList::Hex(hex) => !text.is_ascii() || hex.may_contain(text.as_bytes()),
             StoredList::Texts(_) => self.stored.facts.letters.is_none_or(|letters| letters.spell(text.as_bytes())),
             _ => true,
         }

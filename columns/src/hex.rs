@@ -102,9 +102,10 @@ impl StoredHex {
         Some(StoredHex { pattern: pattern.to_vec(), digits: parser.part()? })
     }
 
-    /// Whether `byte` can occur in one of the texts, ignoring ASCII case.
-    pub(crate) fn may_contain(&self, byte: u8) -> bool {
-        byte.is_ascii_hexdigit() || self.pattern.iter().any(|common| common.eq_ignore_ascii_case(&byte))
+    /// Whether `part` can occur in one of the texts, ignoring ASCII case.
+    pub(crate) fn may_contain(&self, part: &[u8]) -> bool {
+        let is_common = |byte: &u8| self.pattern.iter().any(|common| common.eq_ignore_ascii_case(byte));
+        part.len() <= self.pattern.len() && part.iter().all(|byte| byte.is_ascii_hexdigit() || is_common(byte))
     }
 
     pub(crate) fn open<'a>(&'a self, blocks: &'a Blocks, count: usize) -> Result<HexTexts<'a>> {

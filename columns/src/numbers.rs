@@ -13,6 +13,8 @@ use vigil_model::{put_varint, unzigzag, zigzag};
 use crate::blocks::{Blocks, Content, Parser, Writer};
 use crate::{ColumnError, Result};
 
+pub(crate) const WRONG_CODE: ColumnError = ColumnError::Malformed("a code is out of range");
+
 /// Writes `values`. The reader must know their count.
 pub(crate) fn put(writer: &mut Writer, values: &[i64]) {
     let deltas = || values.windows(2).map(|pair| pair[1].wrapping_sub(pair[0]));
@@ -122,6 +124,31 @@ impl Numbers {
         Ok(values)
     }
 
+    /// Decodes only those of the `count` numbers that have these ascending indexes.
+    pub(crate) fn read_at(&self, blocks: &Blocks, count: usize, indexes: &[usize]) -> Result<Vec<i64>> {
+        // With deltas, each is the sum of all offsets up to its index.
+        let mut offsets = vec![0_i64; indexes.len()];
+        for byte in 0..self.planes.len() {
+            let plane = self.plane(blocks, byte, count)?;
+            let mut summed = 0;
+            let mut bits = 0;
+            for (offset, &index) in offsets.iter_mut().zip(indexes) {
+                bits = match self.start {
+                    Some(_) => plane[summed..=index].iter().copied().map(u32::from).fold(bits, u32::wrapping_add),
+                    None => u32::from(plane[index]),
+                };
+                summed = index + 1;
+                *offset = offset.wrapping_add(i64::from(bits) << (8 * byte));
+            }
+        }
+        let base = |index: usize| match self.start {
+            Some(start) => start.wrapping_add(self.least.wrapping_mul(index as i64 + 1)),
+            None => self.least,
+        };
+        let value = |(offset, index): (i64, &usize)| base(*index).wrapping_add(offset.wrapping_mul(self.scale));
+        Ok(offsets.into_iter().zip(indexes).map(value).collect())
+    }
+
     /// Decodes `count` indexes into a list of `len` items.
     pub(crate) fn read_codes(&self, blocks: &Blocks, count: usize, len: usize) -> Result<Vec<u16>> {
         // Only the low 16 bits of wrapping arithmetic matter, and four times as many of them fit a vector register.
@@ -138,7 +165,7 @@ impl Numbers {
             });
         }
         let in_range = count == 0 || usize::from(codes.iter().fold(0, |most, code| most.max(*code))) < len;
-        if in_range { Ok(codes) } else { Err(ColumnError::Malformed("a code is out of range")) }
+        if in_range { Ok(codes) } else { Err(WRONG_CODE) }
     }
 
     fn plane<'a>(&self, blocks: &'a Blocks, byte: usize, count: usize) -> Result<&'a [u8]> {

@@ -1,5 +1,6 @@
 //! Reads the directory, and rebuilds records from columns.
 
+use std::borrow::Cow;
 use std::cell::OnceCell;
 
 use vigil_model::limits::{PACK_RECORDS_MAX, RECORD_FIELDS_MAX};
@@ -11,10 +12,16 @@ use crate::numbers::Numbers;
 use crate::summary::{self, Facts};
 use crate::{BlockSource, Column, ColumnError, HexTexts, List, Result, TextBuilder, Texts, cached, put_count};
 
+/// The room that is reserved for the name of a column.
+const USUAL_NAME_BYTES: usize = 16;
 /// With more columns times rows than this, one pass finds the rows of all columns, instead of one pass for each.
 const SEPARATE_PASSES_CELLS_MAX: usize = 1 << 20;
 /// If at most one row in this many is rebuilt, only the texts of those rows are.
 const FEW_ROWS_RATIO: usize = 8;
+/// Likewise for their codes.
+const SPARSE_ROWS_RATIO: usize = 16;
+/// Up to this many shapes, a vectorised count of the rows of each is faster than listing the rows of a column.
+const COUNTED_SHAPES_MAX: usize = 8;
 
 /// Encoded records. Blocks are loaded and decoded on first use.
 ///
@@ -53,6 +60,7 @@ impl Directory {
         let shapes: Vec<_> = (0..shapes).map(|_| parse_shape(parser)).collect::<Option<_>>()?;
         let count = parser.count()?;
         let mut columns = Vec::with_capacity(count.min(RECORD_FIELDS_MAX));
+        names.reserve(columns.capacity() * USUAL_NAME_BYTES);
         for _ in 0..count {
             columns.push(StoredColumn::parse(parser, rows, names)?);
         }
@@ -194,15 +202,15 @@ impl Columns {
     pub fn records(&self, rows: impl IntoIterator<Item = usize>) -> Result<Records> {
         let times = self.times()?;
         let shape_of_row = self.shape_of_row()?;
-        let time_assumed = self.directory.time_assumed.read(&self.blocks, self.rows())?;
         let mut cursors: Vec<Option<Cursor<'_>>> = self.all().map(|_| None).collect();
         let rows: Vec<usize> = rows.into_iter().collect();
+        let time_assumed = self.directory.time_assumed.read_at(&self.blocks, self.rows(), &rows)?;
         let count = rows.len();
         let mut ends = Vec::new();
         let mut bytes = Vec::with_capacity(self.bytes_max * count / self.rows().max(1));
-        for &row in &rows {
+        for (&row, assumed) in rows.iter().zip(time_assumed) {
             let shape = &self.directory.shapes[usize::from(shape_of_row[row])];
-            Record::put_prefix(&mut bytes, Timestamp(times[row]), time_assumed[row] != 0, shape.len());
+            Record::put_prefix(&mut bytes, Timestamp(times[row]), assumed != 0, shape.len());
             for column in shape.iter().map(|column| *column as usize) {
                 let cursor = match &mut cursors[column] {
                     Some(cursor) => cursor,
@@ -221,22 +229,49 @@ impl Columns {
 
 const WRONG_COUNT: ColumnError = ColumnError::Malformed("the shapes do not match the count of values");
 
-/// Returns the distinct codes that a column has in these rows, in ascending order.
-fn codes_of(column: Column<'_>, wanted: &[usize]) -> Result<Vec<u16>> {
-    let rows = column.rows()?;
-    let all = column.codes()?;
-    let found = wanted.iter().filter_map(|row| rows.binary_search(&(*row as u16)).ok());
-    let mut codes: Vec<u16> = found.map(|n| all[n]).collect();
-    codes.sort_unstable();
-    codes.dedup();
-    Ok(codes)
+/// Returns those of a few ascending rows that have the column, and their codes. The other rows are not decoded.
+fn sparse_codes(column: Column<'_>, wanted: &[usize]) -> Result<(Vec<u16>, Vec<u16>)> {
+    let shape_of_row = column.table.shape_of_row()?;
+    let has_column = |row: &usize| column.is_in_shape(usize::from(shape_of_row[*row]));
+    let rows: Vec<usize> = wanted.iter().copied().filter(has_column).collect();
+    let indexes = values_before(column, &rows)?;
+    if indexes.last().is_some_and(|last| *last >= column.stored.values) {
+        return Err(WRONG_COUNT);
+    }
+    Ok((rows.into_iter().map(|row| row as u16).collect(), column.codes_at(&indexes)?))
+}
+
+/// Returns, for each of these ascending rows, how many earlier rows have the column.
+fn values_before(column: Column<'_>, rows: &[usize]) -> Result<Vec<usize>> {
+    if column.is_in_every_row() {
+        return Ok(rows.to_vec());
+    }
+    let shapes = (0..column.table.shapes()).filter(|shape| column.is_in_shape(*shape));
+    let shapes: Vec<u16> = shapes.take(COUNTED_SHAPES_MAX + 1).map(|shape| shape as u16).collect();
+    if shapes.len() > COUNTED_SHAPES_MAX {
+        let all = column.rows()?;
+        return Ok(rows.iter().map(|row| all.partition_point(|other| usize::from(*other) < *row)).collect());
+    }
+    let shape_of_row = column.table.shape_of_row()?;
+    let mut counts = Vec::with_capacity(rows.len());
+    let mut from = 0;
+    let mut count = 0;
+    for &row in rows {
+        for shape in &shapes {
+            let is_same = shape_of_row[from..row].iter().map(|other| u16::from(other == shape));
+            count += usize::from(is_same.fold(0, u16::wrapping_add));
+        }
+        counts.push(count);
+        from = row;
+    }
+    Ok(counts)
 }
 
 /// Writes the fields of one column for ascending rows.
 struct Cursor<'a> {
     name: &'a str,
-    rows: &'a [u16],
-    codes: &'a [u16],
+    rows: Cow<'a, [u16]>,
+    codes: Cow<'a, [u16]>,
     /// Index of the first row that has not been passed.
     next: usize,
     /// The code of the last field, and where that was written. Most fields repeat it.
@@ -255,9 +290,19 @@ enum Values<'a> {
 
 impl<'a> Cursor<'a> {
     fn new(column: Column<'a>, wanted: &[usize]) -> Result<Cursor<'a>> {
+        let (rows, codes): (Cow<'a, [u16]>, Cow<'a, [u16]>) = if wanted.len() * SPARSE_ROWS_RATIO <= column.table.rows()
+        {
+            let (rows, codes) = sparse_codes(column, wanted)?;
+            (Cow::Owned(rows), Cow::Owned(codes))
+        } else {
+            (Cow::Borrowed(column.rows()?), Cow::Borrowed(column.codes()?))
+        };
         let values = match column.templates() {
             Some(templates) if wanted.len() * FEW_ROWS_RATIO <= column.table.rows() => {
-                let codes = codes_of(column, wanted)?;
+                let found = wanted.iter().filter_map(|row| rows.binary_search(&(*row as u16)).ok());
+                let mut codes: Vec<u16> = found.map(|n| codes[n]).collect();
+                codes.sort_unstable();
+                codes.dedup();
                 let texts = column.locate(templates.chosen_texts(&codes, column.table.bytes_max))?;
                 Values::Chosen(codes, texts)
             }
@@ -269,7 +314,7 @@ impl<'a> Cursor<'a> {
                 None => Values::List(column.list()?),
             },
         };
-        Ok(Cursor { name: column.name(), rows: column.rows()?, codes: column.codes()?, next: 0, last: None, values })
+        Ok(Cursor { name: column.name(), rows, codes, next: 0, last: None, values })
     }
 
     #[inline]

@@ -22,7 +22,9 @@ use crate::intern::Interner;
 use crate::numbers::{self, Numbers};
 use crate::split::Splitter;
 use crate::strings::{self, StoredStrings, Strings, Texts};
-use crate::variables::{Layout, ONES, SHARED, Stretch, append, put_by_placeholder, skip_variables, variable_len};
+use crate::variables::{
+    Layout, ONES, SEPARATOR, SHARED, Stretch, append, count_byte, put_by_placeholder, skip_variables, variable_len,
+};
 use crate::{ColumnError, Result, cached, put_count};
 pub use excerpts::{ExcerptBuilder, Landmark};
 
@@ -58,7 +60,7 @@ pub(crate) fn put(writer: &mut Writer, texts: &[&[u8]], layout: Layout) {
         } else {
             for (texts, template) in order.chunk_by(|a, b| codes[*a as usize] == codes[*b as usize]).zip(&templates) {
                 let mut starts: Vec<usize> = texts.iter().map(|n| of_texts.start(*n as usize)).collect();
-                let placeholders = template.iter().filter(|byte| *byte == placeholder).count();
+                let placeholders = count_byte(template, *placeholder);
                 put_by_placeholder(&of_texts.bytes, &mut starts, placeholders, &mut ordered);
             }
         }
@@ -227,6 +229,20 @@ impl<'a> Templates<'a> {
     /// Decodes all parts, for rebuilding texts.
     pub fn builder(&self) -> Result<TextBuilder<'a>> {
         self.builder_with([true; 2])
+    }
+
+    /// Like [`Templates::builder`], but the mixed variables may be left undecoded, and replaced with another mixed one.
+    pub fn builder_of_numbers(&self) -> Result<TextBuilder<'a>> {
+        const MIXED: usize = Variables::Mixed as usize;
+        const STAND_IN: &[u8] = &[SHARED, b'x', b'1', SEPARATOR];
+        if self.stored.layout == Layout::ByText {
+            return self.builder();
+        }
+        let mut builder = self.builder_with([true, false])?;
+        let most = builder.placeholders.counts.iter().map(|counts| counts[MIXED]).max();
+        builder.variables[MIXED] = STAND_IN;
+        builder.next[MIXED] = vec![0; most.unwrap_or(0) as usize];
+        Ok(builder)
     }
 
     /// Rebuilds the texts with these ascending indexes. A list of variables is decoded only if they need it.
@@ -409,7 +425,6 @@ impl Placeholders {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::variables::SEPARATOR;
 
     #[test]
     fn every_byte_is_classified_at_every_position() {

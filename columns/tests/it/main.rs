@@ -104,7 +104,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(96))]
 
     #[test]
-    fn any_selection_of_records_comes_back_exactly(records in records(), erased in prop::collection::vec(0..70_u32, 0..4), every in 1..9_usize) {
+    fn any_selection_of_records_comes_back_exactly(records in records(), erased in prop::collection::vec(0..70_u32, 0..4), every in 1..40_usize) {
         let records = records.erase(&erased);
         let live: Vec<&[u8]> = records.iter_raw().filter(|raw| !raw.is_empty()).collect();
         let columns = open(&records);
@@ -168,6 +168,23 @@ fn records_with_no_fields_or_the_most_come_back() {
         (0..n % 2 * RECORD_FIELDS_MAX).for_each(|field| builder.push(&format!("f{}", field + n), Value::Int(n as i64)));
     });
     assert_eq!(open(&records).records(0..9), Ok(records));
+}
+
+#[test]
+fn scattered_records_come_back_with_few_or_many_shapes() {
+    for shapes in [1, 3, 20] {
+        let records = build(3_000, |n, builder| {
+            builder.push(&format!("f{}", n % shapes), Value::Int(n as i64));
+            builder.push("scattered", Value::Str(&format!("s{}", n * n % 701)));
+            if n % 7 > 1 {
+                builder.push("rising", Value::Str(&format!("r{}", n / 5)));
+            }
+        });
+        for every in [17, 100, 2_999] {
+            let some = open(&records).records((0..3_000).step_by(every)).expect("the records are valid");
+            assert!(some.iter_raw().eq(records.iter_raw().step_by(every)), "{shapes} shapes, every {every}");
+        }
+    }
 }
 
 #[test]

@@ -165,7 +165,8 @@ impl Search<'_> {
         let entries = self.column.entries();
         let may_occur = |text: &RequiredText<'_>| match self.column.kind() {
             Kind::Text => self.column.may_contain(text.text()),
-            Kind::Integer | Kind::Float | Kind::Time => text.is_beyond_text(),
+            Kind::Integer => text.text().bytes().all(|byte| byte.is_ascii_digit() || byte == b'-'),
+            Kind::Float | Kind::Time => text.is_beyond_text(),
             Kind::Other => true,
         };
         if self.required.is_some_and(|required| !required.iter().any(may_occur)) {

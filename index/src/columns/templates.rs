@@ -30,6 +30,10 @@ pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError>
     let coloured = coloured(distinct);
     let mut possible = RowSet::all(distinct.len()).without(&coloured);
     conditions.iter().for_each(|texts| possible.intersect(&sieve.with_skeleton(texts)));
+    if let Some(text) = search.test.exact_text() {
+        let template = template_of(text.as_bytes());
+        possible = possible.filtered(|n| distinct.get(n).as_bytes() == template);
+    }
     let mut sure = possible.cleared();
     let mut unsure;
     if search.test.is_text_search() && required.iter().all(matches_like_in_template) && sieve.can_narrow(required) {
@@ -42,7 +46,8 @@ pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError>
     let mut matching = sieve.entries_of(&sure)?;
     let unsure = search.wanted(unsure)?;
     if !unsure.is_empty() {
-        let mut builder = templates.builder()?;
+        let needs_only_numbers = search.test.is_text_search() && are_whole_numbers(required) && coloured.is_empty();
+        let mut builder = if needs_only_numbers { templates.builder_of_numbers()? } else { templates.builder()? };
         matching.unite(&search.test_rebuilt(&unsure, |n, text| builder.append(n, text)));
     }
     Ok(Some(matching))
@@ -52,6 +57,12 @@ pub(super) fn search(search: &Search<'_>) -> Result<Option<RowSet>, ColumnError>
 /// number that its value is not, but a text with a letter matches in neither.
 fn matches_like_in_template(text: &RequiredText<'_>) -> bool {
     text.text().chars().any(char::is_alphabetic) && !has_digit(text.text().as_bytes())
+}
+
+/// Whether the texts consist of whole numbers and punctuation, like `10.4.7.1`, and so overlap no mixed variable.
+fn are_whole_numbers(texts: &[RequiredText<'_>]) -> bool {
+    let fits = |byte: u8| byte.is_ascii_digit() || byte.is_ascii() && !is_word_byte(byte);
+    texts.iter().all(|text| text.word_boundaries() == (true, true) && text.text().bytes().all(fits))
 }
 
 /// Finds the templates and the values that may contain one of some texts, unless colours interrupt it.
@@ -126,7 +137,8 @@ impl<'a> Sieve<'a> {
             let found = if run.iter().all(u8::is_ascii_digit) {
                 let finder = Finder::new(run);
                 let with = |kind| self.templates.with_variable(kind, is_wanted, |variables| finder.find(variables));
-                [with(Variables::Numeric)?, with(Variables::Mixed)?].concat()
+                let in_mixed = if are_whole_numbers(texts) { Vec::new() } else { with(Variables::Mixed)? };
+                [with(Variables::Numeric)?, in_mixed].concat()
             } else {
                 self.templates
                     .with_variable(Variables::Mixed, is_wanted, |variables| find_ignoring_case(variables, run))?
@@ -154,7 +166,12 @@ impl<'a> Sieve<'a> {
 fn skeleton(text: &[u8]) -> Vec<u8> {
     let start = text.iter().position(|byte| !is_word_byte(*byte)).unwrap_or(0);
     let end = text.iter().rposition(|byte| !is_word_byte(*byte)).map_or(0, |last| last + 1);
-    let runs = text[start..end].chunk_by(|a, b| is_word_byte(*a) == is_word_byte(*b));
+    template_of(&text[start..end])
+}
+
+/// Returns the template of a whole value.
+fn template_of(text: &[u8]) -> Vec<u8> {
+    let runs = text.chunk_by(|a, b| is_word_byte(*a) == is_word_byte(*b));
     let in_template = runs.flat_map(|run| match run {
         _ if !has_digit(run) => run,
         _ if run.iter().all(u8::is_ascii_digit) => b"0",

@@ -17,11 +17,14 @@ pub(super) fn build(hashes: &[u64]) -> Vec<u8> {
 }
 
 /// Whether `hash` may have been added to the filter. An empty filter rules nothing out.
+#[inline]
 pub fn filter_may_contain(filter: &[u8], hash: u64) -> bool {
     let (words, _) = filter.as_chunks::<8>();
     let is_set =
         |(word, bits): (usize, u64)| words.get(word).is_none_or(|word| u64::from_le_bytes(*word) & bits == bits);
-    probes(hash, words.len()).into_iter().all(is_set)
+    let [first, second] = probes(hash, words.len());
+    // Without a branch, the processor fetches the words of many filters at once.
+    is_set(first) & is_set(second)
 }
 
 /// Returns the index and the bits of two words.

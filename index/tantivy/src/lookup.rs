@@ -16,6 +16,9 @@ use crate::schema::TERMS;
 use crate::segment::OpenSegment;
 use crate::words::WordList;
 
+/// Each probe of a filter misses the processor's caches. In a tight loop over this many, the waits overlap.
+const PROBED_TOGETHER: usize = 64;
+
 /// The result of looking up a prune in a segment.
 pub(crate) struct Lookup {
     candidates: Documents,
@@ -67,10 +70,19 @@ impl Lookup {
             return Ok(());
         };
         let mut reader = segment.filters(documents, candidates.len())?;
-        for &(document, posting) in candidates {
-            let filter = if documents.contains(document as usize) { reader.read(document)? } else { None };
-            if filter.is_none_or(|filter| condition.holds(document as usize, &filter)) {
-                found.push(posting);
+        let required = condition.required_hash();
+        let may_pass = |filter: &[u8]| required.is_none_or(|hash| filter_may_contain(filter, hash));
+        let mut filters = Vec::with_capacity(PROBED_TOGETHER);
+        for batch in candidates.chunks(PROBED_TOGETHER) {
+            filters.clear();
+            for &(document, _) in batch {
+                filters.push(if documents.contains(document as usize) { reader.read(document)? } else { None });
+            }
+            let probed: Vec<bool> = filters.iter().map(|filter| filter.as_deref().is_none_or(may_pass)).collect();
+            for (n, &(document, posting)) in batch.iter().enumerate().filter(|(n, _)| probed[*n]) {
+                if filters[n].as_deref().is_none_or(|filter| condition.holds(document as usize, filter)) {
+                    found.push(posting);
+                }
             }
         }
         Ok(())
@@ -78,6 +90,15 @@ impl Lookup {
 }
 
 impl Condition {
+    /// Returns a hash that every passing filter has.
+    fn required_hash(&self) -> Option<u64> {
+        match self {
+            Condition::Hashed(hash) => Some(*hash),
+            Condition::And(parts) => parts.iter().find_map(Condition::required_hash),
+            Condition::Listed(_) | Condition::Or(_) => None,
+        }
+    }
+
     fn holds(&self, document: usize, filter: &[u8]) -> bool {
         match self {
             Condition::Listed(documents) => documents.contains(document),

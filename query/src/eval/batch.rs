@@ -76,6 +76,11 @@ impl<'a> ValueTest<'a> {
         }
     }
 
+    /// Returns the text that a value must equal (with or without its colours), if that is the test.
+    pub fn exact_text(&self) -> Option<&'a str> {
+        if let Test::Exact(text) = self.0 { Some(text) } else { None }
+    }
+
     /// Whether it only matters if a value is empty. An empty value then matches just when a missing field does.
     pub fn is_about_presence(&self) -> bool {
         matches!(self.0, Test::Exists | Test::Empty)
