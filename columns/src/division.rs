@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
 
 use rustc_hash::FxHasher;
-use vigil_model::{Record, Records, Timestamp, roles};
+use vigil_model::{Record, Records, Timestamp, bytes, roles};
 
 use crate::Outline;
 use crate::body::join;
@@ -149,7 +149,7 @@ impl<'a> Labels<'a> {
         for field in record.raw_fields() {
             names.write(field.name());
             fields += 1;
-            if let Some(label) = self.names.iter().position(|name| name.as_bytes() == field.name()) {
+            if let Some(label) = self.names.iter().position(|name| bytes::equal(name.as_bytes(), field.name())) {
                 let mut value = FxHasher::default();
                 value.write(field.tagged());
                 key[label + usize::from(label >= self.first_place)] = value.finish();

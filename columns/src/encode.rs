@@ -6,9 +6,12 @@ use vigil_model::limits::PACK_RECORDS_MAX;
 use vigil_model::{RawField, Record, Records, bytes};
 
 use crate::blocks::Writer;
-use crate::intern::Interner;
+use crate::intern::{Numbering, hash};
 use crate::summary::{self, Written};
 use crate::{Kind, list, numbers, put_count};
+
+/// Several times the number of columns of wide events.
+const GUESSES: usize = 1024;
 
 /// Encodes the records that are not erased, at most [`PACK_RECORDS_MAX`], and returns the uncompressed blocks.
 ///
@@ -30,7 +33,7 @@ pub fn encode_summarized(records: &Records) -> Option<Vec<Vec<u8>>> {
 
 fn split(records: &Records) -> Option<Table<'_>> {
     assert!(records.live() <= PACK_RECORDS_MAX, "16 bits number every row");
-    let mut table = Table::default();
+    let mut table = Table { guesses: vec![0; GUESSES], ..Table::default() };
     for bytes in records.iter_raw().filter(|bytes| !bytes.is_empty()) {
         table.add(Record::view(bytes)?)?;
     }
@@ -45,6 +48,8 @@ struct Table<'a> {
     shape_of_row: Vec<i64>,
     columns: Vec<OpenColumn<'a>>,
     column_numbers: BTreeMap<(&'a [u8], Kind), usize>,
+    /// For each hash of a name, the column that was last looked up. This saves most searches of `column_numbers`.
+    guesses: Vec<usize>,
     shape_numbers: BTreeMap<Vec<usize>, i64>,
     /// The columns of the current and of the previous record.
     shape: Vec<usize>,
@@ -100,11 +105,16 @@ impl<'a> Table<'a> {
         let (kind, value) = Kind::split(field.tagged())?;
         let last = (field, value);
         let mut number = expected;
-        if !self.columns.get(expected).is_some_and(|column| column.kind == kind && bytes::equal(column.name, name)) {
-            number = *self.column_numbers.entry((name, kind)).or_insert_with(|| {
-                self.columns.push(OpenColumn { name, kind, values: Vec::new(), last, next: 0 });
-                self.columns.len() - 1
-            });
+        let fits = |column: &OpenColumn<'_>| column.kind == kind && bytes::equal(column.name, name);
+        if !self.columns.get(expected).is_some_and(fits) {
+            let guess = &mut self.guesses[hash(name) % GUESSES];
+            if !self.columns.get(*guess).is_some_and(fits) {
+                *guess = *self.column_numbers.entry((name, kind)).or_insert_with(|| {
+                    self.columns.push(OpenColumn { name, kind, values: Vec::new(), last, next: 0 });
+                    self.columns.len() - 1
+                });
+            }
+            number = *guess;
             if let Some(before) = self.shape.last() {
                 self.columns[*before].next = number;
             }
@@ -157,13 +167,13 @@ impl OpenColumn<'_> {
         writer.directory.extend_from_slice(self.name);
         writer.directory.push(self.kind as u8);
         put_count(&mut writer.directory, self.values.len());
-        let Some((interner, codes)) = dictionary(&self.values) else {
+        let Some((entries, codes)) = dictionary(&self.values) else {
             put_count(&mut writer.directory, 0);
             return put_list(writer, &Written { kind: self.kind, rows, entries: &self.values, codes: None });
         };
-        put_count(&mut writer.directory, interner.strings.len());
+        put_count(&mut writer.directory, entries.len());
         numbers::put(writer, &codes);
-        put_list(writer, &Written { kind: self.kind, rows, entries: &interner.strings.to_vec(), codes: Some(&codes) })
+        put_list(writer, &Written { kind: self.kind, rows, entries: &entries, codes: Some(&codes) })
     }
 }
 
@@ -176,16 +186,21 @@ fn put_list(writer: &mut Writer, column: &Written<'_>) -> Option<()> {
 }
 
 /// Returns the distinct values and the code of each value, or `None` if too few values repeat.
-fn dictionary(values: &[&[u8]]) -> Option<(Interner, Vec<i64>)> {
+fn dictionary<'a>(values: &[&'a [u8]]) -> Option<(Vec<&'a [u8]>, Vec<i64>)> {
     // At first most values are new even if they repeat later, so they get a head start.
     let head_start = (values.len() / 8).max(64);
-    let mut interner = Interner::new(values.len());
+    let mut numbering = Numbering::new(values.len());
+    let mut entries: Vec<&[u8]> = Vec::with_capacity(values.len().min(head_start));
     let mut codes = Vec::with_capacity(values.len());
     for run in values.chunk_by(|a, b| std::ptr::eq(*a, *b)) {
-        codes.extend(std::iter::repeat_n(i64::from(interner.intern(run[0])), run.len()));
-        if interner.strings.len() > head_start + codes.len() / 2 {
+        let code = numbering.number(run[0], |known| entries[known]);
+        if code as usize == entries.len() {
+            entries.push(run[0]);
+        }
+        codes.extend(std::iter::repeat_n(i64::from(code), run.len()));
+        if entries.len() > head_start + codes.len() / 2 {
             return None;
         }
     }
-    (4 * interner.strings.len() <= 3 * values.len()).then_some((interner, codes))
+    (4 * entries.len() <= 3 * values.len()).then_some((entries, codes))
 }

@@ -92,12 +92,17 @@ pub(crate) fn append(out: &mut Vec<u8>, from: &[u8], len: usize) {
 
 #[inline]
 fn count_separators(bytes: &[u8]) -> usize {
+    count_byte(bytes, SEPARATOR)
+}
+
+#[inline]
+pub(crate) fn count_byte(bytes: &[u8], wanted: u8) -> usize {
     let mut total = 0;
     // Sums that fit a byte are vectorised best.
     for chunk in bytes.chunks(128) {
         let mut count = 0_u8;
         for byte in chunk {
-            count = count.wrapping_add(u8::from(*byte == SEPARATOR));
+            count = count.wrapping_add(u8::from(*byte == wanted));
         }
         total += usize::from(count);
     }

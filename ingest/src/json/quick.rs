@@ -128,6 +128,11 @@ impl<'a> Parser<'a> {
         loop {
             let escaped = self.escape()?;
             self.unescaped.push(escaped);
+            // Escapes often come in runs, such as a line break and the indentation after it.
+            if self.rest().first() == Some(&b'\\') {
+                self.at += 1;
+                continue;
+            }
             let (text, end) = self.plain()?;
             self.unescaped.push_str(text);
             if end != b'\\' {
