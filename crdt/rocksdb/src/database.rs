@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::{fs, io};
 
 use rocksdb::{
     BlockBasedOptions, Cache, ColumnFamilyDescriptor, DB, DBCompressionType, LogLevel, Options as DbOptions,
@@ -83,7 +84,11 @@ impl Setup {
     }
 
     pub(crate) fn open(&self, dir: &Path) -> Result<DB, rocksdb::Error> {
-        DB::open_cf_descriptors(&self.database, dir, self.tables()?)
+        let database = DB::open_cf_descriptors(&self.database, dir, self.tables()?)?;
+        if let Err(error) = remove_uneventful_diagnostics(dir) {
+            tracing::debug!(%error, "cannot remove RocksDB's old diagnostic logs");
+        }
+        Ok(database)
     }
 
     /// Opens read-only, for when the disk is too full to open it for writing.
@@ -127,4 +132,19 @@ impl Setup {
         }
         Ok(options)
     }
+}
+
+/// Removes the diagnostic logs of earlier openings that report no problem. Each lists the options in 120 kB.
+fn remove_uneventful_diagnostics(dir: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(dir)? {
+        let entry = entry?;
+        if entry.file_name().to_string_lossy().starts_with("LOG.old.") {
+            let bytes = fs::read(entry.path())?;
+            let text = String::from_utf8_lossy(&bytes);
+            if !["[WARN]", "[ERROR]", "[FATAL]"].into_iter().any(|level| text.contains(level)) {
+                fs::remove_file(entry.path())?;
+            }
+        }
+    }
+    Ok(())
 }
