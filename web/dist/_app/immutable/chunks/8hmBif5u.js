@@ -1,1 +1,0 @@
-import{$n as e,En as t,Fn as n,Jn as r,Ln as i,Pn as a,Xn as o,_r as s,ir as c,kn as l,rr as u,tr as d}from"./B3YNXex8.js";var f=i(`<div class="stack panel svelte-1d2xuhy"><h1> </h1> <!></div>`);function p(i,p){var m=f();t(`1d2xuhy`,t=>{r(()=>{e.title=`${p.title??``} · Vigil`})});var h=d(m),g=u(h,!0),_=c(h,2);l(_,()=>p.children),s(m),o(()=>a(g,p.title)),n(i,m)}export{p as t};

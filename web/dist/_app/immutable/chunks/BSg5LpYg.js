@@ -1,1 +1,0 @@
-import{Bn as e,Et as t,Fn as n,In as r,Nn as i,Pn as a,Xn as o,ct as s,fr as c,gr as l,nr as u,pr as d}from"./B3YNXex8.js";function f(f,p){d(p,!0);var m=r(),h=u(m),g=r=>{s(r,{tone:`warn`,children:(r,i)=>{l();var s=e();o(e=>a(s,e),[()=>t(p.status.settings_problem)]),n(r,s)},$$slots:{default:!0}})};i(h,e=>{p.status.settings_problem&&e(g)}),n(f,m),c()}export{f as t};

@@ -1,1 +1,0 @@
-import{Gn as e,Zn as t,or as n,sr as r}from"./B3YNXex8.js";function i(i,a=250){let o=r(i());return t(()=>{let e=i(),t=setTimeout(()=>n(o,e),a);return()=>clearTimeout(t)}),{get value(){return e(o)}}}export{i as t};

@@ -1,1 +1,0 @@
-import{r as e,t}from"./B4De6ig7.js";import{P as n,g as r}from"./B3YNXex8.js";function i(i={from:`-1h`}){return{placeholder:`level:error timeout | stats count() by host`,tokenize:n,positionAt:e,suggest:t(i),continues:({kind:e})=>e!==`value`&&e!==`column`,check:r}}export{i as t};

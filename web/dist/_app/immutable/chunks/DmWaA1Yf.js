@@ -1,1 +1,0 @@
-import{Bt as e,L as t}from"./B3YNXex8.js";var n=2e3,r=()=>t(t=>e.get(`/v1/status`,{signal:t}),{everyMs:n}),i=e=>e.config_file??`a new file vigil.yaml in the directory where the node was started, then restart the node once`;export{i as n,r,n as t};

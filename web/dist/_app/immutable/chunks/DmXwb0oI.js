@@ -1,1 +1,0 @@
-import{Bt as e,L as t}from"./B3YNXex8.js";var n=n=>t(async t=>(await e.get(`/v1/${n}`,{signal:t}))[n],{live:[`accounts`]});export{n as t};

@@ -1,1 +1,0 @@
-import{Fn as e,Gn as t,Rn as n,Xn as r,_n as i,rr as a,ur as o}from"./B3YNXex8.js";var s=n(`<svg aria-hidden="true" class="svelte-18e0fb1"><rect height="6" rx="3"></rect></svg>`);function c(n,c){let l=o(()=>c.max>0?Math.min(100,100*c.value/c.max):0);var u=s(),d=a(u);r(()=>i(d,`width`,`${t(l)??``}%`)),e(n,u)}export{c as t};

@@ -1,0 +1,1 @@
+export{dn as load_css,un as start}from"../chunks/DVjdo3E0.js";

@@ -1,1 +1,0 @@
-export{rn as load_css,nn as start}from"../chunks/B3YNXex8.js";

@@ -1,1 +1,0 @@
-import{t as e}from"../chunks/DK3Fl9T5.js";import{Ft as t,Pt as n,Wt as r}from"../chunks/B3YNXex8.js";var i=e({load:()=>a}),a=async({parent:e})=>{await e(),t.needsSetup&&n(307,r(`/setup`)),n(307,r(t.user&&!t.can(`read`)?`/profile`:`/search`))};export{i as universal};
