@@ -69,11 +69,16 @@ fn one_changed_byte_is_named_and_healed_from_a_peer() {
     let dir = cluster.sites[1].dir.to_str().expect("a plain path").to_owned();
     let named = run(&["audit", "verify", "--json", "--data-dir", &dir]);
     assert_eq!(named.status.code(), Some(7), "{}", String::from_utf8_lossy(&named.stderr));
+    // With a peer in reach, the node may heal the body before the command gets to it.
+    cluster.sites[0].stop();
+    cluster.sites[2].stop();
     cluster.sites[1].start();
     let named = run(&["audit", "verify", "--json", "--url", &cluster.sites[1].node().url]);
     assert_eq!(named.status.code(), Some(7), "{}", String::from_utf8_lossy(&named.stderr));
     let found = serde_json::from_slice::<Value>(&named.stdout).expect("JSON");
     assert_eq!(found["verify"]["damages"][0]["part"], "body logs", "{found}");
+    cluster.sites[0].start();
+    cluster.sites[2].start();
     cluster.sites[1].wait("it is healed", |site| {
         let status = status(site);
         status["open"].as_array().is_some_and(Vec::is_empty) && status["healed"].as_u64() >= Some(1)
