@@ -9,13 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
 
 use rustc_hash::FxHasher;
+use vigil_model::roles::STREAM_FIELDS;
 use vigil_model::{Record, Records, Timestamp, bytes, roles};
 
 use crate::Outline;
 use crate::body::join;
-
-/// The field that lists the labels of a record. `vigil-query` defines it, but is in the same layer as this crate.
-pub const STREAM_FIELDS: &str = "_stream_fields";
 
 /// Records from which the labels are chosen.
 const SAMPLES: usize = 512;

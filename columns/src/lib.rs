@@ -38,7 +38,7 @@ mod variables;
 pub use blocks::BlockSource;
 pub use body::{BodyColumns, BodyData, Location, Member, Outline, Piece, PieceSource, RowIds};
 pub use column::{Column, Kind};
-pub use division::{Division, STREAM_FIELDS, Size};
+pub use division::{Division, Size};
 pub use encode::{encode, encode_summarized};
 pub use hex::HexTexts;
 pub use list::List;

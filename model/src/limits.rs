@@ -23,9 +23,9 @@ pub const FRAME_RECORDS_MAX: usize = 64;
 pub const FRAME_BYTES_MAX: usize = 64 * 1024;
 /// Consecutive blocks whose bodies can be merged into one pack.
 pub const PACK_BLOCKS_MAX: u64 = 256;
-/// Records in one pack.
+/// Records in one piece of a pack.
 pub const PACK_RECORDS_MAX: usize = 16_384;
-/// Bytes of one pack, unencoded. Larger packs compress better, but take longer to read a single event from.
+/// Bytes of one pack, unencoded. Only packs of class `logs` are larger; they are divided into pieces.
 pub const PACK_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 /// Bytes of header extensions.

@@ -1,8 +1,10 @@
 //! Well-known field names. [`crate::common`] reads an event's message, level, host, service and trace id from them.
 
+/// The field that lists the stream labels of a pushed event: `app,env`.
+pub const STREAM_FIELDS: &str = "_stream_fields";
 /// The first of these that an event has is its message.
 pub const MESSAGE: [&str; 6] = ["message", "msg", "_msg", "body", "log", "event.original"];
-/// Further names of the message. They count for the common field, but not in the APIs of Loki and VictoriaLogs.
+/// Further names of the message. They count only if none of [`MESSAGE`] does.
 pub const RARER_MESSAGES: [&str; 22] = [
     "MESSAGE",
     "Message",

@@ -4,12 +4,11 @@
 //! names are stored in [`STREAM_FIELDS`]. Values are not repeated there, so whatever scrubs or removes a field also changes
 //! the stream. Events from other inputs have the well-known fields of [`roles::LABELS`] as labels.
 
+pub use vigil_model::roles::STREAM_FIELDS;
 use vigil_model::{Hash, roles};
 
 use crate::{FieldTest, Filter, Pattern};
 
-/// The field that lists the stream labels of a pushed event: `app,env`.
-pub const STREAM_FIELDS: &str = "_stream_fields";
 /// The field in which a node stores the input's name, unless the event already has this field.
 pub const SOURCE: &str = "source";
 /// Follows the list when the client sent a field `source` that is not a label.
