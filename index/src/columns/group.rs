@@ -1,6 +1,6 @@
 //! Groups the selected rows of columns by dictionary codes and time buckets.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap}; // lookup only: numbers of groups
 use std::ops::RangeInclusive;
 
 use vigil_model::Timestamp;
@@ -73,7 +73,7 @@ impl<'a> Grouped<'a> {
         const UNASSIGNED: u16 = u16::MAX;
         let slots = self.samples.len() * codes;
         if slots > SLOTS_FREE.max(self.rows.len() * SLOTS_PER_ROW) {
-            let mut numbers = HashMap::with_capacity(self.rows.len());
+            let mut numbers = HashMap::with_capacity(self.rows.len()); // lookup only: numbers of groups
             return self.renumber(codes, code, |slot, next| *numbers.entry(slot).or_insert(next));
         }
         let mut numbers = vec![UNASSIGNED; slots];
