@@ -196,6 +196,13 @@ fn lower_filter(filter: &mut Filter, stored: bool) {
             if stored && matches!(field, Field::Named(name) if name == MESSAGE) {
                 *field = Field::Named(common_name(CommonField::Message));
             }
+            // In VictoriaLogs, a missing field is the empty text.
+            if let (Field::Named(name), FieldTest::Regex(pattern)) = (&*field, &*test)
+                && pattern.regex().is_match("")
+            {
+                let is_empty = Filter::field(name, FieldTest::Empty);
+                *filter = filter.clone().or(is_empty);
+            }
         }
         Filter::All | Filter::Fields { .. } => {}
     }

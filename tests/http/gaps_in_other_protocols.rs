@@ -64,3 +64,13 @@ fn every_group_counts_however_many_there_are() {
     }
     assert_eq!(ask("uniq by (user)").lines().count(), 110_001);
 }
+
+#[test]
+fn a_regular_expression_of_logsql_reads_a_missing_field_as_empty() {
+    let node = Node::start("");
+    node.process.client().ingest("{\"zone\":\"east\"}\n{\"message\":\"without a zone\"}\n");
+    for (filter, count) in [("zone:~'.*'", 2), ("zone:~'^$'", 1), ("zone:~'.+'", 1), ("NOT zone:~'^(east|)$'", 0)] {
+        let answer = node.get("", "/select/logsql/query", &[("query", &format!("{filter} | stats count() as n"))]);
+        assert_eq!(answer.text, format!("{{\"n\":\"{count}\"}}\n"), "{filter}");
+    }
+}
