@@ -73,7 +73,12 @@ fn secrets_are_scrubbed_everywhere_but_no_stage_changes_an_id() {
     let mut span = span();
     span["name"] = json!(format!("GET https://ann:{SECRET}0@shop.example"));
     span["attributes"] = password(1);
-    span["events"] = json!([{"name": "first", "attributes": configured}, {"name": "login", "attributes": password(2)}]);
+    let labelled = [attribute("name", "DB_PASSWORD"), attribute("value", &format!("4{SECRET}"))];
+    span["events"] = json!([
+        {"name": "first", "attributes": configured},
+        {"name": "login", "attributes": password(2)},
+        {"name": "setting", "attributes": labelled},
+    ]);
     span["links"] = json!([{"traceId": format!("{TRACE:x}"), "spanId": CARD, "attributes": password(3)}]);
     assert_eq!(export(&site.client(), &[span]), json!({}));
     let shown = &site.client().trace(TRACE, &[])["spans"][0];

@@ -29,6 +29,7 @@ mod repeats;
 mod scan;
 mod scrubber;
 mod settings;
+mod span_items;
 mod ssn;
 mod tokens;
 mod trie;
@@ -80,6 +81,14 @@ impl Stage for Scrub {
             scrubber.next_event(event.fields, &mut Harmless::default());
         }
         StageOutcome::Keep
+    }
+
+    fn apply_to_span(&self, span: &mut Event<'_>) -> StageOutcome {
+        let outcome = self.apply(span);
+        if let Some(scrubber) = &self.scrubber {
+            span_items::scrub(scrubber, span.fields);
+        }
+        outcome
     }
 
     fn scrubber(&self) -> Option<&Scrubber> {
