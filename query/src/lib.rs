@@ -56,5 +56,5 @@ pub use pipes::{
     Pack, Pipe, Replace, ReplaceRegex, SortKey, Stat, StatFunction, Stats, Top, Uniq, Unpack, Unroll, Windows,
     function_names, pipe_names,
 };
-pub use span_attributes::{SPAN_ATTRIBUTE_PREFIXES, parse_span_filter};
+pub use span_attributes::SPAN_ATTRIBUTE_PREFIXES;
 pub use vigil_model::colours::decolorize;

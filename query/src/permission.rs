@@ -6,7 +6,6 @@
 use vigil_model::{Class, ClassSet, Record, RecordBuilder, Records, Timestamp};
 
 use crate::common::{Sites, parse_policy};
-use crate::span_attributes::{SCOPE_MARK, parse_span_filter};
 use crate::{Filter, Matcher, ParseError, Query};
 
 /// Defines which events a client may see.
@@ -80,7 +79,7 @@ impl Permission {
         let mut permission = Permission::new(classes, filter, now)?;
         if !permission.text.is_empty() {
             let mut query = parse_policy(&permission.text, now)?;
-            query.filter = parse_span_filter(&permission.text, now)?;
+            query.filter = query.filter.with_span_attributes();
             permission.span_matcher = Some(Box::new(Matcher::for_query(&query)));
         }
         Ok(permission)
@@ -105,11 +104,6 @@ impl Permission {
 
     fn withheld_of(&self, class: Class) -> impl Iterator<Item = &Filter> {
         self.withheld.iter().filter(move |(of, _)| *of == class).map(|(_, filter)| filter)
-    }
-
-    /// Returns the line with which this client's stored erasures begin, for [`parse_span_filter`].
-    pub fn scope_line(&self) -> String {
-        if self.filter == Filter::All { String::new() } else { format!("{SCOPE_MARK}{}\n", self.filter) }
     }
 
     /// Returns the classes that may be queried.

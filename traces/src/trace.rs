@@ -51,10 +51,6 @@ impl Trace {
         &self.spans
     }
 
-    pub fn into_spans(self) -> Vec<Span> {
-        self.spans
-    }
-
     /// Returns the place of each of [`Trace::spans`].
     pub fn places(&self) -> &[Place] {
         &self.places

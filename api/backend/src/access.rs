@@ -30,8 +30,8 @@ impl Access {
         self.session.is_some() && self.scope.classes.is_empty()
     }
 
-    /// Returns whether there may be events that the caller cannot see. Control records and samples are not events, and
-    /// traces are not stored yet.
+    /// Returns whether there may be events that the caller cannot see. Control records and samples are not events.
+    /// Spans do not count either, so that older tokens keep their rights; whatever handles spans checks their class.
     pub fn is_limited(&self) -> bool {
         let all = ClassSet::one(Class::Logs).with(Class::Audit).with(Class::Findings);
         !self.scope.filter.trim().is_empty() || !all.without(self.scope.classes).is_empty()

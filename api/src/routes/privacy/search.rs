@@ -280,8 +280,8 @@ fn moment(text: &str, name: &str, now: Timestamp) -> Result<Option<Timestamp>, F
 
 /// Returns the query as text for other members.
 pub(super) fn text(search: &Search) -> String {
-    let Some(permitted) = &search.shared else { return Filter::All.to_string() };
-    let scope = permitted.permission().scope_line();
-    let filter = portable_text(permitted.query(), QUERY_BYTES_MAX.saturating_sub(scope.len()));
-    scope + &filter
+    search
+        .shared
+        .as_ref()
+        .map_or_else(|| Filter::All.to_string(), |permitted| portable_text(permitted.query(), QUERY_BYTES_MAX))
 }

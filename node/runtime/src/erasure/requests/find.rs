@@ -4,7 +4,7 @@ use vigil_backend::QueryRequest;
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_index::{Cursor, OwnedValue};
 use vigil_model::{Class, ClassSet, EventId, RequestId};
-use vigil_query::{Filter, Permission, Pipe, Query, TimeRange};
+use vigil_query::{Permission, Pipe, Query, TimeRange};
 
 use super::error::SearchError;
 use super::{Privacy, search_filter};
@@ -34,12 +34,10 @@ impl Privacy {
     /// Returns the matching events on this disk that are `wanted`, among the records of the times `stored`. Events that
     /// hold accounts or filters in use are left out. Error messages may quote the filter, so they are not passed on.
     ///
-    /// `span_filter` replaces the filter of `query` for spans.
     /// `earlier` are the requests that were made for the same filter, whose definitions of series may be gone.
     pub(super) async fn find(
         &self,
         query: Query,
-        span_filter: &Filter,
         stored: TimeRange,
         classes: ClassSet,
         earlier: &[RequestId],
@@ -65,7 +63,7 @@ impl Privacy {
             }
             let mut of_class = of_events.clone();
             if class == Class::Traces {
-                of_class.filter = span_filter.clone();
+                of_class.filter = of_class.filter.with_span_attributes();
             }
             let permitted = Permission::everything().allow(of_class, class)?;
             let mut cursor: Option<Cursor> = None;

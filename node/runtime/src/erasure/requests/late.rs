@@ -238,16 +238,13 @@ impl Privacy {
         times: TimeRange,
     ) -> Result<Matches, SearchError> {
         let query = any_of(filters, clock::now()).ok_or(SearchError::UnreadableFilter)?;
-        let span_filters = filters.iter().map(|late| vigil_query::parse_span_filter(&late.filter, clock::now()).ok());
-        let span_filters: Vec<_> = span_filters.collect::<Option<_>>().ok_or(SearchError::UnreadableFilter)?;
-        let span_filter = vigil_query::Filter::Or(span_filters);
         let classes = filters.iter().flat_map(|late| late.classes.iter().copied()).collect();
         let erasures = self.members.snapshot().erasures().clone();
         let prefixes: Vec<String> = firsts.iter().map(reason_prefix).collect();
         let is_follow_up = |reason: &str| prefixes.iter().any(|prefix| reason.starts_with(prefix));
         let mut earlier = firsts.to_vec();
         earlier.extend(erasures.requests().filter(|(_, request)| is_follow_up(&request.reason)).map(|(id, _)| *id));
-        self.find(query, &span_filter, times, classes, &earlier, |id| !erasures.contains(id)).await
+        self.find(query, times, classes, &earlier, |id| !erasures.contains(id)).await
     }
 }
 

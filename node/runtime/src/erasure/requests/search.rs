@@ -11,7 +11,7 @@ use tracing::Instrument;
 use vigil_backend::{ClusterFailure, Coverage, FailureKind, LateOrder, fail};
 use vigil_crdt::control::{Control, CoverageStep, Extent, Op, Search};
 use vigil_model::{BlockRef, ClassSet, EventId, NodeId, RequestId, Timestamp};
-use vigil_query::{Permission, Query, TimeRange, parse_span_filter};
+use vigil_query::{Permission, Query, TimeRange};
 
 use super::error::SearchError;
 use super::late::LateFilter;
@@ -281,12 +281,10 @@ impl Privacy {
         filter: &SearchFilter,
         query: &Query,
     ) -> Result<Option<String>, SearchError> {
-        let span_filter = parse_span_filter(&filter.filter, clock::now()).map_err(|_| SearchError::UnreadableFilter)?;
         loop {
             let control = self.members.snapshot();
             let is_wanted = |id: &EventId| self.is_wanted(&control, request, filter, id);
-            let matches =
-                self.find(query.clone(), &span_filter, TimeRange::ALL, search.classes, &[*request], is_wanted).await?;
+            let matches = self.find(query.clone(), TimeRange::ALL, search.classes, &[*request], is_wanted).await?;
             self.add(request, matches.ids, filter).await?;
             if !matches.has_more {
                 return Ok(matches.problem);
