@@ -59,3 +59,28 @@ unpack_packages() {
         dpkg-deb -x "$archive" "$directory/root"
     done
 }
+
+# Tells whether the tool $1 is there to fetch $2.
+can_fetch() {
+    command -v "$1" >/dev/null && return
+    [ -z "${CI:-}${VIGIL_REQUIRE_SERVERS:-}" ] || fail "$1 is needed to fetch $2"
+    say "tests cannot use $2, because $1 is not installed"
+    return 1
+}
+
+# Prints a directory whose `venv` has the interpreter $1 with the requirements in the file $2. Checkouts share it.
+python_environment() (
+    set -e
+    key="$({ "$1" -VV && cat "$2"; } | cksum | cut -d' ' -f1)"
+    cache="${XDG_CACHE_HOME:-${HOME:?set HOME or XDG_CACHE_HOME}/.cache}/vigil/python/$key"
+    mkdir -p "$cache"
+    exec 9>"$cache/lock"
+    if command -v flock >/dev/null; then flock 9; fi
+    if [ ! -e "$cache/venv/complete" ] || [ ! -x "$cache/venv/bin/python" ]; then
+        say "installing the Python test tools into $cache"
+        "$1" -m venv --clear "$cache/venv" >&2
+        "$cache/venv/bin/pip" install -q --disable-pip-version-check --no-compile -r "$2" >&2
+        touch "$cache/venv/complete"
+    fi
+    echo "$cache"
+)

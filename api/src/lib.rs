@@ -4,6 +4,7 @@
 //!
 //! A request passes `server`, `middleware` and `auth`. The table in `router.rs` then selects its handler: in `routes`
 //! (Vigil's own endpoints), `inputs` and `compat` (the protocols of other products) or `web` (the web interface).
+//! `grpc` turns a call of Vigil's gRPC services into such a request.
 
 mod app;
 mod assistant;
@@ -11,6 +12,7 @@ mod audit;
 mod auth;
 mod compat;
 mod explain;
+mod grpc;
 mod http;
 mod inputs;
 pub mod limits;
@@ -28,6 +30,7 @@ pub use assistant::mcp::serve_mcp_on_stdio;
 pub use audit::searches::AuditedQueries;
 pub use auth::access::Connection;
 pub use auth::rate_limits::{Rate, Rates};
+pub use compat::otlp_messages::span_as_otlp;
 pub use http::public_url::{InvalidNetwork, InvalidPublicUrl, Network, PublicUrl};
 pub use router::router;
 pub use routes::local_accounts::recovery::{Recovered, RecoveryOrder, RecoveryRefused};

@@ -1,6 +1,7 @@
 //! The route table: paths, required permissions and handlers.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -10,7 +11,8 @@ use axum::http::Method;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{MethodRouter, delete, get, post, put};
-use tower::util::MapRequest;
+use futures::FutureExt;
+use tower::service_fn;
 use vigil_backend::Backend;
 
 use crate::app::{App, HttpOptions};
@@ -22,11 +24,11 @@ use crate::inputs::{self, Dialect};
 use crate::middleware::{guard, path_aliases, slashes};
 use crate::routes::{
     accounts, actions, alerts, archive, backup, cold_storage, discover, documents, events, evidence, explain, fleet,
-    health, ingest, lake, leaked_secrets, local_accounts, logging, membership, paging, peers, placement, privacy,
-    query, rebuild, report, retention, rules, schedules, sso, sync, tail, tokens, trace_search, traces, verify,
-    workflows,
+    forwarders, health, ingest, lake, leaked_secrets, local_accounts, logging, membership, paging, peers, placement,
+    plugins, privacy, query, rebuild, report, retention, rules, schedules, sso, sync, tail, tokens, trace_search,
+    traces, verify, workflows,
 };
-use crate::web;
+use crate::{grpc, web};
 
 /// Lower-case HTTP methods, each with the permission that it requires.
 pub(crate) type Needs = &'static [(&'static str, Need)];
@@ -51,6 +53,8 @@ fn routes() -> Vec<Route> {
         local_accounts::routes(),
         placement::routes(),
         fleet::routes(),
+        plugins::routes(),
+        crate::routes::models::routes(),
         privacy::routes(),
         retention::routes(),
         alerts::routes(),
@@ -58,6 +62,7 @@ fn routes() -> Vec<Route> {
         paging::routes(),
         workflows::routes(),
         crate::routes::checks::routes(),
+        crate::routes::subscriptions::routes(),
         crate::routes::status_pages::routes(),
         report::routes(),
         rules::routes(),
@@ -67,6 +72,7 @@ fn routes() -> Vec<Route> {
         alertmanager::routes(),
         cold_storage::routes(),
         lake::routes(),
+        forwarders::routes(),
         logging::routes(),
         sso::routes(),
         web::routes(),
@@ -221,8 +227,10 @@ pub(crate) fn routed(app: Arc<App>) -> Router {
         .layer((DefaultBodyLimit::disable(), from_fn_with_state(Arc::clone(&app), guard::guard)))
         .with_state(Arc::clone(&app));
     // A layer on the inner router would only run after route matching.
-    let rewrite = move |request| path_aliases::resolve(public_url::unwrap_proxy(&app, slashes::collapse(request)));
-    Router::new().fallback_service(MapRequest::new(router, rewrite))
+    Router::new().fallback_service(service_fn(move |request: Request| {
+        let request = path_aliases::resolve(public_url::unwrap_proxy(&app, slashes::collapse(request)));
+        grpc::dispatch(Arc::clone(&app), router.clone(), request).map(Ok::<Response, Infallible>)
+    }))
 }
 
 /// Returns the routes that a reader may GET, without the guard, for requests that the node makes in a reader's name.

@@ -147,18 +147,25 @@ def test_the_websocket_of_loki_streams(site: Site) -> None:
         read_until(connection, b"over the socket")
 
 
-def test_opentelemetry_arrives_over_grpc(site: Site, tmp_path: Path) -> None:
-    message = b"by grpc"
-    # From the inside out: string_value, body, log_records, scope_logs, resource_logs.
-    for field in (1, 5, 2, 2, 1):
+@pytest.mark.parametrize(
+    ("method", "fields"),
+    [
+        # From the inside out: string_value, body, log_records, scope_logs, resource_logs.
+        ("opentelemetry.proto.collector.logs.v1.LogsService/Export", [1, 5, 2, 2, 1]),
+        ("vigil.v1.IngestService/Ingest", [1]),
+    ],
+)
+def test_events_arrive_over_grpc(site: Site, tmp_path: Path, method: str, fields: list[int]) -> None:
+    message = f"by {method}".encode()
+    for field in fields:
         message = bytes([field << 3 | 2, len(message)]) + message
     frame = tmp_path / "frame"
     frame.write_bytes(len(message).to_bytes(5, "big") + message)
     connection = ["--http2", "--cacert", site.authority, "--resolve", f"{HOST}:443:127.0.0.1"]
     headers = ["-H", "Content-Type: application/grpc", "-H", f"Authorization: Bearer {site.node.token}"]
-    url = f"https://{HOST}/opentelemetry.proto.collector.logs.v1.LogsService/Export"
+    url = f"https://{HOST}/{method}"
     assert "grpc-status: 0" in run("curl", "-sS", "-D-", *connection, *headers, "--data-binary", f"@{frame}", url)
-    assert site.node.rows('"by grpc"')
+    assert site.node.rows(f'"by {method}"')
 
 
 def test_the_audit_log_names_the_client_and_not_its_claim(site: Site) -> None:

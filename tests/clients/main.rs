@@ -9,6 +9,8 @@ mod common_fields;
 mod elastic;
 mod flows;
 mod fluent;
+mod forwarding;
+mod grpcurl;
 mod journal;
 mod lake;
 mod logger;

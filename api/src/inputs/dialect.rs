@@ -6,6 +6,7 @@ use vigil_ingest::protocols::otlp::Encoding;
 
 use super::{hec, otlp};
 use crate::auth::hec_secret;
+use crate::grpc::framing;
 use crate::http::failure::Failure;
 
 /// An error format.
@@ -26,7 +27,7 @@ impl Dialect {
     pub(crate) fn of(request: &Request) -> Dialect {
         let path = request.uri().path();
         match () {
-            () if otlp::grpc::is_grpc(request.headers()) => Dialect::Grpc,
+            () if framing::is_grpc(request.headers()) => Dialect::Grpc,
             () if otlp::is_path(path) => Dialect::Otlp(otlp::answered_in(request.headers())),
             () if hec_secret::is_path(path) => Dialect::Hec,
             () => Dialect::Own,
@@ -37,7 +38,7 @@ impl Dialect {
     pub(crate) fn refusal(self, failure: Failure) -> Response {
         match self {
             Dialect::Own => failure.into_response(),
-            Dialect::Grpc => otlp::grpc::refusal(&failure),
+            Dialect::Grpc => framing::refusal(&failure),
             Dialect::Otlp(encoding) => otlp::refusal(encoding, &failure),
             Dialect::Hec => hec::refusal(&failure),
         }

@@ -29,12 +29,14 @@ use crate::http::{body, public_url};
 use crate::inputs::{self, Dialect};
 use crate::web;
 
+/// Stands for the route of a request that has none, in metrics and logs.
+const UNKNOWN_ROUTE: &str = "other";
+
 /// Admits or refuses a request, counts it, and turns a panic into an error response.
 pub(crate) async fn guard(State(app): State<Arc<App>>, mut request: Request, next: Next) -> Response {
     let began = Instant::now();
     let _in_flight = app.meter.begin();
-    let route =
-        request.extensions().get::<MatchedPath>().map_or_else(|| "other".to_owned(), |path| path.as_str().to_owned());
+    let route = request.extensions().get::<MatchedPath>().map_or(UNKNOWN_ROUTE, MatchedPath::as_str).to_owned();
     let dialect = Dialect::of(&request);
     let from_script = cookies::is_script(request.headers());
     let need = app.needs.need(&route, request.method());
@@ -61,6 +63,21 @@ pub(crate) async fn guard(State(app): State<Arc<App>>, mut request: Request, nex
     app.meter.answered(&route, response.status().as_u16(), took);
     span.in_scope(|| trace::answered(need, &response, took));
     response
+}
+
+/// Refuses a request without valid credentials as [`guard`] would, while its route is still unknown.
+pub(crate) async fn require_credentials(app: &App, mut request: Request) -> Result<Request, Failure> {
+    let began = Instant::now();
+    if authenticate(app, &request, Need::Read).is_ok() {
+        return Ok(request);
+    }
+    let Err(denied) = admit(app, UNKNOWN_ROUTE, Need::Read, &mut request) else { return Ok(request) };
+    trace::refused(Need::Nothing, &denied.failure);
+    let failure = denied.audit(app).await;
+    let (parts, body) = request.into_parts();
+    body::refuse(&parts.headers, body).await;
+    app.meter.answered(UNKNOWN_ROUTE, failure.status().as_u16(), began.elapsed());
+    Err(failure)
 }
 
 async fn refused(request: Request, failure: Failure, dialect: Dialect) -> Response {

@@ -14,9 +14,9 @@ use vigil_model::Timestamp;
 use super::{Call, metrics, search, tags};
 use crate::audit::searches::SearchAudit;
 use crate::auth::need::Need;
+use crate::grpc::framing;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
-use crate::inputs::otlp::grpc;
 use crate::router::Route;
 use crate::routes::query::FORM_BYTES_MAX;
 use crate::trace_search::SpanReader;
@@ -106,9 +106,9 @@ where
     F: Future<Output = Result<M, Failure>> + Send + 'static,
 {
     let handler = move |reader: SpanReader, request: Request| async move {
-        if !grpc::is_grpc(request.headers()) {
+        if !framing::is_grpc(request.headers()) {
             let (parts, body) = request.into_parts();
-            return grpc::not_grpc(&parts, body).await;
+            return framing::not_grpc(&parts, body).await;
         }
         let message = async { answer(read_call(reader, request, parameters).await?).await };
         respond(message.await)
@@ -118,10 +118,10 @@ where
 
 fn respond(result: Result<impl Message, Failure>) -> Response {
     match result {
-        Ok(message) => grpc::response(&message.encode_to_vec()),
+        Ok(message) => framing::response(&message.encode_to_vec()),
         // The position and the hint have no other place than the message.
-        Err(failure @ Failure::QueryParse { .. }) => grpc::refusal(&Failure::Query(failure.plain())),
-        Err(failure) => grpc::refusal(&failure),
+        Err(failure @ Failure::QueryParse { .. }) => framing::refusal(&Failure::Query(failure.plain())),
+        Err(failure) => framing::refusal(&failure),
     }
 }
 
@@ -131,7 +131,7 @@ async fn read_call<R: Message + Default>(
     parameters: fn(R) -> Pairs,
 ) -> Result<Call, Failure> {
     let (parts, body) = request.into_parts();
-    let (bytes, _room) = grpc::message(&reader.app, &parts.headers, body, FORM_BYTES_MAX).await?;
+    let (bytes, _room) = framing::message(&reader.app, &parts.headers, body, FORM_BYTES_MAX).await?;
     let message = R::decode(bytes.as_slice()).map_err(|error| Failure::Body(error.to_string()))?;
     let given = parameters(message).into_iter().filter(|(_, value)| !matches!(value.as_str(), "" | "0" | "0ns"));
     let form = form_urlencoded::Serializer::new(String::new()).extend_pairs(given).finish();

@@ -1,7 +1,7 @@
 //! OpenTelemetry over HTTP: `POST /v1/logs`, `/v1/metrics` and `/v1/traces`.
 
 mod export;
-pub(crate) mod grpc;
+mod grpc;
 mod metrics;
 
 use std::sync::Arc;
@@ -162,18 +162,19 @@ pub(crate) fn refusal(encoding: Encoding, failure: &Failure) -> Response {
 }
 
 /// Maps a failure to an HTTP status and a `google.rpc.Status`.
-fn status(failure: &Failure) -> (StatusCode, Status) {
+pub(crate) fn status(failure: &Failure) -> (StatusCode, Status) {
     let kind = failure.status();
-    let (http, code) = match kind.as_u16() {
-        401 => (kind, Code::Unauthenticated),
-        403 => (kind, Code::PermissionDenied),
-        404 | 405 => (kind, Code::Unimplemented),
-        413 => (kind, Code::ResourceExhausted),
-        415 if matches!(failure, Failure::ContentEncoding(_)) => (kind, Code::Unimplemented),
-        429 => (kind, Code::Unavailable),
-        408 | 500.. => (StatusCode::SERVICE_UNAVAILABLE, Code::Unavailable),
-        415 => (kind, Code::InvalidArgument),
-        _ => (StatusCode::BAD_REQUEST, Code::InvalidArgument),
+    // An exporter drops its data unless it is told to retry, so every fault of the node counts as temporary.
+    let code = match crate::grpc::status::code(kind, &failure.code()) {
+        Code::Internal | Code::DeadlineExceeded => Code::Unavailable,
+        Code::NotFound => Code::Unimplemented,
+        Code::FailedPrecondition => Code::InvalidArgument,
+        code => code,
+    };
+    let http = match code {
+        Code::Unavailable if kind != StatusCode::TOO_MANY_REQUESTS => StatusCode::SERVICE_UNAVAILABLE,
+        Code::InvalidArgument if kind != StatusCode::UNSUPPORTED_MEDIA_TYPE => StatusCode::BAD_REQUEST,
+        _ => kind,
     };
     let retry_after = if code == Code::Unavailable { failure.retry_after().or(Some(1)) } else { None };
     (http, Status { code, message: failure.message(), retry_after })

@@ -9,14 +9,20 @@ use super::{Encoding, Signal};
 pub enum Code {
     /// The data is invalid; retrying will not help.
     InvalidArgument = 3,
+    /// The operation did not finish in time.
+    DeadlineExceeded = 4,
     /// The named resource does not exist.
     NotFound = 5,
     /// The caller lacks permission.
     PermissionDenied = 7,
     /// The request is too large.
     ResourceExhausted = 8,
+    /// The request does not fit the current state.
+    FailedPrecondition = 9,
     /// The operation is not supported.
     Unimplemented = 12,
+    /// A fault of the node itself.
+    Internal = 13,
     /// A temporary failure; the request may be retried.
     Unavailable = 14,
     /// Authentication is required.
@@ -25,17 +31,17 @@ pub enum Code {
 
 /// `ExportLogsServiceResponse` or `ExportMetricsServiceResponse`, which differ only in a name.
 #[derive(Clone, PartialEq, Message)]
-struct ExportResponse {
+pub struct ExportResponse {
     #[prost(message, optional, tag = "1")]
-    partial_success: Option<PartialSuccess>,
+    pub partial_success: Option<PartialSuccess>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct PartialSuccess {
+pub struct PartialSuccess {
     #[prost(int64, tag = "1")]
-    rejected: i64,
+    pub rejected: i64,
     #[prost(string, tag = "2")]
-    error_message: String,
+    pub error_message: String,
 }
 
 /// Encodes a response with the number of rejected records or data points, and the reason. A reason without rejections
@@ -74,11 +80,11 @@ pub struct Status {
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct StatusMessage {
+pub struct StatusMessage {
     #[prost(int32, tag = "1")]
     code: i32,
     #[prost(string, tag = "2")]
-    message: String,
+    pub message: String,
     #[prost(message, repeated, tag = "3")]
     details: Vec<Detail>,
 }
