@@ -13,4 +13,5 @@ mod policy;
 mod refusals;
 mod scrub;
 mod service;
+mod subscriptions;
 mod tokens;

@@ -23,6 +23,15 @@ pub(super) struct EventContext {
     envelope: Envelope,
 }
 
+/// Events that a reader of a subscription must acknowledge. There may be none if there are gaps.
+#[derive(JsonSchema)]
+pub(super) struct SubscriptionBatch {
+    /// Its id, for the acknowledgement.
+    batch: String,
+    events: Vec<Row>,
+    gaps: Vec<vigil_backend::subscriptions::Gap>,
+}
+
 /// Values by column name; events have `_time` and `_id`.
 #[derive(JsonSchema)]
 pub(super) struct Row(Map<String, Value>);

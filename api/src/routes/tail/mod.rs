@@ -91,7 +91,8 @@ pub(crate) async fn follow(app: &Arc<App>, tail: Tail, recheck: AccessRecheck) -
     Ok(streamed(pieces(app, tail, recheck).await?, content_type))
 }
 
-fn streamed(pieces: impl Stream<Item = Bytes> + Send + 'static, content_type: &'static str) -> Response {
+/// Returns a response that proxies pass on piece by piece.
+pub(crate) fn streamed(pieces: impl Stream<Item = Bytes> + Send + 'static, content_type: &'static str) -> Response {
     let mut response = Response::new(Body::from_stream(pieces.map(Ok::<Bytes, Infallible>)));
     let headers = response.headers_mut();
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));

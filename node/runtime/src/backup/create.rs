@@ -23,17 +23,17 @@ use crate::backup::directory::{
 use crate::encryption;
 use crate::membership::identity::NAME_FILE;
 use crate::os::clock;
+use crate::subscriptions::files::{BUNDLE_DRAFT, BUNDLE_FILE, bundle};
 
 /// Subdirectory of the data directory that holds the checkpoint until it is copied.
 pub(crate) const CHECKPOINT_DIR: &str = "backup.tmp";
 
-/// Removes the checkpoint, including one left by an interrupted process.
+/// Removes the checkpoint and the bundle of subscriptions, including those left by an interrupted process.
 pub(crate) fn clean(data_dir: &Path) {
-    match std::fs::remove_dir_all(data_dir.join(CHECKPOINT_DIR)) {
-        Err(error) if error.kind() != ErrorKind::NotFound => {
-            tracing::warn!(%error, "cannot remove the leftovers of an interrupted backup from the data directory");
-        }
-        _ => {}
+    let removals =
+        [std::fs::remove_dir_all(data_dir.join(CHECKPOINT_DIR)), std::fs::remove_file(data_dir.join(BUNDLE_DRAFT))];
+    for error in removals.into_iter().filter_map(Result::err).filter(|error| error.kind() != ErrorKind::NotFound) {
+        tracing::warn!(%error, "cannot remove the leftovers of an interrupted backup from the data directory");
     }
 }
 
@@ -167,6 +167,8 @@ impl BackupRun<'_> {
         let in_files = in_files.map(|error| error.to_string().replace(CHECKPOINT_DIR, LOG_DIR));
         in_files.iter().for_each(|why| self.service.store.note_file_damage(why));
         manifest.damage = in_files.or(reported);
+        bundle(&self.service.data_dir)
+            .map_err(|error| fail(FailureKind::Internal, "backup_failed", &error.to_string(), "see: vigil doctor"))?;
         let extras = self.extras(identity);
         let previous = redundancy::noted_backup(&self.service.data_dir);
         let job = Job { log: &checkpoint, extras, dest, previous, stamp, manifest };
@@ -195,7 +197,8 @@ impl BackupRun<'_> {
         if identity {
             names.extend([KEY_FILE, vigil_api::GENERATED_KEY, vigil_api::GENERATED_CERTIFICATE]);
         }
-        names.into_iter().map(|name| Extra { from: self.service.data_dir.join(name), name }).collect()
+        let files = names.into_iter().map(|name| (name, name)).chain([(BUNDLE_DRAFT, BUNDLE_FILE)]);
+        files.map(|(from, name)| Extra { from: self.service.data_dir.join(from), name }).collect()
     }
 
     /// Validates the destination directory and returns its path.

@@ -28,6 +28,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 pub(crate) struct StartupBarrier(watch::Sender<bool>);
 
 impl StartupBarrier {
+    pub(crate) fn is_open(&self) -> bool {
+        *self.0.borrow()
+    }
+
     /// Waits until the node may serve data.
     pub(crate) async fn wait(&self) {
         // The sender lives as long as `self`.

@@ -10,7 +10,7 @@ mod lookup;
 pub(crate) mod pool;
 pub(crate) mod queries;
 pub(crate) mod query_metrics;
-mod records_call;
+pub(crate) mod records_call;
 mod remote_tail;
 mod samples;
 pub(crate) mod service;

@@ -1,4 +1,4 @@
-//! The call that fetches records from their holders: for lookups by id, neighbours and live tails.
+//! The call that fetches records from their holders: for lookups by id, neighbours, live tails and subscriptions.
 //!
 //! Records that were not asked for come back as holes, like erased ones, so all others keep their offsets.
 
@@ -22,7 +22,7 @@ pub(super) const KIND: Kind = "records/1";
 
 /// Which records of the blocks are wanted.
 #[derive(Serialize, Deserialize)]
-pub(super) enum Wanted {
+pub(crate) enum Wanted {
     All,
     Events(BTreeSet<EventId>),
     /// Those of which a query makes a row; see [`vigil_index::wire::encode_query`].
@@ -30,10 +30,10 @@ pub(super) enum Wanted {
 }
 
 /// A body that another member has sent.
-pub(super) struct FetchedBody {
-    pub(super) log: LogId,
-    pub(super) seq: u64,
-    pub(super) records: Arc<Records>,
+pub(crate) struct FetchedBody {
+    pub(crate) log: LogId,
+    pub(crate) seq: u64,
+    pub(crate) records: Arc<Records>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -46,7 +46,7 @@ pub(super) struct SentBody {
 }
 
 /// Returns the request for records of at most [`FETCHED_BLOCKS_MAX`] blocks.
-pub(super) fn request(
+pub(crate) fn request(
     class: Class,
     lacking: Lacking,
     wanted: &Wanted,

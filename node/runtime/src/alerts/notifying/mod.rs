@@ -9,6 +9,7 @@ mod callbacks;
 pub(crate) mod delivery;
 mod escalation;
 mod explanations;
+mod for_subscriptions;
 mod for_workflows;
 mod handovers;
 mod history;

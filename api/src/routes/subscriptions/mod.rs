@@ -1,0 +1,95 @@
+//! `/v1/subscriptions`: named consumers with a filter and an acknowledged position.
+
+mod stream;
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use axum::routing::{get, post};
+use vigil_backend::FailureKind;
+use vigil_backend::subscriptions::{Consumer, SubscriptionBackend, SubscriptionRequest};
+
+use crate::app::App;
+use crate::audit::AuditedAction;
+use crate::auth::access;
+use crate::auth::need::Need;
+use crate::http::failure::{Failure, refusal};
+use crate::http::params::Params;
+use crate::http::{json_body, reply};
+use crate::router::{Needs, READ, Route};
+use crate::routes::query::fault;
+
+const MANAGE: Needs = &[("get", Need::Read), ("put", Need::Read), ("delete", Need::Read)];
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        ("/v1/subscriptions", READ, get(list)),
+        ("/v1/subscriptions/{name}", MANAGE, get(show).put(ensure).delete(delete)),
+        ("/v1/subscriptions/{name}/events", READ, get(stream::events)),
+        ("/v1/subscriptions/{name}/ack", &[("post", Need::Read)], post(acknowledge)),
+    ]
+}
+
+fn backend(app: &App) -> Result<&dyn SubscriptionBackend, Failure> {
+    let absent = || refusal(FailureKind::NotFound, "no_subscriptions", "this node has no subscriptions", "");
+    app.backend.subscriptions().ok_or_else(absent)
+}
+
+fn consumer(app: &App, request: &Request) -> Result<Consumer, Failure> {
+    let access = access::of(request).clone();
+    access::permission(&access, app.backend.now())?;
+    Ok(Consumer { access: access.clone(), permission: Arc::new(move |now| access::permission(&access, now).ok()) })
+}
+
+/// `GET /v1/subscriptions`
+async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    let consumer = consumer(&app, &request)?;
+    Ok(reply::json(StatusCode::OK, &backend(&app)?.list(consumer).await?))
+}
+
+/// `GET /v1/subscriptions/{name}`
+async fn show(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Result<Response, Failure> {
+    let consumer = consumer(&app, &request)?;
+    Ok(reply::json(StatusCode::OK, &backend(&app)?.show(name, consumer).await?))
+}
+
+/// `PUT /v1/subscriptions/{name}`. Readers call it at every start, so finding the subscription is not audited.
+async fn ensure(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Result<Response, Failure> {
+    let consumer = consumer(&app, &request)?;
+    Params::of_uri(request.uri()).finish(&[])?;
+    let act = AuditedAction::of("subscription.create", &request).with("subscription.name", &name).without_message();
+    let wanted: SubscriptionRequest = json_body::read(&app, request).await?;
+    if let Some(text) = &wanted.query {
+        // Only here can a mistake be marked in the text.
+        vigil_query::parse(text, app.backend.now()).map_err(|error| fault(error, text))?;
+    }
+    let act = act.with("query.text", wanted.query.clone().unwrap_or_default());
+    let act = act.with("query.class", wanted.class.clone().unwrap_or_default());
+    let ensured = match backend(&app)?.ensure(name, wanted, consumer).await {
+        Ok(found) if !found.is_new => found,
+        outcome => act.end(&app, outcome.map_err(Failure::Cluster)).await?,
+    };
+    Ok(reply::json(StatusCode::OK, &ensured.subscription))
+}
+
+/// `DELETE /v1/subscriptions/{name}`
+async fn delete(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Result<Response, Failure> {
+    let consumer = consumer(&app, &request)?;
+    let act = AuditedAction::of("subscription.delete", &request).with("subscription.name", &name);
+    let deleted = backend(&app)?.delete(name, consumer).await.map_err(Failure::Cluster);
+    Ok(reply::json(StatusCode::OK, &act.end(&app, deleted).await?))
+}
+
+/// `POST /v1/subscriptions/{name}/ack`
+async fn acknowledge(
+    State(app): State<Arc<App>>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Result<Response, Failure> {
+    let consumer = consumer(&app, &request)?;
+    Params::of_uri(request.uri()).finish(&[])?;
+    let wanted = json_body::read(&app, request).await?;
+    Ok(reply::json(StatusCode::OK, &backend(&app)?.acknowledge(name, wanted, consumer).await?))
+}

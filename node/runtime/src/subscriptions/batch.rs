@@ -1,0 +1,55 @@
+//! A batch of events and gaps, and its bounds.
+
+use vigil_backend::subscriptions::{Gap, GapReason};
+use vigil_index::Row;
+use vigil_subscriptions::Claim;
+use vigil_subscriptions::limits::BATCH_BYTES_MAX;
+
+/// What one read has found.
+pub(crate) struct Batch {
+    pub(crate) events: Vec<Row>,
+    pub(crate) gaps: Vec<Gap>,
+    pub(super) claim: Claim,
+    events_max: usize,
+    bytes: usize,
+}
+
+impl Batch {
+    pub(super) fn new(events_max: usize) -> Batch {
+        Batch { events: Vec::new(), gaps: Vec::new(), claim: Claim::default(), events_max, bytes: 0 }
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.events.len() >= self.events_max || self.bytes >= BATCH_BYTES_MAX
+    }
+
+    /// Whether it only passes over events that the consumer does not want.
+    pub(super) fn is_blank(&self) -> bool {
+        self.events.is_empty() && self.gaps.is_empty()
+    }
+
+    pub(super) fn push(&mut self, row: Row) {
+        self.bytes += row.size();
+        self.events.push(row);
+    }
+
+    /// Adds to the gap of this reason and author.
+    pub(super) fn add_gap(&mut self, reason: GapReason, author: &str, events: Option<u64>) {
+        if let Some(gap) = self.gaps.iter_mut().find(|gap| gap.reason == reason && gap.author == author) {
+            gap.events = gap.events.zip(events).map(|(earlier, more)| earlier + more);
+            return;
+        }
+        let fate = match reason {
+            GapReason::Deleted => "were deleted by retention or a size limit before they were read",
+            GapReason::Archived => "moved to cold storage before they were read; `vigil query --archive` finds them",
+            GapReason::Elsewhere => "are only on other members, which this node does not ask (query.remote)",
+            GapReason::Malformed | GapReason::Other(_) => "cannot be decoded",
+        };
+        self.gaps.push(Gap {
+            message: format!("events of {author} {fate}"),
+            reason,
+            author: author.to_owned(),
+            events,
+        });
+    }
+}

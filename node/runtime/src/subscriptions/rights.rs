@@ -1,0 +1,42 @@
+//! Who may use a subscription.
+//!
+//! Readers share one position. One that saw less than another would move it past the other's events, so all must see
+//! exactly what the creator saw.
+
+use serde::{Deserialize, Serialize};
+use vigil_backend::Access;
+use vigil_crdt::control::Role;
+use vigil_model::Class;
+use vigil_query::Denied;
+use vigil_subscriptions::Topic;
+
+use super::FeedError;
+
+/// Callers with equal rights see the same events of a topic.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Rights {
+    /// The filter of the scope.
+    filter: String,
+    /// Whether that includes the records of legal holds, which only administrators see.
+    holds: bool,
+}
+
+impl Rights {
+    /// Fails if the caller may not read the topic at all.
+    pub(super) fn of(access: &Access, topic: Topic) -> Result<Rights, FeedError> {
+        let classes = access.scope.classes;
+        let filter = access.scope.filter.trim().to_owned();
+        let sees_incidents = filter.is_empty() && classes.has(Class::Logs) && classes.has(Class::Findings);
+        match topic {
+            Topic::Class(class) if !classes.has(class) => Err(Denied { class, classes }.into()),
+            Topic::Incidents if !sees_incidents => Err(FeedError::IncidentsDenied),
+            Topic::Class(Class::Control | Class::Audit) => Ok(Rights { filter, holds: access.role == Role::Admin }),
+            Topic::Class(_) | Topic::Incidents => Ok(Rights { filter, holds: false }),
+        }
+    }
+}
+
+/// Whether the caller may list and delete every subscription.
+pub(super) fn manages_all(access: &Access) -> bool {
+    matches!(access.role, Role::Operator | Role::Admin) && !access.is_limited()
+}

@@ -1,0 +1,158 @@
+//! Lends the batches of one subscription to its readers. Times are those of a monotonic clock.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use crate::limits::{ENDED_LEASES_MAX, READER_BATCHES_MAX};
+use crate::{Claim, Position};
+
+/// Identifies a reader within one [`Ledger`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ReaderId(u64);
+
+/// Identifies a batch within one [`Ledger`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BatchId(pub u64);
+
+/// The part of a [`Ledger`] that survives a restart.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Progress {
+    pub position: Position,
+    /// Number of acknowledged events. One that was acknowledged in two batches counts twice.
+    pub events: u64,
+    /// Number of acknowledged gaps.
+    pub gaps: u64,
+}
+
+/// Why an acknowledgement changed nothing.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AcknowledgeError {
+    #[error("the node does not know this batch, or no longer does")]
+    UnknownBatch,
+    #[error("`count` exceeds the {0} events of the batch")]
+    TooMany(usize),
+}
+
+struct Reader {
+    lease: Duration,
+    /// When it loses its batches. Each acknowledgement moves this, since the other batches wait in line meanwhile.
+    deadline: Duration,
+}
+
+struct Lease {
+    id: BatchId,
+    reader: ReaderId,
+    claim: Claim,
+    /// Number of events that [`Progress`] counts already.
+    counted_events: usize,
+    uncounted_gaps: usize,
+}
+
+/// The position of a subscription, its readers and their batches.
+#[derive(Default)]
+pub struct Ledger {
+    pub progress: Progress,
+    readers: BTreeMap<ReaderId, Reader>,
+    leases: Vec<Lease>,
+    /// Kept so that a late or repeated acknowledgement succeeds. Oldest first.
+    ended: VecDeque<Lease>,
+    last_id: u64,
+}
+
+impl Ledger {
+    pub fn new(progress: Progress) -> Ledger {
+        Ledger { progress, ..Ledger::default() }
+    }
+
+    /// Adds a reader, which loses its batches if it acknowledges none for `lease`.
+    pub fn join(&mut self, lease: Duration) -> ReaderId {
+        self.last_id += 1;
+        self.readers.insert(ReaderId(self.last_id), Reader { lease, deadline: Duration::ZERO });
+        ReaderId(self.last_id)
+    }
+
+    /// Removes a reader, and frees its batches.
+    pub fn leave(&mut self, reader: ReaderId) {
+        self.readers.remove(&reader);
+        self.end_leases(|lease| lease.reader == reader);
+    }
+
+    /// Frees the batches of the readers whose time is up.
+    pub fn expire(&mut self, now: Duration) {
+        let late: Vec<ReaderId> = self.readers.iter().filter(|(_, it)| it.deadline <= now).map(|(id, _)| *id).collect();
+        self.end_leases(|lease| late.contains(&lease.reader));
+    }
+
+    /// Returns what the next batch must leave out: all that is acknowledged or lent.
+    pub fn taken(&self) -> Position {
+        let mut taken = self.progress.position.clone();
+        self.leases.iter().for_each(|lease| taken.merge(lease.claim.whole()));
+        taken
+    }
+
+    /// Returns the number of a reader's unacknowledged batches.
+    pub fn batches_of(&self, reader: ReaderId) -> usize {
+        self.leases.iter().filter(|lease| lease.reader == reader).count()
+    }
+
+    /// Whether a reader may get another batch.
+    pub fn has_room(&self, reader: ReaderId) -> bool {
+        self.batches_of(reader) < READER_BATCHES_MAX
+    }
+
+    /// Lends a batch with this many gaps. Returns `None` if the reader has left meanwhile.
+    pub fn lend(&mut self, reader: ReaderId, claim: Claim, gaps: usize, now: Duration) -> Option<BatchId> {
+        self.readers.get(&reader)?;
+        if self.batches_of(reader) == 0 {
+            self.renew(reader, now);
+        }
+        self.last_id += 1;
+        let id = BatchId(self.last_id);
+        self.leases.push(Lease { id, reader, claim, counted_events: 0, uncounted_gaps: gaps });
+        Some(id)
+    }
+
+    /// Acknowledges the first `count` events of a batch, or all, and frees the rest. Returns their number.
+    pub fn acknowledge(&mut self, id: BatchId, count: Option<usize>, now: Duration) -> Result<usize, AcknowledgeError> {
+        let lease = self.leases.iter_mut().chain(&mut self.ended).find(|lease| lease.id == id);
+        let lease = lease.ok_or(AcknowledgeError::UnknownBatch)?;
+        let events = lease.claim.events();
+        let count = count.unwrap_or(events);
+        if count > events {
+            return Err(AcknowledgeError::TooMany(events));
+        }
+        self.progress.position.merge(&lease.claim.first(count));
+        self.progress.events += count.saturating_sub(lease.counted_events) as u64;
+        self.progress.gaps += std::mem::take(&mut lease.uncounted_gaps) as u64;
+        lease.counted_events = lease.counted_events.max(count);
+        let reader = lease.reader;
+        self.renew(reader, now);
+        self.end_leases(|lease| lease.id == id);
+        Ok(count)
+    }
+
+    pub fn readers(&self) -> usize {
+        self.readers.len()
+    }
+
+    /// Returns the number of events that are lent.
+    pub fn in_flight(&self) -> usize {
+        self.leases.iter().map(|lease| lease.claim.events()).sum()
+    }
+
+    fn renew(&mut self, reader: ReaderId, now: Duration) {
+        if let Some(reader) = self.readers.get_mut(&reader) {
+            reader.deadline = now + reader.lease;
+        }
+    }
+
+    fn end_leases(&mut self, ends: impl Fn(&Lease) -> bool) {
+        self.ended.extend(self.leases.extract_if(.., |lease| ends(lease)));
+        self.ended.drain(..self.ended.len().saturating_sub(ENDED_LEASES_MAX));
+    }
+}

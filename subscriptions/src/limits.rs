@@ -1,0 +1,14 @@
+//! Limits of subscriptions.
+
+/// Subscriptions on one node.
+pub const SUBSCRIPTIONS_MAX: usize = 256;
+/// Length of a subscription's name.
+pub const NAME_BYTES_MAX: usize = 64;
+/// Events in one batch.
+pub const BATCH_EVENTS_MAX: usize = 10_000;
+/// A batch ends with the event that takes it beyond this size in memory.
+pub const BATCH_BYTES_MAX: usize = 2 * 1024 * 1024;
+/// Unacknowledged batches of one reader.
+pub const READER_BATCHES_MAX: usize = 4;
+/// Batches of one subscription that can still be acknowledged after their lease has ended.
+pub const ENDED_LEASES_MAX: usize = 32;
