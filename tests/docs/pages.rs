@@ -78,6 +78,8 @@ fn read(path: &Path) -> Page {
             "yaml" => (Kind::Yaml, body),
             "python" => (Kind::Python, body),
             "" | "text" | "json" | "toml" | "ini" | "sql" | "vql" | "logql" | "traceql" => (Kind::Text, body),
+            // `scripts/test-sdks` compares those of the client libraries with the examples that it runs.
+            "rust" | "typescript" => (Kind::Text, body),
             other => panic!("{name}:{line}: decide here how blocks of `{other}` are checked"),
         };
         blocks.push(Block { kind, line, text: body.join("\n") + "\n" });

@@ -1,0 +1,48 @@
+# Finds or installs what the tests in other languages need. Sourced after common.sh, with $here set to this folder.
+# shellcheck shell=bash disable=SC2034,SC2154
+
+# Sets VIGIL_BIN to the absolute path of the program to test.
+use_program() {
+    if [ -z "${VIGIL_BIN:-}" ]; then
+        use_target_directory
+        VIGIL_BIN="$CARGO_TARGET_DIR/release/vigil"
+    fi
+    [ -x "$VIGIL_BIN" ] || fail "no node at $VIGIL_BIN; run cargo build --release, or set VIGIL_BIN"
+    VIGIL_BIN="$(realpath "$VIGIL_BIN")"
+}
+
+have_node() {
+    command -v npm >/dev/null && node -e '
+        const [major, minor] = process.versions.node.split(".").map(Number);
+        process.exit(major > 20 || (major === 20 && minor >= 19) ? 0 : 1);'
+}
+
+# Puts Node.js and npm on the PATH.
+use_nodejs() {
+    local prefix
+    # Debian 13 has a Node.js that is new enough; Debian 12 has not.
+    have_node || "$here/setup"
+    if ! have_node && command -v micromamba >/dev/null; then
+        prefix="${XDG_CACHE_HOME:-${HOME:?set HOME or XDG_CACHE_HOME}/.cache}/vigil/node-20"
+        [ -x "$prefix/bin/node" ] || micromamba create -q -y -p "$prefix" -c conda-forge 'nodejs>=20.19,<21' >&2
+        PATH="$prefix/bin:$PATH"
+    fi
+    have_node || fail "Node.js 20.19 or newer is needed, with npm"
+}
+
+# Installs the tools of the Python SDK into $cache, with their programs in $bin. $pinned says whether the linters fit.
+use_python_tools() {
+    local python="${PYTHON:-python3}" requirements
+    "$python" -c 'import ensurepip, venv' 2>/dev/null || fail "$python with the venv module is needed; run scripts/setup"
+    requirements="$here/../sdk/python/requirements-dev.txt"
+    pinned=true
+    if ! "$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))'; then
+        say "the pinned tools need Python 3.11: skipping ruff and mypy, and testing with the newest versions that fit"
+        requirements="$here/../sdk/python/requirements-dev.in"
+        pinned=false
+    fi
+
+    cache="$(python_environment "$python" "$requirements")"
+    bin="$cache/venv/bin"
+    export PIP_DISABLE_PIP_VERSION_CHECK=1
+}

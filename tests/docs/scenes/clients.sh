@@ -1,0 +1,1 @@
+# The blocks are for other programs: no node is needed.
