@@ -38,6 +38,20 @@ export type Account = {
   warnings?: string[];
 };
 
+/** `POST /v1/subscriptions/{name}/ack` */
+export type AcknowledgeRequest = {
+  /** The id that came with the batch. */
+  batch: string;
+  /** Acknowledges only this many of its first events. The others are delivered again. */
+  count?: number | null;
+};
+
+/** A durable acknowledgement. */
+export type Acknowledged = {
+  /** Number of events. */
+  acknowledged: number;
+};
+
 export type ActionDecisionKind = "approve" | "deny" | "revert";
 
 /** Request of `POST /v1/actions/{id}`. */
@@ -1562,6 +1576,54 @@ export type ForkStatus = {
   seq: number;
 };
 
+/** `GET /v1/forwarders` */
+export type ForwarderList = {
+  forwarders: ForwarderStatus[];
+};
+
+/** What a forwarder is doing. `standby`: It is not this node's turn. */
+export type ForwarderState = "idle" | "sending" | "standby" | "retrying";
+
+/** A forwarder on this node. The counts begin when the node starts. */
+export type ForwarderStatus = {
+  class: string;
+  /** Why the last attempt failed. */
+  error?: string;
+  /** RFC 3339. */
+  failing_since?: string;
+  filter: string;
+  /** The blocks that this node has yet to send. */
+  lag_blocks: number;
+  /** The age of the oldest of them. */
+  lag_seconds: number;
+  /** The target's reason for the last refusal. */
+  last_refusal?: string;
+  /** RFC 3339. */
+  last_sent?: string;
+  /** Events that came back from the target, and were not sent again. */
+  looped: number;
+  /** Events that were deleted before they could be sent; a lower bound. */
+  lost: number;
+  /** The connected members that share the work, including this one. */
+  members: string[];
+  name: string;
+  /** Events that the target has refused for good. */
+  refused: number;
+  /** Events that the target has accepted. */
+  sent: number;
+  state: ForwarderState;
+  /** The target's scheme, host and port, or the name of the plugin. */
+  target: string;
+  /** The kind of target, such as `hec`. */
+  to: string;
+};
+
+/** `POST /v1/forwarders/{name}/test` */
+export type ForwarderTest = {
+  delivered: boolean;
+  error?: string;
+};
+
 /** Summary of the events that match an erasure request or a report. */
 export type Found = {
   /** User accounts that the filter names; for admins only. */
@@ -1660,6 +1722,9 @@ export type FoundTrace = {
   start: string;
   trace_id: string;
 };
+
+/** Why a subscription cannot deliver some events. `deleted`: Retention or a size limit has deleted them. `archived`: They have moved to cold storage. `elsewhere`: Only other members hold them, and `query.remote` is off. `malformed`: They are samples that cannot be decoded. */
+export type GapReason = "deleted" | "archived" | "elsewhere" | "malformed";
 
 /** A role with its scope. */
 export type Grant = {
@@ -2439,6 +2504,14 @@ export type MissingKind = "offline" | "archived" | "deleted" | "no_holder" | "ot
 /** Whether the node accepts events, and if not, why. */
 export type ModeCode = "ok" | "no_space" | "store" | "fenced" | "stopping" | "unknown";
 
+/** A request to activate a version of a model. */
+export type ModelActivationRequest = {
+  /** Activate it even if a member cannot load it, or none has the runner. */
+  force?: boolean;
+  /** The default is the candidate. */
+  version?: number | null;
+};
+
 /** The statements of a model that the evidence supports. */
 export type ModelAnswer = {
   causes: ModelStatement[];
@@ -2449,8 +2522,64 @@ export type ModelAnswer = {
   summary: ModelStatement[];
 };
 
+/** Where the candidate of a model disagrees with the active version. */
+export type ModelComparison = {
+  active: number;
+  candidate: number;
+  /** Events that have a score of both versions. */
+  compared: number;
+  /** The largest disagreements. */
+  examples: ModelDisagreement[];
+  max_difference: number | null;
+  /** The mean distance between the two scores; null without events. */
+  mean_difference: number | null;
+  /** Events for which only the active version reaches the threshold. */
+  only_active: number;
+  /** Events for which only the candidate does. */
+  only_candidate: number;
+  /** The VQL filter of the disagreements. */
+  query: string;
+  /** The versions disagree about an event if only one of their scores reaches this. */
+  threshold: number;
+  /** Events that the candidate has seen, but that lack one of the two scores. */
+  unscored: number;
+  /** What the queries could not read. */
+  warnings: string[];
+};
+
 /** How sure a model says it is. */
 export type ModelConfidence = "low" | "medium" | "high";
+
+/** An event about which two versions of a model disagree. */
+export type ModelDisagreement = {
+  /** The score of the active version. */
+  active: number;
+  /** The score of the candidate. */
+  candidate: number;
+  id: string;
+  message: string;
+  /** RFC 3339. */
+  time: string;
+};
+
+/** The models that score events. */
+export type ModelList = {
+  /** Sorted by name. */
+  models: ModelStatus[];
+};
+
+/** What a member does with a model. */
+export type ModelNode = {
+  /** How many events have passed through its runner. It stays 0 if no pipeline names the plugin. */
+  events: number | null;
+  name: string;
+  /** What is wrong, one sentence each. */
+  problems: string[];
+  state: ModelNodeState;
+};
+
+/** The state of a model on a member. `ready`: It has applied the latest change, and its runner has loaded the versions that score events. `no_runner`: It has applied the latest change, but has no plugin named `models`, and scores nothing. `pending`: It has not applied the latest change yet. `failing`: It lacks a file, cannot load or delete one, or has another problem. `unreachable`: It has not answered. `outdated`: It runs a release without models. */
+export type ModelNodeState = "ready" | "no_runner" | "pending" | "failing" | "unreachable" | "outdated";
 
 /** A request to a model that was not sent. */
 export type ModelPreview = {
@@ -2474,6 +2603,33 @@ export type ModelStatement = {
   confidence?: ModelConfidence;
   /** Plain text. */
   text: string;
+};
+
+/** A model, and its state on each member. A deleted one has no versions. */
+export type ModelStatus = {
+  /** The version that writes `model.NAME.score`. */
+  active: number | null;
+  /** The version that writes `model.NAME.candidate.score`. */
+  candidate: number | null;
+  name: string;
+  /** The members, by name. A restricted member lists only itself. */
+  nodes: ModelNode[];
+  /** The version that a rollback activates. */
+  previous: number | null;
+  versions: ModelVersion[];
+};
+
+/** A version of a model. */
+export type ModelVersion = {
+  /** The column of that output, from 0; null for the last of one or two. */
+  column: number | null;
+  /** The fields that are the columns of its input, in order. */
+  features: string[];
+  /** The output that has the score; null for the only one with floating-point numbers. */
+  output: string | null;
+  /** The hash of its ONNX file. */
+  sha256: string;
+  version: number;
 };
 
 /** An invitation to set a password. */
@@ -2723,6 +2879,41 @@ export type PlannedRequest = {
   requester: string;
   /** How long the effect lasts. The plan fills in the host's default; without one, it lasts until it is reverted. */
   seconds: number | null;
+};
+
+/** The plugins of one node. */
+export type PluginList = {
+  /** Ordered by name. */
+  plugins: PluginStatus[];
+};
+
+/** Whether a plugin works. `starting`: It has not answered yet. `running`: It takes requests. `failing`: Its last start or request failed. The node keeps trying. */
+export type PluginState = "starting" | "running" | "failing";
+
+/** One plugin. Its counters start with the node, and again when its settings change. */
+export type PluginStatus = {
+  /** Those of them that it has dropped. */
+  dropped: number;
+  /** Events that it has produced, transformed or delivered. */
+  events: number;
+  /** Crashes, exceeded limits, invalid answers and errors that it reported. */
+  failures: number;
+  /** `input`, `transform` or `output`. */
+  kind: string;
+  /** Resident memory of its processes. */
+  memory_bytes: number;
+  name: string;
+  /** Why it is failing, or why it runs with outdated data of the node. */
+  problem: string | null;
+  /** Its quarantine file, while that holds events. */
+  quarantine: string | null;
+  /** Events that were written to its quarantine file. */
+  quarantined: number;
+  /** How often its program was started. */
+  starts: number;
+  state: PluginState;
+  /** Events that went on without it, under `on_failure: store`. */
+  untransformed: number;
 };
 
 /** Who is paged when, if nobody acknowledges. */
@@ -4168,6 +4359,68 @@ export type SubscriberList = {
   subscribers: Subscriber[];
   /** The number of subscriptions, to any page, that this node cannot read. */
   unreadable: number;
+};
+
+/** A named consumer and its progress. */
+export type Subscription = {
+  /** Number of acknowledged events. */
+  acknowledged: number;
+  /** The time of the last acknowledgement. */
+  acknowledged_at: string | null;
+  /** A class of events, or `incidents`. */
+  class: string;
+  created_at: string;
+  created_by: string;
+  /** Number of gaps that its readers have acknowledged. */
+  gaps: number;
+  /** Number of events that readers hold and have not acknowledged. */
+  in_flight: number;
+  /** Number of blocks that it has yet to pass, whether or not they match; for incidents, the number of changes. */
+  lag_blocks: number;
+  /** The age of the oldest of them. */
+  lag_seconds: number;
+  name: string;
+  /** Why some events cannot be delivered at present. */
+  problem: string | null;
+  query: string;
+  /** Number of connected readers. */
+  readers: number;
+};
+
+/** Events that a reader of a subscription must acknowledge. There may be none if there are gaps. */
+export type SubscriptionBatch = {
+  /** Its id, for the acknowledgement. */
+  batch: string;
+  events: Row[];
+  gaps: SubscriptionGap[];
+};
+
+/** Events that a subscription will never deliver. */
+export type SubscriptionGap = {
+  /** The name of the node that ingested them. */
+  author: string;
+  /** At most this many are missing; null if that is unknown, or the reader's scope has a filter. */
+  events: number | null;
+  /** What happened, as a sentence. */
+  message: string;
+  reason: GapReason;
+};
+
+/** `GET /v1/subscriptions` */
+export type SubscriptionList = {
+  /** The name of the node. Other members have their own subscriptions. */
+  node: string;
+  subscriptions: Subscription[];
+};
+
+/** `PUT /v1/subscriptions/{name}` */
+export type SubscriptionRequest = {
+  /** A class of events, or `incidents`. Defaults to the stored class, or to `logs` for a new name. */
+  class?: string | null;
+  /** Whether a new subscription starts with the oldest event, and not at the present. */
+  from_start?: boolean;
+  /** VQL, with pipes that process one event at a time. Defaults to the stored query, or to `*` for a new name. */
+  query?: string | null;
 };
 
 /** A service or host where the problem may have started. */
