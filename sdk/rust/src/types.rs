@@ -242,18 +242,44 @@ pub struct QueryAnswer {
     pub stats: Option<QueryStats>,
 }
 
-#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+/// Why a subscription cannot deliver some events. `deleted`: Retention or a size limit has deleted them. `archived`:
+/// They have moved to cold storage. `elsewhere`: Only other members hold them, and `query.remote` is off. `malformed`:
+/// They are samples that cannot be decoded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[non_exhaustive]
-pub struct Gap {
-    pub reason: String,
-    pub author: String,
-    pub message: String,
+pub enum GapReason {
+    #[serde(rename = "deleted")]
+    Deleted,
+    #[serde(rename = "archived")]
+    Archived,
+    #[serde(rename = "elsewhere")]
+    Elsewhere,
+    #[serde(rename = "malformed")]
+    Malformed,
+    /// A value of a later release.
+    #[serde(other)]
+    Unrecognised,
 }
 
+/// Events that a subscription will never deliver.
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct SubscriptionGap {
+    /// The name of the node that ingested them.
+    pub author: String,
+    /// At most this many are missing; null if that is unknown, or the reader's scope has a filter.
+    pub events: Option<u64>,
+    /// What happened, as a sentence.
+    pub message: String,
+    pub reason: GapReason,
+}
+
+/// Events that a reader of a subscription must acknowledge. There may be none if there are gaps.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[non_exhaustive]
 pub struct Delivery {
+    /// Its id, for the acknowledgement.
     pub batch: String,
     pub events: Vec<Row>,
-    pub gaps: Vec<Gap>,
+    pub gaps: Vec<SubscriptionGap>,
 }

@@ -191,14 +191,28 @@ export interface QueryAnswer {
   stats?: QueryStats;
 }
 
-export interface Gap {
-  reason: string;
+/**
+ * Why a subscription cannot deliver some events. `deleted`: Retention or a size limit has deleted them. `archived`:
+ * They have moved to cold storage. `elsewhere`: Only other members hold them, and `query.remote` is off. `malformed`:
+ * They are samples that cannot be decoded.
+ */
+export type GapReason = "deleted" | "archived" | "elsewhere" | "malformed";
+
+/** Events that a subscription will never deliver. */
+export interface SubscriptionGap {
+  /** The name of the node that ingested them. */
   author: string;
+  /** At most this many are missing; null if that is unknown, or the reader's scope has a filter. */
+  events: number | null;
+  /** What happened, as a sentence. */
   message: string;
+  reason: GapReason;
 }
 
+/** Events that a reader of a subscription must acknowledge. There may be none if there are gaps. */
 export interface Delivery {
+  /** Its id, for the acknowledgement. */
   batch: string;
   events: Row[];
-  gaps: Gap[];
+  gaps: SubscriptionGap[];
 }

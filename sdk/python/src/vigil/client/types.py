@@ -204,13 +204,26 @@ class QueryAnswer(_QueryAnswer, total=False):
     stats: QueryStats
 
 
-class Gap(TypedDict):
-    reason: str
+# Why a subscription cannot deliver some events. `deleted`: Retention or a size limit has deleted them. `archived`: They
+# have moved to cold storage. `elsewhere`: Only other members hold them, and `query.remote` is off. `malformed`: They
+# are samples that cannot be decoded.
+GapReason = Literal["deleted", "archived", "elsewhere", "malformed"]
+
+
+# Events that a subscription will never deliver.
+class SubscriptionGap(TypedDict):
+    reason: GapReason
+    # The name of the node that ingested them.
     author: str
+    # At most this many are missing; null if that is unknown, or the reader's scope has a filter.
+    events: Optional[int]
+    # What happened, as a sentence.
     message: str
 
 
+# Events that a reader of a subscription must acknowledge. There may be none if there are gaps.
 class Delivery(TypedDict):
+    # Its id, for the acknowledgement.
     batch: str
     events: List[Row]
-    gaps: List[Gap]
+    gaps: List[SubscriptionGap]
