@@ -4,7 +4,7 @@ use vigil_model::limits::{BODY_BYTES_MAX, SUBMISSION_RECORDS_MAX};
 use vigil_model::{Class, RecordBuilder, RecordError, Records, Timestamp};
 
 use crate::limits::REJECTS_NAMED_MAX;
-use crate::{Refusal, truncate};
+use crate::{Refusal, Transforms, truncate};
 
 /// A piece of input that did not become an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,6 +47,8 @@ impl Rejects {
 #[derive(Debug)]
 pub struct Batch {
     class: Class,
+    /// Set by whoever adds events.
+    pub(crate) transforms: Option<Transforms>,
     full: Vec<Records>,
     bytes: Vec<u8>,
     ends: Vec<u32>,
@@ -61,6 +63,7 @@ impl Batch {
     pub fn new(class: Class) -> Batch {
         Batch {
             class,
+            transforms: None,
             full: Vec::new(),
             bytes: Vec::new(),
             ends: Vec::new(),
@@ -74,6 +77,11 @@ impl Batch {
     /// Returns the class of the records.
     pub fn class(&self) -> Class {
         self.class
+    }
+
+    /// Returns the plugins that the records must pass before they are submitted.
+    pub fn transforms(&self) -> Option<Transforms> {
+        self.transforms.clone()
     }
 
     /// Takes the finished chunks in order, each of at most [`SUBMISSION_RECORDS_MAX`] records and [`BODY_BYTES_MAX`]

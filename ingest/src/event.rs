@@ -452,6 +452,7 @@ impl EventWriter {
             out.drop_event();
             return Ok(WriteOutcome::Dropped);
         }
+        out.transforms = crate::Transforms::of(&self.decoder_config, out.class());
         match out.push(&mut self.fields.builder, time, assumed, self.fields.left_out) {
             Ok(()) => {
                 counts.into_iter().for_each(|counts| counts.event(time, now));

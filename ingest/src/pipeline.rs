@@ -28,6 +28,8 @@ use crate::stages::scrub::{Harmless, Scrubber};
 /// unless it says `scrub: off`. Scrubbing runs after the last stage that writes text, and after `normalise`.
 pub struct Pipeline {
     steps: Vec<Step>,
+    /// The plugins that events pass after all steps.
+    plugins: Vec<String>,
 }
 
 struct Step {
@@ -43,13 +45,13 @@ impl Pipeline {
         Arc::clone(USUAL.get_or_init(|| {
             let mut making = StageContext::bare();
             let steps = ["normalise", "scrub"].map(|name| Step::bare(name, &mut making));
-            Arc::new(Pipeline { steps: steps.into() })
+            Arc::new(Pipeline { steps: steps.into(), plugins: Vec::new() })
         }))
     }
 
     /// Returns an empty pipeline, for data that is already scrubbed and for parser tests.
     pub fn none() -> Arc<Pipeline> {
-        Arc::new(Pipeline { steps: Vec::new() })
+        Arc::new(Pipeline { steps: Vec::new(), plugins: Vec::new() })
     }
 
     /// Parses a list of stages, each a name with optional options. Errors go to `making.faults`.
@@ -67,7 +69,7 @@ impl Pipeline {
             let message = format!("{} stages are more than {STAGES_MAX}", items.len());
             making.faults.push(Fault { at: node.at, message });
         }
-        let mut steps: Vec<Step> = items.iter().filter_map(|item| read_step(item, making)).collect();
+        let Pipeline { mut steps, plugins } = Pipeline::as_listed(items, making);
         if !steps.iter().any(|step| step.stage.scrubs()) {
             let position = usize::from(steps.first().is_some_and(|step| step.name == "normalise"));
             steps.insert(position, Step::bare("scrub", making));
@@ -80,7 +82,30 @@ impl Pipeline {
             }
             later.insert(0, Arc::clone(&step.stage));
         }
-        Pipeline { steps }
+        Pipeline { steps, plugins }
+    }
+
+    fn as_listed(items: &[Node], making: &mut StageContext<'_>) -> Pipeline {
+        let mut steps = Vec::new();
+        let mut plugins = Vec::new();
+        for item in items {
+            let Some(step) = read_step(item, making) else { continue };
+            if let Some(name) = step.stage.plugin() {
+                plugins.push(name.to_owned());
+            } else if plugins.is_empty() || step.stage.scrubs() {
+                // Scrubbing runs both before and after plugins, wherever it is listed.
+                steps.push(step);
+            } else {
+                let message = format!("plugins run last, so list `{}` before them", step.name);
+                making.faults.push(Fault { at: item.at, message });
+            }
+        }
+        Pipeline { steps, plugins }
+    }
+
+    /// Returns the names of the plugins that events pass after the stages.
+    pub fn plugins(&self) -> &[String] {
+        &self.plugins
     }
 
     /// Runs an event through the stages. With `keyed`, stateful stages are skipped. `harmless` holds what each
@@ -293,8 +318,10 @@ mod tests {
 
     #[test]
     fn summaries_are_scrubbed_whatever_the_stage_order() {
-        let pipeline =
-            Pipeline { steps: vec![Step::new("says", Arc::new(Summarizer)), Step::new("scrubs", Arc::new(Scrubs))] };
+        let pipeline = Pipeline {
+            steps: vec![Step::new("says", Arc::new(Summarizer)), Step::new("scrubs", Arc::new(Scrubs))],
+            plugins: Vec::new(),
+        };
         let mut emitted = Vec::new();
         pipeline.summaries(Timestamp(0), true, &mut |summary| emitted.extend(summary.fields));
         let nothing = SummaryValue::Text("nothing".to_owned());

@@ -1,20 +1,23 @@
 //! Sources: the inputs that the settings open, and how each processes what it receives.
 
 mod confinement;
+pub mod endpoint;
 mod kubernetes;
+mod nats;
 mod read;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use vigil_model::{RecordBuilder, Timestamp, Value};
+use vigil_model::{Class, RecordBuilder, Timestamp, Value};
 
 use crate::counts::Counts;
 use crate::stage::{Summary, SummaryValue};
-use crate::{Batch, DecoderConfig, Format};
+use crate::{Batch, DecoderConfig, Format, Transforms};
 
 pub use confinement::Confinement;
 pub use kubernetes::Kubernetes;
+pub use nats::NatsInput;
 pub use read::read_sources;
 
 /// A kind of input.
@@ -58,9 +61,13 @@ pub enum InputKind {
     Stdin,
     /// Metrics and events of the machine that the node runs on.
     Host,
+    /// A stream of NATS JetStream.
+    Nats,
+    /// A program of the section `plugins`.
+    Plugin,
 }
 
-const INPUT_KINDS: [(&str, InputKind); 19] = [
+const INPUT_KINDS: [(&str, InputKind); 21] = [
     ("ingest", InputKind::Ingest),
     ("loki", InputKind::Loki),
     ("elastic", InputKind::Elastic),
@@ -80,6 +87,8 @@ const INPUT_KINDS: [(&str, InputKind); 19] = [
     ("file", InputKind::File),
     ("stdin", InputKind::Stdin),
     ("host", InputKind::Host),
+    ("nats", InputKind::Nats),
+    ("plugin", InputKind::Plugin),
 ];
 
 impl InputKind {
@@ -163,6 +172,10 @@ pub struct Spec {
     pub kubernetes: Option<Kubernetes>,
     /// Set for the input `host`.
     pub host: Option<vigil_host::InputSettings>,
+    /// Set for the input `nats`.
+    pub nats: Option<NatsInput>,
+    /// Set for the input `plugin`: its name.
+    pub plugin: Option<String>,
     /// Maximum number of concurrent connections.
     pub connections: usize,
     /// The shared key (`forward`), or the accepted client tokens (`hec`).
@@ -204,7 +217,7 @@ impl Source {
             InputKind::Syslog | InputKind::Relp => Format::Syslog,
             InputKind::Gelf => Format::Gelf,
             InputKind::Journald => Format::Journal,
-            InputKind::Host => Format::Ndjson,
+            InputKind::Host | InputKind::Plugin => Format::Ndjson,
             _ => Format::Detect,
         };
         // Events from the default `/v1/ingest` source get no `source` field, as before sources existed.
@@ -239,6 +252,8 @@ impl Spec {
             from_end: false,
             kubernetes: None,
             host: None,
+            nats: None,
+            plugin: None,
             connections: crate::limits::SOURCE_CONNECTIONS_USUAL,
             secret: None,
         }
@@ -297,17 +312,25 @@ impl Sources {
         self.named.values()
     }
 
-    /// Writes the stages' due summaries to `out` as events of their sources; all of them if `last`.
-    pub fn summaries(&self, now: Timestamp, last: bool, out: &mut Batch) {
+    /// Returns the stages' due summaries as events, in a batch for each source; all of them if `last`.
+    pub fn summaries(&self, now: Timestamp, last: bool) -> Vec<Batch> {
+        let mut batches = Vec::new();
         let mut fields = RecordBuilder::new();
         for source in self.all() {
+            let mut out = Batch::new(Class::Logs);
+            // A summary may quote what a plugin would have redacted.
+            out.transforms = Transforms::of(&source.decoder_config, Class::Logs);
             source.decoder_config.pipeline.summaries(now, last, &mut |summary| {
                 fields.clear();
                 source.summary(&summary, &mut fields);
                 // A summary has a few short fields, and one too large for a record is not worth reporting.
                 drop(out.push(&mut fields, now, false, 0));
             });
+            if out.accepted() > 0 {
+                batches.push(out);
+            }
         }
+        batches
     }
 
     /// Carries over the counters of sources with the same name and input from before a settings change.

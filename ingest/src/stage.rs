@@ -81,6 +81,11 @@ pub trait Stage: Send + Sync {
         None
     }
 
+    /// Returns the name of the plugin that it stands for.
+    fn plugin(&self) -> Option<&str> {
+        None
+    }
+
     /// Whether it changes or adds text. Scrubbing runs after the last such stage.
     fn writes_text(&self) -> bool {
         false

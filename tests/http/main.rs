@@ -24,6 +24,7 @@ mod log_damaged;
 mod lost_disks;
 mod openapi;
 mod permissions;
+mod plugins;
 mod query_limits;
 mod rate_limits;
 mod reload;

@@ -115,6 +115,7 @@ fn measure(name: &str, json: Option<String>, settings: Settings) -> Result<bool,
     let vigil = cargo::build_binary("vigil")?;
     cargo::build_binary("vigil-executor")?;
     cargo::build_binary("vigil-sensor")?;
+    cargo::build_binary("vigil-plugin-example")?;
     let mut command = Command::new(bench);
     command.arg(name).env("VIGIL_BIN", vigil);
     command.envs(settings.into_iter().filter_map(|(name, value)| Some((name, value?))));

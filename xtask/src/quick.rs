@@ -37,6 +37,7 @@ pub(crate) fn test(name: &str, filters: &[String]) -> Result<Vec<String>, Error>
 fn build_vigil(workspace: &Workspace) -> Result<PathBuf, Error> {
     cargo::build_with(&mut quick_cargo("build", workspace), "bin", "vigil-executor")?;
     cargo::build_with(&mut quick_cargo("build", workspace), "bin", "vigil-sensor")?;
+    cargo::build_with(&mut quick_cargo("build", workspace), "bin", "vigil-plugin-example")?;
     cargo::build_with(&mut quick_cargo("build", workspace), "bin", "vigil")
 }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use vigil_ingest::{Transformed, Transforms};
 use vigil_model::{Class, Hash, Records};
 use vigil_node::{Idempotent, Receipt, Refusal};
 
@@ -22,6 +23,9 @@ pub struct SubmitOptions {
 pub trait IngestBackend: Send + Sync {
     /// Submits records. Resolves when they are committed, or returns them with the reason if they are refused.
     fn submit(&self, records: Records, options: SubmitOptions) -> Boxed<'static, Result<Receipt, (Refusal, Records)>>;
+
+    /// Passes records through the plugins of their source. While one fails, the node is [`Refusal::Busy`].
+    fn transform(&self, transforms: Transforms, records: Records) -> Boxed<'static, Result<Transformed, Refusal>>;
 
     /// Returns whether records are on disk once [`Self::submit`] accepts them. False if the node syncs later
     /// (`storage.sync: interval`): a machine crash can then still lose them, and receipts must not claim otherwise.

@@ -22,6 +22,7 @@ mod evidence;
 mod explain;
 mod failure;
 mod fleet;
+mod forwarding;
 mod health;
 mod host;
 mod id_prefix;
@@ -36,11 +37,13 @@ mod member_roles;
 mod membership;
 mod metric_rules;
 mod metrics;
+mod models;
 mod names;
 mod node;
 mod open_enum;
 mod paging;
 mod placement;
+mod plugins;
 mod promql;
 mod query;
 mod rebuild;
@@ -57,6 +60,7 @@ pub mod sparkline;
 mod sso;
 mod status;
 pub mod status_pages;
+pub mod subscriptions;
 mod time;
 mod tokens;
 mod trace_search;
@@ -134,6 +138,7 @@ pub use join::{
     Invite, InviteRequest, InviteState, InviteStatus, JOIN_PASS_PREFIX, JoinOffer, JoinOfferRequest, JoinRequest,
     JoinState, JoinStatus, Uses, WAITING_TO_JOIN,
 };
+pub use forwarding::{ForwarderList, ForwarderState, ForwarderStatus, ForwarderTest, ForwardingBackend};
 pub use lake::{LakeBackend, LakeGap, LakeStatus, LakeTable, OtherTable};
 pub use latency::latency;
 pub use leaked_secrets::{LeakedSecret, LeakedSecrets, LeakedTokenState, leaked_secrets};
@@ -148,6 +153,10 @@ pub use metric_rules::{
     MetricAlert, MetricAlertState, MetricRule, MetricRuleBackend, MetricRuleGroup, MetricRuleHealth, MetricRuleKind,
 };
 pub use metrics::{DurationHistogram, Labels, MetricValue, Metrics};
+pub use models::{
+    ModelActivationRequest, ModelChange, ModelComparison, ModelDisagreement, ModelList, ModelNode, ModelNodeState,
+    ModelStatus, ModelUpload, ModelVersion, ScoringBackend,
+};
 pub use names::{ProfileName, RoleName, SeverityName};
 pub use node::{Backend, Boxed, Unavailable};
 pub use paging::{
@@ -158,6 +167,7 @@ pub use placement::{
     AuthorPlacement, ClassPlacement, CopyState, HolderStatus, MemberPlacement, PlacementBackend, PlacementRequest,
     PlacementStatus, Spread,
 };
+pub use plugins::{PluginList, PluginState, PluginStatus};
 pub use promql::{Covered, PromqlBackend, PromqlFailure, SampleRefusal, SeriesLimits, SeriesRead};
 pub use query::{Neighbours, QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailReceiver, TailStep};
 pub use rebuild::{RebuildRequest, RebuildStage, RebuildStatus};

@@ -93,9 +93,19 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
         None
     }
 
+    /// Shows and changes the models that score events, if the node keeps them.
+    fn models(&self) -> Option<&dyn crate::ScoringBackend> {
+        None
+    }
+
     /// Shows and steers fleet settings, if the node runs them.
     fn fleet(&self) -> Option<&dyn crate::FleetBackend> {
         None
+    }
+
+    /// Returns the state of the node's plugins.
+    fn plugins(&self) -> Vec<crate::PluginStatus> {
+        Vec::new()
     }
 
     /// Returns the account store, if the node has one.
@@ -143,6 +153,11 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
         None
     }
 
+    /// Returns the forwarders, if the node can have any.
+    fn forwarding(&self) -> Option<&dyn crate::ForwardingBackend> {
+        None
+    }
+
     /// Returns the interface to the lake, if the node can export to one.
     fn lake(&self) -> Option<Arc<dyn crate::LakeBackend>> {
         None
@@ -180,6 +195,11 @@ pub trait Backend: RuleBackend + Send + Sync + 'static {
 
     /// Returns the public status pages, if the node runs them.
     fn status_pages(&self) -> Option<&dyn crate::status_pages::StatusPageBackend> {
+        None
+    }
+
+    /// Returns the subscriptions, if the node has them.
+    fn subscriptions(&self) -> Option<&dyn crate::subscriptions::SubscriptionBackend> {
         None
     }
 

@@ -28,7 +28,7 @@ use axum::http::request::Parts;
 use tokio::sync::OwnedSemaphorePermit;
 use vigil_backend::{Access, SubmitOptions};
 use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
-use vigil_ingest::{Batch, DecoderConfig, InputKind};
+use vigil_ingest::{Batch, DecoderConfig, InputKind, Transforms};
 use vigil_model::Class;
 
 use crate::app::App;
@@ -147,15 +147,15 @@ pub(crate) struct Delivered {
 
 /// Submits the whole batch and waits until it is committed.
 pub(crate) async fn deliver(app: &App, batch: &mut Batch) -> Delivered {
-    let mut submitter = deliverer(app);
+    let mut submitter = deliverer(app, batch.transforms());
     submitter.offer_all(batch.take_rest(), &options(batch.class())).await;
     app.meter.rejected(batch.rejects().count());
     delivered(submitter).await
 }
 
 /// Incremental form of [`deliver`]: offer the output of [`Batch::take_full`] with [`options`], then call [`delivered`].
-pub(crate) fn deliverer(app: &App) -> Submitter {
-    Submitter::new(Arc::clone(&app.backend), app.options.busy_timeout, REQUEST_SUBMISSIONS_MAX, 0)
+pub(crate) fn deliverer(app: &App, transforms: Option<Transforms>) -> Submitter {
+    Submitter::new(Arc::clone(&app.backend), app.options.busy_timeout, REQUEST_SUBMISSIONS_MAX, 0).through(transforms)
 }
 
 /// Returns the submit options that all inputs use for a batch of this class. Their clients wait for the response.

@@ -3,7 +3,7 @@
 
 use axum::body::Body;
 use axum::http::HeaderMap;
-use vigil_ingest::{Batch, Decoder, DecoderConfig};
+use vigil_ingest::{Batch, Decoder, DecoderConfig, Transforms};
 use vigil_model::Class;
 
 use super::intake::rejected;
@@ -27,9 +27,10 @@ impl Stream {
     /// follows. Rejected events count as a failure.
     pub(super) async fn take(self, app: &App, headers: &HeaderMap, body: Body) -> Result<u64, Failure> {
         let mut reader = BodyReader::open(headers, body, self.limit, app.options.time_limit).await?.sniffing();
+        let submitter = deliverer(app, Transforms::of(&self.decoder_config, Class::Logs));
         let mut decoder = Decoder::new(self.decoder_config);
         let mut batch = Batch::new(Class::Logs);
-        let mut submitter = if self.always_retry { deliverer(app).always_retrying() } else { deliverer(app) };
+        let mut submitter = if self.always_retry { submitter.always_retrying() } else { submitter };
         let ended = loop {
             match reader.next().await {
                 Ok(Some(piece)) => decoder.feed(piece, app.backend.now(), &mut batch),

@@ -8,7 +8,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use axum::routing::{get, post};
 use serde_json::json;
-use vigil_ingest::{Asked, Batch, Decoder, DecoderConfig, Format, InputKind};
+use vigil_ingest::{Asked, Batch, Decoder, DecoderConfig, Format, InputKind, Transforms};
 use vigil_model::Class;
 
 use super::intake::{Intake, rejected};
@@ -63,7 +63,7 @@ async fn stream(intake: &Intake, headers: &HeaderMap, body: Body) -> Result<(Bat
     let mut reader = reader.sniffing();
     let mut decoder = Decoder::new(decoder_config(intake));
     let mut batch = Batch::new(Class::Logs);
-    let mut submitter = deliverer(app);
+    let mut submitter = deliverer(app, Transforms::of(&intake.decoder_config, batch.class()));
     let end = loop {
         match reader.next().await {
             Ok(Some(piece)) => decoder.feed(piece, app.backend.now(), &mut batch),

@@ -51,6 +51,7 @@ fn requests(bodies: &mut Generator) {
     bodies.request::<vigil_backend::JoinRequest>();
     bodies.request::<vigil_backend::FleetPreviewRequest>();
     bodies.request::<vigil_backend::FleetRetentionRequest>();
+    bodies.request::<vigil_backend::ModelActivationRequest>();
     bodies.request::<vigil_backend::PlacementRequest>();
     bodies.request::<vigil_backend::LogLevelRequest>();
     bodies.request::<vigil_backend::PolicyPreviewRequest>();
@@ -74,6 +75,8 @@ fn requests(bodies: &mut Generator) {
     bodies.request::<vigil_backend::schedules::OverrideRequest>();
     bodies.request::<vigil_backend::schedules::ScheduleImportRequest>();
     bodies.request::<vigil_backend::schedules::SwapRequest>();
+    bodies.request::<vigil_backend::subscriptions::AcknowledgeRequest>();
+    bodies.request::<vigil_backend::subscriptions::SubscriptionRequest>();
     bodies.request::<web::dashboards::DashboardSaveRequest>();
     bodies.request::<web::tools::BacktestRequest>();
 }
@@ -131,6 +134,7 @@ fn responses(bodies: &mut Generator) {
     bodies.response::<routes::tokens::Tokens>();
     bodies.response::<rows::EventContext>();
     bodies.response::<rows::QueryAnswer>();
+    bodies.response::<rows::SubscriptionBatch>();
     bodies.response::<vigil_backend::AccountReport>();
     bodies.response::<vigil_backend::BackupDone>();
     bodies.response::<vigil_backend::BackupProgress>();
@@ -170,6 +174,10 @@ fn responses(bodies: &mut Generator) {
     bodies.response::<vigil_backend::FleetChange>();
     bodies.response::<vigil_backend::FleetPreview>();
     bodies.response::<vigil_backend::FleetStatus>();
+    bodies.response::<vigil_backend::PluginList>();
+    bodies.response::<vigil_backend::ModelComparison>();
+    bodies.response::<vigil_backend::ModelList>();
+    bodies.response::<vigil_backend::ModelStatus>();
     bodies.response::<vigil_backend::PlacementStatus>();
     bodies.response::<vigil_backend::RebuildStatus>();
     bodies.response::<vigil_backend::Redundancy>();
@@ -184,6 +192,8 @@ fn responses(bodies: &mut Generator) {
     bodies.response::<vigil_backend::Status>();
     bodies.response::<vigil_backend::TierReport>();
     bodies.response::<vigil_backend::LakeStatus>();
+    bodies.response::<vigil_backend::ForwarderList>();
+    bodies.response::<vigil_backend::ForwarderTest>();
     bodies.response::<vigil_backend::TraceResponse>();
     bodies.response::<vigil_backend::VerifyStatus>();
     bodies.response::<vigil_backend::schedules::CalendarFeed>();
@@ -195,6 +205,9 @@ fn responses(bodies: &mut Generator) {
     bodies.response::<vigil_backend::status_pages::StatusPageErasure>();
     bodies.response::<vigil_backend::status_pages::StatusPageList>();
     bodies.response::<vigil_backend::status_pages::SubscriberList>();
+    bodies.response::<vigil_backend::subscriptions::Acknowledged>();
+    bodies.response::<vigil_backend::subscriptions::Subscription>();
+    bodies.response::<vigil_backend::subscriptions::SubscriptionList>();
     bodies.response::<web::dashboards::DashboardDetails>();
     bodies.response::<web::dashboards::Dashboards>();
     bodies.response::<web::dashboards::DeletedDashboard>();

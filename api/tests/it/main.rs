@@ -27,6 +27,7 @@ mod shape;
 mod socket;
 mod tail;
 mod tls;
+mod transforms;
 mod verify;
 mod victoria;
 mod victoria_logsql;

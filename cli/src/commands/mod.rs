@@ -22,6 +22,7 @@ mod explain;
 mod export;
 mod fields_and_values;
 mod fleet;
+mod forwarders;
 mod group;
 mod health;
 mod help;
@@ -35,10 +36,12 @@ mod log_level;
 mod login;
 mod man;
 mod mcp;
+mod models;
 mod oncall;
 mod parse;
 mod peers;
 mod placement;
+mod plugin;
 mod policy;
 mod privacy;
 mod promql;
@@ -55,6 +58,8 @@ mod silence;
 mod sso;
 mod status;
 mod status_pages;
+mod subscribe;
+mod subscriptions;
 mod sync;
 mod tail;
 mod targets;
@@ -91,6 +96,10 @@ pub(crate) enum Command {
     Query(Box<query::QueryArgs>),
     /// Follow events as they are accepted
     Tail(tail::TailArgs),
+    /// Print and acknowledge the events of a named subscription
+    Subscribe(subscribe::SubscribeArgs),
+    /// List and delete subscriptions
+    Subscriptions(subscriptions::SubscriptionsArgs),
     /// Show one event
     Show(show::ShowArgs),
     /// List the fields of events
@@ -105,6 +114,8 @@ pub(crate) enum Command {
     Cardinality(cardinality::CardinalityArgs),
     /// List the targets whose metrics the node scrapes
     Targets(targets::TargetsArgs),
+    /// List the node's plugins, or test one on sample events
+    Plugin(plugin::PluginArgs),
     /// Show a trace as a waterfall
     Trace(trace::TraceArgs),
     /// Find traces with TraceQL
@@ -135,6 +146,8 @@ pub(crate) enum Command {
     Archive(archive::ArchiveArgs),
     /// Inspect the Delta tables that Spark, Trino, DuckDB and ClickHouse read
     Lake(lake::LakeArgs),
+    /// List and test the forwarders, which send events to other systems
+    Forwarders(forwarders::ForwardersArgs),
     /// Back up a running node
     Backup(backup::BackupArgs),
     /// Restore a data directory from a backup
@@ -156,6 +169,8 @@ pub(crate) enum Command {
     Placement(placement::PlacementArgs),
     /// Show all nodes, and change the settings of groups
     Fleet(fleet::FleetArgs),
+    /// Score events with ONNX models
+    Models(models::ModelsArgs),
     /// Sync with the peers now
     Sync(sync::SyncArgs),
     /// Show the status of the cluster and its logs
@@ -241,6 +256,8 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Scrub(args) => scrub::run(context, args),
         Command::Query(args) => query::run(context, &args),
         Command::Tail(args) => tail::run(context, &args),
+        Command::Subscribe(args) => subscribe::run(context, args),
+        Command::Subscriptions(args) => subscriptions::run(context, args),
         Command::Show(args) => show::run(context, &args),
         Command::Fields(args) => fields_and_values::fields(context, &args),
         Command::Values(args) => fields_and_values::values(context, &args),
@@ -248,6 +265,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Promql(args) => promql::run(context, &args),
         Command::Cardinality(args) => cardinality::run(context, &args),
         Command::Targets(args) => targets::run(context, &args),
+        Command::Plugin(args) => plugin::run(context, &args),
         Command::Traces(args) => traces::run(context, args),
         Command::Explain(args) => explain::run(context, &args),
         Command::Ask(args) => ask::run(context, args),
@@ -268,10 +286,12 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Exit, Failure> 
         Command::Health(args) => health::run(context, args),
         Command::Archive(args) => archive::run(context, &args),
         Command::Lake(args) => lake::run(context, &args),
+        Command::Forwarders(args) => forwarders::run(context, &args),
         Command::Invite(args) => invite::run(context, &args),
         Command::Join(args) => join::run(context, &args),
         Command::Peers(args) => peers::run(context, args),
         Command::Fleet(args) => fleet::run(context, args),
+        Command::Models(args) => models::run(context, args),
         Command::Placement(args) => placement::run(context, args),
         Command::Sync(args) => sync::run(context, &args),
         Command::Cluster(args) => cluster::run(context, &args),

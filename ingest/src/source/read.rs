@@ -7,7 +7,7 @@ use std::sync::Arc;
 use jiff::tz::TimeZone;
 use vigil_model::tree::{Entry, Node};
 
-use super::{InputKind, Kubernetes, Listen, Source, Sources, Spec, Transport};
+use super::{InputKind, Kubernetes, Listen, NatsInput, Source, Sources, Spec, Transport};
 use crate::event::SOURCE;
 use crate::limits::{SOURCE_CONNECTIONS_MAX, SOURCES_MAX};
 use crate::multiline::Multiline;
@@ -140,6 +140,14 @@ fn described<'t>(
         *stages = options.node("pipeline");
         return Source { spec, decoder_config: labelled(name, usual.decoder_config, options) };
     }
+    if input_kind == InputKind::Plugin {
+        spec.plugin = options.required("plugin").map(|(_, plugin)| plugin.to_owned());
+        *stages = options.node("pipeline");
+        return Source { spec, decoder_config: labelled(name, usual.decoder_config, options) };
+    }
+    if input_kind == InputKind::Nats {
+        spec.nats = NatsInput::read(name, options);
+    }
     spec.listen = listens(input_kind, options);
     spec.tls = certificate(options);
     spec.client_ca = options.text("client_ca").map(|(_, path)| path.to_owned());
@@ -213,7 +221,7 @@ fn listens(input_kind: InputKind, options: &mut Options<'_, '_>) -> Vec<Listen> 
     for (at, text) in options.texts("listen") {
         match listen(text) {
             Ok(listen)
-                if matches!(input_kind, InputKind::File | InputKind::Stdin)
+                if matches!(input_kind, InputKind::File | InputKind::Stdin | InputKind::Nats)
                     || (input_kind.is_http() && listen.transport == Transport::Udp) =>
             {
                 options

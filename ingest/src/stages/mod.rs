@@ -14,6 +14,7 @@ mod limit;
 mod lookup;
 pub(crate) mod normalise;
 mod parse;
+mod plugin;
 mod read;
 mod remove;
 mod rename;
@@ -45,6 +46,7 @@ pub(crate) const KINDS: &[&Kind] = &[
     &sample::KIND,
     &dedupe::KIND,
     &limit::KIND,
+    &plugin::KIND,
 ];
 
 /// Looks up a kind by name.

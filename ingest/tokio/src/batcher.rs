@@ -83,7 +83,10 @@ impl Batcher {
             blocked_ms = self.waited.as_millis(),
             "submitting events"
         );
-        let submitted = self.intake.submit(self.batch.class(), records.clone());
+        let submitted = match self.batch.transforms() {
+            None => self.intake.submit(self.batch.class(), records.clone()),
+            Some(transforms) => self.intake.submit_through(transforms, self.batch.class(), records.clone()),
+        };
         let counts = Arc::clone(&self.counts);
         let intake = Arc::clone(&self.intake);
         self.under_way.push(Box::pin(async move {

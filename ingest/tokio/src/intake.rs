@@ -4,7 +4,7 @@ use std::future::Future;
 use std::pin::Pin;
 use std::time::Instant;
 
-use vigil_ingest::Kubernetes;
+use vigil_ingest::{Kubernetes, Transforms};
 use vigil_model::{Class, Records, Timestamp};
 
 use crate::PodApi;
@@ -28,6 +28,11 @@ pub trait Intake: Send + Sync + 'static {
     /// Submits records of one class. A busy node delays the result for as long as necessary, and the socket is not
     /// read meanwhile.
     fn submit(&self, class: Class, records: Records) -> Submitted;
+
+    /// Like [`Intake::submit`], for records that must pass plugins first. A failing plugin delays the result, too.
+    fn submit_through(&self, _transforms: Transforms, _class: Class, _records: Records) -> Submitted {
+        Box::pin(async { Err(NotStored::Refused("this intake runs no plugins".into())) })
+    }
 
     /// Returns the current time.
     fn now(&self) -> Timestamp;

@@ -281,7 +281,8 @@ impl ActiveSource {
 
 /// Returns the enabled sources that this crate serves.
 fn own(sources: &Sources) -> impl Iterator<Item = &Arc<Source>> {
-    let is_own = |kind: InputKind| !kind.is_http() && kind != InputKind::Host;
+    let is_own =
+        |kind: InputKind| !kind.is_http() && !matches!(kind, InputKind::Host | InputKind::Nats | InputKind::Plugin);
     sources.all().filter(move |source| source.spec.enabled && is_own(source.spec.input_kind))
 }
 

@@ -22,6 +22,7 @@ use super::cold_storage::ColdStorageService;
 use super::documents::Documents;
 use super::engine::ingest::Ingest;
 use super::erasure::service::ErasureSubsystem;
+use super::forwarding::Forwarding;
 use super::indexing::memory_buffer::MemoryBuffer;
 use super::indexing::progress::IndexProgress;
 use super::integrity::audit::Verifier;
@@ -67,6 +68,7 @@ pub(crate) struct LiveNode {
     pub(super) reports: Reports,
     pub(super) language_model: LanguageModel,
     pub(super) scraping: Scraping,
+    pub(super) forwarding: Forwarding,
     pub(super) metric_rules: Arc<MetricRules>,
     pub(super) search: SearchService,
     pub(super) replication: Replication,
@@ -78,6 +80,7 @@ pub(crate) struct LiveNode {
     pub(super) evidence: EvidenceService,
     pub(super) retention: Retention,
     pub(super) fleet: crate::fleet::FleetService,
+    pub(super) models: crate::models::ModelService,
     pub(super) placement: PlacementService,
     pub(super) backups: Arc<BackupService>,
     pub(super) cold_storage: Arc<ColdStorageService>,
@@ -88,6 +91,7 @@ pub(crate) struct LiveNode {
     pub(super) web: Arc<Web>,
     pub(super) uptime: crate::uptime::Uptime,
     pub(super) status_pages: crate::status_pages::StatusPages,
+    pub(super) subscriptions: crate::subscriptions::Subscriptions,
     pub(super) workflows: crate::workflows::Workflows,
 }
 
@@ -181,6 +185,14 @@ impl Backend for LiveNode {
         Some(Arc::new(self.language_model.clone()))
     }
 
+    fn plugins(&self) -> Vec<vigil_backend::PluginStatus> {
+        self.shared.plugins.statuses()
+    }
+
+    fn forwarding(&self) -> Option<&dyn vigil_backend::ForwardingBackend> {
+        Some(&self.forwarding)
+    }
+
     fn scraping(&self) -> Option<&dyn vigil_backend::ScrapeBackend> {
         Some(&self.scraping)
     }
@@ -211,6 +223,10 @@ impl Backend for LiveNode {
 
     fn evidence(&self) -> &dyn Evidence {
         &self.evidence
+    }
+
+    fn models(&self) -> Option<&dyn vigil_backend::ScoringBackend> {
+        Some(&self.models)
     }
 
     fn fleet(&self) -> Option<&dyn vigil_backend::FleetBackend> {
@@ -259,6 +275,10 @@ impl Backend for LiveNode {
 
     fn status_pages(&self) -> Option<&dyn vigil_backend::status_pages::StatusPageBackend> {
         Some(&self.status_pages)
+    }
+
+    fn subscriptions(&self) -> Option<&dyn vigil_backend::subscriptions::SubscriptionBackend> {
+        Some(&self.subscriptions)
     }
 
     fn workflows(&self) -> Option<&dyn vigil_backend::WorkflowBackend> {

@@ -15,11 +15,13 @@ mod cold_storage;
 mod damage_for_tests;
 mod documents;
 pub mod encryption;
+mod endpoint;
 mod engine;
 mod erasure;
 mod error;
 mod fleet;
 mod follower;
+mod forwarding;
 mod headers;
 mod indexing;
 mod inputs;
@@ -28,10 +30,12 @@ mod lake;
 mod language_model;
 pub mod limits;
 mod membership;
+mod models;
 mod monitoring;
 mod open;
 mod os;
 mod placement;
+mod plugins;
 mod promql;
 mod pruning;
 mod rebuild;
@@ -46,6 +50,7 @@ mod shared;
 mod shutdown_watchdog;
 mod started;
 mod status_pages;
+mod subscriptions;
 mod subsystem;
 mod subsystems;
 mod threads;
@@ -188,6 +193,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
             retention: node.retention.clone(),
             fleet: node.live.fleet.clone(),
             scraping: node.live.scraping.clone(),
+            forwarding: node.live.forwarding.clone(),
             host: inputs::HostInput::new(&node.foundation, node.live.series.clone(), &backend, &node.input_state),
             backend: &backend,
             server: &server,

@@ -43,6 +43,8 @@ pub(crate) struct Shared {
     pub(super) health: Health,
     /// All configured inputs; replaced as a whole when the settings change.
     pub(super) sources: RwLock<Arc<vigil_ingest::Sources>>,
+    /// The inputs configure them, and several subsystems use them.
+    pub(super) plugins: vigil_plugins::Plugins,
     /// The last refusal of samples, which may quote their labels.
     pub(super) last_refusal: Mutex<Option<LastRefusal>>,
     /// Whether the node may serve data.
@@ -91,6 +93,7 @@ impl Shared {
             fenced: Mutex::new(String::new()),
             health: Health::default(),
             sources: RwLock::new(Arc::new(vigil_ingest::Sources::usual())),
+            plugins: Default::default(),
             last_refusal: Mutex::default(),
             startup_barrier: StartupBarrier::default(),
             restored: Restored::default(),

@@ -36,6 +36,7 @@ use crate::erasure::requests::Privacy;
 use crate::erasure::service::ErasureSubsystem;
 use crate::erasure::worker::ErasureContext;
 use crate::fleet::{self, FleetService};
+use crate::forwarding::Forwarding;
 use crate::indexing::follower::Published;
 use crate::indexing::memory_buffer::MemoryBuffer;
 use crate::indexing::progress::IndexProgress;
@@ -45,9 +46,11 @@ use crate::integrity::evidence::EvidenceService;
 use crate::lake::{Lake, LakeSubsystem};
 use crate::language_model::LanguageModel;
 use crate::membership::service::Membership;
+use crate::models::{ModelService, Models};
 use crate::monitoring::health::Problem;
 use crate::os::clock;
 use crate::placement::PlacementService;
+use crate::plugins::PluginMonitor;
 use crate::promql::Promql;
 use crate::pruning::Pruning;
 use crate::rebuild::Refill;
@@ -66,6 +69,7 @@ use crate::search::service::SearchService;
 use crate::search::unindexed::Unindexed;
 use crate::series::SeriesStore;
 use crate::status_pages::{self, StatusPages};
+use crate::subscriptions::{Feeds, Subscriptions};
 use crate::subsystem::{Foundation, Subsystem};
 use crate::traces::{SpanCache, Traces};
 use crate::uptime::board::Board;
@@ -91,6 +95,7 @@ pub(super) struct Parts {
     pub(super) copies: Arc<Copies>,
     pub(super) cold_storage: Arc<ColdStorage>,
     pub(super) lake: Arc<Lake>,
+    pub(super) briefing: Arc<Briefing>,
 }
 
 /// The subsystems, before they start.
@@ -107,7 +112,7 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let last_sealed = parts.recovered.heads.iter().map(sealed).max();
     let queries = queries(foundation, &parts)?;
     let verifier = verifier(foundation, &parts);
-    let briefing = Briefing::open(foundation, parts.cipher.clone());
+    let briefing = parts.briefing.clone();
     let privacy =
         Privacy::new(foundation, &queries, &parts.erasing, parts.lake.clone(), briefing.clone(), parts.cipher.clone());
     let series = SeriesStore::new(foundation, parts.erasing.erasure_mask.clone(), parts.cipher.clone());
@@ -152,6 +157,9 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let metric_rules = MetricRules::new(foundation, rules.clone(), series.clone(), queries.clone(), alerts.state());
     let incident_service = Arc::new(alerts.incident_service());
     briefing::serve(foundation, access.accounts.clone(), incident_service.clone());
+    let feeds = Feeds::new(foundation, queries.clone(), incident_service.clone(), parts.cipher.clone())?;
+    let forwarding = Forwarding::new(foundation, feeds.clone());
+    let subscriptions = Subscriptions::load(feeds.clone())?;
     let reports = Reports { queries: queries.clone(), incidents: incident_service.clone() };
     let rule_runner = Arc::new(RuleRunner { rules: rules.clone(), incident_service: incident_service.clone() });
     let mut runners = routing::runners(&alert_state);
@@ -181,6 +189,8 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let uptime = Uptime::new(foundation, dependencies);
     runners.push((&kinds::checks::KIND, Arc::new(uptime.clone())));
     runners.push((&kinds::fleet::KIND, Arc::new(fleet::Validator(document_log.clone()))));
+    let models = Models::new(foundation, document_log.clone(), parts.cipher.clone());
+    runners.push((&kinds::models::KIND, models.clone()));
     let documents = Documents::new(document_log.clone(), erasable, runners);
     let fleet = FleetService::new(foundation, document_log, documents.clone(), retention.clone());
     let web = Web::new(foundation, queries, alert_state.clone(), evidence.clone());
@@ -220,12 +230,16 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         Box::new(actions.clone()),
         Box::new(documents.clone()),
         Box::new(language_model.clone()),
+        Box::new(PluginMonitor(foundation.shared.clone())),
         Box::new(scraping.clone()),
         Box::new(metric_rules.clone()),
         Box::new(workflows.clone()),
         Box::new(uptime.clone()),
         Box::new(status_pages.clone()),
+        Box::new(subscriptions.clone()),
         Box::new(fleet.clone()),
+        Box::new(forwarding.clone()),
+        Box::new(models.clone()),
         Box::new(input_state.clone()),
         // Stops first, so that no call reaches a subsystem that has stopped.
         Box::new(foundation.calls.clone()),
@@ -247,12 +261,14 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         reports,
         language_model,
         scraping,
+        forwarding,
         metric_rules,
         search,
         replication,
         membership,
         placement,
         fleet,
+        models: ModelService::new(models, documents.clone()),
         erasure,
         access,
         actions: Arc::new(actions),
@@ -268,6 +284,7 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         web,
         uptime,
         status_pages,
+        subscriptions,
         workflows,
     };
     Ok(Assembled { node, input_state, alert_state })

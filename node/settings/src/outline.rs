@@ -13,7 +13,7 @@ use crate::Sections;
 const SHOWN_KEYS: [&str; 10] =
     ["input", "listen", "format", "enabled", "scrub", "connections", "age", "size", "free_disk", "kubernetes"];
 /// Below these keys, users name keys freely, so that a key proves nothing about its value.
-const FREE_FORM_KEYS: [&str; 6] = ["fleet", "alerts", "sso", "scrape", "pipeline", "labels"];
+const FREE_FORM_KEYS: [&str; 8] = ["fleet", "alerts", "sso", "scrape", "pipeline", "plugins", "labels", "headers"];
 /// A value whose key names no secret may be one from this length on. Shorter ones are mostly ordinary words.
 const SECRET_CHARS_MIN: usize = 16;
 /// Masking a text shorter than this everywhere would only garble the output.

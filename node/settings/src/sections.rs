@@ -20,13 +20,16 @@ use super::substitute::{SubstitutionError, substitute};
 use crate::retention_rules::Rules;
 
 /// Names of all such sections.
-pub(super) const NAMES: [&str; 9] = ["formats", "sources", "pipeline", SCRAPE, RETENTION, ALERTS, OUTBOUND, SSO, FLEET];
+pub(super) const NAMES: [&str; 11] =
+    ["formats", "sources", "pipeline", PLUGINS, SCRAPE, RETENTION, ALERTS, OUTBOUND, SSO, FLEET, FORWARDERS];
 /// The sections that configure inputs.
 const INPUTS: [&str; 3] = ["formats", "sources", "pipeline"];
 /// Section for the targets whose metrics are scraped.
 pub(super) const SCRAPE: &str = "scrape";
 /// Below these keys of `scrape`, `${1}` is a group of a regular expression, not a variable.
 const RELABELLING: [&str; 2] = ["relabel_configs", "metric_relabel_configs"];
+/// Section for the programs that extend the node.
+pub(super) const PLUGINS: &str = "plugins";
 /// Section for retention rules.
 const RETENTION: &str = "retention";
 /// Section for incident notifications.
@@ -37,6 +40,8 @@ pub(super) const OUTBOUND: &str = "outbound";
 const SSO: &str = "sso";
 /// Section for what fleet settings may do on this node.
 pub(super) const FLEET: &str = "fleet";
+/// Section for the systems that events are sent to.
+pub(super) const FORWARDERS: &str = "forwarders";
 /// Maximum size of a file that a stage reads: a table, a list, a database.
 const FILE_BYTES_MAX: u64 = 1 << 30;
 

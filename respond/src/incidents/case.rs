@@ -48,11 +48,15 @@ pub enum MemberProblem {
     RetentionStalled,
     /// Events that it keeps have fewer copies than their placement asks for.
     TooFewCopies,
+    /// One of its forwarders is stuck, or has left out events.
+    Forwarding,
+    /// One of its plugins fails, or has events in quarantine.
+    Plugin,
 }
 
 impl MemberProblem {
     /// All variants.
-    pub const ALL: [MemberProblem; 11] = [
+    pub const ALL: [MemberProblem; 13] = [
         MemberProblem::Offline,
         MemberProblem::Behind,
         MemberProblem::Clock,
@@ -64,12 +68,14 @@ impl MemberProblem {
         MemberProblem::Backup,
         MemberProblem::RetentionStalled,
         MemberProblem::TooFewCopies,
+        MemberProblem::Forwarding,
+        MemberProblem::Plugin,
     ];
 
     /// Whether only the member itself can notice it.
     pub fn is_self_reported(self) -> bool {
-        use MemberProblem::{Backup, Certificate, Damaged, Full, RetentionStalled, TooFewCopies};
-        matches!(self, Full | Certificate | Damaged | Backup | RetentionStalled | TooFewCopies)
+        use MemberProblem::{Backup, Certificate, Damaged, Forwarding, Full, Plugin, RetentionStalled, TooFewCopies};
+        matches!(self, Full | Certificate | Damaged | Backup | RetentionStalled | TooFewCopies | Forwarding | Plugin)
     }
 
     /// Returns the rule id of its incidents.
@@ -86,6 +92,8 @@ impl MemberProblem {
             MemberProblem::Backup => "vigil.member.backup",
             MemberProblem::RetentionStalled => "vigil.member.retention_stalled",
             MemberProblem::TooFewCopies => "vigil.member.too_few_copies",
+            MemberProblem::Forwarding => "vigil.member.forwarding",
+            MemberProblem::Plugin => "vigil.member.plugin",
         }
     }
 
@@ -147,10 +155,20 @@ impl MemberProblem {
                 Severity::High,
                 "`vigil doctor` there gives the reason. The node keeps trying.".to_owned(),
             ),
+            MemberProblem::Forwarding => (
+                format!("A forwarder of {node} needs attention"),
+                Severity::Medium,
+                "`vigil forwarders` there gives the reason.".to_owned(),
+            ),
             MemberProblem::TooFewCopies => (
                 format!("Events on {node} have too few copies"),
                 Severity::High,
                 "One more failure may lose them. `vigil placement` there names the events and the reason.".to_owned(),
+            ),
+            MemberProblem::Plugin => (
+                format!("A plugin on {node} needs attention"),
+                Severity::High,
+                "Events may be held back. `vigil plugin list` there gives the reason.".to_owned(),
             ),
             MemberProblem::RetentionStalled => (
                 format!("Retention on {node} is stalled"),

@@ -7,8 +7,8 @@ use axum::http::HeaderMap;
 use vigil_backend::SubmitOptions;
 use vigil_crdt::IdempotencyRow;
 use vigil_crdt::control::TokenId;
-use vigil_ingest::DecoderConfig;
-use vigil_ingest::limits::KEYED_REQUEST_BYTES_MAX;
+use vigil_ingest::limits::{KEYED_REQUEST_BYTES_MAX, WHOLE_BATCH_BYTES_MAX};
+use vigil_ingest::{DecoderConfig, Transforms};
 use vigil_model::{Hash, Records};
 use vigil_node::{Idempotent, Refusal};
 
@@ -25,6 +25,9 @@ const HEADER: &str = "idempotency-key";
 const KEY_DOMAIN: &str = "vigil 2026 idempotency key";
 const BODY_DOMAIN: &str = "vigil 2026 idempotency body";
 const REQUEST_DOMAIN: &str = "vigil 2026 idempotency request";
+const DROPS_DOMAIN: &str = "vigil 2026 idempotency drops";
+/// The bytes of a stored hash that identify the request. If plugins dropped events, the others identify those.
+const REQUEST_HASH_BYTES: usize = 24;
 
 /// Returns the request's idempotency key, hashed with the token so that each token has its own key space.
 pub(crate) fn key(headers: &HeaderMap, token: Option<TokenId>) -> Result<Option<Hash>, Failure> {
@@ -51,10 +54,21 @@ pub(crate) async fn ingest(
     let order = IngestOptions { decoder_config: DecoderConfig { keyed: true, ..order.decoder_config }, ..order };
     let request = request_hash(&order.decoder_config, &bytes);
     let row = app.backend.ingest().idempotency(key).await.map_err(Failure::Refused)?;
-    if row.as_ref().is_some_and(|row| row.body != request) {
+    if row.as_ref().is_some_and(|row| row.body.0[..REQUEST_HASH_BYTES] != request.0[..REQUEST_HASH_BYTES]) {
         return Err(Failure::Refused(Refusal::KeyReused));
     }
-    let mut parts = Parts::new(app, &order, key, request, row.clone());
+    if !row.as_ref().is_some_and(|row| row.complete)
+        && let Some(transforms) = Transforms::of(&order.decoder_config, order.class)
+    {
+        let mut intake = Intake::new(order.decoder_config.clone(), order.class, Arc::clone(&app.backend));
+        let whole = TransformedBody::of(app, &transforms, &mut intake, &bytes).await?;
+        let mut parts = Parts::new(app, &order, key, whole.hash(request), row.clone())?;
+        for records in whole.chunks {
+            parts.take(records).await;
+        }
+        return Ok(joined(outcome(app, parts.finish().await, &intake.batch, End::Whole), row));
+    }
+    let mut parts = Parts::new(app, &order, key, request, row.clone())?;
     let intake = decode(app, order, &bytes, &mut parts).await;
     let submitter = parts.finish().await;
     Ok(joined(outcome(app, submitter, &intake.batch, End::Whole), row))
@@ -82,6 +96,51 @@ async fn decode(app: &App, order: IngestOptions, bytes: &[u8], parts: &mut Parts
     intake
 }
 
+/// All events of a request after its plugins. A retry skips as many events as are stored, which is right only if the
+/// plugins drop the same ones again. So the drops must be known, and part of the hash, before anything is stored.
+#[derive(Default)]
+struct TransformedBody {
+    chunks: Vec<Records>,
+    bytes: usize,
+    /// For each decoded event, 1 if it was dropped.
+    drops: Vec<u8>,
+}
+
+impl TransformedBody {
+    async fn of(app: &App, transforms: &Transforms, intake: &mut Intake, body: &[u8]) -> Result<Self, Failure> {
+        let mut whole = TransformedBody::default();
+        for piece in body.chunks(PIECE_BYTES) {
+            intake.feed(piece).await;
+            whole.add(app, transforms, intake.batch.take_full()).await?;
+        }
+        whole.add(app, transforms, intake.finish(&End::Whole)).await?;
+        Ok(whole)
+    }
+
+    async fn add(&mut self, app: &App, transforms: &Transforms, decoded: Vec<Records>) -> Result<(), Failure> {
+        for records in decoded {
+            let mut drops = vec![1; records.len()];
+            let kept = app.backend.ingest().transform(transforms.clone(), records).await.map_err(Failure::Refused)?;
+            kept.origins.iter().for_each(|origin| drops[*origin] = 0);
+            self.drops.extend(drops);
+            self.bytes += kept.chunks.iter().map(|chunk| chunk.bytes().len()).sum::<usize>();
+            self.chunks.extend(kept.chunks);
+            if self.bytes > WHOLE_BATCH_BYTES_MAX {
+                return Err(Failure::Body("its transformed events are too large for one request".to_owned()));
+            }
+        }
+        Ok(())
+    }
+
+    fn hash(&self, mut request: Hash) -> Hash {
+        if self.drops.contains(&1) {
+            let drops = Hash::of(DROPS_DOMAIN, &self.drops);
+            request.0[REQUEST_HASH_BYTES..].copy_from_slice(&drops.0[REQUEST_HASH_BYTES..]);
+        }
+        request
+    }
+}
+
 /// Submits the chunks of one keyed request sequentially: the node accepts a part only if it continues the stored ones.
 struct Parts {
     submitter: Submitter,
@@ -95,13 +154,22 @@ struct Parts {
 }
 
 impl Parts {
-    fn new(app: &App, order: &IngestOptions, key: Hash, body: Hash, row: Option<IdempotencyRow>) -> Parts {
+    fn new(
+        app: &App,
+        order: &IngestOptions,
+        key: Hash,
+        body: Hash,
+        row: Option<IdempotencyRow>,
+    ) -> Result<Parts, Failure> {
+        if row.as_ref().is_some_and(|row| !row.complete && row.body != body) {
+            return Err(Failure::Refused(Refusal::KeyReused));
+        }
         let skip = row.as_ref().map_or(0, |row| row.records);
         let complete = row.as_ref().is_some_and(|row| row.complete);
         let idempotent = Idempotent { key, body, from: skip, last: false, resumed: row };
         let options = SubmitOptions { idempotent: Some(idempotent), ..order.submit_options() };
         let submitter = submitter(app, 1, skip);
-        Parts { submitter, options, seal_now: order.seal_now, skip, complete, held: None }
+        Ok(Parts { submitter, options, seal_now: order.seal_now, skip, complete, held: None })
     }
 
     /// Takes the next chunk of the body, skipping records that are already durable.

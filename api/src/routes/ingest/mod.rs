@@ -15,7 +15,7 @@ use axum::response::Response;
 use tokio::sync::OwnedSemaphorePermit;
 use vigil_backend::{Access, Backend, SubmitOptions};
 use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
-use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, InputKind};
+use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, InputKind, Transforms};
 use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 use vigil_model::{Class, Hash, Records};
 use vigil_query::stream::SOURCE;
@@ -94,8 +94,9 @@ async fn stream(app: &App, headers: &HeaderMap, body: Body, order: IngestOptions
     let reader = BodyReader::open(headers, body, REQUEST_BYTES_MAX, app.options.time_limit).await?;
     let mut reader = reader.sniffing();
     let options = order.submit_options();
+    let transforms = Transforms::of(&order.decoder_config, order.class);
     let mut intake = Intake::new(order.decoder_config, order.class, Arc::clone(&app.backend));
-    let mut submitter = submitter(app, REQUEST_SUBMISSIONS_MAX, 0);
+    let mut submitter = submitter(app, REQUEST_SUBMISSIONS_MAX, 0).through(transforms);
     let end = loop {
         match reader.next().await {
             Ok(Some(piece)) => intake.feed(piece).await,

@@ -10,6 +10,7 @@ use futures::{FutureExt, StreamExt};
 use tokio::time::Instant;
 use vigil_backend::{Backend, Boxed, SubmitOptions};
 use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
+use vigil_ingest::{Transformed, Transforms};
 use vigil_model::{LogId, Records};
 use vigil_node::{Receipt, Refusal};
 
@@ -35,6 +36,8 @@ pub(crate) struct Submitter {
     backend: Arc<dyn Backend>,
     busy_timeout: Duration,
     at_once: usize,
+    /// The plugins that offered records pass first.
+    transforms: Option<Transforms>,
     /// Retry even if nothing was accepted yet, because the client would not.
     always_retry: bool,
     /// Number of the request's records that were already durable when it started.
@@ -66,6 +69,7 @@ impl Submitter {
             backend,
             busy_timeout,
             at_once,
+            transforms: None,
             always_retry: false,
             before,
             under_way: FuturesUnordered::new(),
@@ -78,6 +82,11 @@ impl Submitter {
             refused_places: Vec::new(),
             failure: None,
         }
+    }
+
+    /// Passes all offered records through these plugins.
+    pub(crate) fn through(self, transforms: Option<Transforms>) -> Submitter {
+        Submitter { transforms, ..self }
     }
 
     /// Retries instead of reporting that the node is busy. For clients that do not retry.
@@ -103,6 +112,42 @@ impl Submitter {
         let part = Part { first: self.offered + 1, count: records.len() as u64, records, options };
         assert!(part.count > 0, "no chunk is empty");
         self.offered += part.count;
+        match self.transforms.clone() {
+            Some(transforms) if self.failure.is_none() => self.enqueue_transformed(transforms, part).await,
+            _ => self.enqueue(part).await,
+        }
+    }
+
+    /// The new parts keep the positions of the request, by which a client learns what to resend.
+    async fn enqueue_transformed(&mut self, transforms: Transforms, part: Part) {
+        let Transformed { chunks, origins } = match self.transform(transforms, &part.records).await {
+            Ok(transformed) => transformed,
+            Err(refusal) => return self.fail(part, refusal),
+        };
+        let mut done = 0;
+        for records in chunks {
+            let first = part.first + origins[done] as u64;
+            done += records.len();
+            let last = part.first + origins[done - 1] as u64;
+            self.enqueue(Part { first, count: last - first + 1, records, options: part.options.clone() }).await;
+        }
+    }
+
+    /// Waits for a failing plugin where it would wait for a busy node.
+    async fn transform(&mut self, transforms: Transforms, records: &Records) -> Result<Transformed, Refusal> {
+        let is_patient = self.always_retry || !self.blocks.is_empty() || !self.under_way.is_empty();
+        let deadline = Instant::now() + self.busy_timeout;
+        loop {
+            match self.backend.ingest().transform(transforms.clone(), records.clone()).await {
+                Err(Refusal::Busy { retry_after_ms, .. }) if is_patient && Instant::now() < deadline => {
+                    tokio::time::sleep(Duration::from_millis(retry_after_ms)).await;
+                }
+                result => return result,
+            }
+        }
+    }
+
+    async fn enqueue(&mut self, part: Part) {
         while self.failure.is_none() && (self.under_way.len() >= self.at_once || !self.again.is_empty()) {
             self.advance().await;
         }

@@ -112,6 +112,16 @@ impl SeriesBackend for Handle {
 }
 
 impl IngestBackend for Handle {
+    fn transform(
+        &self,
+        _: vigil_ingest::Transforms,
+        records: Records,
+    ) -> Boxed<'static, Result<vigil_ingest::Transformed, Refusal>> {
+        let kept = self.0.state().script.plugin_drops.expect("the script has a plugin")..records.len();
+        let chunks = vec![records.slice(kept.clone())];
+        Box::pin(async { Ok(vigil_ingest::Transformed { chunks, origins: kept.collect() }) })
+    }
+
     fn submit(&self, records: Records, options: SubmitOptions) -> Boxed<'static, Result<Receipt, (Refusal, Records)>> {
         let fake = Arc::clone(&self.0);
         Box::pin(async move {

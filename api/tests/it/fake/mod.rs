@@ -31,6 +31,8 @@ pub(crate) const LOG: LogId = LogId { node: NodeId([1; 32]), epoch: Epoch([2; 16
 pub(crate) struct Script {
     /// One entry per submission; `None` accepts it. Everything is accepted once the queue is empty.
     pub(crate) refusals: VecDeque<Option<Refusal>>,
+    /// Gives all sources a plugin, which drops this many events at the start of each chunk.
+    pub(crate) plugin_drops: Option<usize>,
     /// Refuses everything with this.
     pub(crate) always: Option<Refusal>,
     /// Simulates a crash that loses the refused records.
@@ -92,7 +94,11 @@ pub(crate) fn busy() -> Refusal {
 impl Fake {
     pub(crate) fn new(script: Script) -> Arc<Fake> {
         let state = Mutex::new(State { script, ..State::default() });
-        let sources = Arc::new(vigil_ingest::Sources::usual());
+        let sources = Arc::new(if script.plugin_drops.is_some() {
+            sources_with_plugin()
+        } else {
+            vigil_ingest::Sources::usual()
+        });
         Arc::new(Fake {
             state,
             released: Notify::new(),
@@ -233,6 +239,15 @@ impl Fake {
             released.await;
         }
     }
+}
+
+fn sources_with_plugin() -> vigil_ingest::Sources {
+    use vigil_model::tree::{Content, Entry, Node, Place};
+
+    let node = |content| Node { at: Place::default(), content };
+    let stage = Entry { key: "plugin".to_owned(), at: Place::default(), value: node(Content::Scalar("fake".into())) };
+    let pipeline = node(Content::List(vec![node(Content::Map(vec![stage]))]));
+    vigil_ingest::read_sources(None, Some(&pipeline), &mut vigil_ingest::StageContext::bare())
 }
 
 fn remember(rows: &mut BTreeMap<Hash, IdempotencyRow>, keyed: &Idempotent, placed: PlacedBlock) {

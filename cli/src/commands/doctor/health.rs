@@ -9,12 +9,14 @@ use vigil_model::units::span_round;
 use super::Finding;
 
 /// The name of the check for each built-in rule.
-const CHECKS: [(&str, &str); 5] = [
+const CHECKS: [(&str, &str); 7] = [
     ("vigil.member.certificate", "certificate"),
     ("vigil.member.damaged", "store"),
     ("vigil.member.backup", "backup"),
     ("vigil.member.retention_stalled", "retention"),
     ("vigil.member.too_few_copies", "placement"),
+    ("vigil.member.forwarding", "forwarding"),
+    ("vigil.member.plugin", "plugins"),
 ];
 
 /// Returns a finding for each problem, and for the certificates and the schedule if they have none.

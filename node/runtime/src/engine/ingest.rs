@@ -6,17 +6,22 @@ use crossbeam_channel::{Sender, TrySendError};
 use tokio::sync::oneshot;
 use vigil_backend::{Boxed, IngestBackend, SubmitOptions};
 use vigil_crdt::{IdempotencyRow, LogStore};
+use vigil_ingest::{Transformed, Transforms};
 use vigil_model::{Hash, Records};
 use vigil_node::{Receipt, Refusal, Submission, SubmissionId};
 use vigil_settings::Sync;
 
 use super::message::CoreMessage;
 use crate::backend::blocking;
+use crate::os::clock;
 use crate::shared::Shared;
 use crate::subsystem::Foundation;
 
 /// How long a client should wait when the queue of the core thread is full.
 const CORE_BUSY_RETRY_MS: u64 = 100;
+/// A sender is not told the cause, in which the plugin may quote the events of others.
+const PLUGIN_UNAVAILABLE: Refusal =
+    Refusal::Busy { reason: "a plugin of this source is unavailable (see `vigil plugin list`)", retry_after_ms: 1_000 };
 
 pub(crate) struct Ingest {
     core: Sender<CoreMessage>,
@@ -54,6 +59,14 @@ impl IngestBackend for Ingest {
                 Err(TrySendError::Full(CoreMessage::Submit { records, .. })) => Err((core_busy(), records)),
                 Err(_) => Err((Refusal::Stopping, Records::new())),
             }
+        })
+    }
+
+    fn transform(&self, transforms: Transforms, records: Records) -> Boxed<'static, Result<Transformed, Refusal>> {
+        let shared = Arc::clone(&self.shared);
+        Box::pin(async move {
+            let transformed = shared.plugins.transform(&transforms, records, clock::now()).await;
+            transformed.map_err(|_| if shared.is_stopping() { Refusal::Stopping } else { PLUGIN_UNAVAILABLE })
         })
     }
 

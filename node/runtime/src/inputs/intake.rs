@@ -4,8 +4,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::try_join_all;
 use vigil_backend::{Backend, SubmitOptions};
-use vigil_ingest::Kubernetes;
+use vigil_ingest::{Batch, Kubernetes, Transforms};
 use vigil_ingest_tokio::{Intake, NotStored, PodApi, Submitted};
 use vigil_model::{Class, Records, Timestamp};
 use vigil_node::Refusal;
@@ -22,6 +23,11 @@ impl Intake for NodeIntake {
     fn submit(&self, class: Class, records: Records) -> Submitted {
         let backend = Arc::clone(&self.0);
         Box::pin(async move { submit(&*backend, class, records).await })
+    }
+
+    fn submit_through(&self, transforms: Transforms, class: Class, records: Records) -> Submitted {
+        let backend = Arc::clone(&self.0);
+        Box::pin(async move { submit_through(&*backend, Some(transforms), class, records).await })
     }
 
     fn affordable_connections(&self, allowed: usize) -> usize {
@@ -41,8 +47,37 @@ impl Intake for NodeIntake {
     }
 }
 
+/// Passes the rest of a batch through the plugins of its source, and waits until it is stored.
+pub(crate) async fn store(backend: &dyn Backend, batch: &mut Batch) -> Result<(), NotStored> {
+    for records in batch.take_rest() {
+        submit_through(backend, batch.transforms(), batch.class(), records).await?;
+    }
+    Ok(())
+}
+
+/// Like [`submit`], but first retries until the plugins have transformed the records.
+pub(super) async fn submit_through(
+    backend: &dyn Backend,
+    mut transforms: Option<Transforms>,
+    class: Class,
+    records: Records,
+) -> Result<(), NotStored> {
+    let chunks = loop {
+        let Some(current) = transforms else { break vec![records] };
+        match backend.ingest().transform(current.clone(), records.clone()).await {
+            Ok(transformed) => break transformed.chunks,
+            Err(Refusal::Busy { retry_after_ms, .. }) => {
+                tokio::time::sleep(Duration::from_millis(retry_after_ms)).await
+            }
+            Err(refusal) => return Err(NotStored::Refused(refusal.into())),
+        }
+        transforms = current.reloaded(&backend.ingest().sources());
+    };
+    try_join_all(chunks.into_iter().map(|records| submit(backend, class, records))).await.map(drop)
+}
+
 /// Retries until the records are accepted. Fails only if they never will be.
-pub(super) async fn submit(backend: &dyn Backend, class: Class, mut records: Records) -> Result<(), NotStored> {
+async fn submit(backend: &dyn Backend, class: Class, mut records: Records) -> Result<(), NotStored> {
     let options = SubmitOptions { class, seal_now: false, idempotent: None };
     let mut pause = Duration::from_millis(20);
     loop {

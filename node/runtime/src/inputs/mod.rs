@@ -7,6 +7,8 @@ mod host;
 mod http_sockets;
 mod intake;
 mod kubernetes;
+mod nats;
+mod plugins;
 pub(crate) mod reverse_dns;
 mod rollout;
 pub mod scrubbed;
@@ -23,24 +25,27 @@ use tokio::signal::unix::Signal;
 use tokio::sync::watch;
 use vigil_api::{Server, Tls};
 use vigil_backend::Backend;
-use vigil_ingest::{Batch, Resolver, Sources};
+use vigil_ingest::{Resolver, Sources};
 use vigil_ingest_tokio::Running;
-use vigil_model::Class;
 use vigil_settings::Settings;
 use vigil_settings::fleet::OwnFile;
-use vigil_settings::{Layers, Loaded, Problem, Severity, alerts, inputs, load, scrape};
+use vigil_settings::{Layers, Loaded, Problem, Severity, alerts, forwarders, inputs, load, scrape};
 
 use self::certificates::Certificates;
 pub(crate) use self::error::InputError;
 pub(crate) use self::host::HostInput;
 use self::http_sockets::ExtraSockets;
 use self::intake::NodeIntake;
+use self::nats::NatsInputs;
+use self::plugins::PluginInputs;
 use self::reverse_dns::Names;
 use self::rollout::Progress;
 pub(crate) use self::state::InputState;
 use self::switch::Selection;
 use super::alerts::state::AlertState;
 use super::fleet::FleetService;
+use super::endpoint::Surroundings;
+use super::forwarding::Forwarding;
 use super::os::files::FileVersion;
 use super::os::{clock, service_manager};
 use super::retention::RetentionTracker;
@@ -57,8 +62,8 @@ const TIME_LIMIT: Duration = Duration::from_secs(3);
 const POSITIONS: &str = "positions";
 
 /// The warning about changed settings that cannot be reloaded.
-const NEEDS_RESTART: &str = "settings other than `sources`, `pipeline`, `scrape`, `retention` and `alerts` have \
-    changed; they take effect at the next start";
+const NEEDS_RESTART: &str = "settings other than `sources`, `pipeline`, `plugins`, `scrape`, `forwarders`, \
+    `retention` and `alerts` have changed; they take effect at the next start";
 
 /// The open inputs, and the settings files that they were read from.
 pub(super) struct Inputs {
@@ -70,6 +75,8 @@ pub(super) struct Inputs {
     alert_state: Arc<AlertState>,
     retention: Arc<RetentionTracker>,
     scraping: Scraping,
+    forwarding: Forwarding,
+    nats: NatsInputs,
     host: HostInput,
     backend: Arc<dyn Backend>,
     resolver: Arc<dyn Resolver>,
@@ -83,6 +90,7 @@ pub(super) struct Inputs {
     /// Why a change of those files was not taken up.
     stale_files: Option<String>,
     listeners: Running,
+    plugin_inputs: PluginInputs,
     sockets: ExtraSockets,
     certificates: Certificates,
     reload_requests: Signal,
@@ -100,6 +108,7 @@ pub(super) struct Opening<'a> {
     pub(super) retention: Arc<RetentionTracker>,
     pub(super) fleet: FleetService,
     pub(super) scraping: Scraping,
+    pub(super) forwarding: Forwarding,
     pub(super) host: HostInput,
     pub(super) backend: &'a Arc<dyn Backend>,
     /// Serves the additional HTTP sockets.
@@ -139,6 +148,7 @@ impl Inputs {
             alert_state,
             retention,
             scraping,
+            forwarding,
             fleet,
             host,
             backend,
@@ -177,6 +187,7 @@ impl Inputs {
             progress: Progress::new(fleet.ledger.me()),
             fleet_files: Vec::new(),
             stale_files: None,
+            plugin_inputs: PluginInputs::default(),
             fleet,
             layers,
             settings,
@@ -185,6 +196,8 @@ impl Inputs {
             alert_state,
             retention,
             scraping,
+            forwarding,
+            nats: NatsInputs::default(),
             host,
             backend,
             resolver,
@@ -197,6 +210,8 @@ impl Inputs {
         // What the node last reported to run, whichever version is active by now.
         inputs.selection.versions = inputs.known_fleet().running(inputs.fleet.ledger.me());
         let prepared = inputs.prepare_own(&inputs.own, read.sources).await?;
+        inputs.configure_plugins(loaded);
+        inputs.configure_connections(loaded);
         inputs.switch_to(prepared).await;
         inputs.publish();
         inputs.scraping.configure(scrape.settings);
@@ -220,13 +235,31 @@ impl Inputs {
             }
         }
         let last = self.sources();
-        tokio::join!(self.listeners.stop(TIME_LIMIT), self.host.stop());
+        tokio::join!(self.listeners.stop(TIME_LIMIT), self.host.stop(), self.nats.stop(), self.plugin_inputs.stop());
         summarise(&last, &*self.backend, true).await;
     }
 
     /// Writes the stages' summaries as events.
     async fn summarise(&self, last: bool) {
         summarise(&self.sources(), &*self.backend, last).await;
+    }
+
+    /// Programs come only from the node's own file, never from fleet settings.
+    fn configure_plugins(&self, loaded: &Loaded) {
+        let definitions = vigil_settings::plugins(&loaded.sections).definitions;
+        self.shared.plugins.configure(definitions, &crate::plugins::storage(&self.settings));
+    }
+
+    /// Comes before the sources switch, so that a new forwarder gets the first events of a new source.
+    fn configure_connections(&mut self, loaded: &Loaded) {
+        let surroundings = |section| Surroundings {
+            directory: vigil_settings::directory_of_section(&loaded.sections, section),
+            outbound: self.settings.outbound.clone(),
+        };
+        self.nats.surroundings = surroundings("sources");
+        // `load` has reported their problems.
+        let (wanted, _) = forwarders(&loaded.sections);
+        tokio::task::block_in_place(|| self.forwarding.configure(wanted, &surroundings("forwarders")));
     }
 
     fn sources(&self) -> Arc<Sources> {
@@ -295,6 +328,8 @@ impl Inputs {
         self.own = Arc::new(own);
         self.alert_state.alerting.replace(alerts);
         self.scraping.configure(scrape.settings);
+        self.configure_plugins(&loaded);
+        self.configure_connections(&loaded);
         self.switch_to(prepared).await;
         self.publish();
         let Settings { retention, fleet, .. } = self.settings.clone();
@@ -309,13 +344,10 @@ impl Inputs {
 
 /// Writes the stages' summaries as events, with a timeout in case the node accepts none.
 async fn summarise(sources: &Sources, backend: &dyn Backend, last: bool) {
-    let mut batch = Batch::new(Class::Logs);
-    sources.summaries(clock::now(), last, &mut batch);
-    for records in batch.take_rest() {
-        let submitted = tokio::time::timeout(TIME_LIMIT, intake::submit(backend, batch.class(), records)).await;
-        if submitted.is_err() || submitted.is_ok_and(|submitted| submitted.is_err()) {
-            tracing::warn!("cannot store the summary of dropped events: the node is not accepting events");
-        }
+    let mut batches = sources.summaries(clock::now(), last);
+    let stored = futures::future::try_join_all(batches.iter_mut().map(|batch| intake::store(backend, batch)));
+    if !matches!(tokio::time::timeout(TIME_LIMIT, stored).await, Ok(Ok(_))) {
+        tracing::warn!("cannot store the summary of dropped events: the node is not accepting events");
     }
 }
 

@@ -144,11 +144,14 @@ impl Inputs {
         self.fleet_files = fleet_files;
         self.stale_files = None;
         let sources = Arc::new(sources);
+        self.shared.plugins.scrub_like(&sources);
         // First, so that no new socket takes events before its pipeline is known.
         let before = std::mem::replace(&mut *self.shared.sources.write(), Arc::clone(&sources));
         self.sockets.apply(sockets).await;
         self.listeners.apply(listeners).await;
         self.host.configure(&sources).await;
+        self.nats.configure(&sources, &self.backend);
+        self.plugin_inputs.configure(&sources, &self.shared.plugins, &self.backend).await;
         // Otherwise about a second of the old stages' counts is lost.
         summarise(&before, &*self.backend, true).await;
     }

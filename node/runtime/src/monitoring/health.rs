@@ -10,12 +10,14 @@ use vigil_backend::{Metrics, ProblemStatus};
 use vigil_respond::MemberProblem;
 
 /// The kinds of problem that subsystems report here.
-const KINDS: [MemberProblem; 5] = [
+const KINDS: [MemberProblem; 7] = [
     MemberProblem::Certificate,
     MemberProblem::Damaged,
     MemberProblem::Backup,
     MemberProblem::RetentionStalled,
     MemberProblem::TooFewCopies,
+    MemberProblem::Forwarding,
+    MemberProblem::Plugin,
 ];
 
 /// What is wrong, and what to do about it. The detail is written to the log, so it must not quote events.

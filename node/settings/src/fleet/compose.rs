@@ -153,6 +153,8 @@ impl OwnFile {
                 if let Content::List(stages) = &mut option.value.content {
                     stages.retain(|stage| !own_stages.contains(stage));
                     stages.splice(..0, own_stages.iter().cloned());
+                    // Plugins run last.
+                    stages.sort_by_key(|stage| super::value(stage, "plugin").is_some());
                 }
             }
         }

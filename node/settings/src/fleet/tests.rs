@@ -47,6 +47,21 @@ fn scrubbed(sources: &Sources, text: &str) -> String {
 }
 
 #[test]
+fn documents_neither_name_plugins_nor_free_clients_from_them() {
+    let host = Host::new("plugins: {own: {kind: transform, command: x}}\npipeline: [plugin: own]");
+    for text in [
+        "plugins: {new: {kind: transform, command: x}}",
+        "pipeline: [plugin: own]",
+        "sources: {loki: {pipeline: [plugin: own]}}",
+        "sources: {feed: {input: plugin, plugin: own}}",
+    ] {
+        assert!(matches!(host.run(text), Err(Refusal::Invalid(_))), "{text}");
+    }
+    let sources = host.run("sources: {loki: {pipeline: [decolorize]}}").unwrap();
+    assert_eq!(sources.at(InputKind::Loki, None).decoder_config.pipeline.plugins(), ["own"]);
+}
+
+#[test]
 fn no_path_leads_out_of_the_directories() {
     let host =
         Host::new("fleet: {directories: [@/logs], host_events: true}\nsources: {hec: {tls_cert: c, tls_key: own.key}}");

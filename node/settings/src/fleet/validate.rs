@@ -7,7 +7,7 @@ use std::sync::Arc;
 use vigil_fleet::Document;
 use vigil_ingest::{Files, InputKind, NoFiles, NoNames};
 use vigil_model::Cause;
-use vigil_model::tree::{Content, Entry, Fault, Place};
+use vigil_model::tree::{Content, Entry, Fault, Node, Place};
 
 use super::compose::{SECRET_NAME, parse};
 use super::paths::{fixed_paths, is_plain};
@@ -53,8 +53,7 @@ pub fn validate(document: &Document) -> Validation {
     found.errors.extend(forbidden(document));
     found.errors.sort_by_key(|error| error.at);
 
-    let pipelines = document.sources.iter().filter_map(|it| value(&it.value, "pipeline")).chain(&document.pipeline);
-    for stage in pipelines.flat_map(items).filter(|stage| scrubbing::weakens(stage)) {
+    for stage in pipelines(document).flat_map(items).filter(|stage| scrubbing::weakens(stage)) {
         found.warnings.push(fault(stage.at, "only nodes with `fleet.weaken_scrubbing: true` accept this `scrub`"));
     }
     if let Some(section) = &document.retention {
@@ -62,6 +61,10 @@ pub fn validate(document: &Document) -> Validation {
         found.warnings.extend(warnings.into_iter().map(|(at, message)| fault(at, message)));
     }
     found
+}
+
+fn pipelines(document: &Document) -> impl Iterator<Item = &Node> {
+    document.sources.iter().filter_map(|it| value(&it.value, "pipeline")).chain(&document.pipeline)
 }
 
 /// Warns of new sources that read the paths of an active one. Read positions belong to the name of a source.
@@ -101,6 +104,8 @@ pub(super) fn without_secrets(document: &Document) -> Document {
 pub(super) fn forbidden(document: &Document) -> Vec<Fault> {
     let mut errors = document.faults.clone();
     errors.extend(document.sources.iter().flat_map(forbidden_in_source));
+    let stages = pipelines(document).flat_map(items).flat_map(entries);
+    errors.extend(stages.filter(|stage| stage.key == "plugin").map(own_only));
     if let Some(section) = &document.retention {
         let (_, faults, _) = crate::retention::read(section);
         errors.extend(faults.into_iter().map(|(at, message)| fault(at, message)));
@@ -120,6 +125,10 @@ fn forbidden_in_source(source: &Entry) -> Vec<Fault> {
     if InputKind::of_name(input) == Some(InputKind::Stdin) {
         errors.push(fault(source.at, "only a node's own file may have the input `stdin`"));
     }
+    // It names a server to connect to, and files whose content is sent there.
+    if InputKind::of_name(input) == Some(InputKind::Nats) {
+        errors.push(fault(source.at, "only a node's own file may have the input `nats`"));
+    }
     // It would displace the source that gives this input the node's own pipeline.
     if input != name && InputKind::of_name(name).is_some_and(InputKind::is_http) {
         errors.push(fault(source.at, format!("`{name}` is the name of another input; choose a different one")));
@@ -132,7 +141,7 @@ fn forbidden_in_source(source: &Entry) -> Vec<Fault> {
                 errors.push(fault(option.at, message));
             }
             SECRET_NAME if text(&option.value).is_none() => errors.push(fault(option.at, "expected a secret's name")),
-            "root" => errors.push(own_only(option)),
+            "root" | "plugin" => errors.push(own_only(option)),
             "sensor" if text(&option.value).is_some_and(|it| it.contains('/')) => errors.push(own_only(option)),
             // The other keys say which token is read, and where it is sent.
             "kubernetes" => errors.extend(entries(&option.value).iter().filter(|it| it.key != "labels").map(own_only)),

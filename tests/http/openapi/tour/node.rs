@@ -14,6 +14,7 @@ pub(super) fn status(api: &mut Checker) {
     api.call("POST /v1/assistant/ask", json!({"question": "what failed?", "preview": true}));
     api.call("POST /v1/assistant/summary?from=-10m&preview=true", NO_BODY);
     api.call("POST /v1/sso/test", json!({}));
+    api.get("/v1/plugins");
     api.call("PUT /v1/logging", json!({"level": "debug", "modules": ["queries"]}));
     api.get("/v1/logging");
     api.get("/v1/logging/lines");

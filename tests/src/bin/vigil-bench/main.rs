@@ -18,11 +18,13 @@ mod machine;
 mod metrics;
 mod peer;
 mod placement;
+mod plugins;
 mod program;
 mod remote;
 mod replicate;
 mod search;
 mod steady;
+mod subscriptions;
 mod traces;
 
 use std::process::ExitCode;
@@ -60,7 +62,9 @@ const BENCHES: &[Bench] = &[
         about: "remote write, disk and PromQL, next to Prometheus and VictoriaMetrics",
         run: metrics::all,
     },
+    Bench { name: "subscriptions", about: "500,000 events through `vigil subscribe`", run: subscriptions::all },
     Bench { name: "flows", about: "1 M flows of IPFIX over UDP, to indexed", run: flows::all },
+    Bench { name: "plugins", about: "300,000 events over HTTP through a transform, to indexed", run: plugins::all },
     Bench { name: "checks", about: "1,000 HTTP checks every 30 s", run: checks::all },
     Bench { name: "traces", about: "input, disk, lookup and service map of 10 M spans", run: traces::all },
     Bench { name: "remote", about: "queries through a node that holds nothing, next to local ones", run: remote::all },

@@ -11,8 +11,13 @@ use vigil_client::{Exit, Failure};
 const BYTES_MAX: usize = 4 << 20;
 
 /// A line with one of these may hold a query, an event or a mail, in either log format and in earlier releases.
-const PRIVATE_MARKS: [&str; 4] =
-    [SLOW_QUERY_TARGET, "cannot reload the settings", "an event of a request with debug=1", "lettre::"];
+const PRIVATE_MARKS: [&str; 5] = [
+    SLOW_QUERY_TARGET,
+    "cannot reload the settings",
+    "an event of a request with debug=1",
+    "plugin_output",
+    "lettre::",
+];
 
 /// Returns the last lines of the file, or of stdin for `-`, without those that hold users' text.
 pub(super) fn read_end(path: &Path) -> Result<String, Failure> {

@@ -182,7 +182,8 @@ impl Events {
         decoder.finish(clock::now(), &mut batch);
         for records in batch.take_rest() {
             let count = records.len() as u64;
-            if let Err(why) = intake::submit(&*self.job.node.backend, Class::Logs, records).await {
+            let stored = intake::submit_through(&*self.job.node.backend, batch.transforms(), Class::Logs, records);
+            if let Err(why) = stored.await {
                 source.counts().turn_away(count, &why.to_string(), clock::now());
             }
         }

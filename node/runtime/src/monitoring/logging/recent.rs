@@ -34,7 +34,7 @@ impl RecentLines {
     pub(super) fn layer<S: Subscriber + for<'a> LookupSpan<'a>>(&self) -> impl Layer<S> + use<S> {
         let fields = debug_fn(|out, field, value| match field.name() {
             "message" => write!(out, "{value:?}"),
-            name @ ("query" | "settings_problem") => write!(out, "{name}=***"),
+            name @ ("query" | "settings_problem" | "plugin_output") => write!(out, "{name}=***"),
             name => write!(out, "{name}={value:?}"),
         });
         let ring = self.clone();

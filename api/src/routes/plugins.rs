@@ -1,0 +1,26 @@
+//! `GET /v1/plugins`: the state of this node's plugins. Only its settings file can change them.
+
+use std::sync::Arc;
+
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use axum::routing::get;
+use vigil_backend::PluginList;
+
+use crate::app::App;
+use crate::auth::need::Need;
+use crate::http::failure::Failure;
+use crate::http::params::Params;
+use crate::http::reply;
+use crate::router::Route;
+
+/// Returns the routes of plugins.
+pub(crate) fn routes() -> Vec<Route> {
+    vec![("/v1/plugins", &[("get", Need::Operate)], get(list))]
+}
+
+async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    Params::of_uri(request.uri()).finish(&[])?;
+    Ok(reply::json(StatusCode::OK, &PluginList { plugins: app.backend.plugins() }))
+}

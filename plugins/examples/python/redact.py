@@ -1,0 +1,16 @@
+"""A transform: masks employee numbers, and drops health checks."""
+
+import json
+import re
+import sys
+
+sys.stdin.readline()  # the greeting
+print(json.dumps({"protocol": 1}), flush=True)
+
+for line in sys.stdin:
+    request = json.loads(line)
+    for event in request["events"]:
+        if isinstance(event.get("message"), str):
+            event["message"] = re.sub(r"EMP-[0-9]+", "EMP-?", event["message"])
+    events = [None if event.get("path") == "/healthz" else event for event in request["events"]]
+    print(json.dumps({"id": request["id"], "events": events}), flush=True)

@@ -1,0 +1,159 @@
+//! Converts records to the JSON that a plugin gets, and its answers back.
+//!
+//! JSON has no times or bytes, and does not tell `1.0` from `1`. So a field that comes back as it was sent is copied from
+//! the original record, and only the others are parsed.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use vigil_index::OwnedValue;
+use vigil_ingest::scrub::fields_of_json;
+use vigil_ingest::{Event, Transforms};
+use vigil_model::{Record, RecordBuilder, Records, Timestamp, Value};
+
+use crate::PluginError;
+use crate::protocol::Answer;
+
+const TIME: &str = "_time";
+
+/// A string that is copied only if it has escapes.
+#[derive(Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
+
+/// Returns a record as a flat JSON object, with values as in the result of a query.
+pub(crate) fn json_of(record: &Record<'_>) -> String {
+    let mut out = Vec::with_capacity(2 * record.bytes().len());
+    out.push(b'{');
+    write_name(TIME, &mut out);
+    write_value(Value::Time(record.time()), &mut out);
+    for (name, value) in record.fields() {
+        out.push(b',');
+        write_name(name, &mut out);
+        write_value(value, &mut out);
+    }
+    out.push(b'}');
+    String::from_utf8(out).expect("JSON is UTF-8")
+}
+
+fn write_name(name: &str, out: &mut Vec<u8>) {
+    write_value(Value::Str(name), out);
+    out.push(b':');
+}
+
+fn write_value(value: Value<'_>, out: &mut Vec<u8>) {
+    match value {
+        Value::Str(text) => serde_json::to_writer(out, text).expect("a vector takes everything"),
+        other => OwnedValue::from(other).write_json(out),
+    }
+}
+
+/// Events on their way through plugins.
+#[derive(Default)]
+pub(crate) struct Events {
+    pub(crate) records: Records,
+    /// For each record, its position before any was dropped.
+    pub(crate) origins: Vec<usize>,
+}
+
+impl Events {
+    pub(crate) fn new(records: Records) -> Events {
+        Events { origins: (0..records.len()).collect(), records }
+    }
+
+    pub(crate) fn append(&mut self, other: &Events) {
+        self.records.append(&other.records);
+        self.origins.extend(&other.origins);
+    }
+
+    /// Returns the event at `position` alone.
+    pub(crate) fn only(&self, position: usize) -> Events {
+        Events { records: self.records.slice(position..position + 1), origins: vec![self.origins[position]] }
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Record<'_>> {
+        self.records.iter().map(|record| record.expect("decoded records are neither erased nor malformed"))
+    }
+
+    pub(crate) fn json(&self) -> Vec<String> {
+        self.iter().map(|record| json_of(&record)).collect()
+    }
+
+    /// Returns the scrubbed events of a transform's answer to these.
+    pub(crate) fn answered(
+        &self,
+        answer: &Answer<'_>,
+        transforms: &Transforms,
+        now: Timestamp,
+    ) -> Result<Events, PluginError> {
+        let returned = answer.events()?;
+        if returned.len() != self.records.len() {
+            return Err(PluginError::Count { sent: self.records.len(), returned: returned.len() });
+        }
+        let mut kept = Events::default();
+        let mut collector = transforms.collector();
+        let mut fields = RecordBuilder::new();
+        for ((original, origin), json) in self.iter().zip(&self.origins).zip(returned) {
+            if json.get() == "null" {
+                continue;
+            }
+            let time = read_event(&original, json, &mut fields)?;
+            let time_assumed = original.time_assumed() && time == original.time();
+            collector.push(&mut Event { fields: &mut fields, time, time_assumed, now })?;
+            kept.origins.push(*origin);
+        }
+        collector.finish(&mut kept.records);
+        Ok(kept)
+    }
+}
+
+/// Replaces `fields` with those of a returned event, and returns its time.
+fn read_event(original: &Record<'_>, json: &RawValue, fields: &mut RecordBuilder) -> Result<Timestamp, PluginError> {
+    let returned: BTreeMap<Text<'_>, &RawValue> =
+        serde_json::from_str(json.get()).map_err(|_| PluginError::NotAnObject)?;
+    let mut time = original.time();
+    let mut changed = Vec::new();
+    // Both are sorted by name.
+    let mut sent = original.fields().peekable();
+    fields.clear();
+    for (Text(name), value) in &returned {
+        let name: &str = name;
+        while sent.next_if(|(other, _)| *other < name).is_some() {}
+        match sent.peek() {
+            _ if name == TIME => time = text_of(value).and_then(|text| text.parse().ok()).ok_or(PluginError::Time)?,
+            Some((other, before)) if *other == name && is_unchanged(*before, value) => fields.push(name, *before),
+            _ => {
+                changed.push(if changed.is_empty() { b'{' } else { b',' });
+                write_name(name, &mut changed);
+                changed.extend_from_slice(value.get().as_bytes());
+            }
+        }
+    }
+    if !changed.is_empty() {
+        changed.push(b'}');
+        let parsed = fields_of_json(&String::from_utf8_lossy(&changed))?;
+        parsed.iter().for_each(|(name, value)| fields.push(name, value));
+    }
+    Ok(time)
+}
+
+fn text_of(json: &RawValue) -> Option<Cow<'_, str>> {
+    serde_json::from_str(json.get()).ok().map(|Text(text)| text)
+}
+
+/// Compares values and not their spelling, which differs between JSON libraries.
+fn is_unchanged(before: Value<'_>, returned: &RawValue) -> bool {
+    match before {
+        Value::Str(text) => text_of(returned).is_some_and(|returned| returned == text),
+        Value::Int(number) => returned.get().parse() == Ok(number),
+        Value::Float(number) if number.is_finite() => returned.get().parse() == Ok(number),
+        other => {
+            let mut sent = Vec::new();
+            write_value(other, &mut sent);
+            let parsed = |json: &[u8]| serde_json::from_slice::<serde_json::Value>(json).ok();
+            let returned = returned.get().as_bytes();
+            sent == returned || parsed(&sent) == parsed(returned)
+        }
+    }
+}
