@@ -65,7 +65,7 @@ pub(crate) fn source_steps() -> Vec<Step<'static>> {
             Ok(scan::findings(&tracked::text_files()?, &workspace))
         }),
         Step::new("layers", "imports point downward, engines stay above", || Ok(layers::findings(&Workspace::read()?))),
-        Step::new("supply", "licences, bans and sources by deny.toml", || supply::findings(&Workspace::read()?)),
+        Step::new("supply", "licences, bans and sources by deny.toml", supply::findings),
     ]
 }
 

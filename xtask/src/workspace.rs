@@ -68,7 +68,13 @@ pub(crate) struct Workspace {
 impl Workspace {
     /// Runs `cargo metadata` and parses its output.
     pub(crate) fn read() -> Result<Workspace, Error> {
-        Workspace::parse(&cargo::output(cargo::cargo().args(["metadata", "--format-version", "1"]))?)
+        Workspace::read_in(".")
+    }
+
+    /// Reads the workspace in a folder of the repository.
+    pub(crate) fn read_in(folder: &str) -> Result<Workspace, Error> {
+        let arguments = ["metadata", "--format-version", "1"];
+        Workspace::parse(&cargo::output(cargo::cargo().current_dir(folder).args(arguments))?)
     }
 
     /// Parses the JSON of `cargo metadata --format-version 1`.

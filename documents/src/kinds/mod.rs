@@ -3,6 +3,7 @@
 pub mod checks;
 pub mod dashboards;
 pub mod fleet;
+pub mod models;
 pub mod policies;
 pub mod routing;
 pub mod rules;
@@ -18,6 +19,7 @@ pub static ALL: &[&Kind] = &[
     &checks::KIND,
     &dashboards::KIND,
     &fleet::KIND,
+    &models::KIND,
     &policies::KIND,
     &routing::RECEIVERS,
     &routing::ROUTES,

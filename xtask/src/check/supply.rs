@@ -11,6 +11,8 @@ use crate::error::Error;
 use crate::workspace::{Package, Workspace};
 
 const RULES: &str = "deny.toml";
+/// The folders of the workspaces whose programs users run.
+const WORKSPACES: [&str; 2] = [".", "models/tract"];
 const CRATES_IO: &str = "registry+https://github.com/rust-lang/crates.io-index";
 
 /// What deny.toml allows and forbids.
@@ -20,16 +22,20 @@ struct Rules {
 }
 
 /// Every dependency that breaks a rule.
-pub(super) fn findings(workspace: &Workspace) -> Result<Vec<String>, Error> {
+pub(super) fn findings() -> Result<Vec<String>, Error> {
     let text = fs::read_to_string(RULES).map_err(Error::file(RULES))?;
-    Ok(complaints(workspace, &rules(&text), &built()?))
+    let mut findings = Vec::new();
+    for folder in WORKSPACES {
+        findings.extend(complaints(&Workspace::read_in(folder)?, &rules(&text), &built(folder)?));
+    }
+    Ok(findings)
 }
 
 /// Returns `name version` of every package that is built for some platform. The metadata list more: the dependencies of
 /// features that are never enabled.
-fn built() -> Result<BTreeSet<String>, Error> {
+fn built(folder: &str) -> Result<BTreeSet<String>, Error> {
     let arguments = ["tree", "--workspace", "--target", "all", "--prefix", "none", "--format", "{p}"];
-    let text = cargo::output(cargo::cargo().args(arguments))?;
+    let text = cargo::output(cargo::cargo().current_dir(folder).args(arguments))?;
     let name = |line: &str| {
         let mut words = line.split_whitespace();
         Some(format!("{} {}", words.next()?, words.next()?.trim_start_matches('v')))

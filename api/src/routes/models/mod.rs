@@ -1,0 +1,136 @@
+//! `/v1/models`: the versions of the models that score events.
+
+mod comparison;
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use axum::routing::{delete, get, post};
+use vigil_backend::{Credentials, FailureKind, ModelActivationRequest, ModelChange, ModelUpload, ScoringBackend, fail};
+use vigil_documents::kinds::models::KIND;
+use vigil_models::limits::FILE_BYTES_MAX;
+
+use super::documents::{Intent, open};
+use crate::app::App;
+use crate::audit::AuditedAction;
+use crate::auth::need::Need;
+use crate::http::failure::Failure;
+use crate::http::params::Params;
+use crate::http::{json_body, reply};
+use crate::router::Route;
+
+type Answer = Result<Response, Failure>;
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        ("/v1/models", &[("get", Need::Read)], get(list)),
+        ("/v1/models/{name}", &[("get", Need::Read), ("delete", Need::Administer)], get(show).delete(remove)),
+        ("/v1/models/{name}/activate", &[("post", Need::Administer)], post(activate)),
+        ("/v1/models/{name}/comparison", &[("get", Need::Read)], get(comparison::compare)),
+        ("/v1/models/{name}/rollback", &[("post", Need::Administer)], post(roll_back)),
+        ("/v1/models/{name}/versions", &[("post", Need::Administer)], post(add)),
+        ("/v1/models/{name}/versions/{version}", &[("delete", Need::Administer)], delete(remove_version)),
+    ]
+}
+
+/// `GET /v1/models`
+async fn list(State(app): State<Arc<App>>, request: Request) -> Answer {
+    admit(&app, &request, Intent::Read)?.finish(&[])?;
+    let listing = backend(&app)?.list();
+    Ok(reply::json(StatusCode::OK, &listing.await?))
+}
+
+/// `GET /v1/models/{name}`
+async fn show(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
+    admit(&app, &request, Intent::Read)?.finish(&[])?;
+    let status = backend(&app)?.get(name);
+    Ok(reply::json(StatusCode::OK, &status.await?))
+}
+
+/// `POST /v1/models/{name}/versions`
+async fn add(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
+    let mut params = admit(&app, &request, Intent::Write)?;
+    let features = params.take("features")?.ok_or_else(|| Failure::parameter("features", "is missing"))?;
+    let output = params.take("output")?;
+    let column = params.read("column")?;
+    params.finish(&["features", "output", "column"])?;
+    // The control log keeps these for good.
+    for text in [&features].into_iter().chain(&output) {
+        Credentials::of(&*app.backend).refuse(text)?;
+    }
+    let act = AuditedAction::of("model.add", &request);
+    let file = json_body::collect(&app, request, FILE_BYTES_MAX).await?;
+    if file.is_empty() {
+        return Err(Failure::Request("the ONNX file is empty".to_owned()));
+    }
+    let features = features.split(',').map(|feature| feature.trim().to_owned()).collect();
+    change(&app, act, name, ModelChange::Add(ModelUpload { file, features, output, column })).await
+}
+
+/// `POST /v1/models/{name}/activate`
+async fn activate(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
+    admit(&app, &request, Intent::Write)?.finish(&[])?;
+    let act = AuditedAction::of("model.activate", &request);
+    let wanted: ModelActivationRequest = json_body::read(&app, request).await?;
+    change(&app, act.with("model.forced", wanted.force.to_string()), name, ModelChange::Activate(wanted)).await
+}
+
+/// `POST /v1/models/{name}/rollback`
+async fn roll_back(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
+    admit(&app, &request, Intent::Write)?.finish(&[])?;
+    let act = AuditedAction::of("model.rollback", &request);
+    change(&app, act, name, ModelChange::RollBack).await
+}
+
+/// `DELETE /v1/models/{name}`
+async fn remove(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
+    admit(&app, &request, Intent::Write)?.finish(&[])?;
+    let act = AuditedAction::of("model.delete", &request);
+    change(&app, act, name, ModelChange::Delete).await
+}
+
+/// `DELETE /v1/models/{name}/versions/{version}`
+async fn remove_version(
+    State(app): State<Arc<App>>,
+    Path((name, version)): Path<(String, String)>,
+    request: Request,
+) -> Answer {
+    admit(&app, &request, Intent::Write)?.finish(&[])?;
+    let number = version.parse().map_err(|_| Failure::parameter("version", "must be the number of a version"))?;
+    let act = AuditedAction::of("model.delete", &request).with("model.version", version);
+    change(&app, act, name, ModelChange::DeleteVersion(number)).await
+}
+
+/// Makes a change, and audits it with the versions that score events afterwards.
+async fn change(app: &Arc<App>, act: AuditedAction, name: String, change: ModelChange) -> Answer {
+    let mut act = act.with("model.name", &name);
+    let changing = backend(app)?.change(name, change);
+    let app = Arc::clone(app);
+    // A client that leaves while the members are asked must not leave a change unaudited.
+    let audited = tokio::spawn(async move {
+        let outcome = changing.await.map_err(Failure::Cluster);
+        if let Ok(status) = &outcome {
+            for (field, number) in [("model.active", status.active), ("model.candidate", status.candidate)] {
+                if let Some(number) = number {
+                    act = act.with(field, number.to_string());
+                }
+            }
+        }
+        act.end(&app, outcome).await
+    });
+    let interrupted = |_| fail(FailureKind::Internal, "internal", "the change was interrupted", "see: vigil models");
+    Ok(reply::json(StatusCode::OK, &audited.await.map_err(interrupted)??))
+}
+
+/// Requires the same rights as the documents do, and returns the parameters.
+fn admit(app: &App, request: &Request, intent: Intent) -> Result<Params, Failure> {
+    open(app, request, &KIND, intent)?;
+    Ok(Params::of_uri(request.uri()))
+}
+
+fn backend(app: &App) -> Result<&dyn ScoringBackend, Failure> {
+    let absent = || fail(FailureKind::NotFound, "no_models", "this node has no models", "ask another member");
+    app.backend.models().ok_or_else(absent).map_err(Failure::Cluster)
+}
