@@ -133,7 +133,7 @@ fn schema() -> String {
 }
 
 /// Formats random bytes as a UUID of version 4.
-pub(crate) fn uuid(mut bytes: [u8; 16]) -> String {
+pub fn uuid(mut bytes: [u8; 16]) -> String {
     bytes[6] = 0x40 | (bytes[6] & 0x0f);
     bytes[8] = 0x80 | (bytes[8] & 0x3f);
     let hex = format!("{:032x}", u128::from_be_bytes(bytes));

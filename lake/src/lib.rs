@@ -12,7 +12,7 @@ mod merge;
 mod row;
 mod snapshot;
 
-pub use action::{Action, Metadata, first_commit, parse_commit, write_commit};
+pub use action::{Action, Metadata, first_commit, parse_commit, uuid, write_commit};
 pub use change::{Change, Conflict};
 pub use file::{Contents, DataFile, is_data_file};
 pub use merge::next_merge;

@@ -59,7 +59,8 @@ impl Outbound {
         Ok(self.agent_with(time_limit, tls))
     }
 
-    pub(crate) fn agent_with(&self, time_limit: Duration, tls: Option<ClientConfig>) -> Agent {
+    /// Like [`Outbound::agent`], with the caller's own TLS configuration.
+    pub fn agent_with(&self, time_limit: Duration, tls: Option<ClientConfig>) -> Agent {
         let Some(ProxyAddress(proxy)) = &self.proxy else { return agent_with(time_limit, tls) };
         let tls = match tls {
             None if proxy.protocol() == ProxyProtocol::Https => self.trust().config().ok(),

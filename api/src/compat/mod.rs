@@ -5,7 +5,7 @@ pub(crate) mod gaps;
 mod gzip;
 pub(crate) mod jaeger;
 pub(crate) mod loki;
-mod otlp_messages;
+pub(crate) mod otlp_messages;
 pub(crate) mod prometheus;
 pub(crate) mod stream_labels;
 pub(crate) mod tempo;

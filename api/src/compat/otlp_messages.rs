@@ -270,6 +270,11 @@ impl KeyValue {
     }
 }
 
+/// Encodes a row of class `traces` as an export request. Returns `None` if it lacks its time or its ids.
+pub fn span_as_otlp(row: &vigil_index::Row) -> Option<Vec<u8>> {
+    Some(TracesData::new([&crate::routes::traces::span_of(row)?]).encode_to_vec())
+}
+
 fn key_values(attributes: &Attributes) -> Vec<KeyValue> {
     attributes.iter().map(|(key, value)| KeyValue { key: key.clone(), value: any_value(value) }).collect()
 }

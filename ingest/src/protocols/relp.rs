@@ -24,7 +24,7 @@ pub enum Command {
 /// One request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Frame<'a> {
-    number: usize,
+    pub number: usize,
     pub command: Command,
     pub data: &'a [u8],
 }

@@ -12,87 +12,87 @@ use crate::Refusal;
 /// `opentelemetry.proto.logs.v1.LogRecord`.
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub(super) struct LogRecord {
+pub struct LogRecord {
     #[prost(fixed64, tag = "1")]
     #[serde(deserialize_with = "json::whole")]
-    pub(super) time_unix_nano: u64,
+    pub time_unix_nano: u64,
     #[prost(int32, tag = "2")]
     #[serde(deserialize_with = "json::whole")]
-    pub(super) severity_number: i32,
+    pub severity_number: i32,
     #[prost(bytes = "vec", tag = "3")]
     #[serde(deserialize_with = "json::text")]
-    pub(super) severity_text: Vec<u8>,
+    pub severity_text: Vec<u8>,
     #[prost(message, optional, tag = "5")]
-    pub(super) body: Option<AnyValue>,
+    pub body: Option<AnyValue>,
     #[prost(message, repeated, tag = "6")]
     #[serde(deserialize_with = "json::list")]
-    pub(super) attributes: Vec<KeyValue>,
+    pub attributes: Vec<KeyValue>,
     #[prost(uint32, tag = "7")]
     #[serde(deserialize_with = "json::whole")]
-    pub(super) dropped_attributes_count: u32,
+    pub dropped_attributes_count: u32,
     #[prost(fixed32, tag = "8")]
     #[serde(deserialize_with = "json::whole")]
-    pub(super) flags: u32,
+    pub flags: u32,
     #[prost(bytes = "vec", tag = "9")]
     #[serde(deserialize_with = "json::hexadecimal")]
-    pub(super) trace_id: Vec<u8>,
+    pub trace_id: Vec<u8>,
     #[prost(bytes = "vec", tag = "10")]
     #[serde(deserialize_with = "json::hexadecimal")]
-    pub(super) span_id: Vec<u8>,
+    pub span_id: Vec<u8>,
     #[prost(fixed64, tag = "11")]
     #[serde(deserialize_with = "json::whole")]
-    pub(super) observed_time_unix_nano: u64,
+    pub observed_time_unix_nano: u64,
     #[prost(bytes = "vec", tag = "12")]
     #[serde(deserialize_with = "json::text")]
-    pub(super) event_name: Vec<u8>,
+    pub event_name: Vec<u8>,
 }
 
 /// `opentelemetry.proto.resource.v1.Resource`.
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub(super) struct Resource {
+pub struct Resource {
     #[prost(message, repeated, tag = "1")]
     #[serde(deserialize_with = "json::list")]
-    pub(super) attributes: Vec<KeyValue>,
+    pub attributes: Vec<KeyValue>,
 }
 
 /// `opentelemetry.proto.common.v1.InstrumentationScope`.
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub(super) struct Scope {
+pub struct Scope {
     #[prost(bytes = "vec", tag = "1")]
     #[serde(deserialize_with = "json::text")]
-    pub(super) name: Vec<u8>,
+    pub name: Vec<u8>,
     #[prost(bytes = "vec", tag = "2")]
     #[serde(deserialize_with = "json::text")]
-    pub(super) version: Vec<u8>,
+    pub version: Vec<u8>,
     #[prost(message, repeated, tag = "3")]
     #[serde(deserialize_with = "json::list")]
-    pub(super) attributes: Vec<KeyValue>,
+    pub attributes: Vec<KeyValue>,
 }
 
 /// `opentelemetry.proto.common.v1.KeyValue`.
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub(super) struct KeyValue {
+pub struct KeyValue {
     #[prost(bytes = "vec", tag = "1")]
     #[serde(deserialize_with = "json::text")]
-    pub(super) key: Vec<u8>,
+    pub key: Vec<u8>,
     #[prost(message, optional, tag = "2")]
-    pub(super) value: Option<AnyValue>,
+    pub value: Option<AnyValue>,
 }
 
 /// `opentelemetry.proto.common.v1.AnyValue`; without a value it is null.
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(try_from = "json::AnyValue")]
-pub(super) struct AnyValue {
+pub struct AnyValue {
     #[prost(oneof = "Any", tags = "1, 2, 3, 4, 5, 6, 7")]
-    pub(super) value: Option<Any>,
+    pub value: Option<Any>,
 }
 
 /// The variants of an [`AnyValue`].
 #[derive(Clone, PartialEq, prost::Oneof)]
-pub(super) enum Any {
+pub enum Any {
     #[prost(bytes = "vec", tag = "1")]
     Text(Vec<u8>),
     #[prost(bool, tag = "2")]
@@ -112,19 +112,19 @@ pub(super) enum Any {
 /// `opentelemetry.proto.common.v1.ArrayValue`.
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(default)]
-pub(super) struct ArrayValue {
+pub struct ArrayValue {
     #[prost(message, repeated, tag = "1")]
     #[serde(deserialize_with = "json::list")]
-    pub(super) values: Vec<AnyValue>,
+    pub values: Vec<AnyValue>,
 }
 
 /// `opentelemetry.proto.common.v1.KeyValueList`.
 #[derive(Clone, PartialEq, Message, Deserialize)]
 #[serde(default)]
-pub(super) struct KeyValueList {
+pub struct KeyValueList {
     #[prost(message, repeated, tag = "1")]
     #[serde(deserialize_with = "json::list")]
-    pub(super) values: Vec<KeyValue>,
+    pub values: Vec<KeyValue>,
 }
 
 /// Decodes a log record. JSON null is an empty one.

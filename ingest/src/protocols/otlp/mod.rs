@@ -19,10 +19,10 @@
 //! A request is decoded record by record and never held decoded as a whole, so a small body cannot expand to a large
 //! amount of memory.
 
-mod answer;
+pub mod answer;
 mod items;
 mod json;
-mod messages;
+pub mod messages;
 pub mod metrics;
 mod record;
 mod spans;

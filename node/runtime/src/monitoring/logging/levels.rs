@@ -100,7 +100,7 @@ impl Levels {
         for (module, set) in overrides {
             directives.extend(targets(*module).iter().map(|target| format!("{target}={}", set.level.name())));
         }
-        if let Err(error) = self.filter.reload(EnvFilter::new(directives.join(","))) {
+        if let Err(error) = self.filter.reload(super::filter_of(&directives.join(","))) {
             tracing::error!(%error, "the log level was not changed");
         }
     }

@@ -40,11 +40,16 @@ pub enum LogFormat {
 /// `tracing` has one subscriber per process, so there is one of these too.
 static PROCESS_LOG: OnceLock<Arc<ProcessLog>> = OnceLock::new();
 
+/// Unless `directives` name it, the NATS client is silent. It would repeat every second what its callers report once.
+fn filter_of(directives: &str) -> EnvFilter {
+    EnvFilter::new(format!("async_nats=off,{directives}"))
+}
+
 /// Starts logging to stderr with the filter in `RUST_LOG`. Only the first call has an effect.
 pub fn start_logging(format: LogFormat) {
     let configured = std::env::var(EnvFilter::DEFAULT_ENV).ok().filter(|text| EnvFilter::try_new(text).is_ok());
     let default = configured.unwrap_or_else(|| DEFAULT_FILTER.to_owned());
-    let (filter, filter_handle) = reload::Layer::new(EnvFilter::new(&default));
+    let (filter, filter_handle) = reload::Layer::new(filter_of(&default));
 
     let stderr = fmt::layer().with_writer(|| MaskedStderr);
     let stderr = match format {

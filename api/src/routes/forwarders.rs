@@ -1,0 +1,39 @@
+//! `/v1/forwarders`: lists and tests this node's forwarders.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use axum::routing::{get, post};
+use vigil_backend::{FailureKind, ForwardingBackend, fail};
+
+use crate::app::App;
+use crate::audit::AuditedAction;
+use crate::auth::need::Need;
+use crate::http::failure::Failure;
+use crate::http::reply;
+use crate::router::Route;
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        ("/v1/forwarders", &[("get", Need::Administer)], get(list)),
+        ("/v1/forwarders/{name}/test", &[("post", Need::Administer)], post(test)),
+    ]
+}
+
+async fn list(State(app): State<Arc<App>>) -> Response {
+    reply::json(StatusCode::OK, &app.backend.forwarding().map(ForwardingBackend::list).unwrap_or_default())
+}
+
+async fn test(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Result<Response, Failure> {
+    let act = AuditedAction::of("forwarder.test", &request).with("forwarder.name", &name);
+    let tested = match app.backend.forwarding().and_then(|forwarding| forwarding.test(&name)) {
+        Some(testing) => Ok(testing.await),
+        None => {
+            let message = format!("this node has no forwarder `{name}`");
+            Err(Failure::Cluster(fail(FailureKind::NotFound, "unknown_forwarder", &message, "see: vigil forwarders")))
+        }
+    };
+    Ok(reply::json(StatusCode::OK, &act.end(&app, tested).await?))
+}

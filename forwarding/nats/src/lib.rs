@@ -1,0 +1,40 @@
+//! Publishing to and reading from NATS JetStream.
+
+mod connection;
+mod consumer;
+mod publisher;
+
+use async_nats::jetstream;
+
+pub use connection::Server;
+pub use consumer::{Consumer, Received};
+pub use publisher::Publisher;
+
+/// After any of these, the caller connects again.
+#[derive(Debug, thiserror::Error)]
+pub enum NatsError {
+    #[error("cannot start the NATS client: {0}")]
+    Runtime(#[from] std::io::Error),
+    #[error("cannot connect to NATS: {0}")]
+    Connect(#[from] async_nats::ConnectError),
+    #[error("the connection to NATS has ended: {0}")]
+    Ended(async_nats::Event),
+    #[error("cannot publish to NATS: {0}")]
+    Publish(#[from] jetstream::context::PublishError),
+    #[error("cannot open the stream: {0}")]
+    Stream(#[from] jetstream::context::GetStreamError),
+    #[error("cannot open the consumer: {0}")]
+    Consumer(#[from] jetstream::stream::ConsumerError),
+    #[error(
+        "the consumer exists without explicit acknowledgements, so it could lose messages; name another `consumer`"
+    )]
+    AckPolicy,
+    #[error("the consumer exists with the subject `{0}`; set `subject` to that, or name another `consumer`")]
+    OtherSubject(String),
+    #[error("cannot ask for messages: {0}")]
+    Subscribe(#[from] jetstream::consumer::StreamError),
+    #[error("cannot receive messages: {0}")]
+    Receive(#[from] jetstream::consumer::pull::MessagesError),
+    #[error("cannot acknowledge messages: {0}")]
+    Acknowledge(#[source] async_nats::Error),
+}

@@ -1,0 +1,296 @@
+//! Hands one batch to a target, over as many attempts as that takes.
+//!
+//! A target's "bad request" may be about one event, or about a wrong URL or index. So an event is given up only when
+//! the target has just accepted something else: another event, or the notice that is sent in its place.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use vigil_index::Row;
+use vigil_model::{Cause, Timestamp};
+
+use crate::event::{Event, notice};
+use crate::limits::{REQUEST_BYTES_MAX, RETRY_AFTER_MAX, RETRY_PAUSE_MAX, RETRY_PAUSE_MIN};
+
+/// A connection to another system.
+pub trait Target {
+    fn encode(&self, event: &Event<'_>) -> Result<Vec<u8>, SendError>;
+
+    /// Sends one request, and waits until the target has decided about it.
+    fn send(&mut self, messages: &[&Message<'_>]) -> Result<Reply, SendError>;
+}
+
+/// An encoded event.
+#[derive(Debug)]
+pub struct Message<'a> {
+    event: Event<'a>,
+    pub bytes: Vec<u8>,
+}
+
+impl Message<'_> {
+    /// Returns the key by which the target may drop repetitions.
+    pub fn key(&self) -> Option<&str> {
+        self.event.unique_key()
+    }
+}
+
+/// What a target says about a request.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Reply {
+    Accepted,
+    /// One verdict for each message.
+    Each(Vec<Verdict>),
+    /// It has kept all but some messages, and does not say which.
+    Partly {
+        refused: u64,
+        reason: String,
+    },
+    /// It has kept nothing, because the request is too large or some message is invalid.
+    Rejected(String),
+}
+
+/// What a target says about one message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    Accepted,
+    Refused(String),
+    /// It cannot take it now.
+    Later(String),
+    /// It may have been dropped because another one was refused.
+    Again,
+}
+
+/// Why events stay where they are. Every such failure is retried.
+#[derive(Debug, thiserror::Error)]
+pub enum SendError {
+    #[error(transparent)]
+    Transport(Cause),
+    #[error("the target answers with status {status}{}", explained(*.status, .reason))]
+    Status { status: u16, reason: String, retry_after: Option<Duration> },
+    #[error("the target's answer is not that of {0}; check `url`")]
+    Unexpected(&'static str),
+    #[error("the target does not take events now: {0}")]
+    Later(String),
+    #[error("the target refuses every event: {0}")]
+    RefusesAll(String),
+    #[error("the target has not confirmed the events within `timeout`")]
+    Unconfirmed,
+    #[error("`filter` removes `trace_id` or `span_id`, which a span needs")]
+    NotASpan,
+}
+
+fn explained(status: u16, reason: &str) -> String {
+    let advice = match status {
+        401 | 403 => "; check the credentials",
+        300..=399 | 404 | 405 => "; check `url`",
+        _ => "",
+    };
+    if reason.is_empty() { advice.to_owned() } else { format!(" ({reason}){advice}") }
+}
+
+impl SendError {
+    pub fn transport(error: impl std::error::Error + Send + Sync + 'static) -> SendError {
+        SendError::Transport(Cause::new(error))
+    }
+
+    /// Returns how long to wait, if this many attempts have failed before this one.
+    pub fn pause(&self, earlier_failures: u32) -> Duration {
+        let backoff = RETRY_PAUSE_MIN.saturating_mul(2_u32.saturating_pow(earlier_failures)).min(RETRY_PAUSE_MAX);
+        match self {
+            SendError::Status { retry_after: Some(asked), .. } => (*asked).clamp(backoff, RETRY_AFTER_MAX),
+            _ => backoff,
+        }
+    }
+}
+
+/// Events that a target will never take.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Refusal {
+    pub count: u64,
+    /// Their ids, or those of the whole request if the target does not name them.
+    pub ids: Vec<String>,
+    pub reason: String,
+}
+
+/// What has become of the events of a batch.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Outcome {
+    pub sent: u64,
+    /// Events that were left out because this forwarder has sent them before.
+    pub looped: u64,
+    pub refusals: Vec<Refusal>,
+}
+
+/// The progress of one batch.
+#[derive(Debug)]
+pub struct Delivery {
+    /// Names the cluster and the forwarder.
+    mark: String,
+    /// The keys of the events that need no further attempt.
+    settled: BTreeSet<String>,
+    outcome: Outcome,
+}
+
+impl Delivery {
+    pub fn new(mark: String) -> Delivery {
+        Delivery { mark, settled: BTreeSet::new(), outcome: Outcome::default() }
+    }
+
+    pub fn refusals(&self) -> &[Refusal] {
+        &self.outcome.refusals
+    }
+
+    /// Ends the batch, and begins the next.
+    pub fn finish(&mut self) -> Outcome {
+        self.settled.clear();
+        std::mem::take(&mut self.outcome)
+    }
+
+    /// Sends a test event.
+    pub fn test(&self, target: &mut dyn Target, now: Timestamp) -> Result<(), SendError> {
+        self.notify(target, &notice("test", "This is a test event from a Vigil forwarder.".to_owned(), now), now)
+    }
+
+    /// Sends the rows that earlier attempts have not settled. On success, all are settled.
+    pub fn attempt(&mut self, target: &mut dyn Target, rows: &[Row], now: Timestamp) -> Result<(), SendError> {
+        let messages = self.encode(target, rows, now)?;
+        let sent_before = self.outcome.sent;
+        // A stack, so that the parts of a request go before later ones.
+        let mut requests = requests(&messages);
+        requests.reverse();
+        while let Some(mut request) = requests.pop() {
+            let verdicts = match target.send(&request)? {
+                Reply::Accepted => vec![Verdict::Accepted; request.len()],
+                Reply::Each(verdicts) => verdicts,
+                Reply::Partly { refused, reason } if refused < request.len() as u64 => {
+                    self.outcome.sent += request.len() as u64 - refused;
+                    self.give_up(&request, refused, reason);
+                    continue;
+                }
+                Reply::Rejected(_) if request.len() > 1 => {
+                    let second_half = request.split_off(request.len() / 2);
+                    requests.extend([second_half, request]);
+                    continue;
+                }
+                Reply::Rejected(reason) | Reply::Partly { reason, .. } => vec![Verdict::Refused(reason); request.len()],
+            };
+            let rest = self.settle_accepted(request, verdicts);
+            if let Some(reason) = rest.refusal {
+                match self.notify(target, &refusal_notice(&rest.refused, now), now) {
+                    Err(SendError::RefusesAll(_)) if self.outcome.sent > sent_before => {}
+                    notified => notified?,
+                }
+                self.give_up(&rest.refused, rest.refused.len() as u64, reason);
+            }
+            if let Some(reason) = rest.postponement {
+                return Err(SendError::Later(reason));
+            }
+            if !rest.again.is_empty() {
+                requests.push(rest.again);
+            }
+        }
+        Ok(())
+    }
+
+    fn encode<'a>(
+        &mut self,
+        target: &dyn Target,
+        rows: &'a [Row],
+        now: Timestamp,
+    ) -> Result<Vec<Message<'a>>, SendError> {
+        let events: Vec<Event<'a>> = rows.iter().filter_map(|row| Event::new(row, &self.mark, now)).collect();
+        self.outcome.looped = (rows.len() - events.len()) as u64;
+        let mut occurrences: BTreeMap<String, u32> = BTreeMap::new();
+        let mut messages = Vec::new();
+        for mut event in events {
+            let occurrence = occurrences.entry(event.key.clone()).or_default();
+            *occurrence += 1;
+            if *occurrence > 1 {
+                event.key = format!("{}-{occurrence}", event.key);
+            }
+            if !self.settled.contains(&event.key) {
+                messages.push(Message { bytes: target.encode(&event)?, event });
+            }
+        }
+        Ok(messages)
+    }
+
+    fn settle_accepted<'m>(&mut self, request: Request<'m>, verdicts: Vec<Verdict>) -> Unaccepted<'m> {
+        assert_eq!(request.len(), verdicts.len(), "each protocol checks the number of verdicts");
+        let mut rest = Unaccepted::default();
+        for (message, verdict) in request.into_iter().zip(verdicts) {
+            match verdict {
+                Verdict::Accepted => {
+                    self.settled.insert(message.event.key.clone());
+                    self.outcome.sent += 1;
+                }
+                Verdict::Refused(reason) => {
+                    rest.refused.push(message);
+                    rest.refusal.get_or_insert(reason);
+                }
+                Verdict::Later(reason) => rest.postponement = Some(reason),
+                Verdict::Again => rest.again.push(message),
+            }
+        }
+        rest
+    }
+
+    fn give_up(&mut self, messages: &[&Message<'_>], count: u64, reason: String) {
+        self.settled.extend(messages.iter().map(|message| message.event.key.clone()));
+        self.outcome.refusals.push(Refusal { count, ids: ids(messages).collect(), reason });
+    }
+
+    fn notify(&self, target: &mut dyn Target, notice: &Row, now: Timestamp) -> Result<(), SendError> {
+        let event = Event::new(notice, &self.mark, now).expect("a notice has passed no forwarder");
+        let message = Message { bytes: target.encode(&event)?, event };
+        match target.send(&[&message])? {
+            Reply::Accepted => Ok(()),
+            Reply::Rejected(reason) | Reply::Partly { reason, .. } => Err(SendError::RefusesAll(reason)),
+            Reply::Each(mut verdicts) => match verdicts.pop() {
+                Some(Verdict::Accepted) => Ok(()),
+                Some(Verdict::Refused(reason)) => Err(SendError::RefusesAll(reason)),
+                Some(Verdict::Later(reason)) => Err(SendError::Later(reason)),
+                Some(Verdict::Again) | None => Err(SendError::Unconfirmed),
+            },
+        }
+    }
+}
+
+type Request<'m> = Vec<&'m Message<'m>>;
+
+/// What is left of a request.
+#[derive(Default)]
+struct Unaccepted<'m> {
+    refused: Request<'m>,
+    /// Why the first of them was refused.
+    refusal: Option<String>,
+    again: Request<'m>,
+    /// Why others must wait.
+    postponement: Option<String>,
+}
+
+fn requests<'m>(messages: &'m [Message<'m>]) -> Vec<Request<'m>> {
+    let mut requests: Vec<Request<'m>> = Vec::new();
+    let mut bytes = 0;
+    for message in messages {
+        bytes += message.bytes.len();
+        match requests.last_mut() {
+            Some(request) if bytes <= REQUEST_BYTES_MAX => request.push(message),
+            _ => {
+                bytes = message.bytes.len();
+                requests.push(vec![message]);
+            }
+        }
+    }
+    requests
+}
+
+fn ids(messages: &[&Message<'_>]) -> impl Iterator<Item = String> {
+    messages.iter().filter_map(|message| Some(message.event.id.as_ref()?.to_string()))
+}
+
+fn refusal_notice(refused: &[&Message<'_>], now: Timestamp) -> Row {
+    let count = vigil_model::units::events_text(refused.len() as u64);
+    let first = ids(refused).next().map(|id| format!(", starting with {id}")).unwrap_or_default();
+    notice("refused", format!("This system has refused {count} from Vigil{first}"), now)
+}

@@ -1,0 +1,28 @@
+//! The limits of forwarding.
+
+use std::time::Duration;
+
+/// Maximum number of forwarders on a node. Each has a thread.
+pub const FORWARDERS_MAX: usize = 32;
+pub const BATCH_EVENTS_DEFAULT: u64 = 2_000;
+pub const BATCH_EVENTS_MAX: u64 = 10_000;
+/// Maximum size of a request before compression, unless it has only one event.
+pub const REQUEST_BYTES_MAX: usize = 1_000_000;
+pub const RESPONSE_BYTES_MAX: u64 = 16 * 1024 * 1024;
+/// How much of a target's explanation is kept.
+pub const REASON_CHARS_MAX: usize = 300;
+
+pub const TIMEOUT_DEFAULT: Duration = Duration::from_secs(30);
+pub const TIMEOUT_MAX: Duration = Duration::from_secs(600);
+/// The pause after a failure doubles from the first of these to the second.
+pub const RETRY_PAUSE_MIN: Duration = Duration::from_millis(250);
+pub const RETRY_PAUSE_MAX: Duration = Duration::from_secs(15);
+/// The longest `Retry-After` that is obeyed.
+pub const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
+
+/// How long a member that does not answer keeps its turn.
+pub const TAKEOVER_AFTER: Duration = Duration::from_secs(10);
+/// A forwarder that fails for this long is a problem of its node, and leaves its turn to other members.
+pub const STUCK_AFTER: Duration = Duration::from_secs(30);
+/// How long after its last attempt it asks for its turn again.
+pub const YIELD_FOR: Duration = Duration::from_secs(600);

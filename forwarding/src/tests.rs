@@ -1,0 +1,204 @@
+//! Tests of deliveries, turns, protocols and settings.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use proptest::prelude::*;
+use vigil_index::{OwnedValue, Row};
+use vigil_model::{NodeId, Timestamp};
+
+use crate::limits::TAKEOVER_AFTER;
+use crate::protocols::elastic::Elastic;
+use crate::protocols::hec::{AckId, Hec};
+use crate::protocols::otlp::Signal;
+use crate::protocols::{Api, Response, syslog};
+use crate::turns::{Answer, Standing, Turns};
+use crate::{Delivery, Event, Message, Reply, SendError, Target, Verdict, settings};
+
+const NOW: Timestamp = Timestamp(1_800_000_000_123_456_789);
+
+fn row(fields: &[(&str, &str)]) -> Row {
+    Row::new(fields.iter().map(|(name, value)| ((*name).into(), OwnedValue::Str((*value).to_owned()))))
+}
+
+/// A target that decides by the ids of a request. A notice has the id 255.
+struct Fake<F>(F);
+
+impl<F: FnMut(Vec<u8>) -> Result<Reply, SendError>> Target for Fake<F> {
+    fn encode(&self, event: &Event<'_>) -> Result<Vec<u8>, SendError> {
+        Ok(vec![event.id.as_ref().map_or(u8::MAX, |id| id.to_string().parse().expect("a number"))])
+    }
+
+    fn send(&mut self, messages: &[&Message<'_>]) -> Result<Reply, SendError> {
+        self.0(messages.iter().map(|message| message.bytes[0]).collect())
+    }
+}
+
+fn numbered(count: u8) -> Vec<Row> {
+    (0..count).map(|n| row(&[("_id", &n.to_string())])).collect()
+}
+
+#[test]
+fn a_target_that_refuses_everything_loses_nothing() {
+    let replies: [fn(usize) -> Reply; 3] = [
+        |_| Reply::Rejected("no".into()),
+        |count| Reply::Each(vec![Verdict::Refused("no".into()); count]),
+        |count| Reply::Partly { refused: count as u64, reason: "no".into() },
+    ];
+    for reply in replies {
+        let mut delivery = Delivery::new("c/f".into());
+        let refused = delivery.attempt(&mut Fake(|ids: Vec<u8>| Ok(reply(ids.len()))), &numbered(9), NOW);
+        assert!(matches!(refused, Err(SendError::RefusesAll(_))), "{refused:?}");
+        delivery.attempt(&mut Fake(|_| Ok(Reply::Accepted)), &numbered(9), NOW).expect("it is mended");
+        assert_eq!(delivery.finish().sent, 9);
+    }
+}
+
+fn nodes() -> [NodeId; 3] {
+    [1, 2, 3].map(|n| NodeId([n; 32]))
+}
+
+proptest! {
+    #[test]
+    fn each_event_is_accepted_once_or_named_as_refused(
+        invalid in prop::collection::btree_set(0_u8..30, 0..5),
+        mut moods in prop::collection::vec(0..4, 0..30),
+    ) {
+        let mut stored = Vec::new();
+        let mut target = Fake(|ids: Vec<u8>| {
+            let mood = moods.pop();
+            match mood {
+                Some(0) => return Err(SendError::Unconfirmed),
+                Some(1) if ids.iter().any(|id| invalid.contains(id)) => return Ok(Reply::Rejected("bad".into())),
+                _ => {}
+            }
+            let verdict = |id: u8| match mood {
+                _ if invalid.contains(&id) => Verdict::Refused("bad".into()),
+                Some(2) if id < 10 => Verdict::Later("busy".into()),
+                Some(3) if id > 20 => Verdict::Again,
+                _ => {
+                    stored.push(id);
+                    Verdict::Accepted
+                }
+            };
+            Ok(Reply::Each(ids.into_iter().map(verdict).collect()))
+        });
+        let mut delivery = Delivery::new("c/f".into());
+        while delivery.attempt(&mut target, &numbered(30), NOW).is_err() {}
+        stored.retain(|id| *id != u8::MAX);
+        stored.sort_unstable();
+        prop_assert_eq!(stored, Vec::from_iter((0..30).filter(|id| !invalid.contains(id))));
+        let named: BTreeSet<String> = delivery.finish().refusals.into_iter().flat_map(|refusal| refusal.ids).collect();
+        prop_assert_eq!(named, invalid.iter().map(u8::to_string).collect::<BTreeSet<_>>());
+    }
+
+    /// In each step a node gets one answer, or decides on two that may be outdated by then.
+    #[test]
+    fn connected_members_never_hold_the_same_author(steps in prop::collection::vec((0_usize..3, any::<bool>()), 0..200)) {
+        let nodes = nodes();
+        let mut turns = nodes.map(Turns::new);
+        let mut answers = [Vec::new(), Vec::new(), Vec::new()];
+        let calm = (0..60).map(|step| (step % 3, false));
+        for (n, is_stuck) in steps.into_iter().chain(calm) {
+            let asked = (n + 1 + answers[n].len()) % 3;
+            if asked == n {
+                let standing = if is_stuck { Standing::Stuck } else { Standing::Working };
+                turns[n].decide(&nodes.into(), standing, std::mem::take(&mut answers[n]), Duration::ZERO);
+            } else {
+                answers[n].push((nodes[asked], Answer::Claims(turns[asked].claim().clone())));
+            }
+            for author in &nodes {
+                prop_assert!(turns.iter().filter(|it| it.held().contains(author)).count() <= 1);
+            }
+        }
+        for (node, turns) in nodes.into_iter().zip(&turns) {
+            prop_assert_eq!(turns.held(), &BTreeSet::from([node]));
+        }
+    }
+}
+
+#[test]
+fn a_missing_member_keeps_its_turn_for_a_while() {
+    let [first, me, _] = nodes();
+    let mut turns = Turns::new(me);
+    let mut held_after = |answer: Answer, now| {
+        for _ in 0..2 {
+            turns.decide(&nodes().into(), Standing::Working, vec![(first, answer.clone())], now);
+        }
+        turns.held().len()
+    };
+    assert_eq!(held_after(Answer::Disconnected, Duration::ZERO), 0);
+    assert_eq!(held_after(Answer::Claims(Default::default()), Duration::ZERO), 1);
+    assert_eq!(held_after(Answer::Disconnected, TAKEOVER_AFTER), 1);
+    assert_eq!(held_after(Answer::Disconnected, 2 * TAKEOVER_AFTER), 3);
+    assert_eq!(held_after(Answer::Silent, 3 * TAKEOVER_AFTER), 1);
+    assert_eq!(held_after(Answer::Lacks, 3 * TAKEOVER_AFTER), 3);
+}
+
+fn response(status: u16, body: &str) -> Response {
+    Response { status, retry_after: Some(Duration::from_secs(40)), body: body.into() }
+}
+
+fn apis() -> [Api; 3] {
+    [Api::Hec(Hec::default()), Api::Elastic(Elastic { index: "logs".into() }), Api::Otlp(Signal::Logs)]
+}
+
+#[test]
+fn answers_about_the_settings_or_the_load_hold_events_back() {
+    for api in apis() {
+        for status in [200, 302, 401, 403, 404, 429, 500] {
+            assert!(api.reply(&response(status, "<html>Sign in</html>"), 2).is_err(), "{api:?} {status}");
+        }
+        assert_eq!(api.reply(&response(429, ""), 2).expect_err("busy").pause(0), Duration::from_secs(40));
+        assert!(matches!(api.reply(&response(413, ""), 2), Ok(Reply::Rejected(_))));
+    }
+}
+
+#[test]
+fn answers_about_single_events_are_told_apart() {
+    use Verdict::{Accepted, Again, Later, Refused};
+    let [hec, elastic, otlp] = apis();
+    let invalid = |code| response(400, &format!(r#"{{"text":"bad","code":{code},"invalid-event-number":1}}"#));
+    assert_eq!(hec.reply(&invalid(6), 3).ok(), Some(Reply::Each(vec![Again, Refused("bad".into()), Again])));
+    assert!(hec.reply(&invalid(7), 3).is_err());
+    let id = AckId::of(&response(200, r#"{"code":0,"ackId":7}"#)).expect("an id");
+    assert_eq!(id.is_confirmed_by(&response(200, r#"{"acks":{"6":true,"7":false}}"#)).ok(), Some(false));
+
+    let items = r#"{"items":[{"create":{"status":201}},{"create":{"status":409}},
+        {"create":{"status":400,"error":{"reason":"no number. Preview of field's value: 'ann'"}}},
+        {"create":{"status":403,"error":{"type":"blocked"}}}]}"#;
+    let verdicts = vec![Accepted, Accepted, Refused("no number".into()), Later("blocked".into())];
+    assert_eq!(elastic.reply(&response(200, items), 4).ok(), Some(Reply::Each(verdicts)));
+    assert!(elastic.reply(&response(200, items), 5).is_err());
+
+    let partial = response(200, "\x0a\x07\x08\x02\x12\x03old");
+    assert_eq!(otlp.reply(&partial, 5).ok(), Some(Reply::Partly { refused: 2, reason: "old".into() }));
+}
+
+#[test]
+fn values_cannot_break_out_of_a_syslog_header() {
+    let row = row(&[("_id", "7"), ("host", "a b\n"), ("level", "ERROR"), ("message", "hi"), ("vigil.via", "\"]")]);
+    let message = syslog::encode(&Event::new(&row, "c/f", NOW).expect("no loop"), syslog::Format::Message);
+    let expected = r#"<11>1 2027-01-15T08:00:00.123456Z a_b_ - - - [vigil@32473 id="7" via="\"\],c/f"] hi"#;
+    assert_eq!(String::from_utf8_lossy(&message), expected);
+}
+
+#[test]
+fn mistakes_in_the_settings_are_named() {
+    for (text, expected) in [
+        ("to: hec, url: 'https://[::1]', filter: 'error | where a:1 | fields _time, _id, vigil.via, a'", None),
+        ("to: hec, url: 'https://ann:tulip@a'", Some("credentials belong in")),
+        ("to: hec, url: 'http://a', ca_file: ca.pem", Some("does not use TLS")),
+        ("to: syslog, url: 'udp://a:514'", Some("expected tcp://")),
+        ("to: nats, url: 'nats://a', subject: 'a.>'", Some("without wildcards")),
+        ("to: plugin, plugin: p", Some("has no `p`")),
+        ("to: otlp, url: 'http://a', filter: '_time:5m'", Some("relative time")),
+        ("to: otlp, url: 'http://a', filter: '* | stats count()'", Some("only pipes")),
+        ("to: otlp, url: 'http://a', filter: '* | fields message'", Some("must keep")),
+    ] {
+        let (section, mut faults) = vigil_yaml::read_with_aliases(&format!("out: {{{text}}}"));
+        settings::read(&section.expect("YAML"), &|_| false, &mut faults);
+        assert_eq!(faults.len(), usize::from(expected.is_some()), "{text}: {faults:?}");
+        assert!(expected.is_none_or(|words| faults[0].message.contains(words)), "{faults:?}");
+    }
+}

@@ -1,0 +1,94 @@
+//! Forwarding to a real NATS server, and reading from it.
+
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::TcpStream;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use vigil_tests::{Cluster, Site, free_port};
+
+use super::{expect_distinct, wait_error, wait_status, write};
+use crate::{Daemon, assert_fields, clients};
+
+const TOKEN: &str = "tulip";
+
+fn start(place: &Path, port: u16) -> Daemon {
+    let mut command = Command::new(clients().join("nats/root/usr/sbin/nats-server"));
+    command.args(["-js", "-a", "127.0.0.1", "-p", &port.to_string(), "--auth", TOKEN, "-sd"]).arg(place);
+    Daemon(command.stderr(Stdio::null()).spawn().expect("nats-server can be run"))
+}
+
+/// Calls JetStream's API.
+fn request(port: u16, subject: &str, body: &Value) -> io::Result<Value> {
+    let mut stream = TcpStream::connect(("127.0.0.1", port))?;
+    stream.set_read_timeout(Some(Duration::from_secs(5)))?;
+    let login = json!({"auth_token": TOKEN});
+    let length = body.to_string().len();
+    write!(stream, "CONNECT {login}\r\nSUB reply 1\r\nPUB $JS.API.{subject} reply {length}\r\n{body}\r\n")?;
+    let reply = BufReader::new(stream).lines().map_while(Result::ok).find(|line| line.starts_with('{'));
+    Ok(serde_json::from_str(&reply.unwrap_or_default())?)
+}
+
+#[test]
+fn events_pass_through_jetstream_despite_kills_of_all_three() {
+    let place = tempfile::tempdir().expect("a directory");
+    let port = free_port();
+    let server = start(place.path(), port);
+    let url = format!("nats://127.0.0.1:{port}");
+    let bus = json!({"to": "nats", "url": url, "token": TOKEN, "subject": "vigil.logs", "batch": 100});
+    let mut senders = Cluster::with_settings(&[("sender", &json!({"forwarders": {"bus": bus}}).to_string())]);
+    let sender = &mut senders.sites[0];
+    let call = |site: &Site, subject: &str, body: Value| {
+        site.wait_for(subject, |_| request(port, subject, &body).unwrap_or_default(), |it| it["config"].is_object())
+    };
+
+    write(sender, 0..1_000);
+    wait_error(sender, "bus", "no stream");
+    let hour = Duration::from_secs(3_600).as_nanos() as u64;
+    let stream = json!({"name": "LOGS", "subjects": ["vigil.>"], "max_msg_size": 2_000, "duplicate_window": hour});
+    call(sender, "STREAM.CREATE.LOGS", stream);
+    // By default, what a killed reader had received would come again only after 30 seconds.
+    let consumer = json!({"durable_name": "vigil-nats", "ack_policy": "explicit", "ack_wait": 2_000_000_000});
+    call(sender, "CONSUMER.DURABLE.CREATE.LOGS.vigil-nats", json!({"stream_name": "LOGS", "config": consumer}));
+    wait_status(sender, "bus", |status| status["sent"] != 0);
+    drop(server);
+    write(sender, 1_000..2_000);
+    wait_error(sender, "bus", "connect");
+
+    let sources = json!({"sources": {"nats": {"url": url, "token": TOKEN, "stream": "LOGS", "format": "ndjson"}}});
+    let mut readers = Cluster::with_settings(&[("reader", &sources.to_string())]);
+    let reader = &mut readers.sites[0];
+    let node_status = |site: &Site| site.client().get("/v1/status", &[]).expect("an answer").text;
+    reader.wait_for("it warns", node_status, |status| status.contains("source `nats`: cannot connect"));
+    sender.kill();
+    let _server = start(place.path(), port);
+    sender.start();
+    reader.wait("the first events arrive", |site| site.client().count("late") > 0);
+    reader.kill();
+    reader.start();
+
+    sender.client().ingest(&json!({"message": "large ".repeat(500)}).to_string());
+    write(sender, 2_000..2_010);
+    expect_distinct(reader, "", 2_010);
+    let time = sender.client().rows("n:=7")[0]["_time"].clone();
+    assert_fields(&reader.client().rows("n:=7")[0], &[("_time", time), ("nats.subject", json!("vigil.logs"))]);
+
+    // The large event is named at the target, in the audit log and among the node's problems.
+    wait_status(sender, "bus", |status| status["refused"] == 1);
+    let id = sender.client().rows("large")[0]["_id"].as_str().expect("an id").to_owned();
+    reader.wait("the notice arrives", |site| {
+        json!(site.client().rows("vigil.notice:=refused")).to_string().contains(&id)
+    });
+    let audit = sender.whole_answer("/v1/query", &[("q", "event.action:=forwarder.refused"), ("class", "audit")]);
+    assert!(audit.to_string().contains(&id), "{audit}");
+    sender.wait_for("it warns", node_status, |status| status.contains("vigil.member.forwarding"));
+
+    // Even a forwarder that has lost its position adds no event twice, only the notice.
+    sender.kill();
+    std::fs::remove_file(sender.dir.join("subscriptions/feed.forward.bus.logs.json")).expect("the position");
+    sender.start();
+    wait_status(sender, "bus", |status| status["sent"] == 2_010);
+    assert_eq!(call(sender, "STREAM.INFO.LOGS", json!({}))["state"]["messages"], 2_012);
+}

@@ -1,0 +1,146 @@
+//! Forwarding to a second node, to rsyslog, and to a collector that confirms late.
+
+use std::collections::BTreeSet;
+use std::io::Write;
+use std::net::TcpListener;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use serde_json::{Value, json};
+use vigil_tests::spans::Span;
+use vigil_tests::{Cluster, ReceivedRequest, Site, free_port, run};
+
+use super::{certificate, expect_distinct, wait_error, wait_status, write};
+use crate::{assert_fields, rsyslog};
+
+fn node(settings: &Value) -> Cluster {
+    Cluster::with_settings(&[("site", &settings.to_string())])
+}
+
+#[test]
+fn a_second_node_gets_everything_through_each_protocol_despite_kills() {
+    let place = tempfile::tempdir().expect("a directory");
+    let [cert, key] = certificate(place.path());
+    let [hec, syslog, relp] = [(); 3].map(|()| format!("127.0.0.1:{}", free_port()));
+    let input = |address| json!({"listen": format!("tls://{address}"), "tls_cert": cert, "tls_key": key});
+    let mut targets = node(&json!({"sources": {"hec": input(&hec), "syslog": input(&syslog), "relp": input(&relp)}}));
+    let target = &mut targets.sites[0];
+    let url = target.node().url.clone();
+    let mut senders = node(&json!({"forwarders": {
+        "hec": {"to": "hec", "url": format!("https://{hec}"), "ca_file": cert, "batch": 100},
+        "elastic": {"to": "elastic", "url": url, "index": "logs", "batch": 100},
+        "otlp": {"to": "otlp", "url": url, "batch": 100},
+        "syslog": {"to": "syslog", "url": format!("tls://{syslog}"), "ca_file": cert, "format": "message"},
+        "relp": {"to": "relp", "url": format!("tls://{relp}"), "ca_file": cert, "format": "message", "batch": 100},
+        "spans": {"to": "otlp", "url": url, "class": "traces"},
+        "untrusted": {"to": "hec", "url": format!("https://{hec}")},
+    }}));
+    let sender = &mut senders.sites[0];
+    let protocols = ["hec", "elastic", "otlp", "syslog", "relp"];
+
+    // Plain syslog cannot know what a killed server had read but not stored, so the kill waits for its first events.
+    write(sender, 0..500);
+    expect_distinct(target, "source:=syslog", 500);
+    target.kill();
+    write(sender, 500..1_500);
+    sender.client().export_spans(&[Span::root(7, "shop", 1).with("cart", "full")]);
+    protocols.iter().for_each(|name| wait_error(sender, name, ""));
+    sender.kill();
+    target.start();
+    sender.start();
+    wait_status(sender, "otlp", |status| status["sent"] != 0);
+    sender.kill();
+    sender.start();
+
+    let original = &sender.client().rows("n:=777")[0];
+    for name in protocols {
+        expect_distinct(target, &format!("source:={name}"), 1_500);
+        let copy = &target.client().rows(&format!("source:={name} \"777 is\""))[0];
+        assert_fields(copy, &[("message", original["message"].clone()), ("level", json!("warn"))]);
+        if !["syslog", "relp"].contains(&name) {
+            assert_fields(
+                copy,
+                &[("n", json!(777)), ("_time", original["_time"].clone()), ("vigil.id", original["_id"].clone())],
+            );
+        }
+    }
+    let trace = |site: &Site| site.client().get(&format!("/v1/traces/{:032x}", 7), &[]).expect("an answer").text;
+    target.wait_for("the span arrives", trace, |trace| trace.contains("cart"));
+    wait_error(sender, "untrusted", "certificate");
+    let test = |name| run(&["forwarders", "test", name, "--url", &sender.node().url]).status.code();
+    assert_eq!(["hec", "spans", "untrusted"].map(test), [Some(0), Some(0), Some(1)]);
+}
+
+#[test]
+fn rsyslog_gets_everything_despite_kills() {
+    let place = tempfile::tempdir().expect("a directory");
+    let [tcp, relp] = [free_port(), free_port()];
+    // A ruleset with a direct queue writes each message before it reads or acknowledges further.
+    let input = |module: &str, port: u16| {
+        format!(
+            "module(load=\"{module}\")\n\
+             input(type=\"{module}\" address=\"127.0.0.1\" port=\"{port}\" ruleset=\"{module}\")\n\
+             ruleset(name=\"{module}\" queue.type=\"direct\") {{ action(type=\"omfile\" file=\"{}\" template=\"line\") }}\n",
+            place.path().join(module).display()
+        )
+    };
+    let template = r#"template(name="line" type="string" string="\n%app-name% %syslogseverity-text% %msg%")"#;
+    let settings =
+        format!("{template}\nmain_queue(queue.type=\"direct\")\n{}{}", input("imtcp", tcp), input("imrelp", relp));
+    let received = |module: &str| {
+        let text = std::fs::read_to_string(place.path().join(module)).unwrap_or_default();
+        let number =
+            |line: &str| serde_json::from_str::<Value>(line.strip_prefix("shop warning ")?).ok()?["n"].as_u64();
+        text.lines().filter_map(number).collect::<BTreeSet<u64>>().len()
+    };
+    let daemon = rsyslog::start(place.path(), &settings);
+    let mut senders = node(&json!({"forwarders": {
+        "tcp": {"to": "syslog", "url": format!("tcp://127.0.0.1:{tcp}"), "batch": 500},
+        "relp": {"to": "relp", "url": format!("tcp://127.0.0.1:{relp}"), "batch": 50},
+    }}));
+    let sender = &mut senders.sites[0];
+
+    write(sender, 0..2_000);
+    sender.wait("the first events arrive", |_| received("imtcp") > 0 && received("imrelp") > 0);
+    drop(daemon);
+    write(sender, 2_000..3_000);
+    wait_error(sender, "tcp", "");
+    wait_error(sender, "relp", "");
+    sender.kill();
+    let _daemon = rsyslog::start(place.path(), &settings);
+    sender.start();
+    sender.wait_equal([3_000, 3_000], |_| ["imtcp", "imrelp"].map(received));
+}
+
+#[test]
+fn events_count_as_sent_only_once_splunk_has_indexed_them() {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let url = format!("http://{}/services/collector", listener.local_addr().expect("an address"));
+    let is_indexed = Arc::new(AtomicBool::new(false));
+    let answer = is_indexed.clone();
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let Some(request) = ReceivedRequest::read(&stream) else { continue };
+            let (status, body) = match request.head.split(' ').nth(1) {
+                _ if !request.head.contains("Splunk right") => (403, json!({"text": "Invalid token", "code": 4})),
+                Some("/services/collector/event") => (200, json!({"code": 0, "ackId": 5})),
+                Some("/services/collector/ack") => (200, json!({"acks": {"5": answer.load(Ordering::Relaxed)}})),
+                _ => (404, Value::Null),
+            };
+            // The node may have given up on this request.
+            let _ = write!(stream, "HTTP/1.1 {status} Status\r\nConnection: close\r\n\r\n{body}");
+        }
+    });
+    let token = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&token, "wrong\n").expect("a file");
+    let splunk = json!({"to": "hec", "url": url, "token_file": token.path(), "timeout": "1s", "compression": "none"});
+    let senders = node(&json!({"forwarders": {"splunk": splunk}}));
+    let sender = &senders.sites[0];
+
+    write(sender, 0..3);
+    wait_error(sender, "splunk", "check the credentials");
+    std::fs::write(&token, "right\n").expect("a file");
+    wait_error(sender, "splunk", "has not confirmed");
+    is_indexed.store(true, Ordering::Relaxed);
+    wait_status(sender, "splunk", |status| status["sent"] == 3 && status["state"] == "idle");
+}
