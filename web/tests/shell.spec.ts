@@ -28,7 +28,7 @@ test('skip link, go-to keys and command palette work by keyboard', async ({ page
   await page.keyboard.press('Control+k');
   await expectAccessible(page);
   await screenshot(page, 'palette');
-  await page.keyboard.type('integ\n');
+  await page.keyboard.type('integri\n');
   await expect(page).toHaveURL(`${node.url}/sites/integrity`);
   await page.keyboard.press('Control+k');
   await page.keyboard.type('level:error\n');

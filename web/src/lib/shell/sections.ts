@@ -93,6 +93,7 @@ const SECTIONS: Section[] = [
       { label: 'Scrubbing', path: '/settings/scrubbing', needs: 'operate' },
       { label: 'Fleet', path: '/settings/fleet', needs: 'operate' },
       { label: 'Notifications', path: '/settings/notifications', needs: 'operate' },
+      { label: 'Integrations', path: '/settings/integrations', needs: 'operate' },
       { label: 'Documents', path: '/documents', needs: 'operate' },
     ],
   },
