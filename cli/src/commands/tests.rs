@@ -47,6 +47,7 @@ fn top_level_help_shows_examples_first() {
           promql         Query metrics with PromQL
           cardinality    Show which metrics and labels have the most series
           targets        List the targets whose metrics the node scrapes
+          plugin         List the node's plugins, or test one on sample events
           trace          Show a trace as a waterfall
           traces         Find traces with TraceQL
           services       Show rate, errors and duration of services, and who calls whom
@@ -62,6 +63,7 @@ fn top_level_help_shows_examples_first() {
           import         Import an archive of signed blocks
           archive        Inspect and verify old events in cold storage
           lake           Inspect the Delta tables that Spark, Trino, DuckDB and ClickHouse read
+          forwarders     List and test the forwarders, which send events to other systems
           backup         Back up a running node
           restore        Restore a data directory from a backup
           rebuild        Rebuild a damaged store from what is readable and from peers
@@ -72,6 +74,7 @@ fn top_level_help_shows_examples_first() {
           peers          List and manage members, and show their sync state
           placement      Show or set on how many members events are kept
           fleet          Show all nodes, and change the settings of groups
+          models         Score events with ONNX models
           sync           Sync with the peers now
           cluster        Show the status of the cluster and its logs
           leave          Leave the cluster; the data stays

@@ -9,9 +9,11 @@ mod cluster;
 mod documents;
 mod events;
 mod fleet;
+mod models;
 mod node;
 mod schedules;
 mod status_pages;
+mod subscriptions;
 mod workflows;
 
 use serde_json::{Value, json};
@@ -33,6 +35,8 @@ pub(super) fn run() -> Checker {
     settings["web"] = json!({"public_url": ORIGIN});
     settings["archive"] = json!({"to": format!("file://{}", cold_storage.path().display()), "after": "1s"});
     settings["lake"] = json!({"to": format!("file://{}", lake.path().display())});
+    let closed_port = format!("tcp://127.0.0.1:{}", vigil_tests::free_port());
+    settings["forwarders"] = json!({"siem": {"to": "relp", "url": closed_port, "filter": "for_siem:=yes"}});
     let mut cluster = Cluster::with_settings(&[("site-a", &settings.to_string())]);
     cluster.add("site-b", &[]).start();
     cluster.add("site-c", &[]).start();
@@ -55,12 +59,16 @@ pub(super) fn run() -> Checker {
     workflows::all(&mut api, site);
     status_pages::all(&mut api, site);
     checks::all(&mut api);
+    subscriptions::all(&mut api);
     fleet::all(&mut api, site);
+    models::all(&mut api);
     events::trace_search(&mut api);
     node::status(&mut api);
     node::copies(&mut api, site, backups.path());
     events::privacy(&mut api);
     node::lake(&mut api);
+    api.get("/v1/forwarders");
+    api.call("POST /v1/forwarders/siem/test", NO_BODY);
     cluster::peers(&mut api, peer);
     // From here on, the node asks for credentials.
     accounts::tokens(&mut api);
