@@ -164,7 +164,8 @@ def test_events_arrive_over_grpc(site: Site, tmp_path: Path, method: str, fields
     connection = ["--http2", "--cacert", site.authority, "--resolve", f"{HOST}:443:127.0.0.1"]
     headers = ["-H", "Content-Type: application/grpc", "-H", f"Authorization: Bearer {site.node.token}"]
     url = f"https://{HOST}/{method}"
-    assert "grpc-status: 0" in run("curl", "-sS", "-D-", *connection, *headers, "--data-binary", f"@{frame}", url)
+    bodies = ["--data-binary", f"@{frame}", "--output", tmp_path / "response"]
+    assert "grpc-status: 0" in run("curl", "-sS", "-D-", *connection, *headers, *bodies, url)
     assert site.node.rows(f'"by {method}"')
 
 
