@@ -93,12 +93,12 @@ pub(crate) fn busy() -> Refusal {
 
 impl Fake {
     pub(crate) fn new(script: Script) -> Arc<Fake> {
-        let state = Mutex::new(State { script, ..State::default() });
         let sources = Arc::new(if script.plugin_drops.is_some() {
             sources_with_plugin()
         } else {
             vigil_ingest::Sources::usual()
         });
+        let state = Mutex::new(State { script, ..State::default() });
         Arc::new(Fake {
             state,
             released: Notify::new(),
