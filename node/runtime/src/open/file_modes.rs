@@ -13,9 +13,9 @@ const STICKY: u32 = 0o1000;
 
 /// Names of the node's entries in its data directory, each up to its first dot.
 #[rustfmt::skip]
-const DATA_NAMES: [&str; 19] = [
+const DATA_NAMES: [&str; 20] = [
     "archive", "backup", "cluster", "encryption", "erasures", "index", "invites", "log", "node", "positions", "privacy",
-    "receipts", "restored", "retention", "scrub", "silences", "tls", "briefing", "sign-ins",
+    "receipts", "restored", "retention", "scrub", "silences", "tls", "briefing", "sign-ins", "models",
 ];
 
 /// Tightens the permissions of a data directory.
