@@ -9,8 +9,10 @@ use tonic_prost_build::FileDescriptorSet;
 
 const HEADER: &str = "//! Generated from `api/tonic/proto` by `cargo xtask golden api-tonic`. Do not edit.\n\n";
 
-/// The messages that `rows.rs` deserializes.
-const ROW_MESSAGES: [&str; 3] = ["Row", "Value", "ValueList"];
+/// Rows have their own implementation, in `rows.rs`.
+fn derives_deserialize(message: &str) -> bool {
+    !message.ends_with("Request") && !["Row", "Value", "ValueList"].contains(&message)
+}
 
 fn in_crate(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
@@ -39,7 +41,7 @@ fn rust_code(descriptors: FileDescriptorSet, scratch: &Path) -> String {
     let mut builder = tonic_prost_build::configure().build_client(false).btree_map(".").out_dir(scratch);
     for message in descriptors.file.iter().flat_map(|file| &file.message_type) {
         let name = message.name();
-        if !name.ends_with("Request") && !ROW_MESSAGES.contains(&name) {
+        if derives_deserialize(name) {
             let attributes = "#[derive(serde::Deserialize)] #[serde(default)]";
             builder = builder.message_attribute(format!(".vigil.v1.{name}"), attributes);
         }
@@ -70,4 +72,31 @@ fn the_generated_files_match_the_proto_files() {
         assert!(std::env::var_os("UPDATE_EXPECT").is_some(), "{name} is stale: run `cargo xtask golden api-tonic`");
         fs::write(path, fresh).unwrap();
     }
+}
+
+/// A field with another name than in the JSON would silently stay empty.
+#[test]
+fn every_field_of_a_response_exists_in_the_http_api() {
+    let openapi: serde_json::Value = serde_json::from_slice(&fs::read(in_crate("../openapi.json")).unwrap()).unwrap();
+    let descriptors = FileDescriptorSet::decode(&include_bytes!("generated/vigil.v1.binpb")[..]).unwrap();
+    let mut unknown = Vec::new();
+    for message in descriptors.file.iter().flat_map(|file| &file.message_type) {
+        let schema = match message.name() {
+            "AcknowledgeResponse" => "Acknowledged",
+            "Durability" => "Durable",
+            "Gap" => "SubscriptionGap",
+            "GetStatusResponse" => "Status",
+            "IngestResponse" => "IngestAnswer",
+            "ListSubscriptionsResponse" => "SubscriptionList",
+            "QueryResponse" => "QueryAnswer",
+            // These are assembled from the lines of a stream.
+            "SubscribeResponse" | "TailResponse" => continue,
+            name if derives_deserialize(name) => name,
+            _ => continue,
+        };
+        let properties = &openapi["components"]["schemas"][schema]["properties"];
+        let absent = message.field.iter().filter(|field| properties.get(field.name()).is_none());
+        unknown.extend(absent.map(|field| format!("{}.{}", message.name(), field.name())));
+    }
+    assert_eq!(unknown, ["GetStatusResponse.json", "Subscription.event_class"], "only these are filled otherwise");
 }
