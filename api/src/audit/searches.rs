@@ -23,14 +23,16 @@ pub(super) const QUERY_TEXT: &str = "query.text";
 const PURPOSE_HEADER: &str = "x-vigil-purpose";
 
 /// The beginnings of the routes that read events. `/v1/export` and privacy reports are always audited, by their handlers.
-const ROUTES: [&str; 14] = [
+const ROUTES: [&str; 16] = [
     "/v1/query",
     "/v1/fields",
     "/v1/values/",
     "/v1/hits",
     "/v1/explain",
+    "/v1/models/{name}/comparison",
     "/v1/report",
     "/v1/tail",
+    "/v1/subscriptions/{name}/events",
     "/v1/events/",
     "/v1/traces",
     "/v1/audit/proof/",

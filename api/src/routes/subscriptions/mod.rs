@@ -8,8 +8,8 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use axum::routing::{get, post};
-use vigil_backend::FailureKind;
 use vigil_backend::subscriptions::{Consumer, SubscriptionBackend, SubscriptionRequest};
+use vigil_backend::{Credentials, FailureKind};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
@@ -61,6 +61,7 @@ async fn ensure(State(app): State<Arc<App>>, Path(name): Path<String>, request: 
     Params::of_uri(request.uri()).finish(&[])?;
     let act = AuditedAction::of("subscription.create", &request).with("subscription.name", &name).without_message();
     let wanted: SubscriptionRequest = json_body::read(&app, request).await?;
+    Credentials::of(&*app.backend).refuse(&name)?;
     if let Some(text) = &wanted.query {
         // Only here can a mistake be marked in the text.
         vigil_query::parse(text, app.backend.now()).map_err(|error| fault(error, text))?;

@@ -12,6 +12,7 @@ mod redundancy;
 mod remote;
 mod schedules;
 mod series;
+mod subscriptions;
 mod tokens;
 mod traces;
 
@@ -138,6 +139,7 @@ fn check_running_node(client: &Client, status: &Status) -> Vec<Finding> {
     findings.extend(tokens::check(client));
     findings.extend(schedules::check(client));
     findings.extend(lake::check(client));
+    findings.extend(subscriptions::check(client));
     findings.push(redundancy::check(client));
     findings
 }
