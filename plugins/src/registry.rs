@@ -65,11 +65,6 @@ impl Plugins {
         self.shared(name).is_some_and(|shared| shared.program.definition.kind == kind)
     }
 
-    /// Returns the settings of each plugin.
-    pub fn definitions(&self) -> Definitions {
-        self.0.lock().workers.iter().map(|(name, worker)| (name.clone(), worker.definition().clone())).collect()
-    }
-
     /// Returns the state of each plugin, ordered by name.
     pub fn statuses(&self) -> Vec<PluginStatus> {
         let all: Vec<Arc<Shared>> = self.0.lock().workers.values().map(|worker| Arc::clone(&worker.shared)).collect();

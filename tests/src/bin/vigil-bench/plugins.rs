@@ -1,4 +1,4 @@
-//! Measures ingest over HTTP until indexed, without a transform and through each example.
+//! Measures ingest from two HTTP clients until indexed, without a transform and through each example.
 
 use std::time::Instant;
 
@@ -12,16 +12,16 @@ const EVENTS: u64 = 300_000;
 const PYTHON_EXAMPLE: &str = include_str!("../../../../plugins/examples/python/redact.py");
 
 pub(crate) fn all() -> anyhow::Result<Value> {
-    let body = made(0..EVENTS, short_line);
+    let bodies = [0..EVENTS / 2, EVENTS / 2..EVENTS].map(|numbers| made(numbers, short_line));
     let rust_example = std::fs::canonicalize(vigil_bin().with_file_name("vigil-plugin-example"))?;
     Ok(json!({
-        "no_plugin": measure(&body, None)?,
-        "python": measure(&body, Some(json!(["python3", "-c", PYTHON_EXAMPLE])))?,
-        "rust": measure(&body, Some(json!([rust_example])))?,
+        "no_plugin": measure(&bodies, None)?,
+        "python": measure(&bodies, Some(json!(["python3", "-c", PYTHON_EXAMPLE])))?,
+        "rust": measure(&bodies, Some(json!([rust_example])))?,
     }))
 }
 
-fn measure(body: &str, command: Option<Value>) -> anyhow::Result<Value> {
+fn measure([first, second]: &[String; 2], command: Option<Value>) -> anyhow::Result<Value> {
     let place = tempfile::tempdir()?;
     let settings = place.path().join("data.yaml").display().to_string();
     let mut site = Site::new(place.path().join("data"), "bench", &["--config", &settings]);
@@ -33,7 +33,11 @@ fn measure(body: &str, command: Option<Value>) -> anyhow::Result<Value> {
     site.start();
     let client = site.client();
     let begun = Instant::now();
-    send(&client, body)?;
+    std::thread::scope(|scope| {
+        let other = scope.spawn(|| send(&client, second));
+        send(&client, first)?;
+        other.join().expect("sending does not panic")
+    })?;
     site.node().wait_indexed();
     let seconds = begun.elapsed().as_secs_f64();
 
