@@ -40,6 +40,8 @@ fn top_level_help_shows_examples_first() {
           scrub          Try the scrubbing rules on a text, or find stored secrets
           query          Search and count events
           tail           Follow events as they are accepted
+          subscribe      Print and acknowledge the events of a named subscription
+          subscriptions  List and delete subscriptions
           show           Show one event
           fields         List the fields of events
           values         List the values of a field
