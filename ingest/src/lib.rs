@@ -95,7 +95,9 @@ pub use pipeline::Pipeline;
 pub use recode::Utf16;
 pub use refusal::Refusal;
 pub use request_options::Asked;
-pub use source::{Confinement, InputKind, Kubernetes, Listen, NatsInput, Source, Sources, Spec, Transport, endpoint, read_sources};
+pub use source::{
+    Confinement, InputKind, Kubernetes, Listen, NatsInput, Source, Sources, Spec, Transport, endpoint, read_sources,
+};
 pub use split::without_leading_nuls;
 pub use stage::{Event, Files, NoFiles, NoNames, Resolver, Stage, StageContext, StageOutcome, Summary, SummaryValue};
 pub use time::strftime::check as check_time_format;

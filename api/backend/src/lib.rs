@@ -130,6 +130,7 @@ pub use fleet::{
     FleetPreviewReject, FleetPreviewRequest, FleetRetentionRequest, FleetRollout, FleetRolloutState,
     FleetSettingsState, FleetStatus,
 };
+pub use forwarding::{ForwarderList, ForwarderState, ForwarderStatus, ForwarderTest, ForwardingBackend};
 pub use health::{BackupSchedule, CertificateStatus, ProblemStatus};
 pub use host::{HostGap, HostStatus, SensorState};
 pub use id_prefix::find_by_prefix;
@@ -138,7 +139,6 @@ pub use join::{
     Invite, InviteRequest, InviteState, InviteStatus, JOIN_PASS_PREFIX, JoinOffer, JoinOfferRequest, JoinRequest,
     JoinState, JoinStatus, Uses, WAITING_TO_JOIN,
 };
-pub use forwarding::{ForwarderList, ForwarderState, ForwarderStatus, ForwarderTest, ForwardingBackend};
 pub use lake::{LakeBackend, LakeGap, LakeStatus, LakeTable, OtherTable};
 pub use latency::latency;
 pub use leaked_secrets::{LeakedSecret, LeakedSecrets, LeakedTokenState, leaked_secrets};
