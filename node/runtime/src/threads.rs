@@ -19,6 +19,7 @@ use vigil_settings::{Settings, Sync};
 
 use super::alerts::state::AlertState;
 use super::backend::LiveNode;
+use super::briefing::Briefing;
 use super::calls::Calls;
 use super::cold_storage::ColdStorage;
 use super::engine::core::Core;
@@ -177,6 +178,7 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     };
     let cold_storage = ColdStorage::new(&foundation, retention.clone());
     let lake = Lake::new(&foundation, retention.clone(), erasing.erasure_mask.clone());
+    let briefing = Briefing::open(&foundation, cipher.clone());
     let parts = Parts {
         recovered,
         lost_end,
@@ -193,6 +195,7 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         copies: peering.copies.clone(),
         cold_storage: cold_storage.clone(),
         lake: lake.clone(),
+        briefing: briefing.clone(),
     };
     let Assembled { mut node, input_state, alert_state } = assemble(&foundation, parts)?;
     follow_links(&foundation.runtime, peering.links(node.membership.endpoint(), foundation.calls.clone()), events);
@@ -207,6 +210,7 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         erasing,
         cold_storage: &cold_storage,
         lake: &lake,
+        briefing: &briefing,
         members: &foundation.members,
         retention: &retention,
         series_index: node.series.follower(),
@@ -321,6 +325,7 @@ struct Common<'a> {
     erasing: ErasureContext,
     cold_storage: &'a Arc<ColdStorage>,
     lake: &'a Arc<Lake>,
+    briefing: &'a Arc<Briefing>,
     members: &'a Arc<Members>,
     retention: &'a Arc<RetentionTracker>,
     series_index: Arc<IndexFollower>,
@@ -358,6 +363,7 @@ fn spawn_all(
         members: common.members.clone(),
         cold_storage: common.cold_storage.clone(),
         lake: common.lake.clone(),
+        briefing: common.briefing.clone(),
         series_index: common.series_index.clone(),
         core: common.core.clone(),
     };

@@ -129,6 +129,20 @@ impl Briefing {
         }
     }
 
+    /// Returns once no file holds an erased item, so that the erasure can be confirmed.
+    pub(crate) fn purge(&self) -> std::io::Result<()> {
+        if !self.held().items.is_empty() {
+            self.drop_erased();
+        }
+        let _changing = self.changing.lock();
+        // An outdated file may hold items that are no longer known.
+        if *self.is_unsaved.lock() { self.delete_files() } else { Ok(()) }
+    }
+
+    fn delete_files(&self) -> std::io::Result<()> {
+        self.notes.files().iter().try_for_each(std::fs::remove_file)
+    }
+
     fn change(&self, change: impl FnOnce(&mut Held)) {
         let _changing = self.changing.lock();
         let mut held = Held::clone(&self.held());
@@ -142,7 +156,7 @@ impl Briefing {
             tracing::debug!(%error, "cannot save the briefing; retrying");
             // An erasure must not wait for disk space.
             if held.items.len() < count
-                && let Err(error) = self.notes.files().iter().try_for_each(std::fs::remove_file)
+                && let Err(error) = self.delete_files()
             {
                 tracing::error!(path = %self.notes.dir.display(), %error, "empty this directory: it holds erased data");
             }

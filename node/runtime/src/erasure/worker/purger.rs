@@ -12,6 +12,7 @@ use vigil_model::{Class, LogId, RequestId};
 use vigil_node::WriteFailure;
 
 use super::ErasureContext;
+use crate::briefing::Briefing;
 use crate::cold_storage::ColdStorage;
 use crate::engine::message::CoreMessage;
 use crate::engine::writer::failure;
@@ -45,6 +46,7 @@ pub(crate) struct Purger {
     pub(crate) members: Arc<Members>,
     pub(crate) cold_storage: Arc<ColdStorage>,
     pub(crate) lake: Arc<Lake>,
+    pub(crate) briefing: Arc<Briefing>,
     pub(crate) series_index: Arc<IndexFollower>,
     pub(crate) core: Sender<CoreMessage>,
 }
@@ -53,6 +55,7 @@ pub(crate) struct Purger {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Step {
     Store,
+    Briefing,
     Index,
     ColdStorage,
     Lake,
@@ -151,6 +154,7 @@ impl Purger {
             self.purge_store(job)?;
             retries.note_store_purged(job);
         }
+        self.briefing.purge().map_err(|error| PurgeFailure::io(Step::Briefing, error))?;
         self.wait_for_index(job, retries)?;
         self.series_index.purge().map_err(|error| PurgeFailure::io(Step::Index, error))?;
         // An obstacle in one of the two must not keep the events in the other.
