@@ -29,6 +29,8 @@ These steps start real nodes, and often wait:
 
   nodes     black-box tests of the program
   python    scripts/test-python
+  sdks      scripts/test-sdks: the client libraries, installed from their packages
+  models    scripts/test-models: the model runner against scikit-learn
   web       scripts/test-web
   manual    scripts/docs: the links of the manual, and its generated pages
   packages  scripts/test-packages, on Debian or Ubuntu and with RocksDB linked statically
@@ -86,6 +88,8 @@ fn run_everything(workspace: &Workspace, report: &mut Report) {
             Ok(Run { vigil: Some(vigil), ..Run::default() }.findings(black_box_tests))
         }),
         Step::new("python", "ruff, mypy and pytest of the Python SDK", || script("scripts/test-python", vigil)),
+        Step::new("sdks", "the client libraries", || script("scripts/test-sdks", vigil)),
+        Step::new("models", "the model runner against scikit-learn", || script("scripts/test-models", vigil)),
         Step::new("web", "lint, types, build and browser tests", || script("scripts/test-web", vigil)),
         Step::new("manual", "links and generated pages", || script("scripts/docs", vigil)),
     ];
