@@ -59,6 +59,9 @@ impl Reply {
         let exit = Exit::of_refusal(self.status, &code);
         match rendered {
             Some(rendered) => Failure::new(exit, rendered),
+            // The node's own hint is for people who have typed the path.
+            None if code == "unknown_path" => Failure { exit, code, message, hint: None }
+                .hint("the node may run a release without this feature: upgrade it, or check --url"),
             None => Failure { exit, code, message, hint: hint.filter(|hint| !hint.is_empty()) },
         }
     }
@@ -93,5 +96,12 @@ mod tests {
         assert_eq!(failure.exit, Exit::No);
         let text = "error[ticket_used]: the ticket was used by site-b\nhint: make another: vigil invite";
         assert_eq!(failure.to_string(), text);
+    }
+
+    #[test]
+    fn an_unknown_path_suggests_an_upgrade() {
+        let body = br#"{"error":{"code":"unknown_path","message":"no such path","hint":"GET / lists the endpoints"}}"#;
+        let failure = Reply { status: 404, retry_after: None, body: body.to_vec() }.refused();
+        assert!(failure.to_string().contains("upgrade it"), "{failure}");
     }
 }
