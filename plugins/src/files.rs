@@ -1,5 +1,6 @@
 //! The files that a node keeps for a plugin: the cursor of an input, and the quarantine of a transform.
 
+use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
@@ -9,7 +10,9 @@ use std::sync::Arc;
 use serde_json::value::RawValue;
 
 use crate::limits::QUARANTINE_BYTES_MAX;
-use crate::{Definition, PluginError};
+use crate::{Definition, Definitions, PluginError};
+
+const QUARANTINE_ENDING: &str = "quarantine.ndjson";
 
 /// Where a node keeps the files of its plugins.
 pub struct Storage {
@@ -27,7 +30,7 @@ pub(crate) struct Files {
 impl Files {
     pub(crate) fn of(definition: &Definition, storage: &Storage) -> Files {
         let path = |ending: &str| storage.directory.join(format!("{}.{ending}", definition.name));
-        let usual = (!storage.is_encrypted).then(|| path("quarantine.ndjson"));
+        let usual = (!storage.is_encrypted).then(|| path(QUARANTINE_ENDING));
         Files { cursor: path("cursor"), quarantine: definition.quarantine.clone().or(usual) }
     }
 
@@ -63,6 +66,32 @@ impl Files {
     /// Returns the quarantine file if it holds events.
     pub(crate) fn occupied_quarantine(&self) -> Option<&Path> {
         self.quarantine.as_deref().filter(|path| size(path) > 0)
+    }
+}
+
+/// Where quarantine files can be. They outlast the plugins that wrote them.
+#[derive(Clone, Default)]
+pub(crate) struct Quarantines {
+    directory: PathBuf,
+    /// The files that the settings have named since the node started, with their plugins.
+    named: BTreeMap<PathBuf, String>,
+}
+
+impl Quarantines {
+    pub(crate) fn add(&mut self, definitions: &Definitions, storage: &Storage) {
+        self.directory.clone_from(&storage.directory);
+        let named = definitions.values().filter_map(|plugin| Some((plugin.quarantine.clone()?, plugin.name.clone())));
+        self.named.extend(named);
+    }
+
+    /// Returns the files that hold events, with their plugins.
+    pub(crate) fn occupied(self) -> BTreeMap<PathBuf, String> {
+        let usual = fs::read_dir(&self.directory).into_iter().flatten().filter_map(|entry| {
+            let path = entry.ok()?.path();
+            let (plugin, ending) = path.file_name()?.to_str()?.split_once('.')?;
+            (ending == QUARANTINE_ENDING).then(|| (path.clone(), plugin.to_owned()))
+        });
+        usual.chain(self.named).filter(|(path, _)| size(path) > 0).collect()
     }
 }
 

@@ -1,6 +1,7 @@
 //! The plugins of a node, and all that other subsystems can ask of them.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -11,6 +12,7 @@ use vigil_model::limits::BODY_BYTES_MAX;
 use vigil_model::{Records, Timestamp};
 
 use crate::events::Events;
+use crate::files::Quarantines;
 use crate::process::Process;
 use crate::protocol::Request;
 use crate::supervisor::Shared;
@@ -27,12 +29,15 @@ struct Registry {
     workers: BTreeMap<String, Worker>,
     /// Outlasts the workers, and may precede them.
     provided: BTreeMap<String, Arc<Value>>,
+    /// `None` until the settings are known.
+    quarantines: Option<Quarantines>,
 }
 
 impl Plugins {
     /// Runs exactly these plugins. Those whose settings are unchanged keep their process.
     pub fn configure(&self, definitions: Definitions, storage: &Storage) {
         let mut registry = self.0.lock();
+        registry.quarantines.get_or_insert_default().add(&definitions, storage);
         let mut before = std::mem::take(&mut registry.workers);
         for (name, definition) in definitions {
             let worker = match before.remove(&name) {
@@ -73,6 +78,17 @@ impl Plugins {
             PluginStatus { quarantine, ..shared.status.lock().clone() }
         };
         all.iter().map(status).collect()
+    }
+
+    /// Whether [`Plugins::configure`] has been called. No quarantine file is known before.
+    pub fn is_configured(&self) -> bool {
+        self.0.lock().quarantines.is_some()
+    }
+
+    /// Returns the quarantine files that hold events, each with the name of its plugin, which may have been removed.
+    pub fn quarantines(&self) -> BTreeMap<PathBuf, String> {
+        let quarantines = self.0.lock().quarantines.clone();
+        quarantines.map(Quarantines::occupied).unwrap_or_default()
     }
 
     /// Sets the key `provided` of a plugin's greeting, also before it is defined. A new process takes over before the

@@ -48,12 +48,22 @@ pub(crate) struct Supervisor {
     outage: Option<Outage>,
     next_pause: Duration,
     rejected: Option<Rejected>,
+    /// Set when the process was ended from outside or got new data, and reset by whoever acts on that.
+    pub(crate) may_be_mended: bool,
 }
 
 impl Supervisor {
     pub(crate) fn new(shared: Arc<Shared>) -> Supervisor {
         let started = Instant::now();
-        Supervisor { shared, process: None, started, outage: None, next_pause: PAUSE_MIN, rejected: None }
+        Supervisor {
+            shared,
+            process: None,
+            started,
+            outage: None,
+            next_pause: PAUSE_MIN,
+            rejected: None,
+            may_be_mended: false,
+        }
     }
 
     pub(crate) fn definition(&self) -> &Definition {
@@ -69,6 +79,7 @@ impl Supervisor {
         if let Some(Err(error)) = self.process.as_mut().map(Process::watch) {
             self.note_failure(&error);
             self.process = None;
+            self.may_be_mended = true;
             if self.started.elapsed() < PAUSE_MAX {
                 self.pause(error, Duration::ZERO, false);
             }
@@ -94,7 +105,10 @@ impl Supervisor {
             return;
         }
         match self.start(wanted.clone()) {
-            Ok(()) => self.outage = None,
+            Ok(()) => {
+                self.outage = None;
+                self.may_be_mended = true;
+            }
             Err(error) => {
                 self.rejected = Some(Rejected { provided: wanted, error, retry_at: Instant::now() + PAUSE_MAX })
             }

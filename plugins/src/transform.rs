@@ -30,6 +30,20 @@ pub(crate) struct History {
     probe: Option<Events>,
     /// Events on which it hangs. Finding one takes longer than most senders wait, so their retry must not start over.
     hangs: BTreeMap<Hash, Instant>,
+    /// Whether events went to the quarantine file since the hangs were last forgotten.
+    has_quarantined: bool,
+}
+
+impl History {
+    /// Forgets old hangs, and all of them once an operator has restarted the plugin or taken its quarantine file.
+    fn forget_outdated(&mut self, supervisor: &mut Supervisor) {
+        let is_file_taken = self.has_quarantined && supervisor.shared.files.occupied_quarantine().is_none();
+        if std::mem::take(&mut supervisor.may_be_mended) || is_file_taken {
+            self.hangs.clear();
+            self.has_quarantined = false;
+        }
+        self.hangs.retain(|_, found| found.elapsed() < POISON_MEMORY);
+    }
 }
 
 /// One batch at one plugin.
@@ -58,7 +72,7 @@ impl Pass<'_> {
     }
 
     fn transform(&mut self, supervisor: &mut Supervisor, events: &Events) -> Result<Events, PluginError> {
-        self.history.hangs.retain(|_, found| found.elapsed() < POISON_MEMORY);
+        self.history.forget_outdated(supervisor);
         if !self.has_known_hang(events) {
             match self.attempt(supervisor, events)? {
                 Attempt::Done(kept) => {
@@ -143,6 +157,7 @@ impl Pass<'_> {
             match on_failure {
                 OnFailure::Hold => {
                     supervisor.shared.files.quarantine(&(poison.join("\n") + "\n"))?;
+                    self.history.has_quarantined = true;
                     supervisor.status().quarantined += poison.len() as u64;
                 }
                 OnFailure::Store => supervisor.status().untransformed += poison.len() as u64,

@@ -135,12 +135,17 @@ async fn events_that_break_a_plugin_are_quarantined_and_the_others_pass() {
 }
 
 #[tokio::test]
-async fn a_hang_is_found_once() {
+async fn a_hang_is_remembered_until_the_quarantine_file_is_taken() {
     let rig = Rig::unruly("timeout: 1s, on_failure: hold");
     assert_eq!(column(&rig.run(&["hang"]).await, "plugin.error"), ["the plugin did not answer within 1s"]);
     let processes = rig.read("pids");
     assert_eq!(column(&rig.run(&["hang"]).await, "plugin.name"), ["it"]);
     assert_eq!(rig.read("pids"), processes);
+
+    let failures = rig.plugins.statuses()[0].failures;
+    fs::remove_file(rig.place.path().join("state/it.quarantine.ndjson")).unwrap();
+    rig.run(&["hang"]).await;
+    assert!(rig.plugins.statuses()[0].failures > failures, "the plugin is asked again");
 }
 
 #[tokio::test]

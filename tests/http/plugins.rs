@@ -105,6 +105,31 @@ fn a_poison_event_is_reported_and_a_hanging_plugin_dies_with_its_node() {
     let has_ended = |pid| fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default().is_empty();
     node.site.wait("the plugin and its child have ended", |_| pids.split(' ').all(has_ended));
     wait_count(&node, "do:hang", 1);
+
+    // The file has outlasted its plugin, and counts even if no stored event matches.
+    node.wait_warning("quarantine", true);
+    let url = &node.site.node().url;
+    run(&["privacy", "erase", "--where", "user:ann", "--reason", "test", "--yes", "--url", url]);
+    let erasure = || node.get("/v1/privacy/erasures")["erasures"][0].clone();
+    node.site.wait("the erasure names the file", |_| erasure().to_string().contains("unruly.quarantine.ndjson"));
+    assert_eq!(erasure()["members"][0]["state"], "waiting");
+    fs::remove_file(quarantine).unwrap();
+    node.site.wait_equal("done", |_| erasure()["state"].clone());
+}
+
+#[test]
+fn a_node_that_stops_while_a_transform_is_down_reports_the_loss() {
+    let mut node = Configured::new();
+    let port = free_port();
+    node.configure(&unruly(&format!(
+        "sources: {{socket: {{listen: 'tcp://127.0.0.1:{port}', pipeline: [plugin: unruly]}}}}"
+    )));
+    append(&node, "broken", "");
+    node.site.start();
+    TcpStream::connect(("127.0.0.1", port)).unwrap().write_all(b"from a socket\n").unwrap();
+    node.site.wait_equal("failing", |_| node.get("/v1/plugins")["plugins"][0]["state"].clone());
+    let printed = node.site.stop().printed;
+    assert!(printed.contains("unacknowledged streams lose"), "{printed}");
 }
 
 #[test]
@@ -130,8 +155,8 @@ forwarders: {{python: {{to: plugin, plugin: python, from_start: true}}, rust: {{
     let produce = |node: &Configured, word: &str| {
         append(node, "lines.txt", &format!("{word} line EMP-123\n"));
         let sql = format!(
-            "create table if not exists notes (id integer primary key, message, password);
-             insert into notes values (null, '{word} row EMP-456', 'hunter2')"
+            "create table if not exists notes (id integer primary key, message, password, photo);
+             insert into notes values (null, '{word} row EMP-456', 'hunter2', x'ff')"
         );
         let script = "import sqlite3, sys; sqlite3.connect(sys.argv[1]).executescript(sys.argv[2])";
         let status = Command::new("python3").args(["-c", script]).arg(node.path("shop.db")).arg(sql).status();

@@ -1,10 +1,11 @@
 //! Reports the problems and metrics of plugins, and stops them. The inputs start them, as they read the settings.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use vigil_backend::{Metrics, PluginState, PluginStatus};
-use vigil_plugins::Storage;
+use vigil_plugins::{Plugins, Storage};
 use vigil_respond::MemberProblem;
 use vigil_settings::Settings;
 
@@ -27,7 +28,7 @@ impl Subsystem for PluginMonitor {
         let shared = Arc::clone(&self.0);
         tasks.task(async move {
             loop {
-                shared.health.report(MemberProblem::Plugin, shared.plugins.statuses().iter().flat_map(problems));
+                shared.health.report(MemberProblem::Plugin, problems(&shared.plugins));
                 tokio::time::sleep(REPORT_INTERVAL).await;
             }
         });
@@ -61,21 +62,28 @@ impl Subsystem for PluginMonitor {
     }
 }
 
+fn problems(plugins: &Plugins) -> Vec<Problem> {
+    let quarantines = plugins.quarantines().into_iter().map(|(file, name)| quarantine_problem(&file, &name));
+    plugins.statuses().iter().filter_map(process_problem).chain(quarantines).collect()
+}
+
 /// Problems reach every member, so they leave out the reason, in which a plugin may quote events.
-fn problems(plugin: &PluginStatus) -> Vec<Problem> {
+fn process_problem(plugin: &PluginStatus) -> Option<Problem> {
     let PluginStatus { name, kind, .. } = plugin;
     let fix = "`vigil plugin list` gives the reason, and the node's log has the plugin's stderr";
-    let mut problems = Vec::new();
     if plugin.state == PluginState::Failing {
-        problems.push(Problem::failure(format!("the {kind} plugin `{name}` is failing"), fix));
+        Some(Problem::failure(format!("the {kind} plugin `{name}` is failing"), fix))
     } else if plugin.problem.is_some() {
-        problems.push(Problem::warning(format!("the {kind} plugin `{name}` has not accepted its new data"), fix));
+        Some(Problem::warning(format!("the {kind} plugin `{name}` has not accepted its new data"), fix))
+    } else {
+        None
     }
-    if let Some(file) = &plugin.quarantine {
-        problems.push(Problem::warning(
-            format!("events that break the plugin `{name}` are in quarantine, out of reach of queries and erasures"),
-            format!("mend it with `vigil plugin test {name} --events {file}`; then move the file away and ingest it"),
-        ));
-    }
-    problems
+}
+
+fn quarantine_problem(file: &Path, name: &str) -> Problem {
+    let file = file.display();
+    Problem::warning(
+        format!("events that break the plugin `{name}` are in quarantine, out of reach of queries and erasures"),
+        format!("mend it with `vigil plugin test {name} --events {file}`; then move the file away and ingest it"),
+    )
 }

@@ -13,4 +13,5 @@ for line in sys.stdin:
     request = json.loads(line)
     cursor = request["cursor"] or 0
     rows = [dict(row) for row in database.execute(config["query"], [cursor])]
-    print(json.dumps({"id": request["id"], "events": rows, "cursor": rows[-1]["id"] if rows else cursor}), flush=True)
+    answer = {"id": request["id"], "events": rows, "cursor": rows[-1]["id"] if rows else cursor}
+    print(json.dumps(answer, default=bytes.hex), flush=True)  # JSON has no type for a BLOB

@@ -69,7 +69,16 @@ pub(super) async fn submit_through(
             Err(Refusal::Busy { retry_after_ms, .. }) => {
                 tokio::time::sleep(Duration::from_millis(retry_after_ms)).await
             }
-            Err(refusal) => return Err(NotStored::Refused(refusal.into())),
+            Err(refusal) => {
+                // The node is stopping, so nobody will see the counters of the source.
+                tracing::warn!(
+                    events = records.len(),
+                    plugins = ?current.plugins(),
+                    %refusal,
+                    "events that waited for a plugin were not stored; unacknowledged streams lose them"
+                );
+                return Err(NotStored::Refused(refusal.into()));
+            }
         }
         transforms = current.reloaded(&backend.ingest().sources());
     };

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -60,6 +61,8 @@ pub(crate) struct PeerRows {
     pub(crate) transport: Transport,
     /// The members that have reported a full disk. The notifying thread takes them from the open incidents.
     pub(crate) full_members: Mutex<Vec<NodeId>>,
+    /// Whether another member has an open incident about its plugins.
+    pub(crate) has_plugin_incident: AtomicBool,
 }
 
 /// A peer's state and the reason for it.

@@ -7,6 +7,7 @@ mod find;
 mod late;
 mod orphans;
 mod progress;
+mod quarantines;
 mod schedule;
 mod search;
 pub(crate) mod search_filter;

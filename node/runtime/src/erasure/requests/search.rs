@@ -74,7 +74,8 @@ pub(crate) async fn serve_searches(privacy: Weak<Privacy>) {
         let control = privacy.members.snapshot();
         attempts.retain(|request, _| control.open_search(request).is_some());
         known_since.retain(|request, _| control.open_search(request).is_some());
-        if !control.active(&privacy.members.me()) {
+        // A starting node does not know its quarantine files yet.
+        if !control.active(&privacy.members.me()) || !privacy.queries.shared.plugins.is_configured() {
             continue;
         }
         for (request, search) in control.open_searches() {
@@ -90,13 +91,16 @@ pub(crate) async fn serve_searches(privacy: Weak<Privacy>) {
 
 impl Privacy {
     /// Whether the other members may hold matching events that a complete search here does not find: this node has
-    /// deleted events of that time, and they may not have yet. A table of the lake may have any event.
+    /// deleted events of that time, and they may not have yet. A table of the lake or a quarantine file may have any
+    /// event.
     pub(crate) fn has_deleted(&self, order: &LateOrder) -> bool {
         let query = vigil_query::parse_stored(&order.filter, clock::now());
         let time = query.map_or(TimeRange::ALL, |query| query.time);
         let control = self.members.snapshot();
         let classes = order.classes.iter().copied().collect();
-        tables::exist(&control, classes) || self.has_deleted_within(&control, classes, &time)
+        tables::exist(&control, classes)
+            || self.may_be_quarantined(classes)
+            || self.has_deleted_within(&control, classes, &time)
     }
 
     fn has_deleted_within(&self, control: &Control, classes: ClassSet, time: &TimeRange) -> bool {
@@ -251,6 +255,7 @@ impl Privacy {
             due,
             holds_everything: is_in_step
                 && !control.is_cluster_searched(request)
+                && !self.may_be_quarantined(search.classes)
                 && !self.has_deleted_within(control, search.classes, time),
             removed: if has_cold_storage { control.unsearched_removed(request) } else { BTreeSet::new() },
             has_table: self.lake.owes_search(control, request),
@@ -280,6 +285,7 @@ impl Privacy {
         if awaits_bodies {
             obstacles.push("metrics that may belong to the erased series have not arrived here yet".to_owned());
         }
+        obstacles.extend(self.quarantine_obstacles(search.classes));
         let is_disk_searched = obstacles.is_empty();
         obstacles.extend(cold.unreadable.get(&me).into_iter().flatten().cloned());
 
