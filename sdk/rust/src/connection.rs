@@ -98,7 +98,7 @@ impl Connection {
     pub(crate) fn ingest(&self, body: &[u8], key: &str) -> Result<IngestAnswer, Error> {
         let request = self.request(Method::POST, "/v1/ingest").header("Content-Type", NDJSON);
         let answer: IngestAnswer = match self.attempt(request.header("Idempotency-Key", key), body) {
-            // The node also answers so if its pipeline has dropped every event on purpose.
+            // An older node also answers so if its pipeline has dropped every event on purpose.
             Err(error) if error.code() == Some("no_events") => parse(NOTHING_STORED)?,
             outcome => outcome?,
         };

@@ -66,7 +66,7 @@ export class Connection {
       if (answer.rejected_total > 0) throw new RejectedEventsError(answer);
       return answer;
     } catch (error) {
-      // The node also answers so if its pipeline has dropped every event on purpose.
+      // An older node also answers so if its pipeline has dropped every event on purpose.
       if (error instanceof ResponseError && error.code === 'no_events') {
         return { accepted: 0, rejected: [], rejected_total: 0, time_assumed: 0, receipt: null };
       }

@@ -148,6 +148,7 @@ fn outcome(app: &App, submitter: Submitter, batch: &Batch, end: End) -> Outcome 
     }
     Outcome {
         accepted,
+        valid: batch.accepted() + batch.dropped(),
         log: submitter.log,
         blocks: submitter.blocks,
         rejects: batch.rejects().clone(),

@@ -90,6 +90,8 @@ pub(crate) struct Peers {
 pub(crate) struct Outcome {
     /// Number of accepted records.
     pub(crate) accepted: u64,
+    /// Number of valid events in the body, including those that the pipeline dropped on purpose.
+    pub(crate) valid: u64,
     /// The log that holds the accepted records.
     pub(crate) log: Option<LogId>,
     /// The blocks of `log` that hold the accepted records.
@@ -122,11 +124,12 @@ impl Outcome {
         self.peers = Some(Peers { requested, reached: u32::try_from(reached).unwrap_or(u32::MAX) });
     }
 
-    /// Builds the response: 200 if every event was accepted, 202 if fewer peers than requested hold them yet. An error
+    /// Builds the response: 200 if every event was accepted or dropped, 202 if too few peers hold them yet. An error
     /// that ended the request early determines the status even after a partial accept, so a client that reads only the
     /// status retries and loses nothing.
     pub(crate) fn respond(mut self) -> Response {
-        let failure = self.failure.take().or_else(|| (self.accepted == 0).then(|| self.nothing_taken()));
+        let is_empty = self.accepted == 0 && self.valid == 0;
+        let failure = self.failure.take().or_else(|| is_empty.then(|| self.nothing_taken()));
         let replayed = self.replayed;
         let short = self.peers.is_some_and(|peers| peers.reached < peers.requested);
         let status = if short { StatusCode::ACCEPTED } else { StatusCode::OK };

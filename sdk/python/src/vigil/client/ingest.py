@@ -27,7 +27,7 @@ def post(connection: Connection, body: bytes, key: str) -> IngestAnswer:
     try:
         answer: IngestAnswer = connection.attempt("POST", "/v1/ingest", body, headers, expected="rejected_total")
     except ResponseError as error:
-        # The node also answers so if its pipeline has dropped every event on purpose.
+        # An older node also answers so if its pipeline has dropped every event on purpose.
         if error.code == "no_events":
             return IngestAnswer(accepted=0, rejected=[], rejected_total=0, time_assumed=0, receipt=None)
         raise
