@@ -8,8 +8,13 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::limits::{ENDED_LEASES_MAX, READER_BATCHES_MAX};
+use crate::limits::{ENDED_LEASES_MAX, LEASE_MAX, READER_BATCHES_MAX};
 use crate::{Claim, Position};
+
+/// A reader that has lost its batches gets none for as long as it has been overdue, within these bounds. So the other
+/// readers get them first, and copies do not pile up in its connection.
+const PAUSE_MIN: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(300);
 
 /// Identifies a reader within one [`Ledger`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,10 +43,32 @@ pub enum AcknowledgeError {
     TooMany(usize),
 }
 
+#[derive(Default)]
 struct Reader {
     lease: Duration,
     /// When it loses its batches. Each acknowledgement moves this, since the other batches wait in line meanwhile.
     deadline: Duration,
+    /// When it first lost batches after its last acknowledgement.
+    overdue_since: Option<Duration>,
+    paused_until: Option<Duration>,
+}
+
+impl Reader {
+    fn pause(&mut self, now: Duration) {
+        let overdue = now.saturating_sub(*self.overdue_since.get_or_insert(now));
+        self.paused_until = Some(now + overdue.clamp(PAUSE_MIN, PAUSE_MAX));
+    }
+
+    /// A late acknowledgement shows that the reader is only slow. With the same lease, it would get copies faster than
+    /// it can process them, and never reach newer events.
+    fn note_acknowledgement(&mut self, is_late: bool, now: Duration) {
+        if let Some(since) = self.overdue_since.take().filter(|_| is_late) {
+            let needed = self.lease + now.saturating_sub(since);
+            self.lease = (needed * 2).min(LEASE_MAX);
+        }
+        self.paused_until = None;
+        self.deadline = now + self.lease;
+    }
 }
 
 struct Lease {
@@ -72,7 +99,7 @@ impl Ledger {
     /// Adds a reader, which loses its batches if it acknowledges none for `lease`.
     pub fn join(&mut self, lease: Duration) -> ReaderId {
         self.last_id += 1;
-        self.readers.insert(ReaderId(self.last_id), Reader { lease, deadline: Duration::ZERO });
+        self.readers.insert(ReaderId(self.last_id), Reader { lease, ..Reader::default() });
         ReaderId(self.last_id)
     }
 
@@ -82,9 +109,16 @@ impl Ledger {
         self.end_leases(|lease| lease.reader == reader);
     }
 
-    /// Frees the batches of the readers whose time is up.
+    /// Frees the batches of the readers whose time is up, and ends the pauses that are over.
     pub fn expire(&mut self, now: Duration) {
-        let late: Vec<ReaderId> = self.readers.iter().filter(|(_, it)| it.deadline <= now).map(|(id, _)| *id).collect();
+        let mut late = Vec::new();
+        for (id, reader) in &mut self.readers {
+            reader.paused_until.take_if(|until| *until <= now);
+            if reader.deadline <= now && self.leases.iter().any(|lease| lease.reader == *id) {
+                reader.pause(now);
+                late.push(*id);
+            }
+        }
         self.end_leases(|lease| late.contains(&lease.reader));
     }
 
@@ -102,14 +136,16 @@ impl Ledger {
 
     /// Whether a reader may get another batch.
     pub fn has_room(&self, reader: ReaderId) -> bool {
-        self.batches_of(reader) < READER_BATCHES_MAX
+        let is_paused = self.readers.get(&reader).is_some_and(|reader| reader.paused_until.is_some());
+        !is_paused && self.batches_of(reader) < READER_BATCHES_MAX
     }
 
     /// Lends a batch with this many gaps. Returns `None` if the reader has left meanwhile.
     pub fn lend(&mut self, reader: ReaderId, claim: Claim, gaps: usize, now: Duration) -> Option<BatchId> {
-        self.readers.get(&reader)?;
-        if self.batches_of(reader) == 0 {
-            self.renew(reader, now);
+        let is_first = self.batches_of(reader) == 0;
+        let holder = self.readers.get_mut(&reader)?;
+        if is_first {
+            holder.deadline = now + holder.lease;
         }
         self.last_id += 1;
         let id = BatchId(self.last_id);
@@ -130,8 +166,9 @@ impl Ledger {
         self.progress.events += count.saturating_sub(lease.counted_events) as u64;
         self.progress.gaps += std::mem::take(&mut lease.uncounted_gaps) as u64;
         lease.counted_events = lease.counted_events.max(count);
-        let reader = lease.reader;
-        self.renew(reader, now);
+        if let Some(reader) = self.readers.get_mut(&lease.reader) {
+            reader.note_acknowledgement(self.ended.iter().any(|ended| ended.id == id), now);
+        }
         self.end_leases(|lease| lease.id == id);
         Ok(count)
     }
@@ -143,12 +180,6 @@ impl Ledger {
     /// Returns the number of events that are lent.
     pub fn in_flight(&self) -> usize {
         self.leases.iter().map(|lease| lease.claim.events()).sum()
-    }
-
-    fn renew(&mut self, reader: ReaderId, now: Duration) {
-        if let Some(reader) = self.readers.get_mut(&reader) {
-            reader.deadline = now + reader.lease;
-        }
     }
 
     fn end_leases(&mut self, ends: impl Fn(&Lease) -> bool) {

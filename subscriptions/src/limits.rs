@@ -1,5 +1,7 @@
 //! Limits of subscriptions.
 
+use std::time::Duration;
+
 /// Subscriptions on one node.
 pub const SUBSCRIPTIONS_MAX: usize = 256;
 /// Length of a subscription's name.
@@ -10,5 +12,7 @@ pub const BATCH_EVENTS_MAX: usize = 10_000;
 pub const BATCH_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// Unacknowledged batches of one reader.
 pub const READER_BATCHES_MAX: usize = 4;
+/// How long a reader may keep its batches without acknowledging one.
+pub const LEASE_MAX: Duration = Duration::from_secs(3_600);
 /// Batches of one subscription that can still be acknowledged after their lease has ended.
 pub const ENDED_LEASES_MAX: usize = 32;

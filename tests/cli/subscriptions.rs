@@ -2,10 +2,11 @@
 
 use std::io::{BufRead, BufReader, Read};
 use std::ops::Range;
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use tempfile::NamedTempFile;
 use vigil_tests::remote_write::{Series, now_millis};
 use vigil_tests::{Cluster, Site, clean_command, dated_events};
 
@@ -18,18 +19,43 @@ fn command(site: &Site, line: &str) -> Command {
     command
 }
 
-/// Returns the exit code, stdout and stderr. A reader whose events never come is killed.
-fn finish(command: &mut Command) -> (Option<i32>, String, String) {
-    let [out, error] = [(); 2].map(|()| tempfile::NamedTempFile::new().expect("a file"));
-    command.stdout(out.reopen().expect("a file")).stderr(error.reopen().expect("a file"));
-    let mut child = command.spawn().expect("it starts");
-    let begun = Instant::now();
-    while child.try_wait().expect("a child").is_none() && begun.elapsed() < PATIENCE {
-        std::thread::sleep(Duration::from_millis(10));
+/// A command whose output goes to files.
+struct Running {
+    child: Child,
+    out: NamedTempFile,
+    error: NamedTempFile,
+}
+
+impl Running {
+    fn start(command: &mut Command) -> Running {
+        let [out, error] = [(); 2].map(|()| NamedTempFile::new().expect("a file"));
+        command.stdout(out.reopen().expect("a file")).stderr(error.reopen().expect("a file"));
+        Running { child: command.spawn().expect("it starts"), out, error }
     }
-    child.kill().expect("a child");
-    let [out, error] = [out, error].map(|file| std::fs::read_to_string(file).expect("text"));
-    (child.wait().expect("a child").code(), out, error)
+
+    /// Returns the exit code, stdout and stderr. A reader whose events never come is killed.
+    fn finish(mut self) -> (Option<i32>, String, String) {
+        let begun = Instant::now();
+        while self.child.try_wait().expect("a child").is_none() && begun.elapsed() < PATIENCE {
+            std::thread::sleep(Duration::from_millis(10));
+        }
+        let code = self.child.try_wait().expect("a child").and_then(|status| status.code());
+        (code, text(&self.out), text(&self.error))
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        self.child.kill().and_then(|()| self.child.wait()).expect("a child");
+    }
+}
+
+fn text(file: &NamedTempFile) -> String {
+    std::fs::read_to_string(file).expect("text")
+}
+
+fn finish(command: &mut Command) -> (Option<i32>, String, String) {
+    Running::start(command).finish()
 }
 
 #[track_caller]
@@ -208,11 +234,14 @@ fn the_changes_of_an_incident_wait_for_their_reader() {
     let site = &mut cluster.sites[0];
     let rule = "id: bad\ntitle: Bad case\nlevel: high\ndetection: {s: {case: bad}, condition: s}\n";
     site.put("/v1/rules/bad", &json!({"text": rule, "activate": true}));
-    succeed(site, "subscribe tickets incident.rule:bad --class incidents --limit 0");
+    // The node adds a note of its own after a few seconds.
+    let without_notes = "incident.rule:bad NOT event.action:noted --class incidents --limit 0";
+    succeed(site, &format!("subscribe tickets {without_notes}"));
     send(site, 0..1, "bad");
     let opened: Value = serde_json::from_str(&succeed(site, "subscribe tickets --limit 1 --json")).expect("JSON");
     assert_eq!((&opened["event.action"], &opened["incident.title"]), (&json!("incident.opened"), &json!("Bad case")));
-    succeed(site, "subscribe later incident.rule:bad --class incidents --limit 0");
+    assert_eq!(read(site, "found event.kind:alert --class findings --from-start --limit 1", "message"), ["Bad case"]);
+    succeed(site, &format!("subscribe later {without_notes}"));
     let path = format!("/v1/incidents/{}", opened["incident.id"].as_str().expect("an id"));
     for decision in ["acknowledge", "resolve"] {
         assert_eq!(site.post(&path, &json!({"decision": decision}).to_string()).0, 200);
@@ -244,8 +273,25 @@ fn events_and_samples_of_other_members_are_fetched_and_wait_for_their_holder() {
     full.stop();
     send(edge, 6..7, "near");
     assert_eq!(read(edge, "all --limit 1", "n"), [6]);
-    let mut waiting = Stream::open(edge, "all", "lease=1h");
-    edge.wait("the delay is shown", |edge| status(edge, "all")["problem"].to_string().contains("full are delayed"));
+    let waiting = Running::start(&mut command(edge, "subscribe all --limit 3 --json"));
+    edge.wait("the reader is told of the delay", |_| text(&waiting.error).contains("full are delayed"));
     full.start();
-    assert_eq!(numbers(&waiting.line()), [3, 4, 5]);
+    assert_eq!(column(&waiting.finish().1, "n"), [3, 4, 5]);
+}
+
+#[test]
+fn spans_and_control_records_are_delivered_and_dropped_events_are_no_error() {
+    let cluster = Cluster::with_settings(&[("site-a", "pipeline: [scrub, {drop: 'case:noise'}]\n")]);
+    let site = &cluster.sites[0];
+    let (status, answer) = site.post("/v1/ingest", r#"{"case":"noise"}"#);
+    assert_eq!((status, &answer["accepted"]), (200, &json!(0)), "{answer}");
+
+    let time = format!("{}000000", now_millis());
+    let span = json!({"traceId": "ab".repeat(16), "spanId": "cd".repeat(8), "name": "pay", "startTimeUnixNano": time, "endTimeUnixNano": time});
+    site.post("/v1/traces", &json!({"resourceSpans": [{"scopeSpans": [{"spans": [span]}]}]}).to_string());
+    for class in ["traces", "control"] {
+        let delivered = succeed(site, &format!("subscribe {class} --class {class} --from-start --limit 1 --json"));
+        let query = format!("query * --class {class} --json");
+        site.wait("a query finds the same event", |site| succeed(site, &query).contains(delivered.trim()));
+    }
 }

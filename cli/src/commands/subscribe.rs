@@ -7,7 +7,7 @@ use clap::Args;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use vigil_backend::ClusterFailure;
-use vigil_backend::subscriptions::{AcknowledgeRequest, Gap, SubscriptionRequest};
+use vigil_backend::subscriptions::{AcknowledgeRequest, Gap, Subscription, SubscriptionRequest};
 use vigil_client::{Client, Exit, Failure, Stream, StreamError, read_json, segment};
 use vigil_model::units::events_text;
 
@@ -22,6 +22,8 @@ const LINE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 const LEASE: &str = "10m";
 /// Pause before a failed request is repeated.
 const RETRY: Duration = Duration::from_millis(500);
+/// How often the node is asked whether events are delayed.
+const PROBLEM_INTERVAL: Duration = Duration::from_secs(3);
 
 /// Arguments of `vigil subscribe`.
 #[derive(Debug, Args)]
@@ -77,12 +79,33 @@ pub(crate) fn run(context: &Context, args: SubscribeArgs) -> Result<Exit, Failur
     let path = format!("/v1/subscriptions/{}", segment(&args.name));
     let query = Some(args.query.join(" ")).filter(|query| !query.trim().is_empty());
     client.put(&path, &SubscriptionRequest { query, class: args.class, from_start: args.from_start })?;
+    watch_problems(context.client()?, path.clone(), context.style);
     let mut subscriber = Subscriber { client, style: context.style, path, events_left: args.limit, exit: Exit::Ok };
     while !subscriber.is_done() {
         let stream = subscriber.persist(|| subscriber.connect())?;
         subscriber.consume(stream)?;
     }
     Ok(subscriber.exit)
+}
+
+/// Warns of each new problem until the process ends. In the stream, delayed events look the same as none.
+fn watch_problems(client: Client, path: String, style: OutputStyle) {
+    std::thread::spawn(move || {
+        let mut reported = None;
+        loop {
+            std::thread::sleep(PROBLEM_INTERVAL);
+            // The reader of the stream reports a node that is away.
+            let Ok(Subscription { problem, .. }) = client.fetch_json(&path, &[]) else { continue };
+            if let Some(text) = problem.as_ref().filter(|_| problem != reported) {
+                warn(&style, text);
+            }
+            reported = problem;
+        }
+    });
+}
+
+fn warn(style: &OutputStyle, text: &str) {
+    print_stderr(&style.paint_error(Paint::Yellow, &format!("warning: {}", one_line(text))));
 }
 
 impl Subscriber {
@@ -106,7 +129,7 @@ impl Subscriber {
             match request() {
                 Err(failure) if matches!(failure.exit, Exit::Unreachable | Exit::Partial) => {
                     if !std::mem::replace(&mut has_warned, true) {
-                        self.warn(&format!("{}; waiting for the node", failure.message));
+                        warn(&self.style, &format!("{}; waiting for the node", failure.message));
                     }
                     std::thread::sleep(RETRY);
                 }
@@ -138,7 +161,7 @@ impl Subscriber {
         }
         for gap in &line.gaps {
             let size = gap.events.map(|events| format!(" of up to {}", events_text(events))).unwrap_or_default();
-            self.warn(&format!("a gap{size}: {}", gap.message));
+            warn(&self.style, &format!("a gap{size}: {}", gap.message));
             self.exit = Exit::Partial;
         }
         self.print(&line.events)?;
@@ -146,7 +169,7 @@ impl Subscriber {
         let request = AcknowledgeRequest { batch: line.batch, count: None };
         match self.persist(|| self.client.post_json(&format!("{}/ack", self.path), &[], &request)) {
             Err(failure) if failure.code == "unknown_batch" => {
-                self.warn("the node no longer knows the last batch, and may deliver its events again");
+                warn(&self.style, "the node no longer knows the last batch, and may deliver its events again");
                 Ok(())
             }
             outcome => outcome.map(drop),
@@ -162,9 +185,5 @@ impl Subscriber {
             }
         }
         Ok(out.flush()?)
-    }
-
-    fn warn(&self, text: &str) {
-        print_stderr(&self.style.paint_error(Paint::Yellow, &format!("warning: {}", one_line(text))));
     }
 }

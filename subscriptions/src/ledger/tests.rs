@@ -119,3 +119,44 @@ fn a_reader_keeps_its_batches_while_it_acknowledges() {
     ledger.leave(reader);
     assert_eq!(ledger.lend(reader, Claim::default(), 0, at(150)), None);
 }
+
+/// Returns how many batches of one event the readers process until all are acknowledged; `None` if that never happens.
+/// Each takes the given seconds for a batch, and the first is served first.
+fn batches_processed(paces: &[u64]) -> Option<usize> {
+    let mut ledger = Ledger::default();
+    let mut readers: Vec<_> = paces.iter().map(|pace| (ledger.join(LEASE), pace, VecDeque::new())).collect();
+    let mut processed = 0;
+    for second in 1..40_000 {
+        let now = Duration::from_secs(second);
+        ledger.expire(now);
+        for (reader, pace, received) in &mut readers {
+            if second.is_multiple_of(**pace)
+                && let Some(batch) = received.pop_front()
+            {
+                processed += 1;
+                if ledger.acknowledge(batch, None, now).is_ok() && remaining(&ledger.progress.position).is_empty() {
+                    return Some(processed);
+                }
+            }
+            if ledger.has_room(*reader) && !remaining(&ledger.taken()).is_empty() {
+                let (claim, _) = read(&ledger.taken(), 1, None);
+                received.extend(ledger.lend(*reader, claim, 0, now));
+            }
+        }
+    }
+    None
+}
+
+#[test]
+fn the_batches_of_a_reader_that_hangs_go_to_another() {
+    assert_eq!(batches_processed(&[u64::MAX, 1]), Some(remaining(&Position::default()).len()));
+}
+
+#[test]
+fn a_reader_that_is_slower_than_its_lease_gets_few_copies() {
+    let events = remaining(&Position::default()).len();
+    for pace in [50, 400] {
+        let processed = batches_processed(&[pace]);
+        assert!(processed.is_some_and(|processed| processed < 2 * events), "{pace} s: {processed:?}");
+    }
+}

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use vigil_backend::FailureKind;
 use vigil_backend::subscriptions::{Delivery, SubscriptionReader};
 use vigil_model::units::parse_duration;
-use vigil_subscriptions::limits::BATCH_EVENTS_MAX;
+use vigil_subscriptions::limits::{BATCH_EVENTS_MAX, LEASE_MAX};
 
 use crate::Stop;
 use crate::app::App;
@@ -25,7 +25,7 @@ use crate::routes::tail::streamed;
 
 const BATCH_DEFAULT: usize = 1_000;
 const LEASE_DEFAULT: Duration = Duration::from_secs(30);
-const LEASES: RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(3_600);
+const LEASES: RangeInclusive<Duration> = Duration::from_secs(1)..=LEASE_MAX;
 /// The heartbeat of a reader that holds batches. Only a write reveals soon that it is gone.
 const HOLDING_HEARTBEAT: Duration = Duration::from_millis(100);
 

@@ -51,8 +51,7 @@ impl Source {
         events_max: usize,
     ) -> Result<Option<Batch>, FeedError> {
         let queries = &*self.feeds.queries;
-        // Until then, this node may not know of an erasure.
-        if !queries.shared.startup_barrier.is_open() || queries.shared.machine.lock().misses_control.is_some() {
+        if self.may_miss_erasures() {
             return Ok(None);
         }
         // Made after the data is chosen, so that a scope that ends at the present covers all of it.
@@ -77,8 +76,16 @@ impl Source {
         Ok(Some(batch).filter(|batch| !batch.claim.whole().is_empty()))
     }
 
+    fn may_miss_erasures(&self) -> bool {
+        let shared = &self.feeds.queries.shared;
+        !shared.startup_barrier.is_open() || shared.machine.lock().misses_control.is_some()
+    }
+
     /// Describes the events that the last reads had to leave for later.
     pub(super) fn problem(&self) -> Option<String> {
+        if self.may_miss_erasures() {
+            return Some("all events are delayed until this node has learned of the cluster's erasures".to_owned());
+        }
         let members = &self.feeds.queries.members;
         let names: Vec<String> = self.reader.delayed_authors().iter().map(|author| members.name(author)).collect();
         let why = "this node has no intact copy, and no member has sent one";
