@@ -8,6 +8,7 @@ mod event;
 mod filter;
 pub mod limits;
 pub mod protocols;
+pub mod recent;
 pub mod settings;
 #[cfg(test)]
 mod tests;

@@ -19,6 +19,8 @@ pub const RETRY_PAUSE_MIN: Duration = Duration::from_millis(250);
 pub const RETRY_PAUSE_MAX: Duration = Duration::from_secs(15);
 /// The longest `Retry-After` that is obeyed.
 pub const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
+/// When a plain syslog server fails, the batches of this period before the last one are sent again.
+pub const REPEAT_LAST: Duration = Duration::from_secs(5);
 
 /// How long a member that does not answer keeps its turn.
 pub const TAKEOVER_AFTER: Duration = Duration::from_secs(10);

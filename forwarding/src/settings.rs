@@ -62,6 +62,28 @@ impl Destination {
         }
     }
 
+    /// Whether the target confirms the events that it takes.
+    pub fn acknowledges(&self) -> bool {
+        !matches!(self, Destination::Syslog(..))
+    }
+
+    /// Identifies where the events end up. It is a hash, since the path of a URL may hold a secret.
+    pub fn fingerprint(&self) -> [u8; 32] {
+        let place = match self {
+            Destination::Http(endpoint, Http { api, .. }) => {
+                let index = match api {
+                    Api::Hec(hec) => hec.index.as_deref().unwrap_or_default(),
+                    Api::Elastic(elastic) => &elastic.index,
+                    Api::Otlp(_) => "",
+                };
+                format!("{} {index}", api.url(&endpoint.address))
+            }
+            Destination::Nats { subject, .. } => format!("{} {subject}", self.shown()),
+            Destination::Syslog(..) | Destination::Relp(..) | Destination::Plugin(_) => self.shown(),
+        };
+        blake3::hash(format!("{} {place}", self.kind()).as_bytes()).into()
+    }
+
     /// Names the target without any secret.
     pub fn shown(&self) -> String {
         match self {

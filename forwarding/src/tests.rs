@@ -5,13 +5,15 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 use vigil_index::{OwnedValue, Row};
-use vigil_model::{NodeId, Timestamp};
+use vigil_model::{LogId, NodeId, Timestamp};
+use vigil_subscriptions::Position;
 
-use crate::limits::TAKEOVER_AFTER;
+use crate::limits::{REPEAT_LAST, TAKEOVER_AFTER};
 use crate::protocols::elastic::Elastic;
 use crate::protocols::hec::{AckId, Hec};
 use crate::protocols::otlp::Signal;
 use crate::protocols::{Api, Response, syslog};
+use crate::recent::Recent;
 use crate::turns::{Answer, Standing, Turns};
 use crate::{Delivery, Event, Message, Reply, SendError, Target, Verdict, settings};
 
@@ -52,6 +54,25 @@ fn a_target_that_refuses_everything_loses_nothing() {
         delivery.attempt(&mut Fake(|_| Ok(Reply::Accepted)), &numbered(9), NOW).expect("it is mended");
         assert_eq!(delivery.finish().sent, 9);
     }
+}
+
+#[test]
+fn recent_batches_are_repeated_once_and_none_is_skipped() {
+    let after = |blocks| {
+        let mut position = Position::default();
+        position.add_blocks(LogId::default(), 0..blocks);
+        position
+    };
+    let mut recent = Recent::default();
+    recent.note_batch(after(1), NOW.minus(2 * REPEAT_LAST));
+    let mut fail_after = |blocks: std::ops::Range<u64>| {
+        blocks.clone().for_each(|block| recent.note_batch(after(block), NOW));
+        recent.rewind(&after(blocks.end))
+    };
+    assert_eq!(fail_after(2..6), Some(after(2)));
+    assert_eq!(fail_after(2..2), None);
+    assert_eq!(fail_after(2..4), Some(after(4)));
+    assert_eq!(fail_after(4..9), Some(after(6)));
 }
 
 fn nodes() -> [NodeId; 3] {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use async_nats::jetstream::Message;
-use async_nats::jetstream::consumer::{AckPolicy, pull};
+use async_nats::jetstream::consumer::{AckPolicy, Config, pull};
 use futures::StreamExt;
 use futures::stream::ReadyChunks;
 
@@ -43,8 +43,8 @@ impl Consumer {
         let subscribe = async {
             let consumer = connection.jetstream.get_stream(stream).await?.get_or_create_consumer(name, wanted).await?;
             let existing = &consumer.cached_info().config;
-            if existing.ack_policy != AckPolicy::Explicit {
-                return Err(NatsError::AckPolicy);
+            if let Some(setting) = lossy_setting(existing) {
+                return Err(NatsError::Lossy(setting));
             }
             if existing.filter_subject != subject {
                 return Err(NatsError::OtherSubject(existing.filter_subject.clone()));
@@ -73,5 +73,16 @@ impl Consumer {
             client.flush().await.map_err(|error| NatsError::Acknowledge(error.into()))
         };
         self.connection.run(acknowledge).await
+    }
+}
+
+/// Describes the setting through which a consumer could pass messages that the node has not stored.
+fn lossy_setting(config: &Config) -> Option<&'static str> {
+    if config.ack_policy != AckPolicy::Explicit {
+        Some("without explicit acknowledgements")
+    } else if config.max_deliver > 0 {
+        Some("with `max_deliver`")
+    } else {
+        config.headers_only.then_some("with `headers_only`")
     }
 }

@@ -25,10 +25,8 @@ pub enum NatsError {
     Stream(#[from] jetstream::context::GetStreamError),
     #[error("cannot open the consumer: {0}")]
     Consumer(#[from] jetstream::stream::ConsumerError),
-    #[error(
-        "the consumer exists without explicit acknowledgements, so it could lose messages; name another `consumer`"
-    )]
-    AckPolicy,
+    #[error("the consumer exists {0}, so it could lose messages; name another `consumer`")]
+    Lossy(&'static str),
     #[error("the consumer exists with the subject `{0}`; set `subject` to that, or name another `consumer`")]
     OtherSubject(String),
     #[error("cannot ask for messages: {0}")]

@@ -3,7 +3,7 @@
 use serde_json::json;
 use vigil_tests::Cluster;
 
-use super::{expect_distinct, wait_error, wait_status, write};
+use super::{expect_distinct, wait_error, wait_status, wait_warning, write};
 
 fn forwarding_to(url: &str) -> String {
     json!({"forwarders": {"out": {"to": "otlp", "url": url}}}).to_string()
@@ -36,7 +36,8 @@ fn each_event_leaves_a_cluster_once_and_another_member_takes_over() {
     write_everywhere(&cluster, 600);
     expect_distinct(target, "", 900);
     for site in &cluster.sites[..2] {
-        wait_status(site, "out", |it| it["state"] == "idle" && it["sent"] != 0 && it["members"] == json!(["a", "b"]));
+        // If the outage was long, one of them has left its turn to the other.
+        wait_status(site, "out", |it| it["lag_blocks"] == 0 && it["sent"] != 0 && it["members"] == json!(["a", "b"]));
     }
     assert_eq!(target.client().count("*"), 900);
 
@@ -47,6 +48,18 @@ fn each_event_leaves_a_cluster_once_and_another_member_takes_over() {
     write_everywhere(&cluster, 1_200);
     expect_distinct(target, "", 1_400);
     assert_eq!(target.client().count("n:<300"), 300);
+}
+
+#[test]
+fn members_with_different_targets_each_send_everything_and_warn() {
+    let targets = [Cluster::start(1), Cluster::start(1)];
+    let [first, second] = targets.each_ref().map(|target| forwarding_to(&target.sites[0].node().url));
+    let cluster = Cluster::with_settings(&[("a", &first), ("b", &second)]);
+    wait_warning(&cluster.sites[0], "another filter or target on b");
+    wait_warning(&cluster.sites[1], "another filter or target on a");
+    write(&cluster.sites[0], 0..5);
+    write(&cluster.sites[1], 5..10);
+    targets.iter().for_each(|target| expect_distinct(&target.sites[0], "", 10));
 }
 
 #[test]

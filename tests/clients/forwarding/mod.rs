@@ -37,6 +37,13 @@ fn wait_error(site: &Site, name: &str, words: &str) {
     wait_status(site, name, |status| status["error"].as_str().is_some_and(|error| error.contains(words)));
 }
 
+/// Waits until the node's status has these words.
+#[track_caller]
+fn wait_warning(site: &Site, words: &str) {
+    let status = |site: &Site| site.client().get("/v1/status", &[]).expect("the node answers").text;
+    site.wait_for(words, status, |status| status.contains(words));
+}
+
 /// Writes a certificate for 127.0.0.1 and its key, and returns their paths.
 fn certificate(place: &std::path::Path) -> [std::path::PathBuf; 2] {
     let made = rcgen::generate_simple_self_signed(vec!["127.0.0.1".to_owned()]).expect("a certificate");

@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use vigil_tests::{Cluster, Site, free_port};
 
-use super::{expect_distinct, wait_error, wait_status, write};
+use super::{expect_distinct, wait_error, wait_status, wait_warning, write};
 use crate::{Daemon, assert_fields, clients};
 
 const TOKEN: &str = "tulip";
@@ -60,8 +60,7 @@ fn events_pass_through_jetstream_despite_kills_of_all_three() {
     let sources = json!({"sources": {"nats": {"url": url, "token": TOKEN, "stream": "LOGS", "format": "ndjson"}}});
     let mut readers = Cluster::with_settings(&[("reader", &sources.to_string())]);
     let reader = &mut readers.sites[0];
-    let node_status = |site: &Site| site.client().get("/v1/status", &[]).expect("an answer").text;
-    reader.wait_for("it warns", node_status, |status| status.contains("source `nats`: cannot connect"));
+    wait_warning(reader, "source `nats`: cannot connect");
     sender.kill();
     let _server = start(place.path(), port);
     sender.start();
@@ -81,9 +80,9 @@ fn events_pass_through_jetstream_despite_kills_of_all_three() {
     reader.wait("the notice arrives", |site| {
         json!(site.client().rows("vigil.notice:=refused")).to_string().contains(&id)
     });
-    let audit = sender.whole_answer("/v1/query", &[("q", "event.action:=forwarder.refused"), ("class", "audit")]);
-    assert!(audit.to_string().contains(&id), "{audit}");
-    sender.wait_for("it warns", node_status, |status| status.contains("vigil.member.forwarding"));
+    let audit = [("q", "event.action:=forwarder.refused"), ("class", "audit")];
+    sender.wait("it is audited", |site| site.whole_answer("/v1/query", &audit).to_string().contains(&id));
+    wait_warning(sender, "vigil.member.forwarding");
 
     // Even a forwarder that has lost its position adds no event twice, only the notice.
     sender.kill();
@@ -91,4 +90,11 @@ fn events_pass_through_jetstream_despite_kills_of_all_three() {
     sender.start();
     wait_status(sender, "bus", |status| status["sent"] == 2_010);
     assert_eq!(call(sender, "STREAM.INFO.LOGS", json!({}))["state"]["messages"], 2_012);
+
+    // A consumer that gives up on messages is not used.
+    let hasty = json!({"durable_name": "hasty", "ack_policy": "explicit", "max_deliver": 1});
+    call(sender, "CONSUMER.DURABLE.CREATE.LOGS.hasty", json!({"stream_name": "LOGS", "config": hasty}));
+    let source = json!({"input": "nats", "url": url, "token": TOKEN, "stream": "LOGS", "consumer": "hasty"});
+    reader.write_settings(&json!({"sources": {"hasty": source}}).to_string());
+    wait_warning(reader, "max_deliver");
 }

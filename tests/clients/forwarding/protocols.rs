@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use vigil_tests::spans::Span;
 use vigil_tests::{Cluster, ReceivedRequest, Site, free_port, run};
 
-use super::{certificate, expect_distinct, wait_error, wait_status, write};
+use super::{certificate, expect_distinct, wait_error, wait_status, wait_warning, write};
 use crate::{assert_fields, rsyslog};
 
 fn node(settings: &Value) -> Cluster {
@@ -110,6 +110,29 @@ fn rsyslog_gets_everything_despite_kills() {
     let _daemon = rsyslog::start(place.path(), &settings);
     sender.start();
     sender.wait_equal([3_000, 3_000], |_| ["imtcp", "imrelp"].map(received));
+}
+
+#[test]
+fn what_a_syslog_server_read_just_before_it_failed_is_sent_again() {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let url = format!("tcp://{}", listener.local_addr().expect("an address"));
+    let server = std::thread::spawn(move || {
+        let mut connections = listener.incoming().flatten();
+        let mut next = || connections.next().expect("a connection");
+        std::io::read_to_string(next()).expect("the batch that is never stored");
+        // Unlike a close, an answer is a failure however late it comes.
+        next().write_all(b"?").expect("an open connection");
+        std::io::read_to_string(next()).expect("a batch")
+    });
+    let senders = node(&json!({"forwarders": {"out": {"to": "syslog", "url": url, "format": "message"}}}));
+    let sender = &senders.sites[0];
+
+    write(sender, 0..1);
+    wait_status(sender, "out", |status| status["sent"] == 1);
+    write(sender, 1..2);
+    sender.wait("the server gets another batch", |_| server.is_finished());
+    assert!(server.join().expect("no panic").contains("order\n0 is"));
+    wait_warning(sender, "cannot tell whether its syslog server stored");
 }
 
 #[test]

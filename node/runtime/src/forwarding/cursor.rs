@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use vigil_forwarding::recent::Recent;
 use vigil_model::Timestamp;
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_subscriptions::Position;
@@ -25,6 +26,7 @@ pub(super) struct Beginning(Timestamp);
 pub(super) struct Cursor {
     pub(super) feed: Feed,
     pub(super) beginning: Beginning,
+    pub(super) recent: Recent,
     files: Arc<Files>,
     /// Under which the beginning is kept.
     key: String,
@@ -49,7 +51,7 @@ impl Cursor {
         if stored.is_none() {
             files.save(&key, &beginning)?;
         }
-        Ok(Cursor { feed, beginning, files, key })
+        Ok(Cursor { feed, beginning, recent: Recent::default(), files, key })
     }
 
     /// Whether events wait that a position with this beginning may count as sent.
@@ -70,6 +72,7 @@ impl Cursor {
 
     /// Replaces the position by another member's. After a crash between its two steps, it is simply repeated.
     pub(super) fn adopt(&mut self, beginning: Beginning, position: &Position) -> Result<(), ForwardError> {
+        self.recent = Recent::default();
         self.feed.reset(position)?;
         self.files.save(&self.key, &beginning)?;
         self.beginning = beginning;

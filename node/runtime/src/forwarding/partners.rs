@@ -18,15 +18,25 @@ const CALL: Kind = "forwarder/1";
 const ASK_EVERY: Duration = Duration::from_secs(1);
 const ANSWER_TIME_LIMIT: Duration = Duration::from_secs(3);
 
-/// The request. Members share a forwarder only if all of this is equal, since a position is valid for one filter.
+/// The request. Members share a forwarder only if all of this is equal: a position holds for one filter and target.
 #[derive(PartialEq, Serialize, Deserialize)]
 struct Identity {
     name: String,
     class: Topic,
     filter: String,
+    target: [u8; 32],
 }
 
-/// The reply, if the member has the forwarder.
+/// The reply.
+#[derive(Serialize, Deserialize)]
+enum Found {
+    Nothing,
+    Same(Report),
+    /// A forwarder with that name and class, but another filter or target.
+    Different,
+}
+
+/// What a member tells those that share its forwarder.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Report {
     claim: Claim,
@@ -34,11 +44,16 @@ pub(super) struct Report {
     position: Position,
 }
 
-type Reply = Result<Option<Report>, CallError>;
+type Reply = Result<Found, CallError>;
 
 impl Identity {
     fn of(job: &Job) -> Identity {
-        Identity { name: job.settings.name.clone(), class: job.settings.class, filter: job.settings.filter.clone() }
+        Identity {
+            name: job.settings.name.clone(),
+            class: job.settings.class,
+            filter: job.settings.filter.clone(),
+            target: job.settings.to.fingerprint(),
+        }
     }
 }
 
@@ -51,13 +66,17 @@ pub(super) fn serve(forwarding: &Forwarding) {
     });
 }
 
-fn report_for(forwarding: &Forwarding, request: &[u8]) -> Result<Option<Report>, CallRefusal> {
+fn report_for(forwarding: &Forwarding, request: &[u8]) -> Result<Found, CallRefusal> {
     let wanted: Identity = postcard::from_bytes(request).map_err(|error| CallRefusal::Failed(error.to_string()))?;
     if !forwarding.is_configured.load(Ordering::Acquire) {
         return Err(CallRefusal::Busy);
     }
-    let job = forwarding.active().into_iter().find(|job| Identity::of(job) == wanted);
-    job.map(|job| job.report.lock().clone().ok_or(CallRefusal::Busy)).transpose()
+    let jobs = forwarding.active();
+    match jobs.iter().find(|job| job.settings.name == wanted.name && job.settings.class == wanted.class) {
+        None => Ok(Found::Nothing),
+        Some(job) if Identity::of(job) != wanted => Ok(Found::Different),
+        Some(job) => job.report.lock().clone().map(Found::Same).ok_or(CallRefusal::Busy),
+    }
 }
 
 /// What one forwarder knows about the other members.
@@ -105,8 +124,10 @@ impl<'a> Partners<'a> {
         let node = &self.job.node;
         self.publish(cursor);
         let connected = node.calls.connected_full_members();
+        let replies = self.ask()?;
+        self.note_replies(&replies);
         let mut answers = Vec::new();
-        for (member, reply) in self.ask()? {
+        for (member, reply) in replies {
             answers.push((member, self.take_in(reply, cursor)?));
         }
         let claim_before = self.turns.claim().clone();
@@ -137,10 +158,27 @@ impl<'a> Partners<'a> {
         })))
     }
 
+    fn note_replies(&self, replies: &[(NodeId, Reply)]) {
+        let was_stuck =
+            |member| self.turns.partners().any(|(it, claim)| it == member && claim.standing == Standing::Stuck);
+        let mut progress = self.job.lasting.progress.lock();
+        progress.differing.clear();
+        for (member, reply) in replies {
+            match reply {
+                Ok(Found::Different) => progress.differing.push(*member),
+                // Otherwise the first member to recover from an outage leaves the others nothing to succeed with.
+                Ok(Found::Same(report)) if report.claim.standing == Standing::Working && was_stuck(*member) => {
+                    progress.stop_yielding();
+                }
+                _ => {}
+            }
+        }
+    }
+
     fn take_in(&self, reply: Reply, cursor: &mut Cursor) -> Result<Answer, ForwardError> {
         let Report { claim, beginning, position } = match reply {
-            Ok(Some(report)) => report,
-            Ok(None) | Err(CallError::Unsupported) => return Ok(Answer::Lacks),
+            Ok(Found::Same(report)) => report,
+            Ok(Found::Nothing | Found::Different) | Err(CallError::Unsupported) => return Ok(Answer::Lacks),
             Err(CallError::Unreachable) => return Ok(Answer::Disconnected),
             Err(_) => return Ok(Answer::Silent),
         };

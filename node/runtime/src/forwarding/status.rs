@@ -24,13 +24,19 @@ const OWN_FAILURE_PAUSE: Duration = Duration::from_secs(2);
 pub(super) struct Progress {
     pub(super) has_turn: bool,
     pub(super) partners: Vec<NodeId>,
+    /// The members whose forwarder of this name and class has another filter or target.
+    pub(super) differing: Vec<NodeId>,
     pub(super) lag_blocks: u64,
     pub(super) lag_seconds: u64,
+    /// Why this node cannot read events that are overdue.
+    pub(super) delay: Option<String>,
     pub(super) failure: Option<Failure>,
     sent: Tally,
     refused: Tally,
     lost: Tally,
     looped: Tally,
+    /// When a target without acknowledgements last failed after it had taken events.
+    last_doubt: Option<Timestamp>,
     last_refusal: Option<String>,
 }
 
@@ -58,8 +64,12 @@ impl Tally {
     }
 
     fn is_recent(&self) -> bool {
-        self.last.is_some_and(|last| clock::now() < last.plus(WARN_FOR))
+        self.last.is_some_and(is_recent)
     }
+}
+
+fn is_recent(time: Timestamp) -> bool {
+    clock::now() < time.plus(WARN_FOR)
 }
 
 impl Progress {
@@ -69,7 +79,16 @@ impl Progress {
 
     /// Whether members that can reach the target should send instead.
     pub(super) fn is_yielding(&self) -> bool {
-        !self.partners.is_empty() && self.stuck().is_some_and(|failure| failure.last.elapsed() < YIELD_FOR)
+        // The pause after the last attempt does not count, since the target may be back by now.
+        let is_lasting = |it: &Failure| it.last - it.first >= STUCK_AFTER && it.last.elapsed() < YIELD_FOR;
+        !self.partners.is_empty() && self.failure.as_ref().is_some_and(is_lasting)
+    }
+
+    /// Asks for the turn again, because the target is probably back.
+    pub(super) fn stop_yielding(&mut self) {
+        if self.is_yielding() {
+            self.failure = None;
+        }
     }
 }
 
@@ -101,6 +120,11 @@ impl Job {
         if !progress.is_yielding() {
             progress.failure = None;
         }
+    }
+
+    pub(super) fn note_doubt(&self) {
+        tracing::warn!(forwarder = self.settings.name, "the syslog server may have lost the last events that it read");
+        self.lasting.progress.lock().last_doubt = Some(clock::now());
     }
 
     pub(super) fn note_batch(&self, outcome: &Outcome, gaps: &[Gap]) {
@@ -151,7 +175,7 @@ impl Job {
             lag_seconds: progress.lag_seconds,
             last_sent: progress.sent.last.map(|time| time.to_string()),
             failing_since: progress.failure.as_ref().map(|failure| failure.since.to_string()),
-            error: progress.failure.as_ref().map(|failure| failure.error.clone()),
+            error: progress.failure.as_ref().map(|failure| failure.error.clone()).or_else(|| progress.delay.clone()),
             last_refusal: progress.last_refusal.clone(),
             members,
         }
@@ -168,9 +192,21 @@ impl Job {
                 detail(&what),
                 "`vigil forwarders` gives the reason; the events wait meanwhile",
             ));
+        } else if let Some(delay) = &progress.delay {
+            let fix = "reconnect or upgrade the members that have the events";
+            problems.push(Problem::warning(detail(&format!("is waiting, because {delay}")), fix));
         } else if progress.lag_seconds > LAG_WARNING_SECONDS {
             let what = format!("is more than {} minutes behind", LAG_WARNING_SECONDS / 60);
             problems.push(Problem::warning(detail(&what), "if it does not catch up, raise `batch` or narrow `filter`"));
+        }
+        for member in &progress.differing {
+            let what = format!("has another filter or target on {}", self.node.members.name(member));
+            let fix = "both send everything; make the settings equal to share the work, or rename one forwarder";
+            problems.push(Problem::warning(detail(&what), fix));
+        }
+        if progress.last_doubt.is_some_and(is_recent) {
+            let what = "cannot tell whether its syslog server stored the last events before a failure";
+            problems.push(Problem::warning(detail(what), "check the server for a gap; `to: relp` confirms each event"));
         }
         if progress.refused.is_recent() {
             let fix = "`vigil forwarders` gives the reason, and the audit events `forwarder.refused` name them";
@@ -201,5 +237,5 @@ pub(super) fn collect_metrics(status: &ForwarderStatus, metrics: &mut Metrics) {
     let help = "The age of the oldest block that this node has yet to send.";
     metrics.labelled_gauge("vigil_forwarder_lag_seconds", help, labels, status.lag_seconds);
     let help = "1 if the last attempt to send has failed.";
-    metrics.labelled_gauge("vigil_forwarder_failing", help, labels, u64::from(status.error.is_some()));
+    metrics.labelled_gauge("vigil_forwarder_failing", help, labels, u64::from(status.failing_since.is_some()));
 }

@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
 use vigil_backend::subscriptions::Gap;
-use vigil_forwarding::limits::RETRY_PAUSE_MAX;
+use vigil_forwarding::limits::{RETRY_PAUSE_MAX, STUCK_AFTER};
 use vigil_forwarding::{Delivery, Target};
 use vigil_index::{OwnedValue, Row};
 use vigil_model::{Class, RecordBuilder, Records, Value};
@@ -98,7 +98,11 @@ impl<'a> Worker<'a> {
         if self.partners.has_newcomer() {
             return Ok(Next::AtOnce);
         }
-        self.send(&batch.events)?;
+        if self.job.settings.to.acknowledges() || batch.events.is_empty() {
+            self.send(&batch.events)?;
+        } else {
+            self.send_unacknowledged(&batch.events)?;
+        }
         self.record_omissions(&batch.events, &batch.gaps)?;
         self.cursor.feed.commit(&batch)?;
         self.partners.publish(&self.cursor);
@@ -119,6 +123,24 @@ impl<'a> Worker<'a> {
         self.delivery.attempt(&mut *target, events, clock::now())?;
         self.target = Some((target, Instant::now()));
         Ok(())
+    }
+
+    /// After a failure, it goes back to the batches that the target may have read but not stored.
+    fn send_unacknowledged(&mut self, events: &[Row]) -> Result<(), ForwardError> {
+        let position = self.cursor.feed.position().clone();
+        let Err(error) = self.send(events) else {
+            self.cursor.recent.note_batch(position, clock::now());
+            return Ok(());
+        };
+        self.delivery = self.job.new_delivery();
+        if let Some(earlier) = self.cursor.recent.rewind(&position) {
+            self.job.note_doubt();
+            // Other members already count those batches as sent, and would move the position forward again.
+            if self.partners.turns.partners().next().is_none() {
+                self.cursor.feed.reset(&earlier)?;
+            }
+        }
+        Err(error)
     }
 
     /// Writes down what the target will never get, before the position passes it.
@@ -162,7 +184,9 @@ impl<'a> Worker<'a> {
     fn show_progress(&self) {
         let turns = &self.partners.turns;
         let lag = self.cursor.feed.lag(&|author| self.partners.holds(author));
+        let delay = self.cursor.feed.problem().filter(|_| lag.seconds >= STUCK_AFTER.as_secs());
         let mut progress = self.job.lasting.progress.lock();
+        progress.delay = delay;
         progress.has_turn = !turns.held().is_empty();
         progress.partners = turns.partners().map(|(member, _)| member).collect();
         progress.lag_blocks = lag.blocks;

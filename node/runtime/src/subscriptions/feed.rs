@@ -92,6 +92,11 @@ impl Feed {
         self.feeds.lag(self.topic, &self.position, authors).unwrap_or_default()
     }
 
+    /// Describes the events that the last reads had to leave for later.
+    pub(crate) fn problem(&self) -> Option<String> {
+        self.source.problem()
+    }
+
     pub(crate) fn position(&self) -> &Position {
         &self.position
     }
