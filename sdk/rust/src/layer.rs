@@ -40,8 +40,11 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for VigilLayer {
 
     fn on_record(&self, id: &span::Id, values: &span::Record<'_>, context: Context<'_, S>) {
         let Some(span) = context.span(id) else { return };
+        // Formatted before the span is locked, because a value's `Debug` may itself log.
+        let mut recorded = Fields::default();
+        values.record(&mut recorded);
         if let Some(fields) = span.extensions_mut().get_mut::<Fields>() {
-            values.record(fields);
+            fields.0.extend(recorded.0);
         }
     }
 
