@@ -46,6 +46,8 @@ fn a_person_may_do_what_a_token_of_their_role_may() {
             let may = marks.as_bytes()[2 * column] == b'+' || (is_for_people && *is_signed_in);
             // This would make the node leave the cluster.
             if !(may && path == "/v1/leave") {
+                // A subscription belongs to the scope of whoever creates it.
+                let path = path.replace("/subscriptions/{name}", &format!("/subscriptions/of-{n}"));
                 let status = person.send(method, &path.replace(['{', '}'], ""), &body).status().as_u16();
                 assert_eq!(!matches!(status, 401 | 403), may, "{route} by person {n}: {status}");
             }
