@@ -6,6 +6,8 @@ use vigil_tests::{Cluster, Site, run};
 
 const RETENTION: &str = "retention: {grace: 0s, logs: {age: 10s}, keep: [{where: 'host:kept', age: 36500d}]}\n";
 const PRUNING: &str = "storage: {prune_headers: true, prune_headers_after: 1s, header_copies: 1}\n";
+/// The blocks of expired events between two that must stay.
+const RUN_BLOCKS: u64 = 80;
 
 fn pruned_blocks(site: &Site) -> u64 {
     let metrics = site.client().get("/metrics", &[]).expect("reachable").text;
@@ -36,17 +38,18 @@ fn live_events_are_still_proved_verified_and_replicated() {
         ["proof", "checkpoint.json", "all.vigil"].map(|name| cluster.sites[0].dir.with_file_name(name));
     let [proof, checkpoint, archive] = [&proof, &checkpoint, &archive].map(|path| path.to_str().expect("a plain path"));
     let small = &cluster.sites[1];
-    send_expired(small, 40);
+    send_expired(small, RUN_BLOCKS);
     small.client().ingest("{\"host\":\"kept\"}\n");
-    send_expired(small, 40);
+    send_expired(small, RUN_BLOCKS);
     succeeds(vigil(small, &["audit", "checkpoint"]));
     succeeds(vigil(small, &["audit", "checkpoints", "--export", checkpoint]));
-    send_expired(small, 40);
+    send_expired(small, RUN_BLOCKS);
     cluster.wait_in_step();
     assert_eq!(pruned_blocks(small), 0, "nothing is deleted yet");
 
     cluster.sites[1].restart_with_settings(&format!("{PRUNING}{RETENTION}"));
-    cluster.sites[1].wait("the headers are pruned", |site| pruned_blocks(site) >= 100);
+    // The node's own records fall anywhere, and each can cut off a piece that is too short for a summary.
+    cluster.sites[1].wait_for("all three runs are pruned", pruned_blocks, |pruned| *pruned > 2 * RUN_BLOCKS);
     assert_eq!(pruned_blocks(&cluster.sites[0]), 0);
 
     // The index and the proofs' caches start empty.
