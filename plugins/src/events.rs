@@ -3,10 +3,6 @@
 //! JSON has no times or bytes, and does not tell `1.0` from `1`. So a field that comes back as it was sent is copied from
 //! the original record, and only the others are parsed.
 
-use std::borrow::Cow;
-use std::collections::BTreeMap;
-
-use serde::Deserialize;
 use serde_json::value::RawValue;
 use vigil_index::OwnedValue;
 use vigil_ingest::scrub::fields_of_json;
@@ -14,13 +10,10 @@ use vigil_ingest::{Event, Transforms};
 use vigil_model::{Record, RecordBuilder, Records, Timestamp, Value};
 
 use crate::PluginError;
+use crate::json::{Member, read_members, text_of, write_text};
 use crate::protocol::Answer;
 
 const TIME: &str = "_time";
-
-/// A string that is copied only if it has escapes.
-#[derive(Deserialize, PartialEq, Eq, PartialOrd, Ord)]
-struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
 
 /// Returns a record as a flat JSON object, with values as in the result of a query.
 pub(crate) fn json_of(record: &Record<'_>) -> String {
@@ -38,13 +31,13 @@ pub(crate) fn json_of(record: &Record<'_>) -> String {
 }
 
 fn write_name(name: &str, out: &mut Vec<u8>) {
-    write_value(Value::Str(name), out);
+    write_text(name, out);
     out.push(b':');
 }
 
 fn write_value(value: Value<'_>, out: &mut Vec<u8>) {
     match value {
-        Value::Str(text) => serde_json::to_writer(out, text).expect("a vector takes everything"),
+        Value::Str(text) => write_text(text, out),
         other => OwnedValue::from(other).write_json(out),
     }
 }
@@ -94,11 +87,13 @@ impl Events {
         let mut kept = Events::default();
         let mut collector = transforms.collector();
         let mut fields = RecordBuilder::new();
+        let mut members = Vec::new();
         for ((original, origin), json) in self.iter().zip(&self.origins).zip(returned) {
             if json.get() == "null" {
                 continue;
             }
-            let time = read_event(&original, json, &mut fields)?;
+            read_members(json, &mut members).map_err(|_| PluginError::NotAnObject)?;
+            let time = read_event(&original, &members, &mut fields)?;
             let time_assumed = original.time_assumed() && time == original.time();
             collector.push(&mut Event { fields: &mut fields, time, time_assumed, now })?;
             kept.origins.push(*origin);
@@ -109,20 +104,22 @@ impl Events {
 }
 
 /// Replaces `fields` with those of a returned event, and returns its time.
-fn read_event(original: &Record<'_>, json: &RawValue, fields: &mut RecordBuilder) -> Result<Timestamp, PluginError> {
-    let returned: BTreeMap<Text<'_>, &RawValue> =
-        serde_json::from_str(json.get()).map_err(|_| PluginError::NotAnObject)?;
+fn read_event(
+    original: &Record<'_>,
+    returned: &[Member<'_>],
+    fields: &mut RecordBuilder,
+) -> Result<Timestamp, PluginError> {
     let mut time = original.time();
     let mut changed = Vec::new();
     // Both are sorted by name.
     let mut sent = original.fields().peekable();
     fields.clear();
-    for (Text(name), value) in &returned {
+    for (name, value) in returned {
         let name: &str = name;
         while sent.next_if(|(other, _)| *other < name).is_some() {}
-        match sent.peek() {
+        match sent.next_if(|(other, _)| *other == name) {
             _ if name == TIME => time = text_of(value).and_then(|text| text.parse().ok()).ok_or(PluginError::Time)?,
-            Some((other, before)) if *other == name && is_unchanged(*before, value) => fields.push(name, *before),
+            Some((_, before)) if is_unchanged(before, value) => fields.push(name, before),
             _ => {
                 changed.push(if changed.is_empty() { b'{' } else { b',' });
                 write_name(name, &mut changed);
@@ -136,10 +133,6 @@ fn read_event(original: &Record<'_>, json: &RawValue, fields: &mut RecordBuilder
         parsed.iter().for_each(|(name, value)| fields.push(name, value));
     }
     Ok(time)
-}
-
-fn text_of(json: &RawValue) -> Option<Cow<'_, str>> {
-    serde_json::from_str(json.get()).ok().map(|Text(text)| text)
 }
 
 /// Compares values and not their spelling, which differs between JSON libraries.

@@ -11,6 +11,7 @@ mod events;
 mod files;
 mod group;
 mod input;
+mod json;
 pub mod limits;
 mod process;
 mod protocol;

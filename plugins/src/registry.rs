@@ -130,8 +130,14 @@ impl Plugins {
                 break;
             }
             let transforms = transforms.clone();
+            // Written here, while the plugin is still busy with another batch.
+            let json = events.json();
             let pending = self.enqueue(name, Kind::Transform, move |state| {
-                Pass { history: &mut state.history, transforms: &transforms, now }.run(&mut state.supervisor, &events)
+                Pass { history: &mut state.history, transforms: &transforms, now }.run(
+                    &mut state.supervisor,
+                    &events,
+                    &json,
+                )
             })?;
             events = pending.result().await?;
         }

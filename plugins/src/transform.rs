@@ -60,9 +60,15 @@ enum Attempt {
 }
 
 impl Pass<'_> {
-    pub(crate) fn run(mut self, supervisor: &mut Supervisor, events: &Events) -> Result<Events, PluginError> {
+    /// `json` is [`Events::json`] of `events`.
+    pub(crate) fn run(
+        mut self,
+        supervisor: &mut Supervisor,
+        events: &Events,
+        json: &[String],
+    ) -> Result<Events, PluginError> {
         let stores = supervisor.definition().on_failure == OnFailure::Store;
-        match supervisor.serve(|supervisor| self.transform(supervisor, events)) {
+        match supervisor.serve(|supervisor| self.transform(supervisor, events, json)) {
             Err(error) if stores && !matches!(error, PluginError::Stopped) => {
                 supervisor.status().untransformed += events.records.len() as u64;
                 Ok(self.marked(supervisor, events, &error))
@@ -71,10 +77,15 @@ impl Pass<'_> {
         }
     }
 
-    fn transform(&mut self, supervisor: &mut Supervisor, events: &Events) -> Result<Events, PluginError> {
+    fn transform(
+        &mut self,
+        supervisor: &mut Supervisor,
+        events: &Events,
+        json: &[String],
+    ) -> Result<Events, PluginError> {
         self.history.forget_outdated(supervisor);
         if !self.has_known_hang(events) {
-            match self.attempt(supervisor, events)? {
+            match self.attempt_under(self.transforms, supervisor, events, json)? {
                 Attempt::Done(kept) => {
                     count(supervisor, events, &kept, 0);
                     return Ok(kept);
@@ -92,7 +103,7 @@ impl Pass<'_> {
 
     /// Fails for reasons that cannot lie in the events.
     fn attempt(&mut self, supervisor: &mut Supervisor, events: &Events) -> Result<Attempt, PluginError> {
-        self.attempt_under(self.transforms, supervisor, events)
+        self.attempt_under(self.transforms, supervisor, events, &events.json())
     }
 
     fn attempt_under(
@@ -100,9 +111,10 @@ impl Pass<'_> {
         transforms: &Transforms,
         supervisor: &mut Supervisor,
         events: &Events,
+        json: &[String],
     ) -> Result<Attempt, PluginError> {
         supervisor.ensure_running()?;
-        match supervisor.ask(Request::Events(&events.json()), |answer| events.answered(answer, transforms, self.now)) {
+        match supervisor.ask(Request::Events(json), |answer| events.answered(answer, transforms, self.now)) {
             Ok(kept) => {
                 self.history.probe = Some(events.only(0));
                 Ok(Attempt::Done(kept))
@@ -127,7 +139,7 @@ impl Pass<'_> {
         };
         for probe in probes {
             // The probe may be another sender's, so this one's filter does not apply. The result is discarded.
-            if let Attempt::Done(_) = self.attempt_under(&Transforms::default(), supervisor, &probe)? {
+            if let Attempt::Done(_) = self.attempt_under(&Transforms::default(), supervisor, &probe, &probe.json())? {
                 return Ok(());
             }
         }

@@ -1,12 +1,32 @@
 //! A plugin of each kind in one program. The greeting says which one the settings ask for.
 
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, Seek, SeekFrom, Write};
 
 use anyhow::{Context, Result, bail};
+use serde::{Deserialize, Serialize};
+use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
 
 const BATCH_EVENTS: usize = 1_000;
+
+/// The name of a field. It is copied from the request only if it has escapes.
+#[derive(Deserialize, Serialize, PartialEq, Eq, PartialOrd, Ord)]
+struct Name<'a>(#[serde(borrow)] Cow<'a, str>);
+
+/// Values stay unparsed, which is faster and returns them exactly as they came.
+type Event<'a> = BTreeMap<Name<'a>, &'a RawValue>;
+
+#[derive(Deserialize, Serialize)]
+struct Message<'a> {
+    id: u64,
+    #[serde(borrow, default)]
+    events: Vec<Event<'a>>,
+    #[serde(skip_serializing)]
+    cursor: Option<u64>,
+}
 
 fn main() -> Result<()> {
     let mut lines = io::stdin().lines();
@@ -20,25 +40,30 @@ fn main() -> Result<()> {
     send(&json!({"protocol": 1}))?;
 
     for line in lines {
-        let mut request: Value = serde_json::from_str(&line?)?;
-        // The node repeats a request that is answered with an error.
-        let result = handle(&greeting["config"], &mut request);
-        let mut answer = result.unwrap_or_else(|error| json!({"error": format!("{error:#}")}));
-        answer["id"] = request["id"].take();
-        send(&answer)?;
+        let line = line?;
+        let request: Message<'_> = serde_json::from_str(&line)?;
+        let id = request.id;
+        if let Err(error) = handle(&greeting["config"], request) {
+            // The node repeats a request that is answered with an error.
+            send(&json!({"id": id, "error": format!("{error:#}")}))?;
+        }
     }
     Ok(())
 }
 
-fn send(answer: &Value) -> io::Result<()> {
+fn send(answer: &impl Serialize) -> Result<()> {
     let mut stdout = io::stdout().lock();
-    stdout.write_all(format!("{answer}\n").as_bytes())?;
-    stdout.flush()
+    stdout.write_all(line_of(answer)?.as_bytes())?;
+    Ok(stdout.flush()?)
+}
+
+fn line_of(value: &impl Serialize) -> Result<String> {
+    Ok(serde_json::to_string(value)? + "\n")
 }
 
 /// The input: returns the new lines of the file `config.path`. Its cursor is an offset in the file.
-fn read_lines(config: &Value, request: &mut Value) -> Result<Value> {
-    let mut offset = request["cursor"].as_u64().unwrap_or(0);
+fn read_lines(config: &Value, request: Message<'_>) -> Result<()> {
+    let mut offset = request.cursor.unwrap_or(0);
     let mut file = BufReader::new(File::open(path(config)?)?);
     file.seek(SeekFrom::Start(offset))?;
     let mut events = Vec::new();
@@ -50,33 +75,37 @@ fn read_lines(config: &Value, request: &mut Value) -> Result<Value> {
         events.push(json!({"message": String::from_utf8_lossy(text)}));
         offset += line.len() as u64;
     }
-    Ok(json!({"events": events, "cursor": offset}))
+    send(&json!({"id": request.id, "events": events, "cursor": offset}))
 }
 
 /// The transform: adds the number of characters in each message.
-fn add_length(_config: &Value, request: &mut Value) -> Result<Value> {
-    for event in events(request)? {
-        if let Some(length) = event["message"].as_str().map(|message| message.chars().count()) {
-            event["message_length"] = length.into();
+fn add_length(_config: &Value, request: Message<'_>) -> Result<()> {
+    let lengths: Vec<_> = request.events.iter().map(message_length).collect();
+    let mut answer = request;
+    for (event, length) in answer.events.iter_mut().zip(&lengths) {
+        if let Some(length) = length {
+            event.insert(Name("message_length".into()), length);
         }
     }
-    Ok(Value::from_iter([("events", request["events"].take())]))
+    send(&answer)
+}
+
+fn message_length(event: &Event<'_>) -> Option<Box<RawValue>> {
+    let json = event.get(&Name("message".into()))?;
+    let message: String = serde_json::from_str(json.get()).ok()?;
+    to_raw_value(&message.chars().count()).ok()
 }
 
 /// The output: appends events to the file `config.path`.
-fn append(config: &Value, request: &mut Value) -> Result<Value> {
-    let lines: String = events(request)?.iter().map(|event| event.to_string() + "\n").collect();
+fn append(config: &Value, request: Message<'_>) -> Result<()> {
+    let lines = request.events.iter().map(line_of).collect::<Result<String>>()?;
     let mut file = OpenOptions::new().create(true).append(true).open(path(config)?)?;
     file.write_all(lines.as_bytes())?;
     // The answer promises that the events are safe.
     file.sync_data()?;
-    Ok(json!({}))
+    send(&json!({"id": request.id}))
 }
 
 fn path(config: &Value) -> Result<&str> {
     config["path"].as_str().context("`config.path` is missing")
-}
-
-fn events(request: &mut Value) -> Result<&mut Vec<Value>> {
-    request["events"].as_array_mut().context("expected events")
 }
