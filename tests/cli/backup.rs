@@ -148,3 +148,27 @@ fn only_a_sound_backup_is_restored_and_only_into_an_empty_directory() {
     assert_eq!(restore(&never, &[]).status.code(), Some(7));
     restore_newest("never", 7);
 }
+
+#[test]
+fn the_files_of_models_are_restored_even_after_an_interruption() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let [data, dest, restored] = ["data", "backups", "restored"].map(|name| place.path().join(name));
+    let node = NodeProcess::start(&data);
+    let added = node.client().post("/v1/models/bots/versions?features=a", &[], b"weights").expect("reachable");
+    assert!(added.status < 300, "{}", added.text);
+    let made = backup(&node, &dest, &["--with-identity"]);
+    node.stop();
+
+    let restore =
+        || json(&["restore", made["path"].as_str().expect("a path"), "--data-dir", &restored.to_string_lossy()], 0);
+    restore();
+    std::fs::rename(restored.join("log"), restored.join("log.restoring")).expect("writable");
+    restore();
+    NodeProcess::start(&restored).stop();
+    let models = |dir: &Path| -> Vec<_> {
+        let files = std::fs::read_dir(dir.join("models")).expect("it has models").flatten();
+        files.map(|file| (file.file_name(), std::fs::read(file.path()).expect("readable"))).collect()
+    };
+    assert_eq!(models(&data).len(), 1);
+    assert_eq!(models(&restored), models(&data));
+}

@@ -18,7 +18,7 @@ use super::prune::{Pruned, prune};
 use super::redundancy;
 use super::service::BackupService;
 use crate::backup::directory::{
-    BackupError, Extra, HOME_FILE, Job, KEY_FILE, LOG_DIR, LogEnd, Manifest, Progress, Stamp, Written,
+    BackupError, Extra, HOME_FILE, Job, KEY_FILE, LOG_DIR, LogEnd, MODELS_DIR, Manifest, Progress, Stamp, Written,
 };
 use crate::encryption;
 use crate::membership::identity::NAME_FILE;
@@ -171,7 +171,8 @@ impl BackupRun<'_> {
             .map_err(|error| fail(FailureKind::Internal, "backup_failed", &error.to_string(), "see: vigil doctor"))?;
         let extras = self.extras(identity);
         let previous = redundancy::noted_backup(&self.service.data_dir);
-        let job = Job { log: &checkpoint, extras, dest, previous, stamp, manifest };
+        let models = &self.service.data_dir.join(MODELS_DIR);
+        let job = Job { log: &checkpoint, models, extras, dest, previous, stamp, manifest };
         job.write(progress).map_err(|error| failed(&error))
     }
 

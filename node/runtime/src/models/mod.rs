@@ -29,6 +29,7 @@ use self::files::Files;
 use self::keeper::Keeper;
 pub(crate) use self::service::ModelService;
 use crate::RunError;
+use crate::backup::directory::MODELS_DIR;
 use crate::calls::Calls;
 use crate::documents::control_log::ControlLog;
 use crate::shared::Shared;
@@ -81,7 +82,7 @@ impl Models {
             calls: foundation.calls.clone(),
             plugins: foundation.shared.plugins.clone(),
             shared: foundation.shared.clone(),
-            files: Files::new(foundation.settings.data_dir.join("models"), cipher),
+            files: Files::new(foundation.settings.data_dir.join(MODELS_DIR), cipher),
             report: watch::Sender::default(),
             missing: watch::Sender::default(),
             fetch_failures: Mutex::default(),

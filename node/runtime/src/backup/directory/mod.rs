@@ -24,6 +24,8 @@ pub(crate) use write::{Extra, Job, Progress, Written};
 pub(crate) const KEY_FILE: &str = "node.key";
 /// The log's subdirectory, in a data directory and in a backup.
 pub(crate) const LOG_DIR: &str = "log";
+/// The subdirectory with the files of models, in a data directory and in a backup.
+pub(crate) const MODELS_DIR: &str = "models";
 /// File with the time up to which a restored node knows of erasures. It stays in the data directory until the node has
 /// synced with a member.
 pub(crate) const RESTORED_FILE: &str = "restored";

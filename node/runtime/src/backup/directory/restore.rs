@@ -7,7 +7,7 @@ use rustix::fs::{FlockOperation, fcntl_lock};
 
 use super::files;
 use super::manifest::Manifest;
-use super::{BackupError, HOME_FILE, KEY_FILE, LAST_FILE, LOG_DIR, RESTORED_FILE, Verifier};
+use super::{BackupError, HOME_FILE, KEY_FILE, LAST_FILE, LOG_DIR, MODELS_DIR, RESTORED_FILE, Verifier};
 
 /// Directory of the log until it is fully restored. A node refuses to start while it exists, because it would start as
 /// a new node.
@@ -51,6 +51,8 @@ pub fn restore(
     files::make_dir(to)?;
     let draft = to.join(UNFINISHED);
     files::make_dir(&draft)?;
+    let models = to.join(MODELS_DIR);
+    files::make_dir(&models)?;
     let identity = manifest.identity || key.is_some();
     let mut restored = Restored { identity, files: 0, bytes: 0 };
     for row in manifest.files.iter().filter(|row| identity || row.path != HOME_FILE) {
@@ -73,6 +75,7 @@ pub fn restore(
     files::write(&to.join(RESTORED_FILE), &format!("{}\n", manifest.made))?;
     let backup = from.canonicalize().map_err(|error| BackupError::file("read", from, error))?;
     files::write(&to.join(LAST_FILE), &format!("{}\n", backup.display()))?;
+    files::sync_dir(&models)?;
     files::sync_dir(&draft)?;
     let log = to.join(LOG_DIR);
     fs::rename(&draft, &log).map_err(|error| BackupError::file("name", &log, error))?;
@@ -93,7 +96,7 @@ fn leftovers(dir: &Path, manifest: &Manifest, key: Option<&Path>) -> Result<Vec<
         };
         let is_ours = |name: &String| {
             Path::new(name).starts_with(UNFINISHED)
-                || (!name.contains('/') && manifest.has(name))
+                || (!Path::new(name).starts_with(LOG_DIR) && manifest.has(name))
                 || [RESTORED_FILE, LAST_FILE].contains(&name.as_str())
                 || (name == KEY_FILE && key.is_some_and(is_copy))
         };

@@ -1,7 +1,7 @@
 //! Writes a backup into a temporary directory, which is renamed only once it is complete and verified.
 //!
-//! Event files are immutable, so those that an earlier backup in the directory has (by hash and length) are
-//! hard-linked.
+//! The files of events and models are immutable, so those that an earlier backup in the directory has (by hash and
+//! length) are hard-linked.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -13,7 +13,7 @@ use vigil_model::Hash;
 use super::files;
 use super::list::list;
 use super::manifest::{FileRow, Manifest};
-use super::{BackupError, LOG_DIR, Stamp};
+use super::{BackupError, LOG_DIR, MODELS_DIR, Stamp};
 
 /// Progress of the running backup, readable from other threads.
 #[derive(Debug, Default)]
@@ -42,6 +42,8 @@ pub(crate) struct Extra {
 pub(crate) struct Job<'a> {
     /// An immutable checkpoint of the log.
     pub(crate) log: &'a Path,
+    /// The node's directory of model files, which may be missing.
+    pub(crate) models: &'a Path,
     /// Additional files; missing ones are skipped.
     pub(crate) extras: Vec<Extra>,
     /// The directory that holds the backups.
@@ -68,7 +70,7 @@ pub(crate) struct Written {
     pub(crate) changed: Vec<String>,
 }
 
-/// The SST files of earlier backups, by hash and length.
+/// The immutable files of earlier backups, by hash and length.
 type Earlier = BTreeMap<(String, u64), PathBuf>;
 
 impl Job<'_> {
@@ -99,7 +101,8 @@ impl Job<'_> {
         let work: Vec<(PathBuf, String)> =
             log.into_iter().map(|name| (self.log.join(&name), format!("{LOG_DIR}/{name}"))).collect();
         self.announce(&work, progress);
-        let mut new_bytes = 0;
+        // They come first, as close to the checkpoint as possible.
+        let mut new_bytes = self.write_models(part, &earlier)?;
         for (from, path) in work {
             let (row, known) = place(&from, &part.join(&path), path, &earlier)?;
             progress.files_done.fetch_add(1, Ordering::Relaxed);
@@ -118,6 +121,33 @@ impl Job<'_> {
         Ok(new_bytes)
     }
 
+    /// Returns the bytes that no earlier backup had.
+    fn write_models(&mut self, part: &Path, earlier: &Earlier) -> Result<u64, BackupError> {
+        let mut names = files::names(self.models)?;
+        // A complete file is named by its hash alone.
+        names.retain(|name| Hash::from_hex(name).is_some());
+        if names.is_empty() {
+            return Ok(0);
+        }
+        let dir = part.join(MODELS_DIR);
+        files::make_dir(&dir)?;
+        let mut new_bytes = 0;
+        for name in names {
+            let from = self.models.join(&name);
+            match place(&from, &dir.join(&name), format!("{MODELS_DIR}/{name}"), earlier) {
+                Ok((row, known)) => {
+                    new_bytes += if known { 0 } else { row.bytes };
+                    self.manifest.files.push(row);
+                }
+                // The model was deleted meanwhile, and nothing of it was written.
+                Err(_) if matches!(from.try_exists(), Ok(false)) && !dir.join(&name).is_file() => {}
+                Err(error) => return Err(error),
+            }
+        }
+        files::sync_dir(&dir)?;
+        Ok(new_bytes)
+    }
+
     fn announce(&self, work: &[(PathBuf, String)], progress: &Progress) {
         let bytes = work.iter().filter_map(|(from, _)| fs::metadata(from).ok()).map(|data| data.len()).sum();
         progress.files.store(work.len() as u64, Ordering::Relaxed);
@@ -133,13 +163,13 @@ fn changed(previous: &Manifest, made: &Manifest) -> Vec<String> {
     made.files.iter().filter(differs).map(|file| file.path.clone()).collect()
 }
 
-/// Collects the SST files of the existing backups.
+/// Collects the immutable files of the existing backups.
 fn earlier(dest: &Path) -> Result<Earlier, BackupError> {
     let mut earlier = Earlier::new();
     for backup in list(dest)? {
         // Skip backups whose manifest is unreadable.
         let Ok(manifest) = &backup.manifest else { continue };
-        for file in manifest.files.iter().filter(|file| is_sorted_file(&file.path)) {
+        for file in manifest.files.iter().filter(|file| is_immutable(&file.path)) {
             let Some(path) = files::inside(&backup.path, &file.path) else { continue };
             earlier.insert((file.blake3.clone(), file.bytes), path);
         }
@@ -152,9 +182,14 @@ fn is_sorted_file(path: &str) -> bool {
     path.ends_with(".sst")
 }
 
-/// Adds a log file to a backup. Also returns whether an earlier backup has it.
+/// The file of a model is only ever replaced as a whole.
+fn is_immutable(path: &str) -> bool {
+    is_sorted_file(path) || Path::new(path).starts_with(MODELS_DIR)
+}
+
+/// Adds a file to a backup. Also returns whether an earlier backup has it.
 fn place(from: &Path, to: &Path, path: String, earlier: &Earlier) -> Result<(FileRow, bool), BackupError> {
-    if !is_sorted_file(&path) {
+    if !is_immutable(&path) {
         return Ok((copied(from, to, path)?, false));
     }
     let (hash, bytes) = files::hash(from)?;
