@@ -29,7 +29,7 @@ pub struct Traces {
     /// The number of other assets that the person owns.
     pub owned: usize,
     /// All names of the person, in lower case.
-    names: BTreeSet<String>,
+    pub names: BTreeSet<String>,
     /// The latest stamp of these assets.
     latest: Stamp,
 }
@@ -117,6 +117,16 @@ impl Inventory {
         let owned: Vec<&Arc<Entry>> = self.assets.iter().filter(is_owned).collect();
         let latest = own.iter().chain(&owned).map(|entry| entry.latest()).max().unwrap_or(0);
         Traces { assets: own.iter().map(|entry| entry.asset()).collect(), owned: owned.len(), names, latest }
+    }
+
+    /// Returns the assets as the erasure of a person leaves them.
+    pub fn assets_without(&self, traces: &Traces) -> impl Iterator<Item = Asset> {
+        self.assets().filter(|asset| !traces.assets.contains(asset)).map(|mut asset| {
+            if traces.names.contains(&person(&asset.owner)) {
+                asset.owner.clear();
+            }
+            asset
+        })
     }
 
     /// Returns the change that erases a person. The events of the replaced pages must then be destroyed.

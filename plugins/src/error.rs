@@ -60,6 +60,8 @@ pub enum PluginError {
     QuarantineFull(PathBuf),
     #[error("an event breaks the plugin, and an encrypted node sets none aside unless `quarantine` names a file")]
     NoQuarantine,
+    #[error("an event breaks the plugin, and waits until the node has declared its quarantine to the cluster")]
+    QuarantineUndeclared,
 }
 
 impl PluginError {

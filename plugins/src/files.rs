@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
-use std::path::{Path, PathBuf};
+use std::path::{Path, PathBuf, absolute};
 use std::sync::Arc;
 
 use serde_json::value::RawValue;
@@ -13,6 +13,8 @@ use crate::limits::QUARANTINE_BYTES_MAX;
 use crate::{Definition, Definitions, PluginError};
 
 const QUARANTINE_ENDING: &str = "quarantine.ndjson";
+/// A file that lists the quarantine files which a plugin has written elsewhere, one path per line.
+const ELSEWHERE_ENDING: &str = "quarantine.paths";
 
 /// Where a node keeps the files of its plugins.
 pub struct Storage {
@@ -20,18 +22,28 @@ pub struct Storage {
     pub directory: PathBuf,
     /// Whether the node encrypts its data. No event is then written to the directory.
     pub is_encrypted: bool,
+    /// Whether erasures on all members would wait for a quarantine file. None is written otherwise.
+    pub is_declared: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
 pub(crate) struct Files {
     cursor: PathBuf,
     quarantine: Option<PathBuf>,
+    /// See [`ELSEWHERE_ENDING`]; `None` unless the settings name the quarantine file.
+    elsewhere: Option<PathBuf>,
+    is_declared: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
 impl Files {
     pub(crate) fn of(definition: &Definition, storage: &Storage) -> Files {
         let path = |ending: &str| storage.directory.join(format!("{}.{ending}", definition.name));
         let usual = (!storage.is_encrypted).then(|| path(QUARANTINE_ENDING));
-        Files { cursor: path("cursor"), quarantine: definition.quarantine.clone().or(usual) }
+        Files {
+            cursor: path("cursor"),
+            quarantine: definition.quarantine.clone().or(usual),
+            elsewhere: definition.quarantine.is_some().then(|| path(ELSEWHERE_ENDING)),
+            is_declared: Arc::clone(&storage.is_declared),
+        }
     }
 
     /// Returns `null` if no cursor was saved. A damaged one is an error, since starting over would repeat all events.
@@ -58,9 +70,19 @@ impl Files {
         if size(path) + lines.len() as u64 > QUARANTINE_BYTES_MAX {
             return Err(PluginError::QuarantineFull(path.clone()));
         }
+        if !(self.is_declared)() {
+            return Err(PluginError::QuarantineUndeclared);
+        }
+        if let Some(list) = &self.elsewhere {
+            remember(path, list).map_err(|cause| failed(list, cause))?;
+        }
         write_private(path, OpenOptions::new().append(true), lines)
             .and_then(|()| sync_directory(path))
             .map_err(|cause| failed(path, cause))
+    }
+
+    pub(crate) fn has_quarantine(&self) -> bool {
+        self.quarantine.is_some()
     }
 
     /// Returns the quarantine file if it holds events.
@@ -84,19 +106,55 @@ impl Quarantines {
         self.named.extend(named);
     }
 
-    /// Returns the files that hold events, with their plugins.
+    /// Returns the files that hold events, with their plugins. What cannot be read may hold some, and is returned too.
     pub(crate) fn occupied(self) -> BTreeMap<PathBuf, String> {
-        let usual = fs::read_dir(&self.directory).into_iter().flatten().filter_map(|entry| {
-            let path = entry.ok()?.path();
-            let (plugin, ending) = path.file_name()?.to_str()?.split_once('.')?;
-            (ending == QUARANTINE_ENDING).then(|| (path.clone(), plugin.to_owned()))
-        });
-        usual.chain(self.named).filter(|(path, _)| size(path) > 0).collect()
+        let mut files = self.named;
+        let listing = or_empty(fs::read_dir(&self.directory).and_then(Iterator::collect::<io::Result<Vec<_>>>));
+        let Ok(entries) = listing else { return [(self.directory, "unknown".to_owned())].into() };
+        for entry in entries {
+            let name = entry.file_name();
+            let (plugin, paths) = match name.to_str().and_then(|name| name.split_once('.')) {
+                Some((plugin, QUARANTINE_ENDING)) => (plugin, vec![entry.path()]),
+                Some((plugin, ELSEWHERE_ENDING)) => {
+                    (plugin, remembered(&entry.path()).unwrap_or_else(|_| vec![entry.path()]))
+                }
+                _ => continue,
+            };
+            files.extend(paths.into_iter().map(|path| (path, plugin.to_owned())));
+        }
+        let occupied = files.into_iter().filter(|(path, _)| !matches!(checked_size(path), Ok(0)));
+        occupied.map(|(path, plugin)| (absolute(&path).unwrap_or(path), plugin)).collect()
     }
 }
 
+/// Adds a quarantine file to a list, so that it is still found when no setting names it any more.
+fn remember(file: &Path, list: &Path) -> io::Result<()> {
+    let file = absolute(file)?;
+    if remembered(list)?.contains(&file) {
+        return Ok(());
+    }
+    write_private(list, OpenOptions::new().append(true), &format!("{}\n", file.display()))?;
+    sync_directory(list)
+}
+
+fn remembered(list: &Path) -> io::Result<Vec<PathBuf>> {
+    Ok(or_empty(fs::read_to_string(list))?.lines().map(PathBuf::from).collect())
+}
+
 fn size(path: &Path) -> u64 {
-    fs::metadata(path).map_or(0, |metadata| metadata.len())
+    checked_size(path).unwrap_or(0)
+}
+
+fn checked_size(path: &Path) -> io::Result<u64> {
+    or_empty(fs::metadata(path).map(|metadata| metadata.len()))
+}
+
+/// Takes what does not exist for empty.
+fn or_empty<T: Default>(read: io::Result<T>) -> io::Result<T> {
+    match read {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(T::default()),
+        other => other,
+    }
 }
 
 fn write_private(path: &Path, options: &mut OpenOptions, text: &str) -> io::Result<()> {

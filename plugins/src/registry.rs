@@ -18,7 +18,7 @@ use crate::protocol::Request;
 use crate::supervisor::Shared;
 use crate::transform::Pass;
 use crate::worker::{Pending, State, Worker, stop_all};
-use crate::{Definitions, Kind, PluginError, Pulled, Storage};
+use crate::{Definitions, Kind, OnFailure, PluginError, Pulled, Storage};
 
 /// A handle to the running plugins.
 #[derive(Clone, Default)]
@@ -89,6 +89,18 @@ impl Plugins {
     pub fn quarantines(&self) -> BTreeMap<PathBuf, String> {
         let quarantines = self.0.lock().quarantines.clone();
         quarantines.map(Quarantines::occupied).unwrap_or_default()
+    }
+
+    /// Whether a quarantine file holds events, or a transform could write one.
+    pub fn may_quarantine(&self) -> bool {
+        let could_write = |worker: &Worker| {
+            let plugin = worker.definition();
+            plugin.kind == Kind::Transform
+                && plugin.on_failure == OnFailure::Hold
+                && worker.shared.files.has_quarantine()
+        };
+        let has_writer = self.0.lock().workers.values().any(could_write);
+        has_writer || !self.quarantines().is_empty()
     }
 
     /// Sets the key `provided` of a plugin's greeting, also before it is defined. A new process takes over before the

@@ -27,7 +27,9 @@ impl Rig {
         let definitions = read_definitions(&tree(&format!("it: {{{settings}}}")), place.path(), &mut faults);
         assert_eq!(faults, []);
         let plugins = Plugins::default();
-        plugins.configure(definitions, &Storage { directory: place.path().join("state"), is_encrypted });
+        let undeclared = place.path().join("undeclared");
+        let is_declared = std::sync::Arc::new(move || !undeclared.is_file());
+        plugins.configure(definitions, &Storage { directory: place.path().join("state"), is_encrypted, is_declared });
         let pipeline = Pipeline::read(&tree("[plugin: it]"), &mut StageContext::bare()).into();
         Rig { plugins, decoder_config: DecoderConfig { pipeline, ..DecoderConfig::default() }, place }
     }
@@ -170,6 +172,23 @@ async fn an_encrypted_node_quarantines_only_into_a_named_file() {
     let rig = Rig::new(&unruly("quarantine: aside"), true);
     rig.run(&["crash"]).await;
     assert!(rig.read("aside").contains("crash"));
+}
+
+#[tokio::test]
+async fn no_event_is_quarantined_before_the_cluster_can_know() {
+    let rig = Rig::unruly("timeout: 1m");
+    std::fs::write(rig.place.path().join("undeclared"), "").unwrap();
+    assert!(matches!(rig.attempt(events(&["crash"])).await, Err(PluginError::QuarantineUndeclared)));
+    assert!(rig.plugins.may_quarantine() && rig.plugins.quarantines().is_empty());
+    assert!(!Rig::unruly("on_failure: store").plugins.may_quarantine());
+}
+
+#[test]
+fn a_quarantine_that_cannot_be_read_is_not_empty() {
+    let rig = Rig::unruly("quarantine: aside");
+    let file = rig.place.path().join("aside");
+    std::os::unix::fs::symlink(&file, &file).unwrap();
+    assert_eq!(rig.plugins.quarantines().len(), 1);
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ mod everywhere;
 mod holds;
 mod late;
 mod overlapping;
+mod remains;
 mod restored;
 mod unequal;
 

@@ -29,6 +29,10 @@ pub trait AssetBackend: Send + Sync {
     /// Returns what the inventory holds on the person with these names, if anything.
     fn find_person(&self, names: Vec<String>) -> Boxed<'static, Result<Option<FoundAssets>, ClusterFailure>>;
 
+    /// Returns the kind and name of each asset that still mentions one of `names`, or another name of the same user,
+    /// once the person with the names `erased` is erased. Fails if this node cannot read all assets.
+    fn mentions(&self, names: Vec<String>, erased: Vec<String>) -> Boxed<'static, Result<Vec<String>, ClusterFailure>>;
+
     /// Erases a person as an asset and as an owner, on every member. Returns the request that destroys the old data.
     fn erase_person(
         &self,

@@ -54,6 +54,9 @@ pub struct ErasureStarted {
     /// This node may lack matching events, so every member searches for more.
     #[serde(default)]
     pub members_search: bool,
+    /// What the erasure leaves, and what to do about it.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub warnings: Vec<String>,
     /// The matching events.
     #[serde(flatten)]
     pub found: Found,

@@ -56,6 +56,7 @@ mod scraping;
 mod search;
 mod secrets;
 mod series;
+mod sought_names;
 pub mod sparkline;
 mod sso;
 mod status;
@@ -188,6 +189,7 @@ pub use secrets::{
     token_candidates, token_hash,
 };
 pub use series::{SeriesBackend, SeriesStatus};
+pub use sought_names::SoughtNames;
 pub use sso::{SsoCheck, SsoMethod, SsoReport};
 pub use status::{IndexStatus, IngestStatus, ModeCode, ResourceStatus, SourceStatus, Status, StorageStatus, SyncMode};
 pub use time::{InvalidTime, read_time};

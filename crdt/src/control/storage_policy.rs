@@ -35,6 +35,8 @@ pub struct StoragePolicy {
     pub site: String,
     /// The classes that it fetches from all members, and so can keep for them.
     pub offered: ClassSet,
+    /// Whether it has, or may write, quarantine files: log events that are in no body, so that no other member has them.
+    pub may_quarantine: bool,
 }
 
 impl StoragePolicy {
@@ -111,6 +113,11 @@ impl Control {
         self.storage_policy(node).is_some_and(|policy| policy.prunes_headers)
     }
 
+    /// Whether a node has declared that it may hold events in quarantine files.
+    pub fn may_quarantine(&self, node: &NodeId) -> bool {
+        self.storage_policy(node).is_some_and(|policy| policy.may_quarantine)
+    }
+
     /// Whether `other` has the same declarations.
     pub fn has_storage_policies_of(&self, other: &Control) -> bool {
         self.evidence().storage_policies == other.evidence().storage_policies
@@ -119,7 +126,9 @@ impl Control {
     /// Returns the record that `me` must write for its policy to be known, if any. A node that keeps everything says so
     /// only once another member needs to know.
     pub fn declaration_due(&self, me: &NodeId, policy: &StoragePolicy) -> Option<Op> {
-        if !self.active(me) || self.active_members().all(|member| member == me) {
+        let is_alone = self.active_members().all(|member| member == me);
+        // The first member to join must know of a quarantine at once.
+        if !self.active(me) || (is_alone && policy.may_quarantine == self.may_quarantine(me)) {
             return None;
         }
         let mut policy = policy.clone();
@@ -230,6 +239,9 @@ pub(super) fn push_storage(fields: &mut RecordBuilder, version: u32, policy: &St
     if policy.limits_peers {
         fields.push("control.limits_peers", Value::Int(1));
     }
+    if policy.may_quarantine {
+        fields.push("control.may_quarantine", Value::Int(1));
+    }
     if !policy.site.is_empty() {
         fields.push("control.site", Value::Str(&policy.site));
     }
@@ -252,6 +264,7 @@ pub(super) fn read_storage(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
         limits_peers: optional("control.limits_peers")? != 0,
         site: site.to_owned(),
         offered: ClassSet(u8::try_from(optional("control.offered")?).map_err(|_| ReadError::Malformed)?),
+        may_quarantine: optional("control.may_quarantine")? != 0,
     };
     Ok(Op::Storage { version: small("control.version")?, policy })
 }

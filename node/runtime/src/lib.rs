@@ -183,11 +183,13 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         options.setup_code.clone_from(&started.setup_code);
         let (stop, server) = server(&node, options);
         let data_dir = settings.data_dir.clone();
+        let plugin_storage = plugins::storage(&settings, node.foundation.members.clone());
         let opening = Opening {
             loaded,
             layers,
             settings,
             shared: &node.foundation.shared,
+            plugin_storage,
             state: node.input_state.clone(),
             alert_state: node.alert_state.clone(),
             retention: node.retention.clone(),
@@ -259,10 +261,11 @@ fn check_exposure(settings: &Settings) -> Result<(), RunError> {
 fn tls(settings: &Settings, opened: &Opened, sso: &vigil_api::Sso) -> Result<Option<vigil_api::Tls>, RunError> {
     let options = match &settings.tls {
         Tls::Off => return Ok(None),
-        Tls::Generated => TlsOptions::Generated {
-            directory: settings.data_dir.clone(),
-            names: vec![opened.identity.name.clone(), settings.http.ip().to_string()],
-        },
+        Tls::Generated => {
+            let mut names = vec![opened.identity.name.clone(), settings.http.ip().to_string()];
+            names.extend(inputs::public_name::PublicName::of(settings).map(|name| name.host));
+            TlsOptions::Generated { directory: settings.data_dir.clone(), names }
+        }
         Tls::Files { cert, key } => TlsOptions::Files { cert: cert.clone(), key: key.clone() },
     };
     Ok(Some(vigil_api::Tls::open_for(&options, sso)?))

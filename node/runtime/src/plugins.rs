@@ -10,6 +10,7 @@ use vigil_respond::MemberProblem;
 use vigil_settings::Settings;
 
 use crate::RunError;
+use crate::membership::members::Members;
 use crate::monitoring::health::Problem;
 use crate::shared::Shared;
 use crate::subsystem::{Subsystem, Tasks};
@@ -17,8 +18,16 @@ use crate::subsystem::{Subsystem, Tasks};
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Returns where cursors and quarantined events are kept.
-pub(crate) fn storage(settings: &Settings) -> Storage {
-    Storage { directory: settings.data_dir.join("plugins"), is_encrypted: settings.storage.keys.key.is_some() }
+pub(crate) fn storage(settings: &Settings, members: Arc<Members>) -> Storage {
+    let is_declared = move || {
+        let control = members.snapshot();
+        control.may_quarantine(&members.me()) || control.active_members().all(|member| *member == members.me())
+    };
+    Storage {
+        directory: settings.data_dir.join("plugins"),
+        is_encrypted: settings.storage.keys.key.is_some(),
+        is_declared: Arc::new(is_declared),
+    }
 }
 
 pub(crate) struct PluginMonitor(pub(crate) Arc<Shared>);
@@ -83,7 +92,10 @@ fn process_problem(plugin: &PluginStatus) -> Option<Problem> {
 fn quarantine_problem(file: &Path, name: &str) -> Problem {
     let file = file.display();
     Problem::warning(
-        format!("events that break the plugin `{name}` are in quarantine, out of reach of queries and erasures"),
+        format!(
+            "events that break the plugin `{name}` are in quarantine, unencrypted and out of reach of queries and \
+             erasures"
+        ),
         format!("mend it with `vigil plugin test {name} --events {file}`; then move the file away and ingest it"),
     )
 }

@@ -35,6 +35,7 @@ impl Site {
             limits_peers: self.edge.is_some() || self.peer_bodies_max.is_some(),
             site: self.location.to_owned(),
             offered: self.interest.common(DATA),
+            may_quarantine: false,
         }
     }
 }

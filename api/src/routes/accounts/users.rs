@@ -171,9 +171,9 @@ pub(super) async fn erase(State(app): State<Arc<App>>, Path(user): Path<String>,
     let act = AuditedAction::of("user.erase", &request);
     let accounts = app.accounts()?;
     let person = accounts.find(&user)?;
+    let warnings = mentions::warnings(&app, &person).await;
     let erased = accounts.erase(&person, &format!("the account of user {}", person.id)).await;
     let requests: Vec<String> = act.about(person.id).end(&app, erased).await?.iter().map(ToString::to_string).collect();
-    let warnings = mentions::warnings(&app, &person).await;
     Ok(reply::json(StatusCode::OK, &ErasedUser { id: person.id.to_string(), requests, warnings }))
 }
 

@@ -1,34 +1,85 @@
-//! Finds the shared documents and actions that name a user. Erasing the account leaves them, so it reports them.
+//! Finds the shared documents, assets, silences and actions that name a person.
+//!
+//! Only a human can tell whether the host `mark-2` is named after Mark, so an erasure leaves them and reports them.
 
 use serde_json::Value;
-use vigil_accounts::{Person, Profile};
-use vigil_backend::{ClusterFailure, Collection, DocumentBackend};
+use vigil_accounts::Person;
+use vigil_backend::{ClusterFailure, Collection, DocumentBackend, SilenceStatus, SoughtNames};
 use vigil_documents::{Kind, Storage, kinds};
-use vigil_oncall::same_person;
 
 use crate::app::App;
+use crate::limits::ERASURE_SAMPLES_MAX;
 
-/// Returns a warning for each kind with such documents. A failed search is one too, since it must not stop an erasure.
-pub(crate) async fn warnings(app: &App, person: &Person) -> Vec<String> {
-    let Some(service) = app.backend.documents() else { return Vec::new() };
-    let Some(profile) = &person.profile else { return Vec::new() };
-    let mut warnings = Vec::new();
-    for &kind in kinds::ALL {
-        if kind.storage != Storage::Erasable {
-            continue;
+/// What to look for.
+pub(crate) struct Mentions {
+    /// What the warnings call it.
+    pub(crate) subject: &'static str,
+    pub(crate) names: Vec<String>,
+    /// The names that the erasure removes from the assets, as users and owners.
+    pub(crate) erased: Vec<String>,
+}
+
+impl Mentions {
+    /// Returns a warning for each kind of place that has a name. Call it before the erasure, which destroys the
+    /// person's aliases.
+    pub(crate) async fn warnings(&self, app: &App) -> Vec<String> {
+        let sought = SoughtNames::new(&self.names);
+        let mut warnings = Vec::new();
+        if let Some(service) = app.backend.documents() {
+            for &kind in kinds::ALL {
+                let how_long = match kind.storage {
+                    Storage::Erasable => "or their history until they are deleted",
+                    Storage::ControlLog => "until they are edited, and in their history forever",
+                    Storage::Personal => continue,
+                };
+                warnings.extend(self.warning(kind.name, how_long, ids_naming(&*service, kind, &sought).await));
+            }
         }
-        let plural = kind.name;
-        match ids_naming(&*service, kind, profile).await {
-            Ok(ids) if ids.is_empty() => {}
-            Ok(ids) => warnings.push(format!(
-                "the user's name stays in these {plural} or their history until they are deleted: {}",
-                ids.join(", ")
-            )),
-            Err(failure) => warnings.push(format!("the user's name may stay in {plural}: {}", failure.message)),
+        if let Some(assets) = app.backend.assets() {
+            let found = assets.mentions(self.names.clone(), self.erased.clone()).await;
+            warnings.extend(self.warning("assets", "until they are edited or deleted", found));
+        }
+        if let Some(alerts) = app.backend.alerts() {
+            let has_name = |silence: &SilenceStatus| {
+                silence.tests.iter().chain([&silence.comment]).any(|text| sought.occur_in(text))
+            };
+            let silences = alerts.silences(Vec::new()).await;
+            let found = silences.map(|all| all.into_iter().filter(has_name).map(|silence| silence.id).collect());
+            warnings.extend(self.warning(
+                "silences",
+                "until it is erased from the findings and the nodes restart",
+                found,
+            ));
+        }
+        warnings
+    }
+
+    /// A failed search is a warning too, since it must not stop an erasure.
+    fn warning(&self, plural: &str, how_long: &str, found: Result<Vec<String>, ClusterFailure>) -> Option<String> {
+        let subject = self.subject;
+        match found {
+            Ok(ids) if ids.is_empty() => None,
+            Ok(ids) => Some(format!("{subject} stays in these {plural} {how_long}: {}", first_of(&ids))),
+            Err(failure) => Some(format!("{subject} may stay in {plural}: {}", failure.message)),
         }
     }
+}
+
+/// Returns the warnings about what erasing an account leaves.
+pub(crate) async fn warnings(app: &App, person: &Person) -> Vec<String> {
+    let Some(profile) = &person.profile else { return Vec::new() };
+    let names = vec![profile.name.clone(), profile.email.clone(), profile.full_name.clone()];
+    let mut warnings = Mentions { subject: "the user's name", erased: names.clone(), names }.warnings(app).await;
     warnings.extend(in_actions(app, &profile.name).await);
     warnings
+}
+
+/// Lists the first items, and counts the others.
+pub(crate) fn first_of(items: &[String]) -> String {
+    match items.split_at(items.len().min(ERASURE_SAMPLES_MAX)) {
+        (all, []) => all.join(", "),
+        (first, others) => format!("{} and {} more", first.join(", "), others.len()),
+    }
 }
 
 /// People sign a plan with the names in it, so it cannot hold ids instead.
@@ -47,27 +98,30 @@ async fn in_actions(app: &App, name: &str) -> Option<String> {
 async fn ids_naming(
     service: &dyn DocumentBackend,
     kind: &'static Kind,
-    profile: &Profile,
+    sought: &SoughtNames,
 ) -> Result<Vec<String>, ClusterFailure> {
     let collection = Collection { kind, owner: None };
     let mut ids = Vec::new();
     for document in service.list(collection).await? {
-        let history = service.history(collection, document.status.id.clone()).await?;
-        if history.versions.iter().any(|version| names(&version.content, profile)) {
-            ids.push(document.status.id);
+        let id = document.status.id;
+        let mut contents = vec![Value::from(id.as_str()), document.content];
+        // Nothing can be done about the history of the other kinds, and there may be thousands of rules.
+        if kind.storage == Storage::Erasable {
+            let versions = service.history(collection, id.clone()).await?.versions.into_iter();
+            contents.extend(versions.map(|it| if it.content.is_null() { Value::from(it.text) } else { it.content }));
+        }
+        if contents.iter().any(|content| names(content, sought)) {
+            ids.push(id);
         }
     }
     Ok(ids)
 }
 
-/// Only whole values count, because a short login name is a part of many words.
-fn names(content: &Value, profile: &Profile) -> bool {
+fn names(content: &Value, sought: &SoughtNames) -> bool {
     match content {
-        Value::String(text) if !text.is_empty() => {
-            [&profile.name, &profile.email, &profile.full_name].into_iter().any(|name| same_person(name, text))
-        }
-        Value::Array(items) => items.iter().any(|item| names(item, profile)),
-        Value::Object(fields) => fields.values().any(|field| names(field, profile)),
+        Value::String(text) => sought.occur_in(text),
+        Value::Array(items) => items.iter().any(|item| names(item, sought)),
+        Value::Object(fields) => fields.values().any(|field| names(field, sought)),
         _ => false,
     }
 }

@@ -21,6 +21,7 @@ use vigil_model::limits::BLOCK_RECORDS_MAX;
 use vigil_model::{Class, EventId};
 use vigil_query::Permission;
 
+use super::remains::{self, Taken};
 use super::search::{self, Finder, Search, SearchParams};
 use super::{accounts, assets, span_copies, subscriptions};
 use crate::app::App;
@@ -51,7 +52,10 @@ pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Resu
     let wanted: ErasureRequest = json_body::read_within(&app, request, ERASURE_REQUEST_BYTES_MAX).await?;
     Credentials::of(&*app.backend).refuse(&wanted.reason)?;
     check(&wanted)?;
-    let (ids, late, mut found, Subjects { people, names }) = find(&app, &wanted, &permission, &by).await?;
+    let (ids, search, mut found, Subjects { people, names }) = find(&app, &wanted, &permission, &by).await?;
+    let late = search.as_ref().map(late_order);
+    let taken = Taken { ids: &ids, people: &people, names: &names };
+    let warnings = remains::warnings(&app, search.as_ref(), taken, &found, &by).await;
     found.assets = assets::find(&app, names.clone()).await?;
     found.accounts = accounts::reports(&app, &people).await;
     // It fails if a holder does, so nothing may have been destroyed yet.
@@ -96,7 +100,7 @@ pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Resu
         None => act,
     };
     let started = act.end(&app, done).await?;
-    Ok(reply::json(StatusCode::OK, &ErasureStarted { found, account_requests, members_search, ..started }))
+    Ok(reply::json(StatusCode::OK, &ErasureStarted { found, account_requests, members_search, warnings, ..started }))
 }
 
 fn check(wanted: &ErasureRequest) -> Result<(), Failure> {
@@ -129,7 +133,7 @@ async fn find(
     wanted: &ErasureRequest,
     permission: &Permission,
     by: &Access,
-) -> Result<(Vec<EventId>, Option<LateOrder>, Found, Subjects), Failure> {
+) -> Result<(Vec<EventId>, Option<Search>, Found, Subjects), Failure> {
     let deadline = Deadline::within(TIME_LIMIT);
     if !wanted.ids.is_empty() {
         let mut find = Finder::plain(app, deadline);
@@ -144,12 +148,16 @@ async fn find(
     }
     let mut find = search.finder(app, deadline);
     let ids = search.ids(app, &mut find).await?;
-    let classes = search.queries.iter().map(|permitted| permitted.class()).collect();
     let mut found = find.end();
     subscriptions::find(app, &search, by, &mut found).await?;
     let people = accounts::to_erase(app, &search, by);
     let names = assets::to_erase(&search, &people, by);
-    Ok((ids, Some(LateOrder { filter: search::text(&search), classes }), found, Subjects { people, names }))
+    Ok((ids, Some(search), found, Subjects { people, names }))
+}
+
+fn late_order(search: &Search) -> LateOrder {
+    let classes = search.queries.iter().map(|permitted| permitted.class()).collect();
+    LateOrder { filter: search::text(search), classes }
 }
 
 fn read_search(app: &App, wanted: &ErasureRequest, permission: &Permission) -> Result<Search, Failure> {

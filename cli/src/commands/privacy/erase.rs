@@ -15,7 +15,7 @@ use vigil_model::units::count_text;
 use super::{event_counts, status};
 use crate::Context;
 use crate::args::template;
-use crate::output::{Paint, print_json, stdout};
+use crate::output::{Paint, one_line, print_json, print_stderr, stdout};
 use crate::prompt::confirm;
 
 /// Timeout for finding the events.
@@ -110,6 +110,7 @@ pub(super) fn run(context: &Context, args: EraseArgs) -> Result<Exit, Failure> {
     if !context.style.json {
         show(context, &counted)?;
     }
+    print_warnings(context, &counted);
     if args.dry_run {
         return Ok(Exit::Ok);
     }
@@ -177,6 +178,16 @@ fn show(context: &Context, counted: &ErasureStarted) -> Result<(), Failure> {
     Ok(())
 }
 
+/// Says what the erasure leaves, even with `--quiet`: no later command repeats it.
+fn print_warnings(context: &Context, counted: &ErasureStarted) {
+    // Without `--json`, the report of each account has shown its own.
+    let of_accounts =
+        counted.found.accounts.iter().filter(|_| context.style.json).flat_map(|account| &account.warnings);
+    for warning in of_accounts.chain(&counted.warnings) {
+        print_stderr(&context.style.paint_error(Paint::Yellow, &one_line(warning)));
+    }
+}
+
 fn question(args: &EraseArgs, events: u64, counted: &ErasureStarted) -> String {
     let accounts = counted.found.accounts.len();
     let elsewhere = if counted.members_search { ", those that other members find" } else { "" };
@@ -212,7 +223,7 @@ fn print_started(context: &Context, started: &ErasureStarted) {
         context.style.note(&format!("the filter is kept on this node until {until}, for events that arrive late"));
     }
     if started.records > 0 || !started.account_requests.is_empty() {
-        context.style.note("earlier backups and exports are not changed; to follow the progress: vigil privacy status");
+        context.style.note("to follow the progress: vigil privacy status");
     }
 }
 

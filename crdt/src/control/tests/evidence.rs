@@ -81,6 +81,7 @@ fn limited_policy(relies_on_copies: bool) -> StoragePolicy {
         limits_peers: true,
         site: "berlin".to_owned(),
         offered: ClassSet::ALL,
+        may_quarantine: true,
     }
 }
 

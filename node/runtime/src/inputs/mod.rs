@@ -9,6 +9,7 @@ mod intake;
 mod kubernetes;
 mod nats;
 mod plugins;
+pub(crate) mod public_name;
 pub(crate) mod reverse_dns;
 mod rollout;
 pub mod scrubbed;
@@ -92,6 +93,7 @@ pub(super) struct Inputs {
     listeners: Running,
     plugin_inputs: PluginInputs,
     sockets: ExtraSockets,
+    plugin_storage: vigil_plugins::Storage,
     certificates: Certificates,
     reload_requests: Signal,
 }
@@ -102,6 +104,7 @@ pub(super) struct Opening<'a> {
     pub(super) layers: Layers,
     pub(super) settings: Settings,
     pub(super) shared: &'a Arc<Shared>,
+    pub(super) plugin_storage: vigil_plugins::Storage,
     pub(super) state: Arc<InputState>,
     pub(super) alert_state: Arc<AlertState>,
     /// Takes the reloaded rules of `retention`.
@@ -144,6 +147,7 @@ impl Inputs {
             layers,
             settings,
             shared,
+            plugin_storage,
             state,
             alert_state,
             retention,
@@ -179,7 +183,7 @@ impl Inputs {
         let listeners = vigil_ingest_tokio::start(&Sources::usual(), node_intake, &positions)
             .await
             .map_err(InputError::Listeners)?;
-        let certificates = Certificates::new(settings.certificate_warning);
+        let certificates = Certificates::new(&settings);
         fleet.local.node.get_or_init(|| Arc::downgrade(&backend));
         let mut inputs = Inputs {
             own: Arc::new(OwnFile::of(loaded)),
@@ -188,6 +192,7 @@ impl Inputs {
             fleet_files: Vec::new(),
             stale_files: None,
             plugin_inputs: PluginInputs::default(),
+            plugin_storage,
             fleet,
             layers,
             settings,
@@ -247,7 +252,7 @@ impl Inputs {
     /// Programs come only from the node's own file, never from fleet settings.
     fn configure_plugins(&self, loaded: &Loaded) {
         let definitions = vigil_settings::plugins(&loaded.sections).definitions;
-        self.shared.plugins.configure(definitions, &crate::plugins::storage(&self.settings));
+        self.shared.plugins.configure(definitions, &self.plugin_storage);
     }
 
     /// Comes before the sources switch, so that a new forwarder gets the first events of a new source.

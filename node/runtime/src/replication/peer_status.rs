@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -61,8 +60,6 @@ pub(crate) struct PeerRows {
     pub(crate) transport: Transport,
     /// The members that have reported a full disk. The notifying thread takes them from the open incidents.
     pub(crate) full_members: Mutex<Vec<NodeId>>,
-    /// Whether another member has an open incident about its plugins.
-    pub(crate) has_plugin_incident: AtomicBool,
 }
 
 /// A peer's state and the reason for it.
@@ -114,6 +111,11 @@ fn sync_state(peer: Option<&Peer>, seen: &PeerLinkState, now: Timestamp) -> Peer
         Progress::Faulted { .. } => {
             state_of(PeerState::CatchingUp, "it violated the protocol; requests to it are paused", true)
         }
+        Progress::OverQuota => state_of(
+            PeerState::CatchingUp,
+            "it has used up its quota of control records, so its events are refused; see `vigil doctor`",
+            true,
+        ),
         Progress::AuthorUnknown => {
             state_of(PeerState::CatchingUp, "it has logs of nodes that are not known as members here yet", true)
         }
@@ -182,7 +184,8 @@ impl PeerRows {
         };
         let removed =
             members.members().values().filter(is_lately_removed).map(|member| (member.node, MemberProblem::Removed));
-        others.filter_map(of).chain(clocks).chain(copied).chain(full).chain(removed).collect()
+        let quotas = self.quotas_running_out().into_iter().map(|it| (it.member, MemberProblem::Quota));
+        others.filter_map(of).chain(clocks).chain(quotas).chain(copied).chain(full).chain(removed).collect()
     }
 
     /// Returns the members whose clocks are off, with the milliseconds by which they are ahead of this node. A slow
@@ -409,7 +412,8 @@ impl PeerRows {
         let snapshot = self.snapshots.snapshot();
         let has_delivered = |peer: &Peer| {
             let view = &peer.view;
-            view.link.is_some() && !matches!(view.progress, Progress::Greeting) && view.behind.blocks == 0
+            let has_no_more = view.behind.blocks == 0 || view.progress == Progress::OverQuota;
+            view.link.is_some() && !matches!(view.progress, Progress::Greeting) && has_no_more
         };
         let sources = self.sources_of_control();
         sources.is_empty() || sources.iter().filter_map(|node| snapshot.peers.get(node)).any(has_delivered)

@@ -98,7 +98,6 @@ impl Peering {
             interest,
             transport: transport.clone(),
             full_members: parking_lot::Mutex::default(),
-            has_plugin_incident: Default::default(),
         }
     }
 

@@ -103,10 +103,12 @@ impl RetentionWorker {
         };
         let mut next_pass = Instant::now();
         let mut next_lookup = Instant::now();
+        let mut may_quarantine = false;
         while !self.shared.is_stopping() {
             let woken = self.tracker.wait(SLICE);
             let now = Instant::now();
-            if woken || now >= next_pass {
+            let could_quarantine = std::mem::replace(&mut may_quarantine, self.may_quarantine());
+            if woken || now >= next_pass || may_quarantine != could_quarantine {
                 next_pass = now + self.run_guarded_pass(&mut memory);
             }
             if now >= next_lookup {
@@ -125,7 +127,8 @@ impl RetentionWorker {
         // A pass that panicked would probably do so again.
         let mut pause = if outcome.is_ok() { pause(&rules) } else { INTERVAL_MAX };
         let stalls = outcome.unwrap_or_else(|_| vec![Stall::Panicked]);
-        if stalls.iter().any(Stall::may_end_soon) {
+        // Events may be waiting for the declaration, so one that was not written is repeated soon.
+        if stalls.iter().any(Stall::may_end_soon) || self.owes_quarantine_declaration() {
             pause = pause.min(STALLED_INTERVAL);
         }
         tracing::debug!(took = ?begun.elapsed(), next_in = ?pause, "finished a retention pass");
@@ -174,12 +177,27 @@ impl RetentionWorker {
 
     /// Tells the other members, and this node's queries, what this node keeps.
     fn declare_policy(&self, view: &ClusterView, configured: &Rules, in_force: &Rules) {
-        let policy = policy::of(configured, in_force, &self.fixed_policy);
+        let mut policy = policy::of(configured, in_force, &self.fixed_policy);
+        policy.may_quarantine = self.may_quarantine();
         if let Some(op) = view.control.declaration_due(&view.me, &policy) {
             tracing::debug!("declaring a new storage policy");
             self.write(op);
         }
         *self.tracker.gaps.policy.write() = policy;
+    }
+
+    /// A starting node does not know its plugins yet, and must not withdraw what it has declared.
+    fn may_quarantine(&self) -> bool {
+        let plugins = &self.shared.plugins;
+        if plugins.is_configured() { plugins.may_quarantine() } else { self.has_declared_quarantine() }
+    }
+
+    fn owes_quarantine_declaration(&self) -> bool {
+        self.members.snapshot().active(&self.members.me()) && self.may_quarantine() != self.has_declared_quarantine()
+    }
+
+    fn has_declared_quarantine(&self) -> bool {
+        self.members.snapshot().may_quarantine(&self.members.me())
     }
 
     /// Shows the jump in the status, and logs it unless the status has a problem already.

@@ -1266,6 +1266,8 @@ export type ErasureStarted = {
   subscriptions?: Subscriber[];
   /** Number of events in `ids` that this node does not hold. */
   unknown: number;
+  /** What the erasure leaves, and what to do about it. */
+  warnings?: string[];
 };
 
 /** The progress of an erasure on all members. `held`: It is done except for events under a legal hold. `late`: It is past its deadline. */
@@ -2967,7 +2969,7 @@ export type PreviewStep = {
   skipped: string[];
 };
 
-/** A problem that the node found in itself. It opens an incident if it lasts. */
+/** A problem that the node has found. Most open an incident if they last. */
 export type ProblemStatus = {
   /** What is wrong. The same sentence is among the warnings. */
   detail: string;
@@ -2975,7 +2977,7 @@ export type ProblemStatus = {
   failed: boolean;
   /** What an operator does about it. */
   fix: string;
-  /** The built-in rule of the incident, such as `vigil.member.damaged`. */
+  /** The built-in rule for incidents of its kind, such as `vigil.member.damaged`. */
   rule: string;
 };
 
@@ -4166,7 +4168,7 @@ export type Status = {
   name: string;
   /** The node's id. */
   node: string;
-  /** The node's own problems, which open incidents if they last; absent if there are none. */
+  /** The problems that the node has found, each with its fix; absent if there are none. */
   problems?: ProblemStatus[];
   /** Resource usage of the process. Older nodes do not report it. */
   resources: ResourceStatus;

@@ -106,6 +106,7 @@
         {#each found.missing as { node, reason }, index (index)}<p>{node}: {reason}</p>{/each}
       </Notice>
     {/if}
+    {#each found.warnings ?? [] as warning (warning)}<Notice tone="warn">Note: {warning}.</Notice>{/each}
     <p>Every event that matches when you confirm is destroyed on all sites. This cannot be undone.</p>
     <Field
       label="Reason"

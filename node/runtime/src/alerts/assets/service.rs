@@ -7,7 +7,7 @@ use vigil_assets::table::{self, Table};
 use vigil_assets::{Affected, AssetError, Edit, Filter, Inventory, Kind, Outcome, Plan, PlanError, Rewrite};
 use vigil_backend::{
     Asset, AssetBackend, AssetEdit, AssetFileError, AssetImport, AssetImportOrder, AssetList, AssetQuery, Boxed,
-    ClusterFailure, FailureKind, FoundAssets, fail,
+    ClusterFailure, FailureKind, FoundAssets, SoughtNames, fail,
 };
 use vigil_model::RequestId;
 use vigil_respond::Settings;
@@ -64,6 +64,15 @@ impl AssetBackend for IncidentService {
             (found != FoundAssets::default()).then_some(found)
         };
         Box::pin(async move { Ok(blocking(find).await?) })
+    }
+
+    fn mentions(&self, names: Vec<String>, erased: Vec<String>) -> Boxed<'static, Answer<Vec<String>>> {
+        let assets = self.state.assets.clone();
+        let find = move || {
+            assets.refresh();
+            if assets.is_complete() { Ok(mentions(&assets.inventory(), &names, &erased)) } else { Err(incomplete()) }
+        };
+        Box::pin(async move { flat(blocking(find).await) })
     }
 
     fn erase_person(&self, names: Vec<String>, reason: String) -> Boxed<'static, Answer<Option<RequestId>>> {
@@ -210,6 +219,15 @@ fn unknown_owners(edits: &[Edit], settings: &Settings) -> Option<String> {
     let others = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
     let why = "these owners are no user, group, schedule or receiver, so they cannot be paged";
     (!named.is_empty()).then(|| format!("{why}: {}{others}", named.join(", ")))
+}
+
+fn mentions(inventory: &Inventory, names: &[String], erased: &[String]) -> Vec<String> {
+    let sought = SoughtNames::new(&inventory.traces_of(names).names);
+    let has_name = |asset: &vigil_assets::Asset| {
+        asset.aliases.iter().chain(&asset.tags).chain([&asset.name, &asset.owner]).any(|text| sought.occur_in(text))
+    };
+    let erased = inventory.traces_of(erased);
+    inventory.assets_without(&erased).filter(has_name).map(|asset| format!("{} {}", asset.kind, asset.name)).collect()
 }
 
 /// If any member may have assets, the erasure is stored even if this node finds nothing: another member may know more.

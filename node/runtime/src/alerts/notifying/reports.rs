@@ -1,7 +1,5 @@
 //! Writes this node's reports about itself and other members, which open incidents without a rule.
 
-use std::sync::atomic::Ordering;
-
 use vigil_model::{GroupKey, IncidentId, NodeId, Timestamp};
 use vigil_respond::{ActionKind, Case, Decision, MemberProblem};
 
@@ -28,8 +26,6 @@ impl Responder {
         context.state.member_problems.lock().clone_from(&of);
         let full = of.iter().filter(|(_, problem)| *problem == MemberProblem::Full);
         *context.rows.full_members.lock() = full.map(|(node, _)| *node).collect();
-        let has_plugin_incident = of.iter().any(|(node, problem)| *node != me && *problem == MemberProblem::Plugin);
-        context.rows.has_plugin_incident.store(has_plugin_incident, Ordering::Relaxed);
         let index = members.full_members().position(|node| *node == context.log.node).unwrap_or_default();
         let cases = self.notifier.memory();
         let is_reported = |node: &NodeId, problem: MemberProblem, since: Timestamp| {

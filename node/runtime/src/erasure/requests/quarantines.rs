@@ -2,19 +2,33 @@
 //!
 //! They have no ids that a request could name, and may lack the fields that its filter tests, since the plugin has not
 //! transformed them. So the member's search names the file as an obstacle until an operator has dealt with it.
+//!
+//! A member declares in its storage policy that it may have such files, before it writes one. No other member then
+//! searches in its place. The placeholder of an event would not do as a sign: it can be dropped, erased or expire.
 
 use std::path::PathBuf;
-use std::sync::atomic::Ordering;
 
-use vigil_model::{Class, ClassSet};
+use vigil_crdt::control::{Control, Extent};
+use vigil_model::{Class, ClassSet, NodeId, RequestId};
 
 use super::Privacy;
 
 impl Privacy {
-    /// Whether any member may have events of these classes in quarantine. Other members tell only by their incident.
-    pub(super) fn may_be_quarantined(&self, classes: ClassSet) -> bool {
-        let is_reported = self.queries.rows.has_plugin_incident.load(Ordering::Relaxed);
-        classes.has(Class::Logs) && (is_reported || !self.queries.shared.plugins.quarantines().is_empty())
+    /// Returns the members that may have events of these classes in quarantine.
+    pub(super) fn quarantining_members(&self, control: &Control, classes: ClassSet) -> Vec<NodeId> {
+        if !classes.has(Class::Logs) {
+            return Vec::new();
+        }
+        let has_files = !self.queries.shared.plugins.quarantines().is_empty();
+        let may_have =
+            |member: &NodeId| if *member == self.members.me() { has_files } else { control.may_quarantine(member) };
+        control.active_members().copied().filter(may_have).collect()
+    }
+
+    /// Whether such a member has yet to report a search, which it does only while its quarantine is empty.
+    pub(super) fn awaits_quarantine(&self, control: &Control, request: &RequestId, classes: ClassSet) -> bool {
+        let members = self.quarantining_members(control, classes);
+        members.iter().any(|member| control.search_due(request, member) == Some(Extent::First))
     }
 
     /// Names this node's quarantine files, if they can have events of these classes.

@@ -99,7 +99,7 @@ impl Privacy {
         let control = self.members.snapshot();
         let classes = order.classes.iter().copied().collect();
         tables::exist(&control, classes)
-            || self.may_be_quarantined(classes)
+            || !self.quarantining_members(&control, classes).is_empty()
             || self.has_deleted_within(&control, classes, &time)
     }
 
@@ -255,7 +255,7 @@ impl Privacy {
             due,
             holds_everything: is_in_step
                 && !control.is_cluster_searched(request)
-                && !self.may_be_quarantined(search.classes)
+                && !self.awaits_quarantine(control, request, search.classes)
                 && !self.has_deleted_within(control, search.classes, time),
             removed: if has_cold_storage { control.unsearched_removed(request) } else { BTreeSet::new() },
             has_table: self.lake.owes_search(control, request),

@@ -1,0 +1,114 @@
+//! Says what an erasure leaves: the other places that have the values of its filter, and those out of its reach.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use vigil_accounts::Person;
+use vigil_backend::{Access, Found};
+use vigil_model::{Class, EventId};
+use vigil_query::{FieldTest, Filter, PermittedQuery, Pipe, Query};
+
+use super::accounts::values;
+use super::search::{Finder, Search, note_gaps};
+use crate::app::App;
+use crate::http::failure::Failure;
+use crate::routes::documents::mentions::{Mentions, first_of};
+use crate::routes::query::{Deadline, Pager};
+
+const SUBJECT: &str = "a value of the filter";
+const TIME_LIMIT: Duration = Duration::from_secs(30);
+const ACTION_FIELD: &str = "event.action";
+
+const UNSEARCHED: &str = "documents, assets, findings and the audit log were not checked for copies; to check them, run \
+    without a scope: vigil privacy erase --where FIELD:VALUE --dry-run";
+const DERIVED_SERIES: &str = "what rules have derived from these series stays unless it matches too: recorded series, \
+    ALERTS, ALERTS_FOR_STATE and the events of alerts";
+const OUT_OF_REACH: &str = "no erasure reaches backups, exports, what was sent to other systems, the disks of removed \
+    members, trained models, other users' private searches, the history of rules and dashboards, or the hashes in findings";
+
+/// What an erasure by filter takes.
+pub(super) struct Taken<'a> {
+    /// Ascending.
+    pub(super) ids: &'a [EventId],
+    pub(super) people: &'a [Person],
+    /// The names that it removes from the assets.
+    pub(super) names: &'a [String],
+}
+
+/// Returns the warnings of an erasure. One of single events has no search.
+pub(super) async fn warnings(
+    app: &App,
+    search: Option<&Search>,
+    taken: Taken<'_>,
+    found: &Found,
+    by: &Access,
+) -> Vec<String> {
+    let mut warnings = match search.filter(|search| !search.texts.is_empty() && !search.is_narrowed && !by.is_limited())
+    {
+        Some(search) => of_values(app, search, taken).await,
+        None => vec![UNSEARCHED.to_owned()],
+    };
+    if found.series.is_some() {
+        warnings.push(DERIVED_SERIES.to_owned());
+    }
+    warnings.push(OUT_OF_REACH.to_owned());
+    warnings
+}
+
+async fn of_values(app: &App, search: &Search, taken: Taken<'_>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    // The report of an account has the warnings about its names.
+    let reported: Vec<String> = taken.people.iter().flat_map(values).map(|value| value.to_lowercase()).collect();
+    let names: Vec<String> = search.texts.iter().filter(|text| !reported.contains(text)).cloned().collect();
+    if !names.is_empty() {
+        warnings = Mentions { subject: SUBJECT, names, erased: taken.names.to_vec() }.warnings(app).await;
+    }
+    for permitted in search.queries.iter().filter(|it| matches!(it.class(), Class::Audit | Class::Findings)) {
+        let found = count_unmatched(app, permitted, &search.texts, taken.ids).await;
+        let which = found.unwrap_or_else(|_| vec!["the search for them failed".to_owned()]);
+        if !which.is_empty() {
+            warnings.push(unmatched_warning(permitted.class(), &first_of(&which)));
+        }
+    }
+    warnings
+}
+
+/// Counts by their action the events that have one of the texts, and are not erased. Runs of workflows, plans of actions,
+/// audited queries and comments hold values as text, where a test of a field misses them.
+async fn count_unmatched(
+    app: &App,
+    permitted: &PermittedQuery,
+    texts: &[String],
+    erased: &[EventId],
+) -> Result<Vec<String>, Failure> {
+    let query = Query {
+        time: permitted.query().time,
+        filter: Filter::Or(texts.iter().map(|text| Filter::any(FieldTest::Phrase(text.clone()))).collect()),
+        pipes: vec![Pipe::Fields(["_id", "_time", ACTION_FIELD].map(str::to_owned).into())],
+    };
+    let mut pager =
+        Pager::new(permitted.permission().allow(query, permitted.class())?, app.backend.now(), None).sensitive();
+    let mut find = Finder::plain(app, Deadline::within(TIME_LIMIT));
+    let mut by_action: BTreeMap<String, u64> = BTreeMap::new();
+    while let Some(page) = pager.next(app, find.deadline).await? {
+        note_gaps(&mut find.found, &page.answer, page.missing);
+        for row in &page.answer.rows {
+            if find.row(row, false).is_some_and(|id| erased.binary_search(&id).is_err()) {
+                let action = row.get(ACTION_FIELD).map_or_else(|| "events".to_owned(), ToString::to_string);
+                *by_action.entry(action).or_default() += 1;
+            }
+        }
+    }
+    let mut counts: Vec<String> = by_action.iter().map(|(action, count)| format!("{action}: {count}")).collect();
+    if !find.found.missing.is_empty() || find.found.partial_reason.is_some() {
+        counts.insert(0, "this node could not search all".to_owned());
+    }
+    Ok(counts)
+}
+
+fn unmatched_warning(class: Class, which: &str) -> String {
+    format!(
+        "{SUBJECT} may stay in events of class {class} that the filter does not match ({which}); to erase them, begin \
+         with: vigil privacy erase --class {class} --where '\"VALUE\"' --dry-run"
+    )
+}
