@@ -176,6 +176,7 @@ impl Gossip {
             }
             wanted.push((held.log, blocks));
         }
+        wanted.retain(|(log, _)| !self.restrictions.disregards(&node, &log.node));
         let marks = &mut self.link_state(node).catch_up.marks;
         if marks.len() == MARKS_MAX {
             marks.pop_front();

@@ -51,7 +51,7 @@ impl Gossip {
     /// Records whether a peer has blocks or bodies of a log that this node needs.
     pub(crate) fn want(&mut self, node: NodeId, log: &LogId) {
         let (reached, bound) = self.reached(log);
-        let pullable = self.pullable(log);
+        let pullable = self.pullable(log) && !self.restrictions.refuses(&node, &log.node);
         let fetched = self.fetches(&log.node);
         let number = self.logs.number(log);
         let peer = self.peers.get_mut(&node).expect("only peers are asked");
@@ -243,12 +243,17 @@ impl Gossip {
             return;
         }
         self.authors = authors;
+        self.renew_wants();
+        self.plan_all(now, effects);
+    }
+
+    /// [`Gossip::want`] for every link and log.
+    pub(crate) fn renew_wants(&mut self) {
         for node in self.linked() {
             let claims = self.peers[&node].link_state.iter().flat_map(|link_state| link_state.claims.keys().copied());
             let logs: Vec<LogId> = self.logs.iter().map(|(_, held)| held.log).chain(claims).collect();
             logs.iter().for_each(|log| self.want(node, log));
         }
-        self.plan_all(now, effects);
     }
 }
 

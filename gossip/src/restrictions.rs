@@ -3,7 +3,7 @@
 //! The sender enforces this, whatever the peer asks for. A restricted node also leaves those bodies out of what it
 //! fetches, and reports them as gaps, as with placement. It is thus in step without them, and fetches them once granted.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{Class, ClassSet, LogId, NodeId};
 
@@ -23,6 +23,8 @@ pub struct Restrictions {
     pub granted: BTreeMap<NodeId, Interest>,
     /// The demotions of each member.
     pub cuts: BTreeMap<NodeId, Vec<Cut>>,
+    /// The restricted members whose control records have used up their quota on this node.
+    pub over_quota: BTreeSet<NodeId>,
 }
 
 /// Where a member's full rights ended.
@@ -48,6 +50,18 @@ impl Restrictions {
         ClassSet::ALL.without(classes.with(Class::Control))
     }
 
+    /// Whether this node takes no blocks or bodies of `author`'s logs from `sender`. What a full member has accepted is
+    /// always taken, so that full members converge.
+    pub fn refuses(&self, sender: &NodeId, author: &NodeId) -> bool {
+        self.over_quota.contains(author) && self.is_restricted(sender)
+    }
+
+    /// Whether this node does not even wait for what `peer` holds of `author`'s logs. It does wait for the author
+    /// itself, because answers without the refused events are incomplete.
+    pub(crate) fn disregards(&self, peer: &NodeId, author: &NodeId) -> bool {
+        peer != author && self.refuses(peer, author)
+    }
+
     /// Whether a peer with this newest protocol version must not be linked.
     pub(crate) fn excludes(&self, protocol: u16) -> bool {
         self.has_roles && protocol < ROLES_SINCE
@@ -61,7 +75,13 @@ impl Gossip {
     }
 
     pub(crate) fn set_restrictions(&mut self, restrictions: Restrictions, now: u64, effects: &mut Vec<GossipEffect>) {
-        self.change_fetching(now, effects, |gossip| gossip.restrictions = restrictions);
+        self.change_fetching(now, effects, |gossip| {
+            let refusals_may_differ = !gossip.restrictions.over_quota.is_empty() || !restrictions.over_quota.is_empty();
+            gossip.restrictions = restrictions;
+            if refusals_may_differ {
+                gossip.renew_wants();
+            }
+        });
         let greeted = self.peers.values().filter_map(Peer::up);
         let outdated = greeted.filter(|link_state| self.restrictions.excludes(link_state.protocol));
         let outdated: Vec<Link> = outdated.map(|link_state| link_state.link).collect();

@@ -55,6 +55,8 @@ pub enum Progress {
     PullingElsewhere,
     /// The two chains of a log are being compared block by block.
     Auditing,
+    /// The peer is restricted, and its own blocks are refused because it has used up its quota of control records.
+    OverQuota,
 }
 
 /// Blocks and bodies that one side has and the other needs.
@@ -173,10 +175,11 @@ impl Gossip {
 
     /// Returns what a peer has that this node needs.
     fn behind(&self, peer: &Peer) -> Lag {
+        let is_needed = |log: &LogId| self.pullable(log) && !self.restrictions.disregards(&peer.node, &log.node);
         let mut lag = Lag::default();
         for (number, held) in self.logs.iter() {
             let Some(holding) = peer.holding(number) else { continue };
-            if !self.pullable(&held.log) {
+            if !is_needed(&held.log) {
                 continue;
             }
             lag.blocks += holding.blocks.min(held.bound.blocks()).saturating_sub(held.stored());
@@ -184,7 +187,7 @@ impl Gossip {
             lag.bodies += bodies(held, holding, followed);
         }
         let claims = peer.link_state.iter().flat_map(|link_state| &link_state.claims);
-        let pullable = claims.filter(|(log, _)| self.pullable(log));
+        let pullable = claims.filter(|(log, _)| is_needed(log));
         lag.blocks = pullable.fold(lag.blocks, |sum, (_, holding)| sum.saturating_add(holding.blocks));
         lag
     }
@@ -223,6 +226,10 @@ impl Gossip {
 
     /// Explains why nothing is being pulled although the peer has data that is needed.
     fn why_not_pulling(&self, peer: &Peer, link_state: &LinkState, now: u64) -> Progress {
+        let wants_nothing = link_state.lacking.is_empty() && link_state.backfillable.is_empty();
+        if wants_nothing && self.restrictions.over_quota.contains(&peer.node) {
+            return Progress::OverQuota;
+        }
         let wanted = link_state.lacking.iter().chain(&link_state.backfillable);
         let backing_off = wanted.filter_map(|log| peer.holding_of(self.logs.number(log), log));
         let until =

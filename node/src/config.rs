@@ -45,6 +45,8 @@ pub struct Config {
     pub handover_delay_ms: u64,
     /// Bytes of control records, audit events, findings and headers that are still written once the disk is full.
     pub reserve_bytes: u64,
+    /// Bytes of control records that this node accepts from one restricted member.
+    pub restricted_quota: u64,
     /// Limits of all queues.
     pub limits: Limits,
 }
@@ -75,6 +77,7 @@ impl Default for Config {
             has_peer_age: false,
             handover_delay_ms: 5_000,
             reserve_bytes: 256 << 20,
+            restricted_quota: 64 << 20,
             limits: Limits::default(),
         }
     }

@@ -109,6 +109,11 @@ impl Round {
 }
 
 impl Erasing {
+    /// Returns the number of requests that full members have made.
+    pub(crate) fn known_requests(&self) -> u64 {
+        self.seen.len() as u64
+    }
+
     /// Returns the number of requests that are unfinished or lack a receipt here.
     pub(crate) fn pending(&self) -> usize {
         self.under_way().chain(self.unwritten_receipts.keys()).collect::<BTreeSet<_>>().len()

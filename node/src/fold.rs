@@ -86,6 +86,7 @@ impl Node {
         }
         if erasures_changed || holds_changed {
             self.learn_erasures(has_same_rights);
+            self.adjust_quota();
         }
         if !has_same_rights {
             self.apply_control();
@@ -109,6 +110,7 @@ impl Node {
         self.pace.share(self.members);
         self.budget.share(self.members);
         self.known_forks = self.control.forks().count();
+        self.quotas.recount(&self.control);
         self.apply_roles();
         let authors = self.control.authors();
         if authors != self.authors {

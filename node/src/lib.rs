@@ -30,6 +30,7 @@ mod node;
 mod pace;
 mod pipeline;
 mod placement;
+mod quota;
 mod receive;
 mod reliance;
 mod restating;
@@ -53,5 +54,6 @@ pub use input::{
 };
 pub use node::Node;
 pub use placement::{Assignment, BodyRanges, HolderState, NotHere, Participant};
+pub use quota::QuotaUse;
 pub use retiring::RetireWhy;
 pub use status::{Count, Mode, Received, Refused, Status};

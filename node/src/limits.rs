@@ -40,6 +40,11 @@ pub const IDEMPOTENCY_LOOKUP_MS: u64 = 10_000;
 /// How long a receipt is kept for its idempotency key.
 pub const IDEMPOTENCY_HOURS: u64 = 24;
 
+/// Bytes that a control record counts towards `storage.restricted_quota` besides its own: its header and its indexes.
+pub const CONTROL_RECORD_OVERHEAD_BYTES: u64 = 512;
+/// Bytes by which each erasure request raises that quota, because every member has to answer it with a receipt.
+pub const QUOTA_PER_ERASURE_BYTES: u64 = 4 * 1024;
+
 /// Erasure receipts that a node writes at once; the rest follow right after.
 pub const RECEIPTS_AT_ONCE_MAX: usize = 64;
 

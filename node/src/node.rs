@@ -3,9 +3,9 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use vigil_crdt::Recovered;
-use vigil_crdt::control::{Control, Entry};
+use vigil_crdt::control::{Control, LoadedBlock};
 use vigil_gossip::{Event, Gossip};
-use vigil_model::{LogId, NodeId, Timestamp};
+use vigil_model::{Class, LogId, NodeId, Timestamp};
 
 use crate::budget::Budget;
 use crate::clock::{Clock, Elapsed};
@@ -28,6 +28,7 @@ use crate::logs::{Logs, is_ahead};
 use crate::pace::Pace;
 use crate::pipeline::{Pipeline, Ready, Work};
 use crate::placement::{Handovers, PlacedClasses, Reopening};
+use crate::quota::{self, Quotas};
 use crate::receive::OfferOutcome;
 use crate::restating::Restating;
 use crate::retiring::Retiring;
@@ -80,6 +81,7 @@ pub struct Node {
     pub(crate) authors: BTreeSet<NodeId>,
     /// What the replication state machine was last told about roles.
     pub(crate) restrictions: vigil_gossip::Restrictions,
+    pub(crate) quotas: Quotas,
     pub(crate) members: usize,
     pub(crate) known_forks: usize,
     pub(crate) forks: Forks,
@@ -101,21 +103,24 @@ impl Node {
     pub fn recover(
         config: Config,
         durable: &Recovered,
-        control: Vec<(LogId, u64, Vec<Entry>)>,
+        control: Vec<LoadedBlock>,
         identity: Identity,
         now: Now,
     ) -> Node {
         config.limits.assert_sound();
-        let mut node = Node::begin(config, durable, identity, now);
+        let costs = control.iter().map(|block| ((block.log, block.seq), quota::cost(block.count, block.raw_len)));
+        let quotas = Quotas::new(config.restricted_quota, costs.collect());
+        let mut node = Node::begin(config, durable, quotas, identity, now);
         for key in [identity.log.node].iter().chain(&identity.founder) {
             node.control.introduce(key);
         }
-        for (log, seq, entries) in control {
+        for LoadedBlock { log, seq, entries, .. } in control {
             node.learn(log, seq, node.holdings.cluster(&log), entries);
         }
         node.apply_control();
         node.assign_holders();
         node.recover_erasing(durable);
+        node.adjust_quota();
         if !node.control.is_empty() {
             node.restating.changed(node.clock.elapsed());
         }
@@ -129,7 +134,7 @@ impl Node {
         node
     }
 
-    fn begin(config: Config, durable: &Recovered, identity: Identity, now: Now) -> Node {
+    fn begin(config: Config, durable: &Recovered, quotas: Quotas, identity: Identity, now: Now) -> Node {
         let gossip = vigil_gossip::Config {
             me: identity.log.node,
             instance: identity.instance,
@@ -167,6 +172,7 @@ impl Node {
             folded: Control::new(identity.cluster),
             authors: BTreeSet::new(),
             restrictions: vigil_gossip::Restrictions::default(),
+            quotas,
             members: 1,
             known_forks: 0,
             forks: Forks::default(),
@@ -436,6 +442,9 @@ impl Node {
                     } else {
                         self.logs.take(signed, offer, self.now)
                     };
+                    if let Some(body) = signed.header.body(Class::Control).filter(|_| place.held.has(Class::Control)) {
+                        self.charge_quota(log, seq, quota::cost(body.count.into(), body.raw_len.into()));
+                    }
                     self.logs.unclaim(&log, ticket, true);
                     effects.push(Effect::Store { ticket, local_seq: place.local_seq, log, seq, backfill });
                     place

@@ -28,7 +28,7 @@ enum Admission {
     Rival,
     /// Already stored or in flight.
     Known,
-    /// Not now: an earlier block is missing.
+    /// Not now: an earlier block is missing, or its author has used up its quota.
     Later,
     /// Not now: no capacity.
     Overflow,
@@ -88,6 +88,9 @@ impl Node {
         }
         if !self.counts(&offer.log, offer.seq) {
             return Admission::Unwanted;
+        }
+        if self.is_over_quota(offer) {
+            return Admission::Later;
         }
         self.admit_place(offer)
     }
@@ -261,6 +264,9 @@ impl Node {
         }
         if offer.classes.iter().any(|class| header.body(class).is_none()) {
             return OfferOutcome::Fault(Fault::Root);
+        }
+        if self.is_over_quota(offer) {
+            return OfferOutcome::Later;
         }
         if backfill { self.judge_backfill(offer) } else { self.judge_place(offer, signed) }
     }

@@ -7,6 +7,7 @@ use vigil_gossip::Fault;
 use vigil_model::{Hash, LogId};
 
 use crate::effect::Refusal;
+use crate::quota::QuotaUse;
 
 /// A count of submissions and their records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -174,4 +175,6 @@ pub struct Status {
     pub fenced: Option<String>,
     /// The log of another process that was found to run with this key.
     pub cloned_node: Option<LogId>,
+    /// The restricted members that have used at least half of their quota of control records.
+    pub quotas: Vec<QuotaUse>,
 }

@@ -21,7 +21,7 @@ pub use action::{
 };
 pub use incidents::{
     Acknowledged, Case, Ending, Incident, IncidentTimeouts, Incidents, LastNotified, MemberProblem, OWN_LABELS,
-    Resolved, SiteIncidents, State, TimelineEntry,
+    REFUSED_RULE, Resolved, SiteIncidents, State, TimelineEntry,
 };
 pub use label_matcher::{LabelMatcher, LabelMatcherError, Labels};
 pub use notice::{Notice, Status};

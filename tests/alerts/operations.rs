@@ -20,7 +20,25 @@ fn a_test_notification_is_sent_once_and_its_failure_is_shown() {
     let refused = send();
     assert_eq!(refused.status.code(), Some(1));
     assert!(String::from_utf8_lossy(&refused.stdout).contains("404"), "{refused:?}");
+
+    let finding = site.doctor("receivers");
+    assert!(finding["verdict"] == "warning" && finding["detail"].to_string().contains("was refused"), "{finding}");
+    let fix = finding["fix"].to_string();
+    let command = fix.split('`').nth(1).expect("the fix quotes a command");
+    let arguments: Vec<&str> = command.split(' ').skip(1).chain(["--url", &site.node().url]).collect();
+    receiver.answer(200);
+    let sent = receiver.got().len();
+    assert_eq!(site.doctor("receivers"), finding);
+    assert_eq!(receiver.got().len(), sent, "doctor pages nobody");
+    assert!(run(&arguments).status.success(), "{command}");
+    assert_eq!(site.doctor("receivers"), Value::Null);
     assert_eq!(get(site, "/v1/incidents")["incidents"], json!([]));
+
+    receiver.answer(503);
+    tries(site, "web-1", 3);
+    site.wait("doctor reports a real delivery", |site| {
+        site.doctor("receivers")["detail"].to_string().contains("failed")
+    });
 }
 
 #[test]

@@ -99,3 +99,27 @@ fn an_erasure_destroys_events_that_only_a_restricted_member_holds() {
     assert_eq!(hub.post("/v1/privacy/erase", r#"{"where": "zebra", "reason": "again"}"#).0, 200);
     shop.wait("the event and the warning go", |site| messages(site) == ["yak has paid"] && !warns(site));
 }
+
+#[test]
+fn a_member_at_its_quota_is_named_and_refused_until_the_quota_is_raised() {
+    const LOW_QUOTA: &str = "storage: {restricted_quota: 1KiB}";
+    let mut cluster = Cluster::asking_members(&[("hub", "{}")]);
+    cluster.join_restricted("shop", "audit: {checkpoint_every: 1s}");
+    let [hub, shop] = &mut cluster.sites[..] else { panic!("two sites") };
+    assert_eq!(hub.doctor("quota"), Value::Null);
+    hub.restart_with_settings(LOW_QUOTA);
+    hub.wait("the quota is used up", |hub| hub.doctor("quota")["verdict"] == "failed");
+    assert!(hub.doctor("quota")["fix"].to_string().contains("vigil peers remove shop --now"));
+    shop.client().ingest(r#"{"message": "held back"}"#);
+    hub.wait("answers say what they lack", |hub| get(hub, "/v1/query?q=*")["missing"].to_string().contains("quota"));
+    assert!(messages(hub).is_empty());
+
+    hub.restart_with_settings("{}");
+    hub.wait_equal(["held back"], messages);
+
+    hub.restart_with_settings(LOW_QUOTA);
+    hub.wait("the quota is used up again", |hub| hub.doctor("quota")["verdict"] == "failed");
+    let removal = run(&["peers", "remove", "shop", "--now", "--yes", "--url", &hub.node().url]);
+    assert!(removal.status.success(), "{removal:?}");
+    hub.wait("all is well", |hub| hub.doctor("quota").is_null() && get(hub, "/v1/query?q=*")["complete"] == true);
+}

@@ -21,8 +21,12 @@ struct Pair {
 
 /// Makes a certificate that expires in so many days.
 fn pair(days: i64) -> Pair {
+    pair_for("localhost", days)
+}
+
+fn pair_for(name: &str, days: i64) -> Pair {
     let now = SystemTime::UNIX_EPOCH.elapsed().expect("it is later").as_secs();
-    let mut params = CertificateParams::new(["localhost".to_owned()]).expect("a valid name");
+    let mut params = CertificateParams::new([name.to_owned()]).expect("a valid name");
     params.not_after = date_time_ymd(1970, 1, 1) + Duration::from_secs(now.saturating_add_signed(days * 86_400));
     let key = KeyPair::generate().expect("a key");
     let cert = params.self_signed(&key).expect("signed");
@@ -103,4 +107,28 @@ fn expiry_opens_an_incident_that_a_renewal_resolves_even_across_a_restart() {
     assert_eq!(node.verdict("certificate"), "ok");
     node.wait_incident(RULE, true);
     node.wait_incident(RULE, false);
+}
+
+#[test]
+fn a_certificate_for_another_name_is_reported_unless_a_proxy_answers_there() {
+    const WARNING: &str = "does not cover logs.example.com";
+    const FILES: &str = "tls_cert: PLACE/node.crt\ntls_key: PLACE/node.key\n";
+    const WEB: &str = "web:\n  public_url: https://logs.example.com:8443/vigil\n";
+    let mut node = Configured::new();
+    let [other, wildcard] = ["example.com", "*.example.com"].map(|name| pair_for(name, 90));
+    install(&node, &other.cert, &other.key);
+    for sound in [format!("tls: true\n{WEB}"), format!("{FILES}{WEB}  trusted_proxies: [10.0.0.1]\n")] {
+        node.configure(&sound);
+        node.site.start();
+        assert_eq!(node.verdict("certificate"), "ok", "{sound}");
+        node.site.stop();
+    }
+
+    node.configure(&format!("{FILES}{WEB}"));
+    node.site.start();
+    let finding = node.site.doctor("certificate");
+    assert!(finding["verdict"] == "warning" && finding["detail"].to_string().contains(WARNING), "{finding}");
+    node.site.wait("it warns at the start", |site| site.node().printed().contains(WARNING));
+    install(&node, &wildcard.cert, &wildcard.key);
+    node.wait_warning(WARNING, false);
 }

@@ -55,8 +55,6 @@ impl Configured {
 
     /// Returns the verdict of a check of `vigil doctor`.
     pub(crate) fn verdict(&self, check: &str) -> Value {
-        let printed = run(&["doctor", "--json", "--url", &self.site.node().url]).stdout;
-        let findings: Vec<Value> = serde_json::from_slice(&printed).expect("a list");
-        findings.into_iter().find(|finding| finding["check"] == check).unwrap_or_default()["verdict"].clone()
+        self.site.doctor(check)["verdict"].clone()
     }
 }

@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 use crate::client::Client;
 use crate::ports::free_port;
-use crate::process::{Exit, NodeOptions, NodeProcess};
+use crate::process::{Exit, NodeOptions, NodeProcess, run};
 
 /// Timeout for nodes to converge. Generous, since the machine may be busy.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(120);
@@ -189,6 +189,13 @@ impl Site {
         let answer = self.client().put(path, body.to_string().as_bytes()).expect("the node is reachable");
         assert_eq!(answer.status, 200, "{path}: {}", answer.text);
         answer.json()
+    }
+
+    /// Returns the first finding of a check of `vigil doctor`; null if there is none.
+    pub fn doctor(&self, check: &str) -> Value {
+        let printed = run(&["doctor", "--json", "--url", &self.node().url]).stdout;
+        let findings: Vec<Value> = serde_json::from_slice(&printed).expect("a list");
+        findings.into_iter().find(|finding| finding["check"] == check).unwrap_or_default()
     }
 
     /// Sends a DELETE. Returns status and body.

@@ -3,10 +3,12 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A problem that the node found in itself. It opens an incident if it lasts.
+use crate::Status;
+
+/// A problem that the node has found. Most open an incident if they last.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, PartialEq, Eq, JsonSchema)]
 pub struct ProblemStatus {
-    /// The built-in rule of the incident, such as `vigil.member.damaged`.
+    /// The built-in rule for incidents of its kind, such as `vigil.member.damaged`.
     pub rule: String,
     /// What is wrong. The same sentence is among the warnings.
     pub detail: String,
@@ -14,6 +16,16 @@ pub struct ProblemStatus {
     pub fix: String,
     /// Whether something has stopped working, as opposed to being about to.
     pub failed: bool,
+}
+
+impl Status {
+    /// Adds problems, each also as a warning.
+    pub fn add_problems(&mut self, problems: impl IntoIterator<Item = ProblemStatus>) {
+        for problem in problems {
+            self.warnings.push(problem.detail.clone());
+            self.problems.push(problem);
+        }
+    }
 }
 
 /// A certificate that a listener presents.

@@ -41,7 +41,7 @@ pub struct Status {
     pub settings_problem: Option<String>,
     /// Conditions that need an operator's attention, one sentence each.
     pub warnings: Vec<String>,
-    /// The node's own problems, which open incidents if they last; absent if there are none.
+    /// The problems that the node has found, each with its fix; absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<ProblemStatus>,
     /// The certificates that listeners present; absent if there are none.

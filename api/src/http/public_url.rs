@@ -28,7 +28,7 @@ impl PublicUrl {
     }
 
     /// The host without a port.
-    pub(crate) fn host_name(&self) -> &str {
+    pub fn host_name(&self) -> &str {
         host_name(self.origin.split_once("://").map_or("", |(_, authority)| authority))
     }
 
@@ -37,7 +37,8 @@ impl PublicUrl {
         &self.prefix
     }
 
-    pub(crate) fn is_https(&self) -> bool {
+    /// Whether the scheme is `https`.
+    pub fn is_https(&self) -> bool {
         self.origin.starts_with("https:")
     }
 

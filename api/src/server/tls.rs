@@ -7,11 +7,12 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
 use rustls::ServerConfig;
+use rustls::client::verify_server_name;
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::server::WebPkiClientVerifier;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::danger::ClientCertVerifier;
+use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::version::TLS13;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
@@ -137,6 +138,13 @@ impl Tls {
     /// When the certificate in use expires, see [`expiry`].
     pub fn expiry(&self) -> Option<i64> {
         expiry(&self.loaded().chain)
+    }
+
+    /// Whether clients accept the certificate in use for this host name or IP address, provided that they trust it.
+    pub fn covers(&self, host: &str) -> bool {
+        let loaded = self.loaded();
+        let Ok(name) = ServerName::try_from(host) else { return false };
+        ParsedCertificate::try_from(&loaded.chain[0]).is_ok_and(|leaf| verify_server_name(&leaf, &name).is_ok())
     }
 
     /// SHA-256 of the certificate in use, see [`fingerprint`].

@@ -1,6 +1,6 @@
 //! Loads the control records from a store.
 
-use vigil_model::{BlockRef, Class, LogId};
+use vigil_model::{BlockRef, Class, LogId, Records};
 
 use super::{Entry, read};
 use crate::store::{LogHead, LogStore, StoreError};
@@ -8,8 +8,25 @@ use crate::store::{LogHead, LogStore, StoreError};
 /// Number of seqs requested per page.
 const PAGE: usize = 1_000;
 
-/// The log, seq and control records of one block.
-pub type LoadedBlock = (LogId, u64, Vec<Entry>);
+/// The control body of one block.
+#[derive(Clone, Debug)]
+pub struct LoadedBlock {
+    pub log: LogId,
+    pub seq: u64,
+    /// The records that can be parsed.
+    pub entries: Vec<Entry>,
+    /// The number of all records, including unknown and malformed ones.
+    pub count: u64,
+    /// Their unencoded size in bytes.
+    pub raw_len: u64,
+}
+
+impl LoadedBlock {
+    /// Parses the control body at this position.
+    pub fn read(log: LogId, seq: u64, records: &Records) -> LoadedBlock {
+        LoadedBlock { log, seq, entries: read(records), count: records.len() as u64, raw_len: records.raw_len() }
+    }
+}
 
 /// Loads all control records, by log number and ascending seq. A damaged body is an error, because it may have
 /// contained a removal.
@@ -25,7 +42,7 @@ pub fn load_sound(store: &dyn LogStore) -> Result<(Vec<LoadedBlock>, Vec<StoreEr
     for head in store.log_heads() {
         for seq in sequences(store, &head)? {
             match store.body(BlockRef { log: head.number, seq }, Class::Control) {
-                Ok(Some((_, records))) => blocks.push((head.log, seq, read(&records))),
+                Ok(Some((_, records))) => blocks.push(LoadedBlock::read(head.log, seq, &records)),
                 Ok(None) => {}
                 Err(error @ StoreError::Corrupt { .. }) => damaged.push(error),
                 Err(error) => return Err(error),
@@ -49,7 +66,7 @@ fn sequences(store: &dyn LogStore, head: &LogHead) -> Result<Vec<u64>, StoreErro
 
 #[cfg(test)]
 mod tests {
-    use vigil_model::{ClassSet, NodeId, Records, Timestamp};
+    use vigil_model::{ClassSet, NodeId, Timestamp};
 
     use super::*;
     use crate::control::{ControlRecord, Op, write};
@@ -71,7 +88,7 @@ mod tests {
 
     fn found(blocks: &[LoadedBlock]) -> Vec<(u64, Vec<ControlRecord>)> {
         let records = |entries: &[Entry]| entries.iter().map(|entry| entry.record.clone()).collect();
-        blocks.iter().map(|(_, seq, entries)| (*seq, records(entries))).collect()
+        blocks.iter().map(|block| (block.seq, records(&block.entries))).collect()
     }
 
     #[test]

@@ -11,11 +11,10 @@ use std::time::Instant;
 
 use crossbeam_channel::Receiver;
 use vigil_crdt::audit::Damage;
-use vigil_crdt::control::{Control, Entry};
+use vigil_crdt::control::{Control, LoadedBlock};
 use vigil_crdt::{LogStore, Recovered};
 use vigil_crdt_rocksdb::{Options, RocksStore};
 use vigil_index_tantivy::{PartitionOptions, Partitions, Verify};
-use vigil_model::LogId;
 use vigil_model::cipher::Cipher;
 use vigil_settings::Settings;
 
@@ -28,6 +27,7 @@ use super::os::open_files;
 use super::replication::interest::fold;
 use crate::Started;
 use crate::backup::directory::is_unfinished;
+use crate::inputs::public_name::PublicName;
 
 /// An open data directory.
 pub(crate) struct Opened {
@@ -42,7 +42,7 @@ pub(crate) struct Opened {
     /// Damage reported by readers of the store.
     pub(super) damage_reports: Receiver<Damage>,
     /// All locally stored control records of this cluster.
-    pub(super) control: Vec<(LogId, u64, Vec<Entry>)>,
+    pub(super) control: Vec<LoadedBlock>,
     /// Membership and access according to those records.
     pub(super) membership: Control,
     pub(super) partitions: Partitions,
@@ -170,6 +170,9 @@ impl Opened {
             listen,
             fingerprint: tls.map(vigil_api::Tls::fingerprint),
             public_url: settings.public_url.as_ref().map(ToString::to_string),
+            certificate_warning: tls
+                .and_then(|tls| PublicName::of(settings)?.problem(tls))
+                .map(|it| format!("{}; {}", it.detail, it.fix)),
             setup_code: None,
             needs_credentials: false,
             // Until its admission has arrived, a node knows no members, not even itself.

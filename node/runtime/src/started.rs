@@ -23,6 +23,9 @@ pub struct Started {
     /// `web.public_url`, if it is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub public_url: Option<String>,
+    /// Why clients will reject the certificate at that address, and what to do.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub certificate_warning: Option<String>,
     /// With which a browser of another machine may set the node up.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub setup_code: Option<String>,

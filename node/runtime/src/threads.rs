@@ -304,6 +304,7 @@ fn config(settings: &Settings, interest: Interest) -> vigil_node::Config {
         drop_peers,
         has_peer_age,
         reserve_bytes,
+        restricted_quota: settings.storage.restricted_quota,
         ..vigil_node::Config::default()
     }
 }

@@ -296,6 +296,12 @@ pub const SETTINGS: &[Setting] = &[
         help: "Space for control and audit records beyond max_disk and min_free; without it a member stops serving data.",
     },
     Setting {
+        path: "storage.restricted_quota",
+        kind: Kind::Size(1024, TIB),
+        default: "64MiB",
+        help: "Control records that this node accepts from each restricted member; beyond that it refuses the member's events too.",
+    },
+    Setting {
         path: "storage.cache",
         kind: Kind::Size(4 * MIB, TIB),
         default: "64MiB",

@@ -77,6 +77,7 @@ impl Loaded {
                 }),
                 min_free: number_of(at("storage.min_free")),
                 reserve: number_of(at("storage.reserve")),
+                restricted_quota: number_of(at("storage.restricted_quota")),
                 cache: number_of(at("storage.cache")),
                 keys: KeyFiles {
                     key: file_of(at("storage.encryption.key_file")),

@@ -202,6 +202,8 @@ pub struct Storage {
     pub min_free: u64,
     /// `storage.reserve`: bytes of control and audit records that a full node still writes.
     pub reserve: u64,
+    /// `storage.restricted_quota`: bytes of control records that are accepted from one restricted member.
+    pub restricted_quota: u64,
     /// `storage.cache`: bytes of cached file blocks and packs.
     pub cache: u64,
     /// `storage.encryption`
@@ -342,6 +344,7 @@ impl Default for Storage {
             merge_ms: 300_000,
             min_free: 64 << 20,
             reserve: 256 << 20,
+            restricted_quota: 64 << 20,
             cache: 64 << 20,
             keys: KeyFiles::default(),
         }

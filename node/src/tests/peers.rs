@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use vigil_crdt::control::{Adopted, Control, Op};
+use vigil_crdt::control::{Adopted, Control, LoadedBlock, Op};
 use vigil_crdt::{LogHead, Recovered};
 use vigil_gossip::{End, Event, Fault, GossipEffect, Link, Part, Pull, PullId};
 use vigil_model::{BodyDigest, Class, ClassSet, Epoch, Hash, LogId, PreviousEpoch, Timestamp};
@@ -25,7 +25,13 @@ pub(crate) fn recover(config: Config, logs: &[Author], millis: u64) -> Node {
     let local_seq = heads.iter().map(|head| head.seq + 1).sum();
     let durable = Recovered { heads, local_seq, ..Recovered::default() };
     let blocks = logs.iter().flat_map(|author| &author.blocks);
-    let control = blocks.map(|(header, entries)| (header.header.log, header.header.seq, entries.clone())).collect();
+    let mut control = Vec::new();
+    for (signed, entries) in blocks {
+        let header = &signed.header;
+        let (count, raw_len) =
+            header.body(Class::Control).map_or((0, 0), |body| (body.count.into(), body.raw_len.into()));
+        control.push(LoadedBlock { log: header.log, seq: header.seq, entries: entries.clone(), count, raw_len });
+    }
     let log = LogId { node: node('a'), epoch: Epoch([9; 16]) };
     let identity = Identity { cluster: Control::cluster_of(&node('a')), log, founder: None, instance: 1 };
     Node::recover(config, &durable, control, identity, Timestamp::from_millis(millis as i64))

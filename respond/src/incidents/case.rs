@@ -17,7 +17,7 @@ use crate::escalation::{Gap, person_of};
 use crate::label_matcher::{LabelMatcher, Labels};
 
 /// Rule id of the incidents for a receiver that refuses notifications.
-const REFUSED_RULE: &str = "vigil.receiver.refused";
+pub const REFUSED_RULE: &str = "vigil.receiver.refused";
 /// Rule id of the incidents for a step of an escalation that finds nobody.
 const GAP_RULE: &str = "vigil.escalation.gap";
 /// Rule id of the incidents for a forked log.
@@ -52,11 +52,13 @@ pub enum MemberProblem {
     Forwarding,
     /// One of its plugins fails, or has events in quarantine.
     Plugin,
+    /// It is restricted, and has used half or more of its quota of control records.
+    Quota,
 }
 
 impl MemberProblem {
     /// All variants.
-    pub const ALL: [MemberProblem; 13] = [
+    pub const ALL: [MemberProblem; 14] = [
         MemberProblem::Offline,
         MemberProblem::Behind,
         MemberProblem::Clock,
@@ -70,6 +72,7 @@ impl MemberProblem {
         MemberProblem::TooFewCopies,
         MemberProblem::Forwarding,
         MemberProblem::Plugin,
+        MemberProblem::Quota,
     ];
 
     /// Whether only the member itself can notice it.
@@ -94,6 +97,7 @@ impl MemberProblem {
             MemberProblem::TooFewCopies => "vigil.member.too_few_copies",
             MemberProblem::Forwarding => "vigil.member.forwarding",
             MemberProblem::Plugin => "vigil.member.plugin",
+            MemberProblem::Quota => "vigil.member.quota",
         }
     }
 
@@ -169,6 +173,12 @@ impl MemberProblem {
                 format!("A plugin on {node} needs attention"),
                 Severity::High,
                 "Events may be held back. `vigil plugin list` there gives the reason.".to_owned(),
+            ),
+            MemberProblem::Quota => (
+                format!("{node} writes too many control records"),
+                Severity::High,
+                "It may be compromised. At its quota, its events are refused. `vigil doctor` on a full member says what to do."
+                    .to_owned(),
             ),
             MemberProblem::RetentionStalled => (
                 format!("Retention on {node} is stalled"),

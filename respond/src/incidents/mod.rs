@@ -40,7 +40,7 @@ use vigil_model::{Class, Epoch, EventId, IncidentId, LogId, NodeId, NoticeId, Ti
 
 use crate::limits::{ACTIONS_MAX, INCIDENT_DAYS_MAX, INCIDENTS_MAX};
 
-pub use case::{Case, Ending, MemberProblem, OWN_LABELS};
+pub use case::{Case, Ending, MemberProblem, OWN_LABELS, REFUSED_RULE};
 pub use decided::{Acknowledged, Resolved};
 pub use sites::SiteIncidents;
 pub use view::{Incident, IncidentTimeouts, State, TimelineEntry};

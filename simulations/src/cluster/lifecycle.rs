@@ -1,6 +1,6 @@
 //! Process lifecycle: start and recovery, crash, graceful stop, and disk rollback.
 
-use vigil_crdt::control::{Entry, Op};
+use vigil_crdt::control::{Entry, LoadedBlock, Op};
 use vigil_crdt::memory::{Crash, MemoryDisk, MemoryStore};
 use vigil_crdt::{LogStore, StoreError};
 use vigil_model::{Epoch, LogId};
@@ -14,11 +14,11 @@ use crate::cluster::site::{Stage, Trust};
 use crate::cluster::wire;
 use crate::mutants::Mutant;
 
-type Records = Vec<(LogId, u64, Vec<Entry>)>;
+type Records = Vec<LoadedBlock>;
 
 fn without_removals(mut records: Records) -> Records {
     let keeps = |entry: &Entry| !matches!(entry.record.op, Op::Remove { .. });
-    records.iter_mut().for_each(|(_, _, entries)| entries.retain(keeps));
+    records.iter_mut().for_each(|block| block.entries.retain(keeps));
     records
 }
 

@@ -1,7 +1,7 @@
 //! The simulated shell's wire format: encodes blocks as frames, and decodes and verifies untrusted frames.
 
 use vigil_crdt::body::{self, NotAdmitted, Salts};
-use vigil_crdt::control::{self, Control, Entry, Erasures};
+use vigil_crdt::control::{self, Control, Entry, Erasures, LoadedBlock};
 use vigil_crdt::transfer::{BlockFrame, FrameError, WireBody};
 use vigil_crdt::{EncodedBody, Layout, LogStore, StoreError};
 use vigil_gossip::{End, Fault, Part, Pull};
@@ -185,12 +185,12 @@ pub(crate) fn answer(store: &impl LogStore, pull: &Pull, holes: bool) -> (Vec<Ve
 }
 
 /// Returns every control record in a store, by log and block.
-pub(crate) fn control_records(store: &impl LogStore) -> Result<Vec<(LogId, u64, Vec<Entry>)>, StoreError> {
+pub(crate) fn control_records(store: &impl LogStore) -> Result<Vec<LoadedBlock>, StoreError> {
     let mut all = Vec::new();
     for head in store.log_heads() {
         for seq in store.sequences(head.number, Class::Control, 0, usize::MAX)? {
             let body = store.body(BlockRef { log: head.number, seq }, Class::Control)?;
-            all.extend(body.map(|(_, records)| (head.log, seq, control::read(&records))));
+            all.extend(body.map(|(_, records)| LoadedBlock::read(head.log, seq, &records)));
         }
     }
     Ok(all)

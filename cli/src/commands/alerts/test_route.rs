@@ -18,17 +18,21 @@ use crate::output::{Paint, print_json};
 )]
 pub(super) struct RouteArgs {
     /// Labels of the hypothetical incident
-    #[arg(required = true, value_name = "LABEL=VALUE")]
+    #[arg(required_unless_present = "receiver", value_name = "LABEL=VALUE")]
     labels: Vec<String>,
     /// Send a test notification and show each channel's result
     #[arg(long)]
     send: bool,
+    /// Send the test to this receiver, whatever the routes say
+    #[arg(long, value_name = "NAME", requires = "send")]
+    receiver: Option<String>,
 }
 
 /// Fetches and prints the destinations, or sends the test.
 pub(super) fn run(context: &Context, args: &RouteArgs) -> Result<Exit, Failure> {
-    let query: Vec<_> = args.labels.iter().map(|label| ("label", label.clone())).collect();
+    let mut query: Vec<_> = args.labels.iter().map(|label| ("label", label.clone())).collect();
     if args.send {
+        query.extend(args.receiver.clone().map(|name| ("receiver", name)));
         return send(context, &query);
     }
     let bytes = context.client()?.fetch("/v1/receivers/test", &query)?;

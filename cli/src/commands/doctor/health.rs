@@ -9,7 +9,7 @@ use vigil_model::units::span_round;
 use super::Finding;
 
 /// The name of the check for each built-in rule.
-const CHECKS: [(&str, &str); 7] = [
+const CHECKS: [(&str, &str); 9] = [
     ("vigil.member.certificate", "certificate"),
     ("vigil.member.damaged", "store"),
     ("vigil.member.backup", "backup"),
@@ -17,6 +17,8 @@ const CHECKS: [(&str, &str); 7] = [
     ("vigil.member.too_few_copies", "placement"),
     ("vigil.member.forwarding", "forwarding"),
     ("vigil.member.plugin", "plugins"),
+    ("vigil.member.quota", "quota"),
+    ("vigil.receiver.refused", "receivers"),
 ];
 
 /// Returns a finding for each problem, and for the certificates and the schedule if they have none.

@@ -101,6 +101,7 @@ fn text(started: &Started, style: &OutputStyle) -> String {
     started.cut.iter().for_each(|cut| line("cut", cut));
     line("http", &format!("{}/", url(started)));
     started.fingerprint.iter().for_each(|pin| line("", &format!("certificate {pin}")));
+    started.certificate_warning.iter().for_each(|warning| line("warning", warning));
     line("index", index(started));
     line("peers", &format!("{}/udp (QUIC), as {}", started.listen, started.node_id));
     line("cluster", &cluster(started));
@@ -202,6 +203,7 @@ mod tests {
             listen: SocketAddr::from(([0, 0, 0, 0], 7701)),
             fingerprint: None,
             public_url: None,
+            certificate_warning: None,
             setup_code: None,
             needs_credentials: false,
             new: true,

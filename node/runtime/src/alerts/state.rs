@@ -9,6 +9,7 @@ use vigil_respond::MemberProblem;
 use vigil_respond::alerts::AlertBook;
 
 use super::assets::Assets;
+use super::notifying::delivery::Courier;
 use super::overflow::OverflowTracker;
 use super::routing::Alerting;
 
@@ -18,6 +19,7 @@ pub(crate) struct AlertState {
     pub(super) assets: Arc<Assets>,
     /// How receivers are reached.
     pub(crate) outbound: vigil_client::Outbound,
+    pub(crate) courier: Courier,
     /// Where acknowledgement links lead unless `alerts.url` is set.
     pub(crate) own_url: OnceLock<String>,
     /// Grows whenever an incident may have changed, other than by the passing of time.
@@ -41,6 +43,7 @@ impl AlertState {
         AlertState {
             alerting,
             assets,
+            courier: Courier::new(outbound.clone()),
             outbound,
             own_url: OnceLock::default(),
             incident_revision: AtomicU64::default(),

@@ -10,9 +10,11 @@ use vigil_ingest_tokio::{Presented, Running, SourceError};
 use vigil_model::Timestamp;
 use vigil_model::units::span_round;
 use vigil_respond::MemberProblem;
+use vigil_settings::Settings;
 
 use super::InputState;
 use super::http_sockets::ExtraSockets;
+use super::public_name::PublicName;
 use crate::monitoring::health::{Health, Problem};
 use crate::os::clock;
 
@@ -48,13 +50,18 @@ type Files = Vec<PathBuf>;
 pub(super) struct Certificates {
     /// `certificates.warn_before`
     warn_before: Duration,
+    public_name: Option<PublicName>,
     /// By listener, the hash of the files when they were last loaded.
     loaded: BTreeMap<String, blake3::Hash>,
 }
 
 impl Certificates {
-    pub(super) fn new(warn_before: Duration) -> Certificates {
-        Certificates { warn_before, loaded: BTreeMap::new() }
+    pub(super) fn new(settings: &Settings) -> Certificates {
+        Certificates {
+            warn_before: settings.certificate_warning,
+            public_name: PublicName::of(settings),
+            loaded: BTreeMap::new(),
+        }
     }
 
     /// Loads the certificates that have changed, and publishes the state of all.
@@ -74,6 +81,8 @@ impl Certificates {
             rows.push(CertificateStatus { listener: name.clone(), file, expires_s });
         }
         *state.certificates.lock() = rows;
+        *state.uncovered_name.lock() =
+            sockets.node_certificate().and_then(|tls| self.public_name.as_ref()?.problem(tls));
         health.report(MemberProblem::Certificate, problems);
     }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
-use vigil_backend::{CertificateStatus, Metrics, Status};
+use vigil_backend::{CertificateStatus, Metrics, ProblemStatus, Status};
 
 use super::NEEDS_RESTART;
 use super::host::HostState;
@@ -22,6 +22,8 @@ pub(crate) struct InputState {
     pub(super) needs_restart: AtomicBool,
     /// The certificates that listeners present.
     pub(super) certificates: Mutex<Vec<CertificateStatus>>,
+    /// Set while the node's certificate does not cover its public name.
+    pub(super) uncovered_name: Mutex<Option<ProblemStatus>>,
     /// The settings file that takes precedence.
     pub(super) config_file: Mutex<Option<PathBuf>>,
     pub(super) host: Arc<HostState>,
@@ -40,6 +42,7 @@ impl Subsystem for Arc<InputState> {
         }
         self.host.add_status(status);
         status.certificates.clone_from(&self.certificates.lock());
+        status.add_problems(self.uncovered_name.lock().clone());
         status.config_file = self.config_file.lock().as_ref().map(|file| file.display().to_string());
     }
 

@@ -81,6 +81,7 @@ impl Subsystem for Membership {
         }
         status.warnings.extend(self.join_state.warning.lock().clone());
         status.warnings.extend(self.role_warnings());
+        status.add_problems(self.rows.quota_problems());
         // The node's own name may denote another member, such as the one whose lost volume it replaces.
         let node = self.identity.log.node;
         let is_name_taken = self.members.free_name(&status.name, &node) != status.name;

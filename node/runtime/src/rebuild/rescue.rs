@@ -11,7 +11,7 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use vigil_backend::RebuildStatus;
-use vigil_crdt::control::{self, Entry, Op};
+use vigil_crdt::control::{self, Entry, LoadedBlock, Op};
 use vigil_crdt::salvage::Remains;
 use vigil_crdt::{CommitError, LogStore};
 use vigil_crdt_rocksdb::{Options, Wreck};
@@ -134,12 +134,12 @@ impl Rescue<'_> {
         for (end, log, seq) in self.blocks() {
             let bodies = end.read(seq, &self.remains, self.store)?.bodies;
             if let Some((class, body)) = bodies.iter().find(|(class, _)| *class == Class::Control) {
-                blocks.push((log, seq, control::read(&self.remains.records(*class, body)?)));
+                blocks.push(LoadedBlock::read(log, seq, &self.remains.records(*class, body)?));
             }
         }
         let control = fold(self.identity, &blocks);
-        blocks.retain(|(log, seq, _)| control.is_trusted(log, *seq));
-        Ok(blocks.iter().flat_map(|(_, _, entries)| named_events(entries)).collect())
+        blocks.retain(|block| control.is_trusted(&block.log, block.seq));
+        Ok(blocks.iter().flat_map(|block| named_events(&block.entries)).collect())
     }
 }
 

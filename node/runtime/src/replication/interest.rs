@@ -1,8 +1,8 @@
 //! Determines which classes and nodes this node replicates, from its settings and its ticket's profile.
 
-use vigil_crdt::control::{Control, Entry, Profile, RecordPosition};
+use vigil_crdt::control::{Control, Entry, LoadedBlock, Profile, RecordPosition};
 use vigil_gossip::Interest;
-use vigil_model::{ClassSet, LogId, NodeId};
+use vigil_model::{ClassSet, NodeId};
 use vigil_settings::Peers;
 
 use crate::membership::identity::Identity;
@@ -21,10 +21,10 @@ pub(crate) fn interest(settings: &Peers, identity: &Identity, control: &Control)
 }
 
 /// Folds control records into the membership and access state.
-pub(crate) fn fold(identity: &Identity, records: &[(LogId, u64, Vec<Entry>)]) -> Control {
+pub(crate) fn fold(identity: &Identity, records: &[LoadedBlock]) -> Control {
     let mut control = Control::new(identity.home.cluster);
     control.introduce(&identity.home.founder);
-    for (log, seq, entries) in records {
+    for LoadedBlock { log, seq, entries, .. } in records {
         for Entry { offset, record } in entries {
             control.insert(RecordPosition { log: *log, seq: *seq, offset: *offset }, record.clone());
         }

@@ -121,7 +121,7 @@ impl Services for LiveServices {
         let id = channel.to_owned();
         let linked = self.wait(async move { incidents.with_links(notice, id).await.map_err(step_error) });
         match linked.flatten() {
-            Ok(notice) => delivery::attempt(&state.alerting.receivers(), &state.outbound, channel, &notice, first),
+            Ok(notice) => state.courier.attempt(&state.alerting.receivers(), channel, &notice, first),
             Err(error) => Outcome::Failed(None, error.to_string()),
         }
     }

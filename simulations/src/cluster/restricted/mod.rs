@@ -4,6 +4,7 @@
 //! checks can fail.
 
 mod forbidden;
+mod quota;
 
 use std::collections::BTreeSet;
 
@@ -40,6 +41,7 @@ impl<'a> Play<'a> {
     fn new(trace: &'a mut Trace, shop: Shop, seed: u64) -> Play<'a> {
         let mut play = Play(Stage::new(trace));
         play.0.cluster.random = Random::new(seed);
+        play.0.cluster.rates.config.restricted_quota = quota::QUOTA;
         play.act("nodes 2; submit a 3 audit; submit b 3; alone c");
         play.0.cluster.sites[SHOP].joins_restricted = shop == Shop::Invited;
         play.watch_shop();

@@ -6,7 +6,6 @@ use vigil_backend::{Boxed, ClusterFailure, ExplainedIncident, ExplanationQueue};
 use vigil_model::IncidentId;
 use vigil_respond::{Incident, Notice, Outcome};
 
-use super::delivery::attempt;
 use super::test_notification::random_id;
 use super::{IncidentService, Responder};
 use crate::os::clock;
@@ -83,10 +82,10 @@ impl IncidentService {
         for pause in PAUSES {
             tokio::time::sleep(pause).await;
             let receivers = self.state.alerting.routing().receivers.clone();
-            let outbound = self.state.outbound.clone();
+            let courier = self.state.courier.clone();
             let channel = channel.to_owned();
             let notice = notice.clone();
-            match tokio::task::spawn_blocking(move || attempt(&receivers, &outbound, &channel, &notice, None)).await {
+            match tokio::task::spawn_blocking(move || courier.attempt(&receivers, &channel, &notice, None)).await {
                 Ok(Outcome::Delivered(_)) => return true,
                 Ok(Outcome::Failed(..)) => {}
                 Ok(Outcome::Refused(_) | Outcome::Partial(_)) | Err(_) => break,

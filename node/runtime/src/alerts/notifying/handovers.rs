@@ -3,7 +3,7 @@
 use vigil_model::Timestamp;
 use vigil_respond::{HandoverNotice, HandoverRecord, Outcome, PeerView};
 
-use super::{Call, Responder, delivery};
+use super::{Call, Responder};
 use crate::os::clock;
 use crate::threads::spawn;
 
@@ -17,9 +17,9 @@ impl Responder {
         for HandoverNotice { attempt, channel, notice } in due {
             self.outbox.push(now, |fields| attempt.write(fields));
             let receivers = self.context.state.alerting.receivers();
-            let outbound = self.context.state.outbound.clone();
+            let courier = self.context.state.courier.clone();
             let calls = self.context.calls.clone();
-            let send = move || match delivery::attempt(&receivers, &outbound, &channel, &notice, None) {
+            let send = move || match courier.attempt(&receivers, &channel, &notice, None) {
                 Outcome::Delivered(_) => {
                     // A stopping node does not wait for its receivers.
                     let _ = calls.send(Call::Run(Box::new(move |responder| responder.record_handover(attempt))));

@@ -35,7 +35,7 @@ impl IncidentService {
         let channels = channels_of(&routing.settings, receiver)?;
         let id = random_id()?.to_string();
         let notice = Notice { thread: id.clone(), id, ..self.text_notice(title, text, page) };
-        deliver(&routing, &self.state.outbound, channels, notice).await
+        deliver(&routing, &self.state.courier, channels, notice).await
     }
 
     /// Returns such a text as a notification without ids.

@@ -403,9 +403,9 @@ impl Responder {
                 Effect::Send { receiver, first, id, mut notice } => {
                     self.add_runbooks(&mut notice);
                     notice.acknowledge_url = self.acknowledge_url(&notice, &receiver);
-                    let outbound = self.context.state.outbound.clone();
+                    let courier = self.context.state.courier.clone();
                     let receivers = self.context.state.alerting.receivers();
-                    delivery::deliver(receivers, outbound, receiver, id, *notice, first, &self.context.calls);
+                    delivery::deliver(receivers, courier, receiver, id, *notice, first, &self.context.calls);
                 }
             }
         }

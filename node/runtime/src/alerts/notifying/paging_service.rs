@@ -86,7 +86,7 @@ impl PagingBackend for IncidentService {
 
     fn test_contacts(&self, user: PersonId, via: Option<String>) -> Answer<Vec<DeliveryStatus>> {
         let routing = self.with_routing(Ok);
-        let outbound = self.state.outbound.clone();
+        let courier = self.state.courier.clone();
         Box::pin(async move {
             let routing = routing.await?;
             let mut channels =
@@ -97,7 +97,7 @@ impl PagingBackend for IncidentService {
                 return Err(fail(FailureKind::NotFound, "no_contact_method", message, "see: vigil oncall contacts"));
             }
             let mut deliveries =
-                test_notification::send_to(&routing, &outbound, channels.into_iter().collect(), Labels::new()).await?;
+                test_notification::send_to(&routing, &courier, channels.into_iter().collect(), Labels::new()).await?;
             for delivery in &mut deliveries {
                 delivery.channel = method_of(&delivery.channel).to_owned();
             }

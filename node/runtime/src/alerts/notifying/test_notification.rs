@@ -8,7 +8,7 @@ use vigil_respond::escalation::{Plan, Stage};
 use vigil_respond::routing::Routing;
 use vigil_respond::{Labels, Notice, OWN_LABELS, Outcome, Settings, Status, assets};
 
-use super::delivery::attempt;
+use super::delivery::Courier;
 use crate::alerts::state::AlertState;
 use crate::membership::identity::random;
 use crate::os::clock;
@@ -43,7 +43,7 @@ pub(super) async fn send(
     }
     let mut notice = notice(random_id()?, labels, settings.url.clone(), now);
     notice.assets = affected.into_iter().map(|affected| affected.asset).collect();
-    let mut deliveries = deliver(&routing, &state.outbound, channels, notice).await?;
+    let mut deliveries = deliver(&routing, &state.courier, channels, notice).await?;
     // The last resort stands in for a gap, and its delivery alone would make the test look successful.
     deliveries.extend(gaps.into_iter().map(|(channel, why)| DeliveryStatus { channel, error: Some(why) }));
     Ok(deliveries)
@@ -51,12 +51,12 @@ pub(super) async fn send(
 
 pub(super) async fn send_to(
     routing: &Routing,
-    outbound: &vigil_client::Outbound,
+    courier: &Courier,
     channels: BTreeSet<String>,
     labels: Labels,
 ) -> Result<Vec<DeliveryStatus>, ClusterFailure> {
     let notice = notice(random_id()?, labels, routing.settings.url.clone(), clock::now());
-    deliver(routing, outbound, channels, notice).await
+    deliver(routing, courier, channels, notice).await
 }
 
 pub(super) fn channels_of(settings: &Settings, receiver: &str) -> Result<BTreeSet<String>, ClusterFailure> {
@@ -77,19 +77,19 @@ fn internal(why: String) -> ClusterFailure {
 /// Makes one attempt on each channel.
 pub(super) async fn deliver(
     routing: &Routing,
-    outbound: &vigil_client::Outbound,
+    courier: &Courier,
     channels: BTreeSet<String>,
     notice: Notice,
 ) -> Result<Vec<DeliveryStatus>, ClusterFailure> {
     let Routing { settings, receivers, .. } = routing;
     let start = |channel: &String| {
         let receivers = receivers.clone();
-        let outbound = outbound.clone();
+        let courier = courier.clone();
         let notice = notice.clone();
         let name = channel.clone();
         (
             settings.channel_name(channel),
-            tokio::task::spawn_blocking(move || attempt(&receivers, &outbound, &name, &notice, None)),
+            tokio::task::spawn_blocking(move || courier.attempt(&receivers, &name, &notice, None)),
         )
     };
     let attempts: Vec<_> = channels.iter().map(start).collect();

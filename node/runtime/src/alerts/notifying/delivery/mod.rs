@@ -1,6 +1,7 @@
 //! Delivers notifications, each on its own thread so that a hanging receiver blocks nothing else.
 
 mod command;
+mod courier;
 pub(crate) mod http;
 pub(crate) mod letter;
 mod mail;
@@ -16,6 +17,7 @@ use vigil_respond::{Notice, Outcome, Status};
 
 use super::Call;
 use crate::os::clock;
+pub(crate) use courier::Courier;
 
 /// Timeout for a receiver, or for each reply of a mail server. The notifier waits slightly longer.
 const TIME_LIMIT: Duration = Duration::from_secs(15);
@@ -63,7 +65,7 @@ impl DeliveryResponse {
 /// the notification thread.
 pub(super) fn deliver(
     receivers: Arc<Receivers>,
-    outbound: Outbound,
+    courier: Courier,
     receiver: String,
     id: NoticeId,
     notice: Notice,
@@ -72,7 +74,7 @@ pub(super) fn deliver(
 ) {
     let calls_back = calls.clone();
     let work = move || {
-        let outcome = attempt(&receivers, &outbound, &receiver, &notice, first.as_deref());
+        let outcome = courier.attempt(&receivers, &receiver, &notice, first.as_deref());
         // A stopping node does not wait for its receivers.
         let _ = calls_back.send(Call::Outcome(id, outcome));
     };
@@ -81,8 +83,7 @@ pub(super) fn deliver(
     }
 }
 
-/// Sends a notification once and waits for the response.
-pub(crate) fn attempt(
+fn attempt(
     receivers: &Receivers,
     outbound: &Outbound,
     receiver: &str,

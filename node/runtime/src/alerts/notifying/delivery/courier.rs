@@ -1,0 +1,83 @@
+//! Remembers the channels whose last delivery from this process failed, so that `vigil doctor` need not page anybody.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use vigil_backend::ProblemStatus;
+use vigil_client::Outbound;
+use vigil_model::Timestamp;
+use vigil_respond::channel::Receivers;
+use vigil_respond::people::split_channel;
+use vigil_respond::{Notice, Outcome, REFUSED_RULE, Settings};
+
+use crate::os::clock;
+
+/// Sends notifications and tests. Clones share what they remember.
+#[derive(Clone)]
+pub(crate) struct Courier {
+    outbound: Outbound,
+    /// By channel.
+    failures: Arc<Mutex<BTreeMap<String, Failure>>>,
+}
+
+/// The receiver's reason is left out: it may repeat the notification, and every reader sees the status.
+struct Failure {
+    at: Timestamp,
+    what: &'static str,
+}
+
+impl Courier {
+    pub(crate) fn new(outbound: Outbound) -> Courier {
+        Courier { outbound, failures: Arc::default() }
+    }
+
+    /// Sends a notification once and waits for the response.
+    pub(crate) fn attempt(
+        &self,
+        receivers: &Receivers,
+        channel: &str,
+        notice: &Notice,
+        first: Option<&str>,
+    ) -> Outcome {
+        let outcome = super::attempt(receivers, &self.outbound, channel, notice, first);
+        let what = match outcome {
+            Outcome::Delivered(_) => {
+                self.failures.lock().remove(channel);
+                return outcome;
+            }
+            Outcome::Failed(..) => "failed",
+            Outcome::Refused(_) => "was refused",
+            Outcome::Partial(_) => "reached only some recipients",
+        };
+        self.failures.lock().insert(channel.to_owned(), Failure { at: clock::now(), what });
+        outcome
+    }
+
+    /// Returns a problem for each failing channel, and forgets those that no longer exist.
+    pub(crate) fn problems(&self, settings: &Settings) -> Vec<ProblemStatus> {
+        let mut problems = Vec::new();
+        self.failures.lock().retain(|channel, Failure { at, what }| {
+            let Some(test) = test_command(settings, channel) else { return false };
+            problems.push(ProblemStatus {
+                rule: REFUSED_RULE.to_owned(),
+                detail: format!("the last notification or test to {channel} {what}, at {at}"),
+                fix: format!("check its address and secret; `{test}` sends a test and shows the answer"),
+                failed: false,
+            });
+            true
+        });
+        problems
+    }
+}
+
+/// Returns `None` for an unknown channel. People appear by their ids, because the status goes into support bundles.
+fn test_command(settings: &Settings, channel: &str) -> Option<String> {
+    let is_among = |channels: &[String]| channels.iter().any(|id| id == channel);
+    if let Some((user, method)) = split_channel(channel) {
+        let exists = is_among(&settings.people.with_id(user)?.channels());
+        return exists.then(|| format!("vigil oncall contacts test {user} --via {method}"));
+    }
+    let (receiver, _) = settings.names.iter().find(|(_, channels)| is_among(channels))?;
+    Some(format!("vigil alerts test-route --send --receiver {receiver}"))
+}
