@@ -118,6 +118,10 @@ fn a_position_survives_a_crash_and_a_restore_and_its_damage_is_reported() {
     send(site, 9_000..9_010, "other");
     send(site, 1_500..1_510, "wanted");
     assert_eq!(read(site, "all case:wanted --from-start --limit 1203", "n"), Vec::from_iter(0..1_203));
+    // The end of this test needs the audit event, which the kill must not overtake.
+    site.wait("it is audited", |site| {
+        site.whole_answer("/v1/query", &[("q", "subscription.name:all"), ("class", "audit")])["rows"][0].is_object()
+    });
     site.kill();
     site.start();
     send(site, 1_510..1_520, "wanted");
@@ -202,6 +206,7 @@ fn retention_is_reported_and_erased_or_forbidden_events_are_not_delivered() {
     site.client().ingest(
         &[(50..52, "erased"), (52..54, "red"), (54..56, "blue")].map(|(n, case)| dated_events(n, case, 0)).concat(),
     );
+    site.wait_equal(2, |site| site.client().count("case:erased"));
     site.post("/v1/privacy/erase", &json!({"where": "case:erased", "reason": "asked for"}).to_string());
     site.wait_equal(0, |site| site.client().count("case:erased"));
     let (code, out, error) = finish(&mut command(site, "subscribe slow --limit 1 --json"));

@@ -25,12 +25,13 @@ fn output_of(command: &mut Command) -> String {
 }
 
 /// Compiles the `.proto` files. The result includes their comments, which reflection then serves.
+/// Python names modules after their folder, which is therefore not `vigil`, the package of the SDK.
 fn descriptor_set(grpcurl: &Path, scratch: &Path) -> Vec<u8> {
     let target = scratch.join("descriptors");
     let mut command = Command::new(grpcurl);
     command.arg("-import-path").arg(in_crate("proto")).arg("-protoset-out").arg(&target);
-    for file in fs::read_dir(in_crate("proto/vigil/v1")).unwrap() {
-        command.arg("-proto").arg(Path::new("vigil/v1").join(file.unwrap().file_name()));
+    for file in fs::read_dir(in_crate("proto/vigil_grpc/v1")).unwrap() {
+        command.arg("-proto").arg(Path::new("vigil_grpc/v1").join(file.unwrap().file_name()));
     }
     output_of(command.arg("list"));
     fs::read(target).unwrap()

@@ -76,6 +76,15 @@ fn path(name: &str) -> Result<String, Status> {
     Ok(format!("/v1/subscriptions/{}", utf8_percent_encode(name, ESCAPED_IN_NAMES)))
 }
 
+/// An error within a stream has no HTTP status. Returns the code that it would have had at the start.
+fn end_code(error: &RouteError) -> Code {
+    match error.code.as_str() {
+        "unknown_subscription" => Code::NotFound,
+        "scope_limited" | "subscription_scope" => Code::PermissionDenied,
+        _ => Code::FailedPrecondition,
+    }
+}
+
 /// A batch, or the reason why the node ends the stream.
 #[derive(Default, Deserialize)]
 #[serde(default)]
@@ -116,7 +125,7 @@ impl Translate for Deliveries {
         }
         let DeliveryLine { batch, events, gaps, error } = parse(line)?;
         if let Some(error) = error {
-            return Err(error.to_status(Code::Aborted, Vec::new()));
+            return Err(error.to_status(end_code(&error), Vec::new()));
         }
         self.remaining = self.remaining.map(|remaining| remaining.saturating_sub(events.len() as u64));
 

@@ -40,8 +40,12 @@ fn grpcurl_lists_and_calls_every_method() {
     a_subscription_repeats_what_is_not_acknowledged(&cluster.sites[0], &grpc);
     invalid_requests_get_their_codes(&grpc);
 
-    let status = grpc.call(STATUS, json!({}));
-    assert_eq!([&status["name"], &status["modeCode"], &status["storage"]["events"]], ["one", "ok", "6"]);
+    let status = cluster.sites[0].wait_for(
+        "all is counted",
+        |_| grpc.call(STATUS, json!({})),
+        |it| it["storage"]["events"] == "6",
+    );
+    assert_eq!([&status["name"], &status["modeCode"]], ["one", "ok"]);
     let whole: Value = serde_json::from_str(status["json"].as_str().unwrap()).unwrap();
     assert_eq!(whole["node"], status["node"]);
 
@@ -119,7 +123,7 @@ fn a_subscription_repeats_what_is_not_acknowledged(site: &Site, grpc: &Grpcurl) 
     // Only the cancellation can release a batch with such a lease.
     let cancelled = grpc.open(SUBSCRIBE, json!({ "name": "jobs", "lease": "1h" })).receive_events();
     assert_eq!(texts(&cancelled["events"], "message"), ["job 1", "job 2"]);
-    let mut reader = grpc.open(SUBSCRIBE, name.clone());
+    let mut reader = grpc.open(SUBSCRIBE, json!({ "name": "jobs", "lease": "1h" }));
     let repeated = reader.receive_events();
     assert_eq!(repeated["events"], cancelled["events"]);
     let acknowledgement = json!({ "name": "jobs", "batch": repeated["batch"], "count": 1 });
@@ -131,7 +135,7 @@ fn a_subscription_repeats_what_is_not_acknowledged(site: &Site, grpc: &Grpcurl) 
     site.wait_equal("2", |_| grpc.call(GET, name.clone())["acknowledged"].clone());
     site.wait_equal("1", |_| grpc.call(LIST, json!({}))["subscriptions"][0]["readers"].clone());
     assert_eq!(grpc.call(DELETE, name.clone())["query"], "job");
-    reader.ends_with("Aborted", "");
+    reader.ends_with("NotFound", "no subscription `jobs`");
     grpc.fails(GET, name, "NotFound", "vigil-error: unknown_subscription");
 }
 
@@ -181,6 +185,8 @@ fn rights_scopes_audit_and_rate_limits_are_those_of_http() {
     writer.call(INGEST, json!({ "lines": ["bank", "shop"] }));
     reader.call(CREATE, json!({ "name": "all", "from_start": true }));
     let delivered = reader.open(SUBSCRIBE, json!({ "name": "all" })).receive_events();
+    // The next query is counted in the audit log, so it cannot be repeated until the events are indexed.
+    site.wait("the events are indexed", |_| reader.call(QUERY, json!({ "query": "shop" }))["rows"].is_array());
     let found = reader.call(QUERY, json!({ "query": "bank OR shop" }));
     for rows in [&tail.receive_events()["events"], &delivered["events"], &found["rows"]] {
         assert_eq!(texts(rows, "message"), ["shop"]);

@@ -1176,7 +1176,7 @@ pub mod subscription_service_server {
             tonic::Response<super::ListSubscriptionsResponse>,
             tonic::Status,
         >;
-        /// Deletes a subscription, ends its streams with ABORTED, and returns its last state.
+        /// Deletes a subscription, ends its streams with NOT_FOUND, and returns its last state.
         async fn delete_subscription(
             &self,
             request: tonic::Request<super::DeleteSubscriptionRequest>,
