@@ -11,10 +11,16 @@ use vigil_model::{Cause, Timestamp};
 
 use crate::event::{Event, notice};
 use crate::limits::{REQUEST_BYTES_MAX, RETRY_AFTER_MAX, RETRY_PAUSE_MAX, RETRY_PAUSE_MIN};
+use crate::via::Mark;
 
 /// A connection to another system.
 pub trait Target {
     fn encode(&self, event: &Event<'_>) -> Result<Vec<u8>, SendError>;
+
+    /// Encodes a refused event as one text, if the target has a schema that its fields may not fit.
+    fn encode_as_text(&self, _event: &Event<'_>, _refusal: &str) -> Option<Vec<u8>> {
+        None
+    }
 
     /// Sends one request, and waits until the target has decided about it.
     fn send(&mut self, messages: &[&Message<'_>]) -> Result<Reply, SendError>;
@@ -54,6 +60,10 @@ pub enum Reply {
 pub enum Verdict {
     Accepted,
     Refused(String),
+    /// Refused, because its fields do not fit the target's schema.
+    Unmapped(String),
+    /// Refused, but kept apart for repair. Another attempt would only add a copy there.
+    SetAside(String),
     /// It cannot take it now.
     Later(String),
     /// It may have been dropped because another one was refused.
@@ -93,9 +103,11 @@ impl SendError {
         SendError::Transport(Cause::new(error))
     }
 
-    /// Returns how long to wait, if this many attempts have failed before this one.
-    pub fn pause(&self, earlier_failures: u32) -> Duration {
+    /// Returns how long to wait, if this many attempts have failed before this one. `jitter` shortens the pause by up
+    /// to a quarter, so that nodes do not retry in step.
+    pub fn pause(&self, earlier_failures: u32, jitter: u8) -> Duration {
         let backoff = RETRY_PAUSE_MIN.saturating_mul(2_u32.saturating_pow(earlier_failures)).min(RETRY_PAUSE_MAX);
+        let backoff = backoff - backoff * u32::from(jitter) / 1_024;
         match self {
             SendError::Status { retry_after: Some(asked), .. } => (*asked).clamp(backoff, RETRY_AFTER_MAX),
             _ => backoff,
@@ -116,6 +128,8 @@ pub struct Refusal {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Outcome {
     pub sent: u64,
+    /// Those of them that the target has taken only as text.
+    pub sent_as_text: u64,
     /// Events that were left out because this forwarder has sent them before.
     pub looped: u64,
     pub refusals: Vec<Refusal>,
@@ -124,20 +138,20 @@ pub struct Outcome {
 /// The progress of one batch.
 #[derive(Debug)]
 pub struct Delivery {
-    /// Names the cluster and the forwarder.
-    mark: String,
+    mark: Mark,
     /// The keys of the events that need no further attempt.
     settled: BTreeSet<String>,
     outcome: Outcome,
 }
 
 impl Delivery {
-    pub fn new(mark: String) -> Delivery {
+    pub fn new(mark: Mark) -> Delivery {
         Delivery { mark, settled: BTreeSet::new(), outcome: Outcome::default() }
     }
 
-    pub fn refusals(&self) -> &[Refusal] {
-        &self.outcome.refusals
+    /// Returns what has become of the current batch so far.
+    pub fn outcome(&self) -> &Outcome {
+        &self.outcome
     }
 
     /// Ends the batch, and begins the next.
@@ -161,7 +175,7 @@ impl Delivery {
         while let Some(mut request) = requests.pop() {
             let verdicts = match target.send(&request)? {
                 Reply::Accepted => vec![Verdict::Accepted; request.len()],
-                Reply::Each(verdicts) => verdicts,
+                Reply::Each(verdicts) => self.resend_as_text(target, &request, verdicts),
                 Reply::Partly { refused, reason } if refused < request.len() as u64 => {
                     self.outcome.sent += request.len() as u64 - refused;
                     self.give_up(&request, refused, reason);
@@ -215,22 +229,52 @@ impl Delivery {
         Ok(messages)
     }
 
+    /// Offers the unmapped events again as text, and returns the final verdicts.
+    fn resend_as_text(
+        &mut self,
+        target: &mut dyn Target,
+        request: &[&Message<'_>],
+        mut verdicts: Vec<Verdict>,
+    ) -> Vec<Verdict> {
+        let mut texts = Vec::new();
+        let mut open_verdicts = Vec::new();
+        for (message, verdict) in request.iter().zip(&mut verdicts) {
+            if let Verdict::Unmapped(reason) = verdict
+                && let Some(bytes) = target.encode_as_text(&message.event, reason)
+            {
+                texts.push(Message { event: message.event.clone(), bytes });
+                open_verdicts.push(verdict);
+            }
+        }
+        let new_verdicts = requests(&texts).into_iter().flat_map(|request| verdicts_on(target, &request));
+        for (verdict, new) in open_verdicts.into_iter().zip(new_verdicts) {
+            self.outcome.sent_as_text += u64::from(new == Verdict::Accepted);
+            *verdict = new;
+        }
+        verdicts
+    }
+
     fn settle_accepted<'m>(&mut self, request: Request<'m>, verdicts: Vec<Verdict>) -> Unaccepted<'m> {
         assert_eq!(request.len(), verdicts.len(), "each protocol checks the number of verdicts");
         let mut rest = Unaccepted::default();
+        let mut set_aside: BTreeMap<String, Request<'m>> = BTreeMap::new();
         for (message, verdict) in request.into_iter().zip(verdicts) {
             match verdict {
                 Verdict::Accepted => {
                     self.settled.insert(message.event.key.clone());
                     self.outcome.sent += 1;
                 }
-                Verdict::Refused(reason) => {
+                Verdict::SetAside(reason) => set_aside.entry(reason).or_default().push(message),
+                Verdict::Refused(reason) | Verdict::Unmapped(reason) => {
                     rest.refused.push(message);
                     rest.refusal.get_or_insert(reason);
                 }
                 Verdict::Later(reason) => rest.postponement = Some(reason),
                 Verdict::Again => rest.again.push(message),
             }
+        }
+        for (reason, messages) in set_aside {
+            self.give_up(&messages, messages.len() as u64, reason);
         }
         rest
     }
@@ -248,7 +292,9 @@ impl Delivery {
             Reply::Rejected(reason) | Reply::Partly { reason, .. } => Err(SendError::RefusesAll(reason)),
             Reply::Each(mut verdicts) => match verdicts.pop() {
                 Some(Verdict::Accepted) => Ok(()),
-                Some(Verdict::Refused(reason)) => Err(SendError::RefusesAll(reason)),
+                Some(Verdict::Refused(reason) | Verdict::Unmapped(reason) | Verdict::SetAside(reason)) => {
+                    Err(SendError::RefusesAll(reason))
+                }
                 Some(Verdict::Later(reason)) => Err(SendError::Later(reason)),
                 Some(Verdict::Again) | None => Err(SendError::Unconfirmed),
             },
@@ -283,6 +329,20 @@ fn requests<'m>(messages: &'m [Message<'m>]) -> Vec<Request<'m>> {
         }
     }
     requests
+}
+
+/// Sends a request, in parts if need be. A failure postpones only these messages.
+fn verdicts_on(target: &mut dyn Target, request: &[&Message<'_>]) -> Vec<Verdict> {
+    let verdict = match target.send(request) {
+        Ok(Reply::Each(verdicts)) => return verdicts,
+        Ok(Reply::Rejected(_)) if request.len() > 1 => {
+            return request.chunks(request.len().div_ceil(2)).flat_map(|half| verdicts_on(target, half)).collect();
+        }
+        Ok(Reply::Accepted) => Verdict::Accepted,
+        Ok(Reply::Rejected(reason) | Reply::Partly { reason, .. }) => Verdict::Refused(reason),
+        Err(error) => Verdict::Later(error.to_string()),
+    };
+    vec![verdict; request.len()]
 }
 
 fn ids(messages: &[&Message<'_>]) -> impl Iterator<Item = String> {

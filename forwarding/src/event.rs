@@ -4,14 +4,12 @@ use vigil_index::{OwnedValue, Row};
 use vigil_model::common::CommonField;
 use vigil_model::{Level, Timestamp, Value};
 
+use crate::via::{Mark, VIA, VIA_FIELDS};
+
 /// The event's id, for targets that reserve `_id`.
 pub(crate) const ID: &str = "vigil.id";
-/// The marks of the forwarders that an event has passed, separated by commas.
-pub(crate) const VIA: &str = "vigil.via";
-/// Where Vigil's inputs store those marks.
-const VIA_FIELDS: [&str; 2] = [VIA, "log.syslog.structured_data.vigil@32473.via"];
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Event<'a> {
     pub row: &'a Row,
     pub(crate) time: Timestamp,
@@ -22,30 +20,34 @@ pub struct Event<'a> {
 }
 
 impl<'a> Event<'a> {
-    /// Returns `None` if the event has passed the forwarder with this mark before.
-    pub(crate) fn new(row: &'a Row, mark: &str, now: Timestamp) -> Option<Event<'a>> {
-        let via = match VIA_FIELDS.iter().find_map(|name| row.get(name)) {
-            Some(OwnedValue::Str(marks)) if marks.split(',').any(|passed| passed == mark) => return None,
-            Some(OwnedValue::Str(marks)) => format!("{marks},{mark}"),
-            _ => mark.to_owned(),
-        };
+    /// Returns `None` if the event has gone round a loop.
+    pub(crate) fn new(row: &'a Row, mark: &Mark, now: Timestamp) -> Option<Event<'a>> {
+        let via = mark.extend(row)?;
         let time = if let Some(OwnedValue::Time(time)) = row.get("_time") { *time } else { now };
         let id = row.get("_id").map(|id| OwnedValue::Str(id.to_string()));
-        let mut content = mark.as_bytes().to_vec();
+        let mut content = mark.name.as_bytes().to_vec();
         row.write_json(&mut content);
         let key = blake3::hash(&content).to_hex()[..32].to_owned();
         Some(Event { row, time, id, via: OwnedValue::Str(via), key })
     }
 
     /// Whether the forwarder itself has written it.
-    pub fn is_notice(&self) -> bool {
+    fn is_notice(&self) -> bool {
         self.id.is_none() && self.row.get(NOTICE).is_some()
     }
 
-    /// Returns the row with the marks of its forwarders.
-    pub fn marked_row(&self) -> Row {
+    /// Returns the fields of a span, with the marks of its forwarders.
+    pub fn span_row(&self) -> Row {
         let own = self.row.columns().filter(|(name, _)| !VIA_FIELDS.contains(name));
-        Row::new(own.chain([(VIA, &self.via)]).map(|(name, value)| (name.into(), value.clone())))
+        let mut row = Row::new(own.chain([(VIA, &self.via)]).map(|(name, value)| (name.into(), value.clone())));
+        // A notice must be a real span: a receiver that refuses all spans still accepts an empty request.
+        if self.is_notice() {
+            let ids = [("trace_id", &self.key[..32]), ("span_id", &self.key[..16])];
+            for (name, text) in ids.into_iter().chain([("name", NOTICE), ("service.name", "vigil")]) {
+                row.push(name.into(), OwnedValue::Str(text.to_owned()));
+            }
+        }
+        row
     }
 
     /// Returns the event as a query shows it, with the marks of its forwarders.

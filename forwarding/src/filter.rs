@@ -4,7 +4,7 @@ use vigil_index::Lens;
 use vigil_model::{Cause, Class, EventId, LogId, RecordBuilder, Records, Timestamp, Value};
 use vigil_query::{ParseError, Permission, Pipe, Query, parse};
 
-use crate::event::VIA;
+use crate::via::VIA;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FilterError {

@@ -8,11 +8,13 @@ mod event;
 mod filter;
 pub mod limits;
 pub mod protocols;
-pub mod recent;
 pub mod settings;
 #[cfg(test)]
 mod tests;
 pub mod turns;
+pub mod unconfirmed;
+mod via;
 
 pub use delivery::{Delivery, Message, Outcome, Refusal, Reply, SendError, Target, Verdict};
 pub use event::Event;
+pub use via::Mark;

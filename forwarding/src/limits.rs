@@ -9,6 +9,8 @@ pub const BATCH_EVENTS_MAX: u64 = 10_000;
 /// Maximum size of a request before compression, unless it has only one event.
 pub const REQUEST_BYTES_MAX: usize = 1_000_000;
 pub const RESPONSE_BYTES_MAX: u64 = 16 * 1024 * 1024;
+/// Maximum size of the field `vigil.via`.
+pub const VIA_BYTES_MAX: usize = 4_096;
 /// How much of a target's explanation is kept.
 pub const REASON_CHARS_MAX: usize = 300;
 
@@ -19,8 +21,10 @@ pub const RETRY_PAUSE_MIN: Duration = Duration::from_millis(250);
 pub const RETRY_PAUSE_MAX: Duration = Duration::from_secs(15);
 /// The longest `Retry-After` that is obeyed.
 pub const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
-/// When a plain syslog server fails, the batches of this period before the last one are sent again.
-pub const REPEAT_LAST: Duration = Duration::from_secs(5);
+/// A batch counts as stored once a plain syslog server has run on for this long after reading it.
+pub const CONFIRM_AFTER: Duration = Duration::from_secs(5);
+/// How often a batch is repeated for a server that fails sooner.
+pub const REPEATS_MAX: u32 = 2;
 
 /// How long a member that does not answer keeps its turn.
 pub const TAKEOVER_AFTER: Duration = Duration::from_secs(10);

@@ -8,19 +8,23 @@ use vigil_index::{OwnedValue, Row};
 use vigil_model::{LogId, NodeId, Timestamp};
 use vigil_subscriptions::Position;
 
-use crate::limits::{REPEAT_LAST, TAKEOVER_AFTER};
+use crate::limits::{CONFIRM_AFTER, REPEATS_MAX, TAKEOVER_AFTER, VIA_BYTES_MAX};
 use crate::protocols::elastic::Elastic;
 use crate::protocols::hec::{AckId, Hec};
 use crate::protocols::otlp::Signal;
 use crate::protocols::{Api, Response, syslog};
-use crate::recent::Recent;
 use crate::turns::{Answer, Standing, Turns};
-use crate::{Delivery, Event, Message, Reply, SendError, Target, Verdict, settings};
+use crate::unconfirmed::{Fate, Unconfirmed};
+use crate::{Delivery, Event, Mark, Message, Reply, SendError, Target, Verdict, settings};
 
 const NOW: Timestamp = Timestamp(1_800_000_000_123_456_789);
 
 fn row(fields: &[(&str, &str)]) -> Row {
     Row::new(fields.iter().map(|(name, value)| ((*name).into(), OwnedValue::Str((*value).to_owned()))))
+}
+
+fn mark(member: u8) -> Mark {
+    Mark::new("c", "f", [member; 16])
 }
 
 /// A target that decides by the ids of a request. A notice has the id 255.
@@ -48,7 +52,7 @@ fn a_target_that_refuses_everything_loses_nothing() {
         |count| Reply::Partly { refused: count as u64, reason: "no".into() },
     ];
     for reply in replies {
-        let mut delivery = Delivery::new("c/f".into());
+        let mut delivery = Delivery::new(mark(0));
         let refused = delivery.attempt(&mut Fake(|ids: Vec<u8>| Ok(reply(ids.len()))), &numbered(9), NOW);
         assert!(matches!(refused, Err(SendError::RefusesAll(_))), "{refused:?}");
         delivery.attempt(&mut Fake(|_| Ok(Reply::Accepted)), &numbered(9), NOW).expect("it is mended");
@@ -57,22 +61,72 @@ fn a_target_that_refuses_everything_loses_nothing() {
 }
 
 #[test]
-fn recent_batches_are_repeated_once_and_none_is_skipped() {
-    let after = |blocks| {
+fn batches_are_repeated_unless_the_target_outlives_them_or_always_fails() {
+    let blocks = |seqs| {
         let mut position = Position::default();
-        position.add_blocks(LogId::default(), 0..blocks);
+        position.add_blocks(LogId::default(), seqs);
         position
     };
-    let mut recent = Recent::default();
-    recent.note_batch(after(1), NOW.minus(2 * REPEAT_LAST));
-    let mut fail_after = |blocks: std::ops::Range<u64>| {
-        blocks.clone().for_each(|block| recent.note_batch(after(block), NOW));
-        recent.rewind(&after(blocks.end))
-    };
-    assert_eq!(fail_after(2..6), Some(after(2)));
-    assert_eq!(fail_after(2..2), None);
-    assert_eq!(fail_after(2..4), Some(after(4)));
-    assert_eq!(fail_after(4..9), Some(after(6)));
+    let mut unconfirmed = Unconfirmed::default();
+    unconfirmed.add(&blocks(0..1), Duration::ZERO);
+    unconfirmed.extend_last(&blocks(1..2));
+    unconfirmed.add(&blocks(2..3), CONFIRM_AFTER);
+    assert_eq!(unconfirmed.confirm(CONFIRM_AFTER), blocks(0..2));
+    assert_eq!([1, 3].map(|n| unconfirmed.needs_probe(n * CONFIRM_AFTER)), [false, true]);
+    for _ in 0..REPEATS_MAX {
+        assert_eq!(unconfirmed.fail(), Some(Fate::Repeated));
+        assert_eq!(unconfirmed.fail(), None, "a long outage uses up no repetitions");
+        unconfirmed.add(&blocks(2..3), CONFIRM_AFTER);
+    }
+    unconfirmed.add(&blocks(3..4), CONFIRM_AFTER);
+    assert_eq!(unconfirmed.fail(), Some(Fate::GivenUp(blocks(2..3))));
+}
+
+#[test]
+fn a_forged_list_hides_nothing_and_a_loop_through_several_members_ends() {
+    let pass = |member, via: &str| mark(member).extend(&row(&[("vigil.via", via)]));
+    let ordinary = mark(0).extend(&row(&[])).expect("a new event");
+    for mut via in [ordinary, "c/f,".repeat(5_000), "c/f,loop-,loop-guess".into(), "c/".repeat(5_000)] {
+        for member in 0..3 {
+            via = pass(member, &via).expect("this member has not sealed it");
+            assert!(via.len() <= VIA_BYTES_MAX);
+        }
+        assert_eq!([0, 1, 2].map(|member| pass(member, &via)), [None, None, None]);
+    }
+}
+
+/// An index that takes one document at a time, and none with the field `odd`.
+struct StrictIndex(Elastic, Vec<serde_json::Value>);
+
+impl Target for StrictIndex {
+    fn encode(&self, event: &Event<'_>) -> Result<Vec<u8>, SendError> {
+        Ok(self.0.encode(event))
+    }
+
+    fn encode_as_text(&self, event: &Event<'_>, refusal: &str) -> Option<Vec<u8>> {
+        Some(self.0.encode_as_text(event, refusal))
+    }
+
+    fn send(&mut self, messages: &[&Message<'_>]) -> Result<Reply, SendError> {
+        let [message] = messages else { return Ok(Reply::Rejected("too large".into())) };
+        let line = message.bytes.split(|byte| *byte == b'\n').nth(1).expect("a document");
+        let document: serde_json::Value = serde_json::from_slice(line).expect("JSON");
+        if document.get("odd").is_some() {
+            return Ok(Reply::Each(vec![Verdict::Unmapped("strict".into())]));
+        }
+        self.1.push(document["message"].clone());
+        Ok(Reply::Each(vec![Verdict::Accepted]))
+    }
+}
+
+#[test]
+fn an_event_that_does_not_fit_the_mapping_arrives_as_text() {
+    let mut index = StrictIndex(Elastic { index: "logs".into() }, Vec::new());
+    let rows = [row(&[("_id", "1"), ("odd", "x")]), row(&[("_id", "2"), ("message", "fits")])];
+    let mut delivery = Delivery::new(mark(0));
+    delivery.attempt(&mut index, &rows, NOW).expect("accepted");
+    assert_eq!(index.1, [r#"{"vigil_unmapped":"strict","event":{"_id":"1","odd":"x","vigil.via":"c/f"}}"#, "fits"]);
+    assert_eq!(delivery.finish(), crate::Outcome { sent: 2, sent_as_text: 1, ..Default::default() });
 }
 
 fn nodes() -> [NodeId; 3] {
@@ -104,7 +158,7 @@ proptest! {
             };
             Ok(Reply::Each(ids.into_iter().map(verdict).collect()))
         });
-        let mut delivery = Delivery::new("c/f".into());
+        let mut delivery = Delivery::new(mark(0));
         while delivery.attempt(&mut target, &numbered(30), NOW).is_err() {}
         stored.retain(|id| *id != u8::MAX);
         stored.sort_unstable();
@@ -170,14 +224,14 @@ fn answers_about_the_settings_or_the_load_hold_events_back() {
         for status in [200, 302, 401, 403, 404, 429, 500] {
             assert!(api.reply(&response(status, "<html>Sign in</html>"), 2).is_err(), "{api:?} {status}");
         }
-        assert_eq!(api.reply(&response(429, ""), 2).expect_err("busy").pause(0), Duration::from_secs(40));
+        assert_eq!(api.reply(&response(429, ""), 2).expect_err("busy").pause(0, u8::MAX), Duration::from_secs(40));
         assert!(matches!(api.reply(&response(413, ""), 2), Ok(Reply::Rejected(_))));
     }
 }
 
 #[test]
 fn answers_about_single_events_are_told_apart() {
-    use Verdict::{Accepted, Again, Later, Refused};
+    use Verdict::{Accepted, Again, Later, Refused, SetAside, Unmapped};
     let [hec, elastic, otlp] = apis();
     let invalid = |code| response(400, &format!(r#"{{"text":"bad","code":{code},"invalid-event-number":1}}"#));
     assert_eq!(hec.reply(&invalid(6), 3).ok(), Some(Reply::Each(vec![Again, Refused("bad".into()), Again])));
@@ -188,18 +242,35 @@ fn answers_about_single_events_are_told_apart() {
     let items = r#"{"items":[{"create":{"status":201}},{"create":{"status":409}},
         {"create":{"status":400,"error":{"reason":"no number. Preview of field's value: 'ann'"}}},
         {"create":{"status":403,"error":{"type":"blocked"}}}]}"#;
-    let verdicts = vec![Accepted, Accepted, Refused("no number".into()), Later("blocked".into())];
+    let verdicts = vec![Accepted, Accepted, Unmapped("no number".into()), Later("blocked".into())];
     assert_eq!(elastic.reply(&response(200, items), 4).ok(), Some(Reply::Each(verdicts)));
     assert!(elastic.reply(&response(200, items), 5).is_err());
 
-    let partial = response(200, "\x0a\x07\x08\x02\x12\x03old");
-    assert_eq!(otlp.reply(&partial, 5).ok(), Some(Reply::Partly { refused: 2, reason: "old".into() }));
+    let items = r#"{"items":[{"create":{"status":201,"failure_store":"used"}},
+        {"create":{"status":500,"error":{"reason":"no user","type":"fail_processor_exception"}}},
+        {"create":{"status":400,"error":{"reason":"failed to parse","caused_by":{"reason":"too many fields"}}}}]}"#;
+    let verdicts = [
+        SetAside("it went to the failure store".into()),
+        Refused("no user".into()),
+        Unmapped("too many fields".into()),
+    ];
+    assert_eq!(elastic.reply(&response(200, items), 3).ok(), Some(Reply::Each(verdicts.into())));
+
+    for partial in ["\x0a\x07\x08\x02\x12\x03old", r#"{"partialSuccess":{"rejectedSpans":"2","errorMessage":"old"}}"#] {
+        assert_eq!(
+            otlp.reply(&response(200, partial), 5).ok(),
+            Some(Reply::Partly { refused: 2, reason: "old".into() })
+        );
+    }
+    for whole in ["", "{}", r#"{"partialSuccess": {"errorMessage": "a warning"}}"#] {
+        assert_eq!(otlp.reply(&response(200, whole), 5).ok(), Some(Reply::Accepted));
+    }
 }
 
 #[test]
 fn values_cannot_break_out_of_a_syslog_header() {
     let row = row(&[("_id", "7"), ("host", "a b\n"), ("level", "ERROR"), ("message", "hi"), ("vigil.via", "\"]")]);
-    let message = syslog::encode(&Event::new(&row, "c/f", NOW).expect("no loop"), syslog::Format::Message);
+    let message = syslog::encode(&Event::new(&row, &mark(0), NOW).expect("no loop"), syslog::Format::Message);
     let expected = r#"<11>1 2027-01-15T08:00:00.123456Z a_b_ - - - [vigil@32473 id="7" via="\"\],c/f"] hi"#;
     assert_eq!(String::from_utf8_lossy(&message), expected);
 }

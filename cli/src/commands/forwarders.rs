@@ -97,6 +97,9 @@ fn remarks(forwarder: &ForwarderStatus) -> Vec<String> {
     if *looped > 0 {
         remarks.push(format!("{name}: came back from the target, and not sent again: {}", events_text(*looped)));
     }
+    if forwarder.to == "syslog" {
+        remarks.push(format!("{name}: plain syslog cannot confirm that events are stored; prefer `to: relp`"));
+    }
     remarks
 }
 

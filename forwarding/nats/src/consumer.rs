@@ -3,27 +3,31 @@
 use std::time::Duration;
 
 use async_nats::jetstream::Message;
-use async_nats::jetstream::consumer::{AckPolicy, Config, pull};
-use futures::StreamExt;
-use futures::stream::ReadyChunks;
+use async_nats::jetstream::consumer::{AckPolicy, Config, PullConsumer, pull};
+use tokio::time::{Instant, timeout_at};
 
 use crate::connection::Connection;
+use crate::pull::Pull;
 use crate::{NatsError, Server};
 
-/// The number of messages that are requested at once.
-const BATCH_MESSAGES: usize = 500;
-/// Without heartbeats, a deleted consumer or a dead link would look like an empty stream.
-const HEARTBEAT: Duration = Duration::from_secs(10);
+/// How long a message waits for others to be stored with.
+const GATHER: Duration = Duration::from_millis(20);
 
 pub struct Consumer {
     connection: Connection,
-    messages: ReadyChunks<pull::Stream>,
+    consumer: PullConsumer,
+    /// The only open request, so its limits bound the memory.
+    pull: Option<Pull>,
 }
 
 /// Messages that are not yet acknowledged.
 pub struct Received(Vec<Message>);
 
 impl Received {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// Returns the subject and payload of each.
     pub fn messages(&self) -> impl Iterator<Item = (&str, &[u8])> {
         self.0.iter().map(|message| (message.subject.as_str(), &message.payload[..]))
@@ -40,7 +44,7 @@ impl Consumer {
             ack_policy: AckPolicy::Explicit,
             ..pull::Config::default()
         };
-        let subscribe = async {
+        let look_up = async {
             let consumer = connection.jetstream.get_stream(stream).await?.get_or_create_consumer(name, wanted).await?;
             let existing = &consumer.cached_info().config;
             if let Some(setting) = lossy_setting(existing) {
@@ -49,19 +53,34 @@ impl Consumer {
             if existing.filter_subject != subject {
                 return Err(NatsError::OtherSubject(existing.filter_subject.clone()));
             }
-            Ok(consumer.stream().max_messages_per_batch(BATCH_MESSAGES).heartbeat(HEARTBEAT).messages().await?)
+            Ok(consumer)
         };
-        let messages = connection.run(subscribe).await?.ready_chunks(BATCH_MESSAGES);
-        Ok(Consumer { connection, messages })
+        let consumer = connection.run(look_up).await?;
+        Ok(Consumer { connection, consumer, pull: None })
     }
 
-    /// Waits for at least one message.
+    /// Waits for the next messages. Returns none if the stream has been quiet for some seconds.
     pub async fn receive(&mut self) -> Result<Received, NatsError> {
-        let next = async {
-            let messages = self.messages.next().await.ok_or(NatsError::Ended(async_nats::Event::Closed))?;
-            Ok(Received(messages.into_iter().collect::<Result<_, _>>()?))
+        let Consumer { connection, consumer, pull: open } = self;
+        let gather = async {
+            let mut pull = match open.take() {
+                Some(pull) => pull,
+                None => Pull::start(&connection.client, consumer).await?,
+            };
+            let mut messages = Vec::new();
+            let mut next = pull.next().await?;
+            let deadline = Instant::now() + GATHER;
+            while let Some(message) = next {
+                messages.push(Message { message, context: connection.jetstream.clone() });
+                let Ok(answer) = timeout_at(deadline, pull.next()).await else {
+                    *open = Some(pull);
+                    break;
+                };
+                next = answer?;
+            }
+            Ok(Received(messages))
         };
-        self.connection.run(next).await
+        connection.run(gather).await
     }
 
     pub async fn acknowledge(&mut self, received: Received) -> Result<(), NatsError> {

@@ -3,6 +3,7 @@
 mod connection;
 mod consumer;
 mod publisher;
+mod pull;
 
 use async_nats::jetstream;
 
@@ -30,9 +31,13 @@ pub enum NatsError {
     #[error("the consumer exists with the subject `{0}`; set `subject` to that, or name another `consumer`")]
     OtherSubject(String),
     #[error("cannot ask for messages: {0}")]
-    Subscribe(#[from] jetstream::consumer::StreamError),
-    #[error("cannot receive messages: {0}")]
-    Receive(#[from] jetstream::consumer::pull::MessagesError),
+    Request(#[source] async_nats::Error),
+    #[error("NATS declines the request for messages with status {0} {1}")]
+    Declined(async_nats::StatusCode, String),
+    #[error("NATS does not answer the request for messages")]
+    Silent,
+    #[error("the next message has more than {0} bytes; raise the consumer's `max_bytes` or the server's `max_payload`")]
+    TooLarge(usize),
     #[error("cannot acknowledge messages: {0}")]
     Acknowledge(#[source] async_nats::Error),
 }

@@ -40,6 +40,10 @@ impl Publisher {
             }
             for published in pending {
                 verdicts.push(match async { published?.await }.await {
+                    // A stream counts from 1, so this duplicate is known but not stored.
+                    Ok(stored) if stored.sequence == 0 => {
+                        Verdict::Later("an earlier copy is not stored yet".to_owned())
+                    }
                     Ok(_) => Verdict::Accepted,
                     Err(error) => verdict(error)?,
                 });

@@ -2,6 +2,7 @@
 
 use data_encoding::HEXLOWER_PERMISSIVE;
 use prost::Message;
+use serde_json::Value;
 use vigil_index::OwnedValue;
 use vigil_ingest::protocols::otlp::answer::{ExportResponse, StatusMessage};
 use vigil_ingest::protocols::otlp::messages::{Any, AnyValue, ArrayValue, KeyValue, LogRecord, Resource};
@@ -103,14 +104,25 @@ pub(super) fn reply(response: &Response) -> Result<Reply, SendError> {
             _ => Err(response.failure(&message)),
         };
     }
+    let (refused, explanation) = rejections(response).ok_or(SendError::Unexpected("an OTLP receiver"))?;
+    Ok(if refused == 0 { Reply::Accepted } else { Reply::Partly { refused, reason: reason(&explanation) } })
+}
+
+/// Returns how many events a successful response rejects, and why.
+fn rejections(response: &Response) -> Option<(u64, String)> {
     // Some servers answer in JSON whatever they are sent.
-    if matches!(body.trim_ascii(), b"{}" | br#"{"partialSuccess":{}}"#) {
-        return Ok(Reply::Accepted);
-    }
-    match ExportResponse::decode(body).map_err(|_| SendError::Unexpected("an OTLP receiver"))?.partial_success {
-        Some(partial) if partial.rejected > 0 => {
-            Ok(Reply::Partly { refused: partial.rejected.unsigned_abs(), reason: reason(&partial.error_message) })
+    if let Value::Object(answer) = response.json() {
+        if answer.is_empty() {
+            return Some((0, String::new()));
         }
-        _ => Ok(Reply::Accepted),
+        let partial = answer.get("partialSuccess")?;
+        let count = match partial.get("rejectedLogRecords").or(partial.get("rejectedSpans")) {
+            None => 0,
+            Some(Value::String(digits)) => digits.parse().ok()?,
+            Some(number) => number.as_u64()?,
+        };
+        return Some((count, partial["errorMessage"].as_str().unwrap_or_default().to_owned()));
     }
+    let partial = ExportResponse::decode(response.body.as_slice()).ok()?.partial_success.unwrap_or_default();
+    Some((u64::try_from(partial.rejected).ok()?, partial.error_message))
 }

@@ -3,7 +3,7 @@
 use serde_json::json;
 use vigil_tests::Cluster;
 
-use super::{expect_distinct, wait_error, wait_status, wait_warning, write};
+use super::{expect_distinct, wait_error, wait_row, wait_status, wait_warning, write};
 
 fn forwarding_to(url: &str) -> String {
     json!({"forwarders": {"out": {"to": "otlp", "url": url}}}).to_string()
@@ -32,12 +32,14 @@ fn each_event_leaves_a_cluster_once_and_another_member_takes_over() {
     write_everywhere(&cluster, 300);
     cluster.sites[1].write_settings(&settings);
     wait_error(&cluster.sites[1], "out", "");
+    for site in &cluster.sites[..2] {
+        wait_status(site, "out", |status| status["members"] == json!(["a", "b"]));
+    }
     target.start();
     write_everywhere(&cluster, 600);
     expect_distinct(target, "", 900);
     for site in &cluster.sites[..2] {
-        // If the outage was long, one of them has left its turn to the other.
-        wait_status(site, "out", |it| it["lag_blocks"] == 0 && it["sent"] != 0 && it["members"] == json!(["a", "b"]));
+        wait_status(site, "out", |status| status["lag_blocks"] == 0);
     }
     assert_eq!(target.client().count("*"), 900);
 
@@ -63,12 +65,16 @@ fn members_with_different_targets_each_send_everything_and_warn() {
 }
 
 #[test]
-fn an_event_that_comes_back_is_not_sent_again() {
+fn a_loop_ends_but_a_sender_cannot_pretend_one() {
     let cluster = Cluster::with_settings(&[("a", "")]);
     let site = &cluster.sites[0];
     site.write_settings(&forwarding_to(&site.node().url));
     wait_status(site, "out", |status| status["state"] == "idle");
     write(site, 0..5);
     wait_status(site, "out", |status| status["looped"] == 5);
-    assert_eq!(site.client().count("*"), 10);
+    site.wait_equal([15, 5], |site| ["*", "vigil.via:loop"].map(|filter| site.client().count(filter)));
+
+    let forwarded = wait_row(site, "vigil.via:* NOT vigil.via:loop");
+    site.client().ingest(&json!({"message": "intrusion", "vigil.via": forwarded["vigil.via"]}).to_string());
+    wait_row(site, "intrusion source:=otlp");
 }

@@ -22,6 +22,12 @@ fn expect_distinct(site: &Site, filter: &str, count: u64) {
     site.wait_for(&query, |site| site.client().rows(&query), |rows| rows.first().is_some_and(|row| row["n"] == count));
 }
 
+/// Waits until a query finds an event, and returns the first.
+#[track_caller]
+fn wait_row(site: &Site, query: &str) -> Value {
+    site.wait_for(query, |site| site.client().rows(query), |rows| !rows.is_empty()).remove(0)
+}
+
 /// Waits until the status of a forwarder is as wanted, and returns it.
 #[track_caller]
 fn wait_status(site: &Site, name: &str, accept: impl Fn(&Value) -> bool) -> Value {

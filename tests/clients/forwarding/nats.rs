@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use vigil_tests::{Cluster, Site, free_port};
 
-use super::{expect_distinct, wait_error, wait_status, wait_warning, write};
+use super::{expect_distinct, wait_error, wait_row, wait_status, wait_warning, write};
 use crate::{Daemon, assert_fields, clients};
 
 const TOKEN: &str = "tulip";
@@ -50,7 +50,10 @@ fn events_pass_through_jetstream_despite_kills_of_all_three() {
     let stream = json!({"name": "LOGS", "subjects": ["vigil.>"], "max_msg_size": 2_000, "duplicate_window": hour});
     call(sender, "STREAM.CREATE.LOGS", stream);
     // By default, what a killed reader had received would come again only after 30 seconds.
-    let consumer = json!({"durable_name": "vigil-nats", "ack_policy": "explicit", "ack_wait": 2_000_000_000});
+    let consumer = json!({
+        "durable_name": "vigil-nats", "ack_policy": "explicit", "ack_wait": 2_000_000_000,
+        "max_batch": 400, "max_bytes": 100_000,
+    });
     call(sender, "CONSUMER.DURABLE.CREATE.LOGS.vigil-nats", json!({"stream_name": "LOGS", "config": consumer}));
     wait_status(sender, "bus", |status| status["sent"] != 0);
     drop(server);
@@ -71,12 +74,12 @@ fn events_pass_through_jetstream_despite_kills_of_all_three() {
     sender.client().ingest(&json!({"message": "large ".repeat(500)}).to_string());
     write(sender, 2_000..2_010);
     expect_distinct(reader, "", 2_010);
-    let time = sender.client().rows("n:=7")[0]["_time"].clone();
+    let time = wait_row(sender, "n:=7")["_time"].clone();
     assert_fields(&reader.client().rows("n:=7")[0], &[("_time", time), ("nats.subject", json!("vigil.logs"))]);
 
     // The large event is named at the target, in the audit log and among the node's problems.
     wait_status(sender, "bus", |status| status["refused"] == 1);
-    let id = sender.client().rows("large")[0]["_id"].as_str().expect("an id").to_owned();
+    let id = wait_row(sender, "large")["_id"].as_str().expect("an id").to_owned();
     reader.wait("the notice arrives", |site| {
         json!(site.client().rows("vigil.notice:=refused")).to_string().contains(&id)
     });
@@ -91,10 +94,18 @@ fn events_pass_through_jetstream_despite_kills_of_all_three() {
     wait_status(sender, "bus", |status| status["sent"] == 2_010);
     assert_eq!(call(sender, "STREAM.INFO.LOGS", json!({}))["state"]["messages"], 2_012);
 
-    // A consumer that gives up on messages is not used.
-    let hasty = json!({"durable_name": "hasty", "ack_policy": "explicit", "max_deliver": 1});
-    call(sender, "CONSUMER.DURABLE.CREATE.LOGS.hasty", json!({"stream_name": "LOGS", "config": hasty}));
-    let source = json!({"input": "nats", "url": url, "token": TOKEN, "stream": "LOGS", "consumer": "hasty"});
-    reader.write_settings(&json!({"sources": {"hasty": source}}).to_string());
-    wait_warning(reader, "max_deliver");
+    // A consumer that gives up on messages is not used, and one that has no room for a message is reported.
+    let mut sources = json!({});
+    for limit in ["max_deliver", "max_bytes"] {
+        let config = json!({"durable_name": limit, "ack_policy": "explicit", limit: 1});
+        call(
+            sender,
+            &format!("CONSUMER.DURABLE.CREATE.LOGS.{limit}"),
+            json!({"stream_name": "LOGS", "config": config}),
+        );
+        sources[limit] = json!({"input": "nats", "url": url, "token": TOKEN, "stream": "LOGS", "consumer": limit});
+    }
+    reader.write_settings(&json!({"sources": sources}).to_string());
+    wait_warning(reader, "exists with `max_deliver`");
+    wait_warning(reader, "the next message has more than");
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use vigil_tests::spans::Span;
 use vigil_tests::{Cluster, ReceivedRequest, Site, free_port, run};
 
-use super::{certificate, expect_distinct, wait_error, wait_status, wait_warning, write};
+use super::{certificate, expect_distinct, wait_error, wait_row, wait_status, wait_warning, write};
 use crate::{assert_fields, rsyslog};
 
 fn node(settings: &Value) -> Cluster {
@@ -52,7 +52,7 @@ fn a_second_node_gets_everything_through_each_protocol_despite_kills() {
     sender.kill();
     sender.start();
 
-    let original = &sender.client().rows("n:=777")[0];
+    let original = wait_row(sender, "n:=777");
     for name in protocols {
         expect_distinct(target, &format!("source:={name}"), 1_500);
         let copy = &target.client().rows(&format!("source:={name} \"777 is\""))[0];
@@ -69,6 +69,8 @@ fn a_second_node_gets_everything_through_each_protocol_despite_kills() {
     wait_error(sender, "untrusted", "certificate");
     let test = |name| run(&["forwarders", "test", name, "--url", &sender.node().url]).status.code();
     assert_eq!(["hec", "spans", "untrusted"].map(test), [Some(0), Some(0), Some(1)]);
+    let notices = [("q", "name:=vigil.notice"), ("class", "traces")];
+    target.wait("the test event is a span", |site| site.whole_answer("/v1/query", &notices)["rows"][0].is_object());
 }
 
 #[test]
@@ -113,23 +115,22 @@ fn rsyslog_gets_everything_despite_kills() {
 }
 
 #[test]
-fn what_a_syslog_server_read_just_before_it_failed_is_sent_again() {
+fn a_syslog_server_that_restarts_between_batches_gets_the_last_one_again() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let url = format!("tcp://{}", listener.local_addr().expect("an address"));
     let server = std::thread::spawn(move || {
         let mut connections = listener.incoming().flatten();
         let mut next = || connections.next().expect("a connection");
-        std::io::read_to_string(next()).expect("the batch that is never stored");
-        // Unlike a close, an answer is a failure however late it comes.
-        next().write_all(b"?").expect("an open connection");
+        let first = next();
+        // A restart breaks the idle connection. Doing that first keeps it ahead of the node's check, however slow this is.
+        drop(next());
+        std::io::read_to_string(first).expect("the batch that is never stored");
         std::io::read_to_string(next()).expect("a batch")
     });
     let senders = node(&json!({"forwarders": {"out": {"to": "syslog", "url": url, "format": "message"}}}));
     let sender = &senders.sites[0];
 
     write(sender, 0..1);
-    wait_status(sender, "out", |status| status["sent"] == 1);
-    write(sender, 1..2);
     sender.wait("the server gets another batch", |_| server.is_finished());
     assert!(server.join().expect("no panic").contains("order\n0 is"));
     wait_warning(sender, "cannot tell whether its syslog server stored");

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use vigil_forwarding::recent::Recent;
+use vigil_forwarding::unconfirmed::Unconfirmed;
 use vigil_model::Timestamp;
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_subscriptions::Position;
@@ -26,7 +26,8 @@ pub(super) struct Beginning(Timestamp);
 pub(super) struct Cursor {
     pub(super) feed: Feed,
     pub(super) beginning: Beginning,
-    pub(super) recent: Recent,
+    /// Not part of the position that is saved and shown to other members.
+    pub(super) unconfirmed: Unconfirmed,
     files: Arc<Files>,
     /// Under which the beginning is kept.
     key: String,
@@ -51,12 +52,19 @@ impl Cursor {
         if stored.is_none() {
             files.save(&key, &beginning)?;
         }
-        Ok(Cursor { feed, beginning, recent: Recent::default(), files, key })
+        Ok(Cursor { feed, beginning, unconfirmed: Unconfirmed::default(), files, key })
+    }
+
+    /// Returns everything that was sent, confirmed or not.
+    pub(super) fn sent(&self) -> Position {
+        let mut sent = self.unconfirmed.events();
+        sent.merge(self.feed.position());
+        sent
     }
 
     /// Whether events wait that a position with this beginning may count as sent.
     pub(super) fn has_backlog_before(&self, Beginning(began): Beginning) -> bool {
-        let lag = self.feed.lag(&|_| true);
+        let lag = self.feed.lag(self.feed.position(), &|_| true);
         let oldest = clock::now().minus(Duration::from_secs(lag.seconds));
         lag.blocks > 0 && oldest < began.plus_millis(CLOCK_AHEAD_MAX_MS as i64)
     }
@@ -72,7 +80,7 @@ impl Cursor {
 
     /// Replaces the position by another member's. After a crash between its two steps, it is simply repeated.
     pub(super) fn adopt(&mut self, beginning: Beginning, position: &Position) -> Result<(), ForwardError> {
-        self.recent = Recent::default();
+        self.unconfirmed = Unconfirmed::default();
         self.feed.reset(position)?;
         self.files.save(&self.key, &beginning)?;
         self.beginning = beginning;

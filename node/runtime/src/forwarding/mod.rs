@@ -16,7 +16,7 @@ use tokio::runtime::Handle;
 use vigil_backend::{Boxed, ForwarderList, ForwarderTest, ForwardingBackend, Metrics};
 use vigil_crdt::LogStore;
 use vigil_forwarding::settings::Forwarder;
-use vigil_forwarding::{Delivery, SendError, Target};
+use vigil_forwarding::{Delivery, Mark, SendError, Target};
 use vigil_respond::MemberProblem;
 
 use self::cursor::Cursor;
@@ -111,9 +111,11 @@ impl Job {
         targets::open(&self.settings, &self.surroundings, &self.node.shared.plugins)
     }
 
-    fn new_delivery(&self) -> Delivery {
+    fn new_delivery(&self) -> Result<Delivery, SendError> {
         let cluster = self.node.members.snapshot().cluster().to_string();
-        Delivery::new(format!("{cluster:.8}/{}", self.settings.name))
+        let mut random = [0; 16];
+        getrandom::fill(&mut random).map_err(SendError::transport)?;
+        Ok(Delivery::new(Mark::new(&cluster, &self.settings.name, random)))
     }
 
     fn start(self: &Arc<Job>) {
@@ -204,7 +206,7 @@ impl ForwardingBackend for Forwarding {
     fn test(&self, name: &str) -> Option<Boxed<'static, ForwarderTest>> {
         let job = self.active().into_iter().find(|job| job.settings.name == name)?;
         Some(Box::pin(async move {
-            let sent = blocking(move || job.new_delivery().test(&mut *job.open_target()?, clock::now())).await;
+            let sent = blocking(move || job.new_delivery()?.test(&mut *job.open_target()?, clock::now())).await;
             let error = sent.unwrap_or_else(|error| Err(SendError::transport(error))).err();
             ForwarderTest { delivered: error.is_none(), error: error.as_ref().map(status::scrubbed) }
         }))

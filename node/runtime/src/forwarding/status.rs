@@ -32,11 +32,14 @@ pub(super) struct Progress {
     pub(super) delay: Option<String>,
     pub(super) failure: Option<Failure>,
     sent: Tally,
+    sent_as_text: Tally,
     refused: Tally,
     lost: Tally,
     looped: Tally,
     /// When a target without acknowledgements last failed after it had taken events.
     last_doubt: Option<Timestamp>,
+    /// When such events were last given up.
+    pub(super) last_give_up: Option<Timestamp>,
     last_refusal: Option<String>,
 }
 
@@ -77,6 +80,10 @@ impl Progress {
         self.failure.as_ref().filter(|failure| failure.first.elapsed() >= STUCK_AFTER)
     }
 
+    pub(super) fn is_giving_up(&self) -> bool {
+        self.last_give_up.is_some_and(is_recent)
+    }
+
     /// Whether members that can reach the target should send instead.
     pub(super) fn is_yielding(&self) -> bool {
         // The pause after the last attempt does not count, since the target may be back by now.
@@ -106,8 +113,12 @@ impl Job {
             tracing::warn!(forwarder = self.settings.name, error = scrubbed(error), "cannot forward events; retrying");
             Failure { since: clock::now(), first: now, last: now, attempts: 0, error: String::new() }
         });
-        let pause =
-            if let ForwardError::Send(error) = error { error.pause(failure.attempts) } else { OWN_FAILURE_PAUSE };
+        let jitter = getrandom::u32().unwrap_or_default() as u8;
+        let pause = if let ForwardError::Send(error) = error {
+            error.pause(failure.attempts, jitter)
+        } else {
+            OWN_FAILURE_PAUSE
+        };
         failure.attempts = failure.attempts.saturating_add(1);
         failure.last = now;
         failure.error = scrubbed(error);
@@ -141,6 +152,7 @@ impl Job {
             tracing::info!(forwarder, "forwarding works again");
         }
         progress.sent.add(outcome.sent);
+        progress.sent_as_text.add(outcome.sent_as_text);
         progress.looped.add(outcome.looped);
         progress.lost.add(gaps.iter().map(|gap| gap.events.unwrap_or(1)).sum());
         for refusal in &outcome.refusals {
@@ -204,9 +216,20 @@ impl Job {
             let fix = "both send everything; make the settings equal to share the work, or rename one forwarder";
             problems.push(Problem::warning(detail(&what), fix));
         }
-        if progress.last_doubt.is_some_and(is_recent) {
+        if progress.is_giving_up() {
+            let what = "has stopped repeating events for a syslog server that closes every connection within seconds";
+            let fix = "check the server for a gap, and its limits on connections; `to: relp` confirms each event";
+            problems.push(Problem::warning(detail(what), fix));
+        } else if progress.last_doubt.is_some_and(is_recent) {
             let what = "cannot tell whether its syslog server stored the last events before a failure";
-            problems.push(Problem::warning(detail(what), "check the server for a gap; `to: relp` confirms each event"));
+            let fix = "it repeats the last seconds; check the server for an earlier gap, or use `to: relp`";
+            problems.push(Problem::warning(detail(what), fix));
+        }
+        if progress.sent_as_text.is_recent() {
+            let fix =
+                "search the index for `vigil_unmapped` to see why; change the mapping, or rename fields in `filter`";
+            problems
+                .push(Problem::warning(detail("has sent events as text, because the index refuses their fields"), fix));
         }
         if progress.refused.is_recent() {
             let fix = "`vigil forwarders` gives the reason, and the audit events `forwarder.refused` name them";
@@ -217,7 +240,7 @@ impl Job {
             problems.push(Problem::warning(detail("has missed events that were deleted before it sent them"), fix));
         }
         if progress.looped.is_recent() {
-            let fix = "they are stored twice but not sent again; end the loop, or exclude their source in `filter`";
+            let fix = "the query `vigil.via:loop` finds them; end the loop, or exclude their source in `filter`";
             problems.push(Problem::warning(detail("gets its own events back"), fix));
         }
         problems

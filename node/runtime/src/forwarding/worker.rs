@@ -4,8 +4,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
 use vigil_backend::subscriptions::Gap;
-use vigil_forwarding::limits::{RETRY_PAUSE_MAX, STUCK_AFTER};
-use vigil_forwarding::{Delivery, Target};
+use vigil_forwarding::limits::{REPEATS_MAX, RETRY_PAUSE_MAX, STUCK_AFTER};
+use vigil_forwarding::unconfirmed::Fate;
+use vigil_forwarding::{Delivery, SendError, Target};
 use vigil_index::{OwnedValue, Row};
 use vigil_model::{Class, RecordBuilder, Records, Value};
 
@@ -13,6 +14,7 @@ use super::cursor::Cursor;
 use super::partners::Partners;
 use super::{ForwardError, Job};
 use crate::os::clock;
+use crate::subscriptions::Batch;
 
 /// How long a forwarder that has caught up lets events gather.
 const GATHER: Duration = Duration::from_millis(200);
@@ -48,6 +50,9 @@ struct Worker<'a> {
     /// With the time of its last use.
     target: Option<(Box<dyn Target>, Instant)>,
     retry_at: Instant,
+    started: Instant,
+    /// How often the current batch was begun anew after a part of it had been sent.
+    batch_repeats: u32,
 }
 
 /// When the next step is due.
@@ -59,8 +64,18 @@ enum Next {
 impl<'a> Worker<'a> {
     fn new(job: &'a Job) -> Result<Worker<'a>, ForwardError> {
         let cursor = Cursor::open(job)?;
-        let delivery = job.new_delivery();
-        Ok(Worker { job, cursor, partners: Partners::new(job), delivery, target: None, retry_at: Instant::now() })
+        let delivery = job.new_delivery()?;
+        let now = Instant::now();
+        Ok(Worker {
+            job,
+            cursor,
+            partners: Partners::new(job),
+            delivery,
+            target: None,
+            retry_at: now,
+            started: now,
+            batch_repeats: 0,
+        })
     }
 
     fn run(mut self) {
@@ -74,10 +89,20 @@ impl<'a> Worker<'a> {
                 std::thread::sleep(GATHER);
             }
         }
+        // Otherwise every restart and every change of the settings would repeat events.
+        if !self.cursor.unconfirmed.is_empty()
+            && let Err(error) = self.probe(Duration::MAX)
+        {
+            self.job.note_failure(&error);
+        }
     }
 
     fn step(&mut self) -> Result<Next, ForwardError> {
-        self.target.take_if(|(_, used)| used.elapsed() > KEEP_CONNECTION);
+        if self.cursor.unconfirmed.is_empty() {
+            self.target.take_if(|(_, used)| used.elapsed() > KEEP_CONNECTION || !self.job.settings.to.acknowledges());
+        } else if self.cursor.unconfirmed.needs_probe(self.started.elapsed()) {
+            self.probe(self.started.elapsed())?;
+        }
         if self.partners.is_due() {
             self.partners.consult(&mut self.cursor)?;
         }
@@ -89,7 +114,7 @@ impl<'a> Worker<'a> {
         let batch = if self.partners.turns.held().is_empty() {
             None
         } else {
-            self.cursor.feed.read(&|author| self.partners.holds(author), events_max)?
+            self.cursor.feed.read(&self.cursor.sent(), &|author| self.partners.holds(author), events_max)?
         };
         let Some(batch) = batch else {
             self.job.note_idle();
@@ -98,49 +123,86 @@ impl<'a> Worker<'a> {
         if self.partners.has_newcomer() {
             return Ok(Next::AtOnce);
         }
-        if self.job.settings.to.acknowledges() || batch.events.is_empty() {
-            self.send(&batch.events)?;
-        } else {
-            self.send_unacknowledged(&batch.events)?;
+        let began = self.started.elapsed();
+        if !batch.events.is_empty() {
+            self.show_progress();
+            self.with_target(|delivery, target| delivery.attempt(target, &batch.events, clock::now()))?;
         }
         self.record_omissions(&batch.events, &batch.gaps)?;
-        self.cursor.feed.commit(&batch)?;
+        self.move_past(&batch, began)?;
+        self.batch_repeats = 0;
         self.partners.publish(&self.cursor);
         self.job.note_batch(&self.delivery.finish(), &batch.gaps);
         let is_behind = batch.events.len() >= events_max || self.job.lasting.progress.lock().lag_seconds > 0;
         Ok(if is_behind { Next::AtOnce } else { Next::Soon })
     }
 
-    fn send(&mut self, events: &[Row]) -> Result<(), ForwardError> {
-        if events.is_empty() {
-            return Ok(());
-        }
-        self.show_progress();
+    /// Keeps the connection unless `work` fails.
+    fn with_target(
+        &mut self,
+        work: impl FnOnce(&mut Delivery, &mut dyn Target) -> Result<(), SendError>,
+    ) -> Result<(), ForwardError> {
         let mut target = match self.target.take() {
             Some((target, _)) => target,
             None => self.job.open_target()?,
         };
-        self.delivery.attempt(&mut *target, events, clock::now())?;
+        if let Err(error) = work(&mut self.delivery, &mut *target) {
+            if !self.job.settings.to.acknowledges() {
+                self.take_back_unconfirmed()?;
+            }
+            return Err(error.into());
+        }
         self.target = Some((target, Instant::now()));
         Ok(())
     }
 
-    /// After a failure, it goes back to the batches that the target may have read but not stored.
-    fn send_unacknowledged(&mut self, events: &[Row]) -> Result<(), ForwardError> {
-        let position = self.cursor.feed.position().clone();
-        let Err(error) = self.send(events) else {
-            self.cursor.recent.note_batch(position, clock::now());
-            return Ok(());
-        };
-        self.delivery = self.job.new_delivery();
-        if let Some(earlier) = self.cursor.recent.rewind(&position) {
-            self.job.note_doubt();
-            // Other members already count those batches as sent, and would move the position forward again.
-            if self.partners.turns.partners().next().is_none() {
-                self.cursor.feed.reset(&earlier)?;
-            }
+    /// Commits a batch whose sending began at `began`, or lets it wait for its confirmation.
+    fn move_past(&mut self, batch: &Batch, began: Duration) -> Result<(), ForwardError> {
+        let Cursor { feed, unconfirmed, .. } = &mut self.cursor;
+        if !self.job.settings.to.acknowledges() && self.delivery.outcome().sent > 0 {
+            unconfirmed.add(batch.claim.whole(), self.started.elapsed());
+            feed.merge(&unconfirmed.confirm(began))?;
+        } else if unconfirmed.is_empty() {
+            feed.commit(batch)?;
+        } else {
+            unconfirmed.extend_last(batch.claim.whole());
         }
-        Err(error)
+        Ok(())
+    }
+
+    /// Checks that the target has not restarted, and commits the batches that are old enough at `time`.
+    fn probe(&mut self, time: Duration) -> Result<(), ForwardError> {
+        self.with_target(|_, target| target.send(&[]).map(drop))?;
+        self.cursor.feed.merge(&self.cursor.unconfirmed.confirm(time))?;
+        self.partners.publish(&self.cursor);
+        Ok(())
+    }
+
+    /// Goes back to what a failed target may have read but not stored, which includes parts of the current batch.
+    fn take_back_unconfirmed(&mut self) -> Result<(), ForwardError> {
+        match self.cursor.unconfirmed.fail() {
+            Some(Fate::Repeated) => {}
+            Some(Fate::GivenUp(events)) => {
+                self.record_give_up()?;
+                self.cursor.feed.merge(&events)?;
+            }
+            None if self.delivery.outcome().sent == 0 => return Ok(()),
+            // The delivery keeps its progress, or a batch of several requests might never end.
+            None if self.batch_repeats == REPEATS_MAX => return self.record_give_up(),
+            None => self.batch_repeats += 1,
+        }
+        self.job.note_doubt();
+        self.delivery.finish();
+        Ok(())
+    }
+
+    /// Writes one audit event for a series, since that event may be forwarded and given up as well.
+    fn record_give_up(&self) -> Result<(), ForwardError> {
+        if !self.job.lasting.progress.lock().is_giving_up() {
+            self.audit(LOST, "the syslog server fails after each repetition, and may lack events from now on", &[])?;
+        }
+        self.job.lasting.progress.lock().last_give_up = Some(clock::now());
+        Ok(())
     }
 
     /// Writes down what the target will never get, before the position passes it.
@@ -156,7 +218,7 @@ impl<'a> Worker<'a> {
         if events.iter().all(is_own_record) {
             return Ok(());
         }
-        for refusal in self.delivery.refusals() {
+        for refusal in &self.delivery.outcome().refusals {
             // The target's reason is left out, because it may quote the event.
             let which = if refusal.count < refusal.ids.len() as u64 { "some of these" } else { "these" };
             for ids in refusal.ids.chunks(IDS_PER_AUDIT_EVENT) {
@@ -183,7 +245,7 @@ impl<'a> Worker<'a> {
 
     fn show_progress(&self) {
         let turns = &self.partners.turns;
-        let lag = self.cursor.feed.lag(&|author| self.partners.holds(author));
+        let lag = self.cursor.feed.lag(&self.cursor.sent(), &|author| self.partners.holds(author));
         let delay = self.cursor.feed.problem().filter(|_| lag.seconds >= STUCK_AFTER.as_secs());
         let mut progress = self.job.lasting.progress.lock();
         progress.delay = delay;

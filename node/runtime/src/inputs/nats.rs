@@ -95,8 +95,12 @@ impl Reader {
         let server = block_in_place(|| self.surroundings.nats(endpoint, TIMEOUT_DEFAULT))?;
         let opened = self.unless_stopped(Consumer::open(server, stream, consumer, subject)).await;
         let Some(mut consumer) = opened.transpose()? else { return Ok(()) };
-        self.source().counts().set_unread_paths(None);
         while let Some(received) = self.unless_stopped(consumer.receive()).await.transpose()? {
+            // An open consumer is not enough, since the server may decline each request.
+            self.source().counts().set_unread_paths(None);
+            if received.is_empty() {
+                continue;
+            }
             let mut batch = block_in_place(|| self.decode(&received));
             intake::store(&*self.backend, &mut batch).await?;
             consumer.acknowledge(received).await?;

@@ -9,7 +9,7 @@ use vigil_subscriptions::limits::BATCH_BYTES_MAX;
 pub(crate) struct Batch {
     pub(crate) events: Vec<Row>,
     pub(crate) gaps: Vec<Gap>,
-    pub(super) claim: Claim,
+    pub(crate) claim: Claim,
     events_max: usize,
     bytes: usize,
 }

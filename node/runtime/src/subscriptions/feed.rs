@@ -76,9 +76,14 @@ impl Feeds {
 }
 
 impl Feed {
-    /// Returns the next uncommitted events of these authors. A batch without events must be committed too.
-    pub(crate) fn read(&mut self, authors: Authors<'_>, events_max: usize) -> Result<Option<Batch>, FeedError> {
-        self.source.read(&self.position, authors, &|_| Some(Permission::everything()), events_max)
+    /// Returns the next events of these authors after `position`. A batch without events must be committed too.
+    pub(crate) fn read(
+        &mut self,
+        position: &Position,
+        authors: Authors<'_>,
+        events_max: usize,
+    ) -> Result<Option<Batch>, FeedError> {
+        self.source.read(position, authors, &|_| Some(Permission::everything()), events_max)
     }
 
     /// Moves past a batch, so that its events are not read again even after a crash.
@@ -87,9 +92,9 @@ impl Feed {
         if batch.is_blank() && self.saved_at.elapsed() < BLANK_SAVE_INTERVAL { Ok(()) } else { self.save() }
     }
 
-    pub(crate) fn lag(&self, authors: Authors<'_>) -> Lag {
+    pub(crate) fn lag(&self, position: &Position, authors: Authors<'_>) -> Lag {
         // Whatever fails here also fails the next read, which reports it.
-        self.feeds.lag(self.topic, &self.position, authors).unwrap_or_default()
+        self.feeds.lag(self.topic, position, authors).unwrap_or_default()
     }
 
     /// Describes the events that the last reads had to leave for later.
@@ -101,7 +106,7 @@ impl Feed {
         &self.position
     }
 
-    /// Moves past everything that another member's feed has passed.
+    /// Moves past everything in `other`, such as the position of another member.
     pub(crate) fn merge(&mut self, other: &Position) -> Result<(), FeedError> {
         let before = self.position.clone();
         self.position.merge(other);

@@ -90,10 +90,13 @@ impl Target for HttpTarget {
             Api::Hec(hec) => Ok(hec.encode(event)),
             Api::Elastic(elastic) => Ok(elastic.encode(event)),
             Api::Otlp(Signal::Logs) => Ok(otlp::encode(event)),
-            // A request without spans tests the URL and the credentials just as well.
-            Api::Otlp(Signal::Traces) if event.is_notice() => Ok(Vec::new()),
-            Api::Otlp(Signal::Traces) => vigil_api::span_as_otlp(&event.marked_row()).ok_or(SendError::NotASpan),
+            Api::Otlp(Signal::Traces) => vigil_api::span_as_otlp(&event.span_row()).ok_or(SendError::NotASpan),
         }
+    }
+
+    fn encode_as_text(&self, event: &Event<'_>, refusal: &str) -> Option<Vec<u8>> {
+        let Api::Elastic(elastic) = &self.http.api else { return None };
+        Some(elastic.encode_as_text(event, refusal))
     }
 
     fn send(&mut self, messages: &[&Message<'_>]) -> Result<Reply, SendError> {

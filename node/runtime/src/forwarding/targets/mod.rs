@@ -30,7 +30,7 @@ pub(super) fn open(
     let dialer = |endpoint| Dialer::new(endpoint, surroundings, timeout);
     Ok(match &forwarder.to {
         Destination::Http(endpoint, http) => Box::new(HttpTarget::new(endpoint, http, surroundings, timeout)?),
-        Destination::Syslog(endpoint, format) => Box::new(Syslog { dialer: dialer(endpoint)?, format: *format }),
+        Destination::Syslog(endpoint, format) => Box::new(Syslog::connect(dialer(endpoint)?, *format)?),
         Destination::Relp(endpoint, format) => Box::new(Relp::connect(&dialer(endpoint)?, *format)?),
         Destination::Nats { endpoint, subject } => {
             let server = surroundings.nats(endpoint, timeout)?;

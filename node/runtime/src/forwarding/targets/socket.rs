@@ -77,6 +77,11 @@ pub(super) struct Socket {
 }
 
 impl Socket {
+    /// Completes the TLS handshake, which otherwise waits for the first write.
+    pub(super) fn shake_hands(&mut self) -> Result<(), SocketError> {
+        self.write(&[])
+    }
+
     pub(super) fn write(&mut self, bytes: &[u8]) -> Result<(), SocketError> {
         let Some(tls) = &mut self.tls else { return Ok(self.tcp.write_all(bytes)?) };
         let mut stream = Stream::new(tls, &mut self.tcp);
@@ -98,7 +103,7 @@ impl Socket {
 
     /// Tells the server that nothing more follows.
     pub(super) fn end_writing(&mut self) -> Result<(), SocketError> {
-        if let Some(tls) = &mut self.tls {
+        if let Some(tls) = self.tls.as_mut().filter(|tls| !tls.is_handshaking()) {
             tls.send_close_notify();
             Stream::new(tls, &mut self.tcp).flush()?;
         }

@@ -8,7 +8,7 @@ use vigil_ingest::protocols::relp::{Frame, FrameError};
 
 use super::socket::{Dialer, Socket, SocketError};
 
-/// How long a syslog server must stay connected after the last message, which gives it time to write them out.
+/// How long a syslog server must stay connected after the last message, since a proxy without a server closes at once.
 const SURVIVAL: Duration = Duration::from_millis(200);
 /// The number of RELP messages that may wait for their responses, which must fit into the socket's buffer.
 const RELP_WINDOW: usize = 1_024;
@@ -17,9 +17,27 @@ const RELP_NUMBER_MAX: usize = 999_999_999;
 
 /// Syslog has no acknowledgement, but an orderly close comes near: a server that ends with unread bytes resets the
 /// connection instead. So each request has its own connection, and is repeated unless the server closes after this node.
+///
+/// Each connection is opened before the last one is closed. So a request succeeds only if the server has not restarted
+/// since the one before, and an empty request checks just that.
 pub(super) struct Syslog {
-    pub(super) dialer: Dialer,
-    pub(super) format: Format,
+    dialer: Dialer,
+    format: Format,
+    /// For the next request.
+    socket: Socket,
+}
+
+impl Syslog {
+    pub(super) fn connect(dialer: Dialer, format: Format) -> Result<Syslog, SendError> {
+        Ok(Syslog { socket: dialer.connect()?, dialer, format })
+    }
+}
+
+impl Drop for Syslog {
+    fn drop(&mut self) {
+        // Otherwise rsyslog logs a broken session. Nothing depends on the result.
+        let _ = self.socket.end_writing().and_then(|()| self.socket.read(&mut Vec::new(), SURVIVAL));
+    }
 }
 
 impl Target for Syslog {
@@ -30,16 +48,19 @@ impl Target for Syslog {
     fn send(&mut self, messages: &[&Message<'_>]) -> Result<Reply, SendError> {
         let mut frames = Vec::new();
         messages.iter().for_each(|message| syslog::write_counted(&message.bytes, &mut frames));
-        let mut socket = self.dialer.connect()?;
-        socket.write(&frames)?;
-        match silence(&mut socket, SURVIVAL)? {
-            SocketError::TimedOut => socket.end_writing()?,
+        self.socket.write(&frames)?;
+        let next = match silence(&mut self.socket, SURVIVAL)? {
+            SocketError::TimedOut => self.dialer.connect()?,
             early_end => return Err(early_end.into()),
+        };
+        self.socket.end_writing()?;
+        match silence(&mut self.socket, self.dialer.timeout)? {
+            SocketError::Closed => self.socket = next,
+            error => return Err(error.into()),
         }
-        match silence(&mut socket, self.dialer.timeout)? {
-            SocketError::Closed => Ok(Reply::Accepted),
-            error => Err(error.into()),
-        }
+        // Only now, because some servers attend to one connection at a time. A failure belongs to the next request.
+        let _ = self.socket.shake_hands();
+        Ok(Reply::Accepted)
     }
 }
 
