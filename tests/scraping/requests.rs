@@ -69,7 +69,8 @@ fn every_valid_response_is_read_and_no_part_of_an_invalid_one_is_stored() {
         wait_for_error(site, name, error);
         wait_for(site, &format!(r#"up{{job="{name}"}} == 0"#));
     }
-    assert_eq!(query(site, "count_over_time(a[1h])").len(), valid.len());
+    let stored = query(site, "count_over_time(a[1h])");
+    assert_eq!(stored.len(), valid.len(), "{}", json!(stored));
     let exemplars = get(site, "/api/v1/query_exemplars", &[("query", "b_total")]);
     assert_eq!(exemplars["data"][0]["exemplars"][0]["labels"]["trace_id"], "abc");
 
