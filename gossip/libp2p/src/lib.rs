@@ -18,7 +18,7 @@
 //! - `/vigil/<c>/sync/1`: the link: frames in both directions for as long as it lasts. Open to members; others get
 //!   `Goodbye(NotMember)`.
 //! - `/vigil/<c>/range/1`: one pull: a request, then frames, then the end of the stream. Open to members.
-//! - `/vigil/<c>/call/1`: one call, such as a part of a query: a request, then replies. Open to members.
+//! - `/vigil/<c>/call/1`: calls in a row, such as parts of queries: each a request, then replies. Open to members.
 //! - `/vigil/join/1`: the join endpoint: one request and one response, ≤ 16 KiB each, 10 s. Open to everyone.
 //! - `/vigil/<c>/kad/1`, topic `vigil/<c>/announce/1`, identify, ping, relay, dcutr: used if enabled. Open to members.
 //! - ALPN `vigil-bulk/1/<c>`, UDP port + 1: the bulk lane: pulls as on `range`, over a separate QUIC endpoint with BBR.

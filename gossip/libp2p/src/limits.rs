@@ -9,6 +9,8 @@ pub const TRANSPORT_EVENTS_MAX: usize = 64;
 pub const SERVINGS_PER_LINK_MAX: usize = 32;
 /// Open calls to one member; further ones wait.
 pub const CALLS_PER_LINK_MAX: usize = 32;
+/// Streams to one member that stay open between calls; further ones are closed.
+pub const CALL_STREAMS_IDLE_MAX: usize = 2;
 /// Calls of one member that are being answered; further ones are refused. It is above the caller's own limit, because
 /// a cancellation takes time to arrive.
 pub const CALLS_SERVED_PER_LINK_MAX: usize = 48;

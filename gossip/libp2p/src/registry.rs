@@ -12,6 +12,7 @@ use vigil_gossip::Link;
 use vigil_model::NodeId;
 
 use crate::address::show;
+use crate::call::CallStream;
 use crate::command::Proposal;
 use crate::greeting::Hello;
 use crate::lane::Meter;
@@ -38,6 +39,8 @@ pub(crate) struct OpenLink {
     pub(crate) servings: Arc<Semaphore>,
     /// Limits the number of open calls to the peer.
     pub(crate) calls_made: Arc<Semaphore>,
+    /// The streams on which calls to the peer have succeeded.
+    pub(crate) idle_call_streams: Mutex<Vec<CallStream>>,
     /// Limits the number of the peer's calls that are answered concurrently.
     pub(crate) calls_served: Arc<Semaphore>,
     /// Whether the shell has been notified that the link is open.
@@ -62,6 +65,7 @@ impl OpenLink {
             queue: SendQueue::default(),
             servings: Arc::new(Semaphore::new(SERVINGS_PER_LINK_MAX)),
             calls_made: Arc::new(Semaphore::new(CALLS_PER_LINK_MAX)),
+            idle_call_streams: Mutex::default(),
             calls_served: Arc::new(Semaphore::new(CALLS_SERVED_PER_LINK_MAX)),
             reported: AtomicBool::new(false),
             sent: AtomicU64::new(0),

@@ -4,10 +4,11 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::timeout;
 use vigil_model::NodeId;
 
+use super::CallStream;
 use super::parts::{self, PARTS_PER_ACKNOWLEDGEMENT, Tag};
 use crate::accept::LINK_TIMEOUT;
 use crate::frames::{FrameReader, FrameWriter};
@@ -41,8 +42,11 @@ pub struct IncomingCall {
     caller: NodeId,
     kind: String,
     request: Vec<u8>,
-    reader: FrameReader,
     writer: FrameWriter,
+    /// Takes the writer back for the next call on the stream. It is closed once the caller has left.
+    return_writer: oneshot::Sender<FrameWriter>,
+    /// One permit for each part that the caller has room for.
+    credit: Arc<Semaphore>,
     shared: Arc<Shared>,
     /// One among the calls of the link, and one among all.
     _places: [OwnedSemaphorePermit; 2],
@@ -65,41 +69,75 @@ impl ReplySender {
     }
 }
 
-/// Reads a member's call and hands it to the shell.
-pub(crate) async fn accept(shared: Arc<Shared>, caller: NodeId, (read, write): Halves) {
-    let mut reader = parts::reader(read);
-    let mut writer = FrameWriter::new(write);
-    let Some(link) = shared.registry.link_to(&caller, LINK_TIMEOUT).await else { return };
-    let of_link = link.calls_served.clone().try_acquire_owned();
-    let of_all = shared.calls_served.clone().try_acquire_owned();
-    let Some(places) = of_link.ok().zip(of_all.ok()).map(<[_; 2]>::from) else {
-        tracing::debug!(peer = %caller, "a call was refused: too many at once");
-        finish(&mut writer, &Err(CallRefusal::Busy)).await.ok();
-        // Leaving earlier would fail the caller's writes, and it would not read the reason.
-        timeout(STALL, reader.drain()).await.ok();
-        return;
-    };
-    match read_request(&mut reader).await {
-        Ok((kind, request)) => {
-            let call = IncomingCall { caller, kind, request, reader, writer, shared: shared.clone(), _places: places };
-            shared.emit(TransportEvent::Call(Box::new(call))).await;
-        }
-        Err(error) => tracing::debug!(peer = %caller, %error, "cannot read the request of a call"),
+/// Hands the calls on a member's stream to the shell, one after the other.
+pub(crate) async fn accept(shared: Arc<Shared>, caller: NodeId, stream: Halves) {
+    if let Err(error) = serve(&shared, caller, CallStream::new(stream)).await {
+        tracing::debug!(peer = %caller, %error, "a stream of calls has ended");
     }
 }
 
-async fn read_request(reader: &mut FrameReader) -> io::Result<(String, Vec<u8>)> {
-    let kind = match timeout(STALL, parts::read(reader)).await?? {
-        (Tag::Kind, name) => String::from_utf8_lossy(&name).into_owned(),
-        (other, _) => return Err(parts::unexpected(other)),
-    };
+/// Returns when a call is refused, and fails when a call does or the caller leaves.
+async fn serve(shared: &Arc<Shared>, caller: NodeId, stream: CallStream) -> io::Result<()> {
+    let CallStream { mut reader, mut writer } = stream;
+    let mut kind = timeout(STALL, read_kind(&mut reader, || {})).await??;
+    loop {
+        // Looked up for each call, because the caller may have been removed since its last one.
+        let Some(link) = shared.registry.link_to(&caller, LINK_TIMEOUT).await else { return Ok(()) };
+        let of_link = link.calls_served.clone().try_acquire_owned();
+        let of_all = shared.calls_served.clone().try_acquire_owned();
+        drop(link);
+        let Some(places) = of_link.ok().zip(of_all.ok()).map(<[_; 2]>::from) else {
+            tracing::debug!(peer = %caller, "a call was refused: too many at once");
+            send_outcome(&mut writer, &Err(CallRefusal::Busy)).await?;
+            // Leaving earlier would fail the caller's writes, and it would not read the reason.
+            return Ok(timeout(STALL, reader.drain()).await?);
+        };
+        let request = read_request(&mut reader).await?;
+
+        let credit = Arc::new(Semaphore::new(CALL_PARTS_UNREAD_MAX));
+        let (return_writer, returned_writer) = oneshot::channel();
+        let call = IncomingCall {
+            caller,
+            kind,
+            request,
+            writer,
+            return_writer,
+            credit: credit.clone(),
+            shared: shared.clone(),
+            _places: places,
+        };
+        shared.emit(TransportEvent::Call(Box::new(call))).await;
+
+        let succeeded = async { returned_writer.await.map_err(|_| io::Error::other("the call did not succeed")) };
+        let next_kind = read_kind(&mut reader, || add_credit(&credit));
+        (writer, kind) = tokio::try_join!(succeeded, next_kind)?;
+    }
+}
+
+/// Reads the name of the next call, and reports each acknowledgement that comes before it.
+async fn read_kind(reader: &mut FrameReader, on_acknowledgement: impl Fn()) -> io::Result<String> {
+    loop {
+        match parts::read(reader).await? {
+            (Tag::Read, _) => on_acknowledgement(),
+            (Tag::Kind, name) => return Ok(String::from_utf8_lossy(&name).into_owned()),
+            (other, _) => return Err(parts::unexpected(other)),
+        }
+    }
+}
+
+fn add_credit(credit: &Semaphore) {
+    let unread = CALL_PARTS_UNREAD_MAX - credit.available_permits();
+    credit.add_permits(PARTS_PER_ACKNOWLEDGEMENT.min(unread));
+}
+
+async fn read_request(reader: &mut FrameReader) -> io::Result<Vec<u8>> {
     let mut request = Vec::new();
     loop {
         let (tag, part) = timeout(STALL, parts::read(reader)).await??;
         parts::append(&mut request, &part, CALL_REQUEST_BYTES_MAX)?;
         match tag {
             Tag::More => {}
-            Tag::Last => return Ok((kind, request)),
+            Tag::Last => return Ok(request),
             other => return Err(parts::unexpected(other)),
         }
     }
@@ -127,16 +165,19 @@ impl IncomingCall {
     {
         let (sender, replies) = mpsc::channel(1);
         let work = handler(std::mem::take(&mut self.request), ReplySender(sender));
-        let credit = Semaphore::new(CALL_PARTS_UNREAD_MAX);
         let answering = async {
             let working = async { io::Result::Ok(work.await) };
-            tokio::try_join!(working, send_replies(&self.shared, &mut self.writer, replies, &credit))
+            tokio::try_join!(working, send_replies(&self.shared, &mut self.writer, replies, &self.credit))
         };
         let outcome = tokio::select! {
             answered = answering => answered.map_err(|_| CallRefusal::Cancelled)?.0,
-            () = follow_caller(&mut self.reader, &credit) => return Err(CallRefusal::Cancelled),
+            () = self.return_writer.closed() => return Err(CallRefusal::Cancelled),
         };
-        finish(&mut self.writer, &outcome).await.map_err(|_| CallRefusal::Cancelled)?;
+        send_outcome(&mut self.writer, &outcome).await.map_err(|_| CallRefusal::Cancelled)?;
+        if outcome.is_ok() {
+            // The caller may have left already.
+            self.return_writer.send(self.writer).ok();
+        }
         outcome
     }
 }
@@ -164,16 +205,8 @@ async fn send_replies(
     Ok(())
 }
 
-/// Turns the caller's acknowledgements into credit, until it leaves or sends anything else.
-async fn follow_caller(reader: &mut FrameReader, credit: &Semaphore) {
-    while let Ok((Tag::Read, _)) = parts::read(reader).await {
-        let unread = CALL_PARTS_UNREAD_MAX - credit.available_permits();
-        credit.add_permits(PARTS_PER_ACKNOWLEDGEMENT.min(unread));
-    }
-}
-
-/// Sends the outcome and closes the stream.
-async fn finish(writer: &mut FrameWriter, outcome: &Result<(), CallRefusal>) -> io::Result<()> {
+/// Sends the outcome. After a refusal, it also closes the stream.
+async fn send_outcome(writer: &mut FrameWriter, outcome: &Result<(), CallRefusal>) -> io::Result<()> {
     let (tag, text) = match outcome {
         Ok(()) => (Tag::Done, ""),
         Err(CallRefusal::UnknownKind) => (Tag::UnknownKind, ""),
@@ -183,5 +216,8 @@ async fn finish(writer: &mut FrameWriter, outcome: &Result<(), CallRefusal>) -> 
     };
     parts::add(writer, tag, &text.as_bytes()[..text.len().min(CALL_PART_BYTES)]);
     timeout(STALL, writer.flush()).await??;
-    timeout(STALL, writer.close()).await?
+    if outcome.is_err() {
+        timeout(STALL, writer.close()).await??;
+    }
+    Ok(())
 }

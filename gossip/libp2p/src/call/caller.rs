@@ -7,10 +7,13 @@ use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
 use vigil_model::NodeId;
 
+use super::CallStream;
 use super::parts::{self, PARTS_PER_ACKNOWLEDGEMENT, Tag};
 use crate::accept::halves;
-use crate::frames::{FrameReader, FrameWriter};
-use crate::limits::{CALL_REPLY_BYTES_MAX, CALL_REQUEST_BYTES_MAX};
+use crate::frames::FrameWriter;
+use crate::limits::{CALL_REPLY_BYTES_MAX, CALL_REQUEST_BYTES_MAX, CALL_STREAMS_IDLE_MAX};
+use crate::lock::lock;
+use crate::registry::OpenLink;
 use crate::shared::Shared;
 use crate::types::StreamError;
 
@@ -65,10 +68,10 @@ impl From<StreamError> for CallError {
 
 /// Reads the replies of a call. Dropping it cancels the call.
 pub struct ReplyReader {
-    reader: FrameReader,
-    writer: FrameWriter,
+    /// `None` once the call has succeeded.
+    stream: Option<CallStream>,
+    link: Arc<OpenLink>,
     unacknowledged_parts: usize,
-    is_done: bool,
     _place: OwnedSemaphorePermit,
 }
 
@@ -85,14 +88,17 @@ impl ReplyReader {
         let patience = FIRST_DIALS.saturating_sub(shared.start.elapsed());
         let link = shared.registry.link_to(&member, patience).await.ok_or(CallError::Unreachable)?;
         let place = link.calls_made.clone().acquire_owned().await.map_err(|_| CallError::Unreachable)?;
-        let (read, write) = halves(shared.open(link.peer, link.connection, &shared.protocols.call).await?);
-        let mut writer = FrameWriter::new(write);
-        parts::add(&mut writer, Tag::Kind, kind.as_bytes());
+        let idle = lock(&link.idle_call_streams).pop();
+        let mut stream = match idle {
+            Some(stream) => stream,
+            None => CallStream::new(halves(shared.open(link.peer, link.connection, &shared.protocols.call).await?)),
+        };
+        parts::add(&mut stream.writer, Tag::Kind, kind.as_bytes());
         for (tag, part) in parts::split(request) {
-            parts::add(&mut writer, tag, part);
-            parts::flush(shared, &mut writer).await?;
+            parts::add(&mut stream.writer, tag, part);
+            parts::flush(shared, &mut stream.writer).await?;
         }
-        Ok(ReplyReader { reader: parts::reader(read), writer, unacknowledged_parts: 0, is_done: false, _place: place })
+        Ok(ReplyReader { stream: Some(stream), link, unacknowledged_parts: 0, _place: place })
     }
 
     /// Returns the next reply, or `None` once the handler has succeeded. It waits for as long as the link lasts, so
@@ -102,17 +108,20 @@ impl ReplyReader {
     /// See [`CallError`]. The replies before an error are only a part of the answer.
     pub async fn next(&mut self) -> Result<Option<Vec<u8>>, CallError> {
         let mut reply = Vec::new();
-        while !self.is_done {
-            let (tag, bytes) = parts::read(&mut self.reader).await?;
+        while let Some(stream) = &mut self.stream {
+            let (tag, bytes) = parts::read(&mut stream.reader).await?;
             match tag {
                 Tag::More | Tag::Last => {
                     parts::append(&mut reply, &bytes, CALL_REPLY_BYTES_MAX)?;
-                    self.acknowledge().await;
+                    self.unacknowledged_parts = (self.unacknowledged_parts + 1) % PARTS_PER_ACKNOWLEDGEMENT;
+                    if self.unacknowledged_parts == 0 {
+                        acknowledge(&mut stream.writer).await;
+                    }
                     if tag == Tag::Last {
                         return Ok(Some(reply));
                     }
                 }
-                Tag::Done if reply.is_empty() => self.is_done = true,
+                Tag::Done if reply.is_empty() => self.release_stream(),
                 Tag::Busy => return Err(CallError::Busy),
                 Tag::UnknownKind => return Err(CallError::Unsupported),
                 Tag::Failed => return Err(CallError::Failed(String::from_utf8_lossy(&bytes).into_owned())),
@@ -122,13 +131,16 @@ impl ReplyReader {
         Ok(None)
     }
 
-    async fn acknowledge(&mut self) {
-        self.unacknowledged_parts += 1;
-        if self.unacknowledged_parts == PARTS_PER_ACKNOWLEDGEMENT {
-            self.unacknowledged_parts = 0;
-            parts::add(&mut self.writer, Tag::Read, &[]);
-            // The callee may have sent everything and left. If the stream broke instead, the next read says so.
-            self.writer.flush().await.ok();
-        }
+    /// Leaves the stream to the next call on the link, or closes it if enough are idle.
+    fn release_stream(&mut self) {
+        let mut idle = lock(&self.link.idle_call_streams);
+        idle.extend(self.stream.take());
+        idle.truncate(CALL_STREAMS_IDLE_MAX);
     }
+}
+
+async fn acknowledge(writer: &mut FrameWriter) {
+    parts::add(writer, Tag::Read, &[]);
+    // The callee may have sent a refusal and left. If the stream broke instead, the next read says so.
+    writer.flush().await.ok();
 }

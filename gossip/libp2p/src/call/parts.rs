@@ -8,7 +8,7 @@ use crate::shared::Shared;
 
 /// The caller acknowledges this many parts at once.
 pub(super) const PARTS_PER_ACKNOWLEDGEMENT: usize = 4;
-/// A shorter frame fits into one packet anyway. Each call has its own stream, whose compressor would first be set up.
+/// A shorter frame fits into one packet anyway.
 const COMPRESSED_BYTES_MIN: usize = 1_024;
 
 /// The first byte of a frame.

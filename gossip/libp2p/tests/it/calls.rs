@@ -1,10 +1,13 @@
 //! Tests of calls between members.
 
+use std::time::Duration;
+
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 use vigil_gossip_libp2p::limits::{CALL_PART_BYTES, CALL_REQUEST_BYTES_MAX, CALLS_PER_LINK_MAX};
 use vigil_gossip_libp2p::{CallError, CallRefusal, IncomingCall, TransportEvent};
 
+use crate::proxy::{Impairment, Proxy};
 use crate::support::{Node, TIME_LIMIT, config, pair, start};
 
 async fn next_call(node: &mut Node) -> Box<IncomingCall> {
@@ -103,4 +106,23 @@ async fn replies_that_nobody_reads_do_not_block_the_link() {
         a.frame().await;
     }
     assert!(unread[0].next().await == Ok(Some(reply)));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_later_call_sends_its_request_without_a_round_trip() {
+    let mut a = start(config(1)).await;
+    let mut b = start(config(2)).await;
+    let proxy = Proxy::start(b.address, Impairment { delay: Duration::ZERO, lost_per_million: 0 });
+    b.transport.set_members([(a.id(), Vec::new())].into());
+    a.transport.set_members([(b.id(), vec![proxy.address.to_string()])].into());
+    a.connected().await;
+    for is_cut in [false, true] {
+        // Without the network, no new stream can be negotiated.
+        proxy.cut(is_cut);
+        let mut replies = a.transport.call(b.id(), "echo/1", b"ping").await.expect("a stream");
+        proxy.cut(false);
+        tokio::spawn(next_call(&mut b).await.answer(|request, replies| async move { replies.send(request).await }));
+        assert_eq!(replies.next().await, Ok(Some(b"ping".to_vec())));
+        assert_eq!(replies.next().await, Ok(None));
+    }
 }

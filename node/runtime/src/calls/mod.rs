@@ -109,9 +109,8 @@ impl Calls {
         time_limit: Duration,
     ) -> Result<T, CallError> {
         let request = postcard::to_stdvec(request).expect("a vector takes everything");
-        let reply = async { self.call(member, kind, &request).await?.next().await };
+        let reply = async { self.call(member, kind, &request).await?.only_reply().await };
         let reply = tokio::time::timeout(time_limit, reply).await.map_err(|_| CallError::Busy)??;
-        let reply = reply.ok_or_else(|| CallError::Malformed("no reply".to_owned()))?;
         postcard::from_bytes(&reply).map_err(|error| CallError::Malformed(error.to_string()))
     }
 
@@ -187,5 +186,14 @@ impl Replies {
         let reply = self.reader.next().await.inspect_err(|_| self.counters.failed.add(1))?;
         self.counters.received_bytes.add(reply.as_ref().map_or(0, Vec::len));
         Ok(reply)
+    }
+
+    /// Returns the reply of a call that has exactly one. Reading to the end leaves the stream to the next call.
+    pub(crate) async fn only_reply(mut self) -> Result<Vec<u8>, CallError> {
+        let reply = self.next().await?.ok_or_else(|| CallError::Malformed("no reply".to_owned()))?;
+        match self.next().await? {
+            None => Ok(reply),
+            Some(_) => Err(CallError::Malformed("more than one reply".to_owned())),
+        }
     }
 }

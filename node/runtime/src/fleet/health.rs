@@ -88,10 +88,10 @@ impl FleetService {
         request: &[u8],
         time_limit: Duration,
     ) -> Result<T, CallError> {
-        let asking = async { self.calls.call(member, kind, request).await?.next().await };
+        let asking = async { self.calls.call(member, kind, request).await?.only_reply().await };
         let reply = tokio::time::timeout(time_limit, asking).await;
         let reply = reply.map_err(|_| CallError::Broken(format!("no reply within {} s", time_limit.as_secs())))?;
-        let bytes = reply?.unwrap_or_default();
+        let bytes = reply?;
         if bytes.len() > REPLY_BYTES_MAX {
             return Err(CallError::Malformed(format!("{} bytes are more than {REPLY_BYTES_MAX}", bytes.len())));
         }

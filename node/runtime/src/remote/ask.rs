@@ -7,9 +7,9 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::Duration;
 
-use crossbeam_channel::{Receiver, RecvTimeoutError};
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use tokio::task::AbortHandle;
@@ -65,7 +65,7 @@ pub(crate) struct Pending<T> {
 impl Remote {
     /// Starts [`Remote::ask`], so that the caller can read its own bodies meanwhile.
     pub(crate) fn start<T: Send + 'static>(self: &Arc<Remote>, request: Request<T>) -> Pending<T> {
-        let (sender, result) = crossbeam_channel::bounded(1);
+        let (sender, result) = mpsc::sync_channel(1);
         let supervisor = request.supervisor.clone();
         let remote = self.clone();
         let task = self.runtime.spawn(async move { drop(sender.send(remote.ask(request).await)) });

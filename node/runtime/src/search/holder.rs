@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use vigil_backend::QueryRequest;
 use vigil_index::wire::{Question, WireError};
 use vigil_index::{BodySource, Execution, Posting};
+use vigil_model::ranges;
 use vigil_query::TimeRange;
 
 use super::input::Input;
@@ -91,11 +92,12 @@ fn read(
     let mut select = |postings: &mut Vec<Posting>, time: &TimeRange| {
         queries.remote.add_dropped(inventory);
         covered = queries.remote.coverable(inventory, &asked.share, &input.record_times(time));
-        let mut logs = BTreeMap::new();
+        let source = snapshot.source;
+        let by_number: BTreeMap<_, _> =
+            covered.iter().filter_map(|(log, seqs)| Some((source.log_number(*log)?, seqs))).collect();
         postings.retain(|posting| {
             let block = posting.at.block;
-            let log = logs.entry(block.log).or_insert_with(|| snapshot.source.log_id(block.log));
-            log.is_some_and(|log| covered.contains(&log, block.seq))
+            by_number.get(&block.log).is_some_and(|seqs| ranges::containing(seqs, block.seq).is_some())
         });
     };
     let execution = Execution::of_question(question, snapshot.options.bytes_max, input.sources(snapshot), &mut select);
