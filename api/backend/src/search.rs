@@ -76,6 +76,12 @@ pub trait SearchBackend: Send + Sync {
         false
     }
 
+    /// Whether this node has deleted events of a class that other members may hold. A tail that resumes from a cursor
+    /// then calls [`Self::tail_step`] too.
+    fn lacks_past_events(&self, _class: Class) -> bool {
+        false
+    }
+
     /// Returns the events of about `bytes` of the blocks whose headers have arrived after this local sequence number,
     /// from their holders if necessary. It does not wait for new ones.
     fn tail_step(

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use vigil_backend::{Access, FailureKind};
+use vigil_backend::{Access, FailureKind, MissingKind};
 use vigil_index::{Reservation, Row, Supervisor};
 use vigil_model::{Class, Timestamp};
 use vigil_query::{Filter, Permission, Pipe, Query, TimeRange};
@@ -89,10 +89,10 @@ impl SpanReader {
         Ok(Some(page.answer.rows))
     }
 
-    /// Reads a page of a query that looks beyond the requested range. What has expired there is not missing.
+    /// Reads a page of a query that looks beyond the requested range. What has left the disk there is not missing.
     pub(super) async fn surrounding_page(&self, pager: &mut Pager) -> Result<Option<Vec<Row>>, Failure> {
         let Some(mut page) = pager.next(&self.app, self.deadline).await? else { return Ok(None) };
-        page.missing.clear();
+        page.missing.retain(|missing| !matches!(missing.kind, MissingKind::Deleted | MissingKind::Archived));
         self.gaps.note(&page);
         Ok(Some(page.answer.rows))
     }

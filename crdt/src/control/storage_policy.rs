@@ -164,7 +164,10 @@ impl Control {
         });
         let is_expired_by = |rules: &StoragePolicy| {
             // A hold that came after the deletion here may have saved the events there.
-            let may_be_saved = rules.keeps_more_than(policy) || (is_under_hold && policy.deletes_before(rules, class));
+            let is_held_there = is_under_hold && policy.deletes_before(rules, class);
+            // No hold or keep rule was asked about the bodies that went early, whereas their holders do ask.
+            let is_guarded_there = deleted.has_early() && (is_under_hold || rules.keep_rules != 0);
+            let may_be_saved = rules.keeps_more_than(policy) || is_held_there || is_guarded_there;
             !may_be_saved && rules.has_expired(class, dropped.last, now)
         };
         let is_marked = ranges::subtract(seqs, &self.expired(&log, class)).is_empty();
@@ -190,9 +193,7 @@ impl Control {
         let holders = if dropped_by_all >= end { Vec::new() } else { self.possible_holders(deleted, now) };
         // Events that went before their time are a loss even if no member has them. No guard was asked about them.
         let may_be_guarded = policy.keep_rules != 0 || self.holds().active().next().is_some();
-        let early_front = ranges::clip(seqs, dropped.retired..dropped.floor);
-        let has_early = dropped.is_early_above || !early_front.is_empty();
-        let went_early = has_early && (may_be_guarded || !policy.has_expired(class, dropped.last, now));
+        let went_early = deleted.has_early() && (may_be_guarded || !policy.has_expired(class, dropped.last, now));
         (went_early || !holders.is_empty()).then_some(holders)
     }
 }
@@ -208,6 +209,13 @@ pub struct DeletedBodies<'a> {
     pub dropped: &'a Dropped,
     /// Those of the dropped seqs that are not in cold storage.
     pub seqs: &'a [std::ops::Range<u64>],
+}
+
+impl DeletedBodies<'_> {
+    /// Whether some of them went for lack of space or by a handover, and not by a retention rule.
+    fn has_early(&self) -> bool {
+        self.dropped.is_early_above || !ranges::clip(self.seqs, self.dropped.retired..self.dropped.floor).is_empty()
+    }
 }
 
 /// Validates a declaration against the format rules.

@@ -12,7 +12,7 @@ use axum::body::Bytes;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::Instant;
-use vigil_backend::{Backend, QueryRequest, TailBatch, TailReceiver};
+use vigil_backend::{Backend, MissingKind, QueryAnswer, QueryRequest, TailBatch, TailReceiver};
 use vigil_index::limits::{ANSWER_BYTES_MAX, ANSWER_ROWS_MAX};
 use vigil_model::Timestamp;
 use vigil_query::PermittedQuery;
@@ -29,6 +29,7 @@ use crate::limits::TAIL_CATCH_UP_BYTES;
 use crate::routes::query::{Deadline, Pager, incomplete, run};
 
 const SHORTER_PAST: &str = "start at a later time, or narrow the query";
+const NO_HOLDER: &str = "wait until a member that holds these events is back, or start at a later time";
 /// Interval at which a polling tail looks for new blocks.
 const POLL: Duration = Duration::from_millis(200);
 
@@ -89,7 +90,7 @@ impl Follower {
             Start::Now => follower.first = Some(follower.begin()).filter(|first| !first.is_empty()),
             Start::Since(permitted) => follower.start_in_past(app, *permitted).await?,
             Start::AllSince(permitted) => follower.start_with_whole_past(app, *permitted).await?,
-            Start::Behind(cursor) => (follower.passed, follower.behind) = (cursor, true),
+            Start::Behind(cursor) => follower.resume(app, cursor),
         }
         Ok(follower)
     }
@@ -99,6 +100,33 @@ impl Follower {
         let mut out = Vec::new();
         self.writer.batch_end(self.passed, &mut out);
         Bytes::from(out)
+    }
+
+    fn resume(&mut self, app: &App, cursor: TailCursor) {
+        self.passed = cursor;
+        self.behind = true;
+        if app.backend.search().lacks_past_events(self.filter.class) {
+            self.start_polling();
+        }
+    }
+
+    /// Checks a page of the tail's past, and returns the number of events for which no holder has answered.
+    fn check_past(&mut self, page: &QueryAnswer) -> Result<u64, Failure> {
+        // A stream of rows has no place for a warning.
+        if let Some(reason) = &page.answer.partial_reason {
+            return Err(incomplete(reason, SHORTER_PAST));
+        }
+        if !page.answer.answered_by.is_empty() {
+            self.start_polling();
+        }
+        let mut skipped = 0;
+        for missing in page.missing.iter().filter(|missing| missing.kind == MissingKind::NoHolder) {
+            if !self.writer.format.reports_gaps() {
+                return Err(incomplete(&format!("no member answered for the events of {}", missing.node), NO_HOLDER));
+            }
+            skipped += missing.behind_events.unwrap_or(0).max(1);
+        }
+        Ok(skipped)
     }
 
     /// Queries the rows since a time and writes them oldest first. Later events are read from the log.
@@ -113,13 +141,7 @@ impl Follower {
             hints: false,
         };
         let answer = run(app, request, Deadline::within(app.options.query_timeout)).await?;
-        // A stream of rows has no place for a warning.
-        if let Some(reason) = &answer.answer.partial_reason {
-            return Err(incomplete(reason, SHORTER_PAST));
-        }
-        if !answer.answer.answered_by.is_empty() {
-            self.start_polling();
-        }
+        let skipped = self.check_past(&answer)?;
         let passed = TailCursor::behind(answer.local_seq);
         let mut out = Vec::new();
         let count = answer.answer.rows.len();
@@ -130,6 +152,7 @@ impl Follower {
         }
         self.writer.batch_end(passed, &mut out);
         self.passed = passed;
+        self.report_skipped(skipped, &mut out);
         self.behind = true;
         self.first = Some(Bytes::from(out)).filter(|first| !first.is_empty());
         Ok(())
@@ -141,13 +164,10 @@ impl Follower {
         let mut pager = Pager::new(permitted, self.reference_time, None);
         let mut pages: Vec<Vec<u8>> = Vec::new();
         let mut bytes = 0;
+        let mut skipped = 0;
         while let Some(mut page) = pager.next(app, deadline).await? {
-            if let Some(reason) = &page.answer.partial_reason {
-                return Err(incomplete(reason, SHORTER_PAST));
-            }
-            if !page.answer.answered_by.is_empty() {
-                self.start_polling();
-            }
+            // Each page repeats what the earlier ones lack.
+            skipped = self.check_past(&page)?.max(skipped);
             if pages.is_empty() {
                 self.passed = TailCursor::behind(page.local_seq);
             }
@@ -161,8 +181,10 @@ impl Follower {
             pages.push(out);
         }
         pages.reverse();
+        let mut out = pages.concat();
+        self.report_skipped(skipped, &mut out);
         self.behind = true;
-        self.first = Some(Bytes::from(pages.concat())).filter(|first| !first.is_empty());
+        self.first = Some(Bytes::from(out)).filter(|first| !first.is_empty());
         Ok(())
     }
 

@@ -80,7 +80,7 @@ impl Desk {
         let (plan, caveat) = match executor::call(&self.socket, &self.rows.shared, &call) {
             Ok(Reply::Plans(mut plans)) if plans.len() == 1 => (plans.remove(0), String::new()),
             Err(absent @ CallError::Absent { .. }) => {
-                let plan = vigil_actions::executor::preview(request, self.members.name(&self.members.me()), context);
+                let plan = vigil_actions::executor::preview(request, self.members.my_name(), context);
                 (
                     plan,
                     format!(

@@ -16,6 +16,8 @@ use super::home_cluster::{Contact, Home};
 #[derive(Debug)]
 pub(crate) struct Members {
     me: NodeId,
+    /// The name in this node's settings or data directory.
+    own_name: String,
     /// The member that admitted this node; dialled until the log lists the members.
     bootstrap: Vec<Contact>,
     now: RwLock<Arc<Control>>,
@@ -34,9 +36,14 @@ pub(crate) enum Found {
 
 impl Members {
     /// Creates a snapshot that has the cluster id but no members yet.
-    pub(crate) fn new(me: NodeId, home: &Home) -> Members {
-        let now = RwLock::new(Arc::new(Control::new(home.cluster)));
-        Members { me, bootstrap: home.contacts.clone(), now, updates: watch::Sender::new(()) }
+    pub(crate) fn new(me: NodeId, own_name: &str, home: &Home) -> Members {
+        Members {
+            me,
+            own_name: own_name.to_owned(),
+            bootstrap: home.contacts.clone(),
+            now: RwLock::new(Arc::new(Control::new(home.cluster))),
+            updates: watch::Sender::new(()),
+        }
     }
 
     /// Returns this node's id.
@@ -83,8 +90,19 @@ impl Members {
 
     /// Returns a node's name, or a prefix of its key if it has none.
     pub(crate) fn name(&self, node: &NodeId) -> String {
-        let name = self.snapshot().member(node).map(|member| member.name.clone());
+        let snapshot = self.snapshot();
+        let member = snapshot.member(node);
+        // The record of its name follows a moment after a node has founded or joined a cluster.
+        if *node == self.me && !member.is_some_and(|member| member.named) {
+            return self.own_name.clone();
+        }
+        let name = member.map(|member| member.name.clone());
         name.filter(|name| !name.is_empty()).unwrap_or_else(|| node.to_string()[..8].to_owned())
+    }
+
+    /// Returns the name by which the members know this node.
+    pub(crate) fn my_name(&self) -> String {
+        self.name(&self.me)
     }
 
     /// Returns the names of all present and former members.
@@ -141,5 +159,18 @@ fn merge(into: &mut Vec<String>, addresses: &[String]) {
         if !into.contains(address) {
             into.push(address.clone());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_founder_has_its_name_before_it_is_recorded() {
+        let me = NodeId([7; 32]);
+        let members = Members::new(me, "hq", &Home::founded(me));
+        assert_eq!(members.my_name(), "hq");
+        assert_eq!(members.name(&NodeId([8; 32])), NodeId([8; 32]).to_string()[..8]);
     }
 }

@@ -81,9 +81,12 @@ impl<T: Send> Failover<'_, T> {
         let untried =
             || self.members.iter().filter(|member| !tried.contains(member) && !self.restricted.contains(member));
         for member in untried() {
-            let share = self.hints.get(member).map(|held| left.common(held)).unwrap_or_default();
+            if left.is_empty() {
+                break;
+            }
+            let share = self.hints.get(member).map(|held| held.common(&left)).unwrap_or_default();
             if !share.is_empty() {
-                left = left.without(&share);
+                left.remove_all(&share);
                 shares.insert(*member, share);
             }
         }
@@ -99,8 +102,8 @@ impl<T: Send> Failover<'_, T> {
                 shares.entry(*member).or_default().add(*log, seqs);
             }
         }
-        let unassigned = shares.values().fold(left, |left, share| left.without(share));
-        (shares, unassigned)
+        shares.values().for_each(|share| left.remove_all(share));
+        (shares, left)
     }
 
     /// Asks one member, and others for what it does not cover.

@@ -15,6 +15,8 @@ use crate::engine::message::CoreMessage;
 
 /// For how long hints are reused. Peers report changes about once a second.
 const REUSE: Duration = Duration::from_millis(500);
+/// Reading them takes at most one part in this many of the core thread's time. That matters with hundreds of members.
+const CORE_SHARE: u32 = 50;
 /// How long a query waits for the core thread before it uses older hints.
 const CORE_TIMEOUT: Duration = Duration::from_millis(200);
 /// For how long a member that has failed or was slow is asked last.
@@ -25,13 +27,17 @@ pub(super) type Hints = BTreeMap<NodeId, Share>;
 
 pub(super) struct HintCache {
     core: Sender<CoreMessage>,
-    by_class: Mutex<BTreeMap<Class, Reading>>,
+    /// Written by the core thread, so that a reading is kept even if its query no longer waits.
+    by_class: Arc<Mutex<BTreeMap<Class, Reading>>>,
+    /// Locked until the core thread has answered.
+    reading: Arc<tokio::sync::Mutex<()>>,
     failed_at: Mutex<BTreeMap<NodeId, Instant>>,
 }
 
 /// The hints of one class at one moment.
 struct Reading {
     at: Instant,
+    took: Duration,
     /// The logs of which this node lacked something then. The hints are about no others.
     logs: BTreeSet<LogId>,
     hints: Arc<Hints>,
@@ -39,16 +45,13 @@ struct Reading {
 
 impl HintCache {
     pub(super) fn new(core: Sender<CoreMessage>) -> HintCache {
-        HintCache { core, by_class: Mutex::default(), failed_at: Mutex::default() }
+        HintCache { core, by_class: Arc::default(), reading: Arc::default(), failed_at: Mutex::default() }
     }
 
     /// Returns recent hints about the logs of these blocks, or older ones if the core thread is busy.
     pub(super) async fn recent(&self, class: Class, blocks: &Share) -> Arc<Hints> {
-        let serves =
-            |last: &Reading| last.at.elapsed() < REUSE && blocks.iter().all(|(log, _)| last.logs.contains(log));
-        let is_recent = self.by_class.lock().get(&class).is_some_and(serves);
-        if !is_recent && let Some(reading) = self.read(class).await {
-            self.by_class.lock().insert(class, reading);
+        if !self.is_recent(class, blocks) {
+            tokio::time::timeout(CORE_TIMEOUT, self.refresh(class, blocks)).await.ok();
         }
         self.last(class)
     }
@@ -58,11 +61,30 @@ impl HintCache {
         self.by_class.lock().get(&class).map(|last| last.hints.clone()).unwrap_or_default()
     }
 
-    async fn read(&self, class: Class) -> Option<Reading> {
-        let (reply, hints) = oneshot::channel();
-        let read = move |node: &Node| drop(reply.send(hints_of(node, class)));
-        self.core.try_send(CoreMessage::Inspect(Box::new(read))).ok()?;
-        tokio::time::timeout(CORE_TIMEOUT, hints).await.ok()?.ok()
+    fn is_recent(&self, class: Class, blocks: &Share) -> bool {
+        self.by_class.lock().get(&class).is_some_and(|last| {
+            let age = last.at.elapsed();
+            let has_logs = blocks.iter().all(|(log, _)| last.logs.contains(log));
+            (age < REUSE && has_logs) || age < last.took * CORE_SHARE
+        })
+    }
+
+    async fn refresh(&self, class: Class, blocks: &Share) {
+        let turn = self.reading.clone().lock_owned().await;
+        // Another query may have read them meanwhile.
+        if self.is_recent(class, blocks) {
+            return;
+        }
+        let (finished, is_finished) = oneshot::channel::<()>();
+        let by_class = self.by_class.clone();
+        let read = move |node: &Node| {
+            let reading = hints_of(node, class);
+            by_class.lock().insert(class, reading);
+            drop((turn, finished));
+        };
+        if self.core.try_send(CoreMessage::Inspect(Box::new(read))).is_ok() {
+            is_finished.await.ok();
+        }
     }
 
     pub(super) fn suspect(&self, member: NodeId) {
@@ -75,6 +97,7 @@ impl HintCache {
 }
 
 fn hints_of(node: &Node, class: Class) -> Reading {
+    let begun = Instant::now();
     let number = usize::from(class.number());
     let incomplete = node.views().filter(|(_, view)| {
         let has_dropped = view.retired[number] > 0 || view.dropped.iter().any(|(of, _)| *of == class);
@@ -83,5 +106,5 @@ fn hints_of(node: &Node, class: Class) -> Reading {
     let logs: BTreeSet<_> = incomplete.map(|(log, _)| log).collect();
     let held_by = |peer: &NodeId| logs.iter().map(|log| (*log, node.gossip().bodies_with(peer, log, class))).collect();
     let hints = Arc::new(node.control().active_members().map(|peer| (*peer, held_by(peer))).collect());
-    Reading { at: Instant::now(), logs, hints }
+    Reading { at: Instant::now(), took: begun.elapsed(), logs, hints }
 }

@@ -28,7 +28,7 @@ use tokio::sync::Semaphore;
 use vigil_backend::Metrics;
 use vigil_crdt::LogStore;
 use vigil_index::QueryMemory;
-use vigil_model::Class;
+use vigil_model::{Class, ClassSet};
 use vigil_settings::QuerySettings;
 
 pub(crate) use self::ask::Request;
@@ -59,6 +59,8 @@ pub(crate) struct Remote {
     calls: Calls,
     runtime: Handle,
     settings: QuerySettings,
+    /// Whether this node has local limits, and so takes only headers while its disk is nearly full.
+    limits_peers: bool,
     memory: Arc<QueryMemory>,
     hints: HintCache,
     /// One permit per running answer to a member. If they shared those of this node's own queries, two busy nodes would
@@ -101,6 +103,7 @@ impl Remote {
             answering: Arc::new(Semaphore::new(settings.concurrency)),
             answering_holders: Arc::new(Semaphore::new(settings.concurrency)),
             settings,
+            limits_peers: foundation.settings.storage.limits_peers(),
             counters: Counters::default(),
         })
     }
@@ -117,7 +120,8 @@ impl Remote {
         let control = self.members.snapshot();
         // Under a rule, the holders can change at any moment.
         let is_placed = control.placement_rules().any(|(placed, _)| placed == class);
-        self.settings.remote && (is_placed || control.active_members().any(is_skipped))
+        let is_limited = self.limits_peers && !ClassSet::ALWAYS.has(class) && self.is_on();
+        self.settings.remote && (is_placed || is_limited || control.active_members().any(is_skipped))
     }
 
     pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {

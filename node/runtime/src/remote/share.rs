@@ -52,6 +52,14 @@ impl Share {
         other.iter().for_each(|(log, seqs)| self.add(*log, seqs));
     }
 
+    /// Like [`Share::without`], in a time that depends only on `other`.
+    pub(crate) fn remove_all(&mut self, other: &Share) {
+        for (log, seqs) in other.iter() {
+            let left = ranges::subtract(&self.0.remove(log).unwrap_or_default(), seqs);
+            self.add(*log, &left);
+        }
+    }
+
     pub(crate) fn without(&self, other: &Share) -> Share {
         self.iter().map(|(log, seqs)| (*log, ranges::subtract(seqs, other.of(log)))).collect()
     }

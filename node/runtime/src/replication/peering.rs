@@ -51,7 +51,7 @@ impl Peering {
             identity: identity.clone(),
             store: store.clone(),
             core: core.clone(),
-            members: Arc::new(Members::new(identity.log.node, &identity.home)),
+            members: Arc::new(Members::new(identity.log.node, &identity.name, &identity.home)),
             tracker: Arc::default(),
             copies: Arc::new(Copies::new(identity.log)),
             capacity: Arc::new(Semaphore::new(OFFERED_BYTES_MAX)),

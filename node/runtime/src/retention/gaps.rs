@@ -159,7 +159,7 @@ impl Gaps {
             false => "this node freed disk space (placement, storage.when_full, storage.peer_age, retention.free_disk)",
         };
         Some(Missing {
-            node: members.name(&members.me()),
+            node: members.my_name(),
             behind_events: Some(lacking.iter().map(|dropped| dropped.records).sum()),
             oldest_missing: Some(oldest.to_string()),
             reason: format!("dropped_here: {cause}; {}", where_to_ask(members, holders)),

@@ -31,7 +31,6 @@ use self::supervisor::Supervisor;
 use crate::RunError;
 use crate::backend::{TaskError, blocking};
 use crate::limits::{SCRAPE_CONNECTIONS_MAX, SCRAPE_LOOKUPS_MAX, SCRAPE_RESPONSES_BYTES_MAX, SCRAPE_WRITES_MAX};
-use crate::membership::identity::Identity;
 use crate::membership::members::Members;
 use crate::os::open_files;
 use crate::series::SeriesStore;
@@ -52,7 +51,6 @@ pub(crate) struct Scraping {
 struct Context {
     series: SeriesStore,
     members: Arc<Members>,
-    identity: Arc<Identity>,
     settings: watch::Sender<Arc<ScrapeSettings>>,
     is_stopping: watch::Sender<bool>,
     overview: RwLock<Arc<Overview>>,
@@ -84,7 +82,6 @@ impl Scraping {
         let context = Context {
             series,
             members: foundation.members.clone(),
-            identity: foundation.identity.clone(),
             settings: watch::Sender::default(),
             is_stopping: watch::Sender::new(false),
             overview: RwLock::default(),
@@ -106,14 +103,6 @@ impl Scraping {
 }
 
 impl Context {
-    /// Returns the name by which the members know this node.
-    fn node_name(&self) -> String {
-        let me = self.members.me();
-        // Just after joining, its own admission has not arrived yet.
-        let is_admitted = self.members.snapshot().member(&me).is_some();
-        if is_admitted { self.members.name(&me) } else { self.identity.name.clone() }
-    }
-
     fn overview(&self) -> Arc<Overview> {
         self.overview.read().clone()
     }

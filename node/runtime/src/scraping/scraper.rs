@@ -109,7 +109,7 @@ impl Scraper {
 
     /// Scrapes, unless another node would go first even if the scrape succeeded.
     async fn take_turn(&self, due: i64) -> Round {
-        let node = self.context.node_name();
+        let node = self.context.members.my_name();
         let others = self.leases_of_others(&node).await;
         let hoped_for = Lease { node, health: Health::Up };
         if let Some(recorder) = hoped_for.preceded_by(&others, self.target()) {
@@ -265,7 +265,7 @@ impl Scraper {
 
     async fn write(&mut self) {
         let mut samples = self.gathering.take();
-        samples.origin = self.context.node_name();
+        samples.origin = self.context.members.my_name();
         let error = match self.write_when_not_busy(&samples).await {
             Ok(WriteReport { refusal: None, .. }) => None,
             Ok(WriteReport { refusal: Some(refusal), .. }) => {

@@ -57,7 +57,7 @@ impl Supervisor {
     async fn refresh(&mut self) {
         let discovery = self.discovery.clone();
         let settings = self.context.settings.borrow().clone();
-        let node_name = self.context.node_name();
+        let node_name = self.context.members.my_name();
         match blocking(move || discovery.lock().refresh(settings, node_name)).await {
             Ok(Some(found)) => self.apply(found),
             Ok(None) => {}

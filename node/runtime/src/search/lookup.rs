@@ -15,7 +15,6 @@ use super::records_call::{self, Wanted};
 use super::samples;
 use super::source::{FoundEvent, Source};
 use super::spread::Report;
-use crate::calls::CallError;
 use crate::remote::Share;
 
 /// Bodies of which events are fetched in one request. However large they are, they fit into a reply.
@@ -79,7 +78,12 @@ impl Queries {
             return samples::find(source, id, permission).map_err(failed);
         }
         let inventory = self.remote.inventory(id.class, None).map_err(failed)?;
-        samples::find(&FetchedBodies::new(self, source, inventory, supervisor), id, permission).map_err(failed)
+        let bodies = FetchedBodies::new(self, source, inventory, supervisor);
+        let sample = samples::find(&bodies, id, permission).map_err(failed)?;
+        if sample.is_none() {
+            bodies.into_report().check_holders()?;
+        }
+        Ok(sample)
     }
 
     /// Returns those of the events that other members hold.
@@ -98,16 +102,13 @@ impl Queries {
             for ids in by_body.chunks(BODIES_AT_ONCE).map(<[_]>::concat) {
                 let blocks: Share = ids.iter().map(|id| (id.log, id.seq)).collect();
                 let wanted = Wanted::Events(ids.iter().copied().collect::<BTreeSet<_>>());
-                let request = records_call::request(class, lacking.within(&blocks), &wanted, supervisor);
-                let gathered = self.remote.start(request).wait()?;
-                // Otherwise a holder that is merely busy would make an event look deleted.
-                let is_passing = |error: &CallError| !matches!(error, CallError::Unreachable | CallError::Unsupported);
-                if !gathered.unanswered.common(&lacking.required).is_empty()
-                    && let Some((holder, error)) = gathered.failures.iter().find(|(_, error)| is_passing(error))
-                {
-                    return Err(failed(format!("{}, which may hold the event, {error}", self.members.name(holder))));
-                }
-                for body in gathered.parts.into_iter().flat_map(|(_, bodies)| bodies) {
+                let asked = lacking.within(&blocks);
+                let gathered =
+                    self.remote.start(records_call::request(class, asked.clone(), &wanted, supervisor)).wait()?;
+                let mut report = Report::default();
+                let parts = report.add(self, class, &TimeRange::ALL, &asked, gathered);
+                report.check_holders()?;
+                for body in parts.into_iter().flatten() {
                     let of_body = ids.iter().filter(|id| (id.log, id.seq) == (body.log, body.seq));
                     found.extend(
                         of_body.filter_map(|id| Some((*id, FoundEvent::in_records(&body.records, id.offset)?))),
@@ -140,6 +141,7 @@ impl Queries {
         };
         let cold = source.cold.as_deref();
         let Some(rows) = rows.map_err(failed)? else {
+            report.check_holders()?;
             let problem = cold.and_then(|cold| cold.problem_with(&id)).filter(|_| report.lacks_archived);
             return problem.map_or(Ok(None), |problem| Err(failed(problem)));
         };

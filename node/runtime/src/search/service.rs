@@ -97,6 +97,10 @@ impl SearchBackend for SearchService {
         self.queries.remote.lacks_new_bodies(class)
     }
 
+    fn lacks_past_events(&self, class: Class) -> bool {
+        self.queries.remote.has_left_bodies_to_others(class)
+    }
+
     fn tail_step(
         &self,
         permitted: Arc<PermittedQuery>,

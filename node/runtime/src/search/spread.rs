@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use vigil_backend::{Missing, QueryRequest};
+use vigil_backend::{Missing, QueryFailure, QueryRequest};
 use vigil_index::wire::Reply;
 use vigil_index::{Answer, BodySource, Cut, Execution, Options, Posting, QueryError, Resolved};
 use vigil_model::{Class, NodeId};
@@ -19,6 +19,7 @@ use super::samples::LACKS_DEFINITIONS;
 use super::snapshot::Snapshot;
 use super::source::source_error;
 use super::watched::READ_ATTEMPTS;
+use crate::calls::CallError;
 use crate::remote::{Gathered, Inventory, Lacking, Request, Share};
 use crate::traces::Copies;
 
@@ -45,6 +46,8 @@ pub(super) struct Report {
     pub(super) missing: Vec<Missing>,
     /// Whether the query needs bodies in cold storage for which no member has answered.
     pub(super) lacks_archived: bool,
+    /// What is wrong with a connected member that may hold blocks for which nobody has answered.
+    failing_holder: Option<String>,
 }
 
 impl Report {
@@ -60,6 +63,12 @@ impl Report {
         let unanswered = lacking.within(&gathered.unanswered);
         self.has_asked |= !lacking.is_empty();
         self.lacks_archived |= !unanswered.archived.is_empty();
+        if !unanswered.required.is_empty() && self.failing_holder.is_none() {
+            let is_passing = |error: &CallError| !matches!(error, CallError::Unreachable | CallError::Unsupported);
+            let failure = gathered.failures.iter().find(|(_, error)| is_passing(error));
+            self.failing_holder = failure
+                .map(|(holder, error)| format!("{}, which may hold the event, {error}", queries.members.name(holder)));
+        }
         self.members.extend(gathered.parts.iter().map(|(member, _)| *member));
         add_missing(&mut self.missing, queries.remote.missing(class, time, &unanswered.required, &gathered.failures));
         gathered.parts.into_iter().map(|(_, result)| result).collect()
@@ -68,8 +77,15 @@ impl Report {
     pub(super) fn merge(&mut self, other: Report) {
         self.has_asked |= other.has_asked;
         self.lacks_archived |= other.lacks_archived;
+        self.failing_holder = self.failing_holder.take().or(other.failing_holder);
         self.members.extend(other.members);
         add_missing(&mut self.missing, other.missing);
+    }
+
+    /// Fails if a connected holder did. A lookup that found nothing must not let an event look deleted because its
+    /// holder is busy.
+    pub(super) fn check_holders(&self) -> Result<(), QueryFailure> {
+        self.failing_holder.clone().map_or(Ok(()), |why| Err(QueryFailure::Failed(why)))
     }
 
     /// Returns the names of this node and of the members that have answered; none if no member has.
@@ -77,7 +93,7 @@ impl Report {
         let mut names: Vec<String> = self.members.iter().map(|member| queries.members.name(member)).collect();
         names.sort_unstable();
         if !names.is_empty() {
-            names.insert(0, queries.members.name(&queries.node));
+            names.insert(0, queries.members.my_name());
         }
         names
     }

@@ -179,7 +179,7 @@ impl SubscriptionBackend for Subscriptions {
             let names: Vec<String> = service.entries.lock().keys().cloned().collect();
             let subscriptions = names.iter().filter_map(|name| service.describe(name, &consumer.access).ok()).collect();
             let queries = &service.feeds.queries;
-            Ok(SubscriptionList { node: queries.members.name(&queries.node), subscriptions })
+            Ok(SubscriptionList { node: queries.members.my_name(), subscriptions })
         })
     }
 

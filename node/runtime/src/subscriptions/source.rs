@@ -69,7 +69,7 @@ impl Source {
                 }
             }
             Topic::Incidents => {
-                let node = queries.members.name(&queries.node);
+                let node = queries.members.my_name();
                 self.feeds.incidents.recent()?.read(taken, &selection()?, node, &mut batch)?;
             }
         }

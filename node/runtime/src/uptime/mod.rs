@@ -40,7 +40,6 @@ use crate::alerts::metric_rules::reporter::Reporter;
 use crate::alerts::state::AlertState;
 use crate::authority::Authority;
 use crate::documents::ErasableStore;
-use crate::membership::identity::Identity;
 use crate::membership::members::Members;
 use crate::os::clock;
 use crate::replication::peer_status::PeerRows;
@@ -73,7 +72,6 @@ pub(crate) struct State {
     authority: Arc<Mutex<Authority>>,
     rows: Arc<PeerRows>,
     shared: Arc<Shared>,
-    identity: Arc<Identity>,
     runtime: Handle,
     /// The setting `site`.
     site: String,
@@ -112,7 +110,6 @@ impl Uptime {
             authority: Arc::new(Mutex::new(Authority::new(foundation.members.clone()))),
             rows: foundation.rows.clone(),
             shared: foundation.shared.clone(),
-            identity: foundation.identity.clone(),
             runtime: foundation.runtime.clone(),
             site: foundation.settings.site.clone(),
             reporter: Reporter { admin: foundation.admin.clone(), state: uses.alerts.clone() },
@@ -131,20 +128,12 @@ impl Uptime {
         }))
     }
 
-    /// Returns the name by which the members know this node.
-    fn node_name(&self) -> String {
-        let me = self.members.me();
-        // Just after joining, its own admission has not arrived yet.
-        let is_admitted = self.members.snapshot().member(&me).is_some();
-        if is_admitted { self.members.name(&me) } else { self.identity.name.clone() }
-    }
-
     fn is_edge(&self, node: &NodeId) -> bool {
         self.members.snapshot().member(node).is_some_and(|member| member.profile == Profile::Edge)
     }
 
     fn site_name(&self) -> String {
-        if self.site.is_empty() { self.node_name() } else { self.site.clone() }
+        if self.site.is_empty() { self.members.my_name() } else { self.site.clone() }
     }
 
     /// Returns the number of checks that are up, that are down, and of which neither is known.

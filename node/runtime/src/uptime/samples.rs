@@ -27,7 +27,7 @@ impl SampleBuffer {
     }
 
     pub(super) fn add(&mut self, id: &str, check: &Check, at: Timestamp, values: &[(&'static str, f64)]) {
-        let node = self.uptime.node_name();
+        let node = self.uptime.members.my_name();
         let site = self.uptime.site_name();
         let target = check.target();
         for (name, value) in values {

@@ -170,7 +170,7 @@ impl ColdStorage {
 
     fn missing_because(&self, why: &str) -> Missing {
         Missing {
-            node: self.members.name(&self.members.me()),
+            node: self.members.my_name(),
             reason: format!("archived: {why}"),
             kind: MissingKind::Archived,
             ..Missing::default()

@@ -187,7 +187,7 @@ impl Start<'_> {
         let Network { transport, mut events, .. } = network::start(&opened, self.settings, self.runtime.handle())?;
         // The transport stalls unless its events are read. None concerns a node without peers.
         self.runtime.spawn(async move { while events.recv().await.is_some() {} });
-        let members = Members::new(opened.identity.log.node, &opened.identity.home);
+        let members = Members::new(opened.identity.log.node, &opened.identity.name, &opened.identity.home);
         members.update(&opened.membership);
         Ok(Joining {
             identity: Arc::new(opened.identity),

@@ -1,0 +1,48 @@
+//! Tests that a live tail leaves out no event silently on a node that lacks bodies.
+
+use std::io::{BufRead, BufReader};
+
+use serde_json::Value;
+use vigil_tests::{Cluster, Site};
+
+use super::{EDGE, events, wait_for, wait_until_held};
+
+/// Returns the lines of a tail until it has been open for a minute.
+fn tail(site: &Site, parameter: &str) -> impl Iterator<Item = Value> + use<> {
+    let request = ureq::get(format!("{}/v1/tail?q=level:error&cursors=true&{parameter}", site.node().url));
+    let response = request.config().timeout_global(Some(std::time::Duration::from_secs(60))).build().call();
+    let lines = BufReader::new(response.expect("the tail opens").into_body().into_reader()).lines();
+    lines.map_while(Result::ok).filter_map(|line| serde_json::from_str(&line).ok())
+}
+
+#[test]
+fn a_tail_reports_the_past_events_for_which_no_holder_answers() {
+    let mut cluster = Cluster::asking_members(&[("full", ""), ("edge", EDGE)]);
+    cluster.sites[0].client().ingest(&events(0..8));
+    wait_for(&cluster, 8);
+    cluster.sites[0].stop();
+    let edge = &cluster.sites[1];
+
+    let skipped = tail(edge, "since=2026-01-01T00:00:00Z").find_map(|line| line["_skipped"].as_u64());
+    assert_eq!(skipped, Some(8));
+
+    // This format cannot report a gap.
+    let parameters = [("query", "*"), ("start_offset", "100y")];
+    let refusal = edge.client().get("/select/logsql/tail", &parameters).expect("reachable");
+    assert!(refusal.status >= 400 && refusal.text.contains("no member answered for the events of full"), "{refusal:?}");
+}
+
+#[test]
+fn a_tail_resumes_with_the_events_that_a_small_node_has_dropped_meanwhile() {
+    let mut cluster = Cluster::asking_members(&[("big", ""), ("small", "")]);
+    let cursor = tail(&cluster.sites[1], "").find_map(|line| line["_cursor"].as_str().map(str::to_owned));
+    let cursor = cursor.expect("a tail begins with its cursor");
+    cluster.sites[0].client().ingest(&events(0..8));
+    wait_until_held(&cluster.sites[1], 8);
+    cluster.sites[1].restart_with_settings("storage: {peer_age: 1d}");
+    wait_until_held(&cluster.sites[1], 0);
+    wait_for(&cluster, 8);
+
+    let resumed = tail(&cluster.sites[1], &format!("cursor={cursor}"));
+    assert_eq!(resumed.filter_map(|line| line["n"].as_u64()).take(2).collect::<Vec<_>>(), [3, 7]);
+}
