@@ -26,10 +26,18 @@ impl Gossip {
     }
 
     /// Returns the bodies of `class`, in a log whose headers are stored, that depend on `member`: none of `others` is
-    /// known to hold them. Both may include this node.
-    pub fn bodies_only_with(&self, member: &NodeId, others: &[NodeId], log: &LogId, class: Class) -> Vec<Range<u64>> {
+    /// known to hold them. Both may include this node. If `author_stays`, the log's author counts for all that it has
+    /// not reported dropping.
+    pub fn bodies_only_with(
+        &self,
+        member: &NodeId,
+        others: &[NodeId],
+        log: &LogId,
+        class: Class,
+        author_stays: bool,
+    ) -> Vec<Range<u64>> {
         let Some(number) = self.logs.number(log) else { return Vec::new() };
-        let mut only = self.at_stake(member, number, class);
+        let mut only = self.at_stake(member, number, class, author_stays);
         for other in others {
             only = subtract(&only, &self.bodies_of_node(other, self.logs.get(number), class));
         }
@@ -37,7 +45,7 @@ impl Gossip {
     }
 
     /// Returns the bodies that a member holds and for which no other author stands.
-    fn at_stake(&self, member: &NodeId, number: Number, class: Class) -> Ranges {
+    fn at_stake(&self, member: &NodeId, number: Number, class: Class, author_stays: bool) -> Ranges {
         let held = self.logs.get(number);
         let author = held.log.node;
         let has_reported = *member == self.config.me || self.peers.contains_key(member);
@@ -45,7 +53,9 @@ impl Gossip {
             return std::iter::once(0..held.blocks()).collect();
         }
         let until = match held.bound {
-            Bound::Open | Bound::Frozen(_) if author != *member => self.dropped_by_author(number, class),
+            Bound::Open | Bound::Frozen(_) if author != *member && author_stays => {
+                self.dropped_by_author(number, class)
+            }
             _ => held.blocks(),
         };
         clip(&self.bodies_of_node(member, held, class), 0..until)

@@ -50,9 +50,10 @@ impl Node {
     }
 
     /// Returns what depends on `member`, which may be this node. Of the member's own records only those in `trusted`
-    /// are relied on, since its removal voids later ones.
-    pub fn undrained(&self, member: &NodeId, trusted: &Control) -> Undrained {
-        let others: Vec<NodeId> = self.control.full_members().filter(|node| *node != member).copied().collect();
+    /// are relied on, since its removal voids later ones. The copies of the members in `doubted` do not count.
+    pub fn undrained(&self, member: &NodeId, trusted: &Control, doubted: &BTreeSet<NodeId>) -> Undrained {
+        let stays = |node: &NodeId| node != member && !doubted.contains(node);
+        let others: Vec<NodeId> = self.control.full_members().copied().filter(stays).collect();
         let mut bodies = Vec::new();
         for log in self.holdings.logs() {
             // Only a log's author retires it or lists its objects.
@@ -60,7 +61,7 @@ impl Node {
             for class in Class::ALL.into_iter().filter(|class| *class != Class::Control) {
                 // What has expired everywhere, or is in cold storage, does not depend on the member.
                 let from = control.cold_storage_until(log, class, control.retired(log, class));
-                let only = self.gossip.bodies_only_with(member, &others, log, class);
+                let only = self.gossip.bodies_only_with(member, &others, log, class, stays(&log.node));
                 let live = only.into_iter().filter(|range| range.end > from);
                 bodies.extend(live.map(|range| (*log, class, range.start.max(from)..range.end)));
             }

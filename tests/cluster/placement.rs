@@ -5,6 +5,7 @@ use vigil_tests::remote_write::{Series, now_millis};
 use vigil_tests::{Cluster, Site, dated_events};
 
 use crate::edge;
+use crate::removal::wait_until_paused;
 
 const DAY: i64 = 86_400;
 /// Events that each site takes in.
@@ -238,4 +239,55 @@ fn late_events_of_an_earlier_erasure_are_erased_on_every_holder() {
     cluster.place("logs", 2);
     cluster.running().for_each(|site| drop(site.client().ingest(event)));
     cluster.running().for_each(|site| site.wait("its own is erased", |site| site.client().count("user:=anna") == 0));
+}
+
+#[test]
+fn a_removal_relies_on_no_copy_of_a_member_that_is_offline_or_leaving() {
+    let mut cluster = Cluster::start(4);
+    cluster.place("logs", 2);
+    ingest_everywhere(&cluster, 0..EACH);
+    cluster.wait_records("logs", 2 * 4 * EACH);
+    let holder_of = |author: &str| cluster.sites[0].holders("logs", author)[1].clone();
+    let first = holder_of("site-d");
+    let second = holder_of(&first);
+    cluster.sites[3].stop();
+    let leaving = cluster.running().find(|site| name(site) == first).expect("it runs");
+    let remover = cluster.running().find(|site| ![&first, &second].contains(&&name(site))).expect("a third member");
+    remover.wait("the author is offline", |site| count(site)["missing"].to_string().contains("offline"));
+
+    let assert_refused = |holder: &str, uncounted: &str| {
+        let (status, refusal) = remover.delete(&format!("/v1/peers/{holder}"));
+        assert_eq!(status, 409, "{refusal}");
+        let message = refusal.to_string();
+        let named = message.split_once("not counting members that are offline or leaving");
+        assert!(named.is_some_and(|(_, names)| names.contains(uncounted)), "{refusal}");
+    };
+    std::thread::scope(|scope| {
+        scope.spawn(|| assert_refused(&first, "site-d"));
+        wait_until_paused(leaving);
+        assert_refused(&second, &first);
+    });
+}
+
+#[test]
+fn events_that_a_keep_rule_saves_are_found_by_a_member_that_handed_them_over() {
+    let cluster = Cluster::asking_members(&["a", "b", "c"].map(|name| (name, "")));
+    for case in ["expired", "kept"] {
+        cluster.sites[0].client().ingest(&dated_events(0..10, case, -3 * DAY));
+    }
+    cluster.running().for_each(|site| site.wait_equal(20, |site| site.records_here("logs")));
+    cluster.place("logs", 2);
+    cluster.wait_records("logs", 2 * 20);
+    let asking = cluster.running().find(|site| site.records_here("logs") == 0).expect("one has handed them over");
+
+    let retention = |keep_age| {
+        format!("retention: {{grace: 0s, logs: {{age: 1d}}, keep: [{{where: 'case:kept', age: {keep_age}}}]}}")
+    };
+    cluster.running().for_each(|site| site.write_settings(&retention("30d")));
+    cluster.wait_records("logs", 2 * 10);
+    wait_complete(asking, 10);
+
+    cluster.running().for_each(|site| site.write_settings(&retention("2d")));
+    cluster.wait_records("logs", 0);
+    wait_complete(asking, 0);
 }

@@ -33,7 +33,7 @@ fn signal(site: &Site, name: &str) {
     assert!(sent.expect("kill exists").success());
 }
 
-fn wait_until_paused(site: &Site) {
+pub(crate) fn wait_until_paused(site: &Site) {
     site.wait("it stops accepting events", |site| site.post("/v1/ingest", "{}").0 == 429);
 }
 

@@ -34,7 +34,8 @@ fn member(has_uploaded: bool) -> Node {
 fn an_upload_drains_bodies_only_if_its_record_will_count() {
     let before = member(false);
     let after = member(true);
-    let has_events = |trusted| after.undrained(&node('a'), trusted).bodies.iter().any(|body| body.1 == Class::Logs);
+    let has_events =
+        |trusted| after.undrained(&node('a'), trusted, &[].into()).bodies.iter().any(|body| body.1 == Class::Logs);
     assert!(has_events(before.control()));
     assert!(!has_events(after.control()));
 }

@@ -1,5 +1,6 @@
 //! Waits until the cluster no longer depends on a member that is about to go, or says what is lost with it.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use vigil_backend::{ClusterFailure, Departure, FailureKind, Handover, fail};
@@ -14,6 +15,8 @@ use crate::engine::message::{CoreMessage, send_to_core};
 use crate::os::clock;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How often the other members are asked whether they stay.
+const STAYING_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a drain may make no progress. Longer than a stalled pull takes to be repeated.
 const STALL_TIMEOUT: Duration = Duration::from_secs(20);
 /// The same for an unreachable member, of whose events other members may have more.
@@ -33,7 +36,7 @@ struct Progress {
 /// How waiting for a drain ended.
 enum Outcome {
     Drained { is_paused: bool },
-    Stalled(Undrained),
+    Stalled { undrained: Undrained, doubted: BTreeSet<NodeId> },
 }
 
 impl Membership {
@@ -47,21 +50,26 @@ impl Membership {
     ) -> Result<Handover, ClusterFailure> {
         let name = self.members.name(&member);
         if departure == Departure::Now {
-            let undrained = self.progress(member, clock::now(), trusted).map(|progress| progress.undrained);
-            return Ok(self.not_drained(&member, "was not drained", &undrained.unwrap_or_default()));
+            let progress = self.progress(member, clock::now(), trusted, &BTreeSet::new());
+            let undrained = progress.map(|progress| progress.undrained).unwrap_or_default();
+            return Ok(self.not_drained(&member, "was not drained", &undrained));
         }
         let is_reachable = member == self.identity.log.node || self.rows.is_reachable(&member);
         match self.wait_for_drain(member, is_reachable, trusted).await {
-            Outcome::Stalled(undrained) if is_reachable => {
+            Outcome::Stalled { undrained, doubted } if is_reachable => {
                 let message = match self.count_events(&undrained) {
                     0 => format!("{name} has not confirmed what it holds, so its latest events could be lost"),
-                    events => format!("{} would be lost: only {name} holds them", events_text(events)),
+                    events => format!(
+                        "{} would be lost: only {name} holds them{}",
+                        events_text(events),
+                        self.apart_from(doubted, &member)
+                    ),
                 };
                 let hint = "nothing was changed; another member must be connected, have room and follow these events \
                             (see `vigil peers`), or accept the loss with --now";
                 Err(fail(FailureKind::Conflict, "not_drained", &message, hint))
             }
-            Outcome::Stalled(undrained) => Ok(self.not_drained(&member, "could not be reached", &undrained)),
+            Outcome::Stalled { undrained, .. } => Ok(self.not_drained(&member, "could not be reached", &undrained)),
             Outcome::Drained { .. } if !is_reachable => {
                 Ok(self.not_drained(&member, "could not be reached", &Undrained::default()))
             }
@@ -74,6 +82,16 @@ impl Membership {
                 Ok(Handover { warning, ..Handover::default() })
             }
         }
+    }
+
+    /// Returns the end of a sentence that names the members whose copies were not counted; empty if there are none.
+    fn apart_from(&self, mut doubted: BTreeSet<NodeId>, member: &NodeId) -> String {
+        doubted.remove(member);
+        if doubted.is_empty() {
+            return String::new();
+        }
+        let names: Vec<String> = doubted.iter().map(|node| self.members.name(node)).collect();
+        format!(", not counting members that are offline or leaving ({})", names.join(", "))
     }
 
     /// Adds the changes that the removal of `member` undid to the warning. Other nodes may have applied them already.
@@ -110,12 +128,21 @@ impl Membership {
         let mut least = u64::MAX;
         let mut progressed = Instant::now();
         let mut counted: Option<(Undrained, u64)> = None;
+        // An unreachable member goes whatever the others hold, so their last reports only estimate the loss.
+        let mut doubted = if is_reachable { self.offline_members() } else { BTreeSet::new() };
+        let mut asked_at: Option<Instant> = None;
         while progressed.elapsed() < time_limit {
             tokio::time::sleep(POLL_INTERVAL).await;
             self.request_pause(member).await;
-            let Some(Progress { undrained, is_known, is_paused }) = self.progress(member, begun, trusted) else {
+            let Some(Progress { undrained, is_known, is_paused }) = self.progress(member, begun, trusted, &doubted)
+            else {
                 continue;
             };
+            if is_reachable && is_known && asked_at.is_none_or(|at| at.elapsed() >= STAYING_INTERVAL) {
+                doubted = self.doubted_members().await;
+                asked_at = Some(Instant::now());
+                continue;
+            }
             // Ranges may consist of blocks without events. Counting reads headers, so it waits until they stand still.
             if undrained == last && counted.as_ref().is_none_or(|(before, _)| *before != undrained) {
                 counted = Some((undrained.clone(), self.count_events(&undrained)));
@@ -131,7 +158,7 @@ impl Membership {
             }
             last = undrained;
         }
-        Outcome::Stalled(last)
+        Outcome::Stalled { undrained: last, doubted }
     }
 
     async fn request_pause(&self, member: NodeId) {
@@ -143,10 +170,17 @@ impl Membership {
     }
 
     /// Returns `None` if the state machine is too busy to respond.
-    fn progress(&self, member: NodeId, begun: Timestamp, trusted: &Control) -> Option<Progress> {
+    fn progress(
+        &self,
+        member: NodeId,
+        begun: Timestamp,
+        trusted: &Control,
+        doubted: &BTreeSet<NodeId>,
+    ) -> Option<Progress> {
         let trusted = trusted.clone();
+        let doubted = doubted.clone();
         self.admin.inspect(move |machine: &Node| {
-            let undrained = machine.undrained(&member, &trusted);
+            let undrained = machine.undrained(&member, &trusted, &doubted);
             if member == machine.log().node {
                 return Progress { undrained, is_known: machine.has_paused(), is_paused: true };
             }

@@ -10,3 +10,4 @@ pub(crate) mod members;
 mod requests;
 mod role_change;
 pub(crate) mod service;
+mod staying;

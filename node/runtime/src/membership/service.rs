@@ -23,6 +23,7 @@ use super::join::{Invites, JoinEndpoint, Joined, Joining, RunningNode, SharedSec
 use super::members::Members;
 use super::role_change::IgnoredSince;
 use crate::RunError;
+use crate::calls::Calls;
 use crate::engine::message::Denied;
 use crate::limits::INVITE_SECONDS_MAX;
 use crate::os::clock;
@@ -57,6 +58,7 @@ pub(crate) struct Membership {
     pub(super) shared: Arc<Shared>,
     pub(super) admin: Admin,
     pub(super) rows: Arc<PeerRows>,
+    pub(super) calls: Calls,
     pub(super) endpoint: Arc<JoinEndpoint>,
     pub(super) join_state: Arc<JoinState>,
     pub(super) ignored: Arc<IgnoredSince>,
@@ -93,7 +95,7 @@ impl Subsystem for Membership {
 
 impl Membership {
     pub(crate) fn new(foundation: &Foundation, copies: Arc<Copies>) -> Result<Membership, RunError> {
-        let Foundation { settings, identity, store, admin, members, rows, shared, .. } = foundation;
+        let Foundation { settings, identity, store, admin, members, rows, shared, calls, .. } = foundation;
         let addresses = reachable(settings.peers.advertise.as_deref(), rows.listen);
         let invites = Invites::load(&settings.data_dir)?;
         let standing = Standing::of(identity, &members.snapshot(), settings)?;
@@ -114,6 +116,7 @@ impl Membership {
             data_dir: settings.data_dir.clone(),
             busy: Default::default(),
         };
+        super::staying::serve(calls, admin.clone());
         Ok(Membership {
             identity: identity.clone(),
             members: members.clone(),
@@ -121,6 +124,7 @@ impl Membership {
             shared: shared.clone(),
             admin: admin.clone(),
             rows: rows.clone(),
+            calls: calls.clone(),
             endpoint: Arc::new(endpoint),
             join_state: Arc::default(),
             ignored: Arc::default(),
