@@ -2,7 +2,7 @@
 //!
 //! Every record has a depth: one more than the deepest record that it had seen, directly or transitively. Concurrent
 //! records are ordered by position. Authors may lie and even create cycles; the records of a cycle share one depth.
-//! Only names and addresses depend on this order.
+//! Only names, addresses and which erasure waits for which depend on this order.
 //!
 //! `control.seen` lists the control heads that the author had seen, omitting any log whose last record another head had
 //! seen.

@@ -108,7 +108,7 @@ struct Coverage {
     extents: BTreeMap<NodeId, Extent>,
     searched_removed: BTreeSet<NodeId>,
     /// Where the members reported their searches.
-    reports: BTreeSet<RecordPosition>,
+    reports: BTreeSet<Key>,
     obstacles: BTreeMap<NodeId, ((Timestamp, Key), Vec<String>)>,
     cleaned: BTreeMap<NodeId, Cleaned>,
 }
@@ -135,7 +135,7 @@ impl Coverages {
             CoverageStep::Searched { extent, removed } => {
                 extent.iter().for_each(|extent| keep_greatest(&mut coverage.extents, author, *extent));
                 coverage.searched_removed.extend(removed);
-                coverage.reports.insert(key.0);
+                coverage.reports.insert(*key);
             }
             CoverageStep::Unreached { obstacles } => {
                 keep_greatest(&mut coverage.obstacles, author, ((record.at, *key), obstacles.clone()));
@@ -173,6 +173,12 @@ impl Control {
     /// Returns who opened the search of a request, if it has or had one.
     pub fn search_origin(&self, request: &RequestId) -> Option<&SearchOrigin> {
         self.coverage(request)?.search.as_ref().map(|(_, _, origin)| origin)
+    }
+
+    /// Returns the classes of a request's search and the reports about it, if it has or had a search.
+    pub(super) fn search_reports(&self, request: &RequestId) -> Option<(ClassSet, &BTreeSet<Key>)> {
+        let coverage = self.coverage(request)?;
+        Some((coverage.search.as_ref()?.1.classes, &coverage.reports))
     }
 
     /// Returns the search of a request, unless it has none or it is closed.
@@ -243,7 +249,7 @@ impl Control {
             return false;
         }
         let closed_at = self.erasures().request(&closing).map(Request::position);
-        !self.has_all_before(coverage.reports.iter().copied().chain(closed_at))
+        !self.has_all_before(coverage.reports.iter().map(|key| key.0).chain(closed_at))
     }
 
     /// Whether every record is here that these records had seen, directly or through others.

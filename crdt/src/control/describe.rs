@@ -104,6 +104,11 @@ impl Latest {
         };
     }
 
+    /// Returns a number that is higher for a record than for all that its author had seen.
+    pub(super) fn depth(&self, key: &Key) -> u64 {
+        self.causality.order(key).0
+    }
+
     /// Returns the heads that a new record lists as seen.
     pub(super) fn heads(&self) -> Vec<(LogId, u64)> {
         self.heads.iter().take(CONTROL_SEEN_MAX).map(|(log, blocks)| (*log, *blocks)).collect()

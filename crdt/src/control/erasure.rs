@@ -53,6 +53,8 @@ pub struct Request {
     events: u64,
     /// Number of blocks of each other log that the requesters had seen.
     seen: BTreeMap<LogId, u64>,
+    /// Its first record in each log that has one.
+    pub(super) starts: BTreeMap<LogId, Key>,
 }
 
 impl Request {
@@ -230,6 +232,7 @@ impl Request {
             bodies: SharedMap::default(),
             events: 0,
             seen: BTreeMap::new(),
+            starts: BTreeMap::new(),
         }
     }
 
@@ -237,8 +240,11 @@ impl Request {
         if *key < self.first {
             let bodies = std::mem::take(&mut self.bodies);
             let seen = std::mem::take(&mut self.seen);
-            *self = Request { bodies, seen, events: self.events, ..Request::new(key, at, reason) };
+            let starts = std::mem::take(&mut self.starts);
+            *self = Request { bodies, seen, starts, events: self.events, ..Request::new(key, at, reason) };
         }
+        let start = self.starts.entry(key.0.log).or_insert(*key);
+        *start = (*start).min(*key);
         for target in targets {
             let body = self.bodies.get_or_insert_with((target.log, target.seq, target.class), Vec::new);
             let before = body.len();

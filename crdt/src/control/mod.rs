@@ -40,6 +40,7 @@ mod storage_policy;
 mod tables;
 mod terms;
 mod types;
+mod unfinished;
 mod validate;
 mod voided;
 mod write;
@@ -62,6 +63,7 @@ pub use types::{
     Adopted, CLUSTER_DOMAIN, ControlError, ControlRecord, Entry, Member, MemberState, Op, Profile, RecordPosition,
     Role, Scope, Token, TokenId,
 };
+pub use unfinished::UnfinishedErasures;
 pub use write::write;
 
 #[cfg(test)]

@@ -290,8 +290,8 @@ pub enum Op {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ControlRecord {
     /// The control heads that the author had seen, as log and number of blocks (headers), sorted by log. A log whose
-    /// last control record was seen by another head may be omitted. Used to order names and addresses. No right depends
-    /// on it, because an author can lie about it.
+    /// last control record was seen by another head may be omitted. Used to order names, addresses and erasures. No
+    /// right depends on it, because an author can lie about it.
     pub seen: Vec<(LogId, u64)>,
     /// Time by the author's clock. Used for display and expiry, never for ordering.
     pub at: Timestamp,

@@ -46,6 +46,13 @@ impl Filter {
         each_field(&mut self.clone(), &mut |name| found |= column_name(name) == SITE_FIELD);
         found
     }
+
+    /// Whether the filter tests `_id`, which a record alone does not tell either.
+    pub fn tests_id(&self) -> bool {
+        let mut found = false;
+        each_field(&mut self.clone(), &mut |name| found |= column_name(name) == "_id");
+        found
+    }
 }
 
 fn bind_query(query: &mut Query) {

@@ -76,6 +76,7 @@ impl Cluster<'_> {
         for search in self.promises.searches.clone() {
             for op in self.next_search_step(who, &search) {
                 if self.runs(who) && self.author(who, op.clone())?.is_ok() {
+                    trace_line!(self, "{} writes for {:?}: {op:?}", self.sites[who.site].name, search.request);
                     self.promises.record_op(&op);
                 }
             }

@@ -502,6 +502,28 @@ fn a_lost_record_delays_a_search_only_until_all_members_confirm_its_end() {
     assert!(is_final(&records));
 }
 
+#[test]
+fn a_search_waits_for_the_erasures_that_came_before_its_report() {
+    let search = CoverageStep::Search(Search { filter: "a".to_owned(), classes: ClassSet::one(Class::Logs) });
+    let report = CoverageStep::Searched { extent: Some(Extent::Cluster), removed: Vec::new() };
+    let of_audit = Target { class: Class::Audit, ..target(0, 9, &[0]) };
+    let ops = [
+        admit(1),
+        coverage(1, search),
+        erase(2, vec![target(0, 9, &[0])]),
+        erase(3, vec![of_audit]),
+        erased(2, [1, 0, 0]),
+        coverage(1, report),
+        erase(4, vec![target(0, 9, &[1])]),
+    ];
+    let mut records: Vec<Record> = ops.into_iter().zip(0..).map(|(op, seq)| (place(0, 0, seq), record(op))).collect();
+    let awaited = |records: &[Record], member| fold(records).unfinished_erasures().before(&request(1), &key(member));
+    assert_eq!([awaited(&records, 0), awaited(&records, 1)], [None, Some(request(2))]);
+
+    records.push((place(1, 0, 0), record(erased(2, [1, 0, 0]))));
+    assert_eq!(awaited(&records, 1), None);
+}
+
 /// Closes the search of request 1.
 fn erase_filter() -> Op {
     Op::Erase { request: closing_request(&request(1)), targets: vec![target(0, 8, &[0])], reason: "done".to_owned() }

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_backend::{ErasureState, ErasureStatus, MemberErasure, MemberErasureState};
-use vigil_crdt::control::{ColdObject, Control, Extent, Receipt, RemovedProgress, Request, closing_request};
+use vigil_crdt::control::{
+    ColdObject, Control, Extent, Receipt, RemovedProgress, Request, UnfinishedErasures, closing_request,
+};
 use vigil_model::{NodeId, RequestId, Timestamp};
 
 use super::tables;
@@ -28,12 +30,14 @@ pub(super) fn erasures(
 ) -> Vec<ErasureStatus> {
     let control = members.snapshot();
     let orphaned = control.orphaned_objects();
+    let unfinished = control.unfinished_erasures();
     // Erasing the filter of a search is a part of its request, and no request in the user's eyes.
     let searched = control.erasures().requests().filter(|(id, _)| control.search_origin(id).is_some());
     let closing: BTreeSet<RequestId> = searched.map(|(id, _)| closing_request(id)).collect();
     let listed =
         control.erasures().requests().filter(|(id, _)| !closing.contains(id) && id.to_string().starts_with(prefix));
-    let mut all: Vec<Progress<'_>> = listed.map(|(id, request)| Progress::of(&control, members, id, request)).collect();
+    let mut all: Vec<Progress<'_>> =
+        listed.map(|(id, request)| Progress::of(&control, &unfinished, members, id, request)).collect();
     all.sort_by_key(|progress| (progress.at, *progress.id));
     let status = |progress: Progress<'_>| {
         let deadline = progress.at.plus_millis(i64::try_from(deadline_ms).unwrap_or(i64::MAX));
@@ -57,12 +61,13 @@ pub(super) fn erasures(
 pub(super) fn blocked(members: &Members, now: Timestamp) -> Vec<String> {
     let control = members.snapshot();
     let orphaned = control.orphaned_objects();
+    let unfinished = control.unfinished_erasures();
     let is_finished =
         |id: &RequestId| control.active_members().all(|member| control.final_receipt(id, member).is_some());
     let outlasts_members = !orphaned.is_empty() || control.tables().next().is_some();
     let open = control.erasures().requests().filter(|(id, _)| outlasts_members || !is_finished(id));
     let describe = |(id, request)| {
-        let progress = Progress::of(&control, members, id, request);
+        let progress = Progress::of(&control, &unfinished, members, id, request);
         let is_slow = now > progress.at.plus_millis(SEARCH_PATIENCE_MS);
         progress.rows(&orphaned, now).into_iter().find_map(|row| {
             let unsearched = "it has not searched its events; if it runs an earlier release, upgrade it";
@@ -76,6 +81,7 @@ pub(super) fn blocked(members: &Members, now: Timestamp) -> Vec<String> {
 /// One request, and what is needed to describe it.
 struct Progress<'a> {
     control: &'a Control,
+    unfinished: &'a UnfinishedErasures<'a>,
     members: &'a Members,
     id: &'a RequestId,
     request: &'a Request,
@@ -84,9 +90,15 @@ struct Progress<'a> {
 }
 
 impl<'a> Progress<'a> {
-    fn of(control: &'a Control, members: &'a Members, id: &'a RequestId, request: &'a Request) -> Progress<'a> {
+    fn of(
+        control: &'a Control,
+        unfinished: &'a UnfinishedErasures<'a>,
+        members: &'a Members,
+        id: &'a RequestId,
+        request: &'a Request,
+    ) -> Progress<'a> {
         let (by, at) = control.search_origin(id).map_or((request.by, request.at), |origin| (origin.by, origin.at));
-        Progress { control, members, id, request, by, at }
+        Progress { control, unfinished, members, id, request, by, at }
     }
 
     fn rows(&self, orphaned: &BTreeMap<NodeId, Vec<ColdObject>>, now: Timestamp) -> Vec<MemberErasure> {
@@ -97,11 +109,14 @@ impl<'a> Progress<'a> {
 
     fn of_member(&self, member: &NodeId) -> MemberErasure {
         let receipt = self.control.erasures().receipts(self.id).get(member);
-        let finished = self.control.final_receipt(self.id, member);
+        let mut finished = self.control.final_receipt(self.id, member);
         let count = |of: fn(&Receipt) -> u64| receipt.map_or(0, of);
         let mut unreached = Vec::new();
         if finished.is_none() {
             unreached = self.control.obstacles(self.id, member).to_vec();
+        } else if let Some(earlier) = self.unfinished.before(self.id, member) {
+            finished = None;
+            unreached.push(format!("it has not finished the earlier erasure {earlier}, whose events may match too"));
         }
         // It knows the request and has done the rest, so it is not simply offline.
         let owes_search = self.control.search_due(self.id, member) == Some(Extent::First) && receipt.is_some();

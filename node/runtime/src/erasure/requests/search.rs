@@ -92,13 +92,14 @@ pub(crate) async fn serve_searches(privacy: Weak<Privacy>) {
 impl Privacy {
     /// Whether the other members may hold matching events that a complete search here does not find: this node has
     /// deleted events of that time, and they may not have yet. A table of the lake or a quarantine file may have any
-    /// event.
+    /// event, and so may a member that has not finished an earlier erasure.
     pub(crate) fn has_deleted(&self, order: &LateOrder) -> bool {
         let query = vigil_query::parse_stored(&order.filter, clock::now());
         let time = query.map_or(TimeRange::ALL, |query| query.time);
         let control = self.members.snapshot();
         let classes = order.classes.iter().copied().collect();
         tables::exist(&control, classes)
+            || control.unfinished_erasures().concern(classes)
             || !self.quarantining_members(&control, classes).is_empty()
             || self.has_deleted_within(&control, classes, &time)
     }
@@ -115,7 +116,7 @@ impl Privacy {
     }
 
     /// Refuses a subquery where it cannot work: cold storage is searched one event at a time, and under a placement
-    /// rule its rows may be on another member than the events that they select.
+    /// rule its rows may be on another member than the events that they select. Such a single event has no `_id` either.
     pub(super) fn check_searchable(&self, order: &LateOrder) -> Result<(), ClusterFailure> {
         let control = self.members.snapshot();
         let has_objects = control.cold_objects().next().is_some();
@@ -130,6 +131,13 @@ impl Privacy {
                 why,
                 "nothing was erased; write the values out: `in(a, b)`",
             ));
+        }
+        let tests_id =
+            vigil_query::parse_stored(&order.filter, clock::now()).is_ok_and(|query| query.filter.tests_id());
+        if tests_id && (has_objects || has_tables) {
+            let why = "cold storage or the lake must be searched, which is not possible with a filter on `_id`";
+            let hint = "nothing was erased; filter by fields, or name the events with --event";
+            return Err(fail(FailureKind::Invalid, "id_filter", why, hint));
         }
         Ok(())
     }
