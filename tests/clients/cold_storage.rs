@@ -339,5 +339,11 @@ fn old_events_move_through_the_xml_api_of_google() {
     let server = Server::moto("http", &[]);
     server.owner(&["make"]);
     let place = place();
-    server.node(place.path(), "gs://logs/of/vigil", AT_ONCE, &[("GOOGLE_BEARER_TOKEN", "test")]).check_all_operations();
+    let start =
+        |settings| server.node(place.path(), "gs://logs/of/vigil", settings, &[("GOOGLE_BEARER_TOKEN", "test")]);
+    let node = start(AT_ONCE);
+    wait("it warns of soft delete", || node.status()["notes"].to_string().contains("soft delete"));
+    drop(node);
+    let confirmed = format!("{AT_ONCE}, old_versions_expire: true");
+    start(&confirmed).check_all_operations();
 }

@@ -27,6 +27,7 @@ use object_store::{GetOptions, ObjectStore, ObjectStoreExt, PutPayload};
 
 pub use limits::TIME_LIMIT;
 use limits::time_limit;
+use location::Versioning;
 pub use location::{BUCKET_SCHEMES, InvalidLocation, S3, StoreLocation};
 pub use profile::ProfileError;
 pub use transport::{Delivery, HttpTransport, HttpTransportError};
@@ -73,14 +74,14 @@ pub struct Objects {
     prefix: Path,
     /// The root directory, if the objects are files.
     directory: Option<PathBuf>,
-    reveals_versioning: bool,
+    versioning: Versioning,
 }
 
 impl Objects {
     /// Opens a location without making any request. `carrier` is not used for a directory.
     pub fn open(place: &StoreLocation, carrier: Arc<dyn HttpTransport>) -> Result<Objects, ObjectsError> {
         let (store, prefix) = place.open(carrier)?;
-        Ok(Objects { store, prefix, directory: place.directory(), reveals_versioning: place.reveals_versioning() })
+        Ok(Objects { store, prefix, directory: place.directory(), versioning: place.versioning() })
     }
 
     /// Whether the location is marked as cold storage. With `is_new`, a missing marker is written.
@@ -94,7 +95,7 @@ impl Objects {
         Ok(is_new)
     }
 
-    /// Whether the store is known to keep old versions of removed objects. Writes the marker again, because only a
+    /// Whether the store is known or assumed to keep old versions of removed objects. Writes the marker again, because only a
     /// new object shows the present setting, and reading that setting needs a further permission.
     pub async fn keeps_versions(&self) -> Result<bool, ObjectsError> {
         self.keeps_versions_of(MARK, MARK_TEXT, "vigil-archive-was-versioned").await
@@ -108,8 +109,10 @@ impl Objects {
         text: &'static [u8],
         reminder: &str,
     ) -> Result<bool, ObjectsError> {
-        if !self.reveals_versioning {
-            return Ok(false);
+        match self.versioning {
+            Versioning::Never => return Ok(false),
+            Versioning::Assumed => return Ok(true),
+            Versioning::Revealed => {}
         }
         if self.size(reminder).await?.is_some() {
             return Ok(true);
@@ -354,7 +357,7 @@ mod tests {
             .with_secret_access_key("secret")
             .with_http_connector(transport::TransportAdapter { carrier: timeouts.clone(), authorities: None });
         let store = Arc::new(store.build().expect("it is complete"));
-        let objects = Objects { store, prefix: Path::default(), directory: None, reveals_versioning: true };
+        let objects = Objects { store, prefix: Path::default(), directory: None, versioning: Versioning::Revealed };
         objects.put("large", vec![0; 8 << 20]).await.expect("accepted");
         objects.get("large", 256 << 20).await.expect("answered");
         objects.size("large").await.expect("answered");

@@ -76,6 +76,16 @@ pub(crate) struct Bucket<'a> {
     pub(crate) carrier: Arc<dyn HttpTransport>,
 }
 
+/// How a node learns whether a store keeps what was deleted.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Versioning {
+    Never,
+    /// The store names the version of an object only if it keeps old ones.
+    Revealed,
+    /// Google's names every version, and its buckets keep deleted objects for a week by default (soft delete).
+    Assumed,
+}
+
 type OpenBucket = fn(Bucket<'_>) -> Result<Arc<dyn ObjectStore>, InvalidLocation>;
 
 impl StoreLocation {
@@ -84,9 +94,12 @@ impl StoreLocation {
         self.to.strip_prefix("file://").map(PathBuf::from)
     }
 
-    /// Whether the store names the version of an object only if it keeps old ones. Google's names every version.
-    pub(crate) fn reveals_versioning(&self) -> bool {
-        self.to.starts_with("s3://") || self.to.starts_with("az://")
+    pub(crate) fn versioning(&self) -> Versioning {
+        match self.to.split_once("://") {
+            Some(("s3" | "az", _)) => Versioning::Revealed,
+            Some(("gs", _)) => Versioning::Assumed,
+            _ => Versioning::Never,
+        }
     }
 
     pub(crate) fn open(&self, carrier: Arc<dyn HttpTransport>) -> Result<Opened, ObjectsError> {

@@ -75,3 +75,53 @@ fn the_table_of_a_removed_member_keeps_an_erasure_open_until_another_takes_over_
     let found = taken_over.read();
     assert_eq!((found.rows.len(), found.ids()), (90, ids_in_vigil(site)));
 }
+
+#[test]
+fn a_damaged_file_holds_up_only_the_merges_and_erasures_that_need_it() {
+    let lake = Lake::new();
+    let cluster = Cluster::with_settings(&[("site-a", &lake.settings("1h"))]);
+    let site = &cluster.sites[0];
+    let files_of = |day: &str| -> Vec<_> {
+        let entries = std::fs::read_dir(lake.table().join(format!("day=2026-01-{day}"))).expect("it is exported");
+        entries.flatten().map(|entry| entry.path()).collect()
+    };
+    // Eight files of a day are merged.
+    for _ in 0..7 {
+        site.client().ingest(r#"{"time": "2026-01-01T00:00:00Z", "user": "bert"}"#);
+        site.client().ingest(&events(0..10));
+        flush(site);
+    }
+    let damaged = &files_of("01")[0];
+    let sound = std::fs::read(damaged).expect("readable");
+    std::fs::write(damaged, b"damaged").expect("writable");
+    site.client().ingest(r#"{"time": "2026-01-01T00:00:00Z", "user": "bert"}"#);
+    site.client().ingest(&events(0..10));
+    let (code, failure) = site.post("/v1/lake/flush", "");
+    assert!(code != 200 && failure.to_string().contains("is damaged"), "{failure}");
+    assert_eq!(files_of("31").len(), 1);
+
+    wait_for_erasure(site, &erase(site), "done");
+    let order = json!({"where": "user:bert", "classes": ["logs"], "reason": "request 18", "no_late": true});
+    let (_, answer) = site.post("/v1/privacy/erase", &order.to_string());
+    let blocked = answer["request"].as_str().expect("a request");
+    site.wait("the sound files are rewritten", |_| files_of("01").len() == 1);
+    assert_eq!(erasure(site, blocked)["state"], "under way");
+
+    std::fs::write(damaged, sound).expect("writable");
+    wait_for_erasure(site, blocked, "done");
+    assert_eq!(lake.read().ids(), ids_in_vigil(site));
+}
+
+#[test]
+fn a_filter_on_ids_is_refused_because_rows_are_searched_without_them() {
+    let lake = Lake::new();
+    let cluster = Cluster::with_settings(&[("site-a", &lake.settings("1h"))]);
+    let site = &cluster.sites[0];
+    site.client().ingest(&events(0..20));
+    flush(site);
+    let spared = &ids_in_vigil(site)[0];
+    let order = json!({"where": format!("user:* NOT _id:=\"{spared}\""), "reason": "request 18"});
+    let (code, refusal) = site.post("/v1/privacy/erase", &order.to_string());
+    assert!(code == 400 && refusal.to_string().contains("--event"), "{refusal}");
+    assert_eq!(site.client().count("*"), 20);
+}

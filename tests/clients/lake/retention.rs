@@ -75,3 +75,18 @@ fn events_that_left_before_the_export_began_are_reported() {
     site.wait("the gap is named", |site| status(site)["tables"][0]["gaps"][0]["node"] == "site-a");
     assert_eq!(flush(site)["events"], site.client().count("*"));
 }
+
+#[test]
+fn the_rows_of_a_restricted_member_expire_by_the_rule_of_the_writer() {
+    let lake = Lake::new();
+    let mut cluster = Cluster::with_settings(&[("hq", &lake.settings("1h"))]);
+    cluster.join_restricted("branch", "");
+    for (case, age_days) in [("old", 3), ("new", 0)] {
+        cluster.sites[1].client().ingest(&dated_events(0..50, case, -age_days * DAY));
+    }
+    let hq = &mut cluster.sites[0];
+    hq.wait("they are exported", |hq| flush(hq)["events"] == 100);
+
+    hq.restart_with_settings(&(lake.settings("1h") + "retention: {grace: 0s, logs: {age: 1d}}\n"));
+    hq.wait("old rows expire", |hq| flush(hq)["events"] == 50);
+}

@@ -8,16 +8,21 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use vigil_crdt::control::ColdObject;
+use vigil_model::cipher::{Key, Note};
 use vigil_model::{Class, Hash, Timestamp};
 
 use super::ColdStorage;
 use super::error::ColdStorageError;
 use super::object::Opened;
+use crate::encryption::OneKey;
 use crate::limits::COLD_OBJECTS_OPEN_MAX;
+use crate::membership::identity::random;
 
 /// The bodies of a verified object, in an unlinked file that disappears with its last reader.
 pub(super) struct Fetched {
     file: File,
+    /// Exists only in memory, so the blocks that the file leaves on the disk reveal nothing.
+    key: OneKey,
     /// Locations of the bodies, by block seq.
     pub(super) places: BTreeMap<u64, Place>,
 }
@@ -32,21 +37,29 @@ pub(super) struct Place {
 
 impl Fetched {
     fn keep(opened: &Opened, class: Class, mut file: File) -> std::io::Result<Fetched> {
+        let key = OneKey::of(&random().map_err(std::io::Error::other)?, &Note::default());
         let mut places = BTreeMap::new();
         let mut at = 0;
+        let mut encrypted = Vec::new();
         for (seq, digest, packed) in opened.bodies(class) {
-            file.write_all(packed)?;
-            places.insert(seq, Place { at, length: packed.len(), times: (digest.first, digest.last) });
-            at += packed.len() as u64;
+            encrypted.clear();
+            key.encrypt(seq, &[], packed, &mut encrypted);
+            file.write_all(&encrypted)?;
+            places.insert(seq, Place { at, length: encrypted.len(), times: (digest.first, digest.last) });
+            at += encrypted.len() as u64;
         }
-        Ok(Fetched { file, places })
+        Ok(Fetched { file, key, places })
     }
 
     /// Reads the body of a block, if it is in the object.
     pub(super) fn read(&self, seq: u64) -> std::io::Result<Option<Vec<u8>>> {
         let Some(place) = self.places.get(&seq) else { return Ok(None) };
-        let mut packed = vec![0; place.length];
-        self.file.read_exact_at(&mut packed, place.at)?;
+        let mut encrypted = vec![0; place.length];
+        self.file.read_exact_at(&mut encrypted, place.at)?;
+        let mut packed = Vec::new();
+        if !self.key.decrypt(seq, &[], &encrypted, &mut packed) {
+            return Err(std::io::Error::new(std::io::ErrorKind::InvalidData, "the cached copy is damaged"));
+        }
         Ok(Some(packed))
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use vigil_crdt::Dropped;
 use vigil_crdt::control::Control;
 use vigil_lake::{Contents, Row};
 use vigil_model::ranges::{self, Ranges};
@@ -20,8 +21,8 @@ pub(super) struct Duties {
     pub(super) requests: Vec<RequestId>,
     class: Class,
     expired: BTreeMap<LogId, Ranges>,
-    /// The blocks of removed members that this node has deleted. They announce no expiry, so its own rules decide.
-    orphaned: BTreeMap<LogId, Ranges>,
+    /// What this node has deleted of removed and restricted members. They announce no expiry, so its own rules decide.
+    orphaned: BTreeMap<LogId, Dropped>,
     /// Events before this time have outlived all of those rules.
     orphans_before: Timestamp,
     legal_holds: LegalHolds,
@@ -48,6 +49,14 @@ impl Duty {
         self.requests.is_empty() && self.expired.is_empty()
     }
 
+    pub(super) fn has_erasures(&self) -> bool {
+        !self.requests.is_empty()
+    }
+
+    pub(super) fn concerns(&self, request: &RequestId) -> bool {
+        self.requests.iter().any(|(id, _)| id == request)
+    }
+
     /// Returns a digest that is the same on all nodes with the same duty.
     pub(super) fn digest(&self) -> Hash {
         let mut bytes = Vec::new();
@@ -71,12 +80,12 @@ impl Lake {
         let mut requests: Vec<RequestId> = requests.collect();
         requests.sort_unstable();
         requests.dedup();
-        let of_removed = self.store.log_heads().into_iter().filter(|head| !control.active(&head.log.node));
+        let unannounced = self.store.log_heads().into_iter().filter(|head| !control.is_full(&head.log.node));
         Ok(Duties {
             requests,
             class,
             expired,
-            orphaned: of_removed.map(|head| (head.log, head.dropped_seqs(class))).collect(),
+            orphaned: unannounced.filter_map(|mut head| Some((head.log, head.dropped.remove(&class)?))).collect(),
             orphans_before: self.outlived_before(class).unwrap_or(Timestamp::MIN),
             legal_holds: LegalHolds::read(control.holds(), &*self.store),
             control,
@@ -109,9 +118,12 @@ impl Duties {
         let mut named = Vec::new();
         let mut duty = Duty::default();
         for (log, seqs) in &contents.blocks {
-            let within = |all: &BTreeMap<LogId, Ranges>| all.get(log).map(|all| ranges::clip(all, seqs.clone()));
-            let orphaned = within(&self.orphaned).filter(|_| contents.last < self.orphans_before);
-            let expired = ranges::union(&within(&self.expired).unwrap_or_default(), &orphaned.unwrap_or_default());
+            // `Dropped::last` counts an event that is dated far ahead by the time at which it was sealed.
+            let last = |dropped: &Dropped| dropped.time_spans().next().map_or(contents.last, |(_, last)| last);
+            let is_outlived = |dropped: &&Dropped| contents.last.min(last(dropped)) < self.orphans_before;
+            let orphaned = self.orphaned.get(log).filter(is_outlived).map(Dropped::ranges).unwrap_or_default();
+            let announced = self.expired.get(log).map_or(&[][..], Vec::as_slice);
+            let expired = ranges::union(&ranges::clip(announced, seqs.clone()), &ranges::clip(&orphaned, seqs.clone()));
             if !expired.is_empty() {
                 duty.expired.insert(*log, expired);
             }

@@ -51,11 +51,11 @@ impl Lake {
     /// Cleans a table, and reports the requests for which that is news.
     pub(super) fn settle(&self, open: &mut OpenTable<'_>, purging: &[RequestId]) -> Result<(), LakeError> {
         let removed = self.bar_removed_writers(open)?;
-        let duties = self.clean(open, purging)?;
-        let control = &duties.control;
-        let Some((id, table)) = self.declared(control, open.class) else { return Ok(()) };
+        let cleaning = self.clean(open, purging)?;
+        let control = &cleaning.duties.control;
+        let Some((id, table)) = self.declared(control, open.class) else { return cleaning.unreadable.into_result() };
         let mut reports = Vec::new();
-        for request in &duties.requests {
+        for request in cleaning.duties.requests.iter().filter(|request| !cleaning.is_blocked(open, request)) {
             let held = open.held(request);
             let is_news = match control.table_progress(request, table) {
                 Some(TableProgress::Uncleaned) => true,
@@ -73,7 +73,10 @@ impl Lake {
                 return Err(LakeError::KeepsVersions);
             }
         }
-        reports.into_iter().try_for_each(|report| self.record(id, report))
+        reports.into_iter().try_for_each(|report| self.record(id, report))?;
+        // A receipt waits only for the files that may have its events.
+        let is_unaffected = !purging.is_empty() && !purging.iter().any(|request| cleaning.is_blocked(open, request));
+        if is_unaffected { Ok(()) } else { cleaning.unreadable.into_result() }
     }
 
     /// Keeps removed members from adding events whose erasure they never learn of. Returns their number.

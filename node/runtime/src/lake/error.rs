@@ -3,7 +3,7 @@
 use vigil_backend::ClusterFailure;
 use vigil_crdt::StoreError;
 use vigil_crdt_object_store::ObjectsError;
-use vigil_lake::RowError;
+use vigil_lake::{RowError, is_data_file};
 use vigil_lake_parquet::TableError;
 use vigil_model::Class;
 
@@ -33,7 +33,8 @@ pub(crate) enum LakeError {
     Foreign,
     #[error(
         "the bucket keeps old versions of files, and so the erased events; let old versions expire by a rule of the \
-         bucket, and then set lake.old_versions_expire; suspending versioning does not delete them"
+         bucket (on Google Cloud Storage, check soft delete too), and then set lake.old_versions_expire; suspending \
+         versioning does not delete them"
     )]
     KeepsVersions,
     #[error("this node is not a member of a cluster")]
@@ -44,6 +45,21 @@ pub(crate) enum LakeError {
     NotRecorded(ClusterFailure),
     #[error("the node is stopping")]
     Stopping,
+}
+
+impl LakeError {
+    /// Returns the path of the data file that is missing or damaged, if that is all that is wrong.
+    pub(super) fn unreadable_file(&self) -> Option<&str> {
+        match self {
+            LakeError::Table(TableError::Missing(path) | TableError::Damaged(path)) if is_data_file(path) => Some(path),
+            _ => None,
+        }
+    }
+
+    /// Whether the rest of the work on the table can go on.
+    pub(super) fn is_partial(&self) -> bool {
+        matches!(self, LakeError::Log(_) | LakeError::KeepsVersions) || self.unreadable_file().is_some()
+    }
 }
 
 /// The store's own messages speak of cold storage.

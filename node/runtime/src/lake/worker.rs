@@ -157,23 +157,27 @@ impl Lake {
         if self.rows.restored().is_some() {
             return Err(LakeError::Restored);
         }
-        // An unreadable body must not keep expired rows in the table, so its error comes last.
-        let exported = if self.exports(class) { self.export(class, reach) } else { Ok(()) };
-        if exported.as_ref().is_err_and(|error| !matches!(error, LakeError::Log(_))) {
-            return exported;
-        }
-        self.with_table(class, |open| {
-            self.settle(open, &[])?;
-            if sweeps {
-                open.table.sweep()?;
+        // An unreadable body or file, or an erasure that waits, must not stop the other steps. Its error comes last.
+        let mut first_error = None;
+        let mut defer = |outcome: Result<(), LakeError>| match outcome {
+            Err(error) if error.is_partial() => {
+                first_error.get_or_insert(error);
+                Ok(())
             }
-            Ok(())
-        })?;
+            other => other,
+        };
+        if self.exports(class) {
+            defer(self.export(class, reach))?;
+        }
+        defer(self.with_table(class, |open| self.settle(open, &[])))?;
+        if sweeps {
+            self.with_table(class, |open| Ok(open.table.sweep()?))?;
+        }
         if self.exports(class) {
             let gaps = self.gaps(class)?;
             self.tracker.gaps.lock().insert(class, gaps);
         }
-        self.merge(class)?;
-        exported
+        defer(self.merge(class))?;
+        first_error.map_or(Ok(()), Err)
     }
 }
