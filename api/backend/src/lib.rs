@@ -170,7 +170,7 @@ pub use placement::{
 };
 pub use plugins::{PluginList, PluginState, PluginStatus};
 pub use promql::{Covered, PromqlBackend, PromqlFailure, SampleRefusal, SeriesLimits, SeriesRead};
-pub use query::{Neighbours, QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailReceiver, TailStep};
+pub use query::{Neighbours, QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailOrder, TailReceiver, TailStep};
 pub use rebuild::{RebuildRequest, RebuildStage, RebuildStatus};
 pub use replication::ReplicationBackend;
 pub use report::{Report, ReportBackend, ReportItem, ReportMeasure, ReportSection};

@@ -104,3 +104,13 @@ pub struct TailStep {
 
 /// Receives batches as they become durable. A lagging receiver loses the oldest and is notified.
 pub type TailReceiver = tokio::sync::broadcast::Receiver<TailBatch>;
+
+/// Which arrival gives an event its place in a tail. The two differ for a body that is fetched after its header.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TailOrder {
+    /// That of its header, on a node that does not get all bodies.
+    Headers,
+    /// That of its body, as in a tail that listens. The log no longer says when a dropped body arrived, so that has the
+    /// place of its header, unless the header precedes the local sequence number at which the tail has resumed.
+    Bodies { resumed_at: u64 },
+}

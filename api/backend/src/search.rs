@@ -7,7 +7,9 @@ use serde::{Deserialize, Serialize};
 use vigil_model::{Class, EventId};
 use vigil_query::{Permission, PermittedQuery};
 
-use crate::{Boxed, Missing, Neighbours, QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailReceiver, TailStep};
+use crate::{
+    Boxed, Missing, Neighbours, QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailOrder, TailReceiver, TailStep,
+};
 
 /// Whether other members answer for the events that this node does not hold.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -77,16 +79,17 @@ pub trait SearchBackend: Send + Sync {
     }
 
     /// Whether this node has deleted events of a class that other members may hold. A tail that resumes from a cursor
-    /// then calls [`Self::tail_step`] too.
+    /// then catches up with [`Self::tail_step`].
     fn lacks_past_events(&self, _class: Class) -> bool {
         false
     }
 
-    /// Returns the events of about `bytes` of the blocks whose headers have arrived after this local sequence number,
+    /// Returns the events of about `bytes` of the blocks that have arrived after this local sequence number,
     /// from their holders if necessary. It does not wait for new ones.
     fn tail_step(
         &self,
         _permitted: Arc<PermittedQuery>,
+        _order: TailOrder,
         local_seq: u64,
         _bytes: usize,
     ) -> Boxed<'static, Result<TailStep, QueryFailure>> {

@@ -12,7 +12,7 @@ use axum::body::Bytes;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::Instant;
-use vigil_backend::{Backend, MissingKind, QueryAnswer, QueryRequest, TailBatch, TailReceiver};
+use vigil_backend::{Backend, MissingKind, QueryAnswer, QueryRequest, TailBatch, TailOrder, TailReceiver};
 use vigil_index::limits::{ANSWER_BYTES_MAX, ANSWER_ROWS_MAX};
 use vigil_model::Timestamp;
 use vigil_query::PermittedQuery;
@@ -51,6 +51,8 @@ pub(super) struct Follower {
     behind: bool,
     /// Set once the tail polls. It never goes back, because it would show the events again whose bodies arrive later.
     polled: Option<Arc<PermittedQuery>>,
+    /// Set while a resumed tail catches up on bodies that this node may have dropped since.
+    fetched: Option<(Arc<PermittedQuery>, TailOrder)>,
     /// Initial output: the start cursor or the rows from before the tail started.
     first: Option<Bytes>,
     /// When output was last sent.
@@ -79,6 +81,7 @@ impl Follower {
             expected: None,
             behind: false,
             polled: None,
+            fetched: None,
             first: None,
             spoke: Instant::now(),
             heartbeat: app.options.heartbeat,
@@ -106,11 +109,12 @@ impl Follower {
         self.passed = cursor;
         self.behind = true;
         if app.backend.search().lacks_past_events(self.filter.class) {
-            self.start_polling();
+            let order = TailOrder::Bodies { resumed_at: cursor.floor() };
+            self.fetched = Some((Arc::new(self.filter.rows.permitted().clone()), order));
         }
     }
 
-    /// Checks a page of the tail's past, and returns the number of events for which no holder has answered.
+    /// Checks a page of the tail's past, and returns the number of stored events that it could not read.
     fn check_past(&mut self, page: &QueryAnswer) -> Result<u64, Failure> {
         // A stream of rows has no place for a warning.
         if let Some(reason) = &page.answer.partial_reason {
@@ -120,11 +124,13 @@ impl Follower {
             self.start_polling();
         }
         let mut skipped = 0;
-        for missing in page.missing.iter().filter(|missing| missing.kind == MissingKind::NoHolder) {
-            if !self.writer.format.reports_gaps() {
+        for missing in &page.missing {
+            let is_gap = matches!(missing.kind, MissingKind::NoHolder | MissingKind::Archived | MissingKind::Deleted);
+            if is_gap && self.writer.format.reports_gaps() {
+                skipped += missing.behind_events.unwrap_or(0).max(1);
+            } else if missing.kind == MissingKind::NoHolder {
                 return Err(incomplete(&format!("no member answered for the events of {}", missing.node), NO_HOLDER));
             }
-            skipped += missing.behind_events.unwrap_or(0).max(1);
         }
         Ok(skipped)
     }
@@ -200,10 +206,11 @@ impl Follower {
 
     async fn more(&mut self) -> Option<Bytes> {
         loop {
-            let piece = match self.polled_query() {
-                Some(permitted) => self.poll(permitted).await?,
-                None if self.behind => self.catch_up().await?,
-                None => self.listen().await?,
+            let piece = match (self.polled_query(), self.fetched.clone()) {
+                (Some(permitted), _) => self.poll(permitted, TailOrder::Headers).await?,
+                (None, Some((permitted, order))) => self.poll(permitted, order).await?,
+                (None, None) if self.behind => self.catch_up().await?,
+                (None, None) => self.listen().await?,
             };
             if !piece.is_empty() {
                 return Some(piece);
@@ -226,9 +233,9 @@ impl Follower {
     }
 
     /// Returns the output for the next blocks, wherever their events are, or a heartbeat if there is none for long.
-    async fn poll(&mut self, permitted: Arc<PermittedQuery>) -> Option<Bytes> {
+    async fn poll(&mut self, permitted: Arc<PermittedQuery>, order: TailOrder) -> Option<Bytes> {
         let floor = self.passed.floor();
-        let requested = self.backend.upgrade()?.search().tail_step(permitted, floor, TAIL_CATCH_UP_BYTES);
+        let requested = self.backend.upgrade()?.search().tail_step(permitted, order, floor, TAIL_CATCH_UP_BYTES);
         let step = tokio::select! {
             biased;
             () = self.stop.stopped() => return None,
@@ -244,6 +251,8 @@ impl Follower {
         step.batches.iter().for_each(|batch| self.show(batch, &mut out));
         if step.local_seq > floor {
             self.passed = TailCursor::behind(step.local_seq);
+        } else if order != TailOrder::Headers {
+            self.fetched = None;
         } else {
             tokio::time::sleep(POLL).await;
         }

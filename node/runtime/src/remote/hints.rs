@@ -15,8 +15,10 @@ use crate::engine::message::CoreMessage;
 
 /// For how long hints are reused. Peers report changes about once a second.
 const REUSE: Duration = Duration::from_millis(500);
-/// Reading them takes at most one part in this many of the core thread's time. That matters with hundreds of members.
-const CORE_SHARE: u32 = 50;
+/// With hundreds of members, a reading holds up the core thread. It is then reused for this many times as long as it
+/// took, up to [`REUSE_MAX`].
+const REUSE_FACTOR: u32 = 50;
+const REUSE_MAX: Duration = Duration::from_secs(5);
 /// How long a query waits for the core thread before it uses older hints.
 const CORE_TIMEOUT: Duration = Duration::from_millis(200);
 /// For how long a member that has failed or was slow is asked last.
@@ -65,7 +67,7 @@ impl HintCache {
         self.by_class.lock().get(&class).is_some_and(|last| {
             let age = last.at.elapsed();
             let has_logs = blocks.iter().all(|(log, _)| last.logs.contains(log));
-            (age < REUSE && has_logs) || age < last.took * CORE_SHARE
+            (age < REUSE && has_logs) || age < REUSE_MAX.min(last.took * REUSE_FACTOR)
         })
     }
 

@@ -59,8 +59,8 @@ pub(crate) struct Remote {
     calls: Calls,
     runtime: Handle,
     settings: QuerySettings,
-    /// Whether this node has local limits, and so takes only headers while its disk is nearly full.
-    limits_peers: bool,
+    /// Whether a local limit of its disk makes this node take only headers at times.
+    has_disk_limit: bool,
     memory: Arc<QueryMemory>,
     hints: HintCache,
     /// One permit per running answer to a member. If they shared those of this node's own queries, two busy nodes would
@@ -103,7 +103,12 @@ impl Remote {
             answering: Arc::new(Semaphore::new(settings.concurrency)),
             answering_holders: Arc::new(Semaphore::new(settings.concurrency)),
             settings,
-            limits_peers: foundation.settings.storage.limits_peers(),
+            has_disk_limit: foundation
+                .settings
+                .storage
+                .drop_peers_limit()
+                .or(foundation.settings.storage.drop_replicated_limit())
+                .is_some(),
             counters: Counters::default(),
         })
     }
@@ -120,8 +125,12 @@ impl Remote {
         let control = self.members.snapshot();
         // Under a rule, the holders can change at any moment.
         let is_placed = control.placement_rules().any(|(placed, _)| placed == class);
-        let is_limited = self.limits_peers && !ClassSet::ALWAYS.has(class) && self.is_on();
-        self.settings.remote && (is_placed || is_limited || control.active_members().any(is_skipped))
+        self.settings.remote && (is_placed || control.active_members().any(is_skipped))
+    }
+
+    /// Whether this node asks, and new bodies of a class do not arrive while its disk is nearly full.
+    pub(crate) fn may_pause_bodies(&self, class: Class) -> bool {
+        self.has_disk_limit && !ClassSet::ALWAYS.has(class) && self.is_on()
     }
 
     pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {

@@ -1,14 +1,15 @@
 //! Feeds a live tail on a node that gets only the headers of some new blocks.
 //!
-//! An event takes its place in the tail when its header arrives, so cursors stay local sequence numbers. The holders
+//! An event takes its place in the tail when its header arrives, so cursors stay local sequence numbers. A tail that
+//! resumes on a node that gets all bodies, but has dropped some, keeps the order in which the bodies arrived. The holders
 //! apply the tail's query, and send only what matches.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use vigil_backend::{QueryFailure, TailBatch, TailStep};
-use vigil_crdt::StoreError;
+use vigil_backend::{QueryFailure, TailBatch, TailOrder, TailStep};
+use vigil_crdt::{BlockEntry, StoreError};
 use vigil_index::wire::encode_query;
 use vigil_index::{BodySource, Supervisor};
 use vigil_model::{BodyRef, Class, LogId, NodeId, Records};
@@ -16,6 +17,7 @@ use vigil_query::{PermittedQuery, TimeRange};
 
 use super::queries::Queries;
 use super::records_call::{self, Wanted};
+use super::source::Source;
 use crate::follower::LogFollower;
 use crate::remote::Share;
 
@@ -25,6 +27,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 /// A new block that has a body of the tail's class.
 struct NewBody {
+    at: BodyRef,
     log: LogId,
     seq: u64,
     local_seq: u64,
@@ -47,13 +50,15 @@ impl Queries {
     pub(super) fn tail_step(
         &self,
         permitted: &PermittedQuery,
+        order: TailOrder,
         after: u64,
         bytes: usize,
         supervisor: &Supervisor,
     ) -> Result<TailStep, QueryFailure> {
         let failed = |error: StoreError| QueryFailure::Failed(error.to_string());
         let class = permitted.class();
-        let NewBlocks { mut bodies, local_seq, pruned } = self.new_bodies(class, after, bytes).map_err(failed)?;
+        let NewBlocks { mut bodies, local_seq, pruned } =
+            self.new_bodies(class, order, after, bytes).map_err(failed)?;
         let mut skipped: Share = bodies.iter().filter(|it| it.records.is_none()).map(|it| (it.log, it.seq)).collect();
         for attempt in 0..ATTEMPTS {
             if skipped.is_empty() {
@@ -61,6 +66,13 @@ impl Queries {
             }
             if attempt > 0 {
                 std::thread::sleep(PAUSE);
+                // The body may have arrived here meanwhile, and its holders may be unable to answer.
+                let source = self.source();
+                for body in bodies.iter_mut().filter(|body| skipped.contains(&body.log, body.seq)) {
+                    body.records = local_records(&source, body.at);
+                }
+                let arrived = bodies.iter().filter(|body| body.records.is_some());
+                skipped.remove_all(&arrived.map(|body| (body.log, body.seq)).collect());
             }
             let inventory = self.remote.inventory(class, None).map_err(failed)?;
             let mut lacking = self.remote.lacking(&inventory, &TimeRange::ALL).within(&skipped);
@@ -84,8 +96,21 @@ impl Queries {
         Ok(TailStep { batches: bodies.into_iter().filter_map(batch).collect(), local_seq, skipped: skipped + pruned })
     }
 
-    /// Returns about `bytes` of the bodies whose headers have arrived after a local sequence number.
-    fn new_bodies(&self, class: Class, after: u64, bytes: usize) -> Result<NewBlocks, StoreError> {
+    /// Whether the block's body of a class, if it has one, takes its place in a tail with this entry.
+    fn has_place_at(&self, entry: &BlockEntry, class: Class, order: TailOrder) -> Result<bool, StoreError> {
+        let TailOrder::Bodies { resumed_at } = order else { return Ok(!entry.backfill) };
+        if entry.classes().has(class) {
+            return Ok(true);
+        }
+        let head = self.store.log_id(entry.block.log).and_then(|log| self.store.log_head(&log));
+        if !head.is_some_and(|head| head.dropped.get(&class).is_some_and(|dropped| dropped.contains(entry.block.seq))) {
+            return Ok(false);
+        }
+        Ok(!entry.backfill || self.store.header_local_seq(entry.block)?.is_some_and(|arrived| arrived <= resumed_at))
+    }
+
+    /// Returns about `bytes` of the bodies that have their place after a local sequence number.
+    fn new_bodies(&self, class: Class, order: TailOrder, after: u64, bytes: usize) -> Result<NewBlocks, StoreError> {
         let entries = LogFollower::after(after).next_blocks(&*self.store, self.buffer.local_seq())?;
         let Some(entries) = entries else { return Ok(NewBlocks { bodies: Vec::new(), local_seq: after, pruned: 0 }) };
         let source = self.source();
@@ -98,8 +123,7 @@ impl Queries {
                 break;
             }
             local_seq = entry.local_seq;
-            if entry.backfill {
-                // It was shown with its header.
+            if !self.has_place_at(&entry, class, order)? {
                 continue;
             }
             let Some(header) = self.store.header(entry.block)?.map(|signed| signed.header) else {
@@ -108,10 +132,14 @@ impl Queries {
             };
             let Some(listed) = header.bodies.iter().find(|body| body.class == class) else { continue };
             total += listed.raw_len as usize;
-            let records = source.records(BodyRef { block: entry.block, class }).ok().flatten();
-            let records = records.filter(|records| !records.is_empty());
-            bodies.push(NewBody { log: header.log, seq: header.seq, local_seq, events: listed.count, records });
+            let at = BodyRef { block: entry.block, class };
+            let records = local_records(&source, at);
+            bodies.push(NewBody { at, log: header.log, seq: header.seq, local_seq, events: listed.count, records });
         }
         Ok(NewBlocks { bodies, local_seq, pruned })
     }
+}
+
+fn local_records(source: &Source, at: BodyRef) -> Option<Arc<Records>> {
+    source.records(at).ok().flatten().filter(|records| !records.is_empty())
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::sync::broadcast;
 use vigil_backend::{
     Boxed, HolderCheck, Metrics, Neighbours, QueryAnswer, QueryFailure, QueryRequest, SearchBackend, TailBatch,
-    TailReceiver, TailStep,
+    TailOrder, TailReceiver, TailStep,
 };
 use vigil_index::Row;
 use vigil_model::{Class, EventId};
@@ -94,7 +94,7 @@ impl SearchBackend for SearchService {
     }
 
     fn lacks_new_events(&self, class: Class) -> bool {
-        self.queries.remote.lacks_new_bodies(class)
+        self.queries.remote.lacks_new_bodies(class) || self.queries.remote.may_pause_bodies(class)
     }
 
     fn lacks_past_events(&self, class: Class) -> bool {
@@ -104,10 +104,13 @@ impl SearchBackend for SearchService {
     fn tail_step(
         &self,
         permitted: Arc<PermittedQuery>,
+        order: TailOrder,
         local_seq: u64,
         bytes: usize,
     ) -> Boxed<'static, Result<TailStep, QueryFailure>> {
         let queries = self.queries.clone();
-        Box::pin(queries.supervised(move |it, supervisor| it.tail_step(&permitted, local_seq, bytes, supervisor)))
+        Box::pin(
+            queries.supervised(move |it, supervisor| it.tail_step(&permitted, order, local_seq, bytes, supervisor)),
+        )
     }
 }
