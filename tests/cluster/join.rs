@@ -1,6 +1,6 @@
 //! Tests of joining three nodes with two tickets: what is written on one can be read on all.
 
-use vigil_tests::Cluster;
+use vigil_tests::{Cluster, Site, dated_events};
 
 use crate::events;
 
@@ -125,4 +125,44 @@ fn a_configured_name_replaces_a_generated_one_but_no_chosen_one() {
     let itself = |site: &vigil_tests::Site| site.client().get("/v1/peers", &[]).expect("reachable").text;
     site.wait_for("it has introduced itself", itself, |peers| peers.contains(site.listen()));
     assert_eq!(name(&site), "site-a");
+}
+
+#[test]
+fn an_erasure_from_before_a_join_stops_no_replication_and_takes_no_events_of_the_cluster() {
+    let cluster = Cluster::apart(2, &[]);
+    let [founder, joiner] = &cluster.sites[..] else { panic!("two sites") };
+    founder.client().ingest(&events(0..20, "founder"));
+    joiner.client().ingest(&events(0..20, "joiner"));
+    let erasures = |site: &Site| site.client().get("/v1/privacy/erasures", &[]).expect("reachable").json();
+    let is_done = |site: &Site| erasures(site)["erasures"][0]["state"] == "done";
+    let (_, started) = joiner.post("/v1/privacy/erase", r#"{"where": "n:=5", "reason": "request 17"}"#);
+    assert!(started["late_until"].is_string(), "{started}");
+    joiner.wait("the erasure is done", is_done);
+
+    joiner.join_by(&founder.invite());
+    founder.wait_equal(19, |site| site.client().count("host:joiner"));
+    joiner.wait("both have confirmed it", is_done);
+    let listed = erasures(joiner);
+    let repeated = &listed["erasures"][0];
+    assert!(repeated["request"] == started["request"] && repeated["late_until"].is_null(), "{listed}");
+    assert_eq!(founder.client().count("host:founder"), 20);
+}
+
+#[test]
+fn a_new_member_gets_in_step_although_events_exist_only_in_cold_storage() {
+    let store = tempfile::tempdir().expect("a directory");
+    let to = store.path().display();
+    let settings = format!("archive: {{to: 'file://{to}', after: 2s, keep_local: 2s, query: always}}");
+    let mut cluster = Cluster::with_settings(&[("first", &settings)]);
+    cluster.sites[0].client().ingest(&dated_events(0..100, "old", -86_400));
+    cluster.sites[0].wait_equal(0, |site| site.records_here("logs"));
+
+    cluster.join_with_settings("second", &settings);
+    let second = &cluster.sites[1];
+    let peers = |site: &Site| site.client().get("/v1/peers", &[]).expect("reachable").text;
+    second.wait_for("it is in step", peers, |peers| peers.contains("\"in step\""));
+    assert_eq!(second.whole_answer("/v1/query", &[("q", "* | stats count() as n")])["rows"][0]["n"], 100);
+
+    let (_, left) = second.post("/v1/leave", "");
+    assert!(left["warning"].to_string().contains("cold storage stays with the cluster"), "{left}");
 }

@@ -257,6 +257,11 @@ pub trait ErasureBackend: Send + Sync {
     /// Whether this node has deleted events that the query covers, and that other members may not have deleted yet.
     fn has_deleted(&self, query: &LateOrder) -> bool;
 
+    /// Refuses a query that the members cannot apply to all their events. Call it before anything is erased.
+    fn check_searchable(&self, _query: &LateOrder) -> Result<(), ClusterFailure> {
+        Ok(())
+    }
+
     /// Returns the erasure requests whose id starts with `prefix`, newest last.
     fn erasures(&self, prefix: &str) -> Vec<ErasureStatus>;
 }

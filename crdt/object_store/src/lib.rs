@@ -95,8 +95,8 @@ impl Objects {
         Ok(is_new)
     }
 
-    /// Whether the store is known or assumed to keep old versions of removed objects. Writes the marker again, because only a
-    /// new object shows the present setting, and reading that setting needs a further permission.
+    /// Whether the store is known or assumed to keep old versions of removed objects. Writes the marker again, because
+    /// only a new object shows the present setting, and reading that setting needs a further permission.
     pub async fn keeps_versions(&self) -> Result<bool, ObjectsError> {
         self.keeps_versions_of(MARK, MARK_TEXT, "vigil-archive-was-versioned").await
     }

@@ -181,6 +181,12 @@ impl Control {
         Some((coverage.search.as_ref()?.1.classes, &coverage.reports))
     }
 
+    /// Returns the ids of the requests that close searches.
+    pub fn closing_requests(&self) -> BTreeSet<RequestId> {
+        let searched = self.evidence().coverages.0.iter().filter(|(_, coverage)| coverage.search.is_some());
+        searched.map(|(request, _)| closing_request(request)).collect()
+    }
+
     /// Returns the search of a request, unless it has none or it is closed.
     pub fn open_search(&self, request: &RequestId) -> Option<&Search> {
         let (_, search, _) = self.coverage(request)?.search.as_ref()?;

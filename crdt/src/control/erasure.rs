@@ -55,6 +55,8 @@ pub struct Request {
     seen: BTreeMap<LogId, u64>,
     /// Its first record in each log that has one.
     pub(super) starts: BTreeMap<LogId, Key>,
+    /// The classes of its events.
+    pub(super) classes: ClassSet,
 }
 
 impl Request {
@@ -233,6 +235,7 @@ impl Request {
             events: 0,
             seen: BTreeMap::new(),
             starts: BTreeMap::new(),
+            classes: ClassSet::NONE,
         }
     }
 
@@ -241,10 +244,18 @@ impl Request {
             let bodies = std::mem::take(&mut self.bodies);
             let seen = std::mem::take(&mut self.seen);
             let starts = std::mem::take(&mut self.starts);
-            *self = Request { bodies, seen, starts, events: self.events, ..Request::new(key, at, reason) };
+            *self = Request {
+                bodies,
+                seen,
+                starts,
+                classes: self.classes,
+                events: self.events,
+                ..Request::new(key, at, reason)
+            };
         }
         let start = self.starts.entry(key.0.log).or_insert(*key);
         *start = (*start).min(*key);
+        self.classes = self.classes.iter().chain(targets.iter().map(|target| target.class)).collect();
         for target in targets {
             let body = self.bodies.get_or_insert_with((target.log, target.seq, target.class), Vec::new);
             let before = body.len();

@@ -40,16 +40,27 @@ pub fn load_sound(store: &dyn LogStore) -> Result<(Vec<LoadedBlock>, Vec<StoreEr
     let mut blocks = Vec::new();
     let mut damaged = Vec::new();
     for head in store.log_heads() {
-        for seq in sequences(store, &head)? {
-            match store.body(BlockRef { log: head.number, seq }, Class::Control) {
-                Ok(Some((_, records))) => blocks.push(LoadedBlock::read(head.log, seq, &records)),
-                Ok(None) => {}
-                Err(error @ StoreError::Corrupt { .. }) => damaged.push(error),
-                Err(error) => return Err(error),
-            }
-        }
+        load_log(store, &head, &mut blocks, &mut damaged)?;
     }
     Ok((blocks, damaged))
+}
+
+/// Like [`load_sound`], for one log. It appends to both lists.
+pub fn load_log(
+    store: &dyn LogStore,
+    head: &LogHead,
+    blocks: &mut Vec<LoadedBlock>,
+    damaged: &mut Vec<StoreError>,
+) -> Result<(), StoreError> {
+    for seq in sequences(store, head)? {
+        match store.body(BlockRef { log: head.number, seq }, Class::Control) {
+            Ok(Some((_, records))) => blocks.push(LoadedBlock::read(head.log, seq, &records)),
+            Ok(None) => {}
+            Err(error @ StoreError::Corrupt { .. }) => damaged.push(error),
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
 }
 
 fn sequences(store: &dyn LogStore, head: &LogHead) -> Result<Vec<u64>, StoreError> {

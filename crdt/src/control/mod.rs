@@ -52,7 +52,7 @@ pub use document::{Authorship, Change, Choice, DocumentHistory, Documents, Docum
 pub use erasure::{Erasures, Receipt, Request, Target};
 pub use fold::Control;
 pub use hold::{Hold, Holds};
-pub use load::{LoadedBlock, load, load_sound};
+pub use load::{LoadedBlock, load, load_log, load_sound};
 pub use placement::PlacementRule;
 pub use read::{ReadControl, inspect, read};
 pub use retention::{ExpiredRange, Mark};

@@ -32,7 +32,9 @@ impl Node {
         let me = self.log().node;
         let has_room = self.control.storage_policy(&me).is_none_or(|policy| policy.has_room_for(class));
         let is_unlimited = has_room && !self.config.limits_peers() && !self.control.prunes_headers(&me);
-        is_unlimited && log.node != me && self.gossip.fetches(&log.node).has(class)
+        // A node that has left keeps the logs of its former cluster, which nobody sends it any more.
+        let is_of_member = self.control.member(&log.node).is_some();
+        is_unlimited && is_of_member && log.node != me && self.gossip.fetches(&log.node).has(class)
     }
 
     /// Reopens the first of these early dropped bodies that are wanted. The shell proposes the others again.

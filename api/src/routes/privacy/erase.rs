@@ -60,6 +60,11 @@ pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Resu
     found.accounts = accounts::reports(&app, &people).await;
     // It fails if a holder does, so nothing may have been destroyed yet.
     found.held = app.backend.erasure().held(ids.clone()).await?;
+    let is_incomplete = !found.missing.is_empty() || found.partial_reason.is_some();
+    let search = late.clone().filter(|query| is_incomplete || app.backend.erasure().has_deleted(query));
+    if let Some(search) = &search {
+        app.backend.erasure().check_searchable(search)?;
+    }
     let mut account_requests = Vec::new();
     if !wanted.dry_run {
         if let Some(assets) = app.backend.assets() {
@@ -79,8 +84,6 @@ pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Resu
     }
     let act = act.with("erasure.events", ids.len().to_string()).with("erasure.reason", &wanted.reason);
     let act = act.with("erasure.dry_run", if wanted.dry_run { "true" } else { "" });
-    let is_incomplete = !found.missing.is_empty() || found.partial_reason.is_some();
-    let search = late.clone().filter(|query| is_incomplete || app.backend.erasure().has_deleted(query));
     let members_search = search.is_some();
     let nothing = ids.is_empty() && late.is_none();
     let done = match wanted.dry_run || nothing {

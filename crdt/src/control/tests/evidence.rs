@@ -517,7 +517,8 @@ fn a_search_waits_for_the_erasures_that_came_before_its_report() {
         erase(4, vec![target(0, 9, &[1])]),
     ];
     let mut records: Vec<Record> = ops.into_iter().zip(0..).map(|(op, seq)| (place(0, 0, seq), record(op))).collect();
-    let awaited = |records: &[Record], member| fold(records).unfinished_erasures().before(&request(1), &key(member));
+    let awaited =
+        |records: &[Record], member| fold(records).unfinished_erasures().before(&request(1)).remove(&key(member));
     assert_eq!([awaited(&records, 0), awaited(&records, 1)], [None, Some(request(2))]);
 
     records.push((place(1, 0, 0), record(erased(2, [1, 0, 0]))));

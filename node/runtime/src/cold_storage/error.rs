@@ -40,7 +40,7 @@ pub(crate) enum ColdStorageError {
     Frozen { name: String },
     #[error("cannot cache a fetched object: {0}")]
     Cache(#[source] std::io::Error),
-    #[error("a filter with a subquery cannot be applied to it; write the values out")]
+    #[error("a filter with a subquery or `_id` cannot be applied to it; write the values out")]
     Subquery,
 
     // Writing and listing an object.

@@ -14,6 +14,7 @@ mod frozen;
 mod index;
 mod layout;
 mod legal_holds;
+mod lost;
 mod object;
 mod orphans;
 mod pack;

@@ -1,6 +1,6 @@
 //! The cold storage thread: uploads old bodies, drops uploaded ones from disk, and expires old objects.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -8,11 +8,12 @@ use std::time::{Duration, Instant};
 
 use vigil_crdt::LogHead;
 use vigil_crdt::control::{ColdObject, Control, Op};
-use vigil_model::{BlockRef, Class, ClassSet, LogId, NodeId, Timestamp, ranges};
+use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp, ranges};
 use vigil_node::RetireWhy;
 
 use super::ColdStorage;
 use super::error::ColdStorageError;
+use super::lost::only_in_cold_storage;
 use super::orphans::Orphans;
 use super::pack::{self, ErasureFilter, Limits};
 use crate::engine::message::CoreMessage;
@@ -32,10 +33,10 @@ const WAIT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 /// How often to look whether the bucket keeps old versions. Each look leaves a version of the marker there.
 const VERSIONING_INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// How long to wait for peers to deliver missing bodies before giving up on those that are in cold storage.
+/// How long to wait for the control records of a peer, which may list objects.
 const PEER_TIMEOUT: Duration = Duration::from_secs(5 * 60);
-/// How often to check for such bodies, even if this node has no cold storage.
-const LOST_CHECK_INTERVAL: Duration = Duration::from_secs(30);
+/// How often to look for missing bodies that only cold storage has, even if this node has no access to it.
+const LOST_CHECK_INTERVAL: Duration = Duration::from_secs(3);
 /// How often to check for erasures that concern the objects of removed members.
 const ORPHAN_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -56,8 +57,8 @@ pub(crate) struct ColdStorageWorker {
     /// Numbers of erased events and of released holds at the last search for such events that exist only in cold
     /// storage.
     erased: (u64, usize),
-    /// For each class of a log with bodies missing at the front: the start of the gap, and since when it exists.
-    lost: BTreeMap<(LogId, Class), (u64, Instant)>,
+    /// The result of the last look for bodies that only cold storage has.
+    lost: BTreeSet<(LogId, Class, u64)>,
 }
 
 impl ColdStorageWorker {
@@ -75,7 +76,7 @@ impl ColdStorageWorker {
             unlisted: Some(Instant::now()),
             adopted: Vec::new(),
             erased: (0, 0),
-            lost: BTreeMap::new(),
+            lost: BTreeSet::new(),
         }
     }
 
@@ -373,31 +374,10 @@ impl ColdStorageWorker {
     /// Stops requesting bodies that only exist in cold storage. A node that joined late would otherwise request them
     /// forever.
     fn give_up_lost(&mut self) {
-        let control = self.cold_storage.members.snapshot();
-        let rows = &self.cold_storage.rows;
-        // A peer that is disconnected or still has data in flight may hold them.
-        let is_in_sync = rows.connected() > 0 && rows.missing(None).is_empty();
-        if control.cold_objects().next().is_none() || !is_in_sync {
-            return self.lost.clear();
-        }
-        let mut lost = BTreeMap::new();
-        for head in self.cold_storage.store.log_heads() {
-            for class in ClassSet::ALL.without(ClassSet::ALWAYS).iter() {
-                let floor = floor(&head, class);
-                let Some(gap) = head.missing[usize::from(class.number())].first() else { continue };
-                let until =
-                    gap.end.min(control.cold_storage_until(&head.log, class, control.retired(&head.log, class)));
-                let held = Bodies::from(&*self.cold_storage.store, head.number, class, floor).next();
-                if until <= gap.start || held.is_some_and(|body| body.seq < until) {
-                    continue;
-                }
-                let before = self.lost.get(&(head.log, class)).filter(|(start, _)| *start == gap.start);
-                let since = before.map_or_else(Instant::now, |(_, since)| *since);
-                if since.elapsed() > PEER_TIMEOUT {
-                    self.retire(head.log, class, until);
-                }
-                lost.insert((head.log, class), (gap.start, since));
-            }
+        let lost = only_in_cold_storage(&self.cold_storage);
+        // A peer that has just connected reports its bodies before the next check.
+        for (log, class, until) in lost.intersection(&self.lost) {
+            self.retire(*log, *class, *until);
         }
         self.lost = lost;
     }

@@ -12,7 +12,7 @@ use vigil_crdt::LogStore;
 use vigil_model::EventId;
 use vigil_query::{PermittedQuery, TimeRange};
 
-use super::requests::{Privacy, serve_searches, watch_late_events};
+use super::requests::{Privacy, repeat_adopted_erasures, serve_searches, watch_late_events};
 use super::restore_marker::clear_when_synced;
 use super::restored_erasures;
 use super::startup_barrier::release_when_synced;
@@ -62,6 +62,7 @@ impl Subsystem for ErasureSubsystem {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         tasks.task(watch_late_events(Arc::downgrade(&self.privacy)));
         tasks.task(serve_searches(Arc::downgrade(&self.privacy)));
+        tasks.task(repeat_adopted_erasures(Arc::downgrade(&self.privacy)));
         // The erasures that came with a restored backup are hidden before the barrier can let a query through.
         tasks.runtime.block_on(restored_erasures::apply(self))?;
         tasks.task(clear_when_synced(self.shared.clone(), self.rows.clone()));
@@ -101,6 +102,10 @@ impl ErasureBackend for ErasureSubsystem {
 
     fn has_deleted(&self, query: &vigil_backend::LateOrder) -> bool {
         self.privacy.has_deleted(query)
+    }
+
+    fn check_searchable(&self, query: &vigil_backend::LateOrder) -> Result<(), ClusterFailure> {
+        self.privacy.check_searchable(query)
     }
 
     fn erasures(&self, prefix: &str) -> Vec<ErasureStatus> {

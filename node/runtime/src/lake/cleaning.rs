@@ -91,7 +91,7 @@ impl OpenTable<'_> {
         self.examined.values().filter_map(|examination| examination.held.get(request)).sum()
     }
 
-    fn is_clean(&self, file: &DataFile, duties: &Duties) -> bool {
+    pub(super) fn is_clean(&self, file: &DataFile, duties: &Duties) -> bool {
         let duty = duties.of(&file.contents);
         let released = duties.control.holds().released();
         let was_examined = |it: &Examination| it.duty == duty.digest() && it.released == released;

@@ -133,6 +133,9 @@ impl Lake {
         let was_searched_on_disk = |(log, seqs): (&LogId, &Range<u64>)| {
             has_bodies(heads_before, class, log, seqs) && has_bodies(&heads, class, log, seqs)
         };
+        // A file may still have rows that another request has hidden or destroyed on the disk.
+        let requests: Vec<RequestId> = self.members.snapshot().erasures().requests().map(|(id, _)| *id).collect();
+        let duties = self.duties(class, &requests)?;
         let mut ids = Vec::new();
         let mut searched = BTreeSet::new();
         // Another node may merge files meanwhile, so this goes on until the newest known version has no other.
@@ -149,7 +152,7 @@ impl Lake {
             }
             for file in due {
                 searched.insert(file.path.clone());
-                if file.contents.blocks.iter().all(was_searched_on_disk) {
+                if file.contents.blocks.iter().all(was_searched_on_disk) && open.is_clean(&file, &duties) {
                     continue;
                 }
                 let filter = filter.ok_or(LakeError::Subquery)?;

@@ -20,7 +20,7 @@ pub(crate) enum LakeError {
     Log(#[from] StoreError),
     #[error("a row cannot be searched: {0}")]
     Row(#[from] RowError),
-    #[error("a filter with a subquery cannot be applied to the table")]
+    #[error("a filter with a subquery or `_id` cannot be applied to the table")]
     Subquery,
     #[error(
         "the table {id} is no longer at lake.to; mount or restore it, or if it was deleted on purpose, run: \

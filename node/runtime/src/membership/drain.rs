@@ -15,8 +15,8 @@ use crate::engine::message::{CoreMessage, send_to_core};
 use crate::os::clock;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// How often the other members are asked whether they stay.
-const STAYING_INTERVAL: Duration = Duration::from_secs(1);
+/// After this many polls, the other members are asked again whether they stay.
+const POLLS_PER_ASKING: u32 = 10;
 /// How long a drain may make no progress. Longer than a stalled pull takes to be repeated.
 const STALL_TIMEOUT: Duration = Duration::from_secs(20);
 /// The same for an unreachable member, of whose events other members may have more.
@@ -114,7 +114,7 @@ impl Membership {
             named.join("; ")
         );
         tracing::warn!("{undone}");
-        handover.warning = if handover.warning.is_empty() { undone } else { format!("{}; {undone}", handover.warning) };
+        add_warning(&mut handover, &undone);
         handover
     }
 
@@ -130,7 +130,7 @@ impl Membership {
         let mut counted: Option<(Undrained, u64)> = None;
         // An unreachable member goes whatever the others hold, so their last reports only estimate the loss.
         let mut doubted = if is_reachable { self.offline_members() } else { BTreeSet::new() };
-        let mut asked_at: Option<Instant> = None;
+        let mut polls_until_asking: u32 = 0;
         while progressed.elapsed() < time_limit {
             tokio::time::sleep(POLL_INTERVAL).await;
             self.request_pause(member).await;
@@ -138,11 +138,12 @@ impl Membership {
             else {
                 continue;
             };
-            if is_reachable && is_known && asked_at.is_none_or(|at| at.elapsed() >= STAYING_INTERVAL) {
+            if is_reachable && is_known && polls_until_asking == 0 {
                 doubted = self.doubted_members().await;
-                asked_at = Some(Instant::now());
+                polls_until_asking = POLLS_PER_ASKING;
                 continue;
             }
+            polls_until_asking = polls_until_asking.saturating_sub(1);
             // Ranges may consist of blocks without events. Counting reads headers, so it waits until they stand still.
             if undrained == last && counted.as_ref().is_none_or(|(before, _)| *before != undrained) {
                 counted = Some((undrained.clone(), self.count_events(&undrained)));
@@ -223,6 +224,13 @@ impl Membership {
         });
         events
     }
+}
+
+pub(super) fn add_warning(handover: &mut Handover, warning: &str) {
+    if !handover.warning.is_empty() {
+        handover.warning.push_str("; ");
+    }
+    handover.warning.push_str(warning);
 }
 
 /// Returns the number of blocks and bodies.

@@ -16,6 +16,7 @@ use vigil_node::Receipt;
 use vigil_node::limits::PENDING_BLOCKS_MAX;
 
 use super::changes::{Admin, failure};
+use super::drain::add_warning;
 use super::identity::{Identity, retire_identity};
 use super::join::supervision::JoinState;
 use super::join::unattended::Standing;
@@ -48,6 +49,9 @@ const LAST_BLOCKS: u64 = 2 * PENDING_BLOCKS_MAX as u64;
 
 const REMOVED: &str = "a member reports that this node was removed from the cluster, so new events reach no other \
     node; export them if you need them, then join again with a new data directory";
+
+const COLD_STORAGE_STAYS: &str = "cold storage stays with the cluster, so this node no longer finds the events that \
+    have left its disk for it; query a member, or extract them with: vigil export --blocks";
 
 /// Decides who belongs to the cluster.
 #[derive(Clone)]
@@ -286,7 +290,10 @@ impl Membership {
         if control.active(&node) {
             control.admissible(&node, &Op::remove(node, [], "")).map_err(|error| failure(&Denied::Control(error)))?;
         }
-        let handover = self.drain(node, departure, &control).await?;
+        let mut handover = self.drain(node, departure, &control).await?;
+        if control.cold_objects().next().is_some() {
+            add_warning(&mut handover, COLD_STORAGE_STAYS);
+        }
         let mut positions = self.positions(&node);
         let own = positions.iter_mut().filter(|(log, _)| *log == self.identity.log);
         own.for_each(|(_, blocks)| *blocks += LAST_BLOCKS);

@@ -20,7 +20,7 @@ const ANSWER_TIME_LIMIT: Duration = Duration::from_secs(3);
 
 /// Answers the members that ask.
 pub(super) fn serve(calls: &Calls, admin: Admin) {
-    calls.register_for_all(KIND, move |call| {
+    calls.register(KIND, move |call| {
         let admin = admin.clone();
         async move { call.replies.send(postcard::to_stdvec(&stays(&admin)).expect("a vector takes everything")).await }
     });

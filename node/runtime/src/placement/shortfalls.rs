@@ -63,7 +63,7 @@ fn explain(author: &AuthorPlacement) -> Option<(String, &'static str)> {
         CopyState::Offline => {
             "start that member or remove it; otherwise another stands in after the rule's restore_after"
         }
-        _ => "run `vigil doctor` on that member; its disk may be full",
+        _ => "run `vigil doctor` on that member; it says whether its disk is full, or no copy is left to fetch",
     };
     Some((format!("{} lacks some from {since} on", holder.name), fix))
 }

@@ -15,11 +15,9 @@ use crate::cluster::site::Site;
 
 fn is_done(control: &Control, request: &RequestId) -> bool {
     let has_finished = |member| control.final_receipt(request, member).is_some_and(|receipt| receipt.held == 0);
-    if control.search_origin(request).is_none() || !control.active_members().all(has_finished) {
-        return false;
-    }
-    let unfinished = control.unfinished_erasures();
-    control.active_members().all(|member| unfinished.before(request, member).is_none())
+    control.search_origin(request).is_some()
+        && control.active_members().all(has_finished)
+        && control.unfinished_erasures().before(request).is_empty()
 }
 
 impl Cluster<'_> {

@@ -27,6 +27,8 @@ use crate::error::RunError;
 use crate::membership::identity::random;
 use crate::os::clock;
 
+/// Where the filters are kept, within the data directory.
+pub(super) const DIRECTORY: &str = "privacy";
 /// How often new events are searched for late matches.
 const EVERY: Duration = Duration::from_secs(5);
 /// Maximum number of filters that share one search.
@@ -113,10 +115,22 @@ fn read(notes: &Notes, path: &Path) -> Option<LateFilter> {
     serde_json::from_str(&notes.read(path)?).ok()
 }
 
+/// Deletes all filters of a node that joins another cluster, whose events they were not meant for. Returns their number.
+pub(crate) fn forget_late_filters(data_dir: &Path) -> Result<usize, RunError> {
+    let mut files = Notes::new(data_dir.join(DIRECTORY), None).files();
+    files.retain(|path| request_of(path).is_some());
+    files.iter().try_for_each(|path| fs::remove_file(path).map_err(|error| RunError::file("delete", path, error)))?;
+    Ok(files.len())
+}
+
+fn request_of(path: &Path) -> Option<RequestId> {
+    RequestId::parse(path.file_stem()?.to_str()?)
+}
+
 /// Returns all stored filters with their requests.
 fn all(notes: &Notes) -> Vec<(RequestId, LateFilter)> {
     let of = |path: &PathBuf| {
-        let request = RequestId::parse(path.file_stem()?.to_str()?)?;
+        let request = request_of(path)?;
         let mut late = read(notes, path)?;
         if let Some(encrypted) = &late.encrypted {
             late.filter = encrypted.decrypt(&request)?.filter;

@@ -1,5 +1,6 @@
 //! The erasure service: requests, receipts, legal holds and late events.
 
+mod adopted;
 mod arrivals;
 mod copies;
 mod error;
@@ -41,8 +42,9 @@ use crate::search::queries::Queries;
 use crate::search::source::{FoundEvent, Source};
 use crate::subsystem::Foundation;
 
+pub(crate) use adopted::repeat_adopted_erasures;
 use late::LateFilter;
-pub(crate) use late::watch_late_events;
+pub(crate) use late::{forget_late_filters, watch_late_events};
 pub(crate) use search::serve_searches;
 use search_filter::SearchFilter;
 
@@ -84,7 +86,7 @@ impl Privacy {
             lake,
             briefing,
             calls: foundation.calls.clone(),
-            notes: Notes::new(foundation.settings.data_dir.join("privacy"), cipher),
+            notes: Notes::new(foundation.settings.data_dir.join(late::DIRECTORY), cipher),
             unerased_late: Mutex::default(),
             settings: foundation.settings.privacy.clone(),
         });
@@ -127,7 +129,6 @@ impl Privacy {
             random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?,
         );
         let ErasureOrder { ids, reason, late, search } = order;
-        search.iter().try_for_each(|search| self.check_searchable(search))?;
         let mut ids = self.with_copies(ids).await?;
         // Input that was refused is in no event, so the request may name nothing.
         self.queries.shared.forget_quoted_input();

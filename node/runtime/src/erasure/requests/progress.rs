@@ -1,11 +1,9 @@
 //! Derives the progress of each erasure request on each member from the receipts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use vigil_backend::{ErasureState, ErasureStatus, MemberErasure, MemberErasureState};
-use vigil_crdt::control::{
-    ColdObject, Control, Extent, Receipt, RemovedProgress, Request, UnfinishedErasures, closing_request,
-};
+use vigil_crdt::control::{ColdObject, Control, Extent, Receipt, RemovedProgress, Request, UnfinishedErasures};
 use vigil_model::{NodeId, RequestId, Timestamp};
 
 use super::tables;
@@ -32,8 +30,7 @@ pub(super) fn erasures(
     let orphaned = control.orphaned_objects();
     let unfinished = control.unfinished_erasures();
     // Erasing the filter of a search is a part of its request, and no request in the user's eyes.
-    let searched = control.erasures().requests().filter(|(id, _)| control.search_origin(id).is_some());
-    let closing: BTreeSet<RequestId> = searched.map(|(id, _)| closing_request(id)).collect();
+    let closing = control.closing_requests();
     let listed =
         control.erasures().requests().filter(|(id, _)| !closing.contains(id) && id.to_string().starts_with(prefix));
     let mut all: Vec<Progress<'_>> =
@@ -81,7 +78,8 @@ pub(super) fn blocked(members: &Members, now: Timestamp) -> Vec<String> {
 /// One request, and what is needed to describe it.
 struct Progress<'a> {
     control: &'a Control,
-    unfinished: &'a UnfinishedErasures<'a>,
+    /// The earlier request for which each member's part waits, if any.
+    awaited: BTreeMap<NodeId, RequestId>,
     members: &'a Members,
     id: &'a RequestId,
     request: &'a Request,
@@ -92,13 +90,13 @@ struct Progress<'a> {
 impl<'a> Progress<'a> {
     fn of(
         control: &'a Control,
-        unfinished: &'a UnfinishedErasures<'a>,
+        unfinished: &UnfinishedErasures<'_>,
         members: &'a Members,
         id: &'a RequestId,
         request: &'a Request,
     ) -> Progress<'a> {
         let (by, at) = control.search_origin(id).map_or((request.by, request.at), |origin| (origin.by, origin.at));
-        Progress { control, unfinished, members, id, request, by, at }
+        Progress { control, awaited: unfinished.before(id), members, id, request, by, at }
     }
 
     fn rows(&self, orphaned: &BTreeMap<NodeId, Vec<ColdObject>>, now: Timestamp) -> Vec<MemberErasure> {
@@ -114,7 +112,7 @@ impl<'a> Progress<'a> {
         let mut unreached = Vec::new();
         if finished.is_none() {
             unreached = self.control.obstacles(self.id, member).to_vec();
-        } else if let Some(earlier) = self.unfinished.before(self.id, member) {
+        } else if let Some(earlier) = self.awaited.get(member) {
             finished = None;
             unreached.push(format!("it has not finished the earlier erasure {earlier}, whose events may match too"));
         }

@@ -63,6 +63,15 @@ impl Task {
     }
 }
 
+fn tests_id(filter: &str) -> bool {
+    vigil_query::parse_stored(filter, clock::now()).is_ok_and(|query| query.filter.tests_id())
+}
+
+/// Returns a filter in the form in which cold storage and the lake apply it; `None` if a record alone cannot decide it.
+pub(super) fn for_single_records(filter: &str, classes: ClassSet) -> Option<Permission> {
+    Permission::with_span_attributes(classes, filter, clock::now()).ok().filter(|_| !tests_id(filter))
+}
+
 /// Runs the searches that are due until the node stops.
 pub(crate) async fn serve_searches(privacy: Weak<Privacy>) {
     let mut attempts: BTreeMap<RequestId, Attempt> = BTreeMap::new();
@@ -117,7 +126,7 @@ impl Privacy {
 
     /// Refuses a subquery where it cannot work: cold storage is searched one event at a time, and under a placement
     /// rule its rows may be on another member than the events that they select. Such a single event has no `_id` either.
-    pub(super) fn check_searchable(&self, order: &LateOrder) -> Result<(), ClusterFailure> {
+    pub(crate) fn check_searchable(&self, order: &LateOrder) -> Result<(), ClusterFailure> {
         let control = self.members.snapshot();
         let has_objects = control.cold_objects().next().is_some();
         let has_tables = tables::exist(&control, order.classes.iter().copied().collect());
@@ -132,9 +141,7 @@ impl Privacy {
                 "nothing was erased; write the values out: `in(a, b)`",
             ));
         }
-        let tests_id =
-            vigil_query::parse_stored(&order.filter, clock::now()).is_ok_and(|query| query.filter.tests_id());
-        if tests_id && (has_objects || has_tables) {
+        if tests_id(&order.filter) && (has_objects || has_tables) {
             let why = "cold storage or the lake must be searched, which is not possible with a filter on `_id`";
             let hint = "nothing was erased; filter by fields, or name the events with --event";
             return Err(fail(FailureKind::Invalid, "id_filter", why, hint));
@@ -352,7 +359,7 @@ impl Privacy {
         task: &Task,
     ) -> Result<ColdMatches, SearchError> {
         let classes = search.classes;
-        let matching = Permission::with_span_attributes(classes, &filter.filter, clock::now()).ok();
+        let matching = for_single_records(&filter.filter, classes);
         let cold_storage = self.queries.cold_storage.clone();
         let me = self.members.me();
         let id = *request;

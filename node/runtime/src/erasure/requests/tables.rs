@@ -4,14 +4,13 @@ use vigil_backend::{MemberErasure, MemberErasureState};
 use vigil_crdt::LogHead;
 use vigil_crdt::control::{Control, Op, Search, Table, TableProgress, TableStep};
 use vigil_model::{ClassSet, RequestId, Timestamp};
-use vigil_query::{Permission, TimeRange};
+use vigil_query::TimeRange;
 
 use super::Privacy;
 use super::error::SearchError;
 use super::progress::{SEARCH_PATIENCE_MS, done_or_held};
 use super::search_filter::SearchFilter;
 use crate::backend::blocking;
-use crate::os::clock;
 
 /// Whether the cluster has a table of one of these classes. It may have events that no member holds any more.
 pub(super) fn exist(control: &Control, classes: ClassSet) -> bool {
@@ -57,7 +56,7 @@ impl Privacy {
         heads: Vec<LogHead>,
     ) -> Result<Vec<String>, SearchError> {
         let classes = search.classes;
-        let matching = Permission::with_span_attributes(classes, &filter.filter, clock::now()).ok();
+        let matching = super::search::for_single_records(&filter.filter, classes);
         let lake = self.lake.clone();
         let searching = blocking(move || lake.search(matching.as_ref(), classes, &time, &heads));
         let mut matches = searching.await.map_err(SearchError::Interrupted)?;

@@ -20,6 +20,7 @@ use vigil_model::{ClusterId, Hash, NodeId};
 use super::messages::{Answer, Hello, Request, VERSION, WrittenLog, decode, encode};
 use super::{pass, words};
 use crate::engine::message::{CoreMessage, send_to_core};
+use crate::erasure::requests::forget_late_filters;
 use crate::limits::JOIN_PENDING_MAX;
 use crate::membership::home_cluster::{Contact, Home};
 use crate::membership::identity::{Identity, random};
@@ -27,6 +28,9 @@ use crate::membership::members::Members;
 use crate::os::clock;
 use crate::replication::peer_snapshot::PeerTracker;
 use crate::shared::Shared;
+
+const LATE_FILTERS: &str = "the erasures that were requested on this node no longer watch for late events, and do not \
+    reach the events of the cluster; repeat those that should";
 
 /// How long the node may take to write the events that it has accepted.
 const DRAIN: Duration = Duration::from_secs(20);
@@ -363,11 +367,17 @@ impl Joining {
         &self,
         contacted: &ContactedPeer,
         home: &Home,
-        warning: Option<String>,
+        mut warning: Option<String>,
     ) -> Result<JoinStatus, ClusterFailure> {
         let failed = |why: String| {
             fail(FailureKind::Internal, "not_written", &why, "free some space, then join again with the same ticket")
         };
+        if home.cluster != self.identity.home.cluster {
+            let filters = forget_late_filters(&self.data_dir).map_err(|error| failed(error.to_string()))?;
+            if filters > 0 {
+                warning = Some(warning.map_or(LATE_FILTERS.to_owned(), |other| format!("{other}; {LATE_FILTERS}")));
+            }
+        }
         home.save(&self.data_dir).map_err(|error| failed(error.to_string()))?;
         Ok(JoinStatus {
             state: JoinState::Joined,

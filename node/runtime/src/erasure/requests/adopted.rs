@@ -1,0 +1,91 @@
+//! Repeats the erasures that this node carried out before it joined its cluster.
+//!
+//! Members accept a body with holes only if a request names them, and they ignore the control records of adopted logs.
+//! Without this, the events beside the erased ones would never be replicated.
+
+use std::collections::BTreeMap;
+use std::sync::Weak;
+use std::time::Duration;
+
+use vigil_crdt::control::{Control, Op, Target, load_log};
+use vigil_crdt::{LogStore, StoreError};
+use vigil_model::{BlockRef, EventId, NodeId, RequestId};
+
+use super::Privacy;
+use crate::backend::blocking;
+
+/// How often to check whether this node is a full member, and may write requests.
+const ADMISSION_CHECK: Duration = Duration::from_millis(100);
+/// The pause after a failure.
+const RETRY: Duration = Duration::from_secs(30);
+
+/// The reason of a request, and those of its events that the cluster has yet to learn of.
+type Unknown = BTreeMap<RequestId, (String, Vec<EventId>)>;
+
+/// Repeats them once this node's admission has arrived.
+pub(crate) async fn repeat_adopted_erasures(privacy: Weak<Privacy>) {
+    let mut pause = Duration::ZERO;
+    loop {
+        tokio::time::sleep(pause).await;
+        let Some(privacy) = privacy.upgrade() else { return };
+        if !privacy.members.snapshot().is_full(&privacy.members.me()) {
+            pause = ADMISSION_CHECK;
+            continue;
+        }
+        match privacy.repeat_adopted().await {
+            Ok(()) => return,
+            Err(why) => tracing::warn!(why, "cannot repeat the erasures from before this node joined; retrying"),
+        }
+        pause = RETRY;
+    }
+}
+
+impl Privacy {
+    async fn repeat_adopted(&self) -> Result<(), String> {
+        let store = self.queries.store.clone();
+        let control = self.members.snapshot();
+        let me = self.members.me();
+        let found = blocking(move || unknown_holes(&*store, &control, me)).await.map_err(|error| error.to_string())?;
+        for (request, (reason, ids)) in found.map_err(|error| error.to_string())? {
+            tracing::info!(%request, events = ids.len(), "repeating an erasure from before this node joined");
+            self.write(request, ids, &reason).await.map_err(|failure| failure.message)?;
+        }
+        Ok(())
+    }
+}
+
+fn unknown_holes(store: &dyn LogStore, control: &Control, me: NodeId) -> Result<Unknown, StoreError> {
+    let adopted = control.member(&me).map_or(&[][..], |member| &member.adopted);
+    let mut blocks = Vec::new();
+    for head in adopted.iter().filter_map(|adopted| store.log_head(&adopted.log)) {
+        // Verification reports damaged bodies.
+        load_log(store, &head, &mut blocks, &mut Vec::new())?;
+    }
+    let mut unknown = Unknown::new();
+    for entry in blocks.iter().flat_map(|block| &block.entries) {
+        let Op::Erase { request, targets, reason } = &entry.record.op else { continue };
+        for target in targets.iter().filter(|target| target.log.node == me) {
+            let holes = unknown_holes_of(store, control, target)?;
+            if !holes.is_empty() {
+                unknown.entry(*request).or_insert_with(|| (reason.clone(), Vec::new())).1.extend(holes);
+            }
+        }
+    }
+    Ok(unknown)
+}
+
+/// Returns the events of a target that are destroyed here, and that no request of this cluster names. Those that a legal
+/// hold has kept are left out, because the hold has not come along.
+fn unknown_holes_of(store: &dyn LogStore, control: &Control, target: &Target) -> Result<Vec<EventId>, StoreError> {
+    let Target { log, seq, class, .. } = *target;
+    let ids = target.offsets.iter().map(|&offset| EventId { log, seq, class, offset });
+    let mut ids: Vec<EventId> = ids.filter(|id| !control.erasures().contains(id)).collect();
+    let Some(number) = store.log_number(&log).filter(|_| !ids.is_empty()) else { return Ok(Vec::new()) };
+    let records = match store.body(BlockRef { log: number, seq }, class) {
+        Ok(Some((_, records))) => records,
+        Ok(None) | Err(StoreError::Corrupt { .. }) => return Ok(Vec::new()),
+        Err(error) => return Err(error),
+    };
+    ids.retain(|id| (id.offset as usize) < records.len() && records.is_erased(id.offset as usize));
+    Ok(ids)
+}
