@@ -12,7 +12,9 @@ use vigil_tests::{Cluster, Site};
 const EVENTS_DEFAULT: u64 = 1_000_000;
 const EVENTS_PER_REQUEST: u64 = 5_000;
 /// Each query is repeated for so long, because the kernel counts CPU time in hundredths of a second.
-const SECONDS: f64 = 4.0;
+const SECONDS: f64 = 1.0;
+/// Local and remote runs take turns this often, so that both meet the same drift of the machine.
+const ROUNDS: usize = 9;
 const SETTINGS: &str = "storage: {merge_interval: 1s}\nquery: {slow: 0s}\n";
 const QUERIES: [(&str, &str); 6] = [
     ("count_by_level", "* | stats count() by (level)"),
@@ -38,8 +40,13 @@ pub(crate) fn all() -> anyhow::Result<Value> {
     let mut queries = Map::new();
     for (name, query) in QUERIES {
         ensure!(holder.client().rows(query) == edge.client().rows(query), "the answers to `{query}` differ");
-        let local = measure(&cluster, holder, query)?;
-        let remote = measure(&cluster, edge, query)?;
+        let mut rounds = Vec::new();
+        for _ in 0..ROUNDS {
+            rounds.push((measure(&cluster, holder, query)?, measure(&cluster, edge, query)?));
+        }
+        let ratio = |(local, remote): &(Cost, Cost)| remote.cpu_ms / local.cpu_ms;
+        rounds.sort_by(|a, b| ratio(a).total_cmp(&ratio(b)));
+        let (local, remote) = &rounds[ROUNDS / 2];
         let figures = json!({
             "local_cpu_ms": local.cpu_ms,
             "remote_cpu_ms": remote.cpu_ms,
