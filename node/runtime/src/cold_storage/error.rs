@@ -80,7 +80,8 @@ pub(crate) enum ColdStorageError {
     DamagedOnlyCopy { name: String },
     #[error(
         "the bucket of cold storage keeps old versions of objects, and so the erased events; let old versions expire by \
-         a rule of the bucket (on Google Cloud Storage, check soft delete too), and then set archive.old_versions_expire"
+         a rule of the bucket (on Google Cloud Storage, check soft delete too), and then set \
+         archive.old_versions_expire"
     )]
     KeepsVersions,
 }

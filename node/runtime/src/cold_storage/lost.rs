@@ -11,8 +11,8 @@ use vigil_node::Node;
 use super::ColdStorage;
 use crate::retention::{Bodies, floor};
 
-/// Returns, for each class of a log, the seq below which its bodies are neither here nor on any member. A member that is
-/// offline may hold any body, so nothing is returned then.
+/// Returns, for each class of a log, the seq below which its bodies are neither here nor on any member. A member that
+/// is offline may hold any body, so nothing is returned then.
 pub(super) fn only_in_cold_storage(cold_storage: &ColdStorage) -> BTreeSet<(LogId, Class, u64)> {
     let ColdStorage { store, members, rows, admin, .. } = cold_storage;
     let control = members.snapshot();

@@ -16,8 +16,8 @@ use super::error::LakeError;
 use super::{Lake, OpenTable};
 use crate::os::clock;
 
-/// A file of at least this size is rewritten for expiry alone only once it is [`EXPIRY_PAUSE`] old. Rows expire all day,
-/// and each rewrite fails the queries that are reading the file.
+/// A file of at least this size is rewritten for expiry alone only once it is [`EXPIRY_PAUSE`] old. Rows expire all
+/// day, and each rewrite fails the queries that are reading the file.
 const LARGE_FILE_BYTES: u64 = 1 << 20;
 const EXPIRY_PAUSE: Duration = Duration::from_secs(6 * 60 * 60);
 

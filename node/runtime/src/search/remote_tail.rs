@@ -1,8 +1,8 @@
 //! Feeds a live tail on a node that gets only the headers of some new blocks.
 //!
 //! An event takes its place in the tail when its header arrives, so cursors stay local sequence numbers. A tail that
-//! resumes on a node that gets all bodies, but has dropped some, keeps the order in which the bodies arrived. The holders
-//! apply the tail's query, and send only what matches.
+//! resumes on a node that gets all bodies, but has dropped some, keeps the order in which the bodies arrived. The
+//! holders apply the tail's query, and send only what matches.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -4,7 +4,7 @@
 //! Without this, the events beside the erased ones would never be replicated.
 
 use std::collections::BTreeMap;
-use std::sync::Weak;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use vigil_crdt::control::{Control, Op, Target, load_log};
@@ -14,29 +14,26 @@ use vigil_model::{BlockRef, EventId, NodeId, RequestId};
 use super::Privacy;
 use crate::backend::blocking;
 
-/// How often to check whether this node is a full member, and may write requests.
-const ADMISSION_CHECK: Duration = Duration::from_millis(100);
 /// The pause after a failure.
 const RETRY: Duration = Duration::from_secs(30);
 
 /// The reason of a request, and those of its events that the cluster has yet to learn of.
 type Unknown = BTreeMap<RequestId, (String, Vec<EventId>)>;
 
-/// Repeats them once this node's admission has arrived.
+/// Repeats them once this node is a full member, which alone may write requests.
 pub(crate) async fn repeat_adopted_erasures(privacy: Weak<Privacy>) {
-    let mut pause = Duration::ZERO;
-    loop {
-        tokio::time::sleep(pause).await;
-        let Some(privacy) = privacy.upgrade() else { return };
-        if !privacy.members.snapshot().is_full(&privacy.members.me()) {
-            pause = ADMISSION_CHECK;
-            continue;
+    let Some(mut changes) = privacy.upgrade().map(|privacy| privacy.members.changes()) else { return };
+    let is_full = |privacy: Arc<Privacy>| privacy.members.snapshot().is_full(&privacy.members.me());
+    while !privacy.upgrade().is_some_and(is_full) {
+        if changes.changed().await.is_err() {
+            return;
         }
-        match privacy.repeat_adopted().await {
-            Ok(()) => return,
-            Err(why) => tracing::warn!(why, "cannot repeat the erasures from before this node joined; retrying"),
-        }
-        pause = RETRY;
+    }
+    while let Some(privacy) = privacy.upgrade() {
+        let Err(why) = privacy.repeat_adopted().await else { return };
+        drop(privacy);
+        tracing::warn!(why, "cannot repeat the erasures from before this node joined; retrying");
+        tokio::time::sleep(RETRY).await;
     }
 }
 
@@ -74,8 +71,8 @@ fn unknown_holes(store: &dyn LogStore, control: &Control, me: NodeId) -> Result<
     Ok(unknown)
 }
 
-/// Returns the events of a target that are destroyed here, and that no request of this cluster names. Those that a legal
-/// hold has kept are left out, because the hold has not come along.
+/// Returns the events of a target that are destroyed here, and that no request of this cluster names. Those that a
+/// legal hold has kept are left out, because the hold has not come along.
 fn unknown_holes_of(store: &dyn LogStore, control: &Control, target: &Target) -> Result<Vec<EventId>, StoreError> {
     let Target { log, seq, class, .. } = *target;
     let ids = target.offsets.iter().map(|&offset| EventId { log, seq, class, offset });

@@ -115,7 +115,8 @@ fn read(notes: &Notes, path: &Path) -> Option<LateFilter> {
     serde_json::from_str(&notes.read(path)?).ok()
 }
 
-/// Deletes all filters of a node that joins another cluster, whose events they were not meant for. Returns their number.
+/// Deletes all filters of a node that joins another cluster, whose events they were not meant for. Returns their
+/// number.
 pub(crate) fn forget_late_filters(data_dir: &Path) -> Result<usize, RunError> {
     let mut files = Notes::new(data_dir.join(DIRECTORY), None).files();
     files.retain(|path| request_of(path).is_some());

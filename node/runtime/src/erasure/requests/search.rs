@@ -125,7 +125,7 @@ impl Privacy {
     }
 
     /// Refuses a subquery where it cannot work: cold storage is searched one event at a time, and under a placement
-    /// rule its rows may be on another member than the events that they select. Such a single event has no `_id` either.
+    /// rule its rows may be on another member than the events that they select. A single event has no `_id` either.
     pub(crate) fn check_searchable(&self, order: &LateOrder) -> Result<(), ClusterFailure> {
         let control = self.members.snapshot();
         let has_objects = control.cold_objects().next().is_some();
