@@ -326,6 +326,9 @@ pub trait LogStore: Send + Sync {
     /// pruned block.
     fn local_seqs(&self, from: u64, limit: usize) -> Result<Vec<BlockEntry>, StoreError>;
 
+    /// Returns the classes of the bodies that arrived at a local sequence number, even if they were dropped since.
+    fn arrived_at(&self, local_seq: u64) -> Result<ClassSet, StoreError>;
+
     /// Returns the current last local sequence number; 0 in an empty store.
     fn last_local_seq(&self) -> u64;
 

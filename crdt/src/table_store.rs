@@ -8,7 +8,7 @@ use std::sync::Arc;
 use parking_lot::{Mutex, RwLock};
 use vigil_columns::BodyData;
 use vigil_model::ranges::Ranges;
-use vigil_model::{BlockRef, BodyRef, Class, LogId, LogNumber, Records, SignedHeader, Timestamp};
+use vigil_model::{BlockRef, BodyRef, Class, ClassSet, LogId, LogNumber, Records, SignedHeader, Timestamp};
 
 use crate::body::Salts;
 use crate::dropped::{Deletion, Dropped};
@@ -291,6 +291,11 @@ impl<E: Engine> LogStore for KeyedStore<E> {
             bodies.retain(|(class, _, _)| !state.is_void(*block, *class, *local_seq));
         }
         Ok(entries)
+    }
+
+    fn arrived_at(&self, local_seq: u64) -> Result<ClassSet, StoreError> {
+        let entries = self.read_entries(local_seq.max(1), 1)?;
+        Ok(entries.first().filter(|entry| entry.local_seq == local_seq).map_or(ClassSet::NONE, BlockEntry::classes))
     }
 
     fn last_local_seq(&self) -> u64 {

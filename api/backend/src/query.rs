@@ -110,7 +110,6 @@ pub type TailReceiver = tokio::sync::broadcast::Receiver<TailBatch>;
 pub enum TailOrder {
     /// That of its header, on a node that does not get all bodies.
     Headers,
-    /// That of its body, as in a tail that listens. The log no longer says when a dropped body arrived, so that has the
-    /// place of its header, unless the header precedes the local sequence number at which the tail has resumed.
-    Bodies { resumed_at: u64 },
+    /// That of its body, as in a tail that listens.
+    Bodies,
 }

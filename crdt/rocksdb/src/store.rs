@@ -12,7 +12,7 @@ use vigil_crdt::{
     KeyedStore, Layout, LogExtent, LogHead, LogStore, PrunedHeaders, Recovered, Retired, StoreError, StoreStats,
 };
 use vigil_model::ranges::Ranges;
-use vigil_model::{BlockRef, BodyRef, Class, LogId, LogNumber, Records, SignedHeader, Timestamp};
+use vigil_model::{BlockRef, BodyRef, Class, ClassSet, LogId, LogNumber, Records, SignedHeader, Timestamp};
 
 use crate::engine::log_dropped;
 use crate::{EncryptionBatch, Options, RocksEngine, ZstdCodec};
@@ -159,6 +159,10 @@ impl LogStore for RocksStore {
 
     fn local_seqs(&self, from: u64, limit: usize) -> Result<Vec<BlockEntry>, StoreError> {
         self.rows.local_seqs(from, limit)
+    }
+
+    fn arrived_at(&self, local_seq: u64) -> Result<ClassSet, StoreError> {
+        self.rows.arrived_at(local_seq)
     }
 
     fn last_local_seq(&self) -> u64 {

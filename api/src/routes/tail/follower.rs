@@ -52,7 +52,7 @@ pub(super) struct Follower {
     /// Set once the tail polls. It never goes back, because it would show the events again whose bodies arrive later.
     polled: Option<Arc<PermittedQuery>>,
     /// Set while a resumed tail catches up on bodies that this node may have dropped since.
-    fetched: Option<(Arc<PermittedQuery>, TailOrder)>,
+    fetched: Option<Arc<PermittedQuery>>,
     /// Initial output: the start cursor or the rows from before the tail started.
     first: Option<Bytes>,
     /// When output was last sent.
@@ -109,8 +109,7 @@ impl Follower {
         self.passed = cursor;
         self.behind = true;
         if app.backend.search().lacks_past_events(self.filter.class) {
-            let order = TailOrder::Bodies { resumed_at: cursor.floor() };
-            self.fetched = Some((Arc::new(self.filter.rows.permitted().clone()), order));
+            self.fetched = Some(Arc::new(self.filter.rows.permitted().clone()));
         }
     }
 
@@ -208,7 +207,7 @@ impl Follower {
         loop {
             let piece = match (self.polled_query(), self.fetched.clone()) {
                 (Some(permitted), _) => self.poll(permitted, TailOrder::Headers).await?,
-                (None, Some((permitted, order))) => self.poll(permitted, order).await?,
+                (None, Some(permitted)) => self.poll(permitted, TailOrder::Bodies).await?,
                 (None, None) if self.behind => self.catch_up().await?,
                 (None, None) => self.listen().await?,
             };
@@ -251,7 +250,7 @@ impl Follower {
         step.batches.iter().for_each(|batch| self.show(batch, &mut out));
         if step.local_seq > floor {
             self.passed = TailCursor::behind(step.local_seq);
-        } else if order != TailOrder::Headers {
+        } else if order == TailOrder::Bodies {
             self.fetched = None;
         } else {
             tokio::time::sleep(POLL).await;

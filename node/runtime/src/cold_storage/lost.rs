@@ -5,10 +5,12 @@ use std::ops::Range;
 
 use vigil_crdt::control::Control;
 use vigil_crdt::{LogHead, LogStore};
-use vigil_model::{BlockRef, Class, ClassSet, LogId, NodeId, ranges};
+use vigil_model::ranges::{self, Ranges};
+use vigil_model::{BlockRef, Class, ClassSet, LogId, NodeId};
 use vigil_node::Node;
 
 use super::ColdStorage;
+use crate::os::clock;
 use crate::retention::{Bodies, floor};
 
 /// Returns, for each class of a log, the seq below which its bodies are neither here nor on any member. A member that
@@ -25,10 +27,9 @@ pub(super) fn only_in_cold_storage(cold_storage: &ColdStorage) -> BTreeSet<(LogI
         for class in ClassSet::ALL.without(ClassSet::ALWAYS).iter() {
             let Some(seqs) = archived_gap(&**store, &control, &head, class) else { continue };
             let (log, peers) = (head.log, peers.clone());
-            let reported = admin.inspect(move |node: &Node| {
-                ranges::normalise(peers.iter().flat_map(|peer| node.gossip().bodies_with(peer, &log, class)).collect())
-            });
-            let Some(reported) = reported else { continue };
+            let Some(reported) = admin.inspect(move |node| reported_by(node, &peers, &log, class)).flatten() else {
+                continue;
+            };
             // A report includes the blocks that have no body of the class.
             let may_have_body = |seq| match store.header(BlockRef { log: head.number, seq }) {
                 Ok(Some(signed)) => signed.header.body(class).is_some(),
@@ -40,6 +41,14 @@ pub(super) fn only_in_cold_storage(cold_storage: &ColdStorage) -> BTreeSet<(LogI
         }
     }
     lost
+}
+
+/// Returns the bodies that peers have reported; `None` unless this node has heard all that each has to say.
+fn reported_by(node: &Node, peers: &[NodeId], log: &LogId, class: Class) -> Option<Ranges> {
+    let freshness = node.freshness();
+    let is_heard = peers.iter().all(|peer| freshness.caught_up_at(peer, Class::Control, clock::now()).is_some());
+    let reported = peers.iter().flat_map(|peer| node.gossip().bodies_with(peer, log, class));
+    is_heard.then(|| ranges::normalise(reported.collect()))
 }
 
 /// Returns the first missing bodies of a log, as far as cold storage has them and no earlier body is here.

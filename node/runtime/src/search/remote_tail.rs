@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use vigil_backend::{QueryFailure, TailBatch, TailOrder, TailStep};
-use vigil_crdt::{BlockEntry, StoreError};
+use vigil_crdt::StoreError;
 use vigil_index::wire::encode_query;
 use vigil_index::{BodySource, Supervisor};
 use vigil_model::{BodyRef, Class, LogId, NodeId, Records};
@@ -96,19 +96,6 @@ impl Queries {
         Ok(TailStep { batches: bodies.into_iter().filter_map(batch).collect(), local_seq, skipped: skipped + pruned })
     }
 
-    /// Whether the block's body of a class, if it has one, takes its place in a tail with this entry.
-    fn has_place_at(&self, entry: &BlockEntry, class: Class, order: TailOrder) -> Result<bool, StoreError> {
-        let TailOrder::Bodies { resumed_at } = order else { return Ok(!entry.backfill) };
-        if entry.classes().has(class) {
-            return Ok(true);
-        }
-        let head = self.store.log_id(entry.block.log).and_then(|log| self.store.log_head(&log));
-        if !head.is_some_and(|head| head.dropped.get(&class).is_some_and(|dropped| dropped.contains(entry.block.seq))) {
-            return Ok(false);
-        }
-        Ok(!entry.backfill || self.store.header_local_seq(entry.block)?.is_some_and(|arrived| arrived <= resumed_at))
-    }
-
     /// Returns about `bytes` of the bodies that have their place after a local sequence number.
     fn new_bodies(&self, class: Class, order: TailOrder, after: u64, bytes: usize) -> Result<NewBlocks, StoreError> {
         let entries = LogFollower::after(after).next_blocks(&*self.store, self.buffer.local_seq())?;
@@ -123,7 +110,11 @@ impl Queries {
                 break;
             }
             local_seq = entry.local_seq;
-            if !self.has_place_at(&entry, class, order)? {
+            let has_place_here = match order {
+                TailOrder::Headers => !entry.backfill,
+                TailOrder::Bodies => self.store.arrived_at(entry.local_seq)?.has(class),
+            };
+            if !has_place_here {
                 continue;
             }
             let Some(header) = self.store.header(entry.block)?.map(|signed| signed.header) else {

@@ -8,7 +8,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use vigil_crdt::control::{Control, Op, Target, load_log};
-use vigil_crdt::{LogStore, StoreError};
+use vigil_crdt::{LogHead, LogStore, StoreError};
 use vigil_model::{BlockRef, EventId, NodeId, RequestId};
 
 use super::Privacy;
@@ -52,16 +52,18 @@ impl Privacy {
 }
 
 fn unknown_holes(store: &dyn LogStore, control: &Control, me: NodeId) -> Result<Unknown, StoreError> {
-    let adopted = control.member(&me).map_or(&[][..], |member| &member.adopted);
     let mut blocks = Vec::new();
-    for head in adopted.iter().filter_map(|adopted| store.log_head(&adopted.log)) {
+    // A former peer may have made the request, in a log that was not adopted.
+    let is_earlier = |head: &LogHead| head.cluster != control.cluster();
+    let is_of_own_past = |head: &LogHead| head.log.node == me || control.member(&head.log.node).is_none();
+    for head in store.log_heads().into_iter().filter(is_earlier).filter(is_of_own_past) {
         // Verification reports damaged bodies.
         load_log(store, &head, &mut blocks, &mut Vec::new())?;
     }
     let mut unknown = Unknown::new();
     for entry in blocks.iter().flat_map(|block| &block.entries) {
         let Op::Erase { request, targets, reason } = &entry.record.op else { continue };
-        for target in targets.iter().filter(|target| target.log.node == me) {
+        for target in targets.iter().filter(|target| target.log.node == me && control.adopted(&target.log).is_some()) {
             let holes = unknown_holes_of(store, control, target)?;
             if !holes.is_empty() {
                 unknown.entry(*request).or_insert_with(|| (reason.clone(), Vec::new())).1.extend(holes);
