@@ -328,7 +328,12 @@ impl Storage {
 
     /// Whether the node keeps only the newest data of other nodes.
     pub fn limits_peers(&self) -> bool {
-        self.peer_age.is_some() || self.drop_replicated_limit().or(self.drop_peers_limit()).is_some()
+        self.peer_age.is_some() || self.drops_when_full()
+    }
+
+    /// Whether the node drops data to stay within `max_disk`.
+    pub fn drops_when_full(&self) -> bool {
+        self.drop_replicated_limit().or(self.drop_peers_limit()).is_some()
     }
 }
 

@@ -52,7 +52,7 @@ pub(super) struct Follower {
     /// Set once the tail polls. It never goes back, because it would show the events again whose bodies arrive later.
     polled: Option<Arc<PermittedQuery>>,
     /// Set while a resumed tail catches up on bodies that this node may have dropped since.
-    fetched: Option<Arc<PermittedQuery>>,
+    resuming: Option<Arc<PermittedQuery>>,
     /// Initial output: the start cursor or the rows from before the tail started.
     first: Option<Bytes>,
     /// When output was last sent.
@@ -81,7 +81,7 @@ impl Follower {
             expected: None,
             behind: false,
             polled: None,
-            fetched: None,
+            resuming: None,
             first: None,
             spoke: Instant::now(),
             heartbeat: app.options.heartbeat,
@@ -109,7 +109,7 @@ impl Follower {
         self.passed = cursor;
         self.behind = true;
         if app.backend.search().lacks_past_events(self.filter.class) {
-            self.fetched = Some(Arc::new(self.filter.rows.permitted().clone()));
+            self.resuming = Some(Arc::new(self.filter.rows.permitted().clone()));
         }
     }
 
@@ -205,7 +205,7 @@ impl Follower {
 
     async fn more(&mut self) -> Option<Bytes> {
         loop {
-            let piece = match (self.polled_query(), self.fetched.clone()) {
+            let piece = match (self.polled_query(), self.resuming.clone()) {
                 (Some(permitted), _) => self.poll(permitted, TailOrder::Headers).await?,
                 (None, Some(permitted)) => self.poll(permitted, TailOrder::Bodies).await?,
                 (None, None) if self.behind => self.catch_up().await?,
@@ -251,7 +251,7 @@ impl Follower {
         if step.local_seq > floor {
             self.passed = TailCursor::behind(step.local_seq);
         } else if order == TailOrder::Bodies {
-            self.fetched = None;
+            self.resuming = None;
         } else {
             tokio::time::sleep(POLL).await;
         }

@@ -103,12 +103,7 @@ impl Remote {
             answering: Arc::new(Semaphore::new(settings.concurrency)),
             answering_holders: Arc::new(Semaphore::new(settings.concurrency)),
             settings,
-            has_disk_limit: foundation
-                .settings
-                .storage
-                .drop_peers_limit()
-                .or(foundation.settings.storage.drop_replicated_limit())
-                .is_some(),
+            has_disk_limit: foundation.settings.storage.drops_when_full(),
             counters: Counters::default(),
         })
     }

@@ -7,12 +7,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use vigil_backend::ClusterFailure;
 use vigil_crdt::control::{Control, Op, Target, load_log};
 use vigil_crdt::{LogHead, LogStore, StoreError};
 use vigil_model::{BlockRef, EventId, NodeId, RequestId};
 
 use super::Privacy;
-use crate::backend::blocking;
+use crate::backend::{TaskError, blocking};
 
 /// The pause after a failure.
 const RETRY: Duration = Duration::from_secs(30);
@@ -20,7 +21,17 @@ const RETRY: Duration = Duration::from_secs(30);
 /// The reason of a request, and those of its events that the cluster has yet to learn of.
 type Unknown = BTreeMap<RequestId, (String, Vec<EventId>)>;
 
-/// Repeats them once this node is a full member, which alone may write requests.
+#[derive(Debug, thiserror::Error)]
+enum RepeatError {
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    #[error(transparent)]
+    Interrupted(#[from] TaskError),
+    #[error("{}", .0.message)]
+    NotRecorded(ClusterFailure),
+}
+
+/// Repeats the erasures once this node is a full member, which alone may write requests.
 pub(crate) async fn repeat_adopted_erasures(privacy: Weak<Privacy>) {
     let Some(mut changes) = privacy.upgrade().map(|privacy| privacy.members.changes()) else { return };
     let is_full = |privacy: Arc<Privacy>| privacy.members.snapshot().is_full(&privacy.members.me());
@@ -30,22 +41,22 @@ pub(crate) async fn repeat_adopted_erasures(privacy: Weak<Privacy>) {
         }
     }
     while let Some(privacy) = privacy.upgrade() {
-        let Err(why) = privacy.repeat_adopted().await else { return };
+        let Err(error) = privacy.repeat_adopted().await else { return };
         drop(privacy);
-        tracing::warn!(why, "cannot repeat the erasures from before this node joined; retrying");
+        tracing::warn!(%error, "cannot repeat the erasures from before this node joined; retrying");
         tokio::time::sleep(RETRY).await;
     }
 }
 
 impl Privacy {
-    async fn repeat_adopted(&self) -> Result<(), String> {
+    async fn repeat_adopted(&self) -> Result<(), RepeatError> {
         let store = self.queries.store.clone();
         let control = self.members.snapshot();
         let me = self.members.me();
-        let found = blocking(move || unknown_holes(&*store, &control, me)).await.map_err(|error| error.to_string())?;
-        for (request, (reason, ids)) in found.map_err(|error| error.to_string())? {
+        let found = blocking(move || unknown_holes(&*store, &control, me)).await?;
+        for (request, (reason, ids)) in found? {
             tracing::info!(%request, events = ids.len(), "repeating an erasure from before this node joined");
-            self.write(request, ids, &reason).await.map_err(|failure| failure.message)?;
+            self.write(request, ids, &reason).await.map_err(RepeatError::NotRecorded)?;
         }
         Ok(())
     }
