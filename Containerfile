@@ -6,9 +6,9 @@ FROM ${RUST_IMAGE} AS build
 WORKDIR /src
 COPY . .
 RUN scripts/setup dpkg-dev python3-pip umoci
-RUN cargo xtask dist --out /packages && packaging/unpack-image /packages/*.oci.tar /rootfs
+RUN cargo xtask dist --out /packages && scripts/packaging/unpack-image /packages/*.oci.tar /rootfs
 
-# The configuration repeats that of xtask/src/dist/image.rs.
+# The configuration repeats that of scripts/xtask/src/dist/image.rs.
 FROM scratch
 COPY --from=build /rootfs/ /
 USER 65532:65532

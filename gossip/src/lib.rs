@@ -31,7 +31,7 @@
 //! # Limits
 //!
 //! The limits on queues, pulls, claimed logs and searches are `LINK_*`, `PULL_*` and `SERVES_MAX` in
-//! `model/src/limits.rs`. A pull asks for at most half the blocks that the node has capacity for (or 32, if that many
+//! `base/model/src/limits.rs`. A pull asks for at most half the blocks that the node has capacity for (or 32, if that many
 //! fit). `standing.rs` has the penalties for protocol violations.
 
 mod announce;

@@ -1,4 +1,4 @@
-//! Maps every pipe to the code that executes it. Its syntax is in `query/src/pipes`.
+//! Maps every pipe to the code that executes it. Its syntax is in `index/query/src/pipes`.
 
 use vigil_query::logsql::LogsqlPipe;
 use vigil_query::{Filter, Matcher, Pipe, SortKey, TIME_FIELD, TimeRange};

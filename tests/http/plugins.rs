@@ -12,7 +12,7 @@ use vigil_tests::{free_port, run, vigil_bin};
 use crate::inputs::through_every_input;
 use crate::settings_file::Configured;
 
-const PLUGINS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../plugins");
+const PLUGINS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../ingest/plugins");
 
 fn unruly(more: &str) -> String {
     format!(

@@ -5,7 +5,7 @@ use vigil_tests::{Cluster, Site, run};
 
 use crate::{WHO, about_the_person, erase, filter};
 
-const UNRULY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../plugins/tests/unruly.py");
+const UNRULY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../ingest/plugins/tests/unruly.py");
 
 fn get(site: &Site, path: &str) -> Value {
     site.client().get(path, &[]).expect("reachable").json()

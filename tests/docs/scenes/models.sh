@@ -7,7 +7,7 @@ exec cat
 END
 block_with 'command: [vigil-model-runner]' | sed 's/vigil-model-runner/sh, runner.sh/' > vigil.yaml
 block_with 'title: Many bots' > bots.yml
-cp "$tests/../../models/python/example/traffic.py" .
+cp "$tests/../../ingest/scoring/python/example/traffic.py" .
 edit 'cargo install' ':'
 edit 'python3 -m venv venv && venv/bin/pip' ':'
 edit 'venv/bin/python train.py' 'echo 1 > linear.onnx; echo 2 > forest.onnx'

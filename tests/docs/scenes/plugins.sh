@@ -1,3 +1,3 @@
 block_with 'import json' > redact.py
-cmp redact.py "$tests/../../plugins/examples/python/redact.py"
+cmp redact.py "$tests/../../ingest/plugins/examples/python/redact.py"
 block_with 'plugin: redact' > vigil.yaml

@@ -9,7 +9,7 @@ use crate::ingest::{made, round, send};
 use crate::load::short_line;
 
 const EVENTS: u64 = 300_000;
-const PYTHON_EXAMPLE: &str = include_str!("../../../../plugins/examples/python/redact.py");
+const PYTHON_EXAMPLE: &str = include_str!("../../../../ingest/plugins/examples/python/redact.py");
 
 pub(crate) fn all() -> anyhow::Result<Value> {
     let bodies = [0..EVENTS / 2, EVENTS / 2..EVENTS].map(|numbers| made(numbers, short_line));

@@ -83,7 +83,7 @@ describe('completion', () => {
   );
 
   test('every function of the engine is offered, and no other', () => {
-    const source = readFileSync(new URL('../../../../promql/src/function.rs', import.meta.url), 'utf8');
+    const source = readFileSync(new URL('../../../../index/promql/src/function.rs', import.meta.url), 'utf8');
     const names = [...source.slice(source.indexOf('static FUNCTIONS')).matchAll(/\(\s*"(\w+)",/g)].map(
       ([, name]) => name,
     );

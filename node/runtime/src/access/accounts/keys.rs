@@ -10,7 +10,7 @@
 //! public key). Every member gives its keys to the full members that lack them. After a demotion, values are
 //! written under a new key.
 //!
-//! *derive* is defined in `accounts/src/personal.rs`.
+//! *derive* is defined in `node/accounts/src/personal.rs`.
 
 use std::collections::BTreeMap;
 

@@ -81,6 +81,8 @@ mod tests {
             let (package, module) = target.split_once("::").unwrap_or((target, "lib"));
             let folder = match package {
                 "vigil_runtime" => "node/runtime".to_owned(),
+                "vigil_plugins" => "ingest/plugins".to_owned(),
+                "vigil_lake_parquet" => "export/lake/parquet".to_owned(),
                 other => other.trim_start_matches("vigil_").replace('_', "/"),
             };
             let path = repository.join(folder).join("src").join(module.replace("::", "/"));

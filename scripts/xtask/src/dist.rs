@@ -1,0 +1,119 @@
+//! `cargo xtask dist`: builds the files of a release.
+//!
+//! The same programs, checkout and machine give the same bytes: archives are sorted, and every time is that of the last
+//! commit. The fixed parts of the packages are in `scripts/packaging/`.
+
+mod components;
+mod deb;
+mod files;
+mod image;
+mod licences;
+mod programs;
+mod release;
+mod sbom;
+mod system;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::args::Args;
+use crate::cargo;
+use crate::error::Error;
+use crate::out::print_line;
+use release::Release;
+
+pub(crate) const HELP: &str = "\
+Builds the files of a release for this machine's architecture.
+
+Usage: cargo xtask dist [--binary FILE] [--out DIR] [--maintainer 'NAME <ADDRESS>']
+
+  --binary FILE   Package this build of the checkout, and Vigil's other programs if they lie beside it.
+                  Without it, both are built with the profile `dist`, with a warning if vigil exceeds 60 MB.
+  --out DIR       Where the files go [default: dist]
+  --maintainer    The maintainer that the Debian package names
+
+  vigil-VERSION-ARCH-linux.tar.gz   programs, completions, man pages and licences
+  vigil_VERSION_ARCH.deb            the same, with a user, settings and a systemd unit
+  vigil-VERSION-ARCH.oci.tar        a container image
+  vigil-VERSION-ARCH.cdx.json       the bill of materials (CycloneDX)
+  vigil_audit-VERSION-*.whl         the Python SDK
+  install.sh, SHA256SUMS
+
+It needs Debian or Ubuntu, with the packages dpkg-dev, ca-certificates and python3-pip.
+SOURCE_DATE_EPOCH sets the time of all files; the default is that of the last commit.
+";
+
+const MAINTAINER: &str = "The Vigil authors <vigil@example.com>";
+
+/// Makes one file in the output directory and returns its name.
+type Maker = fn(&Release) -> Result<String, Error>;
+
+const MAKERS: [Maker; 6] = [tarball, deb::make, image::make, sbom::make, wheel, installer];
+
+/// Builds all files and lists them.
+pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
+    let binary = args.path("--binary")?;
+    let out = args.path("--out")?.unwrap_or_else(|| PathBuf::from("dist"));
+    let maintainer = args.value("--maintainer")?.unwrap_or_else(|| MAINTAINER.to_owned());
+    args.finish()?;
+
+    let binary = match binary {
+        Some(binary) => binary,
+        None => programs::build()?,
+    };
+    let release = Release::prepare(&binary, &out, maintainer)?;
+    let names = make_all(&release)?;
+    write_checksums(&release.out, &names)?;
+    for name in names {
+        let megabytes = files::size(&release.out.join(&name))? as f64 / 1e6;
+        print_line(&format!("{megabytes:>7.1} MB  {}", out.join(name).display()));
+    }
+    Ok(true)
+}
+
+/// Runs the makers side by side, since three of them compress the programs. Returns the sorted names.
+fn make_all(release: &Release) -> Result<Vec<String>, Error> {
+    let results = std::thread::scope(|scope| {
+        let threads = MAKERS.map(|make| scope.spawn(move || make(release)));
+        threads.map(|thread| thread.join().expect("a maker does not panic"))
+    });
+    let mut names = results.into_iter().collect::<Result<Vec<_>, _>>()?;
+    names.sort();
+    Ok(names)
+}
+
+fn tarball(release: &Release) -> Result<String, Error> {
+    let folder = format!("vigil-{}-{}-linux", release.version, release.architecture.machine);
+    let root = release.scratch("tarball");
+    files::copy_tree(&release.prefix(), &root.join(&folder))?;
+    let name = format!("{folder}.tar.gz");
+    let mut tar = files::tar(&root, release.epoch, files::ROOT);
+    cargo::output(
+        tar.args(["--create", "--use-compress-program=gzip -n", "--file"]).arg(release.out.join(&name)).arg(folder),
+    )?;
+    Ok(name)
+}
+
+fn wheel(release: &Release) -> Result<String, Error> {
+    let directory = release.scratch("wheel");
+    let mut pip = Command::new("python3");
+    pip.args(["-m", "pip", "wheel", "--quiet", "--disable-pip-version-check", "--no-deps", "./sdk/python"]);
+    pip.arg("--wheel-dir").arg(&directory).env("SOURCE_DATE_EPOCH", release.epoch.to_string());
+    cargo::output(&mut pip)?;
+    let wheel = files::below(&directory)?.pop().ok_or_else(|| Error::Unfit("pip made no wheel".to_owned()))?;
+    files::copy(&directory.join(&wheel), &release.out.join(&wheel), files::PLAIN)?;
+    Ok(wheel.display().to_string())
+}
+
+fn installer(release: &Release) -> Result<String, Error> {
+    let name = "install.sh";
+    files::copy(Path::new(name), &release.out.join(name), files::EXECUTABLE)?;
+    Ok(name.to_owned())
+}
+
+fn write_checksums(out: &Path, names: &[String]) -> Result<(), Error> {
+    let sums = cargo::output(Command::new("sha256sum").args(names).current_dir(out))?;
+    let path = out.join("SHA256SUMS");
+    fs::write(&path, sums).map_err(Error::file(path))
+}

@@ -1,0 +1,95 @@
+//! Builds the programs, and installs them below a prefix with their completions and man pages.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use super::{components, files};
+use crate::cargo;
+use crate::error::Error;
+use crate::out::print_line;
+
+/// The size that the shipped `vigil` should stay within.
+const BINARY_BYTES_AIM: u64 = 60_000_000;
+
+/// Each shell, and where below a prefix it looks for completions.
+const COMPLETIONS: [(&str, &str); 3] = [
+    ("bash", "share/bash-completion/completions/vigil"),
+    ("fish", "share/fish/vendor_completions.d/vigil.fish"),
+    ("zsh", "share/zsh/site-functions/_vigil"),
+];
+
+/// Builds the programs with the profile `dist`, which strips them, and returns the path of `vigil`.
+pub(super) fn build() -> Result<PathBuf, Error> {
+    let mut build = cargo::cargo();
+    build.args(["build", "--profile", "dist", "--locked"]).args(components::PACKAGES);
+    // ARM64 kernels have pages of up to 64 KiB, and jemalloc aborts on larger pages than it was built for.
+    build.env("AARCH64_UNKNOWN_LINUX_GNU_JEMALLOC_SYS_WITH_LG_PAGE", "16");
+    cargo::output(&mut build)?;
+
+    let metadata = components::metadata(&["--no-deps"])?;
+    let target = metadata["target_directory"].as_str();
+    let target = target.ok_or_else(|| Error::Metadata("it names no target directory".to_owned()))?;
+    let binary = Path::new(target).join("dist/vigil");
+    if let Some(warning) = size_warning(files::size(&binary)?) {
+        print_line(&warning);
+    }
+    Ok(binary)
+}
+
+fn size_warning(bytes: u64) -> Option<String> {
+    let is_too_large = bytes > BINARY_BYTES_AIM;
+    is_too_large.then(|| format!("warning: vigil has {bytes} bytes, and the aim is at most {BINARY_BYTES_AIM}"))
+}
+
+/// Returns the version of a binary, which must be that of the checkout: licences and the SBOM are taken from there.
+pub(super) fn version(binary: &Path) -> Result<String, Error> {
+    // A missing file is reported as such, not as a tool to install.
+    files::size(binary)?;
+    let version = env!("CARGO_PKG_VERSION");
+    let answer = cargo::output(Command::new(binary).arg("--version"))?;
+    if answer.trim() != format!("vigil {version}") {
+        let first_line = answer.lines().next().unwrap_or_default();
+        return Err(Error::Unfit(format!("{} is `{first_line}`, not vigil {version}", binary.display())));
+    }
+    Ok(version.to_owned())
+}
+
+/// Fills `bin` and `share` below the prefix.
+pub(super) fn install(binary: &Path, prefix: &Path) -> Result<(), Error> {
+    let vigil = prefix.join("bin/vigil");
+    install_stripped(binary, &vigil)?;
+    for (shell, place) in COMPLETIONS {
+        let script = cargo::output(Command::new(&vigil).args(["completions", shell]))?;
+        files::write(&prefix.join(place), &script)?;
+    }
+    let pages = prefix.join("share/man/man1");
+    files::create_directory(&pages)?;
+    cargo::output(Command::new(&vigil).args(["man", "--quiet", "--output"]).arg(&pages))?;
+
+    for name in ["vigil-verify", "vigil-executor", "vigil-sensor"] {
+        let companion = binary.with_file_name(name);
+        if companion.is_file() {
+            let page = format!("{name}.1");
+            install_stripped(&companion, &prefix.join("bin").join(name))?;
+            files::copy(&Path::new("scripts/packaging").join(&page), &pages.join(&page), files::PLAIN)?;
+        }
+    }
+    Ok(())
+}
+
+fn install_stripped(from: &Path, to: &Path) -> Result<(), Error> {
+    files::copy(from, to, files::EXECUTABLE)?;
+    cargo::output(Command::new("strip").args(["--remove-section=.comment", "--remove-section=.note"]).arg(to))?;
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_binary_over_sixty_megabytes_is_reported() {
+        assert_eq!(size_warning(60_000_000), None);
+        assert!(size_warning(60_000_001).is_some_and(|warning| warning.contains("60000001 bytes")));
+    }
+}
