@@ -40,7 +40,8 @@ const HANDSHAKE: Duration = Duration::from_secs(5);
 
 /// The endpoint and its connections, one to each peer.
 pub(crate) struct Bulk {
-    endpoint: Endpoint,
+    /// `None` once it is closed. Every handle keeps the socket open.
+    endpoint: Mutex<Option<Endpoint>>,
     keys: identity::Keypair,
     alpn: Vec<u8>,
     transport: Arc<quinn::TransportConfig>,
@@ -78,6 +79,7 @@ impl Bulk {
         server.transport_config(transport.clone());
         let endpoint =
             Endpoint::new(quinn::EndpointConfig::default(), Some(server), socket, Arc::new(quinn::TokioRuntime))?;
+        let endpoint = Mutex::new(Some(endpoint));
         let keys = keys.clone();
         let connections = Mutex::default();
         let shared = OnceLock::new();
@@ -88,8 +90,9 @@ impl Bulk {
     pub(crate) async fn run(shared: Arc<Shared>) {
         let Some(bulk) = &shared.bulk else { return };
         bulk.shared.set(Arc::downgrade(&shared)).ok();
+        let Some(endpoint) = lock(&bulk.endpoint).clone() else { return };
         let handshakes = Arc::new(Semaphore::new(HANDSHAKES));
-        while let Some(incoming) = bulk.endpoint.accept().await {
+        while let Some(incoming) = endpoint.accept().await {
             let Ok(place) = handshakes.clone().try_acquire_owned() else {
                 incoming.refuse();
                 continue;
@@ -108,9 +111,12 @@ impl Bulk {
         }
     }
 
-    /// Closes all connections.
+    /// Closes all connections, and lets go of the socket.
     pub(crate) fn close(&self) {
-        self.endpoint.close(VarInt::from_u32(0), b"stopping");
+        if let Some(endpoint) = lock(&self.endpoint).take() {
+            endpoint.close(VarInt::from_u32(0), b"stopping");
+        }
+        lock(&self.connections).clear();
     }
 
     /// Closes the connection to a peer.
@@ -142,7 +148,8 @@ impl Bulk {
         let broken = |error: &dyn std::fmt::Display| StreamError::Broken(format!("bulk lane: {error}"));
         let address = address_of(link).ok_or(StreamError::NoLink)?;
         let config = self.client(link).map_err(|error| broken(&error))?;
-        let connecting = self.endpoint.connect_with(config, address, "l").map_err(|error| broken(&error))?;
+        let endpoint = lock(&self.endpoint).clone().ok_or(StreamError::NoLink)?;
+        let connecting = endpoint.connect_with(config, address, "l").map_err(|error| broken(&error))?;
         let connected = timeout(HANDSHAKE, connecting).await.map_err(|_| broken(&"no answer"))?;
         let connection = connected.map_err(|error| broken(&error))?;
         self.welcome(connection.clone()).filter(|node| *node == link.node).ok_or(StreamError::NoLink)?;

@@ -1,7 +1,9 @@
 //! The shell's handle to the transport.
 
+use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use libp2p::identity;
 use tokio::sync::{Mutex, Semaphore, mpsc, watch};
@@ -30,6 +32,18 @@ use crate::types::{
 
 /// Capacity of the driver's command queue. Senders wait when it is full.
 const COMMANDS_MAX: usize = 256;
+/// How often to let the system pick a port. Another program may take it between the choice and the listener.
+const PICKS_MAX: usize = 8;
+/// A closed connection drains for three probe timeouts, which is three seconds if its peer has never answered.
+const DRAINING_MAX: Duration = Duration::from_secs(15);
+const DRAINING_POLL: Duration = Duration::from_millis(20);
+
+/// Whether the driver still runs.
+enum Phase {
+    Running,
+    /// With the address on which it has listened.
+    Stopped(Option<SocketAddr>),
+}
 
 /// Moves bytes between this node and the other members. Cheap to clone; the transport stops when the last clone is
 /// dropped.
@@ -39,7 +53,7 @@ pub struct Transport {
     members: Members,
     wanted: Arc<watch::Sender<MemberMap>>,
     stop: Arc<watch::Sender<bool>>,
-    over: watch::Receiver<bool>,
+    phase: watch::Receiver<Phase>,
 }
 
 impl Transport {
@@ -60,12 +74,10 @@ impl Transport {
         let protocols = Protocols::new(&config.cluster);
         let members = Members::default();
         let mut swarm = network::swarm(&config, &keys, &members, &protocols)?;
-        let refused = |error| TransportError::Listen { address: config.listen, why: deepest(&error) };
-        let (listen, socket) = match config.lane {
-            LaneChoice::Streams => (config.listen, None),
-            LaneChoice::Auto | LaneChoice::Bulk => bulk::sockets(config.listen),
-        };
-        swarm.listen_on(quic_address(listen)).map_err(refused)?;
+        let socket = listen(&config, |address| {
+            let refused = |error| TransportError::Listen { address: config.listen, why: deepest(&error) };
+            swarm.listen_on(quic_address(address)).map(drop).map_err(refused)
+        })?;
 
         let (commands, command_receiver) = mpsc::channel(COMMANDS_MAX);
         let (events, event_receiver) = mpsc::channel(TRANSPORT_EVENTS_MAX);
@@ -97,7 +109,7 @@ impl Transport {
         });
         let (wanted, wants) = watch::channel(MemberMap::new());
         let (stop, stops) = watch::channel(false);
-        let (over, is_over) = watch::channel(false);
+        let (set_phase, phase) = watch::channel(Phase::Running);
         let driver = Driver {
             swarm,
             shared: shared.clone(),
@@ -109,13 +121,9 @@ impl Transport {
         };
         tokio::spawn(Bulk::run(shared.clone()));
         tokio::spawn(async move {
-            driver.run().await;
-            over.send_replace(true);
+            set_phase.send_replace(Phase::Stopped(driver.run().await));
         });
-        Ok((
-            Transport { shared, members, wanted: Arc::new(wanted), stop: Arc::new(stop), over: is_over },
-            event_receiver,
-        ))
+        Ok((Transport { shared, members, wanted: Arc::new(wanted), stop: Arc::new(stop), phase }, event_receiver))
     }
 
     /// Returns this node's id.
@@ -216,11 +224,45 @@ impl Transport {
         self.shared.registry.all().iter().map(|open| open.info()).collect()
     }
 
-    /// Sends a goodbye on every link and stops. Takes at most three seconds.
+    /// Sends a goodbye on every link and stops. Takes less than four seconds. The ports may stay in use for a few more.
     pub async fn stop(&self) {
         self.stop.send_replace(true);
-        let mut over = self.over.clone();
-        over.wait_for(|over| *over).await.ok();
+        self.phase.clone().wait_for(|phase| matches!(phase, Phase::Stopped(_))).await.ok();
+    }
+
+    /// Stops, and waits until this process can listen on the same ports again.
+    pub async fn stop_and_free_ports(&self) {
+        self.stop().await;
+        let Phase::Stopped(Some(main)) = *self.phase.borrow() else { return };
+        // Without a bulk lane this is port 0, which is always free.
+        let bulk = SocketAddr::new(main.ip(), self.shared.bulk_port);
+        // libp2p does not tell when its endpoint has closed the socket.
+        let deadline = Instant::now() + DRAINING_MAX;
+        while [main, bulk].iter().any(|address| UdpSocket::bind(address).is_err()) {
+            if Instant::now() >= deadline {
+                return tracing::warn!(%main, "the peer port is still in use after the transport has stopped");
+            }
+            tokio::time::sleep(DRAINING_POLL).await;
+        }
+    }
+}
+
+/// Opens the main port through `listen_on`, and returns the socket of the bulk lane.
+fn listen(
+    config: &TransportConfig,
+    mut listen_on: impl FnMut(SocketAddr) -> Result<(), TransportError>,
+) -> Result<Option<UdpSocket>, TransportError> {
+    let mut picks_left = if config.listen.port() == 0 { PICKS_MAX } else { 1 };
+    loop {
+        let (address, bulk_socket) = match config.lane {
+            LaneChoice::Streams => (config.listen, None),
+            LaneChoice::Auto | LaneChoice::Bulk => bulk::sockets(config.listen),
+        };
+        picks_left -= 1;
+        let result = listen_on(address);
+        if result.is_ok() || picks_left == 0 {
+            return result.map(|()| bulk_socket);
+        }
     }
 }
 

@@ -82,8 +82,8 @@ impl State {
 }
 
 impl Driver {
-    /// Runs until it is stopped or the transport is dropped.
-    pub(crate) async fn run(mut self) {
+    /// Runs until it is stopped or the transport is dropped. Returns the address on which it has listened.
+    pub(crate) async fn run(mut self) -> Option<SocketAddr> {
         loop {
             let wake = self.wake_at();
             tokio::select! {
@@ -101,7 +101,9 @@ impl Driver {
             self.dial_due();
             self.close_overdue();
         }
+        let listening = self.state.listening;
         self.wind_down().await;
+        listening
     }
 
     /// Sends a goodbye on every link and keeps polling the swarm until that completes.
@@ -119,18 +121,17 @@ impl Driver {
             }
         }
         self.state.tasks.abort_all();
-        self.release().await;
+        self.close_all().await;
     }
 
-    /// Closes everything and releases the port, so that it is free for the next start.
-    async fn release(mut self) {
+    /// Closes all connections. The endpoints keep their sockets until those have drained.
+    async fn close_all(mut self) {
         if let Some(bulk) = &self.shared.bulk {
             bulk.close();
         }
         for connection in std::mem::take(&mut self.state.connections).into_keys() {
             self.swarm.close_connection(connection);
         }
-        let port = self.state.listening;
         let limit = tokio::time::sleep(Duration::from_millis(500));
         tokio::pin!(limit);
         while self.swarm.network_info().num_peers() > 0 {
@@ -138,15 +139,6 @@ impl Driver {
                 () = &mut limit => break,
                 _ = self.swarm.select_next_some() => {}
             }
-        }
-        drop(self);
-        // The endpoint lives until its connections have drained.
-        let Some(port) = port else { return };
-        for _ in 0..100 {
-            if std::net::UdpSocket::bind(port).is_ok() {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
 

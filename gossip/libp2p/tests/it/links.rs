@@ -1,9 +1,9 @@
 //! Tests of links between members: frames, pulls and closing.
 
 use vigil_gossip::Goodbye;
-use vigil_gossip_libp2p::{StreamError, TransportEvent};
+use vigil_gossip_libp2p::{LaneChoice, StreamError, TransportConfig, TransportEvent};
 
-use crate::support::{config, pair, start};
+use crate::support::{config, fixed_address, pair, pair_of, start};
 
 const FRAME_BYTES: usize = 1024 * 1024;
 
@@ -97,14 +97,26 @@ async fn closing_flushes_the_queue_and_gives_the_reason() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stopping_says_goodbye_and_a_node_that_comes_back_is_linked_again() {
-    let (mut a, _, b, _) = pair().await;
+    let (mut a, _, b, _) = pair_of(config(1), TransportConfig { listen: fixed_address(31_500), ..config(2) }).await;
     let address = b.address;
-    b.transport.stop().await;
+    b.transport.stop_and_free_ports().await;
     assert_eq!(a.disconnected().await.1, Some(Goodbye::Stopping));
-    drop(b);
-    let mut config = config(2);
-    config.listen = address;
-    let b = start(config).await;
+    let b = start(TransportConfig { listen: address, ..config(2) }).await;
     b.knows(&[&a]);
     assert_eq!(a.connected().await.peer, b.id());
+}
+
+/// An unanswered handshake drains for longest.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn both_ports_are_free_after_stopping_in_the_middle_of_a_dial() {
+    let listen = fixed_address(31_600);
+    let with_bulk_lane = || TransportConfig { listen, lane: LaneChoice::Auto, ..config(1) };
+    let node = start(with_bulk_lane()).await;
+    let silent = tokio::net::UdpSocket::bind("127.0.0.1:0").await.expect("a port is free");
+    let member = (start(config(2)).await.id(), vec![silent.local_addr().expect("bound").to_string()]);
+    node.transport.set_members([member].into());
+    silent.recv(&mut [0; 2_048]).await.expect("the node dials");
+
+    node.transport.stop_and_free_ports().await;
+    assert!(start(with_bulk_lane()).await.bulk);
 }

@@ -1,7 +1,7 @@
 //! Test nodes on loopback, and helpers to wait for their events.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{SocketAddr, UdpSocket};
 use std::time::Duration;
 
 use tokio::sync::mpsc;
@@ -31,6 +31,14 @@ pub(crate) fn config(seed: u8) -> TransportConfig {
         bandwidth: None,
         silence: Duration::from_secs(20),
     }
+}
+
+/// Returns a free address from this port on, whose next port is free too. Each test names a hundred ports of its own,
+/// below those that the system picks, so that nobody takes them while its node is stopped.
+pub(crate) fn fixed_address(first_port: u16) -> SocketAddr {
+    let address = |port| SocketAddr::from(([127, 0, 0, 1], port));
+    let is_free = |port| UdpSocket::bind(address(port)).is_ok();
+    address((first_port..first_port + 99).find(|port| is_free(*port) && is_free(port + 1)).expect("a port is free"))
 }
 
 pub(crate) async fn start(config: TransportConfig) -> Node {

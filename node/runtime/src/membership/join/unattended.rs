@@ -178,7 +178,7 @@ impl Start<'_> {
             }
             Ok(Outcome::Joined)
         });
-        self.runtime.block_on(joining.transport.stop());
+        self.runtime.block_on(joining.transport.stop_and_free_ports());
         joined.unwrap_or(Ok(Outcome::Stopped))
     }
 
