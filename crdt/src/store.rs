@@ -399,6 +399,9 @@ pub trait LogStore: Send + Sync {
     /// meanwhile.
     fn merge_small_files(&self) -> Result<(), CommitError>;
 
+    /// Frees the decoded packs that nobody has read since the last call, so that an idle node does not keep them.
+    fn release_unused_packs(&self);
+
     /// Records held, by class number. Unlike [`LogStore::stats`] it does not touch the disk.
     fn record_counts(&self) -> [u64; Class::ALL.len()];
 

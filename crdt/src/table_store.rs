@@ -356,6 +356,10 @@ impl<E: Engine> LogStore for KeyedStore<E> {
         self.engine.merge_small_files()
     }
 
+    fn release_unused_packs(&self) {
+        self.pack_cache.lock().release_unused();
+    }
+
     fn record_counts(&self) -> [u64; Class::ALL.len()] {
         self.state.read().records()
     }

@@ -223,6 +223,10 @@ impl LogStore for RocksStore {
         self.rows.merge_small_files()
     }
 
+    fn release_unused_packs(&self) {
+        self.rows.release_unused_packs();
+    }
+
     fn record_counts(&self) -> [u64; Class::ALL.len()] {
         self.rows.record_counts()
     }

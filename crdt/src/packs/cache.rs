@@ -26,6 +26,8 @@ struct Window {
     pack: BodyRef,
     bodies: Arc<[PlainBody]>,
     bytes: usize,
+    /// Whether it was read since the last [`PackCache::release_unused`].
+    is_in_use: bool,
 }
 
 /// A body that is not cached.
@@ -58,9 +60,10 @@ impl PackCache {
     pub(crate) fn get(&mut self, pack: BodyRef, seq: u64) -> Result<Arc<[PlainBody]>, Miss> {
         let has_body = |window: &Window| window.pack == pack && window.bodies.iter().any(|body| body.seq == seq);
         let position = self.windows.iter().rposition(has_body);
-        let Some(window) = position.and_then(|position| self.windows.remove(position)) else {
+        let Some(mut window) = position.and_then(|position| self.windows.remove(position)) else {
             return Err(Miss { pack, seq, window_bytes: self.window_bytes(pack), generation: self.generation });
         };
+        window.is_in_use = true;
         let bodies = window.bodies.clone();
         self.windows.push_back(window);
         Ok(bodies)
@@ -82,7 +85,12 @@ impl PackCache {
         }
         let size =
             |body: &PlainBody| size_of::<PlainBody>() + body.records.bytes().len() + size_of_val(body.records.ends());
-        self.windows.push_back(Window { pack: miss.pack, bytes: bodies.iter().map(size).sum(), bodies });
+        self.windows.push_back(Window {
+            pack: miss.pack,
+            bytes: bodies.iter().map(size).sum(),
+            bodies,
+            is_in_use: true,
+        });
         let mut bytes = 0;
         let fitting = self.windows.iter().rev().take_while(|window| {
             bytes += window.bytes;
@@ -92,8 +100,38 @@ impl PackCache {
         self.windows.drain(..self.windows.len() - kept);
     }
 
+    /// Drops the windows that nobody has read since the last call.
+    pub(crate) fn release_unused(&mut self) {
+        self.windows.retain_mut(|window| std::mem::take(&mut window.is_in_use));
+    }
+
     pub(crate) fn clear(&mut self) {
         self.windows.clear();
         self.generation += 1;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use vigil_model::{BlockRef, Class, LogNumber, Records, SaltSeed};
+
+    use super::*;
+
+    #[test]
+    fn a_window_is_released_once_it_has_not_been_read_for_a_whole_round() {
+        let pack = |seq| BodyRef { block: BlockRef { log: LogNumber(0), seq }, class: Class::Logs };
+        let mut cache = PackCache::new(1 << 20);
+        for seq in [1, 2] {
+            let Err(miss) = cache.get(pack(seq), seq) else { panic!("it is not cached yet") };
+            cache.insert(
+                &miss,
+                [PlainBody { seq, seed: SaltSeed(Default::default()), records: Records::default() }].into(),
+            );
+        }
+        cache.release_unused();
+        assert!(cache.get(pack(1), 1).is_ok());
+        cache.release_unused();
+        assert!(cache.get(pack(1), 1).is_ok());
+        assert!(cache.get(pack(2), 2).is_err());
     }
 }

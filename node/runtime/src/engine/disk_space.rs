@@ -75,6 +75,7 @@ impl Space {
             }
             if Instant::now() >= due {
                 self.flush_configuration(&mut flushed);
+                self.store.release_unused_packs();
                 // A store that cannot write reports that on the next write.
                 if let Err(error) = self.store.merge_small_files() {
                     tracing::debug!(%error, "small files of the log were not merged");
