@@ -10,7 +10,7 @@ use axum::extract::{DefaultBodyLimit, Request, State};
 use axum::http::Method;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
-use axum::routing::{MethodRouter, delete, get, post, put};
+use axum::routing::MethodRouter;
 use futures::FutureExt;
 use tower::service_fn;
 use vigil_backend::Backend;
@@ -19,6 +19,7 @@ use crate::app::{App, HttpOptions};
 use crate::auth::need::Need;
 use crate::compat::{alertmanager, jaeger, loki, prometheus, tempo, victoria};
 use crate::http::failure::Failure;
+use crate::http::methods::{Methods, delete, get, post, put};
 use crate::http::{body, public_url};
 use crate::inputs::{self, Dialect};
 use crate::middleware::{guard, path_aliases, slashes};
@@ -33,7 +34,7 @@ use crate::{grpc, web};
 /// Lower-case HTTP methods, each with the permission that it requires.
 pub(crate) type Needs = &'static [(&'static str, Need)];
 /// A path, its required permissions and its handlers.
-pub(crate) type Route = (&'static str, Needs, MethodRouter<Arc<App>>);
+pub(crate) type Route = (&'static str, Needs, Methods);
 
 const NOTHING: Needs = &[("get", Need::Nothing)];
 /// Read access, by GET.
@@ -218,7 +219,7 @@ pub(crate) fn app(backend: Arc<dyn Backend>, options: HttpOptions) -> Arc<App> {
 pub(crate) fn routed(app: Arc<App>) -> Router {
     let mut router = Router::new();
     for (path, needs, answers) in routes() {
-        router = router.route(path, only_declared(needs, answers));
+        router = router.route(path, only_declared(needs, answers.into_router()));
     }
     let router = router
         .fallback(unknown_path)
@@ -236,7 +237,9 @@ pub(crate) fn routed(app: Arc<App>) -> Router {
 /// Returns the routes that a reader may GET, without the guard, for requests that the node makes in a reader's name.
 pub(crate) fn for_readers() -> Router<Arc<App>> {
     let readable = routes().into_iter().filter(|(_, needs, _)| needs.contains(&("get", Need::Read)));
-    readable.fold(Router::new(), |router, (path, _, answers)| router.route(path, answers)).fallback(unknown_path)
+    readable
+        .fold(Router::new(), |router, (path, _, answers)| router.route(path, answers.into_router()))
+        .fallback(unknown_path)
 }
 
 pub(crate) async fn unknown_path(request: Request) -> Response {
@@ -297,6 +300,7 @@ mod tests {
     #[tokio::test]
     async fn a_handler_without_a_declared_permission_is_never_reached() {
         let handler = || async { "reached" };
+        let get = axum::routing::get;
         let router: Router = Router::new()
             .route("/read", only_declared(READ, get(handler).post(handler).options(handler)))
             .route("/act", only_declared(ACT, get(handler).post(handler)));

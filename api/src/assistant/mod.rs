@@ -12,13 +12,13 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
-use axum::routing::{get, post};
 use vigil_assistant::{ModelError, RedactionError};
-use vigil_backend::{AssistantStatus, FailureKind, ModelBackend};
+use vigil_backend::{AssistantStatus, FailureKind, ModelBackend, run_blocking};
 
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
+use crate::http::methods::{get, post};
 use crate::http::reply;
 use crate::router::{Needs, READ, Route};
 
@@ -54,7 +54,7 @@ fn model(app: &App) -> Result<Arc<dyn ModelBackend>, ModelError> {
 /// Runs slow work, such as redaction, off the async threads. If it panics, nothing is sent.
 async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Failure> {
     let failed = |_| Failure::Internal("internal error; nothing was sent, see the node's log".to_owned());
-    tokio::task::spawn_blocking(work).await.map_err(failed)
+    run_blocking(work).await.map_err(failed)
 }
 
 impl From<ModelError> for Failure {

@@ -9,6 +9,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use vigil_backend::run_blocking;
 
 use crate::http::failure::Failure;
 
@@ -42,7 +43,7 @@ async fn packed(body: Body) -> std::io::Result<Vec<u8>> {
         encoder.write_all(&bytes)?;
         encoder.finish()
     };
-    tokio::task::spawn_blocking(pack).await?
+    run_blocking(pack).await?
 }
 
 fn accepts_gzip(headers: &HeaderMap) -> bool {

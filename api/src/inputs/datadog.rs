@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
-use axum::routing::{get, post};
 use serde_json::json;
 use vigil_ingest::protocols::datadog::datadog;
 use vigil_ingest::{Asked, InputKind};
@@ -16,6 +15,7 @@ use super::intake::Intake;
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::{get, post};
 use crate::http::reply;
 use crate::router::{Needs, Route};
 

@@ -11,7 +11,6 @@ use axum::extract::{Request, State};
 use axum::http::header;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
-use axum::routing::post;
 use vigil_ingest::{DecoderConfig, Format, InputKind};
 
 use super::stream::Stream;
@@ -19,6 +18,7 @@ use super::{WRITE, decoder_config};
 use crate::app::App;
 use crate::http::body;
 use crate::http::failure::Failure;
+use crate::http::methods::post;
 use crate::router::Route;
 
 pub(super) fn routes() -> Vec<Route> {

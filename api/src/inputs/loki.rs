@@ -9,7 +9,6 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use axum::routing::post;
 use vigil_ingest::limits::{WHOLE_BATCH_BYTES_MAX, WHOLE_BODY_BYTES_MAX};
 use vigil_ingest::protocols::loki;
 use vigil_ingest::{Asked, InputKind};
@@ -21,6 +20,7 @@ use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::decompress::{Encoding, unsnap};
 use crate::http::failure::Failure;
+use crate::http::methods::post;
 use crate::router::Route;
 
 pub(super) const PUSH: &str = "/loki/api/v1/push";

@@ -26,7 +26,7 @@ use axum::body::Body;
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
 use tokio::sync::OwnedSemaphorePermit;
-use vigil_backend::{Access, SubmitOptions};
+use vigil_backend::{Access, SubmitOptions, run_blocking};
 use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Transforms};
 use vigil_model::Class;
@@ -128,7 +128,7 @@ pub(crate) async fn run_decoding<T: Send + 'static>(
     if bytes <= PIECE_BYTES {
         return Ok(work());
     }
-    tokio::task::spawn_blocking(work).await.map_err(|error| Failure::Internal(error.to_string()))
+    run_blocking(work).await.map_err(|error| Failure::Internal(error.to_string()))
 }
 
 /// The outcome of submitting the events of a body.

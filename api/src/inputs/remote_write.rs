@@ -9,7 +9,6 @@ use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::post;
 use vigil_ingest::InputKind;
 use vigil_metrics::SampleCounts;
 use vigil_metrics::push::{REQUEST_BYTES_MAX, Reserve};
@@ -21,6 +20,7 @@ use crate::app::App;
 use crate::http::body;
 use crate::http::decompress::Encoding;
 use crate::http::failure::Failure;
+use crate::http::methods::post;
 use crate::router::Route;
 
 pub(super) const PATH: &str = "/api/v1/write";

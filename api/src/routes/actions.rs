@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
-use axum::routing::{get, post};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_actions::Approval;
@@ -24,6 +23,7 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::{get, post};
 use crate::http::params::Params;
 use crate::http::{json_body, public_url};
 use crate::router::{Needs, Route};

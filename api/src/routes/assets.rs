@@ -7,7 +7,6 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
 use vigil_backend::{ASSETS_FILE_BYTES_MAX, AssetBackend, AssetEdit, AssetImportOrder, AssetQuery, Credentials};
 
 use super::alerts::{LIMIT, check_limit};
@@ -16,6 +15,7 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::{get, post};
 use crate::http::params::Params;
 use crate::http::{json_body, reply};
 use crate::router::{READ, Route};

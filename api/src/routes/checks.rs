@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
 use serde::Deserialize;
 use vigil_backend::{CheckBackend, CheckTrialRequest, FailureKind, HeartbeatUrl, HeartbeatUrlRequest};
 
@@ -14,6 +13,7 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
+use crate::http::methods::{get, post};
 use crate::http::params::Params;
 use crate::http::{body, json_body, public_url, reply};
 use crate::router::{Needs, READ, Route};

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use axum::routing::{get, post};
 use vigil_backend::{ClusterFailure, ColdStorage, FailureKind, TierReport, VerifyObject};
 
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::{get, post};
 use crate::http::params::Params;
 use crate::http::{json_body, reply};
 use crate::router::Route;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use axum::routing::{get, post};
 use vigil_backend::{FailureKind, FleetBackend, fail};
 use vigil_documents::kinds::fleet::KIND;
 
@@ -14,6 +13,7 @@ use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::{get, post};
 use crate::http::params::Params;
 use crate::http::{json_body, reply};
 use crate::router::Route;

@@ -6,13 +6,13 @@ use std::time::Duration;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use axum::routing::get;
-use vigil_backend::{Credentials, FailureKind, LogLevelRequest, LogModule, Logging};
+use vigil_backend::{Credentials, FailureKind, LogLevelRequest, LogModule, Logging, run_blocking};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
+use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::{json_body, reply};
 use crate::router::Route;
@@ -78,7 +78,7 @@ async fn recent_lines(State(app): State<Arc<App>>, request: Request) -> Result<R
     let mut recent = logging(&app)?.recent_lines();
     let credentials = Credentials::of(&*app.backend);
     // Scrubbing megabytes of text would hold up other requests.
-    let masked = tokio::task::spawn_blocking(move || {
+    let masked = run_blocking(move || {
         for line in &mut recent.lines {
             *line = credentials.mask(line);
         }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use axum::routing::{get, put};
 use vigil_backend::{ClusterFailure, FailureKind, PlacementBackend, PlacementRequest, fail};
 use vigil_model::{Class, ClassSet};
 
@@ -13,6 +12,7 @@ use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::{get, put};
 use crate::http::params::Params;
 use crate::http::{json_body, reply};
 use crate::router::Route;

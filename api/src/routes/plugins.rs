@@ -5,12 +5,12 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use axum::routing::get;
 use vigil_backend::PluginList;
 
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::reply;
 use crate::router::Route;

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use axum::routing::get;
 use vigil_backend::{Report, ReportBackend};
 use vigil_model::Timestamp;
 
@@ -15,6 +14,7 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::reply;
 use crate::router::Route;

@@ -2,7 +2,6 @@
 
 use axum::http::{StatusCode, Uri};
 use axum::response::Response;
-use axum::routing::get;
 use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_backend::{FoundService, FoundSpan, FoundTrace, TraceSearchResponse};
@@ -10,6 +9,7 @@ use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_traceql::{Attribute, ListedSet, ListedSpan, Summary, Value, parse_attribute};
 
 use crate::http::failure::Failure;
+use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::reply;
 use crate::router::{READ, Route};

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
-use axum::routing::{get, post};
 use vigil_backend::{
     DryRunRequest, IncidentStory, RunAnswer, RunFilter, RunOrder, RunRequest, RunState, WorkflowBackend,
 };
@@ -15,6 +14,7 @@ use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::json_body;
+use crate::http::methods::{get, post};
 use crate::http::params::Params;
 use crate::router::{READ, Route};
 use crate::routes::accounts::with_names;

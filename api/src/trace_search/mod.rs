@@ -9,6 +9,7 @@ mod metrics;
 mod reader;
 mod scan;
 
+use vigil_backend::run_blocking;
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_query::{TimeRange, logql};
 use vigil_traceql::{Pipeline, Query, Value};
@@ -61,5 +62,5 @@ pub(crate) fn ordered(time: TimeRange) -> Result<TimeRange, Failure> {
 
 /// Runs work on a thread where it delays no other request.
 pub(crate) async fn compute<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Failure> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| Failure::Internal(error.to_string()))
+    run_blocking(work).await.map_err(|error| Failure::Internal(error.to_string()))
 }

@@ -10,6 +10,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header}
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use flate2::Compression;
+use vigil_backend::run_blocking;
 use vigil_model::Hash;
 
 use super::{gzip, page};
@@ -126,7 +127,7 @@ async fn find(app: &App, name: &str) -> Option<Asset> {
         let name = name.to_owned();
         let prefix = prefix.to_owned();
         let read = move || Some(Asset::new(&name, std::fs::read(path).ok()?.into(), &prefix));
-        return tokio::task::spawn_blocking(read).await.ok()?;
+        return run_blocking(read).await.ok()?;
     }
     let (bytes, asset) = app.assets.0.get(name)?;
     Some(asset.get_or_init(|| Asset::new(name, Bytes::from_static(bytes), prefix)).clone())

@@ -9,6 +9,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use vigil_backend::run_blocking;
 
 use crate::app::HeldBytes;
 use crate::auth::cookies;
@@ -32,7 +33,7 @@ pub(super) async fn compress_json(request: Request, next: Next) -> Result<Respon
     let (mut parts, body) = response.into_parts();
     let failed = |why: String| Failure::Internal(format!("the response could not be compressed: {why}"));
     let plain = to_bytes(body, usize::MAX).await.map_err(|error| failed(error.to_string()))?;
-    let compressing = tokio::task::spawn_blocking(move || compress(&plain, Compression::fast()));
+    let compressing = run_blocking(move || compress(&plain, Compression::fast()));
     let compressed = compressing.await.map_err(|error| failed(error.to_string()))?;
     parts.headers.remove(header::CONTENT_LENGTH);
     parts.headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));

@@ -10,12 +10,12 @@ pub(crate) mod tools;
 
 use std::sync::Arc;
 
-use axum::routing::{get, post};
 use vigil_backend::{FailureKind, WebBackend};
 
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
+use crate::http::methods::{get, post};
 use crate::router::{READ, Route};
 
 pub use assets::Assets;

@@ -7,7 +7,7 @@ use tokio::task::JoinError;
 use vigil_backend::{
     AccountStore, AlertBackend, Backend, BackupBackend, ClusterFailure, ErasureBackend, Evidence, FailureKind,
     IngestBackend, MembershipBackend, Metrics, ModeCode, QueryFailure, ReplicationBackend, RetentionBackend,
-    SearchBackend, Status, TokenBackend, Unavailable, VerifyBackend, WebBackend, fail,
+    SearchBackend, Status, TokenBackend, Unavailable, VerifyBackend, WebBackend, fail, run_blocking, run_detached,
 };
 use vigil_crdt::{LogStore, Recovered};
 use vigil_model::Timestamp;
@@ -321,7 +321,7 @@ impl From<TaskError> for QueryFailure {
 
 /// Runs `work` to completion even if the caller stops waiting.
 pub(super) async fn spawned<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> Result<T, TaskError> {
-    Ok(tokio::spawn(work).await?)
+    Ok(run_detached(work).await?)
 }
 
 /// Turns a panic of the task into an ordinary failure.
@@ -331,5 +331,5 @@ pub(super) fn flat<T>(done: Result<Result<T, ClusterFailure>, TaskError>) -> Res
 
 /// Runs blocking work off the async threads.
 pub(super) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, TaskError> {
-    Ok(tokio::task::spawn_blocking(work).await?)
+    Ok(run_blocking(work).await?)
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 
 use tokio::runtime::Handle;
-use vigil_backend::{Metrics, Status};
+use vigil_backend::{Boxed, Metrics, Status};
 use vigil_crdt::LogStore;
 use vigil_settings::Settings;
 
@@ -70,6 +70,6 @@ impl Tasks {
 
     /// Starts a task, which is dropped at the shutdown.
     pub(crate) fn task(&self, work: impl Future<Output = ()> + Send + 'static) {
-        self.runtime.spawn(work);
+        self.runtime.spawn(Box::pin(work) as Boxed<'static, ()>);
     }
 }

@@ -373,6 +373,8 @@ fn spawn_all(
 }
 
 pub(super) fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> Result<JoinHandle<()>, RunError> {
+    // Boxed, so that the standard library's code for threads is compiled once.
+    let work: Box<dyn FnOnce() + Send> = Box::new(work);
     Builder::new().name(name.to_owned()).spawn(work).map_err(RunError::Threads)
 }
 

@@ -8,10 +8,10 @@ mod silences;
 mod status;
 
 use axum::http::StatusCode;
-use axum::routing::get;
 
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::get;
 use crate::inputs;
 use crate::router::{READ, Route};
 

@@ -8,11 +8,11 @@ mod v3;
 use axum::extract::Path;
 use axum::http::{StatusCode, Uri};
 use axum::middleware::from_fn;
-use axum::routing::get;
 use serde::Serialize;
 
 use super::gaps;
 use crate::http::failure::Failure;
+use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::reply;
 use crate::router::{READ, Route};

@@ -1,6 +1,7 @@
 //! Evaluates metric queries: runs the leaves of the plan sequentially and computes the rest from their results.
 
 use axum::response::Response;
+use vigil_backend::run_blocking;
 use vigil_index::{Reservation, Row, Supervisor};
 use vigil_model::Timestamp;
 use vigil_query::logql::{self, Gather, Metric};
@@ -70,7 +71,7 @@ pub(super) async fn respond(
     }
     warnings.sort();
     // Many samples take a while, so this runs on a blocking thread.
-    let computing = tokio::task::spawn_blocking(move || {
+    let computing = run_blocking(move || {
         let matrix = logql::evaluate_until(&plan, &leaves, &|| supervisor.is_stopped());
         drop((leaves, reservations));
         supervisor.check()?;

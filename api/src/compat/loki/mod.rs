@@ -32,13 +32,10 @@ pub(super) mod time;
 mod volume;
 mod volume_range;
 
-use std::sync::Arc;
-
 use axum::middleware::from_fn;
-use axum::routing::{MethodRouter, get};
 
 use super::gzip;
-use crate::app::App;
+use crate::http::methods::{Methods, get};
 use crate::router::{READ, READ_GET_OR_POST, Route};
 
 pub(crate) use page::{dropped, write_frame};
@@ -47,7 +44,7 @@ pub(crate) use page::{dropped, write_frame};
 const VERSION: &str = "3.5.0";
 
 pub(crate) fn routes() -> Vec<Route> {
-    let by_get_or_post: [(&'static str, MethodRouter<Arc<App>>); 15] = [
+    let by_get_or_post: [(&'static str, Methods); 15] = [
         ("/loki/api/v1/query", get(query::query).post(query::query)),
         ("/loki/api/v1/query_range", get(query_range::query_range).post(query_range::query_range)),
         ("/loki/api/v1/labels", get(labels::labels).post(labels::labels)),
@@ -70,7 +67,7 @@ pub(crate) fn routes() -> Vec<Route> {
             get(drilldown_limits::drilldown_limits).post(drilldown_limits::drilldown_limits),
         ),
     ];
-    let by_get: [(&'static str, MethodRouter<Arc<App>>); 2] =
+    let by_get: [(&'static str, Methods); 2] =
         [("/loki/api/v1/status/buildinfo", get(buildinfo::buildinfo)), ("/loki/api/v1/tail", get(tail::tail))];
     let by_get_or_post = by_get_or_post.into_iter().map(|(path, answers)| {
         (path, READ_GET_OR_POST, answers.layer(from_fn(super::gaps::report)).layer(from_fn(gzip::compress)))

@@ -13,9 +13,9 @@ mod time;
 mod values;
 
 use axum::middleware::from_fn;
-use axum::routing::get;
 
 use super::gzip;
+use crate::http::methods::get;
 use crate::router::{READ, READ_GET_OR_POST, Route};
 
 const QUERY: &str = "/api/v1/query";

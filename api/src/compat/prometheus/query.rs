@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::response::Response;
-use vigil_backend::Covered;
+use vigil_backend::{Covered, run_blocking};
 use vigil_promql::{Answer, Level, NameRemoval, Options, QueryResult, Times};
 
 use super::args::{Args, check_order, required};
@@ -55,7 +55,7 @@ async fn evaluate(mut args: Args, times: Times) -> Result<Response, Failure> {
     if sample_count <= INLINE_SAMPLES_MAX {
         return Ok(respond(covered, times));
     }
-    let written = tokio::task::spawn_blocking(move || respond(covered, times)).await;
+    let written = run_blocking(move || respond(covered, times)).await;
     written.map_err(|error| Failure::Internal(format!("the result could not be written: {error}")))
 }
 

@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use axum::extract::Request;
 use axum::response::Response;
-use axum::routing::post;
 use prost::Message;
 use vigil_model::Timestamp;
 
@@ -16,6 +15,7 @@ use crate::audit::searches::SearchAudit;
 use crate::auth::need::Need;
 use crate::grpc::framing;
 use crate::http::failure::Failure;
+use crate::http::methods::post;
 use crate::http::params::Params;
 use crate::router::Route;
 use crate::routes::query::FORM_BYTES_MAX;

@@ -22,16 +22,13 @@ mod tail;
 mod tenant_ids;
 mod time;
 
-use std::sync::Arc;
-
 use axum::middleware::from_fn;
-use axum::routing::{MethodRouter, get};
 
-use crate::app::App;
+use crate::http::methods::{Methods, get};
 use crate::router::{READ_GET_OR_POST, Route};
 
 pub(crate) fn routes() -> Vec<Route> {
-    let routes: [(&'static str, MethodRouter<Arc<App>>); 13] = [
+    let routes: [(&'static str, Methods); 13] = [
         ("/select/logsql/query", get(query::query).post(query::query)),
         ("/select/logsql/tail", get(tail::tail).post(tail::tail)),
         ("/select/logsql/hits", get(hits::hits).post(hits::hits)),

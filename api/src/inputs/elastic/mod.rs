@@ -10,16 +10,14 @@ mod filter;
 mod handshake;
 mod response;
 
-use std::sync::Arc;
-
 use axum::http::HeaderValue;
 use axum::response::Response;
-use axum::routing::{MethodRouter, get, post, put};
 use vigil_ingest::Asked;
 
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::{Methods, get, post, put};
 use crate::router::{Needs, Route, unknown_path};
 
 pub(super) use errors::error_content;
@@ -32,7 +30,7 @@ const WRITE: Needs = &[("post", Need::Write), ("put", Need::Write)];
 
 pub(super) fn routes() -> Vec<Route> {
     let set_up = || get(handshake::nothing).put(handshake::acknowledged);
-    let bulks: MethodRouter<Arc<App>> = post(bulk::bulk).put(bulk::bulk);
+    let bulks: Methods = post(bulk::bulk).put(bulk::bulk);
     vec![
         ("/_cat/templates/{name}", PUBLIC_GET, get(handshake::template)),
         ("/_license", PUBLIC_GET, get(handshake::license)),

@@ -14,15 +14,15 @@ use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::http::{StatusCode, Uri};
 use axum::response::Response;
-use axum::routing::{MethodRouter, get, post};
 use serde::Deserialize;
 use tokio::sync::OwnedSemaphorePermit;
-use vigil_backend::Access;
+use vigil_backend::{Access, run_blocking};
 use vigil_ingest::limits::{HEC_BODY_BYTES_MAX, WHOLE_BATCH_BYTES_MAX};
 use vigil_ingest::protocols::hec::{Events, Fault};
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Writer};
 use vigil_model::Class;
 
+use crate::http::methods::{Methods, get, post};
 use crate::limits::HEC_ACKS_BYTES_MAX;
 
 pub(crate) use self::response::refusal;
@@ -42,7 +42,7 @@ const NOTHING: Needs = &[("get", Need::Nothing)];
 pub(crate) fn routes() -> Vec<Route> {
     // Docker's driver probes with OPTIONS and no token, and does not start the container unless that succeeds.
     let there = async || StatusCode::OK;
-    let event = || -> MethodRouter<Arc<App>> { post(events).options(there) };
+    let event = || -> Methods { post(events).options(there) };
     vec![
         ("/services/collector", WRITE, event()),
         ("/services/collector/event", WRITE, event()),
@@ -94,7 +94,7 @@ async fn taken(app: &Arc<App>, parts: &Parts, body: Body) -> Result<Result<Optio
         }
     };
     let (bytes, _room) = whole_body(app, &parts.headers, body, HEC_BODY_BYTES_MAX).await?;
-    let reading = tokio::task::spawn_blocking({
+    let reading = run_blocking({
         let app = Arc::clone(app);
         let finds_time = Params::of_uri(&parts.uri).peek("auto_extract_timestamp").is_some_and(is_true);
         move || read(&app, decoder_config, &bytes, finds_time)

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::http::request::Parts;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
-use vigil_backend::Backend;
+use vigil_backend::{Backend, run_blocking};
 use vigil_ingest::protocols::otlp::{Encoding, Export};
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Rejects, Transforms, Writer};
 use vigil_model::{Class, Records};
@@ -47,8 +47,7 @@ pub(super) async fn export(
     let batch = Batch::new(class);
     let options = inputs::options(batch.class());
     let mut submitter = inputs::deliverer(app, Transforms::of(&decoder_config, class));
-    let reading =
-        tokio::task::spawn_blocking(move || Reading { decoder_config, backend, sender }.read(encoding, &body, batch));
+    let reading = run_blocking(move || Reading { decoder_config, backend, sender }.read(encoding, &body, batch));
     while let Some(records) = chunks.recv().await {
         submitter.offer(records, options.clone()).await;
         if submitter.failure.is_some() {

@@ -6,7 +6,6 @@ use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::response::Response;
-use axum::routing::post;
 use vigil_ingest::protocols::otlp::{Encoding, Signal};
 
 use super::super::WRITE;
@@ -15,6 +14,7 @@ use crate::app::App;
 use crate::grpc::framing::{is_grpc, message, not_grpc, refusal, response};
 use crate::http::body;
 use crate::http::failure::Failure;
+use crate::http::methods::post;
 use crate::router::Route;
 
 const LOGS: &str = "/opentelemetry.proto.collector.logs.v1.LogsService/Export";

@@ -11,7 +11,6 @@ use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::post;
 use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
 use vigil_ingest::protocols::otlp::{Code, Encoding, Signal, Status, export_answer};
 use vigil_ingest::{Format, InputKind};
@@ -22,6 +21,7 @@ use super::{WRITE, whole_body};
 use crate::app::App;
 use crate::http::body;
 use crate::http::failure::Failure;
+use crate::http::methods::{Methods, post};
 use crate::router::Route;
 
 const LOGS: [&str; 3] = ["/v1/logs", "/otlp/v1/logs", "/insert/opentelemetry/v1/logs"];
@@ -30,9 +30,7 @@ const TRACES: [&str; 3] = ["/v1/traces", "/otlp/v1/traces", "/insert/opentelemet
 
 /// Returns the OTLP routes, including those of gRPC.
 pub(crate) fn routes() -> Vec<Route> {
-    let of = |paths: [&'static str; 3], answers: axum::routing::MethodRouter<Arc<App>>| {
-        paths.map(|path| (path, WRITE, answers.clone()))
-    };
+    let of = |paths: [&'static str; 3], answers: Methods| paths.map(|path| (path, WRITE, answers.clone()));
     let http = [of(LOGS, post(logs)), of(METRICS, post(metrics)), of(TRACES, post(traces))];
     http.into_iter().flatten().chain(grpc::routes()).collect()
 }

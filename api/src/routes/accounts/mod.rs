@@ -8,12 +8,11 @@ mod session_list;
 pub(crate) mod sessions;
 pub(crate) mod users;
 
-use axum::routing::{delete, get, post, put};
-
 pub(crate) use self::names::{add_names, json_with_names, with_names};
 pub(crate) use self::service::Accounts;
 pub(crate) use self::sessions::{Proof, SignInClient, session_of, sign_in, sign_in_failed};
 use crate::auth::need::Need;
+use crate::http::methods::{delete, get, post, put};
 use crate::router::{Needs, Route};
 
 const ACT: Needs = &[("post", Need::Administer)];

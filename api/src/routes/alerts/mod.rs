@@ -11,7 +11,6 @@ pub(crate) mod silences;
 use std::sync::Arc;
 
 use axum::extract::Request;
-use axum::routing::{delete, get, post};
 use vigil_backend::{Access, AlertBackend, ClusterFailure, FailureKind};
 use vigil_index::limits::ANSWER_ROWS_MAX;
 
@@ -19,6 +18,7 @@ use crate::app::App;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::{delete, get, post};
 use crate::router::{READ, Route};
 
 /// Default number of items in a list.

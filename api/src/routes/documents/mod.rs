@@ -7,7 +7,6 @@ pub(crate) mod mentions;
 use std::sync::Arc;
 
 use axum::extract::Request;
-use axum::routing::{get, post};
 use vigil_backend::{Collection, DocumentBackend, FailureKind, restricted_member};
 use vigil_crdt::control::Role;
 use vigil_documents::{Kind, Storage, kinds};
@@ -16,6 +15,7 @@ use crate::app::App;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
+use crate::http::methods::{get, post};
 use crate::router::{Needs, READ, Route};
 
 const POST: Needs = &[("post", Need::Read)];

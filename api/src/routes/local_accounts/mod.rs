@@ -17,7 +17,6 @@ use std::time::Duration;
 use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
 use axum::response::Response;
-use axum::routing::{get, post};
 use serde::de::DeserializeOwned;
 
 pub use self::invitation::{FirstAdminError, create_first_admin};
@@ -26,6 +25,7 @@ use crate::auth::constant_time::is_same;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
 use crate::http::json_body;
+use crate::http::methods::{get, post};
 use crate::router::{Needs, Route};
 
 /// Maximum request size; the largest request holds a new passkey.

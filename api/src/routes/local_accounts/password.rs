@@ -6,6 +6,7 @@ use std::sync::Arc;
 use argon2::{Algorithm, Argon2, Params, PasswordHasher, PasswordVerifier, Version};
 use passwords::analyzer::is_common_password;
 use tokio::sync::Semaphore;
+use vigil_backend::run_blocking;
 
 use crate::auth::random::random;
 use crate::http::failure::Failure;
@@ -146,7 +147,7 @@ impl Hasher {
     async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Failure> {
         let permit = Arc::clone(&self.running).acquire_owned().await.map_err(|_| failed())?;
         // The permit moves into the task, which keeps running if the client disconnects.
-        let done = tokio::task::spawn_blocking(move || (work(), permit).0);
+        let done = run_blocking(move || (work(), permit).0);
         done.await.map_err(|_| failed())
     }
 }

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use axum::routing::{get, post};
 use vigil_backend::PagingBackend;
 
 pub(crate) use self::contacts::ContactLimits;
@@ -16,6 +15,7 @@ use crate::app::App;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::methods::{get, post};
 use crate::http::params::Params;
 use crate::http::reply;
 use crate::router::{READ, Route};

@@ -12,9 +12,8 @@ pub(crate) mod status;
 mod subscriptions;
 
 use crate::auth::need::Need;
+use crate::http::methods::{get, post};
 use crate::router::{READ, Route};
-
-use axum::routing::{get, post};
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -3,9 +3,8 @@
 pub(crate) mod holds;
 mod status;
 
-use axum::routing::{delete, get};
-
 use crate::auth::need::Need;
+use crate::http::methods::{delete, get};
 use crate::router::{READ, Route};
 
 pub(crate) fn routes() -> Vec<Route> {

@@ -3,9 +3,8 @@
 mod change;
 mod inspect;
 
-use axum::routing::{get, post};
-
 use crate::auth::need::Need;
+use crate::http::methods::{get, post};
 use crate::router::Route;
 
 pub(crate) fn routes() -> Vec<Route> {

@@ -6,15 +6,15 @@ mod import;
 mod inspect;
 mod overrides;
 
-use axum::routing::{delete, get, post};
 use vigil_accounts::Profile;
-use vigil_backend::{DocumentDetails, FailureKind};
+use vigil_backend::{DocumentDetails, FailureKind, run_blocking};
 use vigil_model::Timestamp;
 use vigil_oncall::{Schedule, Shift, same_person};
 
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
+use crate::http::methods::{delete, get, post};
 use crate::router::{Needs, READ, Route};
 
 const CHANGE: Needs = &[("post", Need::Operate)];
@@ -58,7 +58,7 @@ fn invalid(code: &str, error: impl ToString) -> Failure {
 
 /// Runs `work` off the async threads.
 async fn compute<T: Send + 'static>(work: impl FnOnce() -> Result<T, Failure> + Send + 'static) -> Result<T, Failure> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| Failure::Internal(error.to_string()))?
+    run_blocking(work).await.map_err(|error| Failure::Internal(error.to_string()))?
 }
 
 /// Finds an active user by login name or address.

@@ -10,7 +10,7 @@ use data_encoding::BASE64URL_NOPAD;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_accounts::Method;
-use vigil_backend::FailureKind;
+use vigil_backend::{FailureKind, run_blocking};
 
 use super::identity::SsoError;
 use super::oidc::{Flow, Oidc, Polled, rejected};
@@ -160,7 +160,7 @@ pub(super) async fn call<T: Send + 'static>(
 ) -> Result<T, Failure> {
     let oidc = Arc::clone(provider(app)?);
     let _place = app.options.sso.oidc_calls.place().await?;
-    let done = tokio::task::spawn_blocking(move || work(&oidc)).await;
+    let done = run_blocking(move || work(&oidc)).await;
     Ok(done.map_err(|_| Failure::Internal("internal error while calling the identity provider".to_owned()))??)
 }
 

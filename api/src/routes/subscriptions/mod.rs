@@ -7,7 +7,6 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use axum::routing::{get, post};
 use vigil_backend::subscriptions::{Consumer, SubscriptionBackend, SubscriptionRequest};
 use vigil_backend::{Credentials, FailureKind};
 
@@ -16,6 +15,7 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
+use crate::http::methods::{get, post};
 use crate::http::params::Params;
 use crate::http::{json_body, reply};
 use crate::router::{Needs, READ, Route};

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crossbeam_channel::Sender;
 use tokio::sync::mpsc;
+use vigil_backend::run_blocking;
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt::{Layout, LogStore, StoreError};
 use vigil_gossip::{End, Event, Link, Part, Pull, ServeId};
@@ -35,8 +36,7 @@ impl Answer {
         let store = self.store.clone();
         let request = self.request.clone();
         let layout = self.layout;
-        let reading =
-            tokio::task::spawn_blocking(move || Range { store: &*store, request: &request, layout }.read(&frames));
+        let reading = run_blocking(move || Range { store: &*store, request: &request, layout }.read(&frames));
         let mut bytes = 0;
         while let Some(frame) = next(&mut read, &mut serving).await {
             bytes += frame.len() as u64;

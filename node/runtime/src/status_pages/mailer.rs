@@ -6,6 +6,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::StreamExt;
+use vigil_backend::run_blocking;
 use vigil_crdt::StoreError;
 use vigil_model::{Hash, Timestamp, TopicId};
 use vigil_node::Refusal;
@@ -244,7 +245,7 @@ fn letter_of(page: &Page, mail: &Owed) -> Letter {
 
 async fn attempt(pages: StatusPages, receiver: String, letter: Letter) -> (String, Posted) {
     let id = letter.id.clone();
-    let posting = tokio::task::spawn_blocking(move || match pages.alerts.alerting.receivers().mailer(&receiver) {
+    let posting = run_blocking(move || match pages.alerts.alerting.receivers().mailer(&receiver) {
         Some(mailer) if !pages.shared.is_stopping() => letter::post(mailer, &letter, &pages.alerts.outbound),
         _ => Posted::Deferred("the node is stopping, or the receiver is gone".to_owned()),
     });

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use vigil_backend::{Boxed, ClusterFailure, ExplainedIncident, ExplanationQueue};
+use vigil_backend::{Boxed, ClusterFailure, ExplainedIncident, ExplanationQueue, run_blocking};
 use vigil_model::IncidentId;
 use vigil_respond::{Incident, Notice, Outcome};
 
@@ -85,7 +85,7 @@ impl IncidentService {
             let courier = self.state.courier.clone();
             let channel = channel.to_owned();
             let notice = notice.clone();
-            match tokio::task::spawn_blocking(move || courier.attempt(&receivers, &channel, &notice, None)).await {
+            match run_blocking(move || courier.attempt(&receivers, &channel, &notice, None)).await {
                 Ok(Outcome::Delivered(_)) => return true,
                 Ok(Outcome::Failed(..)) => {}
                 Ok(Outcome::Refused(_) | Outcome::Partial(_)) | Err(_) => break,

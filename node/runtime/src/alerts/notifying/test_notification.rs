@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use vigil_backend::{ClusterFailure, DeliveryStatus, FailureKind, fail};
+use vigil_backend::{ClusterFailure, DeliveryStatus, FailureKind, fail, run_blocking};
 use vigil_model::{IncidentId, Severity, Timestamp};
 use vigil_respond::escalation::{Plan, Stage};
 use vigil_respond::routing::Routing;
@@ -87,10 +87,7 @@ pub(super) async fn deliver(
         let courier = courier.clone();
         let notice = notice.clone();
         let name = channel.clone();
-        (
-            settings.channel_name(channel),
-            tokio::task::spawn_blocking(move || courier.attempt(&receivers, &name, &notice, None)),
-        )
+        (settings.channel_name(channel), run_blocking(move || courier.attempt(&receivers, &name, &notice, None)))
     };
     let attempts: Vec<_> = channels.iter().map(start).collect();
     let mut deliveries = Vec::new();

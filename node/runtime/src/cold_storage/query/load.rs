@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use vigil_backend::run_blocking;
 use vigil_crdt::control::ColdObject;
 use vigil_index::Prune;
 use vigil_query::TimeRange;
@@ -220,7 +221,7 @@ impl FetchedData {
             let permit = cold_storage.transfers.clone().acquire_many_owned(permits(&object));
             let finished = async move {
                 let permit = permit.await;
-                let job = tokio::task::spawn_blocking(move || {
+                let job = run_blocking(move || {
                     let _permit = permit;
                     work(&cold_storage, &object)
                 });

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
-use vigil_backend::{ClusterFailure, FailureKind, fail};
+use vigil_backend::{ClusterFailure, FailureKind, fail, run_blocking};
 use vigil_crdt::control::Control;
 use vigil_crdt::{LogStore, StoreError};
 use vigil_model::{Class, EventId};
@@ -24,7 +24,7 @@ impl Privacy {
         let store = self.queries.store.clone();
         let upto = self.queries.shared.durable.load(Ordering::Acquire);
         let control = self.members.snapshot();
-        let search = tokio::task::spawn_blocking(move || -> Result<Vec<EventId>, StoreError> {
+        let search = run_blocking(move || -> Result<Vec<EventId>, StoreError> {
             ids.sort_unstable();
             let is_named = |id: &EventId| ids.binary_search(id).is_ok();
             let mut copies = find(&*store, upto, &control, is_named)?;

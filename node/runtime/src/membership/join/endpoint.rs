@@ -8,7 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use vigil_backend::{ClusterFailure, FailureKind, InviteRequest, JoinOffer, JoinOfferRequest, ProfileName, fail};
+use vigil_backend::{
+    ClusterFailure, FailureKind, InviteRequest, JoinOffer, JoinOfferRequest, ProfileName, fail, run_blocking,
+};
 use vigil_crdt::control::{Adopted, MemberState, Op, Profile};
 use vigil_model::ticket::{self, JoinContext, JoinSide};
 use vigil_model::{Hash, NodeId, Timestamp};
@@ -276,7 +278,7 @@ impl JoinEndpoint {
         let known = self.pending.lock().get(&peer).map(|one| one.words.clone());
         let words = match known {
             Some(words) => words,
-            None => tokio::task::spawn_blocking(move || words(&cluster, &me, &peer)).await.unwrap_or_default(),
+            None => run_blocking(move || words(&cluster, &me, &peer)).await.unwrap_or_default(),
         };
         let mut pending = self.pending.lock();
         pending.retain(|_, one| one.last.plus_millis(WAITING.as_millis() as i64) > now);

@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crossbeam_channel::Sender;
-use vigil_backend::{ClusterFailure, FailureKind, JoinState, JoinStatus, fail};
+use vigil_backend::{ClusterFailure, FailureKind, JoinState, JoinStatus, fail, run_blocking};
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Adopted, Control};
 use vigil_gossip_libp2p::{DialFailure, Transport};
@@ -260,7 +260,7 @@ impl Joining {
 
     async fn waiting(&self, cluster: ClusterId, peer: NodeId, by: String) -> JoinStatus {
         let me = self.identity.log.node;
-        let words = tokio::task::spawn_blocking(move || words(&cluster, &me, &peer)).await;
+        let words = run_blocking(move || words(&cluster, &me, &peer)).await;
         JoinStatus {
             state: JoinState::Pending,
             cluster: cluster.to_string(),
