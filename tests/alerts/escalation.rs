@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 use vigil_model::Timestamp;
-use vigil_tests::{Cluster, Receiver, Site, run};
+use vigil_tests::{Cluster, Receiver, Release, Site, run, test_each_release};
 
 use crate::{get, incident};
 
@@ -181,22 +181,23 @@ fn both_sides_of_a_partition_escalate_until_an_acknowledgement_reaches_them() {
     assert_eq!(distinct_pages(&team.ana), 1);
 }
 
-#[test]
-fn an_incident_on_a_member_of_the_last_release_is_escalated_and_can_be_acknowledged_there() {
-    let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") else {
-        return eprintln!("skipped: VIGIL_RELEASED_BIN is not set");
-    };
+test_each_release!(an_incident_on_a_member_of_an_earlier_release_is_escalated_and_can_be_acknowledged_there);
+fn an_incident_on_a_member_of_an_earlier_release_is_escalated_and_can_be_acknowledged_there(release: Release) {
     let team = Team::start();
     let mut cluster = Cluster::start(1);
     team.set_up(&cluster.sites);
     let site = cluster.add("released", &[]);
-    site.use_program(released.into());
+    site.use_program(release.program());
     site.start();
     let [new, old] = &cluster.sites[..] else { unreachable!("there are two") };
     old.join_by(&new.invite());
     old.wait("the rule is in force", |old| old.rule_set() == new.rule_set());
 
-    new.wait("it warns", |new| get(new, "/v1/status")["warnings"].to_string().contains("page nobody from released"));
+    let warns = |new: &Site| get(new, "/v1/status")["warnings"].to_string().contains("page nobody from released");
+    match release {
+        Release::Format5 => new.wait("it warns", warns),
+        Release::Format8 => new.wait("it does not warn", |new| !warns(new)),
+    }
     let id = team.raise(old);
     wait_until_both_are_paged(old, &id);
     assert_eq!(old.post(&format!("/v1/incidents/{id}"), r#"{"decision": "acknowledge"}"#).0, 200);

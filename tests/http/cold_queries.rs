@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 use vigil_tests::spans::Span;
-use vigil_tests::{Client, Cluster, Site, files_with};
+use vigil_tests::{Client, Cluster, Release, Site, files_with, test_each_release};
 
 use crate::archive::{command, objects};
 
@@ -227,11 +227,8 @@ fn an_erasure_reaches_the_index() {
     assert_eq!(count(site, "*"), 2_999);
 }
 
-#[test]
-fn the_last_release_shares_a_store_with_this_one() {
-    let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") else {
-        return eprintln!("skipped: VIGIL_RELEASED_BIN is not set");
-    };
+test_each_release!(an_earlier_release_shares_a_store_with_this_one);
+fn an_earlier_release_shares_a_store_with_this_one(release: Release) {
     let place = tempfile::tempdir().expect("a place for tests");
     let outside = place.path().join("outside");
     std::fs::create_dir(&outside).expect("writable");
@@ -240,7 +237,7 @@ fn the_last_release_shares_a_store_with_this_one() {
     let mut cluster = Cluster::with_settings(&[("new", &settings(&outside, AT_ONCE))]);
     let ticket = cluster.sites[0].invite();
     let old = cluster.add("old", &["--config", &file.to_string_lossy()]);
-    old.use_program(released.clone().into());
+    old.use_program(release.program());
     old.start();
     old.join_by(&ticket);
     let [new, old] = &mut cluster.sites[..] else { unreachable!() };
@@ -248,7 +245,7 @@ fn the_last_release_shares_a_store_with_this_one() {
         new.peer("old").is_some() && get(new, "/v1/archive", &[])["notes"].is_null()
     });
 
-    // The same events take less room as columns, and each release reads the objects of the other.
+    // Each release reads the objects of the other.
     ingest(&new.client(), 3_000..6_000);
     ingest(&old.client(), 6_000..9_000);
     let all = [("q", "* | stats count() as n"), ("archive", "true")];
@@ -261,7 +258,9 @@ fn the_last_release_shares_a_store_with_this_one() {
         let of_node = listed["list"].as_array().expect("objects").iter().filter(|object| object["node"] == node);
         of_node.filter_map(|object| object["bytes"].as_u64()).sum()
     };
-    assert!(bytes("new") < bytes("old") * 9 / 10, "{listed}");
+    if release == Release::Format5 {
+        assert!(bytes("new") < bytes("old") * 9 / 10, "the same events take less room as columns: {listed}");
+    }
     for site in [&*new, &*old] {
         site.wait("it reads all objects", |site| get(site, "/v1/query", &all)["rows"][0]["n"] == 6_000);
         assert!(command(site.node(), &["archive", "verify"]).status.success());
@@ -276,12 +275,9 @@ fn the_last_release_shares_a_store_with_this_one() {
     old.wait_equal(5_999, |old| get(old, "/v1/query", &all)["rows"][0]["n"].take());
 }
 
-/// As after going back to the last release with a backup.
-#[test]
-fn the_last_release_erases_from_objects_and_indexes_that_this_one_wrote_with_its_key() {
-    let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") else {
-        return eprintln!("skipped: VIGIL_RELEASED_BIN is not set");
-    };
+test_each_release!(an_earlier_release_erases_from_objects_and_indexes_that_this_one_wrote_with_its_key);
+/// As after going back to an earlier release with a backup.
+fn an_earlier_release_erases_from_objects_and_indexes_that_this_one_wrote_with_its_key(release: Release) {
     let place = tempfile::tempdir().expect("a place for tests");
     let [outside, again] = ["outside", "again"].map(|name| place.path().join(name));
     [&outside, &again].into_iter().for_each(|dir| std::fs::create_dir(dir).expect("writable"));
@@ -292,12 +288,12 @@ fn the_last_release_erases_from_objects_and_indexes_that_this_one_wrote_with_its
     site.stop();
     std::fs::copy(site.dir.join("node.key"), again.join("node.key")).expect("it is there");
     site.dir = again;
-    site.use_program(released.into());
+    site.use_program(release.program());
     site.start();
     let all = [("q", "* | stats count() as n"), ("archive", "true")];
     site.wait("it finds the objects", |site| get(site, "/v1/query", &all)["rows"][0]["n"] == 3_000);
     erase_the_person(site);
-    // That release erases from objects without local blocks after its receipt, as its guide says.
+    // The release of format 5 erases from objects without local blocks after its receipt, as its guide says.
     site.wait("the words are gone", |_| files_with(&outside, WHO).is_empty());
     site.wait("nothing is wrong", |site| command(site.node(), &["archive", "status"]).status.success());
     site.wait_equal(2_999, |site| get(site, "/v1/query", &all)["rows"][0]["n"].take());

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use vigil_tests::remote_write::Series;
-use vigil_tests::{Cluster, Site, files_with, run};
+use vigil_tests::{Cluster, Release, Site, files_with, run, test_each_release};
 
 use crate::NOON;
 
@@ -49,14 +49,17 @@ fn assert_no_file_has(site: &Site, text: &str) {
 
 #[test]
 fn a_series_leaves_every_member_and_the_request_waits_for_an_offline_one() {
+    erase_a_series_while_members_are_offline(Cluster::start(2));
+}
+
+test_each_release!(a_series_leaves_a_member_of_an_earlier_release);
+fn a_series_leaves_a_member_of_an_earlier_release(release: Release) {
     let mut cluster = Cluster::start(2);
-    if let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") {
-        let ticket = cluster.sites[0].invite();
-        let site = cluster.add("released", &[]);
-        site.use_program(released.into());
-        site.start();
-        site.join_by(&ticket);
-    }
+    cluster.join_released(release);
+    erase_a_series_while_members_are_offline(cluster);
+}
+
+fn erase_a_series_while_members_are_offline(mut cluster: Cluster) {
     let client = cluster.sites[0].client();
     client.remote_write(&[logins(WHO, 1), logins("bob", 1)]);
     client.remote_write(&[logins(WHO, 2).exemplar(&[("trace_id", TRACE)], NOON, 1.0)]);

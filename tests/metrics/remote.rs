@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use vigil_model::Timestamp;
 use vigil_tests::remote_write::{Series, now_millis};
 use vigil_tests::spans::Span;
-use vigil_tests::{Answer, Cluster, Site, run};
+use vigil_tests::{Answer, Cluster, Release, Site, run, test_each_release};
 
 use crate::erasure::{WHO, count_of, counts, erase, logins};
 use crate::{NOON, admin_token, token};
@@ -283,25 +283,24 @@ fn an_edge_node_evaluates_rules_on_the_series_of_all_sites() {
     assert_eq!(rules(&cluster.sites[1])[0]["alerts"][0]["state"], "firing", "missing data resolves nothing");
 }
 
-#[test]
-fn a_holder_of_the_last_release_is_named_until_another_can_answer() {
-    let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") else {
-        return eprintln!("skipped: VIGIL_RELEASED_BIN is not set");
-    };
+test_each_release!(a_holder_of_an_earlier_release_answers_or_is_named_as_unable);
+fn a_holder_of_an_earlier_release_answers_or_is_named_as_unable(release: Release) {
     let mut cluster = Cluster::asking_members(&[("edge", EDGE), ("author", "")]);
-    let ticket = cluster.sites[0].invite();
-    let site = cluster.add("released", &[]);
-    site.use_program(released.into());
-    site.start();
-    site.join_by(&ticket);
+    cluster.join_released(release);
     fill(&[&cluster.sites[1]], &["two"]);
     cluster.wait_same_headers();
     let expected = contents(&cluster.sites[1], QUESTIONS, &[]);
     assert_answers(&cluster.sites[0], &expected, &[]);
 
+    cluster.sites[2].wait("it holds everything", |site| site.peer("author").is_some_and(|it| it["state"] == "in step"));
     cluster.sites[1].stop();
-    for question in [QUESTIONS[0], QUESTIONS[11]] {
-        wait_for_text(&cluster.sites[0], question, &["released runs a release that cannot answer"]);
+    match release {
+        Release::Format5 => {
+            for question in [QUESTIONS[0], QUESTIONS[11]] {
+                wait_for_text(&cluster.sites[0], question, &["released runs a release that cannot answer"]);
+            }
+        }
+        Release::Format8 => assert_answers(&cluster.sites[0], &expected, &[]),
     }
 }
 

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicI64, Ordering};
 
 use vigil_tests::remote_write::{PATH, Series, V1_HEADERS, v1_body};
-use vigil_tests::{Client, Cluster, NodeOptions, NodeProcess, Site, files_with, vigil_bin};
+use vigil_tests::{Client, Cluster, NodeOptions, NodeProcess, Release, Site, files_with, test_each_release, vigil_bin};
 
 use super::NOON;
 
@@ -225,18 +225,10 @@ fn a_site_that_joins_late_gets_the_samples_of_merged_blocks() {
     wait_for_totals(&cluster.sites[1], [100.0, 50.0]);
 }
 
-#[test]
-fn the_last_release_passes_samples_on_and_shows_them_after_its_upgrade() {
-    let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") else {
-        eprintln!("skipped: VIGIL_RELEASED_BIN is not set");
-        return;
-    };
+test_each_release!(an_earlier_release_passes_samples_on_and_shows_them_after_its_upgrade);
+fn an_earlier_release_passes_samples_on_and_shows_them_after_its_upgrade(release: Release) {
     let mut cluster = Cluster::start(2);
-    let ticket = cluster.sites[0].invite();
-    let old = cluster.add("released", &[]);
-    old.use_program(released.into());
-    old.start();
-    old.join_by(&ticket);
+    cluster.join_released(release);
     cluster.wait_in_step();
 
     cluster.sites[1].stop();

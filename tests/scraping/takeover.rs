@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use serde_json::json;
 use vigil_tests::remote_write::{Series, now_millis};
-use vigil_tests::{Cluster, Proxy, Site};
+use vigil_tests::{Cluster, Proxy, Release, Site, test_each_release};
 
 use crate::exporter::{Exporter, Reply, Request};
 use crate::{query, settings, target, wait_for, wait_for_error};
@@ -135,21 +135,14 @@ fn every_site_scrapes_its_own_localhost() {
     wait_for(&cluster.sites[0], "count(count by (vigil_node) (count_over_time(a[3s]) >= 4)) == 2");
 }
 
-#[test]
-fn no_target_is_left_to_a_member_of_the_last_release() {
-    let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") else {
-        return eprintln!("skipped: VIGIL_RELEASED_BIN is not set");
-    };
+test_each_release!(no_target_is_left_to_a_member_of_an_earlier_release);
+fn no_target_is_left_to_a_member_of_an_earlier_release(release: Release) {
     let exporter = Exporter::of("a 1\n");
     // With so many targets, each member comes first for some.
     let group = |n: usize| json!({"targets": [exporter.address], "labels": {"__shared__": "true", "n": n.to_string()}});
     let job = json!({"job_name": "app", "static_configs": (0..12).map(group).collect::<Vec<_>>()});
     let mut cluster = Cluster::with_settings(&[("site-a", "")]);
-    let ticket = cluster.sites[0].invite();
-    let old = cluster.add("released", &[]);
-    old.use_program(released.into());
-    old.start();
-    old.join_by(&ticket);
+    cluster.join_released(release);
     cluster.sites[0].write_settings(&settings(&[job]));
     wait_for(&cluster.sites[0], "count(count_over_time(a[1h]) >= 4) == 12");
 

@@ -9,6 +9,7 @@ use tempfile::TempDir;
 use crate::client::Client;
 use crate::ports::free_port;
 use crate::process::{Exit, NodeOptions, NodeProcess, run};
+use crate::releases::Release;
 
 /// Timeout for nodes to converge. Generous, since the machine may be busy.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(120);
@@ -267,6 +268,15 @@ impl Cluster {
             let output = founder.wait_for("it issues a ticket", invite, |output| output.status.success());
             String::from_utf8_lossy(&output.stdout).trim().to_owned()
         });
+    }
+
+    /// Starts a site of an earlier release, named `released`, and joins it to the first site.
+    pub fn join_released(&mut self, release: Release) {
+        let ticket = self.sites[0].invite();
+        let site = self.add("released", &[]);
+        site.use_program(release.program());
+        site.start();
+        site.join_by(&ticket);
     }
 
     fn join_invited(&mut self, name: &str, settings: &str, invite: impl Fn(&Site) -> String) {

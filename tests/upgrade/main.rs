@@ -8,6 +8,7 @@
 mod incomplete_erasures;
 mod make;
 mod mixed_cluster;
+mod released_stores;
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,29 +1,19 @@
-//! Tests documents and metrics in a cluster with a node of the last release. They need its program in
-//! `VIGIL_RELEASED_BIN`, and are skipped without it.
+//! Tests clusters with a member of an earlier release.
 
 use serde_json::{Value, json};
 use vigil_tests::remote_write::{Series, now_millis};
 use vigil_tests::spans::Span;
-use vigil_tests::{Cluster, Site, dated_events};
+use vigil_tests::{Cluster, Release, Site, dated_events, releases_are_available, test_each_release};
 
 const BOARD: &str = "/v1/dashboards/board";
 const SEARCH: &str = "/v1/documents/searches/errors";
 
 /// Starts two sites of this program, and a third of the release.
-#[expect(clippy::print_stderr, reason = "a skipped test must say so")]
-fn mixed_cluster() -> Option<Cluster> {
-    let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") else {
-        eprintln!("skipped: VIGIL_RELEASED_BIN is not set");
-        return None;
-    };
+fn mixed_cluster(release: Release) -> Cluster {
     let mut cluster = Cluster::start(2);
-    let ticket = cluster.sites[0].invite();
-    let site = cluster.add("released", &[]);
-    site.use_program(released.into());
-    site.start();
-    site.join_by(&ticket);
+    cluster.join_released(release);
     cluster.wait_in_step();
-    Some(cluster)
+    cluster
 }
 
 fn get(site: &Site, path: &str) -> Value {
@@ -50,9 +40,9 @@ fn wait_for_board(cluster: &Cluster, dashboard: &Value) {
     }
 }
 
-#[test]
-fn edits_of_different_panels_on_disconnected_sites_survive_on_old_and_new_nodes() {
-    let Some(mut cluster) = mixed_cluster() else { return };
+test_each_release!(edits_of_different_panels_on_disconnected_sites_survive_on_old_and_new_nodes);
+fn edits_of_different_panels_on_disconnected_sites_survive_on_old_and_new_nodes(release: Release) {
+    let mut cluster = mixed_cluster(release);
     let original = ["a", "b", "c"];
     save_board(&cluster.sites[2], &board(original));
     wait_for_board(&cluster, &board(original));
@@ -70,9 +60,9 @@ fn edits_of_different_panels_on_disconnected_sites_survive_on_old_and_new_nodes(
     wait_for_board(&cluster, &on_top_of_the_merge);
 }
 
-#[test]
-fn an_old_node_passes_on_a_shared_search_and_does_not_take_it_for_an_account() {
-    let Some(mut cluster) = mixed_cluster() else { return };
+test_each_release!(an_old_node_passes_on_a_shared_search_and_does_not_take_it_for_an_account);
+fn an_old_node_passes_on_a_shared_search_and_does_not_take_it_for_an_account(release: Release) {
+    let mut cluster = mixed_cluster(release);
     cluster.sites[1].stop();
     cluster.sites[0].put(SEARCH, &json!({"text": "name: Errors\nquery: level:error\n"}));
     cluster.wait_in_step();
@@ -82,9 +72,9 @@ fn an_old_node_passes_on_a_shared_search_and_does_not_take_it_for_an_account() {
     cluster.sites[1].wait("it has the search", |site| get(site, SEARCH)["content"]["query"] == "level:error");
 }
 
-#[test]
-fn an_old_node_passes_samples_on_and_answers_for_them_after_its_upgrade() {
-    let Some(mut cluster) = mixed_cluster() else { return };
+test_each_release!(an_old_node_passes_samples_on_and_answers_for_them_after_its_upgrade);
+fn an_old_node_passes_samples_on_and_answers_for_them_after_its_upgrade(release: Release) {
+    let mut cluster = mixed_cluster(release);
     let up = [r#"up{job="node"} 1"#];
     cluster.sites[1].stop();
     cluster.sites[0].client().remote_write(&[Series::new("up", &[("job", "node")]).sample(now_millis(), 1.0)]);
@@ -104,9 +94,9 @@ fn an_old_node_passes_samples_on_and_answers_for_them_after_its_upgrade() {
     old.wait("it has indexed the samples", |site| site.client().promql("up") == up);
 }
 
-#[test]
-fn an_old_node_keeps_its_rules_beside_metric_rules_and_does_not_make_them_unknown() {
-    let Some(cluster) = mixed_cluster() else { return };
+test_each_release!(an_old_node_keeps_its_rules_beside_metric_rules_and_does_not_make_them_unknown);
+fn an_old_node_keeps_its_rules_beside_metric_rules_and_does_not_make_them_unknown(release: Release) {
+    let cluster = mixed_cluster(release);
     let [new, _, old] = &cluster.sites[..] else { unreachable!("there are three sites") };
     let store = |site: &Site, text: &str| {
         let (_, answer) = site.post("/v1/rules", &json!({"rules": [{"text": text}], "activate": true}).to_string());
@@ -125,9 +115,9 @@ fn an_old_node_keeps_its_rules_beside_metric_rules_and_does_not_make_them_unknow
     cluster.sites.iter().for_each(|site| site.wait("the other rule fires", |site| has_incident(site, "tries")));
 }
 
-#[test]
-fn the_status_names_the_member_that_cannot_read_a_rule() {
-    let Some(cluster) = mixed_cluster() else { return };
+test_each_release!(the_status_names_the_member_that_cannot_read_a_rule);
+fn the_status_names_the_member_that_cannot_read_a_rule(release: Release) {
+    let cluster = mixed_cluster(release);
     let [new, _, old] = &cluster.sites[..] else { unreachable!("there are three sites") };
     for (feature, when) in [
         ("sliding", "count >= 5\nsliding: true"),
@@ -138,17 +128,21 @@ fn the_status_names_the_member_that_cannot_read_a_rule() {
         let text = format!("title: {feature}\nid: tries\nquery: failed\ngroup-by: host\nwindow: 5m\nwhen: {when}\n");
         assert_eq!(new.post("/v1/rules", &json!({"rules": [{"text": text}], "activate": true}).to_string()).0, 200);
         let warning = format!("`{feature}`, such as tries, miss all events of released;");
-        new.wait("it warns", |site| get(site, "/v1/status")["warnings"].to_string().contains(&warning));
-        old.wait("the rule is broken there", |site| {
+        let can_read = release == Release::Format8;
+        old.wait("it has the rule, which is broken unless it can read it", |site| {
             let rule = &get(site, "/v1/rules")["rules"][0];
-            rule["title"] == feature && rule["active_version"] == rule["version"] && rule["state"] == "broken"
+            let is_broken = rule["state"] == "broken";
+            rule["title"] == feature && rule["active_version"] == rule["version"] && is_broken != can_read
+        });
+        new.wait("it warns unless the other can read it", |site| {
+            get(site, "/v1/status")["warnings"].to_string().contains(&warning) != can_read
         });
     }
 }
 
-#[test]
-fn an_old_node_holds_and_erases_by_common_fields() {
-    let Some(cluster) = mixed_cluster() else { return };
+test_each_release!(an_old_node_holds_and_erases_by_common_fields);
+fn an_old_node_holds_and_erases_by_common_fields(release: Release) {
+    let cluster = mixed_cluster(release);
     let hold = json!({"name": "case-1", "filter": "level:error host:a"});
     assert_eq!(cluster.sites[0].post("/v1/privacy/holds", &hold.to_string()).0, 200);
     cluster.sites[2].client().ingest("{\"level\":50,\"hostname\":\"a\"}\n{\"level\":30,\"hostname\":\"a\"}\n");
@@ -161,9 +155,9 @@ fn an_old_node_holds_and_erases_by_common_fields() {
     old.wait("the held event is there", |site| site.client().count("level:50") == 1);
 }
 
-#[test]
-fn a_rule_is_backtested_on_an_old_node() {
-    let Some(cluster) = mixed_cluster() else { return };
+test_each_release!(a_rule_is_backtested_on_an_old_node);
+fn a_rule_is_backtested_on_an_old_node(release: Release) {
+    let cluster = mixed_cluster(release);
     let old = &cluster.sites[2];
     old.client().ingest(r#"{"level":"error","message":"Traceback"}"#);
     let file = tempfile::NamedTempFile::with_suffix(".yml").expect("a place for tests");
@@ -175,9 +169,9 @@ fn a_rule_is_backtested_on_an_old_node() {
     assert_eq!(result["events"], 1, "{output:?}");
 }
 
-#[test]
-fn the_release_stores_spans_and_passes_them_on() {
-    let Some(mut cluster) = mixed_cluster() else { return };
+test_each_release!(the_release_stores_spans_and_passes_them_on);
+fn the_release_stores_spans_and_passes_them_on(release: Release) {
+    let mut cluster = mixed_cluster(release);
     cluster.sites[1].stop();
     let root = Span::root(7, "web", 1_769_860_800);
     cluster.sites[0].client().export_spans(&[root.child(2, "cart"), root]);
@@ -187,25 +181,30 @@ fn the_release_stores_spans_and_passes_them_on() {
     cluster.sites[1].wait("it gets them from the release", |site| site.client().service_edges() == ["web>cart 1"]);
 }
 
-#[test]
-fn the_release_replicates_a_stop_and_gets_no_actions() {
-    let Some(cluster) = mixed_cluster() else { return };
+test_each_release!(the_release_replicates_a_stop_and_gets_no_actions);
+fn the_release_replicates_a_stop_and_gets_no_actions(release: Release) {
+    let cluster = mixed_cluster(release);
     let site = &cluster.sites[0];
     site.wait("it has greeted the release", |site| site.peer("released").is_some_and(|it| it["state"] == "in step"));
     let (status, answer) =
         site.post("/v1/actions", r#"{"actions": [{"verb": "isolate", "level": "observe", "node": "released"}]}"#);
     assert_eq!((status, &answer["error"]["code"]), (409, &json!("cannot_act")));
     assert_eq!(site.post("/v1/actions/stop", "{}").0, 200);
-    site.wait("both have confirmed", |site| {
-        get(site, "/v1/actions")["stop"]["confirmed"] == json!(["site-a", "site-b"])
-    });
+    let able_to_act = match release {
+        Release::Format5 => json!(["site-a", "site-b"]),
+        Release::Format8 => json!(["released", "site-a", "site-b"]),
+    };
+    site.wait_equal(able_to_act, |site| get(site, "/v1/actions")["stop"]["confirmed"].take());
     cluster.wait_in_step();
     assert_eq!(get(site, "/v1/actions")["stop"]["not_reached"], json!([]));
 }
 
 #[test]
-fn a_released_member_keeps_everything_and_is_no_holder() {
-    let Some(mut cluster) = mixed_cluster() else { return };
+fn a_member_from_before_placement_keeps_everything_and_is_no_holder() {
+    if !releases_are_available() {
+        return;
+    }
+    let mut cluster = mixed_cluster(Release::Format5);
     cluster.join_with_settings("site-c", "");
     let send = |cluster: &Cluster, first| {
         cluster.running().for_each(|site| drop(site.client().ingest(&dated_events(first..first + 10, "any", 0))));
@@ -231,8 +230,11 @@ fn a_released_member_keeps_everything_and_is_no_holder() {
 }
 
 #[test]
-fn restricted_members_and_the_last_release_exclude_each_other() {
-    let Some(mut cluster) = mixed_cluster() else { return };
+fn restricted_members_and_a_release_without_them_exclude_each_other() {
+    if !releases_are_available() {
+        return;
+    }
+    let mut cluster = mixed_cluster(Release::Format5);
     let founder = &cluster.sites[0];
     let demotion = founder.client().put("/v1/peers/site-b/role", br#"{"role": "restricted"}"#).expect("reachable");
     for refusal in [founder.post("/v1/invites", r#"{"restricted": true}"#).1, demotion.json()] {
@@ -245,8 +247,27 @@ fn restricted_members_and_the_last_release_exclude_each_other() {
     founder.put("/v1/peers/site-b/role", &json!({"role": "restricted"}));
     let ticket = founder.invite();
     let latecomer = cluster.add("latecomer", &[]);
-    latecomer.use_program(std::env::var_os("VIGIL_RELEASED_BIN").expect("it is set").into());
+    latecomer.use_program(Release::Format5.program());
     latecomer.start();
     let is_refused = |(status, answer): &(u16, Value)| *status >= 400 && answer.to_string().contains("restricted");
     latecomer.wait_for("it is told why it cannot join", |site| site.join(&ticket), is_refused);
+}
+
+#[test]
+fn a_release_with_placement_holds_its_share_beside_a_restricted_member() {
+    if !releases_are_available() {
+        return;
+    }
+    let mut cluster = mixed_cluster(Release::Format8);
+    cluster.running().for_each(|site| drop(site.client().ingest(&dated_events(0..10, "any", 0))));
+    cluster.wait_in_step();
+    cluster.sites[2].put("/v1/placement/logs", &json!({"copies": 2}));
+    let held = |site: &Site| site.records_here("logs");
+    cluster.sites[0].wait_equal(2 * 30, |_| cluster.running().map(held).sum::<u64>());
+    cluster.sites[2].wait("it finds every event", |released| released.client().count("case:any") == 30);
+
+    cluster.join_restricted("branch", "");
+    cluster.sites[3].client().ingest(&dated_events(0..10, "branch", 0));
+    cluster.sites[2].wait("it finds the branch's events", |released| released.client().count("case:branch") == 10);
+    assert_eq!(cluster.sites[3].client().count("case:any"), 0);
 }

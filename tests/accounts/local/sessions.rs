@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use vigil_tests::{Answer, Client, Cluster};
+use vigil_tests::{Answer, Client, Cluster, Release, test_each_release};
 
 use super::commands::User;
 use super::{Node, PASSWORD, get, ok, post, refused, text};
@@ -97,17 +97,19 @@ fn the_commands_list_and_end_sessions() {
     assert_eq!(node.get("/v1/me", &other).status, 401);
 }
 
-/// The other member runs the last release if `VIGIL_RELEASED_BIN` names it.
 #[test]
 fn a_session_of_another_member_is_listed_and_ends_there() {
+    list_and_end_a_session_of_the_second_site(Cluster::start(2));
+}
+
+test_each_release!(a_session_of_an_earlier_release_is_listed_and_ends_there);
+fn a_session_of_an_earlier_release_is_listed_and_ends_there(release: Release) {
     let mut cluster = Cluster::start(1);
-    let ticket = cluster.sites[0].invite();
-    let site = cluster.add("other", &[]);
-    if let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") {
-        site.use_program(released.into());
-    }
-    site.start();
-    site.join_by(&ticket);
+    cluster.join_released(release);
+    list_and_end_a_session_of_the_second_site(cluster);
+}
+
+fn list_and_end_a_session_of_the_second_site(mut cluster: Cluster) {
     cluster.wait_in_step();
     let [here, there] = [0, 1].map(|index| cluster.sites[index].client());
     ok(&post(&here, "/v1/auth/setup", "", &json!({"name": "ada", "password": PASSWORD})));

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use serde_json::{Value, json};
-use vigil_tests::{Cluster, Site, dated_events};
+use vigil_tests::{Cluster, Release, Site, dated_events, test_each_release};
 
 use super::{COUNT, EDGE, ask, count, events, metric, send_in_turns, wait_for, wait_until_held, whole, without_holder};
 use crate::damaged_files::{Spot, command, files_of, flip, ingest, stop_flushed};
@@ -176,27 +176,21 @@ fn doctor_and_sync_name_the_events_whose_holders_were_removed() {
     }
 }
 
-#[test]
-fn the_answer_says_that_a_holder_of_the_last_release_cannot_be_asked() {
-    let Some(released) = std::env::var_os("VIGIL_RELEASED_BIN") else {
-        return eprintln!("skipped: VIGIL_RELEASED_BIN is not set");
-    };
+test_each_release!(a_holder_of_an_earlier_release_answers_or_is_named_as_unable);
+fn a_holder_of_an_earlier_release_answers_or_is_named_as_unable(release: Release) {
     let mut cluster = Cluster::asking_members(&[("edge", EDGE)]);
-    let ticket = cluster.sites[0].invite();
-    let site = cluster.add("released", &[]);
-    site.use_program(released.into());
-    site.start();
-    site.join_by(&ticket);
-    site.client().ingest(&events(0..10));
-    cluster.sites[0].wait("the answer says why", |edge| {
-        let answer = count(edge);
-        without_holder(&answer)
-            .iter()
-            .any(|it| reason(it).ends_with("released runs a release that cannot answer this request"))
-    });
-
-    cluster.join_with_settings("upgraded", "");
-    cluster.sites[0].wait("another holder answers", |edge| {
+    cluster.join_released(release);
+    cluster.sites[1].client().ingest(&events(0..10));
+    if release == Release::Format5 {
+        cluster.sites[0].wait("the answer says why", |edge| {
+            let answer = count(edge);
+            without_holder(&answer)
+                .iter()
+                .any(|it| reason(it).ends_with("released runs a release that cannot answer this request"))
+        });
+        cluster.join_with_settings("upgraded", "");
+    }
+    cluster.sites[0].wait("a holder answers", |edge| {
         let answer = count(edge);
         answer["rows"][0]["n"] == 10 && answer["complete"] == true
     });
