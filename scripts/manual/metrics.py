@@ -5,8 +5,8 @@ new node really serves is compared with them, which shows when a call has a form
 """
 
 import http.client
+import json
 import re
-import socket
 import subprocess
 import tempfile
 import time
@@ -73,14 +73,8 @@ def declared_in(source: str) -> Iterator[tuple[str, Metric]]:
         yield name, Metric(kind, re.sub(r"\\\n\s*", "", help_text), labels)
 
 
-def free_port(kind: socket.SocketKind) -> int:
-    with socket.socket(type=kind) as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
-
-
-def get_metrics(port: int) -> str | None:
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=START_SECONDS)
+def get_metrics(address: str) -> str | None:
+    connection = http.client.HTTPConnection(address, timeout=START_SECONDS)
     try:
         connection.request("GET", "/metrics")
         response = connection.getresponse()
@@ -93,17 +87,17 @@ def get_metrics(port: int) -> str | None:
 
 def served_by_a_new_node(program: Path) -> dict[str, str]:
     """Returns the type of each metric by its name."""
-    port = free_port(socket.SOCK_STREAM)
-    addresses = ["--http", f"127.0.0.1:{port}", "--listen", f"127.0.0.1:{free_port(socket.SOCK_DGRAM)}"]
+    addresses = ["--http", "127.0.0.1:0", "--listen", "127.0.0.1:0"]
     with tempfile.TemporaryDirectory() as directory:
         settings = Path(directory, "vigil.yaml")
         settings.touch()
-        command = [program, "up", "--quiet", "--config", settings, "--data-dir", Path(directory, "data"), *addresses]
-        with subprocess.Popen(command, env={}, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as node:
+        command = [program, "up", "--json", "--config", settings, "--data-dir", Path(directory, "data"), *addresses]
+        with subprocess.Popen(command, env={}, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as node:
             deadline = time.monotonic() + START_SECONDS
             try:
-                while node.poll() is None and time.monotonic() < deadline:
-                    if text := get_metrics(port):
+                started = node.stdout.readline() if node.stdout else ""
+                while started and node.poll() is None and time.monotonic() < deadline:
+                    if text := get_metrics(json.loads(started)["http"]):
                         return dict(re.findall(r"^# TYPE (\w+) (\w+)", text, re.MULTILINE))
                     time.sleep(0.1)
             finally:

@@ -1,13 +1,24 @@
 //! Allocates ports that stay free while a test's node is stopped, even with other test processes on the machine.
 //!
 //! The ports lie below the system's ephemeral range. A process reserves a block of them by listening on the first.
+//!
+//! The other tests run at the same time, and have ranges of their own:
+//!
+//! | from | user |
+//! |--:|---|
+//! | 10,000 | `scripts/s3-server` |
+//! | 12,000 | this module |
+//! | 22,000 | `web/tests` |
+//! | 26,000 | `sdk/python/tests` and `sdk/tests` |
+//! | 31,000 | `scripts/packaging/tests` |
+//! | 31,500 | `gossip/libp2p/tests` |
 
 use std::net::{TcpListener, UdpSocket};
 use std::sync::Mutex;
 
 const FIRST: u16 = 12_000;
 const BLOCK: u16 = 100;
-const BLOCKS: u16 = 200;
+const BLOCKS: u16 = 100;
 
 /// The listeners that reserve this process's blocks, and the last port that was handed out.
 static RESERVED: Mutex<(Vec<TcpListener>, u16)> = Mutex::new((Vec::new(), 0));

@@ -63,7 +63,7 @@ check_installer() {
     mkdir "$served"
     cp "$packages/SHA256SUMS" "$packages"/*.tar.gz "$served"
     sum="$(sha256sum "$served"/*.tar.gz | cut -c -64)"
-    port="$(free_port 21000)"
+    port="$(free_port 31000)"
     url="http://127.0.0.1:$port"
     python3 -m http.server --bind 127.0.0.1 --directory "$served" "$port" >/dev/null 2>&1 &
     server=$!

@@ -31,8 +31,8 @@ run_image() {
     mapfile -t variables < <(jq -r '.Env[]' "$config")
     mapfile -t command < <(jq -r '.Entrypoint[], .Cmd[]' "$config")
     mapfile -t health < <(jq -r '.Healthcheck.Test[1:][]' "$config")
-    http="127.0.0.1:$(free_port 21100)"
-    variables+=("VIGIL_HTTP=$http" "VIGIL_LISTEN=127.0.0.1:$(free_port 21200)")
+    http="127.0.0.1:$(free_port 31100)"
+    variables+=("VIGIL_HTTP=$http" "VIGIL_LISTEN=127.0.0.1:$(free_port 31200)")
     local contained=(env -i "${variables[@]}" "$(command -v chroot)" "--userspec=$(jq -r .User "$config")" "$1")
 
     prints 'BEGIN CERTIFICATE' head -n 1 "$1/etc/ssl/certs/ca-certificates.crt"

@@ -72,7 +72,7 @@ def script(*parts, status=0):
 def free_port():
     """Pick a port below the ephemeral range, where no outgoing connection takes it during a restart."""
     while True:
-        port = random.SystemRandom().randrange(20000, 32000)
+        port = random.SystemRandom().randrange(26000, 31000)
         with socket.socket() as probe, contextlib.suppress(OSError):
             probe.bind(("127.0.0.1", port))
             return port

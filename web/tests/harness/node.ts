@@ -3,7 +3,7 @@ import { expect, type Page } from '@playwright/test';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -25,12 +25,32 @@ export interface NodeOptions {
   admin?: boolean;
 }
 
+// Below the range from which the system picks, so that no other socket takes a port while its node restarts.
+// tests/src/ports.rs lists the ranges of the other tests.
+const FIRST_PORT = 22_000;
+const PORTS_PER_WORKER = 500;
+const WORKERS_MAX = 8;
+let portsTried = 0;
+
+/** Returns a port of this worker's range. The next one is left for a node's bulk lane. */
 export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
+  const worker = Number(process.env.TEST_PARALLEL_INDEX ?? 0) % WORKERS_MAX;
+  for (let attempt = 0; attempt < PORTS_PER_WORKER; attempt++) {
+    const port = FIRST_PORT + worker * PORTS_PER_WORKER + ((2 * portsTried++) % PORTS_PER_WORKER);
+    if (await isFree(port)) return port;
+  }
+  throw new Error('no port is free');
+}
+
+async function isFree(port: number): Promise<boolean> {
+  const server = createServer().listen(port, '127.0.0.1');
+  try {
+    await once(server, 'listening');
+  } catch {
+    return false;
+  }
   await once(server.close(), 'close');
-  return port;
+  return true;
 }
 
 export class VigilNode {
@@ -43,7 +63,7 @@ export class VigilNode {
   /** Lets a browser on another machine set the node up. */
   setupCode?: string;
   #http = '';
-  #listen = '127.0.0.1:0';
+  #listen = '';
   #process?: ChildProcess;
 
   constructor(readonly name: string) {}
@@ -56,6 +76,7 @@ export class VigilNode {
     // Not port 0: a node restarts itself when it joins a cluster, and must keep its address.
     const port = await freePort();
     this.#http = `127.0.0.1:${port}`;
+    this.#listen = `127.0.0.1:${await freePort()}`;
     writeFileSync(this.configPath, typeof config === 'string' ? config : config(port));
     await this.restart();
     if (admin) await this.createAdmin();
