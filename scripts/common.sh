@@ -12,15 +12,35 @@ fail() {
     exit 1
 }
 
+# Prints the directory for everything that is built or fetched.
+cache_directory() {
+    echo "${XDG_CACHE_HOME:-${HOME:?set HOME or XDG_CACHE_HOME}/.cache}/vigil"
+}
+
 # One target directory for every script and every checkout: RocksDB's C++ is compiled once.
 use_target_directory() {
-    if [ -z "${CARGO_TARGET_DIR:-}" ]; then
-        local cache="${XDG_CACHE_HOME:-${HOME:?set HOME, XDG_CACHE_HOME or CARGO_TARGET_DIR}/.cache}"
-        export CARGO_TARGET_DIR="$cache/vigil/target"
-    fi
+    [ -n "${CARGO_TARGET_DIR:-}" ] || CARGO_TARGET_DIR="$(cache_directory)/target"
     mkdir -p "$CARGO_TARGET_DIR"
     CARGO_TARGET_DIR="$(cd "$CARGO_TARGET_DIR" && pwd)"
     export CARGO_TARGET_DIR
+}
+
+# Keeps what build scripts see of a prebuilt RocksDB the same in every checkout. A change would repeat much of the build.
+settle_prebuilt_rocksdb() {
+    [ -n "${ROCKSDB_LIB_DIR:-}" ] || return 0
+    # Only RocksDB needs scripts/cxx-wrapper, whose path differs in each checkout.
+    export HOST_CXX="${CXX:-c++}"
+    [ -n "${ROCKSDB_STATIC:-}" ] || return 0
+
+    local library="$ROCKSDB_LIB_DIR/librocksdb.a" copy
+    [ -f "$library" ] || fail "ROCKSDB_STATIC is set, but there is no $library"
+    copy="$(cache_directory)/rocksdb-$(cksum <"$library" | cut -d' ' -f1)"
+    if [ ! -f "$copy/librocksdb.a" ]; then
+        mkdir -p "$copy"
+        cp "$library" "$copy/incomplete"
+        mv "$copy/incomplete" "$copy/librocksdb.a"
+    fi
+    export ROCKSDB_LIB_DIR="$copy"
 }
 
 # Whether RocksDB has been compiled or linked in this target directory before.
@@ -72,7 +92,7 @@ can_fetch() {
 python_environment() (
     set -e
     key="$({ "$1" -VV && cat "$2"; } | cksum | cut -d' ' -f1)"
-    cache="${XDG_CACHE_HOME:-${HOME:?set HOME or XDG_CACHE_HOME}/.cache}/vigil/python/$key"
+    cache="$(cache_directory)/python/$key"
     mkdir -p "$cache"
     exec 9>"$cache/lock"
     if command -v flock >/dev/null; then flock 9; fi

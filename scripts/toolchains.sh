@@ -23,7 +23,7 @@ use_nodejs() {
     # Debian 13 has a Node.js that is new enough; Debian 12 has not.
     have_node || "$here/setup"
     if ! have_node && command -v micromamba >/dev/null; then
-        prefix="${XDG_CACHE_HOME:-${HOME:?set HOME or XDG_CACHE_HOME}/.cache}/vigil/node-20"
+        prefix="$(cache_directory)/node-20"
         [ -x "$prefix/bin/node" ] || micromamba create -q -y -p "$prefix" -c conda-forge 'nodejs>=20.19,<21' >&2
         PATH="$prefix/bin:$PATH"
     fi
@@ -46,3 +46,12 @@ use_python_tools() {
     bin="$cache/venv/bin"
     export PIP_DISABLE_PIP_VERSION_CHECK=1
 }
+
+# Installs the locked modules of the npm package in the current directory, unless they are there. Scripts take turns.
+install_node_modules() (
+    exec 9<package-lock.json
+    if command -v flock >/dev/null; then flock 9; fi
+    if [ ! node_modules/.package-lock.json -nt package-lock.json ] || [ package.json -nt node_modules/.package-lock.json ]; then
+        npm ci --prefer-offline --no-audit --no-fund --loglevel error
+    fi
+)

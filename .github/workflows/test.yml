@@ -25,7 +25,6 @@ defaults:
 
 env:
   CARGO_TARGET_DIR: ${{ github.workspace }}/target
-  CARGO_INCREMENTAL: 0
 
 jobs:
   test:
@@ -71,7 +70,7 @@ jobs:
         run: |
           eval "$(cargo llvm-cov show-env --export-prefix)"
           cargo build --release --workspace --locked
-          VIGIL_BIN="$CARGO_TARGET_DIR/release/vigil" cargo test --release --workspace --locked
+          VIGIL_BIN="$CARGO_TARGET_DIR/release/vigil" cargo test --release --workspace --exclude xtask --locked
           cargo llvm-cov report --release --json --summary-only \
             --ignore-filename-regex '/(tests|simulations|xtask)/' --output-path rust.json
       - name: Measure the SDK

@@ -3,8 +3,8 @@
 use std::process::Command;
 
 use crate::args::Args;
-use crate::cargo;
 use crate::error::Error;
+use crate::{cargo, snapshot};
 
 pub(crate) const HELP: &str = "\
 Benchmarks a release build of a node.
@@ -101,7 +101,10 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
     ];
     let names = args.words()?;
     match (list, names.as_slice()) {
-        (true, []) => cargo::succeeds(Command::new(cargo::build_binary(PROGRAM)?).arg("--list")),
+        (true, []) => {
+            let _snapshot = snapshot::enter()?;
+            cargo::succeeds(Command::new(cargo::build_binary(PROGRAM)?).arg("--list"))
+        }
         (false, [name]) => measure(name, json, settings),
         _ => Err(args.usage("give one name, `all` or `--list`".to_owned())),
     }
@@ -111,13 +114,15 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
 type Settings = [(&'static str, Option<String>); 11];
 
 fn measure(name: &str, json: Option<String>, settings: Settings) -> Result<bool, Error> {
+    let checkout = std::env::current_dir().map_err(Error::file("."))?;
+    let _snapshot = snapshot::enter()?;
     let bench = cargo::build_binary(PROGRAM)?;
     let vigil = cargo::build_binary("vigil")?;
     cargo::build_binary("vigil-executor")?;
     cargo::build_binary("vigil-sensor")?;
     cargo::build_binary("vigil-plugin-example")?;
     let mut command = Command::new(bench);
-    command.arg(name).env("VIGIL_BIN", vigil);
+    command.arg(name).current_dir(checkout).env("VIGIL_BIN", vigil);
     command.envs(settings.into_iter().filter_map(|(name, value)| Some((name, value?))));
     if WITH_LOSSY.contains(&name) {
         command.env("VIGIL_BENCH_LOSSY", cargo::build_example("lossy")?);

@@ -1,51 +1,18 @@
 //! Runs cargo and the built programs, always in the same profile.
 
 use std::collections::BTreeSet;
-use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::OnceLock;
 
 use serde_json::Value;
 
 use crate::error::Error;
 use crate::out::print_line;
-use crate::workspace::{Member, Workspace};
+use crate::workspace::Member;
 
-/// How a program competes for the processors.
-#[derive(Clone, Copy, Default)]
-pub(crate) enum Priority {
-    #[default]
-    Normal,
-    /// Uses only the time that others leave, so that tests with timeouts are not disturbed.
-    Background,
-}
-
-impl Priority {
-    /// A command that runs `program` at this priority.
-    pub(crate) fn command(self, program: impl AsRef<OsStr>) -> Command {
-        match self {
-            Priority::Normal => Command::new(program),
-            Priority::Background => {
-                let mut command = Command::new("nice");
-                command.args(["-n", "19"]).arg(program);
-                command
-            }
-        }
-    }
-
-    /// The cargo that runs this program, or the one on PATH, at this priority.
-    pub(crate) fn cargo(self) -> Command {
-        let mut command = self.command(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        // `cargo run` has described xtask in these variables. The build script of ring watches them, so it and
-        // everything above it would be compiled again after each plain `cargo build`, and the other way round.
-        for (name, _) in std::env::vars_os() {
-            if name.to_str().is_some_and(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")) {
-                command.env_remove(name);
-            }
-        }
-        command
-    }
-}
+/// The target directory of the checkout, while the current directory is its snapshot.
+static TARGET_DIRECTORY: OnceLock<PathBuf> = OnceLock::new();
 
 /// Changes to the workspace root, so that all paths can be relative to it.
 pub(crate) fn enter_workspace() -> Result<(), Error> {
@@ -54,19 +21,28 @@ pub(crate) fn enter_workspace() -> Result<(), Error> {
     std::env::set_current_dir(root).map_err(Error::file(root))
 }
 
-/// The cargo that runs this program, or the one on PATH.
-pub(crate) fn cargo() -> Command {
-    Priority::Normal.cargo()
+/// Makes all later commands build into this directory, wherever they run.
+pub(crate) fn keep_target_directory(directory: PathBuf) {
+    TARGET_DIRECTORY.get_or_init(|| directory);
 }
 
-/// A cargo command that shares compiled crates with the release build, but puts its programs into `folder`.
-///
-/// A profile of its own would compile every dependency again, so callers override the release profile crate by crate.
-pub(crate) fn release_variant(priority: Priority, verb: &str, workspace: &Workspace, folder: &str) -> Command {
-    let mut command = priority.cargo();
-    command.args([verb, "--release"]);
-    command.env("CARGO_BUILD_BUILD_DIR", &workspace.target_directory);
-    command.arg("--target-dir").arg(workspace.target_directory.join(folder));
+/// The cargo that runs this program, or the one on PATH.
+pub(crate) fn cargo() -> Command {
+    with_build_environment(Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into())))
+}
+
+/// Prepares a command that runs cargo.
+pub(crate) fn with_build_environment(mut command: Command) -> Command {
+    // `cargo run` has described xtask in these variables. The build script of ring watches them, so it and
+    // everything above it would be compiled again after each plain `cargo build`, and the other way round.
+    for (name, _) in std::env::vars_os() {
+        if name.to_str().is_some_and(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")) {
+            command.env_remove(name);
+        }
+    }
+    if let Some(directory) = TARGET_DIRECTORY.get() {
+        command.env("CARGO_TARGET_DIR", directory);
+    }
     command
 }
 
@@ -94,12 +70,16 @@ pub(crate) fn succeeds(command: &mut Command) -> Result<bool, Error> {
 
 /// Runs a command and returns what it wrote to standard output; standard error stays on the terminal.
 pub(crate) fn output(command: &mut Command) -> Result<String, Error> {
+    let (text, outcome) = output_and_outcome(command)?;
+    outcome.map(|()| text)
+}
+
+/// Like [`output`], but also returns what a failed command wrote.
+pub(crate) fn output_and_outcome(command: &mut Command) -> Result<(String, Result<(), Error>), Error> {
     let ran =
         command.stderr(Stdio::inherit()).output().map_err(|cause| Error::Start { program: program(command), cause })?;
-    if !ran.status.success() {
-        return Err(Error::Failed { command: line(command) });
-    }
-    Ok(String::from_utf8_lossy(&ran.stdout).into_owned())
+    let outcome = if ran.status.success() { Ok(()) } else { Err(Error::Failed { command: line(command) }) };
+    Ok((String::from_utf8_lossy(&ran.stdout).into_owned(), outcome))
 }
 
 /// Builds one binary of the workspace and returns its path.
@@ -107,9 +87,6 @@ pub(crate) fn output(command: &mut Command) -> Result<String, Error> {
 /// The whole workspace is selected, so that features of shared dependencies resolve alike for
 /// every binary and nothing heavy is compiled twice.
 pub(crate) fn build_binary(name: &str) -> Result<PathBuf, Error> {
-    if !declared_binaries()?.iter().any(|declared| declared == name) {
-        return Err(Error::NoBinary(name.to_owned()));
-    }
     build("bin", name)
 }
 
@@ -129,17 +106,6 @@ pub(crate) fn build_with(command: &mut Command, kind: &str, name: &str) -> Resul
     command.args(["--workspace", &format!("--{kind}"), name]);
     let messages = output(command.arg("--message-format=json-render-diagnostics"))?;
     executable(&messages, kind, name).ok_or_else(|| Error::NoBinary(name.to_owned()))
-}
-
-fn declared_binaries() -> Result<Vec<String>, Error> {
-    let text = output(cargo().args(["metadata", "--format-version", "1", "--no-deps"]))?;
-    let metadata: Value = serde_json::from_str(&text).map_err(|error| Error::Metadata(error.to_string()))?;
-    let packages = metadata["packages"].as_array().cloned().unwrap_or_default();
-    let targets = packages.iter().flat_map(|package| package["targets"].as_array().cloned().unwrap_or_default());
-    Ok(targets
-        .filter(|target| is_a("bin", target))
-        .filter_map(|target| target["name"].as_str().map(str::to_owned))
-        .collect())
 }
 
 fn is_a(kind: &str, target: &Value) -> bool {

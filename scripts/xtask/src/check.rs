@@ -7,12 +7,10 @@ mod scan;
 mod supply;
 
 use crate::args::Args;
-use crate::cargo::{self, Priority};
 use crate::error::Error;
 use crate::step::{Report, Step};
-use crate::test_binaries::{self, Run};
-use crate::tracked;
 use crate::workspace::Workspace;
+use crate::{cargo, quick, tracked};
 
 pub(crate) const HELP: &str = "\
 Checks the conventions of the workspace. All steps run, even after a failure.
@@ -37,7 +35,7 @@ A line of sample data that looks like a home path carries `sample data` in a com
 pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
     let names = args.words()?;
     let mut steps = source_steps();
-    steps.push(clippy(Priority::Normal));
+    steps.push(Step::new("clippy", "cargo clippy, every target, warnings are errors", clippy));
     steps.push(Step::new("tests", "tests of layers 0 to 3", pure_tests));
     for name in &names {
         if !steps.iter().any(|step| step.name == name) {
@@ -69,18 +67,13 @@ pub(crate) fn source_steps() -> Vec<Step<'static>> {
     ]
 }
 
-/// The step that lints every target.
-pub(crate) fn clippy(priority: Priority) -> Step<'static> {
+fn clippy() -> Result<Vec<String>, Error> {
     const CLIPPY: [&str; 7] = ["clippy", "--release", "--workspace", "--all-targets", "--", "-D", "warnings"];
-    Step::new("clippy", "cargo clippy, every target, warnings are errors", move || {
-        cargo::findings(priority.cargo().args(CLIPPY))
-    })
+    cargo::findings(cargo::cargo().args(CLIPPY))
 }
 
 fn pure_tests() -> Result<Vec<String>, Error> {
     let workspace = Workspace::read()?;
     let pure: Vec<_> = workspace.members.iter().filter(|member| member.is_pure()).collect();
-    let mut command = cargo::cargo();
-    command.args(["test", "--release", "--no-run"]).args(cargo::select_tests(&pure));
-    Ok(Run::default().findings(&test_binaries::build(&mut command)?))
+    cargo::findings(&mut quick::tests(&workspace, &pure)?)
 }

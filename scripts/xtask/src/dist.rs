@@ -18,9 +18,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::args::Args;
-use crate::cargo;
 use crate::error::Error;
 use crate::out::print_line;
+use crate::{cargo, snapshot};
+pub(crate) use programs::build as build_release;
 use release::Release;
 
 pub(crate) const HELP: &str = "\
@@ -29,7 +30,7 @@ Builds the files of a release for this machine's architecture.
 Usage: cargo xtask dist [--binary FILE] [--out DIR] [--maintainer 'NAME <ADDRESS>']
 
   --binary FILE   Package this build of the checkout, and Vigil's other programs if they lie beside it.
-                  Without it, both are built with the profile `dist`, with a warning if vigil exceeds 60 MB.
+                  Without it, they come from the release build. It warns if vigil exceeds 60 MB.
   --out DIR       Where the files go [default: dist]
   --maintainer    The maintainer that the Debian package names
 
@@ -58,11 +59,15 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
     let maintainer = args.value("--maintainer")?.unwrap_or_else(|| MAINTAINER.to_owned());
     args.finish()?;
 
-    let binary = match binary {
-        Some(binary) => binary,
-        None => programs::build()?,
+    let destination = std::path::absolute(&out).map_err(Error::file(&out))?;
+    let (binary, _snapshot) = match binary {
+        Some(binary) => (binary, None),
+        None => {
+            let snapshot = snapshot::enter()?;
+            (programs::build()?, Some(snapshot))
+        }
     };
-    let release = Release::prepare(&binary, &out, maintainer)?;
+    let release = Release::prepare(&binary, &destination, maintainer)?;
     let names = make_all(&release)?;
     write_checksums(&release.out, &names)?;
     for name in names {

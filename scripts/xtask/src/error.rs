@@ -31,6 +31,10 @@ pub(crate) enum Error {
     Unfit(String),
     /// The workspace has no crate with this name or in this folder.
     NoCrate(String),
+    /// The environment names no directory for caches.
+    NoCache,
+    /// nextest returned an unexpected list or report.
+    Report(String),
 }
 
 impl Error {
@@ -56,9 +60,13 @@ impl fmt::Display for Error {
             }
             Error::Failed { command } => write!(f, "`{command}` failed; its own output above says why"),
             Error::Metadata(what) => write!(f, "cannot use the output of `cargo metadata`: {what}"),
+            Error::Report(what) => write!(f, "cannot use the output of nextest: {what}"),
+            Error::NoCache => write!(f, "there is no directory for caches; set HOME or XDG_CACHE_HOME"),
             Error::File { path, cause } => write!(f, "cannot access {}: {cause}", path.display()),
             Error::Unfit(why) => write!(f, "cannot make the packages: {why}"),
-            Error::NoCrate(word) => write!(f, "there is no crate `{word}`; name one like `vigil-query` or `query`"),
+            Error::NoCrate(word) => {
+                write!(f, "there is no crate `{word}`; name one like `vigil-query` or `index/query`")
+            }
             Error::NoBinary(name) => {
                 write!(f, "the workspace builds no binary `{name}`; its crate needs src/main.rs or src/bin/{name}.rs")
             }

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use crate::args::Args;
-use crate::cargo;
 use crate::error::Error;
 use crate::out::print_line;
-use crate::tracked;
 use crate::workspace::Workspace;
+use crate::{cargo, quick, tracked};
 
 pub(crate) const HELP: &str = "\
 Updates the expected output inside tests, then lists the changed files.
@@ -27,28 +26,21 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
         return make_directory();
     }
     let before = texts()?;
-    let mut command = cargo::cargo();
-    command.args(["test", "--release", "--no-fail-fast"]).env("UPDATE_EXPECT", "1");
-    match crates.as_slice() {
-        [] => command.arg("--workspace"),
-        _ => command.args(select(&crates)?),
+    let workspace = Workspace::read()?;
+    let members = match crates.as_slice() {
+        [] => workspace.members.iter().filter(|member| member.name != "xtask").collect(),
+        _ => crates.iter().map(|word| workspace.find(word)).collect::<Result<Vec<_>, Error>>()?,
     };
-    let ok = cargo::succeeds(&mut command)?;
+    let ok = cargo::succeeds(quick::updating_tests(&workspace, &members)?.env("UPDATE_EXPECT", "1"))?;
     report(&changed(&before, &texts()?));
     Ok(ok)
 }
 
-fn select(crates: &[String]) -> Result<Vec<String>, Error> {
-    let workspace = Workspace::read()?;
-    let members: Result<Vec<_>, Error> = crates.iter().map(|word| workspace.find(word)).collect();
-    Ok(cargo::select_tests(&members?))
-}
-
 /// Runs the upgrade test in the mode in which it first generates the directory, using the real program.
 fn make_directory() -> Result<bool, Error> {
-    let vigil = cargo::build_binary("vigil")?;
-    let words = ["test", "--release", "--workspace", "--test", "upgrade", "directories_of_earlier_versions"];
-    cargo::succeeds(cargo::cargo().args(words).env("VIGIL_BIN", vigil).env("VIGIL_GOLDEN_DIRECTORY", "1"))
+    let workspace = Workspace::read()?;
+    let mut command = quick::tests(&workspace, &[workspace.find("tests")?])?;
+    cargo::succeeds(command.arg("directories_of_earlier_versions").env("VIGIL_GOLDEN_DIRECTORY", "1"))
 }
 
 fn texts() -> Result<BTreeMap<String, String>, Error> {

@@ -9,14 +9,15 @@ mod doc_examples;
 mod error;
 mod fuzz;
 mod golden;
+mod nextest;
 mod out;
 mod quick;
 mod sim;
+mod snapshot;
 mod soak;
 mod source;
 mod step;
 mod suite;
-mod test_binaries;
 mod tracked;
 mod workspace;
 
@@ -30,7 +31,7 @@ Development tasks for Vigil.
 
 Usage: cargo xtask <verb> [options]
 
-  build    Build the program quickly and unoptimised, while you edit
+  build    Build the program: quickly and unoptimised while you edit, or for real use
   check    Formatting, lints, layers, headers, bans, licences, tests of layers 0 to 3
   test     Everything: check, simulations, the tests of the whole workspace; or quickly one crate's tests
   sim      Simulate nodes under a virtual clock with a failing disk, seed by seed

@@ -1,52 +1,85 @@
-//! Builds for the edit loop: Vigil's own crates are not optimised, and their dependencies come from the release build.
+//! `cargo xtask build`, and the tests of single crates.
+//!
+//! In the quick build for the edit loop, Vigil's own crates are incremental and not optimised. Their dependencies come
+//! from the release build.
 
 use std::path::PathBuf;
 use std::process::Command;
 
 use crate::args::Args;
-use crate::cargo::{self, Priority};
 use crate::error::Error;
 use crate::out::print_line;
-use crate::test_binaries::{self, Run};
-use crate::workspace::Workspace;
+use crate::workspace::{Member, Workspace};
+use crate::{cargo, dist, nextest, snapshot};
 
 pub(crate) const HELP: &str = "\
-Builds the program without optimising Vigil's own crates, and prints its path.
-It shares the compiled dependencies with the release build, and does not replace that program.
+Builds the program, and prints its path.
 
-Usage: cargo xtask build
+Usage: cargo xtask build [--release]
+
+  --release   builds the optimised programs, as scripts/up does. Without it, Vigil's own crates are not
+              optimised. That build shares its dependencies with the release build, and does not replace it.
 ";
 
 /// Builds the program and prints its path.
-pub(crate) fn run(args: Args) -> Result<bool, Error> {
+pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
+    let is_release = args.flag("--release");
     args.finish()?;
-    print_line(&build_vigil(&Workspace::read()?)?.display().to_string());
+    let vigil = if is_release { build_release()? } else { build_programs(&Workspace::read()?)? };
+    print_line(&vigil.display().to_string());
     Ok(true)
 }
 
-/// Builds and runs the tests of one crate. Returns a message for each failure.
+fn build_release() -> Result<PathBuf, Error> {
+    let _snapshot = snapshot::enter()?;
+    dist::build_release()
+}
+
+/// Builds and runs the tests of one crate. Returns a message if any fails.
 pub(crate) fn test(name: &str, filters: &[String]) -> Result<Vec<String>, Error> {
     let workspace = Workspace::read()?;
-    let member = workspace.find(name)?;
-    let vigil = if member.is_black_box() { Some(build_vigil(&workspace)?) } else { None };
-    let mut command = quick_cargo("test", &workspace);
-    let binaries = test_binaries::build(command.arg("--no-run").args(cargo::select_tests(&[member])))?;
-    Ok(Run { vigil: vigil.as_deref(), filters }.findings(&binaries))
+    let passed = cargo::succeeds(tests(&workspace, &[workspace.find(name)?])?.args(filters))?;
+    Ok(if passed { Vec::new() } else { vec!["a test failed, or none matches; see the output above".to_owned()] })
 }
 
-fn build_vigil(workspace: &Workspace) -> Result<PathBuf, Error> {
-    cargo::build_with(&mut quick_cargo("build", workspace), "bin", "vigil-executor")?;
-    cargo::build_with(&mut quick_cargo("build", workspace), "bin", "vigil-sensor")?;
-    cargo::build_with(&mut quick_cargo("build", workspace), "bin", "vigil-plugin-example")?;
-    cargo::build_with(&mut quick_cargo("build", workspace), "bin", "vigil")
+/// A command that runs the tests of these crates.
+pub(crate) fn tests(workspace: &Workspace, members: &[&Member]) -> Result<Command, Error> {
+    with_tests(nextest::command("run"), workspace, members)
 }
 
-fn quick_cargo(verb: &str, workspace: &Workspace) -> Command {
-    let mut command = cargo::release_variant(Priority::Normal, verb, workspace, "quick");
+/// Like [`tests`], for tests that rewrite their source files. Those of one file must share a process for that.
+pub(crate) fn updating_tests(workspace: &Workspace, members: &[&Member]) -> Result<Command, Error> {
+    let mut command = cargo::cargo();
+    command.args(["test", "--no-fail-fast"]);
+    with_tests(command, workspace, members)
+}
+
+fn with_tests(mut command: Command, workspace: &Workspace, members: &[&Member]) -> Result<Command, Error> {
+    if members.iter().any(|member| member.is_black_box()) {
+        command.env("VIGIL_BIN", build_programs(workspace)?);
+    }
+    make_quick(&mut command, workspace);
+    command.args(cargo::select_tests(members));
+    Ok(command)
+}
+
+/// Builds the programs that black-box tests start, and returns the path of `vigil`.
+fn build_programs(workspace: &Workspace) -> Result<PathBuf, Error> {
+    let mut command = cargo::cargo();
+    make_quick(command.arg("build"), workspace);
+    command.args(
+        ["vigil-executor", "vigil-plugin-example", "vigil-sensor", "vigil-verify"].map(|name| format!("--bin={name}")),
+    );
+    cargo::build_with(&mut command, "bin", "vigil")
+}
+
+/// A profile of its own would compile every dependency again, so this overrides the release profile crate by crate.
+fn make_quick(command: &mut Command, workspace: &Workspace) {
+    command.env("CARGO_BUILD_BUILD_DIR", &workspace.target_directory);
+    command.args(["--release", "--target-dir"]).arg(workspace.target_directory.join("quick"));
     for member in &workspace.members {
-        for setting in ["opt-level=0", "codegen-units=256"] {
+        for setting in ["opt-level=0", "codegen-units=256", "incremental=true"] {
             command.arg(format!("--config=profile.release.package.{}.{setting}", member.name));
         }
     }
-    command
 }

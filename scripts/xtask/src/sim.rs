@@ -1,9 +1,10 @@
 //! `cargo xtask sim`: runs the deterministic simulations, which check invariants under seeded faults.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::process::Command;
 
 use crate::args::Args;
-use crate::cargo::{self, Priority};
+use crate::cargo;
 use crate::error::Error;
 use crate::out::print_line;
 use crate::tracked;
@@ -14,6 +15,7 @@ Runs nodes under a virtual clock, with failing disks and a failing network.
 
 Usage: cargo xtask sim [--seeds N] [--from S] [--world W] [--jobs N] [--keep-going]
        cargo xtask sim --replay SEED [--world W] [--verbose]
+       cargo xtask sim --suite
        cargo xtask sim stories [--bless] [NAME...]
        cargo xtask sim mutants [--seeds N]
        cargo xtask sim scale [--bless] [NAME...]
@@ -25,6 +27,7 @@ Usage: cargo xtask sim [--seeds N] [--from S] [--world W] [--jobs N] [--keep-goi
   --keep-going   continues after a failure, and lists all failures at the end
   --replay SEED  runs only this seed
   --verbose      prints every step of a replay
+  --suite        runs the seeds of `cargo xtask test`, which change with the simulated code
   stories        runs simulations/scripts and compares the output with the recorded one
   mutants        injects bugs into the shell, each of which must be caught
   scale          clusters of 50, 300 and 1,000 replication state machines against the baseline
@@ -40,12 +43,12 @@ const SEEDS: u64 = 300;
 const FIRST_SEED_MAX: u64 = 1_000_000_000;
 
 /// The arguments for the simulator.
-pub(crate) struct Plan(Vec<String>);
+struct Plan(Vec<String>);
 
 impl Plan {
     /// The seeds of the test suite. They follow from the simulated code, so each change of it meets new ones, and a run
     /// in CI repeats the developer's.
-    pub(crate) fn for_suite(workspace: &Workspace) -> Result<Plan, Error> {
+    fn for_suite(workspace: &Workspace) -> Result<Plan, Error> {
         let simulator = workspace.find(PROGRAM)?;
         let simulated = workspace.members.iter().filter(|member| simulator.imports.contains(&member.name));
         let folders: Vec<String> = simulated.chain([simulator]).map(|it| format!("{}/src/", it.folder)).collect();
@@ -61,10 +64,18 @@ impl Plan {
 }
 
 /// Runs what the command line asks for.
-pub(crate) fn run(args: Args) -> Result<bool, Error> {
-    let findings = findings(&parse(args)?, Priority::Normal)?;
-    findings.iter().for_each(|finding| print_line(finding));
-    Ok(findings.is_empty())
+pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
+    let plan = if args.flag("--suite") {
+        args.finish()?;
+        Plan::for_suite(&Workspace::read()?)?
+    } else {
+        parse(args)?
+    };
+    let passed = cargo::succeeds(Command::new(cargo::build_binary(PROGRAM)?).args(&plan.0))?;
+    if !passed {
+        print_line("a simulation failed; its output above shows how to replay it");
+    }
+    Ok(passed)
 }
 
 fn parse(mut args: Args) -> Result<Plan, Error> {
@@ -95,13 +106,6 @@ fn parse(mut args: Args) -> Result<Plan, Error> {
     }
     words.extend(flags.into_iter().flatten().map(str::to_owned));
     Ok(Plan(words))
-}
-
-/// Builds and runs the simulator, which prints how to replay a failure.
-pub(crate) fn findings(plan: &Plan, priority: Priority) -> Result<Vec<String>, Error> {
-    let program = cargo::build_binary(PROGRAM)?;
-    let ok = cargo::succeeds(priority.command(program).args(&plan.0))?;
-    Ok(if ok { Vec::new() } else { vec!["a simulation failed; its output above shows how to replay it".to_owned()] })
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! `cargo xtask soak`: checks that real nodes converge after a long partition under load, and after many crashes.
 
 use crate::args::Args;
-use crate::cargo;
 use crate::error::Error;
+use crate::{cargo, snapshot};
 
 pub(crate) const HELP: &str = "\
 Runs the partition and crash tests of tests/cluster for longer than the test command does.
@@ -16,9 +16,11 @@ Usage: cargo xtask soak [--seconds N]
 pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
     let seconds: u64 = args.number("--seconds")?.unwrap_or(600);
     args.finish()?;
+    let _snapshot = snapshot::enter()?;
+    let vigil = cargo::build_binary("vigil")?;
     let tests = ["partition::", "crash::nothing_acknowledged"];
     let mut command = cargo::cargo();
     command.args(["test", "--release", "--workspace", "--test", "cluster", "--"]).args(tests);
     command.args(["--test-threads=1", "--nocapture"]).env("VIGIL_SOAK_SECONDS", seconds.to_string());
-    cargo::succeeds(&mut command)
+    cargo::succeeds(command.env("VIGIL_BIN", vigil))
 }

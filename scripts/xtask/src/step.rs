@@ -38,13 +38,13 @@ struct Outcome {
 pub(crate) struct Report {
     start: Instant,
     outcomes: Vec<Outcome>,
-    /// What did not run, and why.
-    skipped: Vec<String>,
+    /// Further lines of the summary, such as what did not run.
+    notes: Vec<String>,
 }
 
 impl Report {
     pub(crate) fn new() -> Report {
-        Report { start: Instant::now(), outcomes: Vec::new(), skipped: Vec::new() }
+        Report { start: Instant::now(), outcomes: Vec::new(), notes: Vec::new() }
     }
 
     /// Runs steps one after another.
@@ -65,15 +65,17 @@ impl Report {
 
     /// Notes for the summary that some steps do not run.
     pub(crate) fn skip(&mut self, steps: &str, reason: &str) {
-        self.skipped.push(format!("{steps}, because {reason}"));
+        self.notes.push(format!("not run: {steps}, because {reason}"));
+    }
+
+    pub(crate) fn add_notes(&mut self, lines: Vec<String>) {
+        self.notes.extend(lines);
     }
 
     /// Prints the summary, and returns whether all steps that ran passed.
     pub(crate) fn finish(self) -> bool {
+        self.notes.iter().for_each(|note| print_line(note));
         summarise(&self.outcomes, self.start.elapsed());
-        for skipped in &self.skipped {
-            print_line(&format!("not run: {skipped}"));
-        }
         self.outcomes.iter().all(Outcome::passed)
     }
 }

@@ -28,7 +28,8 @@ pub(crate) fn text_files() -> Result<Vec<TextFile>, Error> {
     Ok(files)
 }
 
-fn paths() -> Result<Vec<String>, Error> {
+/// Returns the paths of all such files, also of those that are deleted but not yet committed.
+pub(crate) fn paths() -> Result<Vec<String>, Error> {
     let listed =
         cargo::output(Command::new("git").args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]))?;
     Ok(listed.split('\0').filter(|path| !path.is_empty()).map(str::to_owned).collect())

@@ -26,6 +26,8 @@ pub(crate) struct Member {
     pub(crate) imports: Vec<String>,
     /// The arguments that make cargo select each of its targets with tests, such as `--lib` and `--test=it`.
     pub(crate) test_targets: Vec<String>,
+    /// The names of its programs.
+    pub(crate) programs: Vec<String>,
     id: String,
 }
 
@@ -77,6 +79,13 @@ impl Workspace {
         Workspace::parse(&cargo::output(cargo::cargo().current_dir(folder).args(arguments))?)
     }
 
+    /// Returns where cargo puts what it builds, without resolving any dependency.
+    pub(crate) fn target_directory() -> Result<PathBuf, Error> {
+        let json = cargo::output(cargo::cargo().args(["metadata", "--format-version", "1", "--no-deps"]))?;
+        let metadata: Value = serde_json::from_str(&json).map_err(|error| Error::Metadata(error.to_string()))?;
+        Ok(PathBuf::from(text(&metadata, "target_directory")?))
+    }
+
     /// Parses the JSON of `cargo metadata --format-version 1`.
     pub(crate) fn parse(json: &str) -> Result<Workspace, Error> {
         let metadata: Value = serde_json::from_str(json).map_err(|error| Error::Metadata(error.to_string()))?;
@@ -102,10 +111,13 @@ impl Workspace {
         self.members.iter().find(|member| member.name == name)
     }
 
-    /// The member with this name or in this folder.
+    /// The member with this name, with or without `vigil-`, or in this folder.
     pub(crate) fn find(&self, word: &str) -> Result<&Member, Error> {
         let in_folder = || self.members.iter().find(|member| member.folder == word.trim_end_matches('/'));
-        self.member(word).or_else(in_folder).ok_or_else(|| Error::NoCrate(word.to_owned()))
+        self.member(word)
+            .or_else(in_folder)
+            .or_else(|| self.member(&format!("vigil-{word}")))
+            .ok_or_else(|| Error::NoCrate(word.to_owned()))
     }
 
     /// Returns the shortest dependency path from a member to a package with one of these names, including both ends.
@@ -156,8 +168,14 @@ fn member(package: &Value, root: &str) -> Result<Member, Error> {
         layer: package["metadata"]["vigil"]["layer"].as_u64(),
         imports: imports.filter_map(|dependency| dependency["name"].as_str().map(str::to_owned)).collect(),
         test_targets: package["targets"].as_array().into_iter().flatten().filter_map(test_target).collect(),
+        programs: package["targets"].as_array().into_iter().flatten().filter_map(program).collect(),
         id: text(package, "id")?.to_owned(),
     })
+}
+
+fn program(target: &Value) -> Option<String> {
+    let name = target["name"].as_str()?;
+    (target["kind"][0] == "bin").then(|| name.to_owned())
 }
 
 fn test_target(target: &Value) -> Option<String> {

@@ -7,6 +7,7 @@ use super::{components, files};
 use crate::cargo;
 use crate::error::Error;
 use crate::out::print_line;
+use crate::workspace::Workspace;
 
 /// The size that the shipped `vigil` should stay within.
 const BINARY_BYTES_AIM: u64 = 60_000_000;
@@ -18,22 +19,10 @@ const COMPLETIONS: [(&str, &str); 3] = [
     ("zsh", "share/zsh/site-functions/_vigil"),
 ];
 
-/// Builds the programs with the profile `dist`, which strips them, and returns the path of `vigil`.
-pub(super) fn build() -> Result<PathBuf, Error> {
-    let mut build = cargo::cargo();
-    build.args(["build", "--profile", "dist", "--locked"]).args(components::PACKAGES);
-    // ARM64 kernels have pages of up to 64 KiB, and jemalloc aborts on larger pages than it was built for.
-    build.env("AARCH64_UNKNOWN_LINUX_GNU_JEMALLOC_SYS_WITH_LG_PAGE", "16");
-    cargo::output(&mut build)?;
-
-    let metadata = components::metadata(&["--no-deps"])?;
-    let target = metadata["target_directory"].as_str();
-    let target = target.ok_or_else(|| Error::Metadata("it names no target directory".to_owned()))?;
-    let binary = Path::new(target).join("dist/vigil");
-    if let Some(warning) = size_warning(files::size(&binary)?) {
-        print_line(&warning);
-    }
-    Ok(binary)
+/// Builds the programs, and returns the path of `vigil`.
+pub(crate) fn build() -> Result<PathBuf, Error> {
+    cargo::output(cargo::cargo().args(["build", "--release", "--locked"]).args(components::PACKAGES))?;
+    Ok(Workspace::target_directory()?.join("release/vigil"))
 }
 
 fn size_warning(bytes: u64) -> Option<String> {
@@ -58,6 +47,9 @@ pub(super) fn version(binary: &Path) -> Result<String, Error> {
 pub(super) fn install(binary: &Path, prefix: &Path) -> Result<(), Error> {
     let vigil = prefix.join("bin/vigil");
     install_stripped(binary, &vigil)?;
+    if let Some(warning) = size_warning(files::size(&vigil)?) {
+        print_line(&warning);
+    }
     for (shell, place) in COMPLETIONS {
         let script = cargo::output(Command::new(&vigil).args(["completions", shell]))?;
         files::write(&prefix.join(place), &script)?;
