@@ -103,7 +103,11 @@ fn a_copy_that_an_edge_node_relies_on_stays_until_a_member_with_room_has_it() {
 
     cluster.join_with_settings("big", "");
     cluster.sites[0].wait("the copies go", |site| count(site, "case:edge") < 15_000);
-    assert_eq!((count(&cluster.sites[0], "case:own"), count(&cluster.sites[2], "case:edge")), (100, 20_000));
+    // The new member may still be pulling, but it has at least as many as have gone.
+    let gone = 20_000 - count(&cluster.sites[0], "case:edge");
+    assert!(count(&cluster.sites[2], "case:edge") >= gone);
+    cluster.sites[2].wait_equal(20_000, |site| count(site, "case:edge"));
+    assert_eq!(count(&cluster.sites[0], "case:own"), 100);
 }
 
 #[test]
