@@ -1,5 +1,5 @@
 # Shared by the scripts beside it; sourced, never run.
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 
 # Says one line to a person; standard output stays free for what a command answers.
 say() {
@@ -25,9 +25,16 @@ use_target_directory() {
     export CARGO_TARGET_DIR
 }
 
-# Keeps what build scripts see of a prebuilt RocksDB the same in every checkout. A change would repeat much of the build.
-settle_prebuilt_rocksdb() {
-    [ -n "${ROCKSDB_LIB_DIR:-}" ] || return 0
+# Keeps the paths that RocksDB's build script sees the same in every checkout. A change would repeat much of the build.
+settle_rocksdb_paths() {
+    if [ -z "${ROCKSDB_LIB_DIR:-}" ]; then
+        # Plain cargo may build into any other target directory too, and names the wrapper in the checkout.
+        if [ -z "${HOST_CXX:-}" ] && [ "$CARGO_TARGET_DIR" -ef "$(cache_directory)/target" ]; then
+            export HOST_CXX="$CARGO_TARGET_DIR/cxx-wrapper"
+            cmp -s "$here/cxx-wrapper" "$HOST_CXX" || install -m 755 "$here/cxx-wrapper" "$HOST_CXX"
+        fi
+        return
+    fi
     # Only RocksDB needs scripts/cxx-wrapper, whose path differs in each checkout.
     export HOST_CXX="${CXX:-c++}"
     [ -n "${ROCKSDB_STATIC:-}" ] || return 0
@@ -52,9 +59,9 @@ has_rocksdb() {
 announce_build() {
     has_rocksdb && return
     if [ -n "${ROCKSDB_LIB_DIR:-}" ]; then
-        say "first build: about 20 minutes on 2 cores with a prebuilt RocksDB; later builds are incremental"
+        say "first build: about 20 minutes on 2 cores with a prebuilt RocksDB; later builds compile only what has changed"
     else
-        say "first build: half an hour or more on 2 cores, partly for RocksDB's C++ (see CONTRIBUTING.md); later builds are incremental"
+        say "first build: half an hour or more on 2 cores, partly for RocksDB's C++ (see CONTRIBUTING.md); later builds compile only what has changed"
     fi
     say "built files go to $CARGO_TARGET_DIR"
 }
@@ -78,6 +85,10 @@ unpack_packages() {
     for archive in "$archives"/*.deb; do
         dpkg-deb -x "$archive" "$directory/root"
     done
+}
+
+find_browser() {
+    command -v chromium-headless-shell || command -v chromium
 }
 
 # Tells whether the tool $1 is there to fetch $2.

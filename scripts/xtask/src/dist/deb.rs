@@ -83,7 +83,15 @@ fn library_dependencies(source: &Path) -> Result<String, Error> {
     let directory = source.join("debian/vigil/usr/bin");
     let programs = files::below(&directory)?.into_iter().map(|name| directory.join(name));
     let line = cargo::output(Command::new("dpkg-shlibdeps").arg("-O").args(programs).current_dir(source))?;
-    Ok(line.trim().trim_start_matches("shlibs:Depends=").to_owned())
+    let libraries = line.trim().trim_start_matches("shlibs:Depends=").split(", ");
+    Ok(libraries.map(with_packed_relocations).collect::<Vec<_>>().join(", "))
+}
+
+/// Raises a dependency on the C library to the version that loads packed relocations, which no symbol shows.
+fn with_packed_relocations(dependency: &str) -> &str {
+    let minor = dependency.strip_prefix("libc6 (>= 2.").and_then(|rest| rest.split(['.', ')']).next());
+    let is_too_old = minor.and_then(|minor| minor.parse::<u32>().ok()).is_some_and(|minor| minor < 36);
+    if is_too_old { "libc6 (>= 2.36)" } else { dependency }
 }
 
 fn control(release: &Release, root: &Path, libraries: &str) -> Result<String, Error> {

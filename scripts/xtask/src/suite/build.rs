@@ -30,15 +30,11 @@ impl Built {
         cargo::output(cargo::cargo().args(["clippy", "--version"]))?;
 
         // One command for both, so that the tests keep the processors busy while `vigil` compiles alone.
-        let build = ["build", "--release", "--locked", "--workspace", "--bins", "--tests"];
-        let messages = cargo::output(cargo::cargo().args(build).arg("--message-format=json-render-diagnostics"))?;
+        let mut messages = compile(&["build", "--release", "--locked", "--workspace", "--bins", "--tests"])?;
         let programs = parse(&messages).filter_map(|message| program(&message)).collect();
-
-        let mut remaining = cargo::cargo();
-        remaining.args(["test", "--quiet", "--no-run", "--message-format=json"]).args(ALL_TESTS);
-        let (messages, outcome) = cargo::output_and_outcome(&mut remaining)?;
-        let warnings: BTreeSet<String> = parse(&messages).filter_map(|message| diagnostic(&message)).collect();
-        outcome.inspect_err(|_| warnings.iter().for_each(|text| complain(text)))?;
+        // This adds the examples, and the libraries without tests.
+        messages += &compile(&[&["test", "--quiet", "--no-run"], &ALL_TESTS[..]].concat())?;
+        let warnings = diagnostics(&messages);
 
         Ok(Built { programs, tests: nextest::binaries(&ALL_TESTS)?, warnings })
     }
@@ -46,6 +42,17 @@ impl Built {
     pub(super) fn program(&self, name: &str) -> Result<&PathBuf, Error> {
         self.programs.get(name).ok_or_else(|| Error::NoBinary(name.to_owned()))
     }
+}
+
+/// Runs cargo and returns its messages. Prints the compiler's if it fails.
+fn compile(arguments: &[&str]) -> Result<String, Error> {
+    let (messages, outcome) = cargo::output_and_outcome(cargo::cargo().args(arguments).arg("--message-format=json"))?;
+    outcome.inspect_err(|_| diagnostics(&messages).iter().for_each(|text| complain(text)))?;
+    Ok(messages)
+}
+
+fn diagnostics(messages: &str) -> BTreeSet<String> {
+    parse(messages).filter_map(|message| diagnostic(&message)).collect()
 }
 
 fn parse(messages: &str) -> impl Iterator<Item = Value> {
@@ -85,7 +92,6 @@ mod tests {
 
     #[test]
     fn warnings_are_read_from_cargos_messages() {
-        let warnings: Vec<_> = parse(MESSAGES).filter_map(|message| diagnostic(&message)).collect();
-        assert_eq!(warnings, ["warning: used `unwrap()`"]);
+        assert_eq!(Vec::from_iter(diagnostics(MESSAGES)), ["warning: used `unwrap()`"]);
     }
 }

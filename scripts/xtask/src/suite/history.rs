@@ -11,6 +11,13 @@ use crate::nextest::TestCase;
 /// The seconds of each test, by binary and name.
 pub(super) type Durations = BTreeMap<String, BTreeMap<String, f64>>;
 
+/// Whether every selected test has run with the inputs that were hashed.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Coverage {
+    Complete,
+    Partial,
+}
+
 pub(super) struct History {
     folder: PathBuf,
 }
@@ -30,14 +37,14 @@ impl History {
         self.mark(group).is_file()
     }
 
-    /// Records the result of a group that has run to its end. A failure or a skipped test withdraws an earlier pass.
-    pub(super) fn record(&self, group: &Group, cases: &[TestCase]) -> Result<(), Error> {
+    /// Records the results of a group. A failure withdraws an earlier pass, even if other tests have not run.
+    pub(super) fn record(&self, group: &Group, cases: &[TestCase], coverage: Coverage) -> Result<(), Error> {
         let mut own = cases.iter().filter(|case| group.contains(case));
         let passed = own.all(|case| !case.failed && case.reasons_for_skipping.is_empty());
         let mark = self.mark(group);
-        if passed {
+        if passed && coverage == Coverage::Complete {
             fs::write(&mark, group.name()).map_err(Error::file(mark))
-        } else if self.has_passed(group) {
+        } else if !passed && self.has_passed(group) {
             fs::remove_file(&mark).map_err(Error::file(mark))
         } else {
             Ok(())
@@ -80,11 +87,15 @@ mod tests {
     fn a_pass_holds_only_for_its_inputs_and_until_they_fail() {
         let target = tempfile::tempdir().unwrap();
         let history = History::open(target.path()).unwrap();
-        history.record(&group(None, "old"), &[case("a")]).unwrap();
+        history.record(&group(None, "old"), &[case("a")], Coverage::Partial).unwrap();
+        assert!(!history.has_passed(&group(None, "old")));
+        history.record(&group(None, "old"), &[case("a")], Coverage::Complete).unwrap();
         assert!(history.has_passed(&group(None, "old")));
         assert!(!history.has_passed(&group(None, "new")));
 
-        history.record(&group(None, "old"), &[case("a"), TestCase { failed: true, ..case("b") }]).unwrap();
+        history
+            .record(&group(None, "old"), &[case("a"), TestCase { failed: true, ..case("b") }], Coverage::Partial)
+            .unwrap();
         assert!(!history.has_passed(&group(None, "old")));
     }
 
@@ -94,7 +105,7 @@ mod tests {
         let history = History::open(target.path()).unwrap();
         let cases = [case("a"), TestCase { reasons_for_skipping: ["no server".to_owned()].into(), ..case("b") }];
         let groups = [group(Some("a"), "a"), group(Some("b"), "b")];
-        groups.iter().for_each(|group| history.record(group, &cases).unwrap());
+        groups.iter().for_each(|group| history.record(group, &cases, Coverage::Complete).unwrap());
         assert_eq!(groups.map(|group| history.has_passed(&group)), [true, false]);
     }
 }

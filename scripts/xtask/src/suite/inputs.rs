@@ -19,6 +19,9 @@ use crate::workspace::{Member, Workspace};
 /// The test program whose tests run scripts.
 const SCRIPTS_BINARY: &str = "xtask::scripts";
 
+/// The tests of the manual, which also look up the names that it cites in the Rust sources.
+const MANUAL_BINARY: &str = "vigil-tests::docs";
+
 /// The programs that a node or a test of one may start.
 const NODE: &[&str] = &["vigil", "vigil-executor", "vigil-plugin-example", "vigil-sensor", "vigil-verify"];
 
@@ -46,7 +49,16 @@ const SCRIPTS: [Script; 9] = [
 ];
 
 /// Commands that describe the tools and the permissions of this machine.
-const MACHINE: [&str; 6] = ["uname -rm", "id -u", "rustc -V", "python3 -V", "node -v", "micromamba --version"];
+const MACHINE: [&str; 8] = [
+    "uname -rm",
+    "id -u",
+    "unshare --map-root-user --net echo permitted",
+    "rustc -V",
+    "${PYTHON:-python3} -V",
+    "node -v",
+    "${CHROMIUM:-chromium-headless-shell} --version || chromium --version",
+    "micromamba --version",
+];
 
 /// The folder with the programs and stores of earlier releases.
 const RELEASES: &str = "VIGIL_RELEASES";
@@ -101,9 +113,10 @@ pub(super) fn groups(workspace: &Workspace, built: &Built) -> Result<Vec<Group>,
         if member.is_black_box() {
             contents.add_programs(&mut hasher, NODE)?;
             hasher.update(contents.releases.as_bytes());
-            contents.add_files(&mut hasher, |path| !is_rust(path));
+            contents.add_files(&mut hasher, |path| !is_rust(path) || binary.id == MANUAL_BINARY);
         } else {
-            let named = paths_named_by(member, &sources);
+            let mut named = paths_named_by(member, &sources);
+            named.extend(source_folders(member));
             let is_own_data = |path: &Path| path.starts_with(&member.folder) && !is_rust(path);
             contents.add_files(&mut hasher, |path| is_own_data(path) || is_below(path, &named));
         }
@@ -121,9 +134,13 @@ fn is_below(path: &Path, prefixes: &[impl AsRef<Path>]) -> bool {
     prefixes.iter().any(|prefix| path.starts_with(prefix))
 }
 
+fn source_folders(member: &Member) -> [PathBuf; 2] {
+    ["src", "tests"].map(|name| Path::new(&member.folder).join(name))
+}
+
 /// Returns what the string literals of a crate that begin with `../` may name, such as expected output elsewhere.
 fn paths_named_by(member: &Member, sources: &[TextFile]) -> Vec<PathBuf> {
-    let folders = ["src", "tests"].map(|name| Path::new(&member.folder).join(name));
+    let folders = source_folders(member);
     let mut paths = Vec::new();
     for source in sources {
         let path = Path::new(&source.path);
@@ -177,11 +194,7 @@ impl Contents {
         for path in tracked::paths()?.into_iter().map(PathBuf::from).filter(|path| path.is_file()) {
             files.insert(path.clone(), hash_file(&path)?);
         }
-        let mut programs = BTreeMap::new();
-        for (name, path) in &built.programs {
-            programs.insert(name.clone(), hash_file(path)?);
-        }
-        Ok(Contents { files, programs, releases: hash_releases()?, machine: hash_machine() })
+        Ok(Contents { files, programs: hash_programs(built)?, releases: hash_releases()?, machine: hash_machine() })
     }
 
     /// Begins with the inputs that all tests of a program have.
@@ -207,6 +220,10 @@ impl Contents {
             hasher.update(hash.as_bytes());
         }
     }
+}
+
+pub(super) fn hash_programs(built: &Built) -> Result<BTreeMap<String, Hash>, Error> {
+    built.programs.iter().map(|(name, path)| Ok((name.clone(), hash_file(path)?))).collect()
 }
 
 fn hash_file(path: &Path) -> Result<Hash, Error> {

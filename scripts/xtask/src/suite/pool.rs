@@ -7,7 +7,7 @@ use std::num::NonZero;
 use std::path::Path;
 
 use super::build::{ALL_TESTS, Built};
-use super::history::{Durations, History};
+use super::history::{Coverage, Durations, History};
 use super::inputs::{self, Group};
 use crate::cargo;
 use crate::error::Error;
@@ -15,13 +15,14 @@ use crate::nextest::{self, TestCase};
 use crate::out::print_line;
 use crate::workspace::Workspace;
 
-/// Most black-box tests wait more than they compute. `.config/nextest.toml` says which tests take several slots.
-const SLOTS_PER_PROCESSOR: usize = 6;
+/// Black-box tests often wait. With twice as many, nodes miss their deadline for stopping.
+/// `.config/nextest.toml` says which tests take several slots.
+const SLOTS_PER_PROCESSOR: usize = 3;
 const SLOWEST_SHOWN: usize = 15;
 /// Shorter tests run in the order of their names.
 const LONG_TEST_SECONDS: f64 = 10.0;
-/// The scripts come before all of these, with 100.
-const PRIORITY_MAX: f64 = 99.0;
+/// The scripts come before all of these, with 99 and 100.
+const PRIORITY_MAX: f64 = 98.0;
 
 /// Which tests to run.
 #[derive(Clone, Copy, PartialEq)]
@@ -39,6 +40,7 @@ pub(super) struct Outcome {
 
 pub(super) fn run(workspace: &Workspace, built: &Built, selection: Selection) -> Result<Outcome, Error> {
     let history = History::open(&workspace.target_directory)?;
+    let programs = inputs::hash_programs(built)?;
     let is_skipped = |group: &Group| selection == Selection::Changed && history.has_passed(group);
     let (skipped, due): (Vec<Group>, Vec<Group>) = inputs::groups(workspace, built)?.into_iter().partition(is_skipped);
     let skipped_note = note_on_skipped(&skipped);
@@ -46,14 +48,17 @@ pub(super) fn run(workspace: &Workspace, built: &Built, selection: Selection) ->
 
     let Run { cases, succeeded, is_complete } = run_nextest(&history, built, &skipped)?;
     history.record_durations(&cases)?;
-    if is_complete {
-        due.iter().try_for_each(|group| history.record(group, &cases))?;
-    }
+    let were_replaced = inputs::hash_programs(built)? != programs;
+    let coverage = if is_complete && !were_replaced { Coverage::Complete } else { Coverage::Partial };
+    due.iter().try_for_each(|group| history.record(group, &cases, coverage))?;
 
     let failed = cases.iter().filter(|case| case.failed);
     let mut failures: Vec<String> = failed.map(|case| format!("{} {} failed", case.binary, case.name)).collect();
     if !succeeded && failures.is_empty() {
         failures.push("nextest failed; see its output above".to_owned());
+    }
+    if were_replaced {
+        failures.push("another build has replaced the programs while they were tested; run the tests again".to_owned());
     }
     let reasons: BTreeSet<&String> = cases.iter().flat_map(|case| &case.reasons_for_skipping).collect();
     let mut summary = slowest(&cases);
@@ -141,7 +146,7 @@ mod tests {
         let tests = [("short", 2.0), ("long", 41.2), ("longest", 300.0)].map(|(name, time)| (name.to_owned(), time));
         let settings = settings_of_run(Path::new("/t/junit.xml"), &[("it".to_owned(), tests.into())].into());
         assert!(settings.contains("test(=long)\"\npriority = 41\n"), "{settings}");
-        assert!(settings.contains("test(=longest)\"\npriority = 99\n"), "{settings}");
+        assert!(settings.contains("test(=longest)\"\npriority = 98\n"), "{settings}");
         assert!(!settings.contains("short"), "{settings}");
     }
 }
