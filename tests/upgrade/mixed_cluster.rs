@@ -181,14 +181,17 @@ fn the_release_stores_spans_and_passes_them_on(release: Release) {
     cluster.sites[1].wait("it gets them from the release", |site| site.client().service_edges() == ["web>cart 1"]);
 }
 
-test_each_release!(the_release_replicates_a_stop_and_gets_no_actions);
-fn the_release_replicates_a_stop_and_gets_no_actions(release: Release) {
+test_each_release!(the_release_replicates_a_stop_and_gets_actions_only_if_it_knows_them);
+fn the_release_replicates_a_stop_and_gets_actions_only_if_it_knows_them(release: Release) {
     let cluster = mixed_cluster(release);
     let site = &cluster.sites[0];
     site.wait("it has greeted the release", |site| site.peer("released").is_some_and(|it| it["state"] == "in step"));
     let (status, answer) =
         site.post("/v1/actions", r#"{"actions": [{"verb": "isolate", "level": "observe", "node": "released"}]}"#);
-    assert_eq!((status, &answer["error"]["code"]), (409, &json!("cannot_act")));
+    match release {
+        Release::Format5 => assert_eq!((status, &answer["error"]["code"]), (409, &json!("cannot_act"))),
+        Release::Format8 => assert_eq!(status, 200, "{answer}"),
+    }
     assert_eq!(site.post("/v1/actions/stop", "{}").0, 200);
     let able_to_act = match release {
         Release::Format5 => json!(["site-a", "site-b"]),

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use vigil_tests::{NodeOptions, NodeProcess, Release, released_file, releases_are_available, run};
 
 /// A released store, unpacked.
@@ -45,12 +45,28 @@ impl Store {
         answer.json()
     }
 
-    /// Returns the time and message of every event by its id, then the holds and the erasures.
+    /// Returns the id, time and message of every event.
+    fn events(&self, node: &NodeProcess) -> Vec<Value> {
+        let mut events = Vec::new();
+        let mut cursor: Option<String> = None;
+        loop {
+            let mut parameters = vec![("q", "*"), ("limit", "10000")];
+            parameters.extend(cursor.as_deref().map(|cursor| ("cursor", cursor)));
+            let page = self.get(node, "/v1/query", &parameters);
+            assert_eq!(page["complete"], true);
+            let rows = page["rows"].as_array().expect("rows");
+            events.extend(rows.iter().map(|row| json!([row["_id"], row["_time"], row["message"]])));
+            cursor = page["cursor"].as_str().map(str::to_owned);
+            if cursor.is_none() {
+                events.sort_by_cached_key(Value::to_string);
+                return events;
+            }
+        }
+    }
+
+    /// Returns the events, then the holds and the erasures.
     fn contents(&self, node: &NodeProcess) -> Vec<Value> {
-        let query = "* | fields _id, _time, message | sort by _id";
-        let answer = self.get(node, "/v1/query", &[("q", query), ("limit", "100000")]);
-        assert_eq!(answer["complete"], true);
-        let mut contents = answer["rows"].as_array().expect("rows").clone();
+        let mut contents = self.events(node);
         let count = self.get(node, "/v1/query", &[("q", "* | stats count() as n")]);
         assert!(!contents.is_empty() && count["rows"][0]["n"] == contents.len(), "{count}");
 
