@@ -1,5 +1,6 @@
 //! Lets the query engine count the log events by pattern, so that one telling line among millions is found.
 
+use vigil_backend::run_blocking;
 use vigil_explain::limits::{BURSTS_MAX, CENSUS_EVENTS_MAX, LINES_MAX};
 use vigil_explain::{Burst, Source, Windows, learn_templates};
 use vigil_index::Row;
@@ -10,7 +11,6 @@ use super::reader::{Counts, Reader, pipes};
 use super::rows;
 use crate::http::failure::Failure;
 use crate::routes::query::incomplete;
-use crate::trace_search::compute;
 
 /// The parts of a window that are counted separately, which shows whether a pattern is steady.
 const PARTS: i64 = 3;
@@ -52,7 +52,7 @@ pub(super) async fn read(reader: &Reader, windows: &Windows, counts: Counts) -> 
 /// Counts the `detailed` events by pattern, and the others by source and level. Returns `None` if there are too many groups.
 async fn count(reader: &Reader, windows: &Windows, detailed: Filter) -> Result<Option<Vec<Burst>>, Failure> {
     let patterns = match bursts(reader, windows, &detailed, Detail::Shapes).await? {
-        Some(shapes) => Some(compute(move || learn_templates(shapes)).await?),
+        Some(shapes) => Some(run_blocking(move || learn_templates(shapes)).await?),
         None => bursts(reader, windows, &detailed, Detail::Templates).await?,
     };
     match patterns {

@@ -15,7 +15,7 @@ mod series;
 use std::sync::Arc;
 use std::time::Instant;
 
-use vigil_backend::{Access, ExplainRequest};
+use vigil_backend::{Access, ExplainRequest, run_blocking};
 use vigil_explain::limits::SPANS_MAX;
 use vigil_explain::{Explanation, Observations, Operation, Period, Windows};
 use vigil_model::Class;
@@ -25,7 +25,6 @@ use self::question::Question;
 use self::reader::{Reader, Sample};
 use crate::app::App;
 use crate::http::failure::Failure;
-use crate::trace_search::compute;
 
 /// Explains an incident, a query or a range from what the caller may see.
 pub(crate) async fn explain(app: &Arc<App>, access: &Access, request: ExplainRequest) -> Result<Explanation, Failure> {
@@ -51,7 +50,7 @@ pub(crate) async fn explain(app: &Arc<App>, access: &Access, request: ExplainReq
     let similar = reader.optional("Past incidents", history::similar(app, access, &question, &observations).await);
     let gathered = begun.elapsed();
 
-    let mut explanation = compute(move || vigil_explain::explain(observations)).await?;
+    let mut explanation = run_blocking(move || vigil_explain::explain(observations)).await?;
     explanation.add_similar(similar);
     tracing::debug!(?gathered, took = ?begun.elapsed(), suspects = explanation.suspects.len(), "explained");
     Ok(Explanation {

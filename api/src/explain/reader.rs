@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use vigil_backend::{Access, FailureKind, QueryRequest};
+use vigil_backend::{Access, FailureKind, QueryRequest, run_blocking};
 use vigil_explain::Windows;
 use vigil_index::{Reservation, Row};
 use vigil_model::{Class, Timestamp};
@@ -14,7 +14,6 @@ use crate::auth::access;
 use crate::compat::gaps::Gaps;
 use crate::http::failure::Failure;
 use crate::routes::query::{Deadline, run};
-use crate::trace_search::compute;
 
 /// The parts of a window from each of which a sample takes the last events.
 const SLICES: i64 = 6;
@@ -178,7 +177,8 @@ impl Reader {
                 let cut = rows.get(wanted as usize - 1).and_then(|oldest| rows::time(oldest, TIME_FIELD));
                 sample.cover.push(TimeRange { from: cut.unwrap_or(time.from), to: time.to });
                 self.hold(rows.iter().map(rows::kept_bytes).sum())?;
-                sample.items.extend(compute(move || rows.iter().rev().filter_map(convert).collect::<Vec<T>>()).await?);
+                let items = run_blocking(move || rows.iter().rev().filter_map(convert).collect::<Vec<T>>());
+                sample.items.extend(items.await?);
             }
         }
         Ok(sample)

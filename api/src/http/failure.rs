@@ -8,6 +8,7 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use schemars::JsonSchema;
 use serde::Serialize;
+use tokio::task::JoinError;
 use vigil_backend::{ClusterFailure, ContainsSecret, FailureKind, Unavailable, fail, mask_secrets};
 use vigil_crdt::control::Role;
 use vigil_index::MemoryExceeded;
@@ -392,6 +393,13 @@ impl IntoResponse for Failure {
         // An input may rewrite the failure in its own format.
         response.extensions_mut().insert(self);
         response
+    }
+}
+
+/// Work on another thread has panicked.
+impl From<JoinError> for Failure {
+    fn from(error: JoinError) -> Failure {
+        Failure::Internal(error.to_string())
     }
 }
 

@@ -128,7 +128,7 @@ pub(crate) async fn run_decoding<T: Send + 'static>(
     if bytes <= PIECE_BYTES {
         return Ok(work());
     }
-    run_blocking(work).await.map_err(|error| Failure::Internal(error.to_string()))
+    Ok(run_blocking(work).await?)
 }
 
 /// The outcome of submitting the events of a body.

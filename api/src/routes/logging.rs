@@ -84,8 +84,7 @@ async fn recent_lines(State(app): State<Arc<App>>, request: Request) -> Result<R
         }
         recent
     });
-    let masked = masked.await.map_err(|error| Failure::Internal(error.to_string()))?;
-    Ok(reply::json(StatusCode::OK, &masked))
+    Ok(reply::json(StatusCode::OK, &masked.await?))
 }
 
 fn logging(app: &App) -> Result<&dyn Logging, Failure> {

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use vigil_backend::run_blocking;
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_index::{OwnedValue, Reservation, Row};
 use vigil_model::Timestamp;
@@ -11,8 +12,8 @@ use vigil_query::{FieldTest, FieldValues, Filter, Pipe, Set, TimeRange};
 use vigil_traceql::{Pipeline, Plan, SpanSet, Summary, Tree};
 use vigil_traces::{Span, Trace, TraceId, fields};
 
+use super::SpanReader;
 use super::reader::projection;
-use super::{SpanReader, compute};
 use crate::http::failure::Failure;
 use crate::limits::{TRACE_BATCH_BYTES_MAX, TRACE_SEARCH_MARGIN};
 use crate::routes::query::Pager;
@@ -144,7 +145,7 @@ impl<'a> Matches<'a> {
         let pipeline = Arc::clone(&self.pipeline);
         let time = self.time;
         let evaluate = move || ids.iter().filter_map(|id| matched(&pipeline, time, &batch.remove(id)?)).collect();
-        compute(evaluate).await.map(Some)
+        Ok(Some(run_blocking(evaluate).await?))
     }
 
     async fn find_candidates(&mut self) -> Result<(), Failure> {

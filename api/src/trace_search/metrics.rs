@@ -1,9 +1,10 @@
 //! Runs metrics queries.
 
+use vigil_backend::run_blocking;
 use vigil_traceql::{Intervals, MetricsError, MetricsQuery, Recorder, Series, Subject};
 
+use super::SpanReader;
 use super::scan::Consumer;
-use super::{SpanReader, compute};
 use crate::http::failure::Failure;
 
 impl SpanReader {
@@ -13,11 +14,11 @@ impl SpanReader {
         for measurement in &query.measurements {
             let recorder = Recorder::new(measurement.clone(), intervals);
             let recorder = self.scan(&measurement.pipeline, measurement.plan(), intervals.range(), recorder).await?;
-            let all = compute(move || recorder.finish()).await??;
+            let all = run_blocking(move || recorder.finish()).await??;
             self.hold(all.iter().map(|series| size_of_val(series.values.as_slice())).sum())?;
             measured.push(all);
         }
-        compute(move || query.combine(measured, intervals)).await
+        Ok(run_blocking(move || query.combine(measured, intervals)).await?)
     }
 }
 

@@ -9,7 +9,6 @@ mod metrics;
 mod reader;
 mod scan;
 
-use vigil_backend::run_blocking;
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_query::{TimeRange, logql};
 use vigil_traceql::{Pipeline, Query, Value};
@@ -58,9 +57,4 @@ pub(crate) fn ordered(time: TimeRange) -> Result<TimeRange, Failure> {
         true => Ok(time),
         false => Err(Failure::parameter("start", format!("{} is after the end, {}", time.from, time.to))),
     }
-}
-
-/// Runs work on a thread where it delays no other request.
-pub(crate) async fn compute<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Failure> {
-    run_blocking(work).await.map_err(|error| Failure::Internal(error.to_string()))
 }

@@ -3,14 +3,15 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+use vigil_backend::run_blocking;
 use vigil_index::Row;
 use vigil_query::{TIME_FIELD, TimeRange};
 use vigil_traceql::{Pipeline, Plan, Subject};
 use vigil_traces::Span;
 
+use super::SpanReader;
 use super::matches::{Match, Matches};
 use super::reader::projection;
-use super::{SpanReader, compute};
 use crate::http::failure::Failure;
 use crate::routes::traces::span_of;
 
@@ -102,7 +103,7 @@ impl SpanReader {
         step: impl FnOnce(&mut C) -> Result<(), Failure> + Send + 'static,
     ) -> Result<C, Failure> {
         let bytes_before = consumer.bytes();
-        let consumer = compute(move || step(&mut consumer).map(|()| consumer)).await??;
+        let consumer = run_blocking(move || step(&mut consumer).map(|()| consumer)).await??;
         self.hold(consumer.bytes() - bytes_before)?;
         Ok(consumer)
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 use serde_json::{Value, json};
+use vigil_backend::run_blocking;
 use vigil_model::Timestamp;
 use vigil_query::TimeRange;
 
@@ -12,7 +13,7 @@ use super::model::Trace;
 use super::search::{Operation, Search};
 use crate::http::failure::Failure;
 use crate::routes::traces::service_map;
-use crate::trace_search::{compute, ordered};
+use crate::trace_search::ordered;
 
 const LOOKBACK_DEFAULT_MS: i64 = 24 * 3_600_000;
 
@@ -80,7 +81,8 @@ async fn traces_by_id(call: &Call, ids: Vec<String>) -> Result<Envelope<Trace>, 
 
 async fn converted(call: &Call, traces: Vec<vigil_traces::Trace>) -> Result<Envelope<Trace>, Failure> {
     let warnings = call.reader.gaps.warnings();
-    compute(move || traces.into_iter().map(|trace| Trace::new(&trace, &warnings)).collect::<Vec<_>>().into()).await
+    let convert = move || traces.into_iter().map(|trace| Trace::new(&trace, &warnings)).collect::<Vec<_>>();
+    Ok(run_blocking(convert).await?.into())
 }
 
 pub(super) async fn dependencies(mut call: Call) -> Result<Envelope<Value>, Failure> {

@@ -9,6 +9,7 @@ use axum::extract::Path;
 use axum::http::{StatusCode, Uri};
 use axum::middleware::from_fn;
 use serde::Serialize;
+use vigil_backend::run_blocking;
 
 use super::gaps;
 use crate::http::failure::Failure;
@@ -16,7 +17,7 @@ use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::reply;
 use crate::router::{READ, Route};
-use crate::trace_search::{SpanReader, compute};
+use crate::trace_search::SpanReader;
 
 /// A request.
 struct Call {
@@ -52,7 +53,7 @@ where
         let subject = subject.map(|path| path.0).unwrap_or_default();
         let response = async move {
             let body = answer(Call { reader, params: Params::of_uri(&uri), subject }).await?;
-            app.held(compute(move || reply::json(StatusCode::OK, &body)).await?)
+            app.held(run_blocking(move || reply::json(StatusCode::OK, &body)).await?)
         };
         async move { response.await.unwrap_or_else(|failure| failure.respond(error(&failure))) }
     };

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use serde_json::{Value, json};
-use vigil_backend::FailureKind;
+use vigil_backend::{FailureKind, run_blocking};
 use vigil_traceql::Summary;
 use vigil_traces::Trace;
 
@@ -10,7 +10,6 @@ use super::Call;
 use super::search::Search;
 use crate::compat::otlp_messages::TracesData;
 use crate::http::failure::{Failure, refusal};
-use crate::trace_search::compute;
 
 #[derive(Serialize)]
 pub(super) struct Spans {
@@ -33,7 +32,7 @@ pub(super) async fn operations(mut call: Call) -> Result<Value, Failure> {
 
 pub(super) async fn trace(call: Call) -> Result<Spans, Failure> {
     let loaded = call.reader.existing_trace(&call.subject).await?;
-    compute(move || Spans { result: TracesData::new(loaded.trace.spans()) }).await
+    Ok(run_blocking(move || Spans { result: TracesData::new(loaded.trace.spans()) }).await?)
 }
 
 pub(super) async fn traces(mut call: Call) -> Result<Spans, Failure> {
@@ -44,7 +43,7 @@ pub(super) async fn traces(mut call: Call) -> Result<Spans, Failure> {
         // Jaeger's clients expect this status for an empty result.
         return Err(refusal(FailureKind::NotFound, "no_such_trace", &message, ""));
     }
-    compute(move || Spans { result: TracesData::new(traces.iter().flat_map(Trace::spans)) }).await
+    Ok(run_blocking(move || Spans { result: TracesData::new(traces.iter().flat_map(Trace::spans)) }).await?)
 }
 
 pub(super) async fn summaries(mut call: Call) -> Result<Value, Failure> {

@@ -15,6 +15,7 @@ use axum::middleware::from_fn;
 use axum::response::{IntoResponse, Response};
 use prost::Message;
 use serde::{Serialize, Serializer};
+use vigil_backend::run_blocking;
 use vigil_model::Timestamp;
 use vigil_query::TimeRange;
 
@@ -26,7 +27,7 @@ use crate::http::params::Params;
 use crate::http::reply;
 use crate::router::{READ, Route};
 use crate::routes::query::accept;
-use crate::trace_search::{SpanReader, compute, ordered};
+use crate::trace_search::{SpanReader, ordered};
 
 /// The Tempo version that this API emulates; clients use it to detect features.
 const VERSION: &str = "2.9.0";
@@ -84,7 +85,7 @@ where
         let call = Call { reader, params: Params::of_uri(request.uri()), subject };
         let response = async move {
             let message = answer(call).await?;
-            app.held(compute(move || encoded(&message, wants_protobuf)).await?)
+            app.held(run_blocking(move || encoded(&message, wants_protobuf)).await?)
         };
         async { response.await.unwrap_or_else(Failure::into_plain) }
     };

@@ -99,14 +99,13 @@ async fn taken(app: &Arc<App>, parts: &Parts, body: Body) -> Result<Result<Optio
         let finds_time = Params::of_uri(&parts.uri).peek("auto_extract_timestamp").is_some_and(is_true);
         move || read(&app, decoder_config, &bytes, finds_time)
     });
-    let (mut batch, channel, _more_room) =
-        match reading.await.map_err(|error| Failure::Internal(error.to_string()))?? {
-            Ok(read) => read,
-            Err(fault) => {
-                app.meter.rejected(1);
-                return Ok(Err(fault));
-            }
-        };
+    let (mut batch, channel, _more_room) = match reading.await?? {
+        Ok(read) => read,
+        Err(fault) => {
+            app.meter.rejected(1);
+            return Ok(Err(fault));
+        }
+    };
     let refused = deliver(app, &mut batch).await.failure;
     match refused.or_else(|| rejected(&batch)) {
         Some(failure) => Err(failure),

@@ -60,7 +60,7 @@ pub(super) async fn export(
     if let Some(failure) = delivered.failure {
         return Err(failure);
     }
-    let read = reading.await.map_err(|error| Failure::Internal(error.to_string()))??;
+    let read = reading.await??;
     app.meter.rejected(read.rejected());
     match read.rejected() > 0 && read.rejected() == read.total {
         true => Err(Failure::AllRejected(read.why())),

@@ -12,13 +12,13 @@ use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use vigil_accounts::{ExternalGroup, PersonId, personal};
 use vigil_backend::schedules::{CalendarFeed, CalendarFeedRequest, CalendarFeedsRevoked};
-use vigil_backend::{Access, AccountStore, Collection, DocumentBackend, FailureKind, TokenState};
+use vigil_backend::{Access, AccountStore, Collection, DocumentBackend, FailureKind, TokenState, run_blocking};
 use vigil_crdt::control::Role;
 use vigil_documents::kinds::schedules::KIND;
 use vigil_model::Hash;
 use vigil_oncall::{Schedule, feed, same_person};
 
-use super::{account, compute, invalid, now, schedule_of};
+use super::{account, invalid, now, schedule_of};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
@@ -75,7 +75,7 @@ impl Feeds {
     async fn all(&self) -> Result<Vec<Feed>, Failure> {
         let feeds = self.clone();
         let topics = self.store.topics(self.owner).into_iter().filter(|topic| topic.starts_with(TOPIC_PREFIX));
-        compute(move || topics.filter_map(|topic| feeds.read(&topic).transpose()).collect()).await
+        run_blocking(move || topics.filter_map(|topic| feeds.read(&topic).transpose()).collect()).await?
     }
 
     /// Returns the person whom a request names, or else the owner.
@@ -182,7 +182,7 @@ pub(super) async fn calendar(State(app): State<Arc<App>>, request: Request) -> R
     // other people, so it is not passed on.
     let unusable = |_| Failure::Internal("this node cannot read all schedules; see: vigil doctor".to_owned());
     let schedules = schedules(&*app.backend.documents().ok_or_else(unknown)?).await.map_err(unusable)?;
-    let text = compute(move || Ok(feed::calendar(&person, &aliases(&app, &person), &schedules, now(&app)))).await?;
+    let text = run_blocking(move || feed::calendar(&person, &aliases(&app, &person), &schedules, now(&app))).await?;
     let headers =
         [(header::CONTENT_TYPE, "text/calendar; charset=utf-8"), (header::CACHE_CONTROL, "private, no-cache")];
     Ok((headers, text).into_response())
@@ -201,7 +201,7 @@ async fn require_known(app: &App, service: &dyn DocumentBackend, person: &str) -
 
 async fn schedules(service: &dyn DocumentBackend) -> Result<Vec<(String, Schedule)>, Failure> {
     let documents = service.list(Collection { kind: &KIND, owner: None }).await?;
-    compute(move || documents.iter().map(|it| Ok((it.status.id.clone(), schedule_of(it)?))).collect()).await
+    run_blocking(move || documents.iter().map(|it| Ok((it.status.id.clone(), schedule_of(it)?))).collect()).await?
 }
 
 fn aliases(app: &App, person: &str) -> Vec<String> {

@@ -7,15 +7,15 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::Value;
-use vigil_backend::FailureKind;
 use vigil_backend::schedules::{ScheduleImportRequest, ScheduleImported, ScheduleStatus};
+use vigil_backend::{FailureKind, run_blocking};
 use vigil_documents::kinds::schedules::{KIND, from_files, with_added_overrides};
 use vigil_oncall::import::{Imported, Options};
 use vigil_oncall::limits::{IMPORT_BYTES_MAX, RANGE_DAYS_MAX};
 use vigil_oncall::{Schedule, Zone, plus_days};
 
 use super::editor::{Editor, crowded_bytes};
-use super::{account, compute, gap_warning, invalid, now};
+use super::{account, gap_warning, invalid, now};
 use crate::app::App;
 use crate::http::failure::{Failure, refusal};
 use crate::http::{json_body, reply};
@@ -52,7 +52,7 @@ async fn run(editor: &Editor, request: ScheduleImportRequest) -> Result<Schedule
     let dry_run = request.dry_run;
     let app = editor.app.clone();
     let id = editor.id.clone();
-    let (content, response) = compute(move || convert(&app, &id, request, &replaced)).await?;
+    let (content, response) = run_blocking(move || convert(&app, &id, request, &replaced)).await??;
     if !dry_run {
         editor.save(content, base).await?;
     }

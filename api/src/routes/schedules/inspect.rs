@@ -6,13 +6,13 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::DocumentStatus;
 use vigil_backend::schedules::{ScheduleList, ScheduleShifts, ScheduleStatus};
+use vigil_backend::{DocumentStatus, run_blocking};
 use vigil_documents::kinds::schedules::KIND;
 use vigil_model::Timestamp;
 use vigil_oncall::Schedule;
 
-use super::{compute, invalid, now, schedule_of};
+use super::{invalid, now, schedule_of};
 use crate::app::App;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
@@ -24,7 +24,7 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
     let (service, collection) = open(&app, &request, &KIND, Intent::Read)?;
     let at = requested_time(&request)?;
     let documents = service.list(collection).await?;
-    compute(move || {
+    run_blocking(move || {
         let now = now(&app);
         let mut schedules = Vec::new();
         for document in documents {
@@ -41,7 +41,7 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
         let on_call: BTreeSet<String> = schedules.iter().flat_map(|status| status.on_call.clone()).collect();
         Ok(reply::json(StatusCode::OK, &ScheduleList { on_call: on_call.into_iter().collect(), schedules }))
     })
-    .await
+    .await?
 }
 
 /// `GET /v1/oncall/schedules/{id}`
@@ -53,11 +53,11 @@ pub(super) async fn show(
     let (service, collection) = open(&app, &request, &KIND, Intent::Read)?;
     let at = requested_time(&request)?;
     let document = service.get(collection, id).await?;
-    compute(move || {
+    run_blocking(move || {
         let schedule = schedule_of(&document)?;
         Ok(reply::json(StatusCode::OK, &status(document.status, &schedule, &at, now(&app))?))
     })
-    .await
+    .await?
 }
 
 /// `GET /v1/oncall/schedules/{id}/shifts`
@@ -72,11 +72,11 @@ pub(super) async fn shifts(
     let to = params.take("to")?;
     params.finish(&["from", "to"])?;
     let document = service.get(collection, id).await?;
-    compute(move || {
+    run_blocking(move || {
         let shifts = ScheduleShifts::between(&schedule_of(&document)?, from.as_deref(), to.as_deref(), now(&app));
         Ok(reply::json(StatusCode::OK, &shifts.map_err(|error| invalid("bad_time", error))?))
     })
-    .await
+    .await?
 }
 
 fn requested_time(request: &Request) -> Result<String, Failure> {

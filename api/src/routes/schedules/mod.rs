@@ -7,7 +7,7 @@ mod inspect;
 mod overrides;
 
 use vigil_accounts::Profile;
-use vigil_backend::{DocumentDetails, FailureKind, run_blocking};
+use vigil_backend::{DocumentDetails, FailureKind};
 use vigil_model::Timestamp;
 use vigil_oncall::{Schedule, Shift, same_person};
 
@@ -54,11 +54,6 @@ fn schedule_of(document: &DocumentDetails) -> Result<Schedule, Failure> {
 
 fn invalid(code: &str, error: impl ToString) -> Failure {
     refusal(FailureKind::Invalid, code, &error.to_string(), "")
-}
-
-/// Runs `work` off the async threads.
-async fn compute<T: Send + 'static>(work: impl FnOnce() -> Result<T, Failure> + Send + 'static) -> Result<T, Failure> {
-    run_blocking(work).await.map_err(|error| Failure::Internal(error.to_string()))?
 }
 
 /// Finds an active user by login name or address.

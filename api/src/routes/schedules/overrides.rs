@@ -6,13 +6,13 @@ use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use serde_json::Value;
 use vigil_backend::schedules::{OverrideRequest, OverridesChanged, ScheduleOverride, SwapRequest};
-use vigil_backend::{DocumentDetails, FailureKind};
+use vigil_backend::{DocumentDetails, FailureKind, run_blocking};
 use vigil_model::Timestamp;
 use vigil_oncall::limits::{PAST_DAYS_KEPT, RANGE_DAYS_MAX};
 use vigil_oncall::{Effect, Invalid, Override, Schedule, SwapError, SwapSide, plus_days, same_person};
 
 use super::editor::{Editor, crowded_bytes};
-use super::{account, compute, gap_warning, invalid, now, schedule_of};
+use super::{account, gap_warning, invalid, now, schedule_of};
 use crate::app::App;
 use crate::http::failure::{Failure, refusal};
 use crate::http::json_body;
@@ -66,7 +66,7 @@ async fn store(editor: &Editor, change: Change) -> Result<OverridesChanged, Fail
         let base = document.status.base.clone();
         let app = editor.app.clone();
         let change = change.clone();
-        let (content, changed) = compute(move || change.apply(&app, document)).await?;
+        let (content, changed) = run_blocking(move || change.apply(&app, document)).await??;
         match editor.save(content, base).await {
             Err(Failure::Cluster(failure)) if failure.code == "edit_conflict" && retries < RETRIES_MAX => retries += 1,
             saved => return saved.map(|()| changed),
