@@ -226,19 +226,13 @@ fn tuned(silence: Duration) -> quinn::TransportConfig {
     config
 }
 
-/// Binds the bulk lane's socket on the port after `listen`, and returns it with the main listen address. With port 0,
-/// searches for two adjacent free ports.
-pub(crate) fn sockets(listen: SocketAddr) -> (SocketAddr, Option<UdpSocket>) {
-    let tries = if listen.port() == 0 { 32 } else { 1 };
-    for _ in 0..tries {
-        let Ok(first) = UdpSocket::bind(listen).and_then(|socket| socket.local_addr()) else { break };
-        let Some(port) = first.port().checked_add(1) else { continue };
-        if let Ok(socket) = UdpSocket::bind(SocketAddr::new(listen.ip(), port)) {
-            let buffers = socket2::SockRef::from(&socket);
-            buffers.set_recv_buffer_size(SOCKET_BYTES).ok();
-            buffers.set_send_buffer_size(SOCKET_BYTES).ok();
-            return (first, Some(socket));
-        }
-    }
-    (listen, None)
+/// Binds the bulk lane's socket on the port after `listen`, and returns it with the main address. For port 0, the system
+/// picks that address. Returns `None` if either port is taken.
+pub(crate) fn bind_beside(listen: SocketAddr) -> Option<(SocketAddr, UdpSocket)> {
+    let main = UdpSocket::bind(listen).and_then(|socket| socket.local_addr()).ok()?;
+    let socket = UdpSocket::bind(SocketAddr::new(listen.ip(), main.port().checked_add(1)?)).ok()?;
+    let buffers = socket2::SockRef::from(&socket);
+    buffers.set_recv_buffer_size(SOCKET_BYTES).ok();
+    buffers.set_send_buffer_size(SOCKET_BYTES).ok();
+    Some((main, socket))
 }

@@ -32,8 +32,8 @@ use crate::types::{
 
 /// Capacity of the driver's command queue. Senders wait when it is full.
 const COMMANDS_MAX: usize = 256;
-/// How often to let the system pick a port. Another program may take it between the choice and the listener.
-const PICKS_MAX: usize = 8;
+/// How often to let the system pick a port. The next one may be in use, or another program may take it in between.
+const PICKS_MAX: usize = 32;
 /// A closed connection drains for three probe timeouts, which is three seconds if its peer has never answered.
 const DRAINING_MAX: Duration = Duration::from_secs(15);
 const DRAINING_POLL: Duration = Duration::from_millis(20);
@@ -254,11 +254,15 @@ fn listen(
 ) -> Result<Option<UdpSocket>, TransportError> {
     let mut picks_left = if config.listen.port() == 0 { PICKS_MAX } else { 1 };
     loop {
+        picks_left -= 1;
         let (address, bulk_socket) = match config.lane {
             LaneChoice::Streams => (config.listen, None),
-            LaneChoice::Auto | LaneChoice::Bulk => bulk::sockets(config.listen),
+            LaneChoice::Auto | LaneChoice::Bulk => match bulk::bind_beside(config.listen) {
+                Some((address, socket)) => (address, Some(socket)),
+                None if picks_left > 0 => continue,
+                None => (config.listen, None),
+            },
         };
-        picks_left -= 1;
         let result = listen_on(address);
         if result.is_ok() || picks_left == 0 {
             return result.map(|()| bulk_socket);
