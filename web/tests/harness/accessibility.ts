@@ -41,10 +41,16 @@
 //   confirmed.
 // - 3.3.9 Accessible authentication (enhanced): met. Reviewed: passwords and codes can be pasted or filled in by a
 //   password manager; there are no puzzles.
-import AxeBuilder from '@axe-core/playwright';
 import { expect, type Page } from '@playwright/test';
+import type Axe from 'axe-core';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 
+/** Exists only in a page that has evaluated `AXE_SOURCE`. */
+declare const axe: typeof Axe;
+
+const AXE_SOURCE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const TAGS = ['wcag2a', 'wcag2aa', 'wcag2aaa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];
 const NARROW = { width: 320, height: 640 };
 
@@ -55,12 +61,16 @@ export async function settled(page: Page): Promise<void> {
   await page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
 }
 
-async function violations(builder: AxeBuilder): Promise<string[]> {
-  // Legacy mode runs in the page itself; the other mode exists for frames and opens a new page for each run.
-  const results = await builder.setLegacyMode().analyze();
-  return results.violations.flatMap(({ id, nodes }) =>
-    nodes.slice(0, 5).map(({ html, failureSummary }) => `${id}: ${html.slice(0, 160)} ${failureSummary}`),
-  );
+/** Runs the axe rules with these tags or ids. */
+async function violations(page: Page, tagsOrIds: string[]): Promise<string[]> {
+  if (await page.evaluate(() => typeof axe === 'undefined')) await page.evaluate(AXE_SOURCE);
+  return page.evaluate(async (runOnly) => {
+    // Describing the elements that pass would take longer than checking them.
+    const results = await axe.run({ runOnly, resultTypes: ['violations'] });
+    return results.violations.flatMap(({ id, nodes }) =>
+      nodes.slice(0, 5).map(({ html, failureSummary }) => `${id}: ${html.slice(0, 160)} ${failureSummary}`),
+    );
+  }, tagsOrIds);
 }
 
 /** Runs in the page. Targets are 44 px (WCAG 2.5.5), or 24 px in `data-dense` at compact density (2.5.8). */
@@ -98,11 +108,11 @@ export function overflow(): string[] {
 export async function expectAccessible(page: Page): Promise<void> {
   await settled(page);
   await page.emulateMedia({ colorScheme: 'light' });
-  const problems = await violations(new AxeBuilder({ page }).withTags(TAGS));
+  const problems = await violations(page, TAGS);
   // Only colours depend on the theme.
   await page.emulateMedia({ colorScheme: 'dark' });
   const colorRules = ['color-contrast', 'color-contrast-enhanced', 'link-in-text-block'];
-  problems.push(...(await violations(new AxeBuilder({ page }).withRules(colorRules))).map((text) => `dark ${text}`));
+  problems.push(...(await violations(page, colorRules)).map((text) => `dark ${text}`));
   await page.emulateMedia({ colorScheme: 'light' });
   problems.push(...(await page.evaluate(smallTargets)), ...(await page.evaluate(overflow)));
 
