@@ -47,7 +47,8 @@ fn a_node_that_was_offline_at_its_removal_warns_of_it() {
     // The member that tells it has restarted since.
     cluster.sites[0].stop();
     cluster.sites[0].start();
-    cluster.sites[1].start();
+    // It may hear of its removal before it is ever ready.
+    cluster.sites[1].spawn();
     cluster.sites[1].wait("it warns", |site| {
         let status = site.client().get("/v1/status", &[]);
         status.is_ok_and(|status| status.json()["warnings"].to_string().contains("this node was removed"))

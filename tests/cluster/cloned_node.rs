@@ -27,7 +27,8 @@ fn a_cloned_node_is_detected_and_causes_no_fork() {
     copy(&original, &clone);
     cluster.sites[1].start();
     cluster.wait_in_step();
-    cluster.add("clone", &[]).start();
+    // It may be fenced before it is ever ready.
+    cluster.add("clone", &[]).spawn();
     let fenced = |n: usize| cluster.sites[n].cluster().is_some_and(|it| it["fenced"].as_str() != Some(""));
     cluster.sites[0].wait("the copy stops writing", |_| fenced(2));
     cluster.sites[1].client().ingest("{\"message\":\"still the original\"}\n");
