@@ -59,7 +59,7 @@ has_rocksdb() {
 announce_build() {
     has_rocksdb && return
     if [ -n "${ROCKSDB_LIB_DIR:-}" ]; then
-        say "first build: about 20 minutes on 2 cores with a prebuilt RocksDB; later builds compile only what has changed"
+        say "first build: 15 to 35 minutes on 2 cores with a prebuilt RocksDB; later builds compile only what has changed"
     else
         say "first build: half an hour or more on 2 cores, partly for RocksDB's C++ (see CONTRIBUTING.md); later builds compile only what has changed"
     fi

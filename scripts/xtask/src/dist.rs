@@ -21,7 +21,7 @@ use crate::args::Args;
 use crate::error::Error;
 use crate::out::print_line;
 use crate::{cargo, snapshot};
-pub(crate) use programs::build as build_release;
+pub(crate) use programs::build as build_optimised;
 use release::Release;
 
 pub(crate) const HELP: &str = "\
@@ -30,7 +30,8 @@ Builds the files of a release for this machine's architecture.
 Usage: cargo xtask dist [--binary FILE] [--out DIR] [--maintainer 'NAME <ADDRESS>']
 
   --binary FILE   Package this build of the checkout, and Vigil's other programs if they lie beside it.
-                  Without it, they come from the release build. It warns if vigil exceeds 60 MB.
+                  Without it, they are built separately, with link-time optimisation. That takes longer
+                  than the first scripts/up. It warns if vigil exceeds 60 MB.
   --out DIR       Where the files go [default: dist]
   --maintainer    The maintainer that the Debian package names
 
@@ -64,7 +65,7 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
         Some(binary) => (binary, None),
         None => {
             let snapshot = snapshot::enter()?;
-            (programs::build()?, Some(snapshot))
+            (programs::build("dist")?, Some(snapshot))
         }
     };
     let release = Release::prepare(&binary, &destination, maintainer)?;

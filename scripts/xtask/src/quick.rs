@@ -32,7 +32,7 @@ pub(crate) fn run(mut args: Args) -> Result<bool, Error> {
 
 fn build_release() -> Result<PathBuf, Error> {
     let _snapshot = snapshot::enter()?;
-    dist::build_release()
+    dist::build_optimised("release")
 }
 
 /// Builds and runs the tests of one crate. Returns a message if any fails.

@@ -19,10 +19,10 @@ const COMPLETIONS: [(&str, &str); 3] = [
     ("zsh", "share/zsh/site-functions/_vigil"),
 ];
 
-/// Builds the programs, and returns the path of `vigil`.
-pub(crate) fn build() -> Result<PathBuf, Error> {
-    cargo::output(cargo::cargo().args(["build", "--release", "--locked"]).args(components::PACKAGES))?;
-    Ok(Workspace::target_directory()?.join("release/vigil"))
+/// Builds the programs with a profile of `Cargo.toml`, and returns the path of `vigil`.
+pub(crate) fn build(profile: &str) -> Result<PathBuf, Error> {
+    cargo::output(cargo::cargo().args(["build", "--locked", "--profile", profile]).args(components::PACKAGES))?;
+    Ok(Workspace::target_directory()?.join(profile).join("vigil"))
 }
 
 fn size_warning(bytes: u64) -> Option<String> {
