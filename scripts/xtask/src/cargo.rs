@@ -49,7 +49,7 @@ pub(crate) fn with_build_environment(mut command: Command) -> Command {
 /// The arguments that select the tests of some crates without changing the features of their dependencies.
 ///
 /// Cargo resolves features over the selected packages, and compiles everything again if they differ. So the package
-/// `vigil` is selected too. It contributes its features, but none of its targets is named.
+/// `vigil` is selected too. It contributes its features, but has no library that `--lib` would select.
 pub(crate) fn select_tests(members: &[&Member]) -> Vec<String> {
     let packages = members.iter().map(|member| member.name.as_str()).chain(["vigil"]);
     let packages = packages.map(|name| format!("--package={name}"));

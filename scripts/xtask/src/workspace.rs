@@ -10,7 +10,7 @@ use crate::error::Error;
 
 /// The highest layer that is still pure: no IO, no clock, no randomness, no threads.
 pub(crate) const PURE_LAYER_MAX: u64 = 3;
-/// The highest layer: crates that talk to a node from outside.
+/// The highest layer: the program, and crates that talk to a node from outside.
 pub(crate) const LAYER_MAX: u64 = 10;
 
 /// One crate of this workspace.
