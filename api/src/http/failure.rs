@@ -396,7 +396,7 @@ impl IntoResponse for Failure {
     }
 }
 
-/// Work on another thread has panicked.
+/// Work on another thread has panicked, or was cancelled by the stop.
 impl From<JoinError> for Failure {
     fn from(error: JoinError) -> Failure {
         Failure::Internal(error.to_string())

@@ -32,7 +32,7 @@ use crate::types::{
 
 /// Capacity of the driver's command queue. Senders wait when it is full.
 const COMMANDS_MAX: usize = 256;
-/// How often to let the system pick a port. The next one may be in use, or another program may take it in between.
+/// How often to let the system pick a port. The port after it may be in use, or another program may be quicker.
 const PICKS_MAX: usize = 32;
 /// A closed connection drains for three probe timeouts, which is three seconds if its peer has never answered.
 const DRAINING_MAX: Duration = Duration::from_secs(15);

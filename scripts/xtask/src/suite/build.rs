@@ -29,7 +29,7 @@ impl Built {
         // Without clippy, the wrapper falls back to the plain compiler.
         cargo::output(cargo::cargo().args(["clippy", "--version"]))?;
 
-        // One command for both, so that the tests keep the processors busy while `vigil` compiles alone.
+        // One command for both, so that the tests keep the processors busy while the runtime compiles.
         let mut messages = compile(&["build", "--release", "--locked", "--workspace", "--bins", "--tests"])?;
         let programs = parse(&messages).filter_map(|message| program(&message)).collect();
         // This adds the examples, and the libraries without tests.

@@ -15,7 +15,7 @@ use crate::nextest::{self, TestCase};
 use crate::out::print_line;
 use crate::workspace::Workspace;
 
-/// A black-box test computes for about a fifth of its time. With six slots, nodes missed their deadline for stopping.
+/// A black-box test computes for about a fifth of its time. With six for each processor, nodes stopped too slowly.
 /// `.config/nextest.toml` says which tests take several slots.
 const SLOTS_PER_PROCESSOR: usize = 4;
 const SLOWEST_SHOWN: usize = 15;
