@@ -37,11 +37,11 @@ pub(crate) struct UpArgs {
     #[arg(long)]
     profile: Option<String>,
     #[command(flatten)]
+    config: ConfigFlag,
+    #[command(flatten)]
     tls: TlsFlags,
     #[command(flatten)]
     peers: PeerFlags,
-    #[command(flatten)]
-    config: ConfigFlag,
 }
 
 #[derive(Debug, Default, Args)]
