@@ -102,7 +102,8 @@ mkdir -p tmp etc/vigil var/log mnt
 source scene.sh
 for block in "$PWD"/blocks/*.sh; do
     where="block at line $((10#${block: -7:4}))"
-    text=$(< "$block")
+    # With the end of the last line, which an edit may name.
+    text=$(< "$block")$'\n'
     for ((nth = 0; nth < ${#edits[@]}; nth += 2)); do text=${text//"${edits[nth]}"/"${edits[nth + 1]}"}; done
     echo "--- $where"
     eval "$text"
