@@ -15,9 +15,9 @@ use crate::nextest::{self, TestCase};
 use crate::out::print_line;
 use crate::workspace::Workspace;
 
-/// A black-box test computes for about a fifth of its time. With six for each processor, nodes stopped too slowly.
+/// Black-box tests often wait. With twice as many, nodes miss their deadline for stopping.
 /// `.config/nextest.toml` says which tests take several slots.
-const SLOTS_PER_PROCESSOR: usize = 4;
+const SLOTS_PER_PROCESSOR: usize = 3;
 const SLOWEST_SHOWN: usize = 15;
 /// Shorter tests run in the order of their names.
 const LONG_TEST_SECONDS: f64 = 10.0;
