@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 use serde_json::Value;
 
 use crate::error::Error;
-use crate::out::print_line;
+use crate::out::complain;
 use crate::workspace::Member;
 
 /// The target directory of the checkout, while the current directory is its snapshot.
@@ -102,7 +102,7 @@ fn build(kind: &str, name: &str) -> Result<PathBuf, Error> {
 
 /// Builds a target with a `cargo build` command that already has its profile.
 pub(crate) fn build_with(command: &mut Command, kind: &str, name: &str) -> Result<PathBuf, Error> {
-    print_line(&format!("   building {name}"));
+    complain(&format!("   building {name}"));
     command.args(["--workspace", &format!("--{kind}"), name]);
     let messages = output(command.arg("--message-format=json-render-diagnostics"))?;
     executable(&messages, kind, name).ok_or_else(|| Error::NoBinary(name.to_owned()))
