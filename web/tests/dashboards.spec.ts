@@ -24,6 +24,8 @@ let a: VigilNode, b: VigilNode;
 test.beforeAll(async ({ sharedNodes }) => {
   [a, b] = await sharedNodes.cluster(2);
   await a.ingest([...EVENTS, { host: HOSTILE, level: 'info', message: HOSTILE }]);
+  // A dashboard that is loaded earlier rightly says that site-b is missing.
+  await a.waitForSync(b);
 });
 
 test('built-in dashboards, variables and charts by keyboard', async ({ page }) => {
