@@ -4,7 +4,7 @@
 //! missing bodies. Peers learn what is gone, so it is neither requested nor brought back. For expired bodies of its own
 //! logs the node also writes a permanent mark, so that the other nodes delete them too.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_crdt::Retired;
 use vigil_crdt::control::{ExpiredRange, Op};
@@ -54,10 +54,14 @@ pub(crate) struct Retiring {
     wanted: BTreeMap<Job, Ranges>,
     /// The job of which the shell is doing a step.
     under_way: Option<Job>,
+    /// Whether the legal holds have changed since that step began.
+    step_predates_holds: bool,
     /// Expired seqs of our own logs that no mark covers yet.
     unmarked: BTreeMap<(LogId, Class), Ranges>,
-    /// When the last mark was written.
+    /// When the last mark was written; `None` if the next one need not wait.
     marked_at: Option<Elapsed>,
+    /// The classes of our own logs in which bodies have expired since the start, under the present legal holds.
+    expiring: BTreeSet<(LogId, Class)>,
 }
 
 impl Retiring {
@@ -69,6 +73,14 @@ impl Retiring {
     pub(crate) fn has_job(&self, why: RetireWhy, log: LogId, class: Class) -> bool {
         let job = Job { why, log, class };
         self.under_way == Some(job) || self.wanted.contains_key(&job)
+    }
+
+    /// The first expiry in a class takes its backlog, such as what a released hold had kept, so its mark does not wait.
+    /// Ending the pause at the release itself would spend that mark on whatever had expired before.
+    fn end_pause_for_backlog(&mut self, log: LogId, class: Class) {
+        if !self.step_predates_holds && self.expiring.insert((log, class)) {
+            self.marked_at = None;
+        }
     }
 }
 
@@ -116,7 +128,8 @@ impl Node {
     /// frees is marked without the usual pause.
     pub(crate) fn holds_changed(&mut self) {
         self.retiring.wanted.clear();
-        self.retiring.marked_at = None;
+        self.retiring.expiring.clear();
+        self.retiring.step_predates_holds = true;
     }
 
     /// Handles the outcome of a step. If the store failed, the shell's next pass retries.
@@ -128,6 +141,7 @@ impl Node {
             self.end_handover(log, class);
             if why == RetireWhy::Age && log.node == self.log().node && !self.is_restricted() {
                 self.note_unmarked(log, class, retired);
+                self.retiring.end_pause_for_backlog(log, class);
             }
             self.choose_reported(&log, class);
             self.show(log, 0, None);
@@ -162,6 +176,7 @@ impl Node {
             self.retiring.wanted.insert(job, seqs.split_off(STEP_RANGES_MAX));
         }
         self.retiring.under_way = Some(job);
+        self.retiring.step_predates_holds = false;
         effects.push(Effect::Retire { why: job.why, log: job.log, class: job.class, seqs });
     }
 

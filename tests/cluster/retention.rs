@@ -58,3 +58,23 @@ fn a_second_node_obeys_the_mark_and_brings_nothing_back() {
         assert_eq!(site.client().count("host:old"), 0, "nothing is back");
     }
 }
+
+#[test]
+fn a_release_reaches_a_node_without_rules_while_other_events_keep_expiring() {
+    let cluster = Cluster::with_settings(&[("author", ""), ("replica", "")]);
+    let (author, replica) = (&cluster.sites[0], &cluster.sites[1]);
+    hold(&author.client());
+    author.client().ingest(&old_events(10));
+    cluster.wait_in_step();
+    assert_eq!(replica.client().count("n:=7"), 1);
+
+    author.write_settings("retention: {grace: 0s, logs: {age: 1s}}");
+    // The first deletion is marked at once, and the second waits for the next mark.
+    for _ in 0..2 {
+        author.client().ingest(&old_events(1));
+        author.wait("the unprotected event expires", |site| site.client().count("host:old") == 10);
+    }
+
+    assert_eq!(author.delete("/v1/privacy/holds/case-7").0, 200);
+    replica.wait("the held events expire", |site| site.client().count("host:old") == 0);
+}

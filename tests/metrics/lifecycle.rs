@@ -37,6 +37,8 @@ fn age_deletes_whole_numberings_except_the_current_one_and_those_that_are_held_o
     assert_eq!(author.post("/v1/privacy/holds", &hold.to_string()).0, 200);
     author.client().remote_write(&[logins("now", 1)]);
     cluster.wait_in_step();
+    // All must expire in the first pass, because the replica learns of later ones only with the next hour's mark.
+    std::thread::sleep(std::time::Duration::from_secs(1));
 
     let keep = "[{name: kept, where: 'user:=kept', age: 1d}]";
     author.write_settings(&format!("retention: {{grace: 0s, metrics: {{age: 1s}}, keep: {keep}}}"));

@@ -33,6 +33,19 @@ fn feed(node: &mut Node, input: Input) -> Vec<(LogId, Class, u64)> {
     fronts.collect()
 }
 
+/// Feeds inputs and returns the marks that are written.
+fn marks_after(node: &mut Node, inputs: impl IntoIterator<Item = Input>, millis: i64) -> Vec<Op> {
+    let mut effects = Effects::new();
+    for input in inputs {
+        node.handle(input, Timestamp::from_millis(millis), &mut effects);
+    }
+    let marks = effects.into_iter().filter_map(|effect| match effect {
+        Effect::Author(op) => Some(*op),
+        _ => None,
+    });
+    marks.collect()
+}
+
 fn retire(log: LogId, class: Class, until: u64) -> Input {
     Input::Retire { why: RetireWhy::Age, log, class, seqs: prefix(until).into() }
 }
@@ -94,15 +107,7 @@ fn what_was_missing_below_the_floor_is_not_wanted_any_more() {
 #[test]
 fn marks_for_own_logs_are_rate_limited() {
     let (mut node, [own, other]) = two_logs();
-    let mut marks = |input, millis| {
-        let mut effects = Effects::new();
-        node.handle(input, Timestamp::from_millis(millis), &mut effects);
-        let marks = effects.into_iter().filter_map(|effect| match effect {
-            Effect::Author(op) => Some(*op),
-            _ => None,
-        });
-        marks.collect::<Vec<_>>()
-    };
+    let mut marks = |input, millis| marks_after(&mut node, [input], millis);
     let hour = 3_600_000;
     marks(retire(own, Class::Logs, 3), 200);
     marks(retire(other, Class::Logs, 3), 200);
@@ -119,6 +124,27 @@ fn marks_for_own_logs_are_rate_limited() {
         marks(retired(7), 8 * hour);
     }
     assert_eq!(marks(Input::Wake, 24 * hour), [], "a lack of space here deletes nothing elsewhere");
+}
+
+#[test]
+fn what_a_released_hold_frees_is_marked_at_once_in_every_class() {
+    let (mut node, [own, _]) = two_logs();
+    let expire = |node: &mut Node, class, until| marks_after(node, [retire(own, class, until), retired(until)], 200);
+    let mark = |class, until| [Op::Retire { positions: vec![(own, class, until)] }];
+    assert_eq!(expire(&mut node, Class::Logs, 2), mark(Class::Logs, 2));
+    assert_eq!(expire(&mut node, Class::Logs, 3), []);
+
+    // The release finds one deletion waiting for its mark, and another under way.
+    feed(&mut node, retire(own, Class::Logs, 4));
+    node.holds_changed();
+    feed(&mut node, retired(4));
+    // The store then fails once.
+    feed(&mut node, retire(own, Class::Logs, 7));
+    feed(&mut node, Input::Retired { retired: None });
+
+    assert_eq!(expire(&mut node, Class::Logs, 7), mark(Class::Logs, 7));
+    assert_eq!(expire(&mut node, Class::Traces, 7), mark(Class::Traces, 7));
+    assert_eq!(expire(&mut node, Class::Logs, 8), [], "the pause applies again");
 }
 
 #[test]
