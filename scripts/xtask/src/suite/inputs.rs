@@ -113,16 +113,30 @@ pub(super) fn groups(workspace: &Workspace, built: &Built) -> Result<Vec<Group>,
         if member.is_black_box() {
             contents.add_programs(&mut hasher, NODE)?;
             hasher.update(contents.releases.as_bytes());
-            contents.add_files(&mut hasher, |path| !is_rust(path) || binary.id == MANUAL_BINARY);
+            let is_input = black_box_inputs(&member.folder, &binary.id, &sources);
+            contents.add_files(&mut hasher, |path| is_input(path) || binary.id == MANUAL_BINARY);
         } else {
-            let mut named = paths_named_by(member, &sources);
-            named.extend(source_folders(member));
+            let named = with_named_paths(&member.folder, &source_folders(member), &sources);
             let is_own_data = |path: &Path| path.starts_with(&member.folder) && !is_rust(path);
             contents.add_files(&mut hasher, |path| is_own_data(path) || is_below(path, &named));
         }
         groups.push(Group { binary: binary.id.clone(), test: None, inputs: hasher.finalize() });
     }
     Ok(groups)
+}
+
+/// Says which files count for a program of black-box tests. Nearly every change edits some Markdown, so only the pages
+/// that it names count.
+fn black_box_inputs(crate_folder: &str, binary: &str, sources: &[TextFile]) -> impl Fn(&Path) -> bool + use<> {
+    // Each program has a folder of its name.
+    let name = binary.rsplit("::").next().unwrap_or(binary);
+    let folders = ["src", name].map(|folder| Path::new(crate_folder).join(folder));
+    let named = with_named_paths(crate_folder, &folders, sources);
+    move |path| if is_markdown(path) { is_below(path, &named) } else { !is_rust(path) }
+}
+
+fn is_markdown(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension == "md")
 }
 
 /// Rust sources reach a test through the programs that are built from them.
@@ -138,16 +152,15 @@ fn source_folders(member: &Member) -> [PathBuf; 2] {
     ["src", "tests"].map(|name| Path::new(&member.folder).join(name))
 }
 
-/// Returns what the string literals of a crate that begin with `../` may name, such as expected output elsewhere.
-fn paths_named_by(member: &Member, sources: &[TextFile]) -> Vec<PathBuf> {
-    let folders = source_folders(member);
-    let mut paths = Vec::new();
+/// Returns the folders, and what their string literals that begin with `../` may name, such as expected output elsewhere.
+fn with_named_paths(crate_folder: &str, folders: &[PathBuf], sources: &[TextFile]) -> Vec<PathBuf> {
+    let mut paths = folders.to_vec();
     for source in sources {
         let path = Path::new(&source.path);
-        if !is_rust(path) || !is_below(path, &folders) {
+        if !is_rust(path) || !is_below(path, folders) {
             continue;
         }
-        let bases = [Path::new(&member.folder), path.parent().unwrap_or(path)];
+        let bases = [Path::new(crate_folder), path.parent().unwrap_or(path)];
         for literal in relative_literals(&source.text) {
             paths.extend(bases.iter().filter_map(|base| normalised(&base.join(literal))));
         }
@@ -286,6 +299,22 @@ mod tests {
         let resolved = |base: &str| normalised(&Path::new(base).join(literals[0]));
         assert_eq!(resolved("node/settings/src"), Some(PathBuf::from("docs/settings.md")));
         assert_eq!(resolved("node/settings"), None);
+    }
+
+    #[test]
+    fn only_the_pages_that_black_box_tests_name_count_for_them() {
+        let source = |path: &str, text: &str| TextFile { path: path.to_owned(), text: text.to_owned() };
+        let sources = [
+            source("tests/cli/a.rs", r#"read("../pages/named.md")"#),
+            source("tests/docs/main.rs", r#"read("../pages")"#),
+        ];
+        let is_input = black_box_inputs("tests", "vigil-tests::cli", &sources);
+        for path in ["pages/named.md", "tests/cli/runbook.md", "deploy/values.yaml"] {
+            assert!(is_input(Path::new(path)), "{path}");
+        }
+        for path in ["pages/other.md", "CHANGELOG.md", "cli/src/lib.rs"] {
+            assert!(!is_input(Path::new(path)), "{path}");
+        }
     }
 
     #[test]
