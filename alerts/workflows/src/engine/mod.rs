@@ -6,6 +6,7 @@
 //! as an attempt that may have had its effect.
 
 mod catalog;
+mod claims;
 mod due;
 mod job;
 mod turns;
@@ -18,6 +19,7 @@ use vigil_respond::routing::Routing;
 use vigil_respond::{OWN_LABELS, PeerView};
 
 pub use self::catalog::{Active, Catalog};
+use self::claims::{Claims, Decision};
 use self::due::Due;
 pub use self::job::Job;
 use self::turns::{Awaited, Readiness, Stopwatches, Turn};
@@ -302,27 +304,27 @@ impl Engine {
         let Some(workflow) = &run.workflow else { return };
         let step = &workflow.steps[key.slot.step];
         let claim = Change::Claim { slot: key.slot, attempt: key.number };
-        let elapsed = self.stopwatches.elapsed(&run.id, Awaited::Claim(claim), situation.now);
-        let spacing = situation.peers.spacing();
         let turn = Turn::new(self.me, situation.peers, &key.workflow, key.number);
-        let mut claimants = run.claims(key.slot).filter(|(number, _)| *number == key.number).map(|(_, member)| member);
-        match self.flights.get(key) {
-            Some(Flight::Claimed) if claimants.any(|member| turn.yields_to(&member)) => _ = self.flights.remove(key),
-            Some(Flight::Claimed) if turn.is_first() || elapsed >= spacing => {
+        let claimants = || run.claims(key.slot).filter(|(number, _)| *number == key.number).map(|(_, member)| member);
+        let claims = Claims {
+            is_first: turn.is_first(),
+            has_earlier_claimant: claimants().any(|member| turn.yields_to(&member)),
+            has_other_claimant: claimants().any(|member| member != self.me),
+            age_ms: self.stopwatches.elapsed(&run.id, Awaited::Claim(claim), situation.now),
+            turn_ms: situation.peers.spacing(),
+            attempt_ms: millis(step.attempt_time()),
+        };
+        match claims.decide(self.flights.get(key)) {
+            Decision::Wait => {}
+            Decision::GiveWay => _ = self.flights.remove(key),
+            Decision::Perform => {
                 self.flights.insert(key.clone(), Flight::Performing);
                 self.effects.extend(job(run, key, situation).map(|job| Effect::Perform(Box::new(job))));
             }
-            Some(_) => {}
-            None => {
-                let is_of_earlier_process = claimants.all(|member| member == self.me);
-                // The claimant may have waited a turn, and its report must travel.
-                if is_of_earlier_process || elapsed >= millis(step.attempt_time()) + 3 * spacing {
-                    let lost =
-                        StepError::Unconfirmed("the member that made the attempt has not reported on it".to_owned());
-                    let (change, detail) =
-                        job::failure(step, key.number, true, &lost).into_change(key.slot, key.number);
-                    self.write_in_turn(run, run.record(change, Some(detail), situation.now), situation);
-                }
+            Decision::ReportLost => {
+                let lost = StepError::Unconfirmed("the member that made the attempt has not reported on it".to_owned());
+                let (change, detail) = job::failure(step, key.number, true, &lost).into_change(key.slot, key.number);
+                self.write_in_turn(run, run.record(change, Some(detail), situation.now), situation);
             }
         }
     }
