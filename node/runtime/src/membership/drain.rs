@@ -1,5 +1,7 @@
 //! Waits until the cluster no longer depends on a member that is about to go, or says what is lost with it.
 
+mod judge;
+
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
@@ -10,28 +12,14 @@ use vigil_model::units::events_text;
 use vigil_model::{BlockRef, Class, NodeId, Timestamp};
 use vigil_node::{Node, Undrained};
 
+use self::judge::{Judge, Progress, Step};
 use super::service::Membership;
 use crate::engine::message::{CoreMessage, send_to_core};
 use crate::os::clock;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// After this many polls, the other members are asked again whether they stay.
-const POLLS_PER_ASKING: u32 = 10;
-/// How long a drain may make no progress. Longer than a stalled pull takes to be repeated.
-const STALL_TIMEOUT: Duration = Duration::from_secs(20);
-/// The same for an unreachable member, of whose events other members may have more.
-const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Number of voided changes that a warning names.
 const VOIDED_NAMED_MAX: usize = 20;
-
-/// One look at a drain.
-struct Progress {
-    undrained: Undrained,
-    /// Whether `undrained` covers everything that the member had accepted when the drain began.
-    is_known: bool,
-    /// Whether the member has stopped accepting events. Older versions cannot be asked to.
-    is_paused: bool,
-}
 
 /// How waiting for a drain ended.
 enum Outcome {
@@ -119,47 +107,25 @@ impl Membership {
     }
 
     async fn wait_for_drain(&self, member: NodeId, is_reachable: bool, trusted: &Control) -> Outcome {
-        let time_limit = if is_reachable { STALL_TIMEOUT } else { UNREACHABLE_TIMEOUT };
         self.request_pause(member).await;
         // The state machine handles its messages in order, so the request has been sent once this returns.
         self.admin.inspect(|_| ());
         let begun = clock::now();
-        let mut last = Undrained::default();
-        let mut least = u64::MAX;
-        let mut progressed = Instant::now();
-        let mut counted: Option<(Undrained, u64)> = None;
         // An unreachable member goes whatever the others hold, so their last reports only estimate the loss.
         let mut doubted = if is_reachable { self.offline_members() } else { BTreeSet::new() };
-        let mut polls_until_asking: u32 = 0;
-        while progressed.elapsed() < time_limit {
+        let mut judge = Judge::new(is_reachable);
+        let started = Instant::now();
+        while !judge.has_stalled(started.elapsed()) {
             tokio::time::sleep(POLL_INTERVAL).await;
             self.request_pause(member).await;
-            let Some(Progress { undrained, is_known, is_paused }) = self.progress(member, begun, trusted, &doubted)
-            else {
-                continue;
-            };
-            if is_reachable && is_known && polls_until_asking == 0 {
-                doubted = self.doubted_members().await;
-                polls_until_asking = POLLS_PER_ASKING;
-                continue;
+            let Some(progress) = self.progress(member, begun, trusted, &doubted) else { continue };
+            match judge.observe(&progress, started.elapsed(), |undrained| self.count_events(undrained)) {
+                Step::Wait => {}
+                Step::AskWhoStays => doubted = self.doubted_members().await,
+                Step::Drained => return Outcome::Drained { is_paused: progress.is_paused },
             }
-            polls_until_asking = polls_until_asking.saturating_sub(1);
-            // Ranges may consist of blocks without events. Counting reads headers, so it waits until they stand still.
-            if undrained == last && counted.as_ref().is_none_or(|(before, _)| *before != undrained) {
-                counted = Some((undrained.clone(), self.count_events(&undrained)));
-            }
-            let has_no_events = counted.as_ref().is_some_and(|(before, events)| *before == undrained && *events == 0);
-            if (size(&undrained) == 0 || has_no_events) && (is_known || !is_reachable) {
-                return Outcome::Drained { is_paused };
-            }
-            // Arriving headers turn one missing block into several missing bodies, so they start the measure anew.
-            if size(&undrained) < least || undrained.blocks != last.blocks && is_paused {
-                least = size(&undrained);
-                progressed = Instant::now();
-            }
-            last = undrained;
         }
-        Outcome::Stalled { undrained: last, doubted }
+        Outcome::Stalled { undrained: judge.into_undrained(), doubted }
     }
 
     async fn request_pause(&self, member: NodeId) {
@@ -231,9 +197,4 @@ pub(super) fn add_warning(handover: &mut Handover, warning: &str) {
         handover.warning.push_str("; ");
     }
     handover.warning.push_str(warning);
-}
-
-/// Returns the number of blocks and bodies.
-fn size(undrained: &Undrained) -> u64 {
-    undrained.blocks + undrained.bodies.iter().map(|(_, _, seqs)| seqs.end - seqs.start).sum::<u64>()
 }
