@@ -78,8 +78,11 @@ impl AuditLog {
                 take(Followed::Record(id, record));
             }
         };
-        if let Some(reader) = &mut self.reader {
-            return reader.follow(&*self.store, upto, now, &mut visit);
+        // Taken out, so that a panic in the middle of a batch causes a replay instead of skipping the rest.
+        if let Some(mut reader) = self.reader.take() {
+            let followed = reader.follow(&*self.store, upto, now, &mut visit);
+            self.reader = Some(reader);
+            return followed;
         }
         let from = now.plus_millis(-self.window_ms);
         self.reader = Some(ClassReader::replay(Class::Audit, &*self.store, 1..=upto, from, &mut visit)?);

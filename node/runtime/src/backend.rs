@@ -117,6 +117,7 @@ impl Backend for LiveNode {
             resources: super::monitoring::resources::measure(&self.settings, &*self.store, &stats, &self.shared),
             ..Status::default()
         };
+        status.add_problems(self.shared.workers.problems(Instant::now()));
         self.subsystems.iter().for_each(|subsystem| subsystem.status(&mut status));
         status
     }
@@ -124,6 +125,7 @@ impl Backend for LiveNode {
     fn collect_metrics(&self, metrics: &mut Metrics) {
         metrics::collect_status(metrics, &self.status());
         self.shared.health.collect_metrics(metrics);
+        self.shared.workers.collect_metrics(metrics);
         self.subsystems.iter().for_each(|subsystem| subsystem.metrics(metrics));
         metrics.gauge("vigil_serving", "0 while this node refuses to serve data.", self.serving().is_ok());
         let is_fenced = !self.shared.fenced.lock().is_empty();
@@ -302,9 +304,9 @@ impl Backend for LiveNode {
     }
 }
 
-/// A task panicked, or was cancelled because the node stops.
+/// A task panicked, or was cancelled because the node stops. A panic's message may quote an event, so it is left out.
 #[derive(Debug, thiserror::Error)]
-#[error("internal error in a request: {0}")]
+#[error("internal error; see the node's log")]
 pub(crate) struct TaskError(#[from] JoinError);
 
 impl From<TaskError> for ClusterFailure {

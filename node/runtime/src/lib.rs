@@ -57,6 +57,7 @@ mod threads;
 mod traces;
 mod uptime;
 mod web;
+mod worker;
 mod workflows;
 
 use std::ops::ControlFlow;
@@ -207,8 +208,8 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         let serving = format!("serving on {http} as {}", started.name);
         supervision::once_ready(&node.live.membership, move || service_manager::ready(&serving));
         tokio::spawn(server.clone().explain_incidents(node.live.incident_service.clone()));
-        tokio::spawn(access::recovery::watch(server.clone(), data_dir));
-        tokio::spawn(access::leaked_secrets::watch(backend.clone(), node.live.access.leaks.clone()));
+        access::recovery::start(server.clone(), data_dir, &node.tasks);
+        access::leaked_secrets::start(backend.clone(), node.live.access.leaks.clone(), &node.tasks);
         serve(listener, &node, &server, stop, (inputs, signals.stop_requested.clone())).await;
         Ok(())
     });
@@ -243,7 +244,7 @@ fn recover(
             () = node.foundation.shared.restart.notified() => {}
         }
     });
-    node.foundation.shared.stopping.store(true, Ordering::Relaxed);
+    node.foundation.shared.stopping.open();
     let is_recovered = node.foundation.shared.moved.load(Ordering::Acquire);
     node.stop();
     Ok(if is_recovered && signals.prepare_restart() { Ended::Moved } else { Ended::Stopped })
@@ -300,7 +301,7 @@ async fn serve(
                 tokio::time::sleep(RESPONSE_GRACE).await;
             }
         }
-        shared.stopping.store(true, Ordering::Relaxed);
+        shared.stopping.open();
         end.send_replace(true);
         stopper.stop();
     });

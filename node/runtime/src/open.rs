@@ -9,8 +9,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
-use crossbeam_channel::Receiver;
-use vigil_crdt::audit::Damage;
 use vigil_crdt::control::{Control, LoadedBlock};
 use vigil_crdt::{LogStore, Recovered};
 use vigil_crdt_rocksdb::{Options, RocksStore};
@@ -21,7 +19,7 @@ use vigil_settings::Settings;
 use super::encryption::{BodyEncryptor, unlock};
 use super::erasure::worker::Marks;
 use super::error::RunError;
-use super::integrity::audit::watch_damage;
+use super::integrity::audit::{DamageReports, watch_damage};
 use super::membership::identity::Identity;
 use super::os::open_files;
 use super::replication::interest::fold;
@@ -40,7 +38,7 @@ pub(crate) struct Opened {
     /// Set if the directory is encrypted.
     pub(super) cipher: Option<Arc<dyn Cipher>>,
     /// Damage reported by readers of the store.
-    pub(super) damage_reports: Receiver<Damage>,
+    pub(super) damage_reports: DamageReports,
     /// All locally stored control records of this cluster.
     pub(super) control: Vec<LoadedBlock>,
     /// Membership and access according to those records.

@@ -12,10 +12,14 @@ use vigil_settings::Settings;
 use crate::RunError;
 use crate::membership::members::Members;
 use crate::monitoring::health::Problem;
+use crate::retention::RetentionTracker;
 use crate::shared::Shared;
 use crate::subsystem::{Subsystem, Tasks};
+use crate::worker::{Next, Outcome, Plan, Worker};
 
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
+/// Without plugins, only an operator can bring a quarantine file.
+const IDLE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Returns where cursors and quarantined events are kept.
 pub(crate) fn storage(settings: &Settings, members: Arc<Members>) -> Storage {
@@ -30,26 +34,49 @@ pub(crate) fn storage(settings: &Settings, members: Arc<Members>) -> Storage {
     }
 }
 
-pub(crate) struct PluginMonitor(pub(crate) Arc<Shared>);
+#[derive(Clone)]
+pub(crate) struct PluginMonitor {
+    shared: Arc<Shared>,
+    /// Retention declares to the cluster whether this node may quarantine events.
+    retention: Arc<RetentionTracker>,
+    /// `None` until the plugins are configured.
+    may_quarantine: Option<bool>,
+}
+
+impl PluginMonitor {
+    pub(crate) fn new(shared: Arc<Shared>, retention: Arc<RetentionTracker>) -> PluginMonitor {
+        PluginMonitor { shared, retention, may_quarantine: None }
+    }
+}
+
+impl Worker for PluginMonitor {
+    async fn round(&mut self) -> Outcome {
+        let plugins = &self.shared.plugins;
+        if !plugins.is_configured() {
+            return Ok(Next::OnChange);
+        }
+        self.shared.health.report(MemberProblem::Plugin, problems(plugins));
+        let may_quarantine = plugins.may_quarantine();
+        if self.may_quarantine.replace(may_quarantine) != Some(may_quarantine) {
+            self.retention.wake_up();
+        }
+        let is_idle = !may_quarantine && plugins.statuses().is_empty();
+        Ok(Next::OnChangeOrAfter(if is_idle { IDLE_INTERVAL } else { REPORT_INTERVAL }))
+    }
+}
 
 impl Subsystem for PluginMonitor {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        let shared = Arc::clone(&self.0);
-        tasks.task(async move {
-            loop {
-                shared.health.report(MemberProblem::Plugin, problems(&shared.plugins));
-                tokio::time::sleep(REPORT_INTERVAL).await;
-            }
-        });
+        tasks.worker(Plan::new("plugins").wake_on(tasks.settings_changes()), self.clone());
         Ok(())
     }
 
     fn stop(&self) {
-        self.0.plugins.stop();
+        self.shared.plugins.stop();
     }
 
     fn metrics(&self, metrics: &mut Metrics) {
-        for plugin in self.0.plugins.statuses() {
+        for plugin in self.shared.plugins.statuses() {
             let labels = &[("plugin", plugin.name.as_str())];
             let is_up = plugin.state == PluginState::Running;
             metrics.labelled_gauge("vigil_plugin_up", "1 while the plugin takes requests.", labels, is_up);

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::Sender;
 use vigil_backend::{Metrics, Status};
 use vigil_crdt::control::Control;
-use vigil_crdt::{LogHead, LogStore};
+use vigil_crdt::{CommitError, LogHead, LogStore};
 use vigil_gossip::Bound;
 use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, LogId, NodeId, Timestamp};
@@ -24,9 +24,8 @@ use crate::os::clock;
 use crate::retention::inspect;
 use crate::shared::Shared;
 use crate::subsystem::{Foundation, Subsystem, Tasks};
+use crate::worker::{BlockingWorker, Next, Outcome, Plan};
 
-/// How often the thread checks whether the node is stopping.
-const POLL_EVERY: Duration = Duration::from_millis(250);
 /// Within these limits, the interval between passes is a tenth of the age at which headers go.
 const INTERVAL_MIN: Duration = Duration::from_secs(1);
 const INTERVAL_MAX: Duration = Duration::from_secs(60 * 60);
@@ -43,6 +42,30 @@ pub(crate) struct Pruning {
     core: Sender<CoreMessage>,
 }
 
+struct Passes {
+    pruning: Pruning,
+    settings: HeaderPruning,
+    interval: Duration,
+    next_pass: Instant,
+    /// When this node's control records first said that it prunes.
+    declared_at: Option<Timestamp>,
+}
+
+impl BlockingWorker for Passes {
+    fn round(&mut self) -> Outcome {
+        let members = &self.pruning.members;
+        if self.declared_at.is_none() && members.snapshot().prunes_headers(&members.me()) {
+            self.declared_at = Some(clock::now());
+        }
+        let Some(declared_at) = self.declared_at else { return Ok(Next::OnChange) };
+        if Instant::now() >= self.next_pass {
+            self.pruning.run_pass(self.settings, declared_at)?;
+            self.next_pass = Instant::now() + self.interval;
+        }
+        Ok(Next::After(self.next_pass.saturating_duration_since(Instant::now())))
+    }
+}
+
 impl Pruning {
     pub(crate) fn new(foundation: &Foundation) -> Pruning {
         Pruning {
@@ -54,25 +77,9 @@ impl Pruning {
         }
     }
 
-    fn work(&self, settings: HeaderPruning) {
-        let interval = (settings.after / 10).clamp(INTERVAL_MIN, INTERVAL_MAX);
-        let mut next_pass = Instant::now() + interval.min(STARTUP);
-        let mut declared_at = None;
-        while !self.shared.is_stopping() {
-            std::thread::sleep(POLL_EVERY);
-            if declared_at.is_none() && self.members.snapshot().prunes_headers(&self.members.me()) {
-                declared_at = Some(clock::now());
-            }
-            if let Some(declared_at) = declared_at.filter(|_| Instant::now() >= next_pass) {
-                self.run_pass(settings, declared_at);
-                next_pass = Instant::now() + interval;
-            }
-        }
-    }
-
-    fn run_pass(&self, settings: HeaderPruning, declared_at: Timestamp) {
+    fn run_pass(&self, settings: HeaderPruning, declared_at: Timestamp) -> Result<(), CommitError> {
         let read = move |node: &Node| (node.control().clone(), kept_elsewhere(node, settings.copies, declared_at));
-        let Some((control, kept)) = inspect(&self.core, &self.shared, read) else { return };
+        let Some((control, kept)) = inspect(&self.core, &self.shared, read) else { return Ok(()) };
         let age_ms = i64::try_from(settings.after.as_millis()).unwrap_or(i64::MAX);
         let cutoff = clock::now().plus_millis(-age_ms);
         let mut chosen = Vec::new();
@@ -85,11 +92,11 @@ impl Pruning {
                 Err(error) => tracing::debug!(%log, %error, "the headers of a damaged log wait for its repair"),
             }
         }
-        match self.store.prune_headers(&chosen, &|| self.shared.is_stopping()) {
-            Ok(0) => {}
-            Ok(headers) => tracing::info!(headers, "pruned the headers of deleted events"),
-            Err(error) => tracing::warn!(%error, "cannot prune headers; the next pass tries again"),
+        let headers = self.store.prune_headers(&chosen, &|| self.shared.is_stopping())?;
+        if headers > 0 {
+            tracing::info!(headers, "pruned the headers of deleted events");
         }
+        Ok(())
     }
 
     fn pruned_headers(&self) -> u64 {
@@ -124,8 +131,11 @@ impl Pruning {
 impl Subsystem for Pruning {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         let Some(settings) = self.settings else { return Ok(()) };
-        let pruning = self.clone();
-        tasks.thread("vigil-pruning", move || pruning.work(settings))
+        let interval = (settings.after / 10).clamp(INTERVAL_MIN, INTERVAL_MAX);
+        let next_pass = Instant::now() + interval.min(STARTUP);
+        let passes = Passes { pruning: self.clone(), settings, interval, next_pass, declared_at: None };
+        tasks.blocking_worker(Plan::new("pruning").wake_on(tasks.control_changes()).long_rounds(), passes);
+        Ok(())
     }
 
     fn status(&self, status: &mut Status) {

@@ -10,9 +10,9 @@ use tokio::sync::Notify;
 use vigil_backend::SampleRefusal;
 
 use super::erasure::restore_marker::Restored;
-use super::erasure::startup_barrier::StartupBarrier;
 use crate::monitoring::health::Health;
 use crate::os::disk_usage::DiskUsage;
+use crate::worker::{Latch, Signal, Workers};
 
 /// Shared state of one process.
 pub(crate) struct Shared {
@@ -34,9 +34,14 @@ pub(crate) struct Shared {
     pub(super) sync_failure: Mutex<Option<String>>,
     pub(super) disk_usage: Arc<DiskUsage>,
     /// The node is stopping.
-    pub(super) stopping: AtomicBool,
+    pub(super) stopping: Latch,
     /// The core thread has stopped: everything accepted is durable or refused.
-    pub(super) stopped: AtomicBool,
+    pub(super) stopped: Latch,
+    pub(super) workers: Workers,
+    /// Raised when a block has become durable, or bodies were deleted.
+    pub(super) log_changed: Signal,
+    /// Raised when the node's own settings have been applied, at the start and at each reload.
+    pub(super) settings_changed: Signal,
     /// Why this node is fenced; empty while it writes.
     pub(super) fenced: Mutex<String>,
     /// The node's own problems, which open incidents.
@@ -48,7 +53,7 @@ pub(crate) struct Shared {
     /// The last refusal of samples, which may quote their labels.
     pub(super) last_refusal: Mutex<Option<LastRefusal>>,
     /// Whether the node may serve data.
-    pub(super) startup_barrier: StartupBarrier,
+    pub(super) startup_barrier: Latch,
     /// Whether the node was restored and has not synced with a member since.
     pub(super) restored: Restored,
     /// What a rebuild has not got back.
@@ -73,11 +78,21 @@ impl Shared {
 
     /// Whether background work should end.
     pub(super) fn is_stopping(&self) -> bool {
-        self.stopping.load(Ordering::Relaxed) || self.stopped.load(Ordering::Acquire)
+        self.stopping.is_open()
+    }
+
+    /// Resolves once the followers of the log can read a block.
+    pub(super) async fn wait_until_durable(&self, local_seq: u64) {
+        let mut changes = self.log_changed.changes();
+        while self.durable.load(Ordering::Acquire) < local_seq {
+            // The sender lives as long as `self`.
+            let _ = changes.changed().await;
+        }
     }
 
     /// Creates the initial state from the store's last local sequence number.
     pub(super) fn new(machine: vigil_node::Status, local_seq: u64) -> Shared {
+        let stopping = Latch::default();
         Shared {
             accepted: AtomicU64::new(0),
             logs: AtomicU64::new(0),
@@ -88,14 +103,17 @@ impl Shared {
             damage: Mutex::new(String::new()),
             sync_failure: Mutex::default(),
             disk_usage: Arc::default(),
-            stopping: AtomicBool::new(false),
-            stopped: AtomicBool::new(false),
+            workers: Workers::new(stopping.clone()),
+            stopping,
+            stopped: Latch::default(),
+            log_changed: Signal::default(),
+            settings_changed: Signal::default(),
             fenced: Mutex::new(String::new()),
             health: Health::default(),
             sources: RwLock::new(Arc::new(vigil_ingest::Sources::usual())),
             plugins: Default::default(),
             last_refusal: Mutex::default(),
-            startup_barrier: StartupBarrier::default(),
+            startup_barrier: Latch::default(),
             restored: Restored::default(),
             rebuild_gaps: Default::default(),
             moved: AtomicBool::new(false),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 
 use tokio::runtime::Handle;
+use tokio::sync::watch;
 use vigil_backend::{Boxed, Metrics, Status};
 use vigil_crdt::LogStore;
 use vigil_settings::Settings;
@@ -18,16 +19,16 @@ use crate::membership::members::Members;
 use crate::replication::peer_status::PeerRows;
 use crate::shared::Shared;
 use crate::threads::spawn;
+use crate::worker::{self, BlockingWorker, Plan, Worker};
 
 /// A part of the node with its own state and background work.
 pub(crate) trait Subsystem: Send + Sync {
-    /// Starts its threads and tasks. The log accepts writes already, and no request is served yet.
+    /// Starts its workers. The log accepts writes already, and no request is served yet.
     fn start(&mut self, _tasks: &mut Tasks) -> Result<(), RunError> {
         Ok(())
     }
 
-    /// Finishes what must be written before the log closes. Work that only has to end needs nothing here: threads
-    /// watch [`Shared::is_stopping`] and are joined later, and tasks are dropped.
+    /// Finishes what must be written before the log closes. Work that only has to end needs nothing here.
     fn stop(&self) {}
 
     /// Adds its fields and warnings to the node's status.
@@ -55,13 +56,63 @@ pub(crate) struct Foundation {
     pub(crate) runtime: Handle,
 }
 
-/// Starts background work, and remembers the threads for the shutdown.
+/// Starts background work, and remembers what the shutdown waits for.
 pub(crate) struct Tasks {
     pub(crate) runtime: Handle,
-    pub(crate) threads: Vec<JoinHandle<()>>,
+    pub(crate) shared: Arc<Shared>,
+    members: Arc<Members>,
+    threads: Vec<JoinHandle<()>>,
+    blocking_workers: Vec<tokio::task::JoinHandle<()>>,
 }
 
 impl Tasks {
+    /// `threads` are those of the engine.
+    pub(crate) fn new(foundation: &Foundation, threads: Vec<JoinHandle<()>>) -> Tasks {
+        Tasks {
+            runtime: foundation.runtime.clone(),
+            shared: foundation.shared.clone(),
+            members: foundation.members.clone(),
+            threads,
+            blocking_workers: Vec::new(),
+        }
+    }
+
+    pub(crate) fn worker(&self, plan: Plan, worker: impl Worker) {
+        self.runtime.spawn(worker::run(&self.shared.workers, plan, worker));
+    }
+
+    pub(crate) fn blocking_worker(&mut self, plan: Plan, worker: impl BlockingWorker) {
+        let work = worker::run_blocking(&self.shared.workers, plan, worker);
+        self.blocking_workers.push(self.runtime.spawn(work));
+    }
+
+    pub(crate) fn log_changes(&self) -> watch::Receiver<()> {
+        self.shared.log_changed.changes()
+    }
+
+    pub(crate) fn control_changes(&self) -> watch::Receiver<()> {
+        self.members.changes()
+    }
+
+    pub(crate) fn settings_changes(&self) -> watch::Receiver<()> {
+        self.shared.settings_changed.changes()
+    }
+
+    /// Waits for the blocking workers and the threads, once the node is stopping.
+    pub(crate) fn join(self) {
+        for worker in self.blocking_workers {
+            if let Err(error) = self.runtime.block_on(worker) {
+                tracing::error!(%error, "a worker did not end cleanly");
+            }
+        }
+        for thread in self.threads {
+            let name = thread.thread().name().unwrap_or("?").to_owned();
+            if thread.join().is_err() {
+                tracing::error!(name, "a thread panicked");
+            }
+        }
+    }
+
     /// Starts a thread. It must end by itself once the node is stopping, because the shutdown waits for it.
     pub(crate) fn thread(&mut self, name: &str, work: impl FnOnce() + Send + 'static) -> Result<(), RunError> {
         self.threads.push(spawn(name, work)?);

@@ -4,11 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::time::Instant;
 
-use crossbeam_channel::Receiver;
 use tokio::sync::{Semaphore, broadcast};
 use vigil_backend::TailBatch;
 use vigil_crdt::Recovered;
-use vigil_crdt::audit::Damage;
 use vigil_crdt_rocksdb::RocksStore;
 use vigil_documents::kinds;
 use vigil_model::cipher::Cipher;
@@ -41,7 +39,7 @@ use crate::indexing::follower::Published;
 use crate::indexing::memory_buffer::MemoryBuffer;
 use crate::indexing::progress::IndexProgress;
 use crate::inputs::InputState;
-use crate::integrity::audit::{Auditor, HeaderFetcher, Verifier};
+use crate::integrity::audit::{Auditor, DamageReports, HeaderFetcher, Verifier};
 use crate::integrity::evidence::EvidenceService;
 use crate::lake::{Lake, LakeSubsystem};
 use crate::language_model::LanguageModel;
@@ -83,7 +81,7 @@ pub(super) struct Parts {
     /// See [`crate::open::Opened::lost_end`].
     pub(super) lost_end: String,
     pub(super) rocks: Arc<RocksStore>,
-    pub(super) damage_reports: Receiver<Damage>,
+    pub(super) damage_reports: DamageReports,
     pub(super) cipher: Option<Arc<dyn Cipher>>,
     pub(super) encryptor: Option<BodyEncryptor>,
     pub(super) buffer: Arc<MemoryBuffer>,
@@ -148,7 +146,7 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
     let placement = PlacementService::new(foundation);
     let refill = Refill::new(foundation, verifier.auditor.tracker.clone(), parts.rocks.options().clone());
     let replication = Replication::new(foundation, parts.copies);
-    let retention = Retention::new(foundation, parts.retention, last_sealed);
+    let retention = Retention::new(foundation, parts.retention.clone(), last_sealed);
     let scraping = Scraping::new(foundation, series.clone());
     let search = SearchService::new(queries.clone(), parts.live);
 
@@ -230,7 +228,7 @@ pub(super) fn assemble(foundation: &Foundation, parts: Parts) -> Result<Assemble
         Box::new(actions.clone()),
         Box::new(documents.clone()),
         Box::new(language_model.clone()),
-        Box::new(PluginMonitor(foundation.shared.clone())),
+        Box::new(PluginMonitor::new(foundation.shared.clone(), parts.retention)),
         Box::new(scraping.clone()),
         Box::new(metric_rules.clone()),
         Box::new(workflows.clone()),

@@ -3,7 +3,6 @@
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
 
@@ -70,17 +69,17 @@ pub(super) struct Running {
     pub(super) input_state: Arc<InputState>,
     pub(super) alert_state: Arc<AlertState>,
     pub(super) retention: Arc<RetentionTracker>,
+    pub(super) tasks: Tasks,
     transport: Transport,
-    threads: Vec<JoinHandle<()>>,
 }
 
 impl Running {
     /// Makes all accepted events durable, commits the index, and joins the threads.
     pub(super) fn stop(self) {
-        let Running { live, foundation, transport, threads, .. } = self;
+        let Running { live, foundation, transport, tasks, .. } = self;
         start_watchdog();
         // Not yet set if the start has failed. Detection would then begin again instead of ending.
-        foundation.shared.stopping.store(true, Ordering::Release);
+        foundation.shared.stopping.open();
         // Subsystems stop before the engine, because they may have final records to write to the log.
         live.subsystems.iter().rev().for_each(|subsystem| subsystem.stop());
         // The core thread may have stopped already.
@@ -90,12 +89,7 @@ impl Running {
         foundation.rows.last_contacts.save(&foundation.rows.snapshots.snapshot());
         drop(live);
         drop(foundation);
-        for thread in threads {
-            let name = thread.thread().name().unwrap_or("?").to_owned();
-            if thread.join().is_err() {
-                tracing::error!(name, "a thread panicked");
-            }
-        }
+        tasks.join();
     }
 }
 
@@ -216,21 +210,15 @@ pub(super) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         series_index: node.series.follower(),
     };
     let threads = spawn_all(core, core_out, (follower, destroyer), queues, &common)?;
-    let mut tasks = Tasks { runtime: foundation.runtime.clone(), threads };
+    let mut tasks = Tasks::new(&foundation, threads);
+    Merger::start(&foundation, &mut tasks);
     let shared = foundation.shared.clone();
     tasks.thread("vigil-recheck", move || recheck.work(&shared, &core_in))?;
     for subsystem in &mut node.subsystems {
-        subsystem.start(&mut tasks)?;
+        // The process waits for the rounds of the workers that have started.
+        subsystem.start(&mut tasks).inspect_err(|_| foundation.shared.stopping.open())?;
     }
-    Ok(Running {
-        live: Arc::new(node),
-        foundation,
-        input_state,
-        alert_state,
-        retention,
-        transport,
-        threads: tasks.threads,
-    })
+    Ok(Running { live: Arc::new(node), foundation, input_state, alert_state, retention, transport, tasks })
 }
 
 /// A panic of this task aborts the process: without it, the node would silently receive nothing from peers.
@@ -352,9 +340,6 @@ fn spawn_all(
     let space = space(common);
     let core = common.core.clone();
     threads.push(spawn("vigil-space", move || space.work(&queues.space, &core))?);
-    let interval = Duration::from_millis(common.settings.storage.merge_ms);
-    let merger = Merger { store: common.store.clone(), shared: common.shared.clone(), interval };
-    threads.push(spawn("vigil-merge", move || merger.work())?);
     let erasing = common.erasing.clone();
     let shared = common.shared.clone();
     threads.push(spawn("vigil-erase", move || destroyer.work(&queues.eraser))?);

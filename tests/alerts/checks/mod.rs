@@ -157,3 +157,25 @@ fn a_call_to_any_node_counts_for_all() {
     let is_late = |reason: &str| reason.starts_with("no call since");
     a.wait("an edit keeps the last call", |site| check(site, "backup")["reason"].as_str().is_some_and(is_late));
 }
+
+#[test]
+fn checks_that_cannot_be_recorded_are_reported_as_stuck_until_there_is_room() {
+    let cluster = Cluster::with_settings(&[("a", &format!("{ALLOW}\nstorage: {{max_disk: 64MiB, reserve: 0B}}"))]);
+    let site = &cluster.sites[0];
+    let server = WebServer::start("127.0.0.1");
+    save(site, "shop", &json!({"http": server.url("/"), "interval": "1s", "timeout": "60s", "confirm": "0s"}));
+    wait_for(site, "shop", "up: up");
+
+    let ballast = site.dir.join("ballast");
+    std::fs::write(&ballast, vec![0; 64 << 20]).expect("writable");
+    site.wait("the disk is full", |site| get(site, "/v1/status")["mode_code"] != "ok");
+    drop(server);
+    let is_stuck = |site: &Site| get(site, "/v1/status")["problems"].to_string().contains("`checks` is stuck");
+    site.wait("the status has the problem", is_stuck);
+    let metrics = site.client().get("/metrics", &[]).expect("reachable").text;
+    assert!(metrics.contains("vigil_worker_stuck{worker=\"checks\"} 1"), "{metrics}");
+
+    std::fs::remove_file(&ballast).expect("there");
+    site.wait("the problem ends", |site| !is_stuck(site));
+    wait_for(site, "shop", "down: down");
+}

@@ -9,7 +9,7 @@ use vigil_model::units::span_round;
 use super::Finding;
 
 /// The name of the check for each built-in rule.
-const CHECKS: [(&str, &str); 9] = [
+const CHECKS: [(&str, &str); 10] = [
     ("vigil.member.certificate", "certificate"),
     ("vigil.member.damaged", "store"),
     ("vigil.member.backup", "backup"),
@@ -18,6 +18,7 @@ const CHECKS: [(&str, &str); 9] = [
     ("vigil.member.forwarding", "forwarding"),
     ("vigil.member.plugin", "plugins"),
     ("vigil.member.quota", "quota"),
+    ("vigil.member.worker", "workers"),
     ("vigil.receiver.refused", "receivers"),
 ];
 

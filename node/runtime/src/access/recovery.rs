@@ -16,6 +16,8 @@ use vigil_api::{Recovered, RecoveryRefused, Server};
 
 use crate::membership::identity::random;
 use crate::os::files::{read_secrets, write_private};
+use crate::subsystem::Tasks;
+use crate::worker::{Backoff, Next, Outcome, Plan, Worker};
 
 const REQUEST_FILE: &str = "recovery.request";
 const ANSWER_FILE: &str = "recovery.answer";
@@ -112,24 +114,29 @@ fn collect_answer(dir: &Path, id: u64) -> io::Result<Option<Answer>> {
 }
 
 /// Answers requests while the node runs.
-pub(crate) async fn watch(server: Server, dir: PathBuf) {
-    let answer_path = dir.join(ANSWER_FILE);
-    loop {
-        tokio::time::sleep(WATCH_INTERVAL).await;
+pub(crate) fn start(server: Server, dir: PathBuf, tasks: &Tasks) {
+    let plan = Plan::new("user-recovery").retry(Backoff::constant(WATCH_INTERVAL));
+    tasks.worker(plan, Watcher { server, dir });
+}
+
+struct Watcher {
+    server: Server,
+    dir: PathBuf,
+}
+
+impl Worker for Watcher {
+    async fn round(&mut self) -> Outcome {
+        let answer_path = self.dir.join(ANSWER_FILE);
         discard_if_old(&answer_path);
-        let (request, uid) = match take_request(&dir.join(REQUEST_FILE)) {
-            Ok(Some(taken)) => taken,
-            Ok(None) => continue,
-            Err(error) => {
-                tracing::warn!(%error, "a request of `vigil user recover` is ignored");
-                continue;
+        match take_request(&self.dir.join(REQUEST_FILE)) {
+            Ok(Some((request, uid))) => {
+                let answer = Answer { id: request.id, result: self.server.recover_admin(&request.order, uid).await };
+                write_private(&answer_path, &serde_json::to_string(&answer)?)?;
             }
-        };
-        let answer = Answer { id: request.id, result: server.recover_admin(&request.order, uid).await };
-        let text = serde_json::to_string(&answer).expect("texts and a number are JSON");
-        if let Err(error) = write_private(&answer_path, &text) {
-            tracing::error!(%error, "cannot answer `vigil user recover`");
+            Ok(None) => {}
+            Err(error) => tracing::warn!(%error, "a request of `vigil user recover` is ignored"),
         }
+        Ok(Next::After(WATCH_INTERVAL))
     }
 }
 

@@ -32,6 +32,7 @@ use crate::membership::members::Members;
 use crate::os::clock;
 use crate::replication::peer_status::PeerRows;
 use crate::subsystem::{Foundation, Subsystem, Tasks};
+use crate::worker::Plan;
 
 /// How long a request waits for an answer from another thread or member.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
@@ -130,9 +131,9 @@ impl Desk {
 
 impl Subsystem for Actions {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        tasks.task(protected::resolve_peers(Arc::downgrade(&self.0)));
-        let worker = Worker::new(self.0.clone(), tasks.runtime.clone());
-        tasks.thread("vigil-actions", move || worker.run())
+        tasks.worker(Plan::new("peer-addresses"), protected::PeerResolver(self.0.clone()));
+        Worker::start(self.0.clone(), tasks);
+        Ok(())
     }
 
     fn status(&self, status: &mut Status) {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
-use std::sync::Weak;
+use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -11,6 +11,7 @@ use vigil_actions::protocol::{Context, Protected, Protection};
 use super::Desk;
 use crate::os::clock;
 use crate::subsystem::Foundation;
+use crate::worker::{Next, Outcome, Worker};
 
 const RESOLVE_INTERVAL: Duration = Duration::from_secs(30);
 
@@ -58,20 +59,21 @@ impl Desk {
 }
 
 /// Looks up the peers' host names in the background, so that no action waits for DNS.
-pub(super) async fn resolve_peers(desk: Weak<Desk>) {
-    while let Some(names) = desk.upgrade().map(|desk| host_names(&desk)) {
+pub(super) struct PeerResolver(pub(super) Arc<Desk>);
+
+impl Worker for PeerResolver {
+    async fn round(&mut self) -> Outcome {
+        let names = host_names(&self.0);
         let mut found = BTreeMap::new();
         for name in &names {
             if let Ok(sockets) = tokio::net::lookup_host(name).await {
                 found.insert(name.clone(), sockets.map(|socket| socket.ip()).collect());
             }
         }
-        if let Some(desk) = desk.upgrade() {
-            let mut resolved = desk.protections.resolved.lock();
-            resolved.retain(|name, _| names.contains(name));
-            resolved.append(&mut found);
-        }
-        tokio::time::sleep(RESOLVE_INTERVAL).await;
+        let mut resolved = self.0.protections.resolved.lock();
+        resolved.retain(|name, _| names.contains(name));
+        resolved.append(&mut found);
+        Ok(Next::After(RESOLVE_INTERVAL))
     }
 }
 

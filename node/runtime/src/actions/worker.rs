@@ -1,4 +1,4 @@
-//! The thread that follows the log, performs the queue's steps and records the executor's replies.
+//! The worker that follows the log, performs the queue's steps and records the executor's replies.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,8 +17,13 @@ use super::executor::{self, CallError};
 use crate::alerts::peer_view::{self, PeerWatermarks};
 use crate::audit_log::Followed;
 use crate::os::clock;
+use crate::subsystem::Tasks;
+use crate::worker::{self, Backoff, BlockingWorker, Next, Plan};
 
-const IDLE: Duration = Duration::from_millis(100);
+/// How long new blocks gather before a round reads them.
+const GATHER: Duration = Duration::from_millis(100);
+/// The pause between rounds on a node that was never asked to act.
+const IDLE: Duration = Duration::from_secs(2);
 /// How often the executor and the deadlines are checked while no record arrives. Also the pause after an error.
 const ROUND_INTERVAL: Duration = Duration::from_millis(500);
 /// How long new actions wait for an executor that is starting, or for this node to catch up with its peers.
@@ -52,46 +57,45 @@ pub(super) struct Worker {
     watermarks: PeerWatermarks,
     last_round: Instant,
     last_reply: Instant,
-    last_in_step: Instant,
+    /// Since when this node is known to lack records of its peers.
+    behind_since: Option<Instant>,
+}
+
+impl BlockingWorker for Worker {
+    fn round(&mut self) -> worker::Outcome {
+        self.follow().map_err(WorkError::Read)?;
+        let due_in = ROUND_INTERVAL.saturating_sub(self.last_round.elapsed());
+        if !self.desk.has_news.swap(false, Ordering::AcqRel) && !due_in.is_zero() {
+            return Ok(Next::OnChangeOrAfter(due_in));
+        }
+        self.step()?;
+        if self.desk.has_news.load(Ordering::Acquire) {
+            return Ok(Next::Now);
+        }
+        let is_idle = !self.desk.host.lock().is_used && self.behind_since.is_none();
+        Ok(Next::OnChangeOrAfter(if is_idle { IDLE } else { ROUND_INTERVAL }))
+    }
 }
 
 impl Worker {
-    pub(super) fn new(desk: Arc<Desk>, runtime: Handle) -> Worker {
+    pub(super) fn start(desk: Arc<Desk>, tasks: &mut Tasks) {
         let now = Instant::now();
-        Worker {
+        let worker = Worker {
             desk,
-            runtime,
+            runtime: tasks.runtime.clone(),
             listed: None,
             unrecorded: BTreeSet::new(),
             watermarks: PeerWatermarks::new(),
             last_round: now,
             last_reply: now,
-            last_in_step: now,
-        }
-    }
-
-    pub(super) fn run(mut self) {
-        let mut is_failing = false;
-        while !self.desk.rows.shared.is_stopping() {
-            let result = self.round();
-            if let Err(error) = &result {
-                if !is_failing && !self.desk.rows.shared.is_stopping() {
-                    tracing::warn!(%error, "actions are delayed");
-                }
-                std::thread::sleep(ROUND_INTERVAL);
-            } else if !self.desk.has_news.load(Ordering::Acquire) {
-                std::thread::sleep(IDLE);
-            }
-            is_failing = result.is_err();
-        }
+            behind_since: None,
+        };
+        let plan = Plan::new("actions").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
+        tasks.blocking_worker(plan.debounce(GATHER).retry(Backoff::constant(ROUND_INTERVAL)), worker);
     }
 
     /// Takes one step. The log, the stops and the executor's receipts are read again before each.
-    fn round(&mut self) -> Result<(), WorkError> {
-        self.follow()?;
-        if !self.desk.has_news.swap(false, Ordering::AcqRel) && self.last_round.elapsed() < ROUND_INTERVAL {
-            return Ok(());
-        }
+    fn step(&mut self) -> Result<(), WorkError> {
         self.last_round = Instant::now();
         let is_catching_up = self.is_catching_up();
         // Again, for what has arrived before the node was found to be in step.
@@ -100,6 +104,10 @@ impl Worker {
         let is_stopped = stops.since().is_some();
         let host = self.has_own_actions().then(|| self.greet(is_stopped));
         if !stops.are_confirmed_by(self.desk.members.me()) {
+            // Nobody waits for the confirmation of a member that may not write one.
+            if !self.desk.members.snapshot().is_full(&self.desk.members.me()) {
+                return Ok(());
+            }
             self.runtime.block_on(self.desk.confirm(&stops))?;
         }
         let Some(host) = host else { return Ok(()) };
@@ -165,10 +173,10 @@ impl Worker {
 
     fn is_catching_up(&mut self) -> bool {
         if peer_view::build(&self.desk.rows, clock::now(), &mut self.watermarks).in_step {
-            self.last_in_step = Instant::now();
+            self.behind_since = None;
             return false;
         }
-        self.last_in_step.elapsed() < GRACE
+        self.behind_since.get_or_insert_with(Instant::now).elapsed() < GRACE
     }
 
     /// Returns the executor's status, after telling it whether actions are stopped.

@@ -135,8 +135,8 @@ fn newer_feature(rule: &Rule) -> Option<&'static str> {
 impl Subsystem for Alerts {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         let Some(calls) = self.calls.take() else { return Ok(()) };
-        tasks.task(rules::follow(Arc::downgrade(&self.context.rules)));
-        tasks.task(assets::keep_up(Arc::downgrade(&self.context.state.assets)));
+        rules::follow(self.context.rules.clone(), tasks);
+        assets::start_upkeep(self.context.state.assets.clone(), tasks);
         let context = self.context.clone();
         *self.thread.get_mut() = Some(spawn("vigil-notify", move || notifying::work(&context, &calls))?);
         Ok(())

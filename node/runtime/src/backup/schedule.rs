@@ -21,6 +21,7 @@ use crate::membership::changes::Admin;
 use crate::monitoring::health::Problem;
 use crate::os::clock;
 use crate::os::files::write_private;
+use crate::worker::{Next, Outcome, Worker};
 
 const FILE: &str = "backup.schedule";
 /// How often the schedule is checked.
@@ -153,6 +154,19 @@ pub(crate) struct Scheduler {
     schedule: Schedule,
 }
 
+impl Worker for Scheduler {
+    async fn round(&mut self) -> Outcome {
+        self.look_at_directory().await;
+        let now = clock::now();
+        let is_idle = self.service.running.lock().is_none();
+        if is_idle && self.schedule.next_attempt(now) <= now {
+            self.attempt(now).await;
+        }
+        self.publish();
+        Ok(Next::After(TICK))
+    }
+}
+
 impl Scheduler {
     pub(crate) fn new(service: BackupService, settings: BackupSettings) -> Scheduler {
         let saved = std::fs::read(service.data_dir.join(FILE)).ok();
@@ -161,22 +175,6 @@ impl Scheduler {
         scheduler.save();
         scheduler.publish();
         scheduler
-    }
-
-    /// Runs until the node stops.
-    pub(crate) async fn run(mut self) {
-        // A backup made earlier could hold events that were erased while this node was away.
-        self.service.shared.startup_barrier.wait().await;
-        while !self.service.shared.is_stopping() {
-            self.look_at_directory().await;
-            let now = clock::now();
-            let is_idle = self.service.running.lock().is_none();
-            if is_idle && self.schedule.next_attempt(now) <= now {
-                self.attempt(now).await;
-            }
-            self.publish();
-            tokio::time::sleep(TICK).await;
-        }
     }
 
     /// Counts a backup that an operator made in the same directory, and forgets one that is gone or damaged.

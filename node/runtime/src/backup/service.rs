@@ -28,6 +28,7 @@ use crate::membership::members::{Found, Members};
 use crate::monitoring::metrics;
 use crate::shared::Shared;
 use crate::subsystem::{Foundation, Subsystem, Tasks};
+use crate::worker::Plan;
 
 /// The parts of the node that these requests need.
 #[derive(Clone)]
@@ -66,7 +67,9 @@ impl BackupService {
 impl Subsystem for BackupService {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         if let Some(schedule) = self.schedule.clone() {
-            tasks.task(Scheduler::new(self.clone(), schedule).run());
+            // A backup made earlier could hold events that were erased while this node was away.
+            let plan = Plan::new("backups").start_when(&self.shared.startup_barrier).long_rounds();
+            tasks.worker(plan, Scheduler::new(self.clone(), schedule));
         }
         Ok(())
     }

@@ -9,42 +9,47 @@ use super::serve::PAUSE_MIN;
 use super::{Briefing, KIND, Reply, Request};
 use crate::calls::CallError;
 use crate::limits::BRIEFING_ITEMS_PER_CALL_MAX;
+use crate::subsystem::Tasks;
+use crate::worker::{Next, Outcome, Plan, Worker};
 
 /// The pause between two calls while nothing changes.
 const PAUSE: Duration = Duration::from_secs(2);
 /// Enough for a full reply on a slow link.
 const TIME_LIMIT: Duration = Duration::from_secs(60);
 
-/// Runs until the node stops.
-pub(super) async fn keep_current(briefing: Arc<Briefing>) {
-    let mut changes = briefing.members.changes();
-    // Counts the calls that got nowhere. Each passes the turn to the next full member.
-    let mut setbacks = 0;
-    loop {
+pub(super) fn start(briefing: &Arc<Briefing>, tasks: &Tasks) {
+    // A control record may point to a new item.
+    let plan = Plan::new("briefing").wake_on(tasks.control_changes()).debounce(PAUSE_MIN);
+    tasks.worker(plan, Fetcher { briefing: briefing.clone(), setbacks: 0 });
+    let plan = Plan::new("briefing-erasures").wake_on(tasks.control_changes());
+    tasks.worker(plan.stop_when(&tasks.shared.stopped), Eraser(briefing.clone()));
+}
+
+struct Fetcher {
+    briefing: Arc<Briefing>,
+    /// Counts the calls that got nowhere. Each passes the turn to the next full member.
+    setbacks: usize,
+}
+
+impl Worker for Fetcher {
+    async fn round(&mut self) -> Outcome {
+        let briefing = &self.briefing;
         if !briefing.members.is_restricted() {
-            if changes.changed().await.is_err() {
-                return;
-            }
-            continue;
+            return Ok(Next::OnChange);
         }
         let mut candidates = briefing.calls.connected_full_members();
         candidates.retain(|member| briefing.rows.is_reachable(member));
-        let mut has_news = false;
-        if let Some(&member) = candidates.get(setbacks % candidates.len().max(1)) {
-            match ask(&briefing, member, setbacks).await {
-                Ok(true) => has_news = true,
-                Ok(false) => setbacks += usize::from(!briefing.lacking().is_empty() || !briefing.stands_by()),
+        if let Some(&member) = candidates.get(self.setbacks % candidates.len().max(1)) {
+            match ask(briefing, member, self.setbacks).await {
+                Ok(true) => return Ok(Next::After(PAUSE_MIN)),
+                Ok(false) => self.setbacks += usize::from(!briefing.lacking().is_empty() || !briefing.stands_by()),
                 Err(error) => {
                     tracing::debug!(%member, %error, "got no briefing; trying the next full member");
-                    setbacks += 1;
+                    self.setbacks += 1;
                 }
             }
         }
-        tokio::time::sleep(PAUSE_MIN).await;
-        if !has_news {
-            // A control record may point to a new item.
-            let _ = tokio::time::timeout(PAUSE, changes.changed()).await;
-        }
+        Ok(Next::OnChangeOrAfter(PAUSE))
     }
 }
 
@@ -64,13 +69,14 @@ async fn ask(briefing: &Briefing, member: NodeId, setbacks: usize) -> Result<boo
     Ok(has_news)
 }
 
-/// Runs until the node stops. It is a task of its own, so that an erasure never waits for a call.
-pub(super) async fn follow_erasures(briefing: Arc<Briefing>) {
-    let mut changes = briefing.members.changes();
-    changes.mark_changed();
-    while changes.changed().await.is_ok() {
-        if !briefing.held().items.is_empty() {
-            tokio::task::block_in_place(|| briefing.drop_erased());
+/// A worker of its own, so that an erasure never waits for a call.
+struct Eraser(Arc<Briefing>);
+
+impl Worker for Eraser {
+    async fn round(&mut self) -> Outcome {
+        if !self.0.held().items.is_empty() {
+            tokio::task::block_in_place(|| self.0.drop_erased());
         }
+        Ok(Next::OnChange)
     }
 }

@@ -65,8 +65,7 @@ impl Contents {
 
 impl Subsystem for Arc<Briefing> {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        tasks.task(fetch::keep_current(self.clone()));
-        tasks.task(fetch::follow_erasures(self.clone()));
+        fetch::start(self, tasks);
         Ok(())
     }
 

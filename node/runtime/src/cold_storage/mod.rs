@@ -31,7 +31,6 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use crossbeam_channel::Sender;
 use parking_lot::Mutex;
@@ -66,9 +65,6 @@ use super::replication::peer_status::PeerRows;
 use super::retention::RetentionTracker;
 use super::shared::Shared;
 use super::subsystem::Foundation;
-
-/// How often to check for shutdown while waiting for the object store.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// What the store has under the name of a listed object.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -185,15 +181,9 @@ impl ColdStorage {
         self.runtime.block_on(async {
             tokio::select! {
                 answer = operation => Ok(answer?),
-                () = self.stopping() => Err(ColdStorageError::Stopping),
+                () = self.shared.stopping.wait() => Err(ColdStorageError::Stopping),
             }
         })
-    }
-
-    async fn stopping(&self) {
-        while !self.is_stopping() {
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
     }
 
     fn is_stopping(&self) -> bool {
@@ -326,7 +316,7 @@ impl ColdStorage {
         self.runtime.block_on(async {
             tokio::select! {
                 changed = self.admin.change(op) => changed.map(drop).map_err(ColdStorageError::NotListed),
-                () = self.stopping() => Err(ColdStorageError::Stopping),
+                () = self.shared.stopping.wait() => Err(ColdStorageError::Stopping),
             }
         })
     }

@@ -1,6 +1,7 @@
 //! The cold storage subsystem: starts the worker that uploads and removes objects.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use vigil_backend::{Metrics, Status};
 use vigil_model::Timestamp;
@@ -8,6 +9,10 @@ use vigil_model::Timestamp;
 use super::{ColdStorage, ColdStorageWorker};
 use crate::RunError;
 use crate::subsystem::{Subsystem, Tasks};
+use crate::worker::Plan;
+
+/// Lets retention declare its rules first. Without them, some objects expire only in the second pass.
+const START_DELAY: Duration = Duration::from_millis(100);
 
 pub(crate) struct ColdStorageSubsystem {
     pub(crate) cold_storage: Arc<ColdStorage>,
@@ -18,7 +23,9 @@ pub(crate) struct ColdStorageSubsystem {
 impl Subsystem for ColdStorageSubsystem {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         let worker = ColdStorageWorker::new(self.cold_storage.clone(), self.last_sealed);
-        tasks.thread("vigil-archive", move || worker.work())
+        let plan = Plan::new("cold-storage").start_after(START_DELAY).wake_on(tasks.control_changes()).long_rounds();
+        tasks.blocking_worker(plan, worker);
+        Ok(())
     }
 
     fn status(&self, status: &mut Status) {

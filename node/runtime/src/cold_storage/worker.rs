@@ -1,7 +1,6 @@
-//! The cold storage thread: uploads old bodies, drops uploaded ones from disk, and expires old objects.
+//! The cold storage worker: uploads old bodies, drops uploaded ones from disk, and expires old objects.
 
 use std::collections::BTreeSet;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -21,10 +20,11 @@ use crate::limits::NUMBERING_TIME_MAX;
 use crate::os::clock;
 use crate::retention::legal_holds::LegalHolds;
 use crate::retention::{Bodies, ClockGuard, Numberings, floor, sealed};
+use crate::worker::{Backoff, BlockingWorker, Next, Outcome};
 
 /// Bounds of the interval between passes, which is a tenth of `archive.after`.
 const PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(15 * 60));
-/// Initial backoff after a failure, doubled each time up to the maximum interval.
+/// Initial backoff after a failure, doubled each time up to half the maximum interval.
 const RETRY: Duration = Duration::from_secs(5);
 /// A partly filled object is uploaded once its first body has waited this long, or a quarter of `archive.after` if that
 /// is shorter.
@@ -40,7 +40,7 @@ const LOST_CHECK_INTERVAL: Duration = Duration::from_secs(3);
 /// How often to check for erasures that concern the objects of removed members.
 const ORPHAN_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
-/// State of the cold storage thread.
+/// State of the cold storage worker.
 pub(crate) struct ColdStorageWorker {
     cold_storage: Arc<ColdStorage>,
     me: NodeId,
@@ -59,6 +59,39 @@ pub(crate) struct ColdStorageWorker {
     erased: (u64, usize),
     /// The result of the last look for bodies that only cold storage has.
     lost: BTreeSet<(LogId, Class, u64)>,
+    lost_check_due: Instant,
+    orphans: Orphans,
+    orphan_check_due: Instant,
+    pass_due: Instant,
+    backoff: Backoff,
+}
+
+impl BlockingWorker for ColdStorageWorker {
+    fn round(&mut self) -> Outcome {
+        if Instant::now() >= self.lost_check_due {
+            self.lost_check_due = Instant::now() + LOST_CHECK_INTERVAL;
+            self.give_up_lost();
+        }
+        if !self.cold_storage.is_on() {
+            let has_objects = self.cold_storage.members.snapshot().cold_objects().next().is_some();
+            return Ok(if has_objects { Next::After(LOST_CHECK_INTERVAL) } else { Next::OnChange });
+        }
+        if Instant::now() >= self.orphan_check_due {
+            self.orphans.work(&self.cold_storage);
+            self.orphan_check_due = Instant::now() + ORPHAN_CHECK_INTERVAL;
+        }
+        if Instant::now() >= self.pass_due {
+            let pause = self.run_and_report();
+            self.pass_due = Instant::now() + pause;
+        }
+        let due = self.pass_due.min(self.orphan_check_due).min(self.lost_check_due);
+        Ok(Next::After(due.saturating_duration_since(Instant::now())))
+    }
+
+    fn after_panic(&mut self) {
+        self.report(ColdStorageError::Panicked.to_string());
+        self.pass_due = Instant::now() + self.backoff.fail();
+    }
 }
 
 impl ColdStorageWorker {
@@ -77,45 +110,27 @@ impl ColdStorageWorker {
             adopted: Vec::new(),
             erased: (0, 0),
             lost: BTreeSet::new(),
+            lost_check_due: Instant::now() + LOST_CHECK_INTERVAL,
+            orphans: Orphans::default(),
+            orphan_check_due: Instant::now() + ORPHAN_CHECK_INTERVAL,
+            pass_due: Instant::now(),
+            backoff: Backoff::doubling(RETRY, PAUSE.1 / 2),
         }
     }
 
-    /// Runs passes until the node stops.
-    pub(crate) fn work(mut self) {
-        let mut next = Instant::now();
-        let mut backoff = RETRY;
-        let mut lost_checked = Instant::now();
-        let mut orphans = Orphans::default();
-        let mut orphans_checked = Instant::now();
-        while !self.cold_storage.is_stopping() {
-            std::thread::sleep(super::POLL_INTERVAL);
-            if lost_checked.elapsed() > LOST_CHECK_INTERVAL {
-                lost_checked = Instant::now();
-                self.give_up_lost();
-            }
-            if self.cold_storage.is_on() && orphans_checked.elapsed() > ORPHAN_CHECK_INTERVAL {
-                orphans.work(&self.cold_storage);
-                orphans_checked = Instant::now();
-            }
-            if !self.cold_storage.is_on() || Instant::now() < next {
-                continue;
-            }
-            // Its removal would void the list of new objects, and the bodies on disk are being handed over.
-            if self.cold_storage.admin.is_departing() {
-                next = Instant::now() + PAUSE.0;
-                continue;
-            }
-            let outcome = catch_unwind(AssertUnwindSafe(|| self.run_pass()));
-            let outcome = outcome.unwrap_or(Err(ColdStorageError::Panicked));
-            let pause = if self.unlisted.is_some() { PAUSE.0 } else { self.cold_storage.settings.after / 10 };
-            let pause = pause.clamp(PAUSE.0, PAUSE.1);
-            match &outcome {
-                Ok(()) => backoff = RETRY,
-                Err(_) => backoff = (backoff * 2).min(PAUSE.1),
-            }
-            next = Instant::now() + if outcome.is_ok() { pause } else { backoff / 2 };
-            self.report(outcome.err().map(|error| error.to_string()).unwrap_or_default());
+    /// Runs a pass, and returns the pause after it. Its failure must not delay the other checks of a round.
+    fn run_and_report(&mut self) -> Duration {
+        // Its removal would void the list of new objects, and the bodies on disk are being handed over.
+        if self.cold_storage.admin.is_departing() {
+            return PAUSE.0;
         }
+        if let Err(error) = self.run_pass() {
+            self.report(error.to_string());
+            return self.backoff.fail();
+        }
+        self.report(String::new());
+        self.backoff.reset();
+        if self.unlisted.is_some() { PAUSE.0 } else { (self.cold_storage.settings.after / 10).clamp(PAUSE.0, PAUSE.1) }
     }
 
     fn report(&self, problem: String) {

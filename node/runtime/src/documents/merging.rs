@@ -4,57 +4,55 @@
 //! merged rule has no effect until a person has seen it. Every node computes the same change, and a repeated one counts
 //! once.
 
-use std::sync::Weak;
+use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::watch;
 use vigil_backend::{ClusterFailure, Collection};
 use vigil_crdt::control::Control;
 use vigil_documents::{Storage, kinds};
 use vigil_model::NodeId;
 
 use super::{Documents, Latest, Revision};
+use crate::subsystem::Tasks;
+use crate::worker::{Backoff, Next, Outcome, Plan, Worker};
 
 /// How long a node leaves a merge to each node that comes before it, so that usually only one writes it.
 const TURN: Duration = Duration::from_millis(500);
 const TURNS_MAX: usize = 20;
-/// Pause between two looks at the documents, while control records keep arriving.
-const PAUSE: Duration = Duration::from_millis(200);
+/// How long control records gather before a look at the documents.
+const GATHER: Duration = Duration::from_millis(200);
 /// How long to wait after a failure.
 const RETRY: Duration = Duration::from_secs(10);
 
-/// Merges the shared documents until the node stops.
-pub(super) async fn run(documents: Weak<Documents>, mut changes: watch::Receiver<()>) {
-    changes.mark_changed();
-    while changes.changed().await.is_ok() {
+pub(super) fn start(documents: Arc<Documents>, tasks: &Tasks) {
+    let plan = Plan::new("documents").wake_on(tasks.control_changes()).debounce(GATHER);
+    tasks.worker(plan.retry(Backoff::constant(RETRY)), documents);
+}
+
+impl Worker for Arc<Documents> {
+    async fn round(&mut self) -> Outcome {
+        let mut outcome = Ok(Next::OnChange);
         for kind in kinds::ALL {
             if kind.storage == Storage::Personal {
                 continue;
             }
-            if let Err(failure) = take_turn(&documents, Collection { kind, owner: None }).await {
-                tracing::warn!(kind = kind.name, why = failure.message, "cannot merge concurrent edits; retrying");
-                tokio::time::sleep(RETRY).await;
-                changes.mark_changed();
+            // One kind that fails must not hold up the others.
+            if let Err(failure) = take_turn(self, Collection { kind, owner: None }).await {
+                outcome = Err(format!("cannot merge concurrent edits of {}: {failure}", kind.name).into());
             }
         }
-        tokio::time::sleep(PAUSE).await;
+        outcome
     }
 }
 
-async fn take_turn(documents: &Weak<Documents>, collection: Collection) -> Result<(), ClusterFailure> {
-    let Some(service) = documents.upgrade() else { return Ok(()) };
+async fn take_turn(service: &Documents, collection: Collection) -> Result<(), ClusterFailure> {
     let me = service.log.members.me();
     let control = service.log.members.snapshot();
     let listing = service.read(move |service| Ok(service.listing(collection))).await?;
-    // A stopping node must not wait for this task.
-    drop(service);
     let mergeable = listing.values().filter(|latest| latest.is_mergeable());
     let Some(turn) = mergeable.filter_map(|latest| turn(&control, &me, latest)).min() else { return Ok(()) };
     tokio::time::sleep(TURN * turn.min(TURNS_MAX) as u32).await;
-    match documents.upgrade() {
-        Some(service) => service.merge(collection).await,
-        None => Ok(()),
-    }
+    service.merge(collection).await
 }
 
 /// Returns this node's place among the members; the authors of the edits come first. A former member has none.

@@ -55,7 +55,7 @@ pub(crate) struct Documents {
 
 impl Subsystem for Arc<Documents> {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        tasks.task(merging::run(Arc::downgrade(self), self.log.members.changes()));
+        merging::start(self.clone(), tasks);
         Ok(())
     }
 }

@@ -138,7 +138,9 @@ impl Core {
             *self.shared.machine.lock() = status;
             snapshot_is_current = self.replicator.snapshots.refresh_if_due(&self.node);
         }
-        self.shared.stopped.store(true, Ordering::Release);
+        // A node that joins a cluster stops this thread first.
+        self.shared.stopping.open();
+        self.shared.stopped.open();
     }
 
     /// Tests a store whose last write failed, with a record that changes nothing.
@@ -230,6 +232,7 @@ impl Core {
             CoreMessage::Retired { retired } => {
                 // Some index partitions may be empty now.
                 let _ = self.workers.follower.try_send(());
+                self.shared.log_changed.raise();
                 Input::Retired { retired }
             }
             CoreMessage::HandOver(chosen) => Input::HandOver(chosen),
@@ -239,7 +242,10 @@ impl Core {
                 return None;
             }
             CoreMessage::Reopened { head } => Input::Reopened { head },
-            CoreMessage::Dropped { log, class, floor } => Input::Dropped { log, class, floor },
+            CoreMessage::Dropped { log, class, floor } => {
+                self.shared.log_changed.raise();
+                Input::Dropped { log, class, floor }
+            }
             CoreMessage::Erased { request, outcome } => Input::Erased { request, outcome },
             CoreMessage::Undone { request, left } => Input::Undone { request, left },
             CoreMessage::Purged { outcome } => Input::Purged { outcome },
@@ -368,6 +374,7 @@ impl Core {
             Effect::Follow { local_seq } => {
                 self.shared.durable.store(local_seq, Ordering::Release);
                 let _ = self.workers.follower.try_send(());
+                self.shared.log_changed.raise();
             }
             Effect::CheckSpace => drop(self.workers.space.try_send(SpaceJob::Check)),
             Effect::Drop { log, class, until, bytes } => {

@@ -1,4 +1,4 @@
-//! The thread that merges stored bodies into packs in the background.
+//! Merges stored bodies into packs in the background.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -6,57 +6,65 @@ use std::time::{Duration, Instant};
 
 use vigil_crdt::{CommitError, LogStore};
 
-use crate::os::cpu;
 use crate::shared::Shared;
+use crate::subsystem::{Foundation, Tasks};
+use crate::worker::{Backoff, BlockingWorker, Next, Outcome, Plan};
 
-/// Niceness of the thread: ingest and queries go first.
+/// Ingest and queries go first.
 const NICE: i32 = 5;
-/// How often the thread checks whether the node is stopping.
-const POLL_EVERY: Duration = Duration::from_millis(100);
+const INTERVAL_MIN: Duration = Duration::from_millis(100);
 /// How often a long pass, such as the first after an upgrade, logs its progress.
 const PROGRESS_EVERY: Duration = Duration::from_secs(30);
 
 /// Merges what has arrived, once per interval.
 pub(crate) struct Merger {
-    pub(crate) store: Arc<dyn LogStore>,
-    pub(crate) shared: Arc<Shared>,
+    store: Arc<dyn LogStore>,
+    shared: Arc<Shared>,
     /// `storage.merge_interval`
-    pub(crate) interval: Duration,
+    interval: Duration,
+    is_first_round: bool,
+}
+
+impl BlockingWorker for Merger {
+    fn round(&mut self) -> Outcome {
+        let begun = Instant::now();
+        // There is nothing to merge up to 0, so that only finds out how far the last process got.
+        let upto =
+            if std::mem::take(&mut self.is_first_round) { 0 } else { self.shared.durable.load(Ordering::Acquire) };
+        match self.merge_upto(upto) {
+            // The status reports a full disk already.
+            Ok(()) | Err(CommitError::Full(_)) => Ok(Next::After(self.interval.saturating_sub(begun.elapsed()))),
+            Err(error) => Err(error.into()),
+        }
+    }
 }
 
 impl Merger {
-    /// Runs until the node stops.
-    pub(crate) fn work(&self) {
-        cpu::lower_priority(NICE);
-        // There is nothing to merge up to 0, so this only finds out how far the last process got.
-        self.merge_upto(0);
-        let mut begun = Instant::now();
-        while !self.shared.is_stopping() {
-            std::thread::sleep(POLL_EVERY);
-            if begun.elapsed() >= self.interval {
-                begun = Instant::now();
-                self.merge_upto(self.shared.durable.load(Ordering::Acquire));
-            }
-        }
+    pub(crate) fn start(foundation: &Foundation, tasks: &mut Tasks) {
+        let interval = Duration::from_millis(foundation.settings.storage.merge_ms).max(INTERVAL_MIN);
+        let merger = Merger {
+            store: foundation.store.clone(),
+            shared: foundation.shared.clone(),
+            interval,
+            is_first_round: true,
+        };
+        let plan = Plan::new("merge").niceness(NICE).long_rounds().retry(Backoff::constant(interval));
+        tasks.blocking_worker(plan, merger);
     }
 
-    fn merge_upto(&self, upto: u64) {
+    fn merge_upto(&self, upto: u64) -> Result<(), CommitError> {
         let mut logged = Instant::now();
         while !self.shared.is_stopping() {
-            let merged = match self.store.merge_bodies(upto) {
-                Ok(merged) => merged,
-                // The status reports a full disk.
-                Err(CommitError::Full(_)) => return,
-                Err(error) => return tracing::warn!(%error, "stored events were not merged; they remain searchable"),
-            };
+            let merged = self.store.merge_bodies(upto)?;
             self.shared.merged.store(merged, Ordering::Relaxed);
             if merged >= upto {
-                return;
+                break;
             }
             if logged.elapsed() >= PROGRESS_EVERY {
                 logged = Instant::now();
                 tracing::info!("merging stored events, {} %", merged * 100 / upto);
             }
         }
+        Ok(())
     }
 }

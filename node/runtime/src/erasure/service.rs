@@ -60,9 +60,9 @@ impl ErasureSubsystem {
 
 impl Subsystem for ErasureSubsystem {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        tasks.task(watch_late_events(Arc::downgrade(&self.privacy)));
-        tasks.task(serve_searches(Arc::downgrade(&self.privacy)));
-        tasks.task(repeat_adopted_erasures(Arc::downgrade(&self.privacy)));
+        watch_late_events(self.privacy.clone(), tasks);
+        serve_searches(self.privacy.clone(), tasks);
+        repeat_adopted_erasures(self.privacy.clone(), tasks);
         // The erasures that came with a restored backup are hidden before the barrier can let a query through.
         tasks.runtime.block_on(restored_erasures::apply(self))?;
         tasks.task(clear_when_synced(self.shared.clone(), self.rows.clone()));

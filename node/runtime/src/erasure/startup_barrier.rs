@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use vigil_crdt::control::Control;
 use vigil_model::RequestId;
@@ -22,22 +21,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long to wait for the records of a connected member.
 const RECORDS_TIMEOUT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-
-/// Whether the node may serve data.
-#[derive(Debug, Default)]
-pub(crate) struct StartupBarrier(watch::Sender<bool>);
-
-impl StartupBarrier {
-    pub(crate) fn is_open(&self) -> bool {
-        *self.0.borrow()
-    }
-
-    /// Waits until the node may serve data.
-    pub(crate) async fn wait(&self) {
-        // The sender lives as long as `self`.
-        let _ = self.0.subscribe().wait_for(|startup_barrier| *startup_barrier).await;
-    }
-}
 
 /// Holds back queries until a member has sent its control records and the events of new erasure requests are hidden.
 pub(crate) async fn release_when_synced(
@@ -56,7 +39,7 @@ pub(crate) async fn release_when_synced(
         }
         sleep(POLL_INTERVAL).await;
     }
-    shared.startup_barrier.0.send_replace(true);
+    shared.startup_barrier.open();
 }
 
 /// Returns the number of events in each request.

@@ -32,6 +32,7 @@ use crate::os::clock;
 use crate::shared::Shared;
 use crate::subscriptions::{FeedError, Feeds};
 use crate::subsystem::{Foundation, Subsystem, Tasks};
+use crate::worker::{Next, Outcome, Plan, Worker};
 
 /// How long a shutdown waits for the batches that are on their way. Those that take longer are sent again.
 const STOP_TIME_LIMIT: Duration = Duration::from_secs(2);
@@ -173,16 +174,17 @@ impl Forwarding {
     }
 }
 
+impl Worker for Forwarding {
+    async fn round(&mut self) -> Outcome {
+        let jobs = self.active();
+        self.node.shared.health.report(MemberProblem::Forwarding, jobs.iter().flat_map(|job| job.problems()));
+        Ok(if jobs.is_empty() { Next::OnChange } else { Next::After(REPORT_PROBLEMS_EVERY) })
+    }
+}
+
 impl Subsystem for Forwarding {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        let forwarding = self.clone();
-        tasks.task(async move {
-            loop {
-                tokio::time::sleep(REPORT_PROBLEMS_EVERY).await;
-                let problems = forwarding.active().into_iter().flat_map(|job| job.problems());
-                forwarding.node.shared.health.report(MemberProblem::Forwarding, problems);
-            }
-        });
+        tasks.worker(Plan::new("forwarder-health").wake_on(tasks.settings_changes()), self.clone());
         Ok(())
     }
 

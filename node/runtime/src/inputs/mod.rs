@@ -160,7 +160,7 @@ impl Inputs {
             tls,
             reload_requests,
         } = opening;
-        let resolver: Arc<dyn Resolver> = Arc::new(Names::start());
+        let resolver: Arc<dyn Resolver> = Arc::new(Names::default());
         let read = inputs(&loaded.sections, Arc::clone(&resolver));
         let mut alerts = alerts(&loaded.sections);
         let scrape = scrape(&loaded.sections, &layers.variables);
@@ -217,6 +217,7 @@ impl Inputs {
         let prepared = inputs.prepare_own(&inputs.own, read.sources).await?;
         inputs.configure_plugins(loaded);
         inputs.configure_connections(loaded);
+        inputs.shared.settings_changed.raise();
         inputs.switch_to(prepared).await;
         inputs.publish();
         inputs.scraping.configure(scrape.settings);
@@ -335,6 +336,7 @@ impl Inputs {
         self.scraping.configure(scrape.settings);
         self.configure_plugins(&loaded);
         self.configure_connections(&loaded);
+        self.shared.settings_changed.raise();
         self.switch_to(prepared).await;
         self.publish();
         let Settings { retention, fleet, .. } = self.settings.clone();

@@ -5,7 +5,7 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::thread::Builder;
 use std::time::{Duration, Instant};
 
@@ -23,9 +23,11 @@ const UNKNOWN_FOR: Duration = Duration::from_secs(300);
 const THREADS: usize = 2;
 
 /// A cache in front of the system's resolver.
+#[derive(Default)]
 pub(crate) struct Names {
     cache: Arc<Mutex<NameCache>>,
-    requests: Sender<IpAddr>,
+    /// Set by the first lookup, which most nodes never make.
+    requests: OnceLock<Sender<IpAddr>>,
 }
 
 #[derive(Default)]
@@ -43,18 +45,17 @@ struct Known {
 
 impl Names {
     /// Starts the resolver threads, which exit when this value is dropped.
-    pub(crate) fn start() -> Names {
+    fn start_threads(&self) -> Sender<IpAddr> {
         let (requests, queue) = bounded(NAME_LOOKUPS_QUEUED_MAX);
-        let cache = Arc::new(Mutex::new(NameCache::default()));
         for _ in 0..THREADS {
             let queue = queue.clone();
-            let cache = Arc::clone(&cache);
+            let cache = Arc::clone(&self.cache);
             let spawned = Builder::new().name("vigil-names".to_owned()).spawn(move || resolve_all(&queue, &cache));
             if let Err(error) = spawned {
                 tracing::warn!(%error, "names of addresses are not looked up");
             }
         }
-        Names { cache, requests }
+        requests
     }
 }
 
@@ -66,7 +67,7 @@ impl Resolver for Names {
             return known.name.clone();
         }
         // The queue size is the lookup budget; this event gets no name either way.
-        if self.requests.try_send(address).is_ok() {
+        if self.requests.get_or_init(|| self.start_threads()).try_send(address).is_ok() {
             cache.put(address, None, now + UNKNOWN_FOR);
         }
         None
@@ -111,7 +112,7 @@ mod tests {
 
     #[test]
     fn a_name_is_known_once_it_was_found() {
-        let names = Names::start();
+        let names = Names::default();
         names.cache.lock().put([192, 0, 2, 1].into(), Some("gate.example".into()), Instant::now() + KNOWN_FOR);
         assert_eq!(names.name([192, 0, 2, 1].into()).as_deref(), Some("gate.example"));
     }

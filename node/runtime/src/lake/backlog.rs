@@ -36,6 +36,7 @@ impl Lake {
     /// Asks for an export before the interval is over, because disk space depends on it.
     pub(crate) fn hurry(&self) {
         self.is_urgent.store(true, Ordering::Relaxed);
+        self.hurried.raise();
     }
 
     /// Returns nothing until the table has been read.

@@ -37,6 +37,7 @@ use crate::membership::members::Members;
 use crate::replication::peer_status::PeerRows;
 use crate::retention::RetentionTracker;
 use crate::subsystem::Foundation;
+use crate::worker::Signal;
 
 /// This node's access to the lake.
 pub(crate) struct Lake {
@@ -55,6 +56,8 @@ pub(crate) struct Lake {
     tables: Mutex<Tables>,
     /// Bodies wait for their export before they can free disk space.
     is_urgent: AtomicBool,
+    /// Raised when `is_urgent` is set.
+    hurried: Signal,
     tracker: Tracker,
 }
 
@@ -119,6 +122,7 @@ impl Lake {
             connection: Connection::new(settings, waiter.clone()),
             waiter,
             tables: Mutex::default(),
+            hurried: Signal::default(),
             is_urgent: AtomicBool::new(false),
             tracker: Tracker::default(),
         })

@@ -1,7 +1,6 @@
 //! Gives a table blocking access to its directory or bucket.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
@@ -17,9 +16,6 @@ use crate::membership::identity::random;
 use crate::os::clock;
 use crate::shared::Shared;
 
-/// How often to check for shutdown while waiting.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
-
 /// Lets a thread wait for a future without delaying the shutdown.
 #[derive(Clone)]
 pub(super) struct Waiter {
@@ -30,15 +26,10 @@ pub(super) struct Waiter {
 impl Waiter {
     pub(super) fn wait<T>(&self, future: impl Future<Output = T>) -> Result<T, LakeError> {
         self.check()?;
-        let stopping = async {
-            while !self.shared.is_stopping() {
-                tokio::time::sleep(POLL_INTERVAL).await;
-            }
-        };
         self.runtime.block_on(async {
             tokio::select! {
                 output = future => Ok(output),
-                () = stopping => Err(LakeError::Stopping),
+                () = self.shared.stopping.wait() => Err(LakeError::Stopping),
             }
         })
     }

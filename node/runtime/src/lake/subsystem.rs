@@ -19,11 +19,10 @@ pub(crate) struct LakeSubsystem(pub(crate) Arc<Lake>);
 
 impl Subsystem for LakeSubsystem {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        if !self.0.is_on() {
-            return Ok(());
+        if self.0.is_on() {
+            Worker::start(self.0.clone(), tasks);
         }
-        let worker = Worker::new(self.0.clone());
-        tasks.thread("vigil-lake", move || worker.work())
+        Ok(())
     }
 
     fn status(&self, status: &mut Status) {

@@ -1,7 +1,6 @@
-//! The lake's thread: exports at every interval, and cleans a table as soon as an erasure waits for it.
+//! The lake's worker: exports at every interval, and cleans a table as soon as an erasure waits for it.
 
 use std::collections::BTreeMap;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -13,9 +12,11 @@ use super::Lake;
 use super::error::LakeError;
 use super::export::Reach;
 use crate::os::clock;
+use crate::subsystem::Tasks;
+use crate::worker::{Backoff, BlockingWorker, Next, Outcome, Plan};
 
-/// How often to look for work that is due.
-const TICK: Duration = Duration::from_millis(200);
+/// How long changes of the control records gather before a round looks for erasures among them.
+const GATHER: Duration = Duration::from_millis(100);
 /// The pause after a failed pass. It doubles up to the interval.
 const RETRY: Duration = Duration::from_secs(2);
 /// Minimum time between passes that a lack of disk space asks for.
@@ -23,14 +24,12 @@ const URGENT_PAUSE: Duration = Duration::from_secs(5);
 /// How often to delete files that another node's crash has left, in case that node never returns.
 const SWEEP_EVERY: Duration = Duration::from_secs(60 * 60);
 
-/// The thread's state.
 pub(super) struct Worker {
     lake: Arc<Lake>,
     last_pass: Instant,
     /// The time from the start of the last pass to the next.
     pause: Duration,
-    /// The pause if the next pass fails.
-    retry: Duration,
+    backoff: Backoff,
     last_sweep: Instant,
     /// The number of blocks of each log at the last pass.
     seen: BTreeMap<LogId, u64>,
@@ -38,34 +37,45 @@ pub(super) struct Worker {
     control: Arc<Control>,
 }
 
-impl Worker {
-    pub(super) fn new(lake: Arc<Lake>) -> Worker {
-        let control = lake.members.snapshot();
-        let now = Instant::now();
-        Worker {
-            lake,
-            last_pass: now,
-            pause: Duration::ZERO,
-            retry: RETRY,
-            last_sweep: now,
-            seen: BTreeMap::new(),
-            control,
+impl BlockingWorker for Worker {
+    fn round(&mut self) -> Outcome {
+        self.step();
+        let mut pause = self.pause;
+        if self.lake.is_urgent.load(Ordering::Relaxed) {
+            pause = pause.min(URGENT_PAUSE);
         }
+        // A pass leaves the changes of the control records to the next round.
+        if !Arc::ptr_eq(&self.lake.members.snapshot(), &self.control) {
+            pause = Duration::ZERO;
+        }
+        Ok(Next::OnChangeOrAfter(pause.saturating_sub(self.last_pass.elapsed()).max(GATHER)))
     }
 
-    /// Works until the node stops.
-    pub(super) fn work(mut self) {
-        let waiter = self.lake.waiter.clone();
-        // Like a query, an export first learns what was erased while this node was offline.
-        if waiter.wait(waiter.shared.startup_barrier.wait()).is_err() {
-            return;
-        }
-        while waiter.check().is_ok() {
-            if catch_unwind(AssertUnwindSafe(|| self.step())).is_err() {
-                *self.lake.tracker.problem.lock() = "the export failed unexpectedly; see the node's log".to_owned();
-            }
-            std::thread::sleep(TICK);
-        }
+    fn after_panic(&mut self) {
+        *self.lake.tracker.problem.lock() = "the export failed unexpectedly; see the node's log".to_owned();
+    }
+}
+
+impl Worker {
+    pub(super) fn start(lake: Arc<Lake>, tasks: &mut Tasks) {
+        let plan = Plan::new("lake")
+            // Like a query, an export first learns what was erased while this node was offline.
+            .start_when(&tasks.shared.startup_barrier)
+            .wake_on(tasks.control_changes())
+            .wake_on(lake.hurried.changes())
+            .debounce(GATHER)
+            .long_rounds();
+        let now = Instant::now();
+        let worker = Worker {
+            last_pass: now,
+            pause: Duration::ZERO,
+            backoff: Backoff::doubling(RETRY, lake.settings.interval),
+            last_sweep: now,
+            seen: BTreeMap::new(),
+            control: lake.members.snapshot(),
+            lake,
+        };
+        tasks.blocking_worker(plan, worker);
     }
 
     fn step(&mut self) {
@@ -86,7 +96,7 @@ impl Worker {
                 if let Err(error) = settled {
                     // A whole pass tries again and reports the problem.
                     tracing::debug!(%class, %error, "cannot erase from the lake");
-                    self.pause = self.pause.min(self.retry);
+                    self.pause = self.pause.min(self.backoff.peek());
                 }
             }
         }
@@ -110,14 +120,13 @@ impl Worker {
             self.last_sweep = Instant::now();
         }
         if self.lake.pass(&reach, sweeps).is_ok() {
-            self.retry = RETRY;
+            self.backoff.reset();
             if is_urgent {
                 // What was held back can go now.
                 self.lake.retention.wake_up();
             }
         } else {
-            self.pause = interval.min(self.last_pass.elapsed() + self.retry);
-            self.retry = interval.min(self.retry * 2);
+            self.pause = interval.min(self.last_pass.elapsed() + self.backoff.fail());
         }
     }
 }

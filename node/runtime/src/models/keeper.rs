@@ -12,6 +12,8 @@ use super::catalog::{self, Catalog};
 use super::trial::Verdict;
 use super::{Models, Report};
 use crate::backend::blocking;
+use crate::subsystem::Tasks;
+use crate::worker::{Next, Outcome, Plan, Worker};
 
 /// How soon a change of the node's plugins or of its files is noticed.
 const PERIOD: Duration = Duration::from_secs(2);
@@ -61,28 +63,33 @@ impl Findings {
     }
 }
 
+/// It is no `BlockingWorker`, because the shutdown must not wait for the trial of a model.
+impl Worker for Keeper {
+    async fn round(&mut self) -> Outcome {
+        // After a panic, the new one stays.
+        let mut keeper = std::mem::replace(self, Keeper::new(self.models.clone()));
+        let reconciling = blocking(move || {
+            keeper.reconcile();
+            keeper
+        });
+        *self = reconciling.await?;
+        let is_switching = self.models.report.borrow().is_switching;
+        Ok(Next::OnChangeOrAfter(if is_switching { PERIOD_WHILE_SWITCHING } else { PERIOD }))
+    }
+
+    async fn interruption(&mut self) {
+        self.models.wake_keeper.notified().await;
+    }
+}
+
 impl Keeper {
     pub(super) fn new(models: Arc<Models>) -> Keeper {
         Keeper { models, verdicts: BTreeMap::new(), assigned: Vec::new(), serial: 0 }
     }
 
-    /// Runs until the node stops.
-    pub(super) async fn run(mut self) {
-        let models = self.models.clone();
-        let mut changes = models.log.members.changes();
-        loop {
-            let reconciling = blocking(move || {
-                self.reconcile();
-                self
-            });
-            self = reconciling.await.unwrap_or_else(|_| Keeper::new(models.clone()));
-            let period = if models.report.borrow().is_switching { PERIOD_WHILE_SWITCHING } else { PERIOD };
-            tokio::select! {
-                Ok(()) = changes.changed() => {}
-                () = models.wake_keeper.notified() => {}
-                () = tokio::time::sleep(period) => {}
-            }
-        }
+    pub(super) fn start(self, tasks: &Tasks) {
+        let plan = Plan::new("models").wake_on(tasks.control_changes()).long_rounds();
+        tasks.worker(plan, self);
     }
 
     /// It blocks.

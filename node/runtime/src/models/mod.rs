@@ -115,8 +115,8 @@ impl Subsystem for Arc<Models> {
         let mut keeper = Keeper::new(self.clone());
         // Before the inputs open, so that no event passes unscored.
         keeper.reconcile();
-        tasks.task(keeper.run());
-        tasks.task(transfer::fetch_missing(self.clone()));
+        keeper.start(tasks);
+        transfer::fetch_missing(self.clone(), tasks);
         Ok(())
     }
 

@@ -1,8 +1,10 @@
 //! Fetches the files of models from other members by their hashes, and serves theirs.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::sync::watch;
 use vigil_model::NodeId;
 use vigil_models::limits::FILE_BYTES_MAX;
 
@@ -11,6 +13,8 @@ use super::files::ModelFile;
 use crate::RunError;
 use crate::backend::{TaskError, blocking};
 use crate::calls::{Call, CallError, CallRefusal, Kind};
+use crate::subsystem::Tasks;
+use crate::worker::{Next, Outcome, Plan, Worker};
 
 /// The request is the hash, and the replies are the pieces of the file.
 const FILE: Kind = "model-file/1";
@@ -54,14 +58,26 @@ async fn send(models: Arc<Models>, call: Call) -> Result<(), CallRefusal> {
 }
 
 /// Stores the files that the keeper finds missing, until the node stops.
-pub(super) async fn fetch_missing(models: Arc<Models>) {
-    let mut changes = models.missing.subscribe();
-    loop {
-        let missing = changes.borrow_and_update().clone();
+pub(super) fn fetch_missing(models: Arc<Models>, tasks: &Tasks) {
+    tasks.worker(Plan::new("model-files").long_rounds(), Fetcher { missing: models.missing.subscribe(), models });
+}
+
+struct Fetcher {
+    models: Arc<Models>,
+    missing: watch::Receiver<BTreeSet<String>>,
+}
+
+impl Worker for Fetcher {
+    async fn round(&mut self) -> Outcome {
+        let models = &self.models;
+        let missing = self.missing.borrow_and_update().clone();
         models.fetch_failures.lock().retain(|sha256, _| missing.contains(sha256));
+        if missing.is_empty() {
+            return Ok(Next::OnChange);
+        }
         let mut pause = RETRY;
         for sha256 in missing {
-            if let Err(error) = store(&models, &sha256).await {
+            if let Err(error) = store(models, &sha256).await {
                 if matches!(error, FetchError::Write(_)) {
                     pause = RETRY_AFTER_WRITE;
                 }
@@ -69,7 +85,12 @@ pub(super) async fn fetch_missing(models: Arc<Models>) {
             }
             models.wake_keeper.notify_one();
         }
-        tokio::time::timeout(pause, changes.changed()).await.ok();
+        Ok(Next::After(pause))
+    }
+
+    async fn interruption(&mut self) {
+        // The sender lives as long as `models`.
+        let _ = self.missing.changed().await;
     }
 }
 

@@ -12,7 +12,7 @@ use vigil_settings::Sync;
 
 impl LiveNode {
     pub(crate) fn mode(&self) -> String {
-        if self.shared.stopping.load(Ordering::Relaxed) {
+        if self.shared.is_stopping() {
             return "stopping".to_owned();
         }
         let machine = self.shared.machine.lock();
@@ -23,7 +23,7 @@ impl LiveNode {
     }
 
     pub(crate) fn mode_code(&self) -> ModeCode {
-        if self.shared.stopping.load(Ordering::Relaxed) {
+        if self.shared.is_stopping() {
             return ModeCode::Stopping;
         }
         let machine = self.shared.machine.lock();

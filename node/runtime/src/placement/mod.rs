@@ -1,6 +1,6 @@
 //! The placement subsystem: chooses the bodies to hand over, watches the copies, and serves API requests.
 //!
-//! The state machine decides who holds what, and drops nothing unconfirmed (`node/src/placement/`). This thread adds
+//! The state machine decides who holds what, and drops nothing unconfirmed (`node/src/placement/`). This module adds
 //! what needs the store: the age and size of bodies, and the numberings of metrics.
 
 mod choice;
@@ -33,9 +33,10 @@ use crate::replication::peer_status::PeerRows;
 use crate::retention::inspect;
 use crate::shared::Shared;
 use crate::subsystem::{Foundation, Subsystem, Tasks};
+use crate::worker::{BlockingWorker, Next, Outcome, Plan};
 
-/// Interval between passes while the disk is nearly full, and the most by which this thread delays shutdown.
-const SLICE: Duration = Duration::from_millis(250);
+/// Interval between passes while the disk is nearly full.
+const URGENT_PASS_EVERY: Duration = Duration::from_millis(250);
 /// Interval between passes otherwise.
 const PASS_EVERY: Duration = Duration::from_secs(1);
 /// Interval between checks of the copies.
@@ -71,28 +72,12 @@ impl PlacementService {
         }
     }
 
-    fn work(&self) {
-        let mut next_pass = Instant::now();
-        let mut next_check = Instant::now();
-        while !self.shared.is_stopping() {
-            if Instant::now() >= next_pass {
-                let is_nearly_full = self.run_pass();
-                next_pass = Instant::now() + if is_nearly_full { SLICE } else { PASS_EVERY };
-            }
-            if Instant::now() >= next_check {
-                self.check_copies();
-                next_check = Instant::now() + CHECK_EVERY;
-            }
-            std::thread::sleep(SLICE);
-        }
-    }
-
-    /// Proposes what should come back and what should go. Returns whether the disk is nearly full.
-    fn run_pass(&self) -> bool {
+    /// Proposes what should come back and what should go. Returns when to do so again.
+    fn run_pass(&self) -> Next {
         let dropped = self.store.dropped();
         let has_rules = self.members.snapshot().placement_rules().next().is_some();
         if dropped.is_empty() && !has_rules && !self.limits_peers {
-            return false;
+            return Next::OnChange;
         }
         let early = |(number, class, dropped): (_, Class, Dropped)| {
             let bodies = BodyRanges { log: self.store.log_id(number)?, class, seqs: dropped.early() };
@@ -100,14 +85,16 @@ impl PlacementService {
         };
         self.send(CoreMessage::Reopen(dropped.into_iter().filter_map(early).collect()));
 
-        let Some((surplus, excess)) = self.inspect(|node| (node.surplus(), node.excess_bytes())) else { return false };
+        let Some((surplus, excess)) = self.inspect(|node| (node.surplus(), node.excess_bytes())) else {
+            return Next::After(PASS_EVERY);
+        };
         let choice = Choice::new(&*self.store, surplus, clock::now());
         let chosen = if self.limits_peers { choice.oldest(self.peer_age, excess) } else { choice.all() };
         for BodyRanges { log, class, seqs } in &chosen {
             tracing::debug!(%log, %class, ?seqs, "asking the keepers before dropping bodies");
         }
         self.send(CoreMessage::HandOver(chosen));
-        excess > 0
+        Next::After(if excess > 0 { URGENT_PASS_EVERY } else { PASS_EVERY })
     }
 
     /// Reports a problem while events that this node wrote or keeps have too few copies.
@@ -140,10 +127,28 @@ impl PlacementService {
     }
 }
 
+struct Passes {
+    service: PlacementService,
+    next_check: Instant,
+}
+
+impl BlockingWorker for Passes {
+    fn round(&mut self) -> Outcome {
+        let next = self.service.run_pass();
+        // The problems of a rule that was removed must end before the passes do.
+        if next == Next::OnChange || Instant::now() >= self.next_check {
+            self.service.check_copies();
+            self.next_check = Instant::now() + CHECK_EVERY;
+        }
+        Ok(next)
+    }
+}
+
 impl Subsystem for PlacementService {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        let service = self.clone();
-        tasks.thread("vigil-placement", move || service.work())
+        let plan = Plan::new("placement").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
+        tasks.blocking_worker(plan.debounce(PASS_EVERY), Passes { service: self.clone(), next_check: Instant::now() });
+        Ok(())
     }
 
     fn metrics(&self, metrics: &mut Metrics) {

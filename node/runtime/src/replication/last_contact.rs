@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::Weak;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
@@ -11,6 +11,8 @@ use vigil_model::{NodeId, Timestamp};
 use super::peer_snapshot::PeersSnapshot;
 use super::peer_status::PeerRows;
 use crate::os::files::write_private;
+use crate::subsystem::Tasks;
+use crate::worker::{Next, Outcome, Plan, Worker};
 
 /// In the data directory: for each member, a line with its key and the time in Unix milliseconds.
 const FILE: &str = "last-contact";
@@ -65,20 +67,27 @@ fn parse_line(line: &str) -> Option<(NodeId, Timestamp)> {
 }
 
 /// Saves the contacts whenever a peer comes or goes, and periodically in between.
-pub(crate) async fn keep_saved(rows: Weak<PeerRows>) {
-    let mut connected_before = BTreeSet::new();
-    let mut saved_at = Instant::now();
-    loop {
-        tokio::time::sleep(CHECK_EVERY).await;
-        let Some(rows) = rows.upgrade().filter(|rows| !rows.shared.is_stopping()) else { return };
-        let snapshot = rows.snapshots.snapshot();
+pub(crate) fn keep_saved(rows: Arc<PeerRows>, tasks: &Tasks) {
+    tasks.worker(Plan::new("last-contacts"), Saver { rows, connected: BTreeSet::new(), saved_at: Instant::now() });
+}
+
+struct Saver {
+    rows: Arc<PeerRows>,
+    connected: BTreeSet<NodeId>,
+    saved_at: Instant,
+}
+
+impl Worker for Saver {
+    async fn round(&mut self) -> Outcome {
+        let snapshot = self.rows.snapshots.snapshot();
         let linked = snapshot.peers.iter().filter(|(_, peer)| peer.view.link.is_some());
         let connected: BTreeSet<NodeId> = linked.map(|(node, _)| *node).collect();
-        let is_due = !connected.is_empty() && saved_at.elapsed() >= SAVE_EVERY;
-        if is_due || connected != connected_before {
-            tokio::task::block_in_place(|| rows.last_contacts.save(&snapshot));
-            saved_at = Instant::now();
-            connected_before = connected;
+        let is_due = !connected.is_empty() && self.saved_at.elapsed() >= SAVE_EVERY;
+        if is_due || connected != self.connected {
+            tokio::task::block_in_place(|| self.rows.last_contacts.save(&snapshot));
+            self.saved_at = Instant::now();
+            self.connected = connected;
         }
+        Ok(Next::After(CHECK_EVERY))
     }
 }

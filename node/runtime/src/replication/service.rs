@@ -63,7 +63,7 @@ impl Replication {
 
 impl Subsystem for Replication {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        tasks.task(last_contact::keep_saved(Arc::downgrade(&self.rows)));
+        last_contact::keep_saved(self.rows.clone(), tasks);
         Ok(())
     }
 

@@ -1,4 +1,4 @@
-//! The retention thread: finds expired events by the rules of `retention` and has the state machine drop them.
+//! Finds expired events by the rules of `retention` and has the state machine drop them.
 //!
 //! It runs at startup, periodically, and when rules, holds or marks change. A block stays while a hold or a keep rule
 //! protects one of its events; the blocks around it go regardless.
@@ -24,7 +24,6 @@ mod status;
 mod survey;
 
 use std::collections::BTreeSet;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -52,6 +51,8 @@ use super::engine::message::CoreMessage;
 use super::membership::members::Members;
 use super::os::clock;
 use super::shared::Shared;
+use crate::subsystem::Tasks;
+use crate::worker::{BlockingWorker, Next, Outcome, Plan};
 
 /// Maximum interval between two passes.
 const INTERVAL_MAX: Duration = Duration::from_secs(15 * 60);
@@ -61,12 +62,12 @@ const INTERVAL_MIN: Duration = Duration::from_secs(1);
 const FREE_DISK_INTERVAL: Duration = Duration::from_secs(5);
 /// Interval while waiting for peers to confirm the time or their copies.
 const STALLED_INTERVAL: Duration = Duration::from_secs(5);
-/// Maximum time by which this thread delays shutdown.
+/// Maximum time by which waiting for the core thread delays shutdown.
 const SLICE: Duration = Duration::from_millis(250);
 /// How often to look up what peers have reported dropping.
 const PEER_FLOORS_INTERVAL: Duration = Duration::from_secs(2);
 
-/// What the retention thread works with.
+/// What the workers of retention work with.
 pub(super) struct RetentionWorker {
     pub(super) store: Arc<dyn LogStore>,
     pub(super) shared: Arc<Shared>,
@@ -80,7 +81,7 @@ pub(super) struct RetentionWorker {
     pub(super) fixed_policy: StoragePolicy,
 }
 
-/// What the thread remembers between passes.
+/// What is remembered between passes.
 struct Memory {
     clock_guard: ClockGuard,
     grace_period: GracePeriod,
@@ -93,48 +94,64 @@ struct FreeSpace {
     required: u64,
 }
 
+struct Passes {
+    retention: Arc<RetentionWorker>,
+    memory: Memory,
+}
+
+impl BlockingWorker for Passes {
+    fn round(&mut self) -> Outcome {
+        Ok(Next::OnChangeOrAfter(self.retention.run_and_report(&mut self.memory)))
+    }
+
+    fn after_panic(&mut self) {
+        self.retention.report(vec![Stall::Panicked], &mut self.memory);
+    }
+}
+
+/// Finds out which of the bodies that are deleted here no other member has either.
+struct PeerFloors(Arc<RetentionWorker>);
+
+impl BlockingWorker for PeerFloors {
+    fn round(&mut self) -> Outcome {
+        self.0.look_up_peer_floors();
+        Ok(if self.0.store.dropped().is_empty() { Next::OnChange } else { Next::After(PEER_FLOORS_INTERVAL) })
+    }
+}
+
 impl RetentionWorker {
-    /// Runs passes until the node stops.
-    pub(super) fn work(self) {
-        let mut memory = Memory {
+    pub(super) fn start(self, tasks: &mut Tasks) {
+        let memory = Memory {
             clock_guard: ClockGuard::open(self.dir.join("retention.looked")),
             grace_period: GracePeriod::open(self.dir.join("retention.rules")),
             stalls: Stalls::default(),
         };
-        let mut next_pass = Instant::now();
-        let mut next_lookup = Instant::now();
-        let mut may_quarantine = false;
-        while !self.shared.is_stopping() {
-            let woken = self.tracker.wait(SLICE);
-            let now = Instant::now();
-            let could_quarantine = std::mem::replace(&mut may_quarantine, self.may_quarantine());
-            if woken || now >= next_pass || may_quarantine != could_quarantine {
-                next_pass = now + self.run_guarded_pass(&mut memory);
-            }
-            if now >= next_lookup {
-                next_lookup = now + PEER_FLOORS_INTERVAL;
-                self.look_up_peer_floors();
-            }
-        }
+        let retention = Arc::new(self);
+        let plan = Plan::new("retention").wake_on(retention.tracker.changes()).long_rounds();
+        tasks.blocking_worker(plan, Passes { retention: retention.clone(), memory });
+        let plan = Plan::new("peer-floors").wake_on(tasks.log_changes()).debounce(PEER_FLOORS_INTERVAL);
+        tasks.blocking_worker(plan, PeerFloors(retention));
     }
 
     /// Runs a pass and returns the time until the next.
-    fn run_guarded_pass(&self, memory: &mut Memory) -> Duration {
+    fn run_and_report(&self, memory: &mut Memory) -> Duration {
         let _span = tracing::debug_span!("retention_pass").entered();
         let begun = Instant::now();
         let rules = self.tracker.rules();
-        let outcome = catch_unwind(AssertUnwindSafe(|| self.run_pass(&rules, memory)));
-        // A pass that panicked would probably do so again.
-        let mut pause = if outcome.is_ok() { pause(&rules) } else { INTERVAL_MAX };
-        let stalls = outcome.unwrap_or_else(|_| vec![Stall::Panicked]);
+        let stalls = self.run_pass(&rules, memory);
+        let mut pause = pause(&rules);
         // Events may be waiting for the declaration, so one that was not written is repeated soon.
         if stalls.iter().any(Stall::may_end_soon) || self.owes_quarantine_declaration() {
             pause = pause.min(STALLED_INTERVAL);
         }
         tracing::debug!(took = ?begun.elapsed(), next_in = ?pause, "finished a retention pass");
+        self.report(stalls, memory);
+        pause
+    }
+
+    fn report(&self, stalls: Vec<Stall>, memory: &mut Memory) {
         let problem = memory.stalls.update(stalls, Instant::now());
         self.shared.health.report(MemberProblem::RetentionStalled, problem);
-        pause
     }
 
     /// Returns what may keep the rules from being met.

@@ -82,7 +82,8 @@ impl Subsystem for Retention {
             last_sealed: self.last_sealed,
             fixed_policy: self.fixed_policy.clone(),
         };
-        tasks.thread("vigil-retention", move || worker.work())
+        worker.start(tasks);
+        Ok(())
     }
 
     fn status(&self, status: &mut Status) {

@@ -1,10 +1,11 @@
-//! The rules and status of the retention thread.
+//! The rules and status of retention.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use parking_lot::{Condvar, Mutex, RwLock};
+use parking_lot::{Mutex, RwLock};
+use tokio::sync::watch;
 use vigil_backend::Metrics;
 use vigil_model::{Class, ClassSet};
 use vigil_settings::ColdStorageSettings;
@@ -12,16 +13,16 @@ use vigil_settings::retention_rules::Rules;
 
 use super::gaps::Gaps;
 use super::survey::Survey;
+use crate::worker::Signal;
 
-/// Shared between the retention thread, settings and status.
+/// Shared between the retention worker, settings and status.
 #[derive(Default)]
 pub(crate) struct RetentionTracker {
     rules: RwLock<Arc<Rules>>,
     /// The classes that this node uploads to cold storage.
     pub(super) archived: ClassSet,
-    /// Whether something changed that may affect what can be dropped.
-    woken: Mutex<bool>,
-    wake: Condvar,
+    /// Raised when something changes that may affect what can be dropped.
+    changed: Signal,
     /// A truncation failed or has an unknown outcome, so all must be proposed again.
     retry: AtomicBool,
     /// Why retention is paused; empty while it runs.
@@ -62,10 +63,13 @@ impl RetentionTracker {
         }
     }
 
-    /// Wakes the thread for an early pass.
+    /// Asks for an early pass.
     pub(crate) fn wake_up(&self) {
-        *self.woken.lock() = true;
-        self.wake.notify_all();
+        self.changed.raise();
+    }
+
+    pub(crate) fn changes(&self) -> watch::Receiver<()> {
+        self.changed.changes()
     }
 
     /// Records that the store did not confirm a truncation.
@@ -84,14 +88,5 @@ impl RetentionTracker {
         metrics.counter("vigil_retention_retired_total", help, self.retired.load(Ordering::Relaxed));
         let help = "Log truncations caused by a nearly full disk.";
         metrics.counter("vigil_retention_made_room_total", help, self.cleanups.load(Ordering::Relaxed));
-    }
-
-    /// Waits to be woken, with a timeout. Returns whether it was.
-    pub(super) fn wait(&self, time_limit: Duration) -> bool {
-        let mut woken = self.woken.lock();
-        if !*woken {
-            self.wake.wait_for(&mut woken, time_limit);
-        }
-        std::mem::take(&mut *woken)
     }
 }

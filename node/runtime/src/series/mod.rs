@@ -31,9 +31,12 @@ use crate::backend::{blocking, spawned};
 use crate::erasure::worker::ErasureMask;
 use crate::membership::members::Members;
 use crate::subsystem::{Foundation, Subsystem, Tasks};
+use crate::worker::{BlockingWorker, Next, Outcome, Plan};
 
-/// How often the index looks for new blocks. A query does not wait for this.
-const FOLLOW_EVERY: Duration = Duration::from_millis(250);
+/// How long new blocks gather before the index adds them. A query does not wait for this.
+const GATHER: Duration = Duration::from_millis(250);
+/// How often the index looks for retries and checkpoints that are due.
+const UPKEEP_EVERY: Duration = Duration::from_secs(2);
 
 /// The handle through which samples are written and read.
 #[derive(Clone)]
@@ -126,17 +129,22 @@ impl SeriesBackend for SeriesStore {
     }
 }
 
+impl BlockingWorker for Arc<IndexFollower> {
+    fn round(&mut self) -> Outcome {
+        let has_more = self.work();
+        Ok(if has_more { Next::Now } else { Next::OnChangeOrAfter(UPKEEP_EVERY) })
+    }
+
+    fn finish(&mut self) {
+        self.close();
+    }
+}
+
 impl Subsystem for SeriesStore {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        let follower = self.follower.clone();
-        tasks.thread("vigil-series", move || {
-            while !follower.shared.is_stopping() {
-                if !follower.work() {
-                    std::thread::sleep(FOLLOW_EVERY);
-                }
-            }
-            follower.close();
-        })
+        let plan = Plan::new("series-index").wake_on(tasks.log_changes()).debounce(GATHER);
+        tasks.blocking_worker(plan, self.follower.clone());
+        Ok(())
     }
 
     fn status(&self, status: &mut Status) {

@@ -19,8 +19,12 @@ use super::store::Stored;
 use crate::alerts::notifying::delivery::letter::{self, Posted};
 use crate::alerts::peer_view::{self, PeerWatermarks};
 use crate::os::clock;
+use crate::subsystem::Tasks;
+use crate::worker::{self, Next, Plan, Worker};
 
 const PAUSE: Duration = Duration::from_millis(500);
+/// The pause while there are no subscribers. Unreadable ones may return without a change of the control records.
+const IDLE_PAUSE: Duration = Duration::from_secs(10);
 /// Mails between two records. A crash can repeat this many.
 const BATCH_MAX: usize = 15;
 /// Connections to the mail server at once. Providers allow few.
@@ -50,6 +54,8 @@ pub(super) struct Mailer {
     watermarks: PeerWatermarks,
     /// By page, while it owes mail.
     queues: BTreeMap<String, Queue>,
+    /// The state at which nothing was owed. Only a new post or request can end that.
+    settled: Option<Arc<Stored>>,
 }
 
 #[derive(Default)]
@@ -64,38 +70,37 @@ struct Queue {
     failure: Option<String>,
 }
 
-impl Mailer {
-    pub(super) fn new(pages: StatusPages) -> Mailer {
-        Mailer { pages, watermarks: PeerWatermarks::new(), queues: BTreeMap::new() }
-    }
-
-    /// Runs until the node stops.
-    pub(super) async fn run(mut self) {
-        self.pages.shared.startup_barrier.wait().await;
-        // The state at which nothing was owed. Only a new post or request can end that.
-        let mut settled: Option<Arc<Stored>> = None;
-        while !self.pages.shared.is_stopping() {
-            let stored = self.pages.store.read();
-            let has_subscribers = stored.catalog.subscribers.all().next().is_some();
-            let mut has_sent = false;
-            if !has_subscribers {
-                self.queues.clear();
-                self.pages.mail_reports.lock().clear();
-            } else if settled.as_ref().is_some_and(|settled| Arc::ptr_eq(settled, &stored)) {
-                // Keeping up with the log spares the next update a long read. A failure shows when that is due.
-                let _ = self.pages.with_outbox(|_| ());
-            } else {
-                has_sent = self.round(&stored).await;
-                settled = if self.queues.is_empty() { Some(stored) } else { None };
-            }
-            if !has_sent {
-                tokio::time::sleep(PAUSE).await;
-            }
+impl Worker for Mailer {
+    async fn round(&mut self) -> worker::Outcome {
+        let stored = self.pages.store.read();
+        if stored.catalog.subscribers.all().next().is_none() {
+            self.queues.clear();
+            self.pages.mail_reports.lock().clear();
+            return Ok(Next::OnChangeOrAfter(IDLE_PAUSE));
         }
+        if self.settled.as_ref().is_some_and(|settled| Arc::ptr_eq(settled, &stored)) {
+            // Keeping up with the log spares the next update a long read. A failure shows when that is due.
+            let _ = self.pages.with_outbox(|_| ());
+            return Ok(Next::After(PAUSE));
+        }
+        let has_sent = self.step_all(&stored).await;
+        self.settled = if self.queues.is_empty() { Some(stored) } else { None };
+        Ok(if has_sent { Next::Now } else { Next::After(PAUSE) })
+    }
+}
+
+impl Mailer {
+    pub(super) fn start(pages: StatusPages, tasks: &Tasks) {
+        let plan = Plan::new("status-mail")
+            .start_when(&tasks.shared.startup_barrier)
+            .wake_on(tasks.control_changes())
+            .debounce(PAUSE)
+            .long_rounds();
+        tasks.worker(plan, Mailer { pages, watermarks: PeerWatermarks::new(), queues: BTreeMap::new(), settled: None });
     }
 
     /// Takes one step for each page, and returns whether any mail was attempted.
-    async fn round(&mut self, stored: &Arc<Stored>) -> bool {
+    async fn step_all(&mut self, stored: &Arc<Stored>) -> bool {
         self.queues.retain(|id, _| stored.catalog.pages.contains_key(id));
         let mut reports = BTreeMap::new();
         let mut has_sent = false;

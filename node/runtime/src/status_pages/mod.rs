@@ -99,8 +99,8 @@ impl Maintenance for Store {
 
 impl Subsystem for StatusPages {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        tasks.task(Mailer::new(self.clone()).run());
-        tasks.task(store::tidy(self.clone()));
+        Mailer::start(self.clone(), tasks);
+        store::keep_tidy(self.clone(), tasks);
         Ok(())
     }
 

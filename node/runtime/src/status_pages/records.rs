@@ -1,8 +1,5 @@
 //! The audit events by which members tell each other what they have mailed. They hold ids, and no address.
 
-use std::sync::atomic::Ordering;
-use std::time::Duration;
-
 use vigil_crdt::StoreError;
 use vigil_model::{Class, RecordBuilder, Records, Value};
 use vigil_node::Refusal;
@@ -64,9 +61,7 @@ impl StatusPages {
         let mut records = Records::new();
         records.push(&mut fields, clock::now(), false).expect("the ids of one batch are within every limit");
         let receipt = self.admin.append_patiently(Class::Audit, records).await?;
-        while self.shared.durable.load(Ordering::Acquire) < receipt.local_seq {
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
+        self.shared.wait_until_durable(receipt.local_seq).await;
         Ok(())
     }
 }

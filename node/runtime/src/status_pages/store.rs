@@ -23,6 +23,8 @@ use crate::alerts::peer_view::{self, PeerWatermarks};
 use crate::documents::Listing;
 use crate::documents::control_log::ControlLog;
 use crate::os::clock;
+use crate::subsystem::Tasks;
+use crate::worker::{Backoff, Next, Outcome, Plan, Worker};
 
 /// The prefixes of the topics. `secret-` keeps a value out of the reports on accounts.
 const POST: &str = "secret-status-post.";
@@ -205,12 +207,19 @@ fn topics(prefix: &str, ids: &[String]) -> Vec<String> {
 }
 
 /// Erases what is obsolete, until the node stops. Members that do so at the same time only repeat each other.
-pub(super) async fn tidy(pages: StatusPages) {
-    tokio::time::sleep(FIRST_TIDY).await;
-    loop {
+pub(super) fn keep_tidy(pages: StatusPages, tasks: &Tasks) {
+    let plan = Plan::new("status-cleanup").start_after(FIRST_TIDY).retry(Backoff::doubling(REREAD, TIDY_EVERY));
+    tasks.worker(plan, Cleanup(pages));
+}
+
+struct Cleanup(StatusPages);
+
+impl Worker for Cleanup {
+    async fn round(&mut self) -> Outcome {
+        let pages = &self.0;
         // A node that lacks records may take a page for deleted that was saved again, and an erasure is final.
-        while pages.is_cut_off() || !peer_view::build(&pages.rows, clock::now(), &mut PeerWatermarks::new()).in_step {
-            tokio::time::sleep(REREAD).await;
+        if pages.is_cut_off() || !peer_view::build(&pages.rows, clock::now(), &mut PeerWatermarks::new()).in_step {
+            return Ok(Next::After(REREAD));
         }
         let obsolete = pages.store.read().catalog.obsolete(clock::now());
         let all = [
@@ -220,9 +229,7 @@ pub(super) async fn tidy(pages: StatusPages) {
             topics(SUBSCRIBER, &obsolete.subscribers),
         ]
         .concat();
-        if let Err(failure) = pages.store.accounts.purge(&all, "expired data of status pages").await {
-            tracing::warn!(why = failure.message, "cannot erase expired data of status pages; retrying in an hour");
-        }
-        tokio::time::sleep(TIDY_EVERY).await;
+        pages.store.accounts.purge(&all, "expired data of status pages").await?;
+        Ok(Next::After(TIDY_EVERY))
     }
 }

@@ -23,6 +23,7 @@ use crate::RunError;
 use crate::backend::blocking;
 use crate::os::clock;
 use crate::subsystem::{Subsystem, Tasks};
+use crate::worker::{self, Next, Plan, Worker};
 
 /// How often the lag is measured for the metrics.
 const MEASURE_INTERVAL: Duration = Duration::from_secs(2);
@@ -206,23 +207,24 @@ impl SubscriptionBackend for Subscriptions {
     }
 }
 
+impl Worker for Subscriptions {
+    async fn round(&mut self) -> worker::Outcome {
+        for named in self.sound() {
+            let upkeep = move || {
+                named.measure();
+                named.save_if_moved(BLANK_SAVE_INTERVAL);
+            };
+            if let Err(error) = blocking(upkeep).await {
+                tracing::debug!(%error, "cannot measure the lag of a subscription");
+            }
+        }
+        Ok(Next::After(MEASURE_INTERVAL))
+    }
+}
+
 impl Subsystem for Subscriptions {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        let service = self.clone();
-        tasks.task(async move {
-            loop {
-                for named in service.sound() {
-                    let upkeep = move || {
-                        named.measure();
-                        named.save_if_moved(BLANK_SAVE_INTERVAL);
-                    };
-                    if let Err(error) = blocking(upkeep).await {
-                        tracing::debug!(%error, "cannot measure the lag of a subscription");
-                    }
-                }
-                tokio::time::sleep(MEASURE_INTERVAL).await;
-            }
-        });
+        tasks.worker(Plan::new("subscriptions"), self.clone());
         Ok(())
     }
 

@@ -1,4 +1,4 @@
-//! The loop that runs the checks.
+//! The worker that runs the checks.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,8 +16,14 @@ use super::journal::Journal;
 use super::rounds::Rounds;
 use crate::alerts::peer_view::{self, PeerWatermarks};
 use crate::os::clock;
+use crate::subsystem::Tasks;
+use crate::worker::{Backoff, Next, Outcome, Plan, Worker};
+
+pub(super) const NAME: &str = "checks";
 
 const PAUSE: Duration = Duration::from_millis(500);
+/// How long changes gather before they end the idle pause.
+const GATHER: Duration = Duration::from_millis(100);
 /// The pause while there are no checks. A new one ends it.
 const IDLE_PAUSE: Duration = Duration::from_secs(10);
 /// How long a node that has started waits for its links.
@@ -53,41 +59,57 @@ struct Driver {
     forgot_at: Instant,
 }
 
-/// Runs until the node stops.
-pub(super) async fn run(uptime: Uptime) {
-    uptime.shared.startup_barrier.wait().await;
-    // Until the node's own file is read, every secret would seem to be missing.
-    while uptime.uses.alerts.alerting.version() == 0 {
-        tokio::time::sleep(Duration::from_millis(100)).await;
+pub(super) fn start(uptime: Uptime, tasks: &Tasks) {
+    let plan = Plan::new(NAME)
+        .start_when(&tasks.shared.startup_barrier)
+        .wake_on(tasks.control_changes())
+        .wake_on(tasks.settings_changes())
+        .debounce(GATHER)
+        // The probes go on while their results cannot be recorded.
+        .retry(Backoff::constant(PAUSE));
+    tasks.worker(plan, Checks { uptime, driver: None });
+}
+
+struct Checks {
+    uptime: Uptime,
+    /// `None` at first and after a panic.
+    driver: Option<Driver>,
+}
+
+impl Worker for Checks {
+    async fn round(&mut self) -> Outcome {
+        // Until the node's own file is read, every secret would seem to be missing.
+        if self.uptime.uses.alerts.alerting.version() == 0 {
+            return Ok(Next::OnChange);
+        }
+        let driver = self.driver.get_or_insert_with(|| Driver::new(&self.uptime));
+        driver.round().await?;
+        let is_idle = driver.assigned.entries.is_empty() && driver.assigned.is_complete;
+        Ok(if is_idle { Next::OnChangeOrAfter(IDLE_PAUSE) } else { Next::After(PAUSE) })
     }
-    let mut changes = uptime.members.changes();
-    let mut driver = Driver {
-        journal: Journal::new(uptime.clone()),
-        rounds: Rounds::new(uptime.clone()),
-        uptime: uptime.clone(),
-        assigned: Arc::default(),
-        watermarks: PeerWatermarks::new(),
-        heard_while_linked: BTreeMap::new(),
-        started: Instant::now(),
-        in_step_at: Instant::now(),
-        round_at: Instant::now(),
-        resumed_at: None,
-        forgot_at: Instant::now(),
-    };
-    while !uptime.shared.is_stopping() {
-        let why = driver.round().await.err().map(|error| error.to_string());
-        let was_stalled = std::mem::replace(&mut *uptime.stalled.lock(), why.clone()).is_some();
-        if let Some(why) = why.filter(|_| !was_stalled && !uptime.shared.is_stopping()) {
-            tracing::warn!(why, "checks are not recorded; retrying");
-        }
-        tokio::time::sleep(PAUSE).await;
-        if driver.assigned.entries.is_empty() && driver.assigned.is_complete {
-            let _ = tokio::time::timeout(IDLE_PAUSE, changes.changed()).await;
-        }
+
+    fn after_panic(&mut self) {
+        self.driver = None;
     }
 }
 
 impl Driver {
+    fn new(uptime: &Uptime) -> Driver {
+        Driver {
+            journal: Journal::new(uptime.clone()),
+            rounds: Rounds::new(uptime.clone()),
+            uptime: uptime.clone(),
+            assigned: Arc::default(),
+            watermarks: PeerWatermarks::new(),
+            heard_while_linked: BTreeMap::new(),
+            started: Instant::now(),
+            in_step_at: Instant::now(),
+            round_at: Instant::now(),
+            resumed_at: None,
+            forgot_at: Instant::now(),
+        }
+    }
+
     async fn round(&mut self) -> Result<(), RoundError> {
         let uptime = self.uptime.clone();
         let catalog = uptime.catalog();

@@ -48,7 +48,6 @@ use crate::shared::Shared;
 use crate::subsystem::{Foundation, Subsystem, Tasks};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
-const RESTART_PAUSE: Duration = Duration::from_secs(5);
 
 /// The other subsystems that checks use.
 pub(crate) struct Dependencies {
@@ -87,8 +86,6 @@ pub(crate) struct State {
     making_secret: tokio::sync::Mutex<()>,
     /// By heartbeat.
     call_windows: Mutex<BTreeMap<String, CallWindow>>,
-    /// Why nothing is recorded, such as a full disk.
-    stalled: Mutex<Option<String>>,
     probes: AtomicU64,
     calls: AtomicU64,
     lost_samples: AtomicU64,
@@ -121,7 +118,6 @@ impl Uptime {
             trials: Semaphore::new(TRIALS_AT_ONCE_MAX),
             making_secret: tokio::sync::Mutex::default(),
             call_windows: Mutex::default(),
-            stalled: Mutex::default(),
             probes: AtomicU64::default(),
             calls: AtomicU64::default(),
             lost_samples: AtomicU64::default(),
@@ -146,13 +142,7 @@ impl Uptime {
 
 impl Subsystem for Uptime {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        let uptime = self.clone();
-        tasks.task(async move {
-            while tokio::spawn(driver::run(uptime.clone())).await.is_err_and(|error| error.is_panic()) {
-                tracing::error!("the task of checks panicked; starting it again");
-                tokio::time::sleep(RESTART_PAUSE).await;
-            }
-        });
+        driver::start(self.clone(), tasks);
         Ok(())
     }
 
@@ -167,7 +157,6 @@ impl Subsystem for Uptime {
     }
 
     fn status(&self, status: &mut Status) {
-        status.warnings.extend(self.stalled.lock().iter().map(|why| format!("checks are not recorded: {why}")));
         let unreadable = self.catalog.last().entries.values().filter(|it| it.is_active && it.check.is_err()).count();
         let posted = self.uses.board.0.read();
         let undecided = posted.outlooks.values().filter(|outlook| outlook.verdict == Verdict::Unknown);

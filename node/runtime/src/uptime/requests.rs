@@ -49,7 +49,8 @@ impl Uptime {
         if !catalog.entries.is_empty() && !self.has_history.load(Ordering::Acquire) {
             warnings.push("this node has yet to read the history, and judges no heartbeat until then".to_owned());
         }
-        warnings.extend(self.stalled.lock().iter().map(|why| format!("this node records no results: {why}")));
+        let stalled = self.shared.workers.last_error(super::driver::NAME);
+        warnings.extend(stalled.map(|why| format!("this node records no results: {why}")));
 
         let now = clock::now();
         let window = Period { from: now.plus_millis(-days * DAY_MS), to: now };

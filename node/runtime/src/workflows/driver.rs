@@ -1,4 +1,4 @@
-//! The loop that tells the engine the situation, and performs its effects.
+//! The worker that tells the engine the situation, and performs its effects.
 
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -14,9 +14,13 @@ use vigil_workflows::{Effect, Engine, Incidents, Job, Situation};
 use super::{Workflows, actions};
 use crate::alerts::peer_view::{self, PeerWatermarks};
 use crate::os::clock;
+use crate::subsystem::Tasks;
+use crate::worker::{Backoff, Next, Outcome, Plan, Worker};
 
 const PAUSE: Duration = Duration::from_millis(200);
 const PAUSE_MAX: Duration = Duration::from_secs(2);
+/// The pause while there are no workflows and no runs. Unreadable ones may return without a change of the log.
+pub(super) const IDLE_PAUSE: Duration = Duration::from_secs(10);
 /// A round that finds nothing to do is followed by a pause of so many times its duration.
 const IDLE_FACTOR: u32 = 10;
 /// Incidents also change as time passes, for example when a silence ends.
@@ -36,51 +40,84 @@ struct Driver {
     workflows: Workflows,
     engine: Engine,
     jobs: JoinSet<(Box<Job>, Report)>,
+    /// The jobs whose end the engine has yet to be told.
+    ended: Vec<(Box<Job>, Report)>,
     watermarks: PeerWatermarks,
     incidents: Incidents,
     /// The revision of `incidents`, and when they were read.
     incidents_read: Option<(u64, Instant)>,
+    /// Whether the last round found neither a workflow nor a run.
+    is_idle: bool,
 }
 
-/// Runs until the node stops.
-pub(super) async fn run(workflows: Workflows) {
-    workflows.uses.search.queries.shared.startup_barrier.wait().await;
-    // Until the node's own file is read, every secret and receiver would seem to be missing.
-    while workflows.uses.incidents.state.alerting.version() == 0 {
-        tokio::time::sleep(PAUSE).await;
+pub(super) fn start(workflows: Workflows, tasks: &Tasks) {
+    let plan = Plan::new("workflows")
+        .start_when(&tasks.shared.startup_barrier)
+        .wake_on(tasks.log_changes())
+        .wake_on(tasks.control_changes())
+        .wake_on(tasks.settings_changes())
+        .debounce(PAUSE)
+        .retry(Backoff::constant(PAUSE_MAX))
+        // A stopping node still reports on the attempts that are under way.
+        .stop_when(&tasks.shared.stopped);
+    tasks.worker(plan, Runs { workflows, driver: None });
+}
+
+struct Runs {
+    workflows: Workflows,
+    /// `None` at first and after a panic. All that matters is in the log.
+    driver: Option<Driver>,
+}
+
+impl Worker for Runs {
+    async fn round(&mut self) -> Outcome {
+        // Until the node's own file is read, every secret and receiver would seem to be missing.
+        if self.workflows.uses.incidents.state.alerting.version() == 0 {
+            return Ok(Next::OnChange);
+        }
+        let driver = self.driver.get_or_insert_with(|| Driver::new(self.workflows.clone()));
+        Ok(driver.round().await?)
     }
-    let members = &workflows.uses.incidents.members;
-    let engine = Engine::new(members.me(), members.snapshot().cluster(), clock::now());
-    let mut driver = Driver {
-        workflows,
-        engine,
-        jobs: JoinSet::new(),
-        watermarks: PeerWatermarks::new(),
-        incidents: Incidents::default(),
-        incidents_read: None,
-    };
-    loop {
-        let round = driver.round().await;
-        let why = round.as_ref().err().map(ToString::to_string);
-        let was_stalled = std::mem::replace(&mut *driver.workflows.stalled.lock(), why).is_some();
-        if let Err(error) = &round
-            && !was_stalled
+
+    /// Waits for a job to end.
+    async fn interruption(&mut self) {
+        if let Some(driver) = &mut self.driver
+            && let Some(Ok(ended)) = driver.jobs.join_next().await
         {
-            tracing::warn!(%error, "workflows cannot go on; retrying");
+            return driver.ended.push(ended);
         }
-        tokio::select! {
-            () = tokio::time::sleep(round.unwrap_or(PAUSE_MAX)) => {}
-            Some(Ok((job, report))) = driver.jobs.join_next() => driver.engine.finish(&job, report, clock::now()),
-        }
-        while let Some(Ok((job, report))) = driver.jobs.try_join_next() {
-            driver.engine.finish(&job, report, clock::now());
-        }
+        std::future::pending().await
+    }
+
+    fn after_panic(&mut self) {
+        self.driver = None;
     }
 }
 
 impl Driver {
-    /// Returns the pause before the next round.
-    async fn round(&mut self) -> Result<Duration, RoundError> {
+    fn new(workflows: Workflows) -> Driver {
+        let members = &workflows.uses.incidents.members;
+        let engine = Engine::new(members.me(), members.snapshot().cluster(), clock::now());
+        Driver {
+            workflows,
+            engine,
+            jobs: JoinSet::new(),
+            ended: Vec::new(),
+            watermarks: PeerWatermarks::new(),
+            incidents: Incidents::default(),
+            incidents_read: None,
+            is_idle: false,
+        }
+    }
+
+    async fn round(&mut self) -> Result<Next, RoundError> {
+        while let Some(Ok(ended)) = self.jobs.try_join_next() {
+            self.ended.push(ended);
+        }
+        for (job, report) in self.ended.drain(..) {
+            self.engine.finish(&job, report, clock::now());
+        }
+
         let begun = Instant::now();
         let effects = self.decide().await?;
         self.workflows.is_busy.store(self.engine.is_busy(), Ordering::Release);
@@ -92,19 +129,22 @@ impl Driver {
             }
         }
         if records.is_empty() {
-            return Ok((begun.elapsed() * IDLE_FACTOR).clamp(PAUSE, PAUSE_MAX));
+            if self.is_idle && !self.engine.is_busy() {
+                return Ok(Next::OnChangeOrAfter(IDLE_PAUSE));
+            }
+            return Ok(Next::After((begun.elapsed() * IDLE_FACTOR).clamp(PAUSE, PAUSE_MAX)));
         }
         self.workflows.append(&records).await?;
         records.iter().for_each(|record| self.note(record));
-        Ok(Duration::ZERO)
+        Ok(Next::Now)
     }
 
     async fn decide(&mut self) -> Result<Vec<Effect>, RoundError> {
         let workflows = self.workflows.clone();
         let has_runs = workflows.with_runs(|runs| runs.unsettled().next().is_some())?;
-        let is_idle = !has_runs && workflows.catalog().active().is_empty();
+        self.is_idle = !has_runs && workflows.catalog().active().is_empty();
         let is_restricted = workflows.uses.search.queries.members.is_restricted();
-        if is_idle || is_restricted || workflows.is_stopping.load(Ordering::Acquire) {
+        if self.is_idle || is_restricted || workflows.is_stopping.load(Ordering::Acquire) {
             self.incidents = Incidents::default();
             self.incidents_read = None;
             return Ok(workflows.with_runs(|runs| self.engine.wind_down(runs))?);

@@ -41,7 +41,6 @@ use crate::subsystem::{Foundation, Subsystem, Tasks};
 
 /// How long a shutdown waits for attempts under way. The next process must doubt those that it cuts off.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
-const RESTART_PAUSE: Duration = Duration::from_secs(5);
 
 /// The other subsystems that workflows use.
 pub(crate) struct Dependencies {
@@ -71,8 +70,6 @@ pub(crate) struct State {
     threshold_problems: Mutex<BTreeMap<String, String>>,
     /// The workflows whose latest run on this node has failed in whole or in part.
     failing: Mutex<BTreeSet<String>>,
-    /// Why no run can go on, such as a full disk.
-    stalled: Mutex<Option<String>>,
     is_stopping: AtomicBool,
     is_busy: AtomicBool,
     runs_started: AtomicU64,
@@ -105,7 +102,6 @@ impl Workflows {
             crossed: Mutex::default(),
             threshold_problems: Mutex::default(),
             failing: Mutex::default(),
-            stalled: Mutex::default(),
             is_stopping: AtomicBool::default(),
             is_busy: AtomicBool::default(),
             runs_started: AtomicU64::default(),
@@ -138,9 +134,7 @@ impl Workflows {
         let events = records.iter().map(RunRecord::to_records).collect();
         for submission in crate::alerts::metric_rules::reporter::submissions(events) {
             let receipt = self.reporter.admin.append(Class::Audit, submission).await?;
-            while self.uses.search.queries.shared.durable.load(Ordering::Acquire) < receipt.local_seq {
-                tokio::time::sleep(Duration::from_millis(1)).await;
-            }
+            self.uses.search.queries.shared.wait_until_durable(receipt.local_seq).await;
         }
         Ok(())
     }
@@ -150,18 +144,10 @@ impl Workflows {
     }
 }
 
-/// Starts a task again if it panics. All that matters is in the log.
-async fn supervise<F: Future<Output = ()> + Send + 'static>(workflows: Workflows, task: fn(Workflows) -> F) {
-    while tokio::spawn(task(workflows.clone())).await.is_err_and(|error| error.is_panic()) {
-        tracing::error!("a task of workflows panicked; starting it again");
-        tokio::time::sleep(RESTART_PAUSE).await;
-    }
-}
-
 impl Subsystem for Workflows {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        tasks.task(supervise(self.clone(), driver::run));
-        tasks.task(supervise(self.clone(), thresholds::run));
+        driver::start(self.clone(), tasks);
+        thresholds::start(self.clone(), tasks);
         Ok(())
     }
 
@@ -175,7 +161,6 @@ impl Subsystem for Workflows {
 
     /// The status is passed around, and the problems may name people, so it only counts them.
     fn status(&self, status: &mut Status) {
-        status.warnings.extend(self.stalled.lock().iter().map(|why| format!("workflows cannot go on: {why}")));
         let catalog = self.catalog.last();
         let failing = self.failing.lock().clone();
         let troubled = catalog.active().iter().filter(|it| failing.contains(&it.id) || !self.problems(it).is_empty());

@@ -17,9 +17,12 @@ use vigil_workflows::limits::THRESHOLD_SERIES_MAX;
 use vigil_workflows::{Active, Threshold, Trigger};
 
 use super::Workflows;
+use super::driver::IDLE_PAUSE;
 use super::measure::MeasureError;
 use crate::limits::RULE_GROUPS_AT_ONCE_MAX;
 use crate::os::clock;
+use crate::subsystem::Tasks;
+use crate::worker::{Next, Outcome, Plan, Worker};
 
 const PAUSE: Duration = Duration::from_millis(500);
 /// Milliseconds for which another member's report stands, since it may rest on data that is still on its way here.
@@ -45,18 +48,26 @@ struct Verdict {
     problem: Option<Problem>,
 }
 
-/// Runs until the node stops.
-pub(super) async fn run(workflows: Workflows) {
-    // The last instant of each workflow.
-    let mut evaluated: BTreeMap<String, Timestamp> = BTreeMap::new();
-    while !workflows.is_stopping.load(Ordering::Acquire) {
-        tokio::time::sleep(PAUSE).await;
+pub(super) fn start(workflows: Workflows, tasks: &Tasks) {
+    let plan = Plan::new("thresholds").wake_on(tasks.control_changes()).debounce(PAUSE);
+    tasks.worker(plan, Evaluator { workflows, evaluated: BTreeMap::new() });
+}
+
+struct Evaluator {
+    workflows: Workflows,
+    /// The last instant of each workflow.
+    evaluated: BTreeMap<String, Timestamp>,
+}
+
+impl Worker for Evaluator {
+    async fn round(&mut self) -> Outcome {
+        let Evaluator { workflows, evaluated } = self;
         // Until then, every alert would seem new.
         if !workflows.reporter.state.is_book_loaded.load(Ordering::Acquire) {
-            continue;
+            return Ok(Next::After(PAUSE));
         }
         let now = clock::now().millis();
-        let mut before = std::mem::take(&mut evaluated);
+        let mut before = std::mem::take(evaluated);
         let mut due = Vec::new();
         for active in workflows.catalog().active() {
             let Some(interval) = active.workflow.thresholds.iter().map(Threshold::interval).min() else { continue };
@@ -73,6 +84,7 @@ pub(super) async fn run(workflows: Workflows) {
             // If this fails, its alerts end once nobody has repeated them for a while.
             let _ = workflows.report(&id, &Verdict::default(), clock::now()).await;
         }
+        Ok(if evaluated.is_empty() { Next::OnChangeOrAfter(IDLE_PAUSE) } else { Next::After(PAUSE) })
     }
 }
 

@@ -5,7 +5,7 @@
 //! member's account values can become unreadable: if no member can read and copy them, or if a voided value reverts to
 //! one that another member has already erased. An administrator must then reset the account.
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
@@ -14,12 +14,14 @@ use vigil_backend::ClusterFailure;
 use vigil_crdt::control::Control;
 use vigil_model::{Class, NodeId};
 
+use super::keys;
 use super::store::Store;
-use super::{Accounts, keys};
 use crate::os::clock;
+use crate::subsystem::Tasks;
+use crate::worker::{Backoff, Next, Outcome, Plan, Worker};
 
-/// Polling interval.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How long changes of the control records gather before a round.
+const GATHER: Duration = Duration::from_millis(250);
 /// How long the node that admitted a member has to share the keys with it before other nodes do.
 const BACKOFF: Duration = Duration::from_secs(3);
 /// How long to wait after a failure.
@@ -34,33 +36,39 @@ const SWEEP_INTERVAL_MIN: Duration = Duration::from_secs(5);
 /// Age at which a value is moved when audit retention is by size only.
 const MOVE_AFTER: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
-/// Runs until the node stops.
-pub(super) async fn run(accounts: Weak<Accounts>) {
-    let mut swept = Instant::now();
-    let mut pause = FIRST_SWEEP;
-    let mut seen = Weak::new();
-    loop {
-        sleep(POLL_INTERVAL).await;
-        let Some(accounts) = accounts.upgrade() else { return };
-        let control = accounts.store.members.snapshot();
-        let sweeps =
-            swept.elapsed() >= accounts.store.retention_age().map_or(pause, |age| age.clamp(SWEEP_INTERVAL_MIN, pause));
-        if !sweeps && Weak::ptr_eq(&seen, &Arc::downgrade(&control)) {
-            continue;
-        }
-        match accounts.store.maintain(&control, sweeps).await {
-            Ok(()) => seen = Arc::downgrade(&control),
-            Err(failure) => {
-                tracing::warn!(why = failure.message, "maintenance of personal data failed; retrying");
-                drop(accounts);
-                sleep(RETRY).await;
-                continue;
-            }
-        }
+pub(super) fn start(store: Arc<Store>, tasks: &Tasks) {
+    let plan = Plan::new("personal-data")
+        .start_after(GATHER)
+        .wake_on(tasks.control_changes())
+        // The rule for audit events decides when to sweep.
+        .wake_on(store.retention.changes())
+        .debounce(GATHER)
+        .retry(Backoff::constant(RETRY));
+    tasks.worker(plan, Maintenance { store, swept: Instant::now(), sweep_interval_max: FIRST_SWEEP });
+}
+
+struct Maintenance {
+    store: Arc<Store>,
+    swept: Instant,
+    sweep_interval_max: Duration,
+}
+
+impl Maintenance {
+    fn time_to_sweep(&self) -> Duration {
+        let age = self.store.retention_age().unwrap_or(Duration::MAX);
+        age.clamp(SWEEP_INTERVAL_MIN, self.sweep_interval_max).saturating_sub(self.swept.elapsed())
+    }
+}
+
+impl Worker for Maintenance {
+    async fn round(&mut self) -> Outcome {
+        let sweeps = self.time_to_sweep().is_zero();
+        self.store.maintain(&self.store.members.snapshot(), sweeps).await?;
         if sweeps {
-            swept = Instant::now();
-            pause = SWEEP_EVERY;
+            self.swept = Instant::now();
+            self.sweep_interval_max = SWEEP_EVERY;
         }
+        Ok(Next::OnChangeOrAfter(self.time_to_sweep()))
     }
 }
 

@@ -104,21 +104,19 @@ impl Accounts {
         retention: Arc<RetentionTracker>,
         briefing: Arc<Briefing>,
     ) -> Arc<Accounts> {
-        let changes = foundation.members.changes();
-        let snapshot = foundation.members.snapshot();
         let accounts = Arc::new(Accounts {
             store: Arc::new(Store::new(foundation, retention, briefing)),
             rows: foundation.rows.clone(),
             cache: Mutex::default(),
             local_marks: Arc::new(LocalMarks::open(&foundation.settings.data_dir)),
         });
-        foundation.runtime.spawn(restate::follow(Arc::downgrade(&accounts), snapshot, changes));
+        restate::start(accounts.store.clone(), &Tasks::new(foundation, Vec::new()));
         accounts
     }
 
     /// Starts the upkeep of keys and personal data.
-    pub(crate) fn start(self: &Arc<Accounts>, tasks: &Tasks) {
-        tasks.task(maintenance::run(Arc::downgrade(self)));
+    pub(crate) fn start(&self, tasks: &Tasks) {
+        maintenance::start(self.store.clone(), tasks);
     }
 
     /// Returns the value to which a topic points in one state of the control log.

@@ -3,34 +3,43 @@
 //! A removal voids the documents that the member wrote after the removal's position. Nodes that had seen them write
 //! their revocations again, but none of their grants.
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::watch;
 use vigil_accounts::{FACTS_KIND, MARKS_KIND, personal, restated};
 use vigil_backend::ClusterFailure;
 use vigil_crdt::control::{Change, Control, DocumentHistory};
 
-use super::Accounts;
 use super::store::Store;
+use crate::subsystem::Tasks;
+use crate::worker::{Backoff, Next, Outcome, Plan, Worker};
 
 /// How long to wait after a failure.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Runs until the node stops. `before` is the snapshot from the time of subscribing to `changes`.
-pub(super) async fn follow(accounts: Weak<Accounts>, mut before: Arc<Control>, mut changes: watch::Receiver<()>) {
-    while changes.changed().await.is_ok() {
-        let Some(store) = accounts.upgrade().map(|accounts| accounts.store.clone()) else { return };
-        let now = store.members.snapshot();
-        let is_due = !(now.has_rights_of(&before) && now.has_trust_of(&before)) && now.is_full(&store.members.me());
-        if is_due && let Err(failure) = restate(&store, &before, &now).await {
-            tracing::warn!(why = failure.message, "cannot restate the revocations of a removed member yet");
-            drop(store);
-            tokio::time::sleep(RETRY).await;
-            changes.mark_changed();
-            continue;
+/// Restates what removals void from now on.
+pub(super) fn start(store: Arc<Store>, tasks: &Tasks) {
+    let plan = Plan::new("revocations")
+        .wake_on(tasks.control_changes())
+        .retry(Backoff::constant(RETRY))
+        .stop_when(&tasks.shared.stopped);
+    tasks.worker(plan, Restater { before: store.members.snapshot(), store });
+}
+
+struct Restater {
+    store: Arc<Store>,
+    before: Arc<Control>,
+}
+
+impl Worker for Restater {
+    async fn round(&mut self) -> Outcome {
+        let now = self.store.members.snapshot();
+        let is_unchanged = now.has_rights_of(&self.before) && now.has_trust_of(&self.before);
+        if !is_unchanged && now.is_full(&self.store.members.me()) {
+            restate(&self.store, &self.before, &now).await?;
         }
-        before = now;
+        self.before = now;
+        Ok(Next::OnChange)
     }
 }
 

@@ -20,7 +20,7 @@ use vigil_model::RequestId;
 use vigil_respond::Settings;
 
 pub(super) use self::service::shown_affected;
-pub(super) use self::upkeep::run as keep_up;
+pub(super) use self::upkeep::start as start_upkeep;
 use crate::access::accounts::Accounts;
 use crate::backend::blocking;
 use crate::membership::identity::random;

@@ -13,8 +13,11 @@ use vigil_backend::ClusterFailure;
 
 use super::Assets;
 use crate::backend::blocking;
+use crate::subsystem::Tasks;
+use crate::worker::{Backoff, Next, Outcome, Plan, Worker};
 
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// How long changes gather, and the pause while a page is unreadable.
+const GATHER: Duration = Duration::from_millis(250);
 /// How long the author of an outdated page waits. The records that replace it may be on their way.
 const AUTHOR_WAITS: Duration = Duration::from_secs(3);
 /// How long the other members wait for the author.
@@ -34,17 +37,26 @@ struct Upkeep {
     renewed: Vec<String>,
 }
 
-/// Runs until the node stops.
-pub(in crate::alerts) async fn run(assets: Weak<Assets>) {
-    let mut upkeep = Upkeep::default();
-    loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
-        let Some(assets) = assets.upgrade() else { return };
-        if let Err(failure) = upkeep.step(&assets).await {
-            tracing::warn!(why = failure.message, "cannot remove outdated copies of assets; retrying");
-            drop(assets);
-            tokio::time::sleep(RETRY).await;
+pub(in crate::alerts) fn start(assets: Arc<Assets>, tasks: &Tasks) {
+    let plan = Plan::new("assets").wake_on(tasks.control_changes()).debounce(GATHER).retry(Backoff::constant(RETRY));
+    tasks.worker(plan, Keeper { assets, upkeep: Upkeep::default() });
+}
+
+struct Keeper {
+    assets: Arc<Assets>,
+    upkeep: Upkeep,
+}
+
+impl Worker for Keeper {
+    async fn round(&mut self) -> Outcome {
+        let Keeper { assets, upkeep } = self;
+        upkeep.step(assets).await?;
+        // A request may have read a page that this step could not.
+        if assets.may_have_changed() || !upkeep.seen.ptr_eq(&Arc::downgrade(&assets.inventory())) {
+            return Ok(Next::After(GATHER));
         }
+        let Some(due) = upkeep.renewals.values().chain(&upkeep.destruction).min() else { return Ok(Next::OnChange) };
+        Ok(Next::OnChangeOrAfter(due.saturating_duration_since(Instant::now()).max(GATHER)))
     }
 }
 

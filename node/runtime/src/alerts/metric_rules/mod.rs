@@ -84,7 +84,7 @@ impl MetricRules {
 
 impl Subsystem for Arc<MetricRules> {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        tasks.task(supervisor::run(self.clone()));
+        supervisor::start(self.clone(), tasks);
         Ok(())
     }
 

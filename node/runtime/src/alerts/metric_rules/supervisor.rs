@@ -11,10 +11,15 @@ use vigil_model::{GroupKey, NodeId, Timestamp};
 use vigil_respond::alerts::{AlertBook, AlertKey, AlertReport, AlertSource, ReportedState, Standing};
 
 use super::{MetricRules, group};
+use crate::alerts::rules::ActiveRules;
 use crate::backend::blocking;
 use crate::os::clock;
+use crate::subsystem::Tasks;
+use crate::worker::{Next, Outcome, Plan, Worker};
 
 const SWEEP_EVERY: Duration = Duration::from_secs(2);
+/// How often a starting node looks whether the reports are loaded.
+const LOADING_PAUSE: Duration = Duration::from_millis(100);
 /// How long after its removal a rule may still report, from an evaluation that had begun.
 const RETIRING_MS: i64 = 2 * 60_000;
 /// How long after this node's start a sender may need to repeat its alerts.
@@ -22,6 +27,8 @@ const RESEND_MS: i64 = 2 * 60_000;
 
 struct Supervisor {
     shared: Arc<MetricRules>,
+    /// `None` until the rules and the reports are loaded. Before, every alert would seem new, and every rule removed.
+    active: Option<watch::Receiver<ActiveRules>>,
     /// By file and name. A task ends when its sender is dropped.
     tasks: BTreeMap<(String, String), watch::Sender<Arc<Group>>>,
     /// The identities of the enabled rules.
@@ -39,32 +46,48 @@ struct Sweep {
     retiring: BTreeSet<GroupKey>,
 }
 
-/// Runs until the node stops.
-pub(super) async fn run(shared: Arc<MetricRules>) {
-    // Before the rules and the reports are loaded, every alert would seem new, and every rule removed.
-    let rules = shared.rules.clone();
-    if let Err(error) = blocking(move || rules.now()).await {
-        tracing::error!(%error, "cannot load the metric rules");
-    }
-    while !shared.reporter.state.is_book_loaded.load(Ordering::Acquire) {
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    let mut active = shared.rules.active();
-    active.mark_changed();
-    let mut supervisor =
-        Supervisor { shared, tasks: BTreeMap::new(), enabled: BTreeSet::new(), retiring: BTreeMap::new() };
-    loop {
-        tokio::select! {
-            changed = active.changed() => {
-                if changed.is_err() {
-                    return;
-                }
-                supervisor.follow_rules();
+pub(super) fn start(shared: Arc<MetricRules>, tasks: &Tasks) {
+    let supervisor = Supervisor {
+        shared,
+        active: None,
+        tasks: BTreeMap::new(),
+        enabled: BTreeSet::new(),
+        retiring: BTreeMap::new(),
+    };
+    tasks.worker(Plan::new("metric-rules").stop_when(&tasks.shared.stopped), supervisor);
+}
+
+impl Worker for Supervisor {
+    async fn round(&mut self) -> Outcome {
+        if let Some(active) = &mut self.active {
+            if active.borrow_and_update().has_changed() {
+                self.follow_rules();
             }
-            () = tokio::time::sleep(SWEEP_EVERY) => {}
+        } else if self.shared.reporter.state.is_book_loaded.load(Ordering::Acquire) {
+            let rules = self.shared.rules.clone();
+            blocking(move || rules.now()).await?;
+            self.active = Some(self.shared.rules.active());
+            self.follow_rules();
+        } else {
+            return Ok(Next::After(LOADING_PAUSE));
         }
-        supervisor.restart_failed_tasks();
-        supervisor.sweep().await;
+        self.restart_failed_tasks();
+        self.sweep().await;
+        Ok(Next::After(SWEEP_EVERY))
+    }
+
+    async fn interruption(&mut self) {
+        // A clone leaves the change for the round to see.
+        if let Some(mut active) = self.active.clone()
+            && active.changed().await.is_ok()
+        {
+            return;
+        }
+        std::future::pending().await
+    }
+
+    fn after_panic(&mut self) {
+        self.active = None;
     }
 }
 

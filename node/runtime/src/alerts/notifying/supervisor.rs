@@ -30,7 +30,7 @@ pub(super) enum End {
 pub(in crate::alerts) fn work(context: &AlertContext, calls: &Receiver<Call>) {
     loop {
         let end = run_once(context, calls);
-        if context.shared.stopping.load(Ordering::Acquire) {
+        if context.shared.is_stopping() {
             return;
         }
         if end == End::RolesChanged {

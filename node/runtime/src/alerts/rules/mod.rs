@@ -11,18 +11,20 @@ mod service;
 mod snapshot;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tokio::sync::{Notify, watch};
+use tokio::sync::watch;
 use vigil_backend::Metrics;
 use vigil_detect::window::Learning;
 use vigil_documents::kinds::rules::KIND;
 
 use crate::backend::blocking;
 use crate::documents::control_log::ControlLog;
+use crate::subsystem::Tasks;
+use crate::worker::{Backoff, Next, Outcome, Plan, Signal, Worker};
 
 pub use reading::{ReadRules, read_rules};
 pub(crate) use runner::RuleRunner;
@@ -39,7 +41,7 @@ pub(crate) struct Rules {
     active: watch::Sender<ActiveRules>,
     /// Number of live [`Hold`]s.
     holds: AtomicUsize,
-    released: Arc<Notify>,
+    released: Signal,
     /// The rules that cannot fire yet, as detection last reported them.
     pub(super) learning: Mutex<BTreeMap<String, Learning>>,
 }
@@ -50,7 +52,7 @@ struct Hold<'r>(&'r Rules);
 impl Drop for Hold<'_> {
     fn drop(&mut self) {
         if self.0.holds.fetch_sub(1, Ordering::AcqRel) == 1 {
-            self.0.released.notify_one();
+            self.0.released.raise();
         }
     }
 }
@@ -64,7 +66,7 @@ impl Rules {
             cached: Mutex::default(),
             active,
             holds: AtomicUsize::new(0),
-            released: Arc::default(),
+            released: Signal::default(),
             learning: Mutex::default(),
         })
     }
@@ -115,35 +117,30 @@ impl Rules {
     }
 }
 
-/// Keeps the active rules in sync with the log until the node stops.
-pub(crate) async fn follow(rules: Weak<Rules>) {
-    let signals = rules.upgrade().map(|rules| (rules.log.members.changes(), rules.released.clone()));
-    let Some((mut changes, released)) = signals else { return };
-    loop {
-        let Some(now) = rules.upgrade() else { return };
-        let is_outdated = update(now).await;
-        tokio::select! {
-            changed = changes.changed() => if changed.is_err() { return },
-            () = released.notified() => {}
-            // The repair of the log is no change of the control records.
-            () = tokio::time::sleep(RETRY), if is_outdated => {}
-        }
-    }
+/// Keeps the active rules in sync with the log.
+pub(crate) fn follow(rules: Arc<Rules>, tasks: &Tasks) {
+    let plan = Plan::new("rules")
+        .wake_on(tasks.control_changes())
+        .wake_on(rules.released.changes())
+        .retry(Backoff::constant(RETRY))
+        .stop_when(&tasks.shared.stopped);
+    tasks.worker(plan, rules);
 }
 
-/// Applies the changes of rules, unless a [`Hold`] will ask for that later. Returns whether some are unreadable.
-async fn update(rules: Arc<Rules>) -> bool {
-    if rules.is_held() {
-        return false;
+impl Worker for Arc<Rules> {
+    /// Applies the changes of rules, unless a [`Hold`] will ask for that later.
+    async fn round(&mut self) -> Outcome {
+        if self.is_held() {
+            return Ok(Next::OnChange);
+        }
+        let rules = self.clone();
+        let is_outdated = blocking(move || {
+            // Asked first, so that the snapshot is at least as new as the answer.
+            let is_outdated = rules.log.is_outdated(&KIND);
+            rules.snapshot();
+            is_outdated
+        });
+        // The repair of the log is no change of the control records.
+        Ok(if is_outdated.await? { Next::OnChangeOrAfter(RETRY) } else { Next::OnChange })
     }
-    let updated = blocking(move || {
-        // Asked first, so that the snapshot is at least as new as the answer.
-        let is_outdated = rules.log.is_outdated(&KIND);
-        rules.snapshot();
-        is_outdated
-    });
-    updated.await.unwrap_or_else(|why| {
-        tracing::error!(%why, "the rules in force are not up to date");
-        true
-    })
 }

@@ -12,10 +12,13 @@ use vigil_settings::ColdStorageSettings;
 
 use super::FetchedData;
 use super::missing::LeftOut;
+use crate::cold_storage::ColdStorage;
 use crate::cold_storage::error::ColdStorageError;
 use crate::cold_storage::index::Verdict;
-use crate::cold_storage::{ColdStorage, POLL_INTERVAL};
 use crate::limits::{COLD_OBJECTS_OPEN_MAX, COLD_TRANSFER_PERMITS};
+
+/// How often to check whether the query has given up.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Number of objects that are looked at together.
 const AT_ONCE: usize = 32;

@@ -4,7 +4,7 @@
 //! Without this, the events beside the erased ones would never be replicated.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use vigil_backend::ClusterFailure;
@@ -14,6 +14,8 @@ use vigil_model::{BlockRef, EventId, NodeId, RequestId};
 
 use super::Privacy;
 use crate::backend::{TaskError, blocking};
+use crate::subsystem::Tasks;
+use crate::worker::{Backoff, Next, Outcome, Plan, Worker};
 
 /// The pause after a failure.
 const RETRY: Duration = Duration::from_secs(30);
@@ -32,19 +34,20 @@ enum RepeatError {
 }
 
 /// Repeats the erasures once this node is a full member, which alone may write requests.
-pub(crate) async fn repeat_adopted_erasures(privacy: Weak<Privacy>) {
-    let Some(mut changes) = privacy.upgrade().map(|privacy| privacy.members.changes()) else { return };
-    let is_full = |privacy: Arc<Privacy>| privacy.members.snapshot().is_full(&privacy.members.me());
-    while !privacy.upgrade().is_some_and(is_full) {
-        if changes.changed().await.is_err() {
-            return;
+pub(crate) fn repeat_adopted_erasures(privacy: Arc<Privacy>, tasks: &Tasks) {
+    let plan = Plan::new("earlier-erasures").wake_on(tasks.control_changes()).retry(Backoff::constant(RETRY));
+    tasks.worker(plan.long_rounds(), Repeater(privacy));
+}
+
+struct Repeater(Arc<Privacy>);
+
+impl Worker for Repeater {
+    async fn round(&mut self) -> Outcome {
+        if !self.0.members.snapshot().is_full(&self.0.members.me()) {
+            return Ok(Next::OnChange);
         }
-    }
-    while let Some(privacy) = privacy.upgrade() {
-        let Err(error) = privacy.repeat_adopted().await else { return };
-        drop(privacy);
-        tracing::warn!(%error, "cannot repeat the erasures from before this node joined; retrying");
-        tokio::time::sleep(RETRY).await;
+        self.0.repeat_adopted().await?;
+        Ok(Next::Never)
     }
 }
 

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::Weak;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -26,6 +26,8 @@ use crate::encryption::Notes;
 use crate::error::RunError;
 use crate::membership::identity::random;
 use crate::os::clock;
+use crate::subsystem::Tasks;
+use crate::worker::{Next, Outcome, Plan, Worker};
 
 /// Where the filters are kept, within the data directory.
 pub(super) const DIRECTORY: &str = "privacy";
@@ -157,12 +159,25 @@ fn reason_prefix(first: &RequestId) -> String {
 }
 
 /// Searches periodically until the node stops.
-pub(crate) async fn watch_late_events(privacy: Weak<Privacy>) {
-    let mut schedule = Schedule::default();
-    loop {
-        tokio::time::sleep(EVERY).await;
-        let Some(privacy) = privacy.upgrade() else { return };
-        privacy.search_due(&mut schedule).await;
+pub(crate) fn watch_late_events(privacy: Arc<Privacy>, tasks: &Tasks) {
+    let plan = Plan::new("late-events").start_after(EVERY).long_rounds();
+    tasks.worker(plan, Watcher { privacy, schedule: Schedule::default() });
+}
+
+struct Watcher {
+    privacy: Arc<Privacy>,
+    schedule: Schedule,
+}
+
+impl Worker for Watcher {
+    async fn round(&mut self) -> Outcome {
+        self.privacy.search_due(&mut self.schedule).await;
+        Ok(Next::After(EVERY))
+    }
+
+    /// The schedule may have advanced past blocks that were not searched.
+    fn after_panic(&mut self) {
+        self.schedule = Schedule::default();
     }
 }
 

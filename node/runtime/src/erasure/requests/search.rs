@@ -4,7 +4,7 @@
 //! resumes after a restart.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Weak;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tracing::Instrument;
@@ -21,6 +21,8 @@ use crate::backend::blocking;
 use crate::cold_storage::ColdMatches;
 use crate::os::clock;
 use crate::retention::gaps;
+use crate::subsystem::Tasks;
+use crate::worker::{Next, Outcome, Plan, Worker};
 
 /// How often to look for searches that are due.
 const EVERY: Duration = Duration::from_millis(250);
@@ -73,19 +75,30 @@ pub(super) fn for_single_records(filter: &str, classes: ClassSet) -> Option<Perm
 }
 
 /// Runs the searches that are due until the node stops.
-pub(crate) async fn serve_searches(privacy: Weak<Privacy>) {
-    let mut attempts: BTreeMap<RequestId, Attempt> = BTreeMap::new();
-    // By this node's clock, like `as_of`.
-    let mut known_since: BTreeMap<RequestId, Timestamp> = BTreeMap::new();
-    loop {
-        tokio::time::sleep(EVERY).await;
-        let Some(privacy) = privacy.upgrade() else { return };
+pub(crate) fn serve_searches(privacy: Arc<Privacy>, tasks: &Tasks) {
+    let plan = Plan::new("erasure-searches").wake_on(tasks.control_changes()).debounce(EVERY).long_rounds();
+    tasks.worker(plan, Searcher { privacy, attempts: BTreeMap::new(), known_since: BTreeMap::new() });
+}
+
+struct Searcher {
+    privacy: Arc<Privacy>,
+    attempts: BTreeMap<RequestId, Attempt>,
+    /// By this node's clock, like `as_of`.
+    known_since: BTreeMap<RequestId, Timestamp>,
+}
+
+impl Worker for Searcher {
+    async fn round(&mut self) -> Outcome {
+        let Searcher { privacy, attempts, known_since } = self;
         let control = privacy.members.snapshot();
         attempts.retain(|request, _| control.open_search(request).is_some());
         known_since.retain(|request, _| control.open_search(request).is_some());
+        if control.open_searches().next().is_none() || !control.active(&privacy.members.me()) {
+            return Ok(Next::OnChange);
+        }
         // A starting node does not know its quarantine files yet.
-        if !control.active(&privacy.members.me()) || !privacy.queries.shared.plugins.is_configured() {
-            continue;
+        if !privacy.queries.shared.plugins.is_configured() {
+            return Ok(Next::After(EVERY));
         }
         for (request, search) in control.open_searches() {
             let since = *known_since.entry(*request).or_insert_with(clock::now);
@@ -95,6 +108,7 @@ pub(crate) async fn serve_searches(privacy: Weak<Privacy>) {
                 attempts.insert(*request, attempt);
             }
         }
+        Ok(Next::After(EVERY))
     }
 }
 

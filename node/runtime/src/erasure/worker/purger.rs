@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
@@ -233,7 +232,7 @@ impl Purger {
     }
 
     fn is_stopping(&self) -> bool {
-        self.shared.stopped.load(Ordering::Acquire)
+        self.shared.stopped.is_open()
     }
 }
 

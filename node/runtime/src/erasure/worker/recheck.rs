@@ -7,7 +7,6 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use crossbeam_channel::Sender;
 use vigil_crdt::StoreError;
@@ -51,7 +50,7 @@ impl Recheck {
             let Some(receipt) = receipt.filter(|it| it.at > since && it.covers(request)) else {
                 continue;
             };
-            if shared.stopped.load(Ordering::Acquire) {
+            if shared.stopped.is_open() {
                 return;
             }
             newest = newest.max(receipt.at);

@@ -6,6 +6,7 @@ use vigil_crdt::audit::Damage;
 use vigil_crdt_rocksdb::{Replacement, RocksStore, ScanPosition};
 
 use super::Auditor;
+use crate::worker::Backoff;
 
 /// Bytes read in one step. A background scan takes at most five steps a second.
 const STEP_BYTES: usize = 2 << 20;
@@ -29,8 +30,8 @@ impl FileScan {
 
     /// Takes a step. Returns whether a scan was running.
     pub(super) fn step(&mut self, store: &RocksStore) -> bool {
-        let Some(from) = self.0.take() else { return false };
-        self.0 = store.engine().scan_files(&from, STEP_BYTES);
+        let Some(from) = &self.0 else { return false };
+        self.0 = store.engine().scan_files(from, STEP_BYTES);
         true
     }
 }
@@ -39,13 +40,17 @@ impl FileScan {
 pub(super) struct FileRepair {
     /// The damage for whose repair it waits.
     blocked_by: Vec<Damage>,
-    pause: Duration,
+    backoff: Backoff,
     retry_at: Instant,
 }
 
 impl FileRepair {
     pub(super) fn new() -> FileRepair {
-        FileRepair { blocked_by: Vec::new(), pause: RETRY_FIRST, retry_at: Instant::now() }
+        FileRepair {
+            blocked_by: Vec::new(),
+            backoff: Backoff::doubling(RETRY_FIRST, RETRY_MAX),
+            retry_at: Instant::now(),
+        }
     }
 
     /// Replaces the damaged files if possible. Returns the damage that must be repaired first.
@@ -79,7 +84,6 @@ impl FileRepair {
     }
 
     fn back_off(&mut self) {
-        self.retry_at = Instant::now() + self.pause;
-        self.pause = (2 * self.pause).min(RETRY_MAX);
+        self.retry_at = Instant::now() + self.backoff.fail();
     }
 }

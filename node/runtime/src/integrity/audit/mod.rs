@@ -1,4 +1,4 @@
-//! Checks on a lowest-priority thread that the local log still matches what was signed, and repairs it on another.
+//! Checks at the lowest priority that the local log still matches what was signed, and repairs it.
 //!
 //! A requested verification takes precedence; otherwise the scrubber takes periodic steps, paced so that a full pass
 //! takes the configured time. All damage, including what queries find, is reported to the [`AuditTracker`]. Bodies and
@@ -12,6 +12,7 @@ mod scrub;
 mod service;
 mod status;
 mod verify;
+mod workers;
 
 use std::cell::Cell;
 use std::path::PathBuf;
@@ -26,11 +27,8 @@ use vigil_respond::MemberProblem;
 use vigil_settings::Settings;
 
 use crate::engine::message::CoreMessage;
-use crate::os::cpu::lower_priority;
 use crate::shared::Shared;
-use files::{FileRepair, FileScan};
-use repair::Repairer;
-use scrub::Scrub;
+use crate::worker::Signal;
 
 pub(crate) use headers::HeaderFetcher;
 pub(crate) use scrub::FILE as SCRUB_FILE;
@@ -38,10 +36,6 @@ pub(crate) use service::Verifier;
 pub(crate) use status::AuditTracker;
 pub use status::{damage_status, walk_status};
 
-/// Maximum time between checks for work.
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// The lowest priority that [`lower_priority`] accepts.
-const LOWEST_PRIORITY: i32 = 19;
 /// Capacity of the queue of damage reports from readers; damage that does not fit is found again later.
 const DAMAGE_REPORTS_MAX: usize = 256;
 
@@ -50,18 +44,46 @@ thread_local! {
     static IS_CHECKING: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Returns a queue of the damage that readers of the store find.
-pub(crate) fn watch_damage(store: &RocksStore) -> Receiver<Damage> {
-    let (sender, reports) = bounded(DAMAGE_REPORTS_MAX);
+/// Sets [`IS_CHECKING`] while it lives. Other readers use the thread afterwards, even after a panic.
+struct Checking;
+
+impl Checking {
+    fn begin() -> Checking {
+        IS_CHECKING.set(true);
+        Checking
+    }
+}
+
+impl Drop for Checking {
+    fn drop(&mut self) {
+        IS_CHECKING.set(false);
+    }
+}
+
+/// The damage that readers of the store have found.
+#[derive(Clone)]
+pub(crate) struct DamageReports {
+    queue: Receiver<Damage>,
+    /// Wakes the worker that repairs.
+    arrived: Signal,
+}
+
+pub(crate) fn watch_damage(store: &RocksStore) -> DamageReports {
+    let (sender, queue) = bounded(DAMAGE_REPORTS_MAX);
+    let arrived = Signal::default();
+    let reports = DamageReports { queue, arrived: arrived.clone() };
     store.watch(Box::new(move |error| {
-        if !IS_CHECKING.get() {
-            drop(Damage::met(error).map(|damage| sender.try_send(damage)));
+        if !IS_CHECKING.get()
+            && let Some(damage) = Damage::met(error)
+        {
+            drop(sender.try_send(damage));
+            arrived.raise();
         }
     }));
     reports
 }
 
-/// What the thread that checks and the thread that repairs share.
+/// What the worker that checks and the worker that repairs share.
 pub(crate) struct Auditor {
     pub(crate) store: Arc<RocksStore>,
     pub(crate) headers: HeaderFetcher,
@@ -69,7 +91,7 @@ pub(crate) struct Auditor {
     pub(crate) tracker: Arc<AuditTracker>,
     pub(crate) core: Sender<CoreMessage>,
     /// Damage reported by readers.
-    pub(crate) damage_reports: Receiver<Damage>,
+    pub(crate) damage_reports: DamageReports,
     pub(crate) data_dir: PathBuf,
     /// `audit.scrub_every`
     pub(crate) scrub_every: Duration,
@@ -82,7 +104,7 @@ impl Auditor {
         headers: HeaderFetcher,
         shared: Arc<Shared>,
         core: Sender<CoreMessage>,
-        damage_reports: Receiver<Damage>,
+        damage_reports: DamageReports,
     ) -> Auditor {
         let tracker = Arc::new(AuditTracker::new(settings.audit.scrub_every_ms / 1_000));
         let scrub_every = Duration::from_millis(settings.audit.scrub_every_ms);
@@ -95,59 +117,6 @@ impl Auditor {
             damage_reports,
             data_dir: settings.data_dir.clone(),
             scrub_every,
-        }
-    }
-
-    /// Loads the damage that the previous process left open, and returns the state for [`Auditor::check`].
-    pub(crate) fn load_scrub(&self) -> Scrub {
-        let scrub = Scrub::load(&self.data_dir, self.scrub_every, &self.tracker, &*self.store);
-        self.publish();
-        scrub
-    }
-
-    /// Looks for damage until the node stops.
-    pub(crate) fn check(&self, mut scrub: Scrub) {
-        lower_priority(LOWEST_PRIORITY);
-        let mut files = FileScan::default();
-        let verification = &self.tracker.verification;
-        while !self.shared.is_stopping() {
-            if self.tracker.take_file_scan() {
-                files.begin();
-            }
-            // A verification scans the files first, so that its result covers them.
-            if verification.is_running() && files.step(&self.store) {
-                self.publish();
-                continue;
-            }
-            if let Some(damages) = verification.step(&*self.store) {
-                repair::note(self, &damages);
-                continue;
-            }
-            let passed = *self.tracker.last_whole.lock();
-            repair::note(self, &scrub.step_if_due(self));
-            if passed != *self.tracker.last_whole.lock() {
-                files.begin_unless_running();
-            }
-            files.step(&self.store);
-            std::thread::sleep(scrub.due_in().min(POLL_INTERVAL));
-        }
-        scrub.save(&self.tracker, &self.data_dir);
-    }
-
-    /// Repairs damage until the node stops. This has normal priority: a busy machine must not postpone it, and writes
-    /// wait for some of its steps.
-    pub(crate) fn repair(&self) {
-        let mut repairer = Repairer::default();
-        let mut files = FileRepair::new();
-        while !self.shared.is_stopping() {
-            let first = self.damage_reports.recv_timeout(POLL_INTERVAL).ok();
-            repair::note(self, &self.new_reports(first));
-            repairer.recheck_if_due(self);
-            self.publish();
-            // A verification reports the damage that there was when it began.
-            if !self.tracker.verification.is_running() {
-                repair::note(self, &files.replace_if_due(self));
-            }
         }
     }
 
@@ -166,15 +135,13 @@ impl Auditor {
 
     /// Reads the data again to see whether it has been repaired or deleted.
     fn is_gone(&self, damage: &Damage) -> Result<bool, StoreError> {
-        IS_CHECKING.set(true);
-        let is_gone = damage.is_gone(&*self.store);
-        IS_CHECKING.set(false);
-        is_gone
+        let _checking = Checking::begin();
+        damage.is_gone(&*self.store)
     }
 
-    /// Returns the unknown damage among `first` and the queued reports. Readers may add more at any rate.
-    fn new_reports(&self, first: Option<Damage>) -> Vec<Damage> {
-        let reports = first.into_iter().chain(self.damage_reports.try_iter().take(DAMAGE_REPORTS_MAX));
+    /// Returns the unknown damage among the queued reports. Readers may add more at any rate.
+    fn new_reports(&self) -> Vec<Damage> {
+        let reports = self.damage_reports.queue.try_iter().take(DAMAGE_REPORTS_MAX);
         reports.filter(|damage| !self.tracker.knows(damage)).collect()
     }
 }

@@ -33,6 +33,7 @@ pub(super) fn note(auditor: &Auditor, damages: &[Damage]) {
         let log = damage.log.map(|log| log.to_string()).unwrap_or_default();
         tracing::error!(log, seq = damage.seq, part = damage.part.name(), why = damage.why, "the log is damaged");
         fetch(auditor, damage);
+        auditor.damage_reports.arrived.raise();
     }
 }
 

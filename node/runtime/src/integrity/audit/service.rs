@@ -1,4 +1,4 @@
-//! The verification subsystem: starts the threads that check and repair, and serves API requests to verify.
+//! The verification subsystem: starts the workers that check and repair, and serves API requests to verify.
 
 use std::sync::Arc;
 
@@ -16,11 +16,8 @@ pub(crate) struct Verifier {
 
 impl Subsystem for Verifier {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        let scrub = self.auditor.load_scrub();
-        let checker = self.auditor.clone();
-        tasks.thread("vigil-audit", move || checker.check(scrub))?;
-        let repairer = self.auditor.clone();
-        tasks.thread("vigil-repair", move || repairer.repair())
+        super::workers::start(&self.auditor, tasks);
+        Ok(())
     }
 
     fn metrics(&self, metrics: &mut Metrics) {
@@ -39,7 +36,12 @@ impl VerifyBackend for Verifier {
         if request.log.is_empty() && !request.resume {
             audit.request_file_scan();
         }
-        let start = move || audit.verification.start(&*store, &request).map(|()| audit.status());
+        let start = move || {
+            audit.verification.start(&*store, &request)?;
+            let started = audit.status();
+            audit.requested.raise();
+            Ok(started)
+        };
         Box::pin(async move { flat(blocking(start).await) })
     }
 

@@ -15,6 +15,7 @@ use vigil_model::{LogId, Timestamp};
 use super::verify::Verification;
 use crate::error::DAMAGE_REMEDY;
 use crate::monitoring::health::Problem;
+use crate::worker::Signal;
 
 /// Maximum number of damage entries in a response.
 const SHOWN: usize = 100;
@@ -41,6 +42,8 @@ pub(crate) struct AuditTracker {
     /// What the disk lost from the end of the log before this start.
     pub(crate) lost_end: Mutex<Option<Problem>>,
     wants_file_scan: AtomicBool,
+    /// Raised when a verification or a scan of the files is requested.
+    pub(super) requested: Signal,
     found: AtomicU64,
     healed: AtomicU64,
     every_s: u64,
@@ -76,6 +79,7 @@ impl AuditTracker {
     /// Has the checksums of all files read, starting over if that is under way.
     pub(crate) fn request_file_scan(&self) {
         self.wants_file_scan.store(true, Ordering::Release);
+        self.requested.raise();
     }
 
     pub(super) fn take_file_scan(&self) -> bool {

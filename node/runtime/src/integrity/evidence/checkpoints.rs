@@ -3,7 +3,6 @@
 //! A member never witnesses a checkpoint that differs from its own copy. The status shows the dispute until the process
 //! ends; after a restart it is detected and reported again.
 
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::sync::oneshot;
@@ -21,6 +20,8 @@ use crate::backend::blocking;
 use crate::engine::message::{CoreMessage, send_to_core};
 use crate::limits::CHECKPOINT_LOGS_MAX;
 use crate::os::clock;
+use crate::subsystem::Tasks;
+use crate::worker::{Next, Outcome, Plan, Worker};
 
 /// How often to check for a due checkpoint and for new checkpoints of other nodes.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
@@ -46,21 +47,28 @@ enum Comparison {
     },
 }
 
-/// Maintains checkpoints until the node stops, writing its own every `every_ms` milliseconds.
-pub(crate) async fn maintain(evidence: EvidenceService, every_ms: u64) {
-    while !evidence.shared.stopping.load(Ordering::Relaxed) {
-        tokio::time::sleep(POLL_INTERVAL).await;
-        let service = evidence.clone();
-        let due = blocking(move || is_due(&service, every_ms)).await;
-        if due.unwrap_or_default() {
+/// Starts maintaining checkpoints. This node writes its own every `every_ms` milliseconds.
+pub(super) fn start(evidence: EvidenceService, every_ms: u64, tasks: &Tasks) {
+    let plan = Plan::new("checkpoints").start_after(POLL_INTERVAL).long_rounds();
+    tasks.worker(plan, Checkpoints { evidence, every_ms });
+}
+
+struct Checkpoints {
+    evidence: EvidenceService,
+    every_ms: u64,
+}
+
+impl Worker for Checkpoints {
+    async fn round(&mut self) -> Outcome {
+        let (service, every_ms) = (self.evidence.clone(), self.every_ms);
+        if blocking(move || is_due(&service, every_ms)).await? {
             // A failed write is retried; the node reports elsewhere why it cannot write.
-            drop(write_checkpoints(&evidence).await);
+            drop(write_checkpoints(&self.evidence).await);
         }
-        let service = evidence.clone();
-        match blocking(move || compare_all(&service)).await {
-            Ok(compared) => act(&evidence, compared).await,
-            Err(why) => tracing::warn!(%why, "checkpoints of others were not compared"),
-        }
+        let service = self.evidence.clone();
+        let compared = blocking(move || compare_all(&service)).await?;
+        act(&self.evidence, compared).await;
+        Ok(Next::After(POLL_INTERVAL))
     }
 }
 

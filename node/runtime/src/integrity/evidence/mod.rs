@@ -26,7 +26,6 @@ use trees::Trees;
 use crate::RunError;
 use crate::membership::changes::Admin;
 use crate::membership::members::Members;
-use crate::shared::Shared;
 use crate::subsystem::{Foundation, Subsystem, Tasks};
 
 /// The subsystem for proofs and checkpoints.
@@ -35,7 +34,6 @@ pub(crate) struct EvidenceService {
     store: Arc<dyn LogStore>,
     members: Arc<Members>,
     admin: Admin,
-    shared: Arc<Shared>,
     tracker: Arc<EvidenceTracker>,
     /// The time between two checkpoints of this node.
     checkpoint_ms: u64,
@@ -47,7 +45,6 @@ impl EvidenceService {
             store: foundation.store.clone(),
             members: foundation.members.clone(),
             admin: foundation.admin.clone(),
-            shared: foundation.shared.clone(),
             tracker: Arc::default(),
             checkpoint_ms: foundation.settings.audit.checkpoint_ms,
         }
@@ -56,7 +53,7 @@ impl EvidenceService {
 
 impl Subsystem for EvidenceService {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        tasks.task(checkpoints::maintain(self.clone(), self.checkpoint_ms));
+        checkpoints::start(self.clone(), self.checkpoint_ms, tasks);
         Ok(())
     }
 

@@ -6,7 +6,6 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crossbeam_channel::Sender;
@@ -313,11 +312,6 @@ impl Joining {
     async fn stop_writing(&self) -> Result<(), ClusterFailure> {
         let Some(node) = &self.running else { return Ok(()) };
         send_to_core(&node.core, CoreMessage::Stop).await;
-        let stopped = async {
-            while !node.shared.stopped.load(Ordering::Acquire) {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
-        };
         let late = |_| {
             fail(
                 FailureKind::Unavailable,
@@ -326,7 +320,7 @@ impl Joining {
                 "join again",
             )
         };
-        tokio::time::timeout(DRAIN, stopped).await.map_err(late)
+        tokio::time::timeout(DRAIN, node.shared.stopped.wait()).await.map_err(late)
     }
 
     /// Returns the ends of the logs that this node wrote.

@@ -1,6 +1,6 @@
 //! Keeps the series index in step with the log.
 //!
-//! The work comes in short steps under one lock. The subsystem's thread takes them, and so does a query that would
+//! The work comes in short steps under one lock. The subsystem's worker takes them, and so does a query that would
 //! otherwise miss a write. A failure never stops the log: the index pauses, and queries say that it is behind.
 
 mod open_index;
