@@ -114,7 +114,10 @@ impl Site {
 
     /// Stops it as a service manager does.
     pub fn stop(&mut self) -> Exit {
-        self.process.take().expect("only a running site is stopped").stop()
+        let exit = self.process.take().expect("only a running site is stopped").stop();
+        // The process can end before its peers have refreshed their view of who is connected.
+        std::thread::sleep(Duration::from_millis(150));
+        exit
     }
 
     /// Kills the process without a graceful shutdown.
