@@ -33,7 +33,10 @@ pub enum Unavailable {
 }
 
 /// A node, as seen by the HTTP API. It answers only what concerns the whole node; each subsystem has its own trait.
-pub trait Backend: RuleBackend + Send + Sync + 'static {
+pub trait Backend: Send + Sync + 'static {
+    /// The detection rules.
+    fn detection(&self) -> &dyn RuleBackend;
+
     /// Returns the node's identity and health.
     fn status(&self) -> Status;
 

@@ -136,7 +136,7 @@ async fn first_time(reader: &Reader, filter: &Filter, time: TimeRange) -> Result
 }
 
 async fn filter_of_rule(reader: &Reader, rule: &str) -> Option<Filter> {
-    let text = reader.app.backend.rule(rule.to_owned()).await.ok()?.query;
+    let text = reader.app.backend.detection().rule(rule.to_owned()).await.ok()?.query;
     if text.len() > RULE_FILTER_BYTES_MAX {
         return None;
     }

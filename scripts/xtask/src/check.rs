@@ -3,6 +3,7 @@
 mod headers;
 mod layers;
 mod pure;
+mod runtime;
 mod scan;
 mod supply;
 
@@ -21,7 +22,8 @@ Usage: cargo xtask check [STEP…]
   headers  every .rs file begins with a `//!` comment that says what it is or does
   scan     no IO, clock, randomness or unordered map in layers 0 to 3; nowhere an unbounded channel,
            an unfinished macro, an ignored test or a path in a home directory
-  layers   imports point downward; no engine below layer 4; each engine in one crate
+  layers   imports point downward, between crates and between the groups of the runtime; no engine below
+           layer 4; each engine in one crate
   supply   licences, banned crates and sources of dependencies, as deny.toml states them
   clippy   no warning in any target
   tests    tests of layers 0 to 3
@@ -62,7 +64,11 @@ pub(crate) fn source_steps() -> Vec<Step<'static>> {
             let workspace = Workspace::read()?;
             Ok(scan::findings(&tracked::text_files()?, &workspace))
         }),
-        Step::new("layers", "imports point downward, engines stay above", || Ok(layers::findings(&Workspace::read()?))),
+        Step::new("layers", "imports point downward, engines stay above", || {
+            let mut findings = layers::findings(&Workspace::read()?);
+            findings.extend(runtime::findings(&tracked::text_files()?));
+            Ok(findings)
+        }),
         Step::new("supply", "licences, bans and sources by deny.toml", supply::findings),
     ]
 }

@@ -28,7 +28,7 @@ pub(super) async fn store(State(app): State<Arc<App>>, request: Request) -> Resu
     wanted.rules.iter().try_for_each(|rule| credentials.refuse(&rule.text))?;
     let activate = wanted.activate;
     let act = act.with("rule.count", wanted.rules.len().to_string()).with("rule.activate", activate.to_string());
-    let stored = app.backend.store_rules(wanted).await.map_err(Failure::Cluster);
+    let stored = app.backend.detection().store_rules(wanted).await.map_err(Failure::Cluster);
     let mut ids = stored.as_ref().map_or_else(|_| Vec::new(), |stored| touched(stored, activate));
     let last = ids.pop().unwrap_or_default();
     for ids in ids {
@@ -57,7 +57,7 @@ pub(super) async fn edit(
     let found = vigil_detect::Heading::of(&text).id.unwrap_or_default();
     let stored = if found == rule {
         let rules = vec![RuleText { name: rule, text, base }];
-        app.backend.store_rules(RulesRequest { rules, activate }).await.and_then(whole)
+        app.backend.detection().store_rules(RulesRequest { rules, activate }).await.and_then(whole)
     } else {
         let message = format!("the text is of the rule `{found}`, and the path names `{rule}`");
         Err(wrong("rule_id", &message, "an `id` cannot be changed: create a new rule with POST /v1/rules"))
@@ -91,7 +91,7 @@ pub(super) async fn enable(
     let act = AuditedAction::of("rule.enable", &request);
     let RuleEnable { version } = json_body::read(&app, request).await?;
     let act = act.with("rule.id", &rule).with("rule.version", version.clone().unwrap_or_default());
-    let switched = app.backend.switch_rule(rule, RuleSwitch::On(version)).await.map_err(Failure::Cluster);
+    let switched = app.backend.detection().switch_rule(rule, RuleSwitch::On(version)).await.map_err(Failure::Cluster);
     Ok(reply::json(StatusCode::OK, &act.end(&app, switched).await?))
 }
 
@@ -107,7 +107,7 @@ pub(super) async fn switch_many(State(app): State<Arc<App>>, request: Request) -
             return Err(Failure::Request(format!("the rule `{id}` is named twice")));
         }
     }
-    if let Err(failure) = app.backend.switch_rules(wanted.clone()).await {
+    if let Err(failure) = app.backend.detection().switch_rules(wanted.clone()).await {
         let act = if wanted.enable.is_empty() { disabling } else { enabling };
         return act.end(&app, Err(failure.into())).await;
     }
@@ -117,7 +117,7 @@ pub(super) async fn switch_many(State(app): State<Arc<App>>, request: Request) -
             act.clone().with("rule.id", batch).end(&app, Ok(())).await?;
         }
     }
-    let mut list = app.backend.rules().await?;
+    let mut list = app.backend.detection().rules().await?;
     list.rules.retain(|rule| named.contains(&rule.id));
     Ok(reply::json(StatusCode::OK, &list))
 }
@@ -141,6 +141,6 @@ async fn switch_off(
 ) -> Result<Response, Failure> {
     access::unlimited(access::of(&request))?;
     let act = AuditedAction::of(action, &request).with("rule.id", &rule);
-    let switched = app.backend.switch_rule(rule, switch).await.map_err(Failure::Cluster);
+    let switched = app.backend.detection().switch_rule(rule, switch).await.map_err(Failure::Cluster);
     Ok(reply::json(StatusCode::OK, &act.end(&app, switched).await?))
 }

@@ -18,7 +18,7 @@ use crate::http::{json_body, reply};
 pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     access::unlimited(access::of(&request))?;
     Params::of_uri(request.uri()).finish(&[])?;
-    let rules = app.backend.rules().await.map_err(Failure::Cluster)?;
+    let rules = app.backend.detection().rules().await.map_err(Failure::Cluster)?;
     Ok(reply::json(StatusCode::OK, &rules))
 }
 
@@ -30,7 +30,7 @@ pub(super) async fn show(
 ) -> Result<Response, Failure> {
     access::unlimited(access::of(&request))?;
     Params::of_uri(request.uri()).finish(&[])?;
-    let rule = app.backend.rule(rule).await.map_err(Failure::Cluster)?;
+    let rule = app.backend.detection().rule(rule).await.map_err(Failure::Cluster)?;
     Ok(reply::json(StatusCode::OK, &rule))
 }
 
@@ -39,6 +39,6 @@ pub(super) async fn lint(State(app): State<Arc<App>>, request: Request) -> Resul
     // Checks against stored rules would reveal their ids and content.
     let alone = access::of(&request).is_limited();
     let wanted: RulesRequest = json_body::read_within(&app, request, RULES_REQUEST_BYTES_MAX).await?;
-    let read = app.backend.lint_rules(wanted.rules, alone).await.map_err(Failure::Cluster)?;
+    let read = app.backend.detection().lint_rules(wanted.rules, alone).await.map_err(Failure::Cluster)?;
     Ok(reply::json(StatusCode::OK, &read))
 }

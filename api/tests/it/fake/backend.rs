@@ -23,6 +23,10 @@ use super::on_call::NoOnCall;
 use super::{Handle, LOG, NOW, UnderWay, cluster};
 
 impl Backend for Handle {
+    fn detection(&self) -> &dyn vigil_backend::RuleBackend {
+        self
+    }
+
     fn status(&self) -> Status {
         let storage = StorageStatus { local_seq: self.0.state().blocks.len() as u64, ..StorageStatus::default() };
         let name = "fake".to_owned();

@@ -12,13 +12,13 @@ use vigil_model::LogId;
 use super::notifying::Call;
 use super::rules::Rules;
 use super::state::AlertState;
-use crate::briefing::Briefing;
-use crate::membership::changes::Admin;
-use crate::membership::identity::Identity;
-use crate::membership::members::Members;
-use crate::replication::peer_status::PeerRows;
-use crate::search::queries::Queries;
-use crate::shared::Shared;
+use crate::base::cluster::identity::Identity;
+use crate::base::cluster::members::Members;
+use crate::base::cluster::peer_status::PeerRows;
+use crate::base::shared::Shared;
+use crate::base::writing::admin::Admin;
+use crate::index::search::queries::Queries;
+use crate::node::briefing::Briefing;
 
 #[derive(Clone)]
 pub(super) struct AlertContext {

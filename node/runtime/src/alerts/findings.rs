@@ -3,7 +3,7 @@
 use vigil_crdt::LogStore;
 use vigil_model::{BlockRef, EventId, Timestamp};
 
-use crate::class_reader::sealed;
+use crate::base::class_reader::sealed;
 
 /// Returns the ingest time of one of this node's blocks. It is the same whenever the block is evaluated.
 pub(super) fn received(store: &dyn LogStore, block: BlockRef, now: Timestamp) -> Timestamp {

@@ -10,8 +10,8 @@ use vigil_respond::Labels;
 use vigil_respond::limits::LABEL_TEST_BYTES_MAX;
 
 use crate::alerts::forwarded;
-use crate::membership::members::Members;
-use crate::search::source::{FoundEvent, Source};
+use crate::base::cluster::members::Members;
+use crate::index::search::source::{FoundEvent, Source};
 
 /// Number of events to try, since erased or dropped ones are unreadable.
 const EVENTS_TRIED_MAX: usize = 8;

@@ -1,19 +1,26 @@
 //! Evaluates rules, tracks incidents and sends notifications.
 
+pub(crate) mod actions;
 pub(crate) mod assets;
 pub mod backtest;
+pub(crate) mod briefing;
 mod context;
 mod detection;
 mod findings;
 pub(crate) mod fork_alerts;
 pub mod forwarded;
 mod labels;
+pub(crate) mod language_model;
 pub(crate) mod metric_rules;
 pub(crate) mod notifying;
 mod outbox;
 pub(crate) mod overflow;
 pub(crate) mod peer_view;
+pub(crate) mod report;
 pub(crate) mod routing;
 pub(crate) mod rules;
 pub(crate) mod state;
+pub(crate) mod status_pages;
 pub(crate) mod subsystem;
+pub(crate) mod uptime;
+pub(crate) mod workflows;

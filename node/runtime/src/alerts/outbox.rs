@@ -10,8 +10,8 @@ use vigil_model::limits::{BODY_BYTES_MAX, SUBMISSION_RECORDS_MAX};
 use vigil_model::{Class, RecordBuilder, Records, Timestamp};
 use vigil_node::Refusal;
 
-use crate::engine::message::{CoreMessage, PendingReceipt, own_submission};
-use crate::os::clock;
+use crate::base::os::clock;
+use crate::base::writing::message::{CoreMessage, PendingReceipt, own_submission};
 
 /// The pause of a thread that has nothing to do.
 pub(super) const IDLE: Duration = Duration::from_millis(100);

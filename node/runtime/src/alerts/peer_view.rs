@@ -6,8 +6,8 @@ use vigil_gossip::{Lag, Progress};
 use vigil_model::{Class, NodeId, Timestamp};
 use vigil_respond::{Member, PeerView};
 
-use crate::replication::peer_snapshot::Peer;
-use crate::replication::peer_status::PeerRows;
+use crate::base::cluster::peer_snapshot::Peer;
+use crate::base::cluster::peer_status::PeerRows;
 
 /// During ingest some data is always in flight. A node that was complete within this many milliseconds knows what was
 /// sent, because the others wait longer than that for their turns.

@@ -16,12 +16,12 @@ use super::notifying::{self, Call, IncidentService};
 use super::routing::Alerting;
 use super::rules::{self, Rules};
 use super::state::AlertState;
-use crate::RunError;
-use crate::briefing::Briefing;
-use crate::monitoring::metrics;
-use crate::search::queries::Queries;
-use crate::subsystem::{Foundation, Subsystem, Tasks};
-use crate::threads::spawn;
+use crate::base::error::RunError;
+use crate::base::metrics;
+use crate::base::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::task::spawn;
+use crate::index::search::queries::Queries;
+use crate::node::briefing::Briefing;
 
 /// Capacity of the notifying thread's queue, which holds API requests and notification outcomes.
 const CALL_QUEUE: usize = 1_024;

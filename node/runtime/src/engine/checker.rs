@@ -11,8 +11,8 @@ use vigil_gossip::Fault;
 use vigil_model::{BlockRef, BodyDigest, Class, ClassSet, Records, SignedHeader, Timestamp};
 use vigil_node::{Checked, OfferId, Ticket};
 
-use super::hasher::Prepared;
-use crate::retention::legal_holds::LegalHolds;
+use crate::base::writing::prepared::{Outcome, Prepared};
+use crate::crdt::retention::legal_holds::LegalHolds;
 
 /// A peer's block to check.
 pub(crate) struct CheckJob {
@@ -27,9 +27,6 @@ pub(crate) struct CheckJob {
     /// Legal holds, which exempt records from these erasures.
     pub(crate) legal_holds: Arc<LegalHolds>,
 }
-
-/// Result of a check: metadata for the state machine, bytes for the writer.
-pub(crate) type Outcome = Result<(Checked, Box<Prepared>), Fault>;
 
 /// Verifies the signature, decompresses within the limits, and verifies every root.
 pub(crate) fn check(job: Box<CheckJob>, store: &dyn LogStore) -> Outcome {

@@ -22,26 +22,27 @@ use vigil_node::{
     Effect, Effects, Input, Mode, Node, Offer, OfferId, Receipt, Refusal, Status, Submission, SubmissionId, Ticket,
 };
 
-use super::checker::{CheckJob, Outcome};
+use super::checker::CheckJob;
 use super::disk_space::SpaceJob;
-use super::hasher::{HashJob, Job, Prepared};
+use super::hasher::{HashJob, Job};
 use super::in_flight::{InFlight, Place, Waiter, Waiting, Workers};
-use super::message::{CoreMessage, Denied};
-use super::offers::{Held, Offers};
 use super::store_probe::StoreProbe;
 use super::submit_change;
 use super::writer::{WriteJob, WriterMessage, Written};
 use crate::alerts::fork_alerts::ForkAlerts;
-use crate::indexing::memory_buffer::MemoryBuffer;
-use crate::os::clock;
-use crate::replication::peer_snapshot::REFRESH_EVERY;
-use crate::replication::replicator::Replicator;
-use crate::replication::trace;
-use crate::retention::legal_holds::LegalHolds;
-use crate::shared::Shared;
+use crate::base::cluster::peer_snapshot::REFRESH_EVERY;
+use crate::base::os::clock;
+use crate::base::shared::Shared;
+use crate::base::writing::memory_buffer::MemoryBuffer;
+use crate::base::writing::message::{CoreMessage, Denied};
+use crate::base::writing::offers::{Held, Offers};
+use crate::base::writing::prepared::{Outcome, Prepared};
+use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::gossip::replication::replicator::Replicator;
+use crate::gossip::replication::trace;
 
 /// The fate of submitted events is logged with the inputs, under the module `ingest`.
-const INGEST: &str = "vigil_runtime::inputs";
+const INGEST: &str = "vigil_runtime::ingest::inputs";
 
 /// Drives the state machine.
 pub(crate) struct Core {

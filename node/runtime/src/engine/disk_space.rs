@@ -12,10 +12,10 @@ use vigil_model::ranges::{self, Ranges};
 use vigil_model::{Class, LogId};
 use vigil_node::{BodyRanges, NoRoom, RetireWhy};
 
-use super::message::CoreMessage;
-use crate::lake::Lake;
-use crate::os::disk_usage::DiskUsage;
-use crate::retention::RetentionTracker;
+use crate::base::os::disk_usage::DiskUsage;
+use crate::base::writing::message::CoreMessage;
+use crate::crdt::retention::RetentionTracker;
+use crate::export::lake::Lake;
 
 /// Minimum interval between rounds of maintenance.
 const MAINTAIN_EVERY: Duration = Duration::from_secs(10);

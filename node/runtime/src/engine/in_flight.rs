@@ -8,11 +8,13 @@ use vigil_model::{Class, LogId, Records, Timestamp};
 use vigil_node::{OfferId, Receipt};
 
 use super::disk_space::SpaceJob;
-use super::hasher::{Job, Prepared};
-use super::message::{Denied, Reply};
+use super::hasher::Job;
 use super::writer::WriterMessage;
-use crate::erasure::worker::{EraserMessage, PurgeJob, PurgeQueue};
-use crate::retention::RetentionTracker;
+use crate::base::writing::message::{Denied, Reply};
+use crate::base::writing::prepared::Prepared;
+use crate::crdt::erased::purge_queue::PurgeQueue;
+use crate::crdt::retention::RetentionTracker;
+use crate::erasure::worker::{EraserMessage, PurgeJob};
 
 /// Records waiting for their receipt.
 pub(crate) struct Waiting {

@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 
 use vigil_crdt::{CommitError, LogStore};
 
-use crate::shared::Shared;
-use crate::subsystem::{Foundation, Tasks};
-use crate::worker::{Backoff, BlockingWorker, Next, Outcome, Plan};
+use crate::base::shared::Shared;
+use crate::base::subsystem::{Foundation, Tasks};
+use crate::base::worker::{Backoff, BlockingWorker, Next, Outcome, Plan};
 
 /// Ingest and queries go first.
 const NICE: i32 = 5;

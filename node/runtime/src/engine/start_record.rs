@@ -3,10 +3,10 @@
 use vigil_backend::{IngestBackend, SubmitOptions};
 use vigil_model::{Class, RecordBuilder, Records, Value};
 
-use super::ingest::Ingest;
-use crate::RunError;
-use crate::os::clock;
-use crate::subsystem::{Subsystem, Tasks};
+use crate::base::error::RunError;
+use crate::base::os::clock;
+use crate::base::subsystem::{Subsystem, Tasks};
+use crate::base::writing::ingest::Ingest;
 
 /// The first audit record of the epoch: that this node started.
 pub(crate) struct StartRecord {
@@ -14,7 +14,7 @@ pub(crate) struct StartRecord {
     pub(crate) node_name: String,
     /// The number of blocks that recovery has cut off.
     pub(crate) blocks_cut: usize,
-    /// See [`crate::open::Opened::lost_end`].
+    /// See [`crate::crdt::open::Opened::lost_end`].
     pub(crate) lost_end: String,
 }
 

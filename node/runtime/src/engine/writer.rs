@@ -7,13 +7,14 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
 use ed25519_dalek::SigningKey;
-use vigil_crdt::{Commit, CommitBackfill, CommitBlock, CommitError, IdempotencyKey, IdempotencyRow, LogStore};
+use vigil_crdt::{Commit, CommitBackfill, CommitBlock, IdempotencyKey, IdempotencyRow, LogStore};
 use vigil_model::{Header, LogId, Timestamp};
-use vigil_node::{Ticket, WriteFailure};
+use vigil_node::Ticket;
 
-use super::hasher::Prepared;
-use super::message::CoreMessage;
-use crate::shared::Shared;
+use crate::base::error::write_failure;
+use crate::base::shared::Shared;
+use crate::base::writing::message::CoreMessage;
+use crate::base::writing::prepared::Prepared;
 
 /// Size at which a group commit takes no more blocks.
 const GROUP_BYTES_MAX: u64 = 4 * 1024 * 1024;
@@ -161,7 +162,7 @@ impl Writer {
         }
         match (written, self.interval.get()) {
             (Err(error), _) => {
-                self.send(CoreMessage::PersistFailed { ticket: first, failure: failure(&error) });
+                self.send(CoreMessage::PersistFailed { ticket: first, failure: write_failure(&error) });
                 false
             }
             (Ok(()), None) => {
@@ -224,12 +225,5 @@ impl Group {
             Written::Bodies { log, seq } => self.commit.backfills.push(CommitBackfill { local_seq, log, seq, bodies }),
         }
         self.commit.idempotency.extend(job.idempotency);
-    }
-}
-
-pub(crate) fn failure(error: &CommitError) -> WriteFailure {
-    match error {
-        CommitError::Full(why) => WriteFailure::Full(why.clone()),
-        CommitError::Io(why) | CommitError::Damaged(why) => WriteFailure::Io(why.clone()),
     }
 }

@@ -1,8 +1,6 @@
 //! Handles erasure requests, from hiding the events to writing the receipt.
 
-pub(crate) mod encrypted_filter;
 pub(crate) mod requests;
-pub(crate) mod restore_marker;
 pub(crate) mod restored_erasures;
 pub(crate) mod service;
 pub(crate) mod startup_barrier;

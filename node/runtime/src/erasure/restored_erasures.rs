@@ -11,10 +11,10 @@ use vigil_model::{ClusterId, RequestId, Timestamp};
 use vigil_node::Node;
 
 use super::service::ErasureSubsystem;
-use crate::backup::directory::ERASURES_FILE;
-use crate::backup::import::Importer;
-use crate::engine::message::{CoreMessage, send_to_core};
-use crate::error::RunError;
+use crate::base::error::RunError;
+use crate::base::writing::message::{CoreMessage, send_to_core};
+use crate::crdt::backup::directory::ERASURES_FILE;
+use crate::crdt::backup::import::Importer;
 
 /// Size of the read buffer.
 const PIECE_BYTES: usize = 1 << 20;
@@ -23,7 +23,7 @@ const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(2);
 
 /// The reason why the supplied control records cannot be applied.
 #[derive(Debug, thiserror::Error)]
-pub enum ImportError {
+pub(crate) enum ImportError {
     #[error(transparent)]
     Read(#[from] std::io::Error),
     #[error(transparent)]
@@ -43,7 +43,7 @@ pub(super) async fn apply(node: &ErasureSubsystem) -> Result<(), RunError> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
         Err(error) => return Err(RunError::file("read", &path, error)),
     };
-    let refused = |error: ImportError| RunError::Erasures(path.clone(), error);
+    let refused = |error: ImportError| RunError::Erasures(path.clone(), error.into());
     let taken = import(node, file).await.map_err(refused)?;
     for (request, events) in open_erasures_after_import(node).await {
         let hidden = node.privacy.until_hidden(&request, events).await;

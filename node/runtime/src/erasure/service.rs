@@ -13,19 +13,19 @@ use vigil_model::EventId;
 use vigil_query::{PermittedQuery, TimeRange};
 
 use super::requests::{Privacy, repeat_adopted_erasures, serve_searches, watch_late_events};
-use super::restore_marker::clear_when_synced;
 use super::restored_erasures;
 use super::startup_barrier::release_when_synced;
-use crate::RunError;
-use crate::backend::{blocking, flat, spawned};
-use crate::engine::message::CoreMessage;
-use crate::indexing::memory_buffer::MemoryBuffer;
-use crate::membership::identity::Identity;
-use crate::membership::members::Members;
-use crate::replication::peer_status::PeerRows;
-use crate::search::queries::Queries;
-use crate::shared::Shared;
-use crate::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::cluster::identity::Identity;
+use crate::base::cluster::members::Members;
+use crate::base::cluster::peer_status::PeerRows;
+use crate::base::error::RunError;
+use crate::base::restore_marker::clear_when_synced;
+use crate::base::shared::Shared;
+use crate::base::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::task::{blocking, flat, spawned};
+use crate::base::writing::memory_buffer::MemoryBuffer;
+use crate::base::writing::message::CoreMessage;
+use crate::index::search::queries::Queries;
 
 #[derive(Clone)]
 pub(crate) struct ErasureSubsystem {

@@ -11,10 +11,10 @@ use tokio::time::{Instant, sleep};
 use vigil_crdt::control::Control;
 use vigil_model::RequestId;
 
-use super::worker::ErasureMask;
-use crate::membership::members::Members;
-use crate::replication::peer_status::PeerRows;
-use crate::shared::Shared;
+use crate::base::cluster::members::Members;
+use crate::base::cluster::peer_status::PeerRows;
+use crate::base::shared::Shared;
+use crate::crdt::erased::mask::ErasureMask;
 
 /// How long to wait for a member to connect. Most nodes that are alone for this long stay so.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);

@@ -21,10 +21,10 @@ use vigil_respond::Settings;
 
 pub(super) use self::service::shown_affected;
 pub(super) use self::upkeep::start as start_upkeep;
-use crate::access::accounts::Accounts;
-use crate::backend::blocking;
-use crate::membership::identity::random;
-use crate::membership::members::Members;
+use crate::base::cluster::identity::random;
+use crate::base::cluster::members::Members;
+use crate::base::task::blocking;
+use crate::node::access::accounts::Accounts;
 
 const TOPIC_PREFIX: &str = "secret-assets.";
 /// How long the previous inventory stays in force while pages of the next have not arrived.

@@ -14,8 +14,8 @@ use vigil_respond::Settings;
 
 use crate::alerts::notifying::IncidentService;
 use crate::alerts::state::AlertState;
-use crate::backend::{blocking, flat, spawned};
-use crate::os::clock;
+use crate::base::os::clock;
+use crate::base::task::{blocking, flat, spawned};
 
 /// Changes of each kind, and unknown owners, that the report of an import names.
 const EXAMPLES_MAX: usize = 10;

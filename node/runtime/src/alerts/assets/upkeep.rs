@@ -12,9 +12,9 @@ use vigil_assets::Inventory;
 use vigil_backend::ClusterFailure;
 
 use super::Assets;
-use crate::backend::blocking;
-use crate::subsystem::Tasks;
-use crate::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::subsystem::Tasks;
+use crate::base::task::blocking;
+use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
 
 /// How long changes gather, and the pause while a page is unreadable.
 const GATHER: Duration = Duration::from_millis(250);

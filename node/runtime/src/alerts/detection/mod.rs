@@ -31,8 +31,8 @@ use super::outbox::{BUSY, IDLE, Outbox};
 use super::overflow::Overflow;
 use super::peer_view::{self, PeerWatermarks};
 use super::rules::ActiveRules;
-use crate::class_reader::ClassReader;
-use crate::os::clock;
+use crate::base::class_reader::ClassReader;
+use crate::base::os::clock;
 
 /// Maximum body bytes processed in one step.
 const STEP_BYTES: usize = 8 * 1024 * 1024;

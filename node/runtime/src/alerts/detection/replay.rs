@@ -11,7 +11,7 @@ use super::Detector;
 use super::episodes::{EpisodeBuilder, FindingsRecord, read};
 use super::own_progress::OwnProgress;
 use crate::alerts::findings::received;
-use crate::class_reader::{ClassReader, DAY_MS};
+use crate::base::class_reader::{ClassReader, DAY_MS};
 
 impl Detector {
     /// Loads the findings from the log, then evaluates the events that the previous process left unprocessed.

@@ -14,11 +14,11 @@ use vigil_model::{BlockRef, Class, NodeId, ranges};
 use vigil_promql::{LabelSet, METRIC_NAME, StorageError};
 
 use super::MetricRules;
-use crate::promql::IncompleteMember;
-use crate::remote::Elsewhere;
-use crate::search::queries::Queries;
-use crate::series::Lenders;
-use crate::traces::members_with_missing_spans;
+use crate::index::promql::IncompleteMember;
+use crate::index::remote::Elsewhere;
+use crate::index::search::queries::Queries;
+use crate::index::series::Lenders;
+use crate::index::traces::members_with_missing_spans;
 
 /// How long the series of a member that is back may take to go on. If it was down, so were its scrapes, and its senders
 /// are waiting to retry.

@@ -13,7 +13,7 @@ use vigil_model::{GroupKey, NodeId};
 use super::MetricRules;
 use super::absences::Absences;
 use super::round::Round;
-use crate::os::clock;
+use crate::base::os::clock;
 
 /// The most by which a node waits longer than the one before it.
 const STAGGER_MS: i64 = 2_000;

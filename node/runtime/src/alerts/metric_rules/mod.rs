@@ -27,13 +27,13 @@ use self::reporter::Reporter;
 use self::status::Outcome;
 use super::rules::Rules;
 use super::state::AlertState;
-use crate::RunError;
-use crate::limits::RULE_GROUPS_AT_ONCE_MAX;
-use crate::os::clock;
-use crate::promql::Promql;
-use crate::search::queries::Queries;
-use crate::series::SeriesStore;
-use crate::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::error::RunError;
+use crate::base::limits::RULE_GROUPS_AT_ONCE_MAX;
+use crate::base::os::clock;
+use crate::base::subsystem::{Foundation, Subsystem, Tasks};
+use crate::index::promql::Promql;
+use crate::index::search::queries::Queries;
+use crate::index::series::SeriesStore;
 
 /// What the tasks of all groups share.
 pub(crate) struct MetricRules {

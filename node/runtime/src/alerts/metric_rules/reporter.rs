@@ -8,9 +8,9 @@ use vigil_node::Refusal;
 use vigil_respond::alerts::{AlertBook, AlertDetails, AlertReport, truncated};
 
 use crate::alerts::state::AlertState;
-use crate::backend::blocking;
-use crate::membership::changes::Admin;
-use crate::os::clock;
+use crate::base::os::clock;
+use crate::base::task::blocking;
+use crate::base::writing::admin::Admin;
 
 /// Bytes of a label's value in an alert that would otherwise not fit in an event.
 const SHORT_LABEL_BYTES: usize = 128;

@@ -12,10 +12,10 @@ use vigil_respond::alerts::{AlertBook, AlertKey, AlertReport, AlertSource, Repor
 
 use super::{MetricRules, group};
 use crate::alerts::rules::ActiveRules;
-use crate::backend::blocking;
-use crate::os::clock;
-use crate::subsystem::Tasks;
-use crate::worker::{Next, Outcome, Plan, Worker};
+use crate::base::os::clock;
+use crate::base::subsystem::Tasks;
+use crate::base::task::blocking;
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 const SWEEP_EVERY: Duration = Duration::from_secs(2);
 /// How often a starting node looks whether the reports are loaded.

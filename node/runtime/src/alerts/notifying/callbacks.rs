@@ -8,7 +8,7 @@ use vigil_respond::Action;
 use vigil_respond::channel::{Author, Callback, Receivers, Reply, Service, Verified, twiml_response};
 
 use super::{IncidentService, Responder};
-use crate::os::clock;
+use crate::base::os::clock;
 
 /// How long a callback waits for the record of its notification. PagerDuty expects the response within five seconds.
 const RECORD_WAIT: Duration = Duration::from_secs(3);

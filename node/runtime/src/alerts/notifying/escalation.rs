@@ -13,9 +13,9 @@ use vigil_respond::people::Page;
 use vigil_respond::{Action, ActionKind, Decision, Incident, Notice, Settings, State};
 
 use super::{IncidentService, Responder, responses};
-use crate::backend::{blocking, flat};
-use crate::membership::members::Members;
-use crate::os::clock;
+use crate::base::cluster::members::Members;
+use crate::base::os::clock;
+use crate::base::task::{blocking, flat};
 
 type Answer<T> = Result<T, ClusterFailure>;
 

@@ -8,7 +8,7 @@ use vigil_respond::{Incident, Notice, Outcome};
 
 use super::test_notification::random_id;
 use super::{IncidentService, Responder};
-use crate::os::clock;
+use crate::base::os::clock;
 
 /// The `rule` of a summary, by which a webhook tells it from an alert.
 const RULE: &str = "vigil.explanation";

@@ -6,7 +6,7 @@ use vigil_respond::{ActionKind, Decision, Notice};
 use vigil_workflows::Sighting;
 
 use super::{IncidentService, Responder};
-use crate::os::clock;
+use crate::base::os::clock;
 
 impl IncidentService {
     /// Returns all incidents.

@@ -4,8 +4,8 @@ use vigil_model::Timestamp;
 use vigil_respond::{HandoverNotice, HandoverRecord, Outcome, PeerView};
 
 use super::{Call, Responder};
-use crate::os::clock;
-use crate::threads::spawn;
+use crate::base::os::clock;
+use crate::base::task::spawn;
 
 impl Responder {
     pub(super) fn send_handover_notices(&mut self, peer_view: &PeerView, now: Timestamp) {

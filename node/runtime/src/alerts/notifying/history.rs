@@ -9,8 +9,8 @@ use vigil_respond::{ActionKind, Incident, Notice, OWN_LABELS, Status, TimelineEn
 use super::paging_service::report_warnings;
 use super::test_notification::{channels_of, deliver, random_id};
 use super::{IncidentService, Responder};
-use crate::os::clock;
-use crate::report::{History, PastIncident};
+use crate::alerts::report::{History, PastIncident};
+use crate::base::os::clock;
 
 impl IncidentService {
     /// Returns all incidents, and why some of `period` may be missing.

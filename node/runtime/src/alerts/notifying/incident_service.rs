@@ -12,15 +12,15 @@ use vigil_backend::{
     SilenceOrder, SilenceState, SilenceStatus, fail, find_by_prefix,
 };
 use vigil_model::{Class, Hash, IncidentId, RecordBuilder, Records, Severity, SilenceId, Timestamp};
-use vigil_respond::{Action, ActionKind, Decision, LabelMatcher, Labels, Silence};
+use vigil_respond::{Action, ActionKind, Decision, LabelMatcher, Labels, Notifier, Silence};
 
 use super::risks::risks;
 use super::{Call, Responder, responses, test_notification};
 use crate::alerts::state::AlertState;
-use crate::membership::changes::{Admin, not_written};
-use crate::membership::members::Members;
-use crate::os::clock;
-use crate::replication::peer_status::PeerRows;
+use crate::base::cluster::members::Members;
+use crate::base::cluster::peer_status::PeerRows;
+use crate::base::os::clock;
+use crate::base::writing::admin::{Admin, not_written};
 
 /// How often to check whether the notifying thread has processed a write.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -43,6 +43,11 @@ pub(crate) struct IncidentService {
 type Answer<T> = Result<T, ClusterFailure>;
 
 impl IncidentService {
+    /// Reads from the notifier, between two of its rounds.
+    pub(crate) async fn inspect<T: Send + 'static>(&self, read: fn(&Notifier) -> T) -> Result<T, ClusterFailure> {
+        self.call(move |responder| read(&responder.notifier)).await
+    }
+
     /// Runs `operation` on the notifying thread, which handles calls between two steps.
     pub(super) async fn call<T: Send + 'static>(
         &self,

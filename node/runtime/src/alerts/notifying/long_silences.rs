@@ -12,10 +12,10 @@ use vigil_respond::limits::SILENCE_DAYS_MAX;
 use vigil_respond::{Recorded, SilenceState, Silences};
 
 use super::records::{IncidentRecord, read};
-use crate::class_reader::{ClassReader, DAY_MS, is_retry_due};
-use crate::follower::Bookmark;
+use crate::base::class_reader::{ClassReader, DAY_MS, is_retry_due};
+use crate::base::data_dir::SILENCES_FILE;
+use crate::base::follower::Bookmark;
 
-pub(crate) const FILE: &str = "silences";
 /// Interval between updates. The next start reads the findings since the last one.
 const WRITE_EVERY_MS: i64 = 60 * 60 * 1_000;
 
@@ -35,7 +35,7 @@ pub(super) struct LongSilences {
 impl LongSilences {
     pub(super) fn new(data_dir: &Path) -> LongSilences {
         LongSilences {
-            bookmark: Bookmark { path: data_dir.join(FILE) },
+            bookmark: Bookmark { path: data_dir.join(SILENCES_FILE) },
             unreadable: Vec::new(),
             retried_at: None,
             unlisted: ClassReader::new(Class::Findings),
@@ -146,7 +146,7 @@ mod tests {
     use vigil_respond::{Action, ActionKind, Incidents, Silence};
 
     use super::*;
-    use crate::damage_for_tests::Damage;
+    use crate::base::damage_for_tests::Damage;
 
     fn day(number: i64) -> Timestamp {
         Timestamp((20_000 + number) * Timestamp::DAY)

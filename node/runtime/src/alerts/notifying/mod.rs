@@ -9,7 +9,6 @@ mod callbacks;
 pub(crate) mod delivery;
 mod escalation;
 mod explanations;
-mod for_subscriptions;
 mod for_workflows;
 mod handovers;
 mod history;
@@ -37,12 +36,10 @@ use vigil_crdt::StoreError;
 use vigil_crdt::control::Erasures;
 use vigil_detect::Rule;
 use vigil_model::{Class, EventId, LogId, NoticeId, Timestamp};
-use vigil_respond::limits::INCIDENT_DAYS_MAX;
-use vigil_respond::limits::INCIDENTS_MAX;
+use vigil_respond::limits::{INCIDENT_DAYS_MAX, INCIDENTS_MAX};
 use vigil_respond::{Action, ActionKind, Case, Effect, Handovers, Input, Notice, Notifier, Outcome};
 
 pub(crate) use self::incident_service::IncidentService;
-pub(crate) use self::long_silences::FILE as SILENCES_FILE;
 use self::long_silences::LongSilences;
 use self::member_problems::MemberProblems;
 use self::records::IncidentRecord;
@@ -57,10 +54,10 @@ use super::outbox::{BUSY, IDLE, Outbox};
 use super::overflow::Overflow;
 use super::peer_view::{self, PeerWatermarks};
 use super::rules::ActiveRules;
-use crate::authority::Authority;
-use crate::briefing::Held;
-use crate::class_reader::{ClassReader, DAY_MS};
-use crate::os::clock;
+use crate::base::authority::Authority;
+use crate::base::class_reader::{ClassReader, DAY_MS};
+use crate::base::os::clock;
+use crate::node::briefing::Held;
 
 /// How often the peer view is refreshed.
 const PEER_VIEW_EVERY_MS: i64 = 1_000;

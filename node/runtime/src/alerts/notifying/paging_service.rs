@@ -16,9 +16,9 @@ use vigil_respond::routing::Routing;
 use vigil_respond::{Labels, TimelineEntry};
 
 use super::{IncidentService, Responder, test_notification};
-use crate::backend::{blocking, flat};
-use crate::class_reader::DAY_MS;
-use crate::os::clock;
+use crate::base::class_reader::DAY_MS;
+use crate::base::os::clock;
+use crate::base::task::{blocking, flat};
 
 type Answer<T> = Boxed<'static, Result<T, ClusterFailure>>;
 

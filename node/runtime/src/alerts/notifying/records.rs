@@ -7,7 +7,7 @@ use vigil_respond::{Action, ActionKind, HandoverRecord, MemberProblem, Recorded}
 use super::member_problems;
 use crate::alerts::fork_alerts::forked;
 use crate::alerts::metric_rules::received::origin_of_site;
-use crate::authority::Authority;
+use crate::base::authority::Authority;
 
 pub(super) enum IncidentRecord {
     /// An action on an incident or a silence.

@@ -16,7 +16,7 @@ use vigil_respond::{
 };
 
 use crate::alerts::assets::shown_affected;
-use crate::membership::members::Members;
+use crate::base::cluster::members::Members;
 
 /// Other incidents that a notification in a timeline names.
 const GROUPED_MAX: usize = 20;

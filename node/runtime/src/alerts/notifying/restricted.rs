@@ -1,4 +1,4 @@
-//! The part of a [briefing](crate::briefing) that concerns incidents, on both sides.
+//! The part of a [briefing](crate::node::briefing) that concerns incidents, on both sides.
 
 use std::sync::Arc;
 
@@ -8,8 +8,8 @@ use vigil_model::{BlockRef, Class, EventId, NodeId, RecordBuilder, Records, Time
 use vigil_respond::{Action, ActionKind, Input, Recorded, SiteIncidents};
 
 use super::{IncidentService, Responder, long_silences};
-use crate::briefing::Contents;
-use crate::os::clock;
+use crate::base::os::clock;
+use crate::node::briefing::Contents;
 
 /// A full member whose copy of a site's findings is older than this does not promise to notify for it.
 const FINDINGS_AGE_MAX_MS: i64 = 30_000;

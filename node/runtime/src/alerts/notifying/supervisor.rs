@@ -11,7 +11,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, bounded};
 use super::{Call, Responder};
 use crate::alerts::context::AlertContext;
 use crate::alerts::detection;
-use crate::threads::spawn;
+use crate::base::task::spawn;
 
 /// Delay before restarting after a failure, which is likely to recur.
 const AFTER_FAILURE: Duration = Duration::from_secs(15);

@@ -16,7 +16,7 @@ use vigil_settings::Alerts;
 
 pub(crate) use self::runner::runners;
 pub(crate) use self::source::Source;
-use crate::os::clock;
+use crate::base::os::clock;
 
 /// How long the previous routing stays in force while parts of the next are unreadable, as on a member that has just
 /// joined. Half a set of documents would page the wrong people, but one that stays unreadable must not stop the others.

@@ -8,9 +8,9 @@ use vigil_respond::routing::Part;
 
 use super::source::KINDS;
 use crate::alerts::state::AlertState;
-use crate::backend::{blocking, flat};
-use crate::documents::Runner;
-use crate::os::clock;
+use crate::base::os::clock;
+use crate::base::task::{blocking, flat};
+use crate::node::documents::Runner;
 
 struct RoutingRunner {
     state: Arc<AlertState>,

@@ -12,8 +12,8 @@ use vigil_model::EventId;
 use vigil_respond::people::Contacts;
 use vigil_respond::routing::{Account, Group, Part, Replicated};
 
-use crate::documents::ErasableStore;
-use crate::membership::members::Members;
+use crate::base::cluster::members::Members;
+use crate::node::documents::ErasableStore;
 
 /// The kinds of document that decide who is notified.
 pub(super) static KINDS: [(Part, &Kind); 4] = [

@@ -12,7 +12,7 @@ use vigil_model::Hash;
 use super::reading::read_rules;
 use super::snapshot::{Entry, RulesSnapshot};
 use crate::alerts::rules::faults;
-use crate::documents::{History, Revision};
+use crate::node::documents::{History, Revision};
 
 /// The valid texts of a request, and the faults of the others.
 pub(super) struct Accepted {
@@ -169,7 +169,7 @@ mod tests {
     use vigil_documents::kinds::rules::KIND;
 
     use super::*;
-    use crate::documents::Latest;
+    use crate::node::documents::Latest;
 
     const BASE: &str = "id: tries\ndetection: {s: {a: 1}, condition: s}\n";
     const CHAIN: &str =

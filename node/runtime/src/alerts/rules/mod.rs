@@ -7,7 +7,7 @@ mod incoming;
 mod reading;
 mod responses;
 mod runner;
-mod service;
+pub(crate) mod service;
 mod snapshot;
 
 use std::collections::BTreeMap;
@@ -21,10 +21,10 @@ use vigil_backend::Metrics;
 use vigil_detect::window::Learning;
 use vigil_documents::kinds::rules::KIND;
 
-use crate::backend::blocking;
-use crate::documents::control_log::ControlLog;
-use crate::subsystem::Tasks;
-use crate::worker::{Backoff, Next, Outcome, Plan, Signal, Worker};
+use crate::base::subsystem::Tasks;
+use crate::base::task::blocking;
+use crate::base::worker::{Backoff, Next, Outcome, Plan, Signal, Worker};
+use crate::node::documents::control_log::ControlLog;
 
 pub use reading::{ReadRules, read_rules};
 pub(crate) use runner::RuleRunner;

@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 
 use vigil_backend::{Boxed, ClusterFailure, DocumentValidation, FailureKind, RuleText, fail};
 
-use super::service::run_blocking;
 use super::{Rules, incoming};
 use crate::alerts::notifying::IncidentService;
-use crate::documents::Runner;
+use crate::alerts::rules::service::run_blocking;
+use crate::node::documents::Runner;
 
 /// How long detection may take to apply a rule change, and the polling interval.
 const IN_FORCE_WITHIN: Duration = Duration::from_secs(50);

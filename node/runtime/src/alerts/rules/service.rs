@@ -8,13 +8,20 @@ use vigil_backend::{
 };
 use vigil_documents::kinds::rules::KIND;
 
+use super::Rules;
 use super::incoming::{self, Accepted};
 use super::snapshot::{Entry, RulesSnapshot};
-use crate::backend::{LiveNode, blocking, flat, spawned};
+use crate::base::task::{blocking, flat, spawned};
+use crate::node::documents::Documents;
 
 static RULES: Collection = Collection { kind: &KIND, owner: None };
 
-impl RuleBackend for LiveNode {
+pub(crate) struct RuleService {
+    pub(crate) rules: Arc<Rules>,
+    pub(crate) documents: Arc<Documents>,
+}
+
+impl RuleBackend for RuleService {
     fn rules(&self) -> Boxed<'static, Result<RuleList, ClusterFailure>> {
         let rules = self.rules.clone();
         Box::pin(run_blocking(move || {

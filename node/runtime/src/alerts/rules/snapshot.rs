@@ -8,7 +8,7 @@ use vigil_metrics::rules::Group;
 use vigil_model::Hash;
 
 use super::reading::{ReadRules, read_rules};
-use crate::documents::{Latest, Listing};
+use crate::node::documents::{Latest, Listing};
 
 const SET_DOMAIN: &str = "vigil rules in force v1";
 

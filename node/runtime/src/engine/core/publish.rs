@@ -9,9 +9,9 @@ use vigil_model::{BlockRef, Class, ClassSet, LogId};
 use vigil_node::Ticket;
 
 use super::Core;
-use crate::engine::hasher::Prepared;
+use crate::base::writing::memory_buffer::{BufferedBlock, BufferedBody};
+use crate::base::writing::prepared::Prepared;
 use crate::engine::in_flight::Place;
-use crate::indexing::memory_buffer::{BufferedBlock, BufferedBody};
 
 impl Core {
     /// Makes written blocks visible to queries and live tails before they are acknowledged.

@@ -13,9 +13,9 @@ use vigil_crdt::{LogHead, LogStore, StoreError};
 use vigil_model::{BlockRef, EventId, NodeId, RequestId};
 
 use super::Privacy;
-use crate::backend::{TaskError, blocking};
-use crate::subsystem::Tasks;
-use crate::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::subsystem::Tasks;
+use crate::base::task::{TaskError, blocking};
+use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
 
 /// The pause after a failure.
 const RETRY: Duration = Duration::from_secs(30);

@@ -4,9 +4,10 @@ use vigil_index::SourceError;
 use vigil_model::{BlockRef, Timestamp};
 use vigil_query::{Filter, TimeRange};
 
-use crate::limits::NUMBERING_TIME_MAX;
-use crate::search::snapshot::Snapshot;
-use crate::search::source::{Source, source_error};
+use crate::base::error::source_error;
+use crate::base::limits::NUMBERING_TIME_MAX;
+use crate::index::search::snapshot::Snapshot;
+use crate::index::search::source::Source;
 
 /// The bodies of metrics that have records of certain times.
 pub(super) struct Arrivals<'a> {

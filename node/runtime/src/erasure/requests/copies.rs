@@ -12,8 +12,8 @@ use vigil_model::{Class, EventId};
 use vigil_workflows::runs::RunRecord;
 
 use super::Privacy;
-use crate::class_reader::ClassReader;
-use crate::os::clock;
+use crate::base::class_reader::ClassReader;
+use crate::base::os::clock;
 
 impl Privacy {
     /// Adds the content of the runs that have copied from these events.

@@ -3,8 +3,8 @@
 use vigil_backend::ClusterFailure;
 use vigil_query::Denied;
 
-use crate::backend::TaskError;
-use crate::error::RunError;
+use crate::base::error::RunError;
+use crate::base::task::TaskError;
 
 /// A failed search. Its message goes to the log and into permanent records, so it never quotes the filter.
 #[derive(Debug, thiserror::Error)]

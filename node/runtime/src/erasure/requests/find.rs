@@ -6,10 +6,11 @@ use vigil_index::{Cursor, OwnedValue};
 use vigil_model::{Class, ClassSet, EventId, RequestId};
 use vigil_query::{Permission, Pipe, Query, TimeRange};
 
+use super::Privacy;
 use super::error::SearchError;
-use super::{Privacy, search_filter};
-use crate::access::accounts;
-use crate::os::clock;
+use crate::base::os::clock;
+use crate::crdt::erased::search_filter;
+use crate::node::access::accounts;
 
 /// Maximum number of events that one search returns.
 const BATCH_MAX: usize = 100_000;

@@ -20,17 +20,16 @@ use super::Privacy;
 use super::error::SearchError;
 use super::find::Matches;
 use super::schedule::{Schedule, Search, event_times};
-use super::search_filter::{EncryptedFilter, SearchFilter};
-use crate::backend::blocking;
-use crate::encryption::Notes;
-use crate::error::RunError;
-use crate::membership::identity::random;
-use crate::os::clock;
-use crate::subsystem::Tasks;
-use crate::worker::{Next, Outcome, Plan, Worker};
+use crate::base::cluster::identity::random;
+use crate::base::encryption::Notes;
+use crate::base::error::RunError;
+use crate::base::os::clock;
+use crate::base::subsystem::Tasks;
+use crate::base::task::blocking;
+use crate::base::worker::{Next, Outcome, Plan, Worker};
+use crate::crdt::erased::late_filters::request_of;
+use crate::crdt::erased::search_filter::{EncryptedFilter, SearchFilter};
 
-/// Where the filters are kept, within the data directory.
-pub(super) const DIRECTORY: &str = "privacy";
 /// How often new events are searched for late matches.
 const EVERY: Duration = Duration::from_secs(5);
 /// Maximum number of filters that share one search.
@@ -115,19 +114,6 @@ fn path(notes: &Notes, request: &RequestId) -> PathBuf {
 
 fn read(notes: &Notes, path: &Path) -> Option<LateFilter> {
     serde_json::from_str(&notes.read(path)?).ok()
-}
-
-/// Deletes all filters of a node that joins another cluster, whose events they were not meant for. Returns their
-/// number.
-pub(crate) fn forget_late_filters(data_dir: &Path) -> Result<usize, RunError> {
-    let mut files = Notes::new(data_dir.join(DIRECTORY), None).files();
-    files.retain(|path| request_of(path).is_some());
-    files.iter().try_for_each(|path| fs::remove_file(path).map_err(|error| RunError::file("delete", path, error)))?;
-    Ok(files.len())
-}
-
-fn request_of(path: &Path) -> Option<RequestId> {
-    RequestId::parse(path.file_stem()?.to_str()?)
 }
 
 /// Returns all stored filters with their requests.

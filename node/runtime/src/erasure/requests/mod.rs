@@ -11,7 +11,6 @@ mod progress;
 mod quarantines;
 mod schedule;
 mod search;
-pub(crate) mod search_filter;
 mod series;
 mod site_finds;
 mod tables;
@@ -28,25 +27,27 @@ use vigil_model::limits::BLOCK_RECORDS_MAX;
 use vigil_model::{ClassSet, EventId, RequestId};
 use vigil_settings::PrivacySettings;
 
-use super::worker::{ErasureContext, ErasureMask};
-use crate::briefing::Briefing;
-use crate::calls::Calls;
-use crate::encryption::Notes;
-use crate::lake::Lake;
-use crate::membership::changes::Admin;
-use crate::membership::identity::random;
-use crate::membership::members::Members;
-use crate::os::clock;
-use crate::retention::legal_holds::LegalHolds;
-use crate::search::queries::Queries;
-use crate::search::source::{FoundEvent, Source};
-use crate::subsystem::Foundation;
+use super::worker::ErasureContext;
+use crate::base::calls::Calls;
+use crate::base::cluster::identity::random;
+use crate::base::cluster::members::Members;
+use crate::base::encryption::Notes;
+use crate::base::os::clock;
+use crate::base::subsystem::Foundation;
+use crate::base::writing::admin::Admin;
+use crate::crdt::erased::late_filters;
+use crate::crdt::erased::mask::ErasureMask;
+use crate::crdt::erased::search_filter::{self, SearchFilter};
+use crate::crdt::retention::legal_holds::LegalHolds;
+use crate::export::lake::Lake;
+use crate::index::search::queries::Queries;
+use crate::index::search::source::{FoundEvent, Source};
+use crate::node::briefing::Briefing;
 
 pub(crate) use adopted::repeat_adopted_erasures;
 use late::LateFilter;
-pub(crate) use late::{forget_late_filters, watch_late_events};
+pub(crate) use late::watch_late_events;
 pub(crate) use search::serve_searches;
-use search_filter::SearchFilter;
 
 /// How long a request waits for its events to be hidden locally.
 const HIDE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -86,7 +87,7 @@ impl Privacy {
             lake,
             briefing,
             calls: foundation.calls.clone(),
-            notes: Notes::new(foundation.settings.data_dir.join(late::DIRECTORY), cipher),
+            notes: Notes::new(foundation.settings.data_dir.join(late_filters::DIRECTORY), cipher),
             unerased_late: Mutex::default(),
             settings: foundation.settings.privacy.clone(),
         });

@@ -9,8 +9,9 @@ use vigil_query::TimeRange;
 
 use super::arrivals::{Arrivals, may_share_numbering};
 use super::series::body_after;
-use crate::search::snapshot::Snapshot;
-use crate::search::source::{Source, source_error};
+use crate::base::error::source_error;
+use crate::index::search::snapshot::Snapshot;
+use crate::index::search::source::Source;
 
 /// Returns the bodies of metrics in which these requests name records, sorted.
 pub(super) fn named_bodies(control: &Control, requests: &[RequestId], source: &Source) -> Vec<BlockRef> {

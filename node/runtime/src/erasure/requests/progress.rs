@@ -7,8 +7,8 @@ use vigil_crdt::control::{ColdObject, Control, Extent, Receipt, RemovedProgress,
 use vigil_model::{NodeId, RequestId, Timestamp};
 
 use super::tables;
-use crate::cold_storage;
-use crate::membership::members::Members;
+use crate::base::cluster::members::Members;
+use crate::crdt::cold_storage;
 
 /// Maximum number of objects named for one member.
 const OBJECTS_MAX: usize = 16;

@@ -12,8 +12,8 @@ use vigil_crdt::LogStore;
 use vigil_model::{Class, RequestId, Timestamp};
 use vigil_query::TimeRange;
 
-use crate::follower::LogFollower;
-use crate::indexing::replay::spans;
+use crate::base::follower::LogFollower;
+use crate::base::headers::spans;
 
 /// The pause after a hit is the time for which events have kept arriving, divided by this.
 const PAUSE_DIVISOR: u32 = 4;

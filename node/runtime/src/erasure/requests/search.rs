@@ -15,14 +15,14 @@ use vigil_query::{Permission, Query, TimeRange};
 
 use super::error::SearchError;
 use super::late::LateFilter;
-use super::search_filter::{self, EncryptedFilter, SearchFilter};
 use super::{Privacy, orphans, tables};
-use crate::backend::blocking;
-use crate::cold_storage::ColdMatches;
-use crate::os::clock;
-use crate::retention::gaps;
-use crate::subsystem::Tasks;
-use crate::worker::{Next, Outcome, Plan, Worker};
+use crate::base::os::clock;
+use crate::base::subsystem::Tasks;
+use crate::base::task::blocking;
+use crate::base::worker::{Next, Outcome, Plan, Worker};
+use crate::crdt::cold_storage::ColdMatches;
+use crate::crdt::erased::search_filter::{self, EncryptedFilter, SearchFilter};
+use crate::crdt::retention::gaps;
 
 /// How often to look for searches that are due.
 const EVERY: Duration = Duration::from_millis(250);

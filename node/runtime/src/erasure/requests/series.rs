@@ -9,14 +9,14 @@ use vigil_metrics::rows::record_times;
 use vigil_model::{BlockRef, BodyRef, Class, RequestId};
 use vigil_query::{PermittedQuery, TimeRange};
 
-use super::Privacy;
 use super::arrivals::Arrivals;
-use super::orphans;
-use crate::backend::blocking;
-use crate::os::clock;
-use crate::search::queries::Queries;
-use crate::search::snapshot::Snapshot;
-use crate::search::source::{Source, source_error};
+use super::{Privacy, orphans};
+use crate::base::error::source_error;
+use crate::base::os::clock;
+use crate::base::task::blocking;
+use crate::index::search::queries::Queries;
+use crate::index::search::snapshot::Snapshot;
+use crate::index::search::source::Source;
 
 impl Privacy {
     /// Searches the bodies with records of the times `stored`, and those that use their definitions. It also takes

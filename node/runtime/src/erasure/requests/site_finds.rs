@@ -11,9 +11,9 @@ use vigil_backend::{ClusterFailure, FailureKind, fail};
 use vigil_model::{Class, EventId, NodeId, RequestId};
 
 use super::Privacy;
-use crate::calls::{Call, CallError, CallRefusal, Kind};
-use crate::limits::ERASURE_FINDS_PER_CALL_MAX;
-use crate::remote::{Share, failed};
+use crate::base::calls::{Call, CallError, CallRefusal, Kind};
+use crate::base::limits::ERASURE_FINDS_PER_CALL_MAX;
+use crate::index::remote::{Share, failed};
 
 /// The request is [`Finds`], and the reply the number of events that were added.
 const KIND: Kind = "erasure-finds/1";

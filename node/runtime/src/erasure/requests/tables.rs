@@ -9,8 +9,8 @@ use vigil_query::TimeRange;
 use super::Privacy;
 use super::error::SearchError;
 use super::progress::{SEARCH_PATIENCE_MS, done_or_held};
-use super::search_filter::SearchFilter;
-use crate::backend::blocking;
+use crate::base::task::blocking;
+use crate::crdt::erased::search_filter::SearchFilter;
 
 /// Whether the cluster has a table of one of these classes. It may have events that no member holds any more.
 pub(super) fn exist(control: &Control, classes: ClassSet) -> bool {

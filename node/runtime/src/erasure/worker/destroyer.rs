@@ -7,14 +7,14 @@ use crossbeam_channel::{Receiver, Sender};
 use vigil_crdt::StoreError;
 use vigil_crdt::control::{Holds, Target};
 use vigil_index_tantivy::PartitionName;
-use vigil_model::{BlockRef, Class, Header, LogId, RequestId, Timestamp};
+use vigil_model::{BlockRef, Class, LogId, RequestId, Timestamp};
 use vigil_node::{Destroyed, Node, WriteFailure};
 
-use super::mask::BodyEvents;
 use super::{EraserMessage, ErasureContext, Known};
-use crate::engine::message::CoreMessage;
-use crate::engine::writer::failure;
-use crate::retention::legal_holds::LegalHolds;
+use crate::base::error::write_failure;
+use crate::base::writing::message::CoreMessage;
+use crate::crdt::erased::mask::BodyEvents;
+use crate::crdt::retention::legal_holds::LegalHolds;
 
 /// See [`vigil_node::Effect::Erase`].
 pub(crate) struct EraseJob {
@@ -170,7 +170,7 @@ impl Destroyer {
         let ErasureContext { store, buffer, erasure_mask, .. } = &self.erasing;
         // Events that a hold protected until now are not hidden yet.
         erasure_mask.hide(std::slice::from_ref(events));
-        store.erase(events.block, events.class, &events.offsets).map_err(|error| failure(&error))?;
+        store.erase(events.block, events.class, &events.offsets).map_err(|error| write_failure(&error))?;
         // Only after the erase: events marked as destroyed are unmasked once the index has been purged.
         erasure_mask.destroy(events, batch);
         buffer.erase(events.block, events.class, &events.offsets);
@@ -211,7 +211,7 @@ impl ErasureContext {
         let (gone, here): (Vec<u32>, Vec<u32>) = within.partition(|offset| erased.binary_search(offset).is_ok());
         let (free, held) = self.split(block, class, here, (first, last), legal_holds)?;
         let free = BodyEvents { block, class, offsets: free, first, last };
-        Ok(Some(Found { free, sealed: sealed(&header), held, destroyed: gone.len() as u64 }))
+        Ok(Some(Found { free, sealed: header.sealed.time(), held, destroyed: gone.len() as u64 }))
     }
 
     /// Splits the offsets into those under no legal hold and those under one.
@@ -230,10 +230,6 @@ impl ErasureContext {
         let free = legal_holds.free(class, &offsets, &records);
         Ok(offsets.into_iter().partition(|offset| free.binary_search(offset).is_ok()))
     }
-}
-
-pub(super) fn sealed(header: &Header) -> Timestamp {
-    Timestamp::from_millis(header.sealed.millis() as i64)
 }
 
 /// Returns the index partitions that may hold rows of these bodies. This is a superset: finding the exact ones would

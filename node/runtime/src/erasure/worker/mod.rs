@@ -1,9 +1,6 @@
 //! Erases events on this node: hides them immediately, destroys them in the log, then purges them from all files.
 
 mod destroyer;
-mod marks;
-mod mask;
-mod purge_queue;
 mod purger;
 mod recheck;
 
@@ -15,13 +12,13 @@ use vigil_crdt::control::{Erasures, Holds};
 use vigil_model::RequestId;
 
 pub(crate) use destroyer::{Destroyer, EraseJob};
-pub(crate) use marks::Marks;
-pub(crate) use mask::{ErasureMask, masked, read_whole};
-pub(crate) use purge_queue::{Purge, PurgeQueue};
 pub(crate) use purger::{PurgeJob, Purger};
 pub(crate) use recheck::Recheck;
 
-use crate::indexing::memory_buffer::MemoryBuffer;
+use crate::base::writing::memory_buffer::MemoryBuffer;
+use crate::crdt::erased::marks::Marks;
+use crate::crdt::erased::mask::ErasureMask;
+use crate::crdt::erased::purge_queue::PurgeQueue;
 
 /// A message to the eraser thread.
 pub(crate) enum EraserMessage {

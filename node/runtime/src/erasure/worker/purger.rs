@@ -11,14 +11,14 @@ use vigil_model::{Class, LogId, RequestId};
 use vigil_node::WriteFailure;
 
 use super::ErasureContext;
-use crate::briefing::Briefing;
-use crate::cold_storage::ColdStorage;
-use crate::engine::message::CoreMessage;
-use crate::engine::writer::failure;
-use crate::lake::Lake;
-use crate::membership::members::Members;
-use crate::series::IndexFollower;
-use crate::shared::Shared;
+use crate::base::cluster::members::Members;
+use crate::base::error::write_failure;
+use crate::base::shared::Shared;
+use crate::base::writing::message::CoreMessage;
+use crate::crdt::cold_storage::ColdStorage;
+use crate::export::lake::Lake;
+use crate::index::series::IndexFollower;
+use crate::node::briefing::Briefing;
 
 /// How often to check for shutdown.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -173,7 +173,7 @@ impl Purger {
 
     fn purge_store(&self, job: &PurgeJob) -> Result<(), PurgeFailure> {
         let purged = self.erasing.store.purge(&job.ranges);
-        purged.map_err(|error| PurgeFailure { step: Step::Store, cause: failure(&error) })?;
+        purged.map_err(|error| PurgeFailure { step: Step::Store, cause: write_failure(&error) })?;
         tracing::debug!("purged the store");
         Ok(())
     }

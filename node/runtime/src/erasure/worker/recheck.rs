@@ -15,9 +15,9 @@ use vigil_model::{NodeId, Timestamp};
 use vigil_node::Node;
 
 use super::ErasureContext;
-use crate::engine::message::CoreMessage;
-use crate::retention::legal_holds::LegalHolds;
-use crate::shared::Shared;
+use crate::base::shared::Shared;
+use crate::base::writing::message::CoreMessage;
+use crate::crdt::retention::legal_holds::LegalHolds;
 
 /// File name within the data directory.
 const FILE: &str = "receipts.checked";

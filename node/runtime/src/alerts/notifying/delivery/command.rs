@@ -4,7 +4,7 @@ use std::process::Command;
 use std::time::Instant;
 
 use super::{ANSWER_BYTES_MAX, DeliveryResponse, TIME_LIMIT};
-use crate::os::program::{self, Finished};
+use crate::base::os::program::{self, Finished};
 
 /// Runs the program without a shell, and kills it on timeout.
 pub(super) fn run(command: &vigil_respond::channel::Command) -> DeliveryResponse {

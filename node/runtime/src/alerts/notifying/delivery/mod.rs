@@ -16,7 +16,7 @@ use vigil_respond::channel::{AddressError, Answer, Delivery, Receiver, Receivers
 use vigil_respond::{Notice, Outcome, Status};
 
 use super::Call;
-use crate::os::clock;
+use crate::base::os::clock;
 pub(crate) use courier::Courier;
 
 /// Timeout for a receiver, or for each reply of a mail server. The notifier waits slightly longer.

@@ -1,0 +1,56 @@
+//! Decides whose audit events and findings a node acts on.
+//!
+//! A restricted member can write any record into its own log. Whatever computes state from such records asks here first,
+//! and ignores a record that is not trusted unless it has a rule for what a member may say about its own site.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use vigil_crdt::control::Control;
+use vigil_model::{EventId, LogId};
+
+use crate::base::cluster::members::Members;
+
+/// The verdicts on the records that one state was computed from.
+pub(crate) struct Authority {
+    members: Arc<Members>,
+    /// The state against which `last_judged` was last checked.
+    checked: Arc<Control>,
+    /// The last block of each log that was trusted, and the last that was not.
+    last_judged: BTreeMap<(LogId, bool), u64>,
+}
+
+impl Authority {
+    pub(crate) fn new(members: Arc<Members>) -> Authority {
+        Authority { checked: members.snapshot(), members, last_judged: BTreeMap::new() }
+    }
+
+    /// Whether a record is this node's own, or its author was a full member when it wrote it.
+    pub(crate) fn trusts(&mut self, record: &EventId) -> bool {
+        if record.log.node == self.members.me() {
+            return true;
+        }
+        let is_trusted = self.members.snapshot().is_trusted(&record.log, record.seq);
+        let last = self.last_judged.entry((record.log, is_trusted)).or_default();
+        *last = record.seq.max(*last);
+        is_trusted
+    }
+
+    /// Whether a change of role has arrived after records that it concerns. The caller must then compute its state anew.
+    pub(crate) fn has_misjudged(&mut self) -> bool {
+        let control = self.members.snapshot();
+        let before = std::mem::replace(&mut self.checked, control.clone());
+        if Arc::ptr_eq(&before, &control) || control.has_trust_of(&before) {
+            return false;
+        }
+        // If a promotion has followed a demotion, the last block is trusted, but some before it are not.
+        let has_new_demotion = control.demotions().count() > before.demotions().count();
+        let has_been_promoted = has_new_demotion && control.demotions().any(|demotion| control.is_full(&demotion.node));
+        let has_misjudged =
+            has_been_promoted || self.last_judged.iter().any(|((log, was), seq)| control.is_trusted(log, *seq) != *was);
+        if has_misjudged {
+            self.last_judged.clear();
+        }
+        has_misjudged
+    }
+}

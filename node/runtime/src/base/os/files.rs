@@ -1,0 +1,58 @@
+//! Reads small files, and replaces them atomically.
+
+use std::fs;
+use std::io::{self, Read, Write};
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::time::SystemTime;
+
+use crate::base::error::RunError;
+
+/// Maximum size of a file with secrets. A larger one is the wrong file.
+const SECRET_FILE_BYTES_MAX: u64 = 64 * 1024;
+
+/// Differs after a file was changed or replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct FileVersion {
+    inode: u64,
+    bytes: u64,
+    modified: SystemTime,
+}
+
+impl FileVersion {
+    /// Returns `None` if the file is missing or inaccessible.
+    pub(crate) fn of(path: &Path) -> Option<FileVersion> {
+        let metadata = fs::metadata(path).ok()?;
+        Some(FileVersion { inode: metadata.ino(), bytes: metadata.len(), modified: metadata.modified().ok()? })
+    }
+}
+
+/// Reads a file with secrets that a setting names.
+pub(crate) fn read_secrets(path: &Path) -> io::Result<String> {
+    let mut text = String::new();
+    fs::File::open(path)?.take(SECRET_FILE_BYTES_MAX + 1).read_to_string(&mut text)?;
+    if text.len() as u64 > SECRET_FILE_BYTES_MAX {
+        return Err(io::Error::other(format!("it has more than {SECRET_FILE_BYTES_MAX} bytes")));
+    }
+    Ok(text)
+}
+
+/// Writes a file that only its owner can read, syncing it before renaming it into place.
+pub(crate) fn write_private(path: &Path, text: &str) -> Result<(), RunError> {
+    let fresh = path.with_extension("new");
+    let failed = |error: std::io::Error| RunError::file("write", path, error);
+    let mut options = fs::OpenOptions::new();
+    options.write(true).create(true).truncate(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let mut file = options.open(&fresh).map_err(failed)?;
+    file.write_all(text.as_bytes()).and_then(|()| file.sync_all()).map_err(failed)?;
+    fs::rename(&fresh, path).map_err(failed)?;
+    sync_dir(path)
+}
+
+/// Syncs the parent directory so that the file's name survives a power cut.
+pub(crate) fn sync_dir(path: &Path) -> Result<(), RunError> {
+    let dir = path.parent().expect("a file of the data directory has a parent");
+    fs::File::open(dir).and_then(|dir| dir.sync_all()).map_err(|error| RunError::file("sync", dir, error))
+}

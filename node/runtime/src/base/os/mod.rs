@@ -1,0 +1,13 @@
+//! Wraps the clock, CPU accounting, files and limits of the operating system.
+
+pub(crate) mod addresses;
+pub(crate) mod clock;
+pub(crate) mod cpu;
+pub(crate) mod disk_usage;
+pub(crate) mod file_modes;
+pub(crate) mod files;
+pub(crate) mod memory;
+pub(crate) mod open_files;
+pub(crate) mod program;
+pub(crate) mod service_manager;
+pub(crate) mod signals;

@@ -1,0 +1,164 @@
+//! The manifest of a backup: `manifest.json`, and a file with its hash.
+//!
+//! The manifest lists every file with its BLAKE3 hash, the logs with their ends, and the known erasure requests.
+//! Neither file is signed, so they detect damage but not tampering.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::ops::Range;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use vigil_backend::KnownErasure;
+use vigil_crdt::LogHead;
+use vigil_model::{Class, ClassSet, Hash};
+
+use super::{BackupError, files};
+use crate::crdt::retention::floor;
+
+/// File name of the manifest.
+pub(super) const FILE: &str = "manifest.json";
+/// File that holds the manifest's BLAKE3 hash, in hex.
+pub(super) const HASH_FILE: &str = "manifest.blake3";
+/// The format version that this program writes and reads.
+const FORMAT: u32 = 1;
+/// Maximum size of a manifest, enough for about a million files.
+const BYTES_MAX: u64 = 128 << 20;
+
+/// Describes the contents of a backup.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Manifest {
+    /// Format version of the backup.
+    pub format: u32,
+    /// Version of the program that created it.
+    pub version: String,
+    /// Start time, RFC 3339.
+    pub made: String,
+    /// The node's public key.
+    pub node: String,
+    /// The node's name.
+    pub name: String,
+    /// The node's cluster id.
+    pub cluster: String,
+    /// Whether the backup includes the node's secret key.
+    pub identity: bool,
+    /// Lower bound for the last local sequence number in the backup.
+    #[serde(rename = "arrival")]
+    pub local_seq: u64,
+    /// Lower bound for the number of events, of all classes.
+    pub events: u64,
+    /// Lower bound for the end of each log.
+    pub logs: Vec<LogEnd>,
+    /// The erasure requests that the node knew of.
+    #[serde(default)]
+    pub erasures: Vec<KnownErasure>,
+    /// Set if the log was already damaged when it was copied.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub damage: Option<String>,
+    /// All files except the manifest, sorted by path.
+    pub files: Vec<FileRow>,
+}
+
+/// The end of a log.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogEnd {
+    pub log: String,
+    /// Number of blocks.
+    pub blocks: u64,
+    /// Hash of the last header.
+    pub hash: String,
+    /// Blocks whose bodies had not been replicated yet, by class.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub missing: BTreeMap<String, Vec<Range<u64>>>,
+    /// The seq below which bodies had been dropped from disk, by class. Earlier releases did not record it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub floors: BTreeMap<String, u64>,
+}
+
+impl LogEnd {
+    /// Describes a locally stored log.
+    pub(crate) fn of(head: &LogHead) -> LogEnd {
+        let above_floor =
+            |class: Class| vigil_model::ranges::clip(&head.absent_seqs(class), floor(head, class)..u64::MAX);
+        let gaps = |class: Class| (class.to_string(), above_floor(class));
+        let missing = ClassSet::ALL.iter().map(gaps).filter(|(_, gaps)| !gaps.is_empty()).collect();
+        let floors = head.dropped.iter().map(|(class, dropped)| (class.to_string(), dropped.floor)).collect();
+        LogEnd { log: head.log.to_string(), blocks: head.seq + 1, hash: head.hash.to_hex(), missing, floors }
+    }
+
+    /// Returns the blocks whose bodies of a class are in the backup.
+    pub(crate) fn bodies(&self, class: Class) -> Vec<Range<u64>> {
+        let mut whole = Vec::new();
+        let mut from = self.floors.get(&class.to_string()).copied().unwrap_or(0);
+        for gap in self.missing.get(&class.to_string()).into_iter().flatten() {
+            whole.push(from..gap.start);
+            from = from.max(gap.end);
+        }
+        whole.push(from..self.blocks);
+        whole.retain(|range| !range.is_empty());
+        whole
+    }
+}
+
+/// A file in a backup.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileRow {
+    /// Path relative to the backup.
+    pub path: String,
+    pub bytes: u64,
+    /// BLAKE3 hash, in hex.
+    pub blake3: String,
+}
+
+impl Manifest {
+    /// Creates a manifest without files, for this program version.
+    pub(crate) fn new(made: String) -> Manifest {
+        Manifest { format: FORMAT, version: env!("CARGO_PKG_VERSION").to_owned(), made, ..Manifest::default() }
+    }
+
+    /// Returns the total size of all files.
+    pub fn bytes(&self) -> u64 {
+        self.files.iter().map(|file| file.bytes).sum()
+    }
+
+    /// Returns whether the manifest lists `path`.
+    pub fn has(&self, path: &str) -> bool {
+        self.files.iter().any(|file| file.path == path)
+    }
+
+    /// Returns the first file that is missing from a backup or has the wrong length. Does not read file contents.
+    pub fn lost_file(&self, dir: &Path) -> Option<&str> {
+        let length = |file: &FileRow| Some(fs::metadata(files::inside(dir, &file.path)?).ok()?.len());
+        self.files.iter().find(|file| length(file) != Some(file.bytes)).map(|file| file.path.as_str())
+    }
+
+    /// Writes the manifest and its hash into a backup.
+    pub(super) fn save(&self, dir: &Path) -> Result<(), BackupError> {
+        let text = serde_json::to_string_pretty(self).expect("plain data") + "\n";
+        let hash = Hash(*blake3::hash(text.as_bytes()).as_bytes()).to_hex() + "\n";
+        for (file, text) in [(FILE, text), (HASH_FILE, hash)] {
+            files::write(&dir.join(file), &text)?;
+        }
+        files::sync_dir(dir)
+    }
+
+    /// Reads the manifest and verifies its hash.
+    pub fn load(dir: &Path) -> Result<Manifest, BackupError> {
+        let path = dir.join(FILE);
+        let wrong = |why: String| BackupError::Manifest { path: path.clone(), why };
+        let unreadable = |error: std::io::Error| BackupError::file("read", &path, error);
+        if fs::metadata(&path).map_err(unreadable)?.len() > BYTES_MAX {
+            return Err(wrong("it is too long".to_owned()));
+        }
+        let text = fs::read(&path).map_err(unreadable)?;
+        let hash = fs::read_to_string(dir.join(HASH_FILE)).ok().and_then(|text| Hash::from_hex(text.trim()));
+        if hash != Some(Hash(*blake3::hash(&text).as_bytes())) {
+            return Err(wrong(format!("its hash is not the one in {HASH_FILE}")));
+        }
+        let manifest: Manifest = serde_json::from_slice(&text).map_err(|error| wrong(error.to_string()))?;
+        match manifest.format {
+            FORMAT => Ok(manifest),
+            other => Err(wrong(format!("it has format {other}, this program knows {FORMAT}; use a newer vigil"))),
+        }
+    }
+}

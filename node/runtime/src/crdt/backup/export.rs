@@ -1,0 +1,191 @@
+//! Selects the blocks of an archive and streams them from the store, with backpressure.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Write};
+use std::sync::Arc;
+
+use futures::{StreamExt, stream};
+use tokio::sync::mpsc;
+use vigil_backend::{ArchiveSelection, ClusterFailure, FailureKind, Pieces, fail};
+use vigil_crdt::archive::{Encoder, Manifest, Stretch};
+use vigil_crdt::limits::ARCHIVE_LOGS_MAX;
+use vigil_crdt::subtrees::Subtrees;
+use vigil_crdt::transfer::{BlockFrame, WireBody};
+use vigil_crdt::{Layout, LogHead, LogStore, StoreError, Summary};
+use vigil_model::{BlockRef, Class, ClassSet, ClusterId, LogNumber, NodeId};
+
+use crate::base::follower::LogFollower;
+use crate::base::headers::{self, held, sealed, sealed_before};
+use crate::base::os::clock;
+
+/// Bytes buffered before a chunk is sent.
+const PIECE_BYTES: usize = 256 * 1024;
+/// Maximum number of chunks queued for the consumer.
+const PIECES_WAITING: usize = 4;
+
+/// Why an archive was not written to its file.
+#[derive(Debug, thiserror::Error)]
+pub enum ExportError {
+    #[error(transparent)]
+    Selection(#[from] ClusterFailure),
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    #[error(transparent)]
+    File(#[from] io::Error),
+}
+
+/// Writes the control records of a store that no node has open to an archive, as of its last block. Audit events are
+/// included because control records point to those that hold user data.
+pub fn control_of(
+    store: Arc<dyn LogStore>,
+    (cluster, node): (ClusterId, NodeId),
+    file: &mut File,
+) -> Result<(), ExportError> {
+    let made = store.log_heads().iter().map(sealed).max();
+    let classes = ClassSet::one(Class::Control).with(Class::Audit);
+    let choice = ArchiveSelection { classes, logs: Vec::new(), nodes: Vec::new(), from: None, to: None };
+    let mut selection = Selection::choose(store, cluster, node, &choice, &[])?;
+    selection.manifest.made = made.expect("a store without a log has no blocks to choose");
+    let mut wrote = Ok(());
+    selection.write(|piece| {
+        wrote = file.write_all(&piece);
+        wrote.is_ok()
+    })?;
+    wrote?;
+    Ok(file.sync_all()?)
+}
+
+/// The blocks selected for an archive.
+pub(crate) struct Selection {
+    store: Arc<dyn LogStore>,
+    manifest: Manifest,
+    /// First seq and exclusive end, by log number.
+    stretches: BTreeMap<LogNumber, (u64, u64)>,
+}
+
+impl Selection {
+    /// Selects the blocks. `nodes` restricts the authors; empty means all. This call blocks.
+    pub(crate) fn choose(
+        store: Arc<dyn LogStore>,
+        cluster: ClusterId,
+        node: NodeId,
+        choice: &ArchiveSelection,
+        nodes: &[NodeId],
+    ) -> Result<Selection, ClusterFailure> {
+        let mut logs = Vec::new();
+        let mut stretches = BTreeMap::new();
+        let named = |head: &LogHead| choice.logs.is_empty() || choice.logs.contains(&head.log);
+        let meant = |head: &LogHead| nodes.is_empty() || nodes.contains(&head.log.node);
+        let mut heads = store.log_heads();
+        heads.retain(|head| named(head) && meant(head));
+        heads.sort_by_key(|head| head.log);
+        for head in heads {
+            if let Some(stretch) = stretch(&*store, &head, choice)? {
+                stretches.insert(head.number, (stretch.first(), stretch.until));
+                logs.push(stretch);
+            }
+        }
+        if logs.is_empty() {
+            return Err(fail(
+                FailureKind::NotFound,
+                "no_blocks",
+                "no block on this node matches the selection",
+                "see the logs: vigil cluster --full",
+            ));
+        }
+        if logs.len() > ARCHIVE_LOGS_MAX {
+            return Err(fail(
+                FailureKind::Invalid,
+                "too_many",
+                "too many logs for one archive",
+                "export a few nodes at a time: --node",
+            ));
+        }
+        let manifest = Manifest { cluster, node, made: clock::now(), classes: choice.classes, logs };
+        Ok(Selection { store, manifest, stretches })
+    }
+
+    /// Streams the archive. An error item ends the stream and leaves the archive without its end marker.
+    pub(crate) fn stream(self) -> Pieces {
+        let (pieces, taken) = mpsc::channel(PIECES_WAITING);
+        tokio::task::spawn_blocking(move || {
+            if let Err(error) = self.write(|piece| pieces.blocking_send(Ok(piece)).is_ok()) {
+                tracing::warn!(%error, "an archive export was aborted");
+                // The consumer may have disconnected.
+                let _ = pieces.blocking_send(Err(error));
+            }
+        });
+        stream::unfold(taken, |mut taken| async move { Some((taken.recv().await?, taken)) }).boxed()
+    }
+
+    /// Writes blocks in local sequence order, in which each log's seqs ascend and follow the admission of its author.
+    /// Stops early when `take` returns `false`.
+    fn write(&self, mut take: impl FnMut(Vec<u8>) -> bool) -> Result<(), StoreError> {
+        let (mut encoder, mut piece) = Encoder::begin(&self.manifest);
+        let mut left: u64 = self.stretches.values().map(|(first, until)| until - first).sum();
+        let mut follower = LogFollower::default();
+        while left > 0 {
+            let pruned = || StoreError::Io("headers were pruned during the export; start it again".to_owned());
+            let rows = follower.next_blocks(&*self.store, u64::MAX)?.ok_or_else(pruned)?;
+            for row in rows.iter().filter(|row| !row.backfill && self.has(row.block)) {
+                let (frame, left_out) = self.frame(row.block)?;
+                piece.extend(encoder.block(&frame, left_out));
+                left -= 1;
+                if piece.len() >= PIECE_BYTES && !take(std::mem::take(&mut piece)) {
+                    return Ok(());
+                }
+            }
+        }
+        piece.extend(encoder.end());
+        take(piece);
+        Ok(())
+    }
+
+    fn has(&self, block: BlockRef) -> bool {
+        self.stretches.get(&block.log).is_some_and(|(first, until)| (*first..*until).contains(&block.seq))
+    }
+
+    /// Returns a block with the selected bodies that are stored locally, and the number of those missing.
+    fn frame(&self, at: BlockRef) -> Result<(BlockFrame, u64), StoreError> {
+        // A header that was pruned since the selection must end the archive with an error.
+        let header = held(&*self.store, at.log, at.seq)?;
+        let listed: ClassSet = header.header.bodies.iter().map(|body| body.class).collect();
+        let mut bodies = Vec::new();
+        let mut left_out = 0;
+        for class in listed.common(self.manifest.classes).iter() {
+            match self.store.encoded(at, class, Layout::Frames) {
+                Ok(Some(body)) => bodies.push((class, WireBody::Encoded(body.0))),
+                Ok(None) => left_out += 1,
+                Err(error) => {
+                    tracing::warn!(%error, "a damaged body is left out of an archive");
+                    left_out += 1;
+                }
+            }
+        }
+        Ok((BlockFrame::block(header, bodies), left_out))
+    }
+}
+
+/// Returns the blocks of a log that were sealed in the selected time range; `None` if there are none.
+fn stretch(store: &dyn LogStore, head: &LogHead, choice: &ArchiveSelection) -> Result<Option<Stretch>, ClusterFailure> {
+    let blocks = head.seq + 1;
+    let first = choice.from.map_or(Ok(0), |from| sealed_before(store, head.number, blocks, from)).map_err(damaged)?;
+    let until = choice.to.map_or(Ok(blocks), |to| sealed_before(store, head.number, blocks, to)).map_err(damaged)?;
+    if first >= until {
+        return Ok(None);
+    }
+    let pruned = store.pruned(head.number);
+    let is_selected = |summary: &&Summary| first < summary.seqs.end && summary.seqs.start < until;
+    if let Some(summary) = pruned.summaries().iter().rfind(is_selected) {
+        let log = head.log;
+        let message = format!("this node has pruned headers of log {log} up to {}", summary.sealed.time());
+        let hint = "export on a member that keeps all headers, or choose a later start with --from";
+        return Err(fail(FailureKind::Conflict, "headers_pruned", &message, hint));
+    }
+    headers::stretch(store, head, &mut Subtrees::default(), first..until).map(Some).map_err(damaged)
+}
+
+fn damaged(error: StoreError) -> ClusterFailure {
+    fail(FailureKind::Internal, "damaged", &error.to_string(), "the log is damaged there: vigil audit verify")
+}

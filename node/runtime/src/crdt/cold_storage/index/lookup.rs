@@ -1,0 +1,250 @@
+//! Asks an index whether its object may match a query. Reads only the parts that the question needs, and caches them.
+
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use quick_cache::sync::{Cache, DefaultLifecycle};
+use quick_cache::{DefaultHashBuilder, OptionsBuilder, Weighter};
+use vigil_crdt::control::ColdObject;
+use vigil_index::{Prune, Terms};
+use vigil_model::{Hash, NodeId};
+use vigil_query::TimeRange;
+
+use super::filter::{BLOCK_BYTES, block_may_hold, block_start};
+use super::format::{Dictionary, Head, PAGE_BYTES, Part, UnusableIndex};
+use super::{is_indexed, name_for};
+use crate::base::limits::COLD_INDEX_CACHE_BYTES;
+use crate::crdt::cold_storage::ColdStorage;
+use crate::crdt::cold_storage::error::ColdStorageError;
+use crate::crdt::cold_storage::object::name;
+
+/// The first request reads this much: the head of most indexes, and all of a small one.
+const FIRST_BYTES: usize = 8 * 1024;
+
+/// What an index says about its object and a query.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    MayMatch,
+    RuledOut,
+    /// The object has no usable index.
+    Unindexed,
+}
+
+/// Checked parts of indexes, by the hash of the object and [`Part::number`]. The head has no number.
+pub(crate) struct IndexCache(Cache<(Hash, Option<usize>), Cached, ByBytes>);
+
+#[derive(Clone)]
+enum Cached {
+    Start(Arc<Start>),
+    Dictionary(Arc<Dictionary>),
+    Page(Arc<[u8]>),
+}
+
+/// The head of an index, and the bytes that were read for it. Those after the head are not checked yet.
+struct Start {
+    head: Head,
+    bytes: Vec<u8>,
+}
+
+#[derive(Clone)]
+struct ByBytes;
+
+impl Weighter<(Hash, Option<usize>), Cached> for ByBytes {
+    fn weight(&self, _: &(Hash, Option<usize>), cached: &Cached) -> u64 {
+        const ENTRY_BYTES: usize = 256;
+        let bytes = match cached {
+            Cached::Start(start) => 2 * start.bytes.len(),
+            Cached::Dictionary(dictionary) => dictionary.memory(),
+            Cached::Page(page) => page.len(),
+        };
+        (ENTRY_BYTES + bytes) as u64
+    }
+}
+
+impl Default for IndexCache {
+    fn default() -> IndexCache {
+        // One shard, because no entry may be larger than its shard.
+        let options = OptionsBuilder::new()
+            .shards(1)
+            .estimated_items_capacity(COLD_INDEX_CACHE_BYTES / PAGE_BYTES)
+            .weight_capacity(COLD_INDEX_CACHE_BYTES as u64)
+            .build();
+        let options = options.expect("both capacities are set");
+        IndexCache(Cache::with_options(options, ByBytes, DefaultHashBuilder::default(), DefaultLifecycle::default()))
+    }
+}
+
+impl IndexCache {
+    pub(crate) fn clear(&self) {
+        self.0.clear();
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum LookupError {
+    #[error(transparent)]
+    Unusable(#[from] UnusableIndex),
+    #[error(transparent)]
+    Store(#[from] ColdStorageError),
+}
+
+/// The index of one object.
+pub(super) struct StoredIndex<'a> {
+    pub(super) object: Hash,
+    /// Fetches a range of the index, which may end inside it.
+    pub(super) read: &'a dyn Fn(Range<usize>) -> Result<Vec<u8>, LookupError>,
+    pub(super) may_sign: &'a dyn Fn(&NodeId) -> bool,
+    pub(super) cache: &'a IndexCache,
+}
+
+impl StoredIndex<'_> {
+    /// Returns whether the object may match, and the size of the parts that this took, cached or not.
+    pub(super) fn may_match(&self, prune: &Prune, time: &TimeRange) -> Result<(bool, u64), LookupError> {
+        let start = self.start()?;
+        if start.head.object != self.object || !(self.may_sign)(&start.head.signer) {
+            return Err(UnusableIndex::Foreign.into());
+        }
+        let lookup = Lookup {
+            index: self,
+            start: &start,
+            dictionary: OnceCell::new(),
+            used: RefCell::default(),
+            bytes: Cell::new(start.bytes.len()),
+            failure: OnceCell::new(),
+        };
+        let may_match = start.head.overlaps(time) && prune.holds(&lookup);
+        lookup.failure.into_inner().map_or(Ok((may_match, lookup.bytes.get() as u64)), Err)
+    }
+
+    fn start(&self) -> Result<Arc<Start>, LookupError> {
+        let key = (self.object, None);
+        if let Some(Cached::Start(start)) = self.cache.0.get(&key) {
+            return Ok(start);
+        }
+        let mut bytes = (self.read)(0..FIRST_BYTES)?;
+        let end = Head::end(&bytes)?;
+        if bytes.len() == FIRST_BYTES && end > FIRST_BYTES {
+            bytes = (self.read)(0..end)?;
+        }
+        let start = Arc::new(Start { head: Head::parse(&bytes)?, bytes });
+        self.cache.0.insert(key, Cached::Start(start.clone()));
+        Ok(start)
+    }
+}
+
+/// The terms of an object, for one question. Whatever cannot be read may be present.
+struct Lookup<'a> {
+    index: &'a StoredIndex<'a>,
+    start: &'a Start,
+    dictionary: OnceCell<Option<Arc<Dictionary>>>,
+    /// The numbers of the parts that are counted in `bytes`.
+    used: RefCell<BTreeSet<usize>>,
+    bytes: Cell<usize>,
+    failure: OnceCell<LookupError>,
+}
+
+impl Lookup<'_> {
+    /// Returns a part from the cache, or else fetches, checks and parses it.
+    fn part(&self, part: &Part, parse: impl FnOnce(Vec<u8>) -> Result<Cached, UnusableIndex>) -> Option<Cached> {
+        if self.failure.get().is_some() {
+            return None;
+        }
+        let in_start = self.start.bytes.get(part.bytes.clone());
+        if in_start.is_none() && self.used.borrow_mut().insert(part.number) {
+            self.bytes.set(self.bytes.get() + part.bytes.len());
+        }
+        let fetch = || -> Result<Cached, LookupError> {
+            let bytes = in_start.map_or_else(|| (self.index.read)(part.bytes.clone()), |bytes| Ok(bytes.to_vec()))?;
+            part.check(&bytes)?;
+            Ok(parse(bytes)?)
+        };
+        let cached = self.index.cache.0.get_or_insert_with(&(self.index.object, Some(part.number)), fetch);
+        cached.map_err(|error| self.failure.set(error)).ok()
+    }
+
+    fn dictionary(&self) -> Option<&Dictionary> {
+        let head = &self.start.head;
+        let parse = |stored: Vec<u8>| Dictionary::parse(head, &stored).map(Arc::new).map(Cached::Dictionary);
+        let load = || match self.part(&head.dictionary()?, parse)? {
+            Cached::Dictionary(dictionary) => Some(dictionary),
+            Cached::Start(_) | Cached::Page(_) => None,
+        };
+        self.dictionary.get_or_init(load).as_deref()
+    }
+}
+
+impl Terms for Lookup<'_> {
+    fn has(&self, term: &[u8]) -> bool {
+        self.dictionary().is_none_or(|dictionary| dictionary.first_from(term) == Some(term))
+    }
+
+    fn has_hashed(&self, hash: u64) -> bool {
+        let head = &self.start.head;
+        let offset = block_start(hash, head.filter_bytes());
+        match self.part(&head.page_at(offset), |page| Ok(Cached::Page(page.into()))) {
+            Some(Cached::Page(page)) => block_may_hold(&page[offset % PAGE_BYTES..][..BLOCK_BYTES], hash),
+            _ => true,
+        }
+    }
+
+    fn some_begins(&self, prefix: &[u8]) -> bool {
+        let begins = |term: &[u8]| term.starts_with(prefix);
+        self.dictionary().is_none_or(|dictionary| dictionary.first_from(prefix).is_some_and(begins))
+    }
+
+    fn some_word_holds(&self, piece: &[u8], at_end: bool) -> bool {
+        let holds = |word: &[u8]| match at_end {
+            true => word.ends_with(piece),
+            false => word.windows(piece.len()).any(|part| part == piece),
+        };
+        self.dictionary().is_none_or(|dictionary| dictionary.words().any(holds))
+    }
+}
+
+impl ColdStorage {
+    /// Whether the index can rule an object out that [`ColdStorage::lacking`] has returned for this time.
+    pub(crate) fn is_worth_asking(object: &ColdObject, prune: &Prune, time: &TimeRange) -> bool {
+        let may_fall_in_a_pause = !time.contains(object.first) && !time.contains(object.last);
+        is_indexed(object.class) && (*prune != Prune::All || may_fall_in_a_pause)
+    }
+
+    /// Returns what the index says about an object, and the size of the parts that this took.
+    pub(crate) fn ask_index(
+        &self,
+        object: &ColdObject,
+        prune: &Prune,
+        time: &TimeRange,
+    ) -> Result<(Verdict, u64), ColdStorageError> {
+        let objects = self.opened()?;
+        let name = name_for(&name(object));
+        let read = |range: Range<usize>| {
+            let bytes = match self.wait(objects.get_range(&name, range.start as u64..range.end as u64)) {
+                Ok(bytes) => bytes.ok_or(UnusableIndex::Absent)?,
+                Err(error) if error.is_frozen() => return Err(UnusableIndex::Absent.into()),
+                // A store refuses a range that begins after the end.
+                Err(_) if self.wait(objects.size(&name))?.is_some_and(|size| size <= range.start as u64) => {
+                    return Err(UnusableIndex::Damaged.into());
+                }
+                Err(error) => return Err(LookupError::Store(error)),
+            };
+            self.tracker.fetched.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+            self.tracker.index_reads.fetch_add(1, Ordering::Relaxed);
+            Ok(bytes)
+        };
+        // Members rewrite the objects of a removed one.
+        let may_sign = |signer: &NodeId| *signer == object.log.node || self.members.snapshot().is_full(signer);
+        let index = StoredIndex { object: object.hash, read: &read, may_sign: &may_sign, cache: &self.indexes };
+        match index.may_match(prune, time) {
+            Ok((true, bytes)) => Ok((Verdict::MayMatch, bytes)),
+            Ok((false, bytes)) => Ok((Verdict::RuledOut, bytes)),
+            Err(LookupError::Store(error)) => Err(error),
+            Err(LookupError::Unusable(why)) => {
+                tracing::debug!(name, %why, "an index in cold storage is not used");
+                Ok((Verdict::Unindexed, 0))
+            }
+        }
+    }
+}

@@ -1,0 +1,15 @@
+//! The upkeep of the stored log: opening, deleting, moving, verifying and copying it.
+
+pub(crate) mod backup;
+pub(crate) mod cold_storage;
+pub(crate) mod dropped;
+pub(crate) mod erased;
+pub(crate) mod integrity;
+pub(crate) mod interest;
+pub(crate) mod open;
+pub(crate) mod personal;
+pub(crate) mod placement;
+pub(crate) mod pruning;
+pub(crate) mod rebuild;
+pub(crate) mod retention;
+pub(crate) mod wire;

@@ -1,0 +1,190 @@
+//! The placement subsystem: chooses the bodies to hand over, watches the copies, and serves API requests.
+//!
+//! The state machine decides who holds what, and drops nothing unconfirmed (`node/src/placement/`). This module adds
+//! what needs the store: the age and size of bodies, and the numberings of metrics.
+
+mod choice;
+mod report;
+mod shortfalls;
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+use vigil_backend::{Boxed, ClusterFailure, FailureKind, Metrics, PlacementBackend, PlacementStatus, fail};
+use vigil_crdt::control::PlacementRule;
+use vigil_crdt::{Dropped, LogStore};
+use vigil_model::{Class, ClassSet};
+use vigil_node::{BodyRanges, Node};
+use vigil_respond::MemberProblem;
+
+use self::choice::Choice;
+use self::report::{AuthorCopies, Reporter, Scope};
+use self::shortfalls::Shortfalls;
+use crate::base::cluster::members::Members;
+use crate::base::cluster::peer_status::PeerRows;
+use crate::base::error::RunError;
+use crate::base::os::clock;
+use crate::base::shared::Shared;
+use crate::base::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::task::blocking;
+use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
+use crate::base::writing::admin::Admin;
+use crate::base::writing::message::CoreMessage;
+use crate::crdt::retention::inspect;
+
+/// Interval between passes while the disk is nearly full.
+const URGENT_PASS_EVERY: Duration = Duration::from_millis(250);
+/// Interval between passes otherwise.
+const PASS_EVERY: Duration = Duration::from_secs(1);
+/// Interval between checks of the copies.
+const CHECK_EVERY: Duration = Duration::from_secs(3);
+
+/// The classes that can be placed.
+const DATA: ClassSet = ClassSet::ALL.without(ClassSet::ALWAYS);
+
+#[derive(Clone)]
+pub(crate) struct PlacementService {
+    store: Arc<dyn LogStore>,
+    members: Arc<Members>,
+    rows: Arc<PeerRows>,
+    admin: Admin,
+    shared: Arc<Shared>,
+    limits_peers: bool,
+    /// `storage.peer_age`
+    peer_age: Option<Duration>,
+    shortfalls: Arc<Mutex<Shortfalls>>,
+}
+
+impl PlacementService {
+    pub(crate) fn new(foundation: &Foundation) -> PlacementService {
+        PlacementService {
+            store: foundation.store.clone(),
+            members: foundation.members.clone(),
+            rows: foundation.rows.clone(),
+            admin: foundation.admin.clone(),
+            shared: foundation.shared.clone(),
+            limits_peers: foundation.settings.storage.limits_peers(),
+            peer_age: foundation.settings.storage.peer_age,
+            shortfalls: Arc::default(),
+        }
+    }
+
+    /// Proposes what should come back and what should go. Returns when to do so again.
+    fn run_pass(&self) -> Next {
+        let dropped = self.store.dropped();
+        let has_rules = self.members.snapshot().placement_rules().next().is_some();
+        if dropped.is_empty() && !has_rules && !self.limits_peers {
+            return Next::OnChange;
+        }
+        let early = |(number, class, dropped): (_, Class, Dropped)| {
+            let bodies = BodyRanges { log: self.store.log_id(number)?, class, seqs: dropped.early() };
+            (!bodies.seqs.is_empty()).then_some(bodies)
+        };
+        self.send(CoreMessage::Reopen(dropped.into_iter().filter_map(early).collect()));
+
+        let Some((surplus, excess)) = self.inspect(|node| (node.surplus(), node.excess_bytes())) else {
+            return Next::After(PASS_EVERY);
+        };
+        let choice = Choice::new(&*self.store, surplus, clock::now());
+        let chosen = if self.limits_peers { choice.oldest(self.peer_age, excess) } else { choice.all() };
+        for BodyRanges { log, class, seqs } in &chosen {
+            tracing::debug!(%log, %class, ?seqs, "asking the keepers before dropping bodies");
+        }
+        self.send(CoreMessage::HandOver(chosen));
+        Next::After(if excess > 0 { URGENT_PASS_EVERY } else { PASS_EVERY })
+    }
+
+    /// Reports a problem while events that this node wrote or keeps have too few copies.
+    fn check_copies(&self) {
+        let Some(copies) = self.copies(Scope::Own) else { return };
+        let problems = self.shortfalls.lock().update(&copies, Instant::now());
+        self.shared.health.report(MemberProblem::TooFewCopies, problems);
+    }
+
+    /// Returns `None` if the node is stopping.
+    fn copies(&self, scope: Scope) -> Option<Vec<AuthorCopies>> {
+        if self.members.snapshot().placement_rules().next().is_none() {
+            return Some(Vec::new());
+        }
+        let view = self.inspect(move |node| report::View::of(node, scope))?;
+        Some(self.reporter().copies(view))
+    }
+
+    fn reporter(&self) -> Reporter<'_> {
+        Reporter { store: &*self.store, members: &self.members, rows: &self.rows }
+    }
+
+    fn inspect<T: Send + 'static>(&self, read: impl FnOnce(&Node) -> T + Send + 'static) -> Option<T> {
+        inspect(&self.admin.core, &self.shared, read)
+    }
+
+    fn send(&self, message: CoreMessage) {
+        // If the core thread is gone, the process is exiting.
+        let _ = self.admin.core.send(message);
+    }
+}
+
+struct Passes {
+    service: PlacementService,
+    next_check: Instant,
+}
+
+impl BlockingWorker for Passes {
+    fn round(&mut self) -> Outcome {
+        let next = self.service.run_pass();
+        // The problems of a rule that was removed must end before the passes do.
+        if next == Next::OnChange || Instant::now() >= self.next_check {
+            self.service.check_copies();
+            self.next_check = Instant::now() + CHECK_EVERY;
+        }
+        Ok(next)
+    }
+}
+
+impl Subsystem for PlacementService {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        let plan = Plan::new("placement").wake_on(tasks.log_changes()).wake_on(tasks.control_changes());
+        tasks.blocking_worker(plan.debounce(PASS_EVERY), Passes { service: self.clone(), next_check: Instant::now() });
+        Ok(())
+    }
+
+    fn metrics(&self, metrics: &mut Metrics) {
+        let rules: Vec<(Class, PlacementRule)> = self.members.snapshot().placement_rules().collect();
+        let placement = self.rows.snapshots.snapshot().placement.clone();
+        let me = self.members.me();
+        for (class, rule) in &rules {
+            let help = "The number of members that should keep each event.";
+            metrics.labelled_gauge("vigil_placement_copies", help, &[("class", class.name())], u64::from(rule.copies));
+        }
+        for (class, holders) in &placement.0 {
+            let help = "The members whose events this node is assigned, itself included.";
+            let assigned = holders.of.values().filter(|of_author| of_author.contains(&me)).count();
+            metrics.labelled_gauge("vigil_placement_assigned_authors", help, &[("class", class.name())], assigned);
+        }
+        for (class, _) in &rules {
+            let help = "The members among those whose events have too few copies.";
+            let short = self.shortfalls.lock().reported(*class);
+            metrics.labelled_gauge("vigil_placement_short_authors", help, &[("class", class.name())], short);
+        }
+    }
+}
+
+impl PlacementBackend for PlacementService {
+    fn show(&self) -> Boxed<'static, Result<PlacementStatus, ClusterFailure>> {
+        let service = self.clone();
+        Box::pin(async move {
+            let status = blocking(move || Some(service.reporter().status(&service.copies(Scope::All)?))).await;
+            let status =
+                status.map_err(|why| fail(FailureKind::Internal, "internal", &why.to_string(), "try again"))?;
+            let stopping = || fail(FailureKind::Unavailable, "stopping", "the node is stopping", "ask another member");
+            status.ok_or_else(stopping)
+        })
+    }
+
+    fn set(&self, class: Class, rule: Option<PlacementRule>) -> Boxed<'static, Result<(), ClusterFailure>> {
+        let admin = self.admin.clone();
+        let op = self.members.snapshot().place(class, rule);
+        Box::pin(async move { admin.change(op).await.map(drop) })
+    }
+}

@@ -1,0 +1,58 @@
+//! Keeps a list of the members outside the store, so that a node whose control records are lost still finds its peers.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use vigil_model::NodeId;
+
+use super::is_recovering;
+use crate::base::cluster::home_cluster::Contact;
+use crate::base::cluster::members::Members;
+use crate::base::os::files::write_private;
+
+const FILE: &str = "members.json";
+
+/// Addresses by node id.
+type Listed = BTreeMap<String, Vec<String>>;
+
+/// Returns the listed members if the node is recovering its control records. Otherwise only those count.
+pub(crate) fn contacts_while_recovering(dir: &Path) -> Vec<Contact> {
+    if !is_recovering(dir).unwrap_or(false) {
+        return Vec::new();
+    }
+    let contact = |(node, addresses): (String, _)| Some(Contact { node: NodeId::parse(&node)?, addresses });
+    load(dir).into_iter().filter_map(contact).collect()
+}
+
+fn load(dir: &Path) -> Listed {
+    let bytes = std::fs::read(dir.join(FILE)).unwrap_or_default();
+    serde_json::from_slice(&bytes).unwrap_or_default()
+}
+
+/// Updates the list whenever the members or their addresses change.
+pub(super) async fn remember_contacts(members: Arc<Members>, data_dir: PathBuf) {
+    let dir = &data_dir;
+    if is_recovering(dir).unwrap_or(true) {
+        return;
+    }
+    let mut changes = members.changes();
+    let mut written = load(dir);
+    loop {
+        let mut contacts = members.contacts();
+        // Without its control records, this node would not know what to withhold from a restricted member.
+        let control = members.snapshot();
+        contacts.retain(|node, _| !control.is_restricted(node));
+        let listed: Listed = contacts.into_iter().map(|(node, addresses)| (node.to_string(), addresses)).collect();
+        if listed != written {
+            let text = serde_json::to_string(&listed).expect("plain data");
+            match tokio::task::block_in_place(|| write_private(&dir.join(FILE), &text)) {
+                Ok(()) => written = listed,
+                Err(error) => tracing::warn!(%error, "cannot list the members for a rebuild"),
+            }
+        }
+        if changes.changed().await.is_err() {
+            return;
+        }
+    }
+}

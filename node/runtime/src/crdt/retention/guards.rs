@@ -1,0 +1,216 @@
+//! Guards that protect events from retention: legal holds, keep rules and user accounts.
+//!
+//! The author of audit events that hold account data copies them forward once per `age` of its own audit rule, so that
+//! later events can be deleted.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use vigil_crdt::LogStore;
+use vigil_crdt::control::{Control, Hold};
+use vigil_metrics::rows::LabelFilter;
+use vigil_model::{BlockRef, Class, ClassSet, LogNumber, Record, Timestamp};
+use vigil_query::{Permission, TimeRange};
+use vigil_settings::retention_rules::{KeepRule, Rules};
+
+use super::bodies::BodyInfo;
+use super::legal_holds::hold_filter;
+use super::numberings::Numbering;
+use crate::crdt::erased::search_filter;
+use crate::crdt::personal;
+
+/// What protects the metrics whose definitions new samples may still need.
+const OPEN_NUMBERING: &str = "the current hour of metrics";
+
+/// All guards at one moment.
+pub(super) struct Guards {
+    all: Vec<Guard>,
+    now: Timestamp,
+    /// Changes whenever a hold or a keep rule does.
+    version: String,
+}
+
+/// Protects matching events from retention.
+struct Guard {
+    /// Display name, such as `hold NAME` or `keep NAME`.
+    name: Arc<str>,
+    span: Span,
+    classes: ClassSet,
+    /// The events to protect; `None` means all.
+    filter: Option<Permission>,
+}
+
+/// Which events a guard protects, by their time.
+#[derive(Clone, Copy)]
+enum Span {
+    /// Those within a range, for as long as the guard exists.
+    Within(TimeRange),
+    /// Those younger than an age.
+    Younger(Duration),
+    /// Any, but the events that match are erased when they are no longer needed.
+    WhilePresent,
+}
+
+/// Why a body stays.
+#[derive(Clone, Debug)]
+pub(super) struct Protection {
+    /// The guard's name.
+    pub(super) by: Arc<str>,
+    /// The body needs no new check before this time, unless the guards change.
+    pub(super) until: Timestamp,
+    /// The body's earliest event time.
+    pub(super) first: Timestamp,
+    /// Whether the body was read. Otherwise it is absent, and only might match.
+    pub(super) was_read: bool,
+}
+
+impl Guard {
+    /// Builds the guard for a hold. An unreadable filter protects everything.
+    fn of_hold(hold: &Hold, now: Timestamp) -> Guard {
+        let time = TimeRange { from: hold.from.unwrap_or(Timestamp::MIN), to: hold.to.unwrap_or(Timestamp::MAX) };
+        let filter = hold.filter.trim();
+        // Relative times in a hold's filter always refer to when it was placed.
+        let placed = if hold.at == Timestamp(0) { now } else { hold.at };
+        let filter =
+            if filter.is_empty() { None } else { Permission::with_span_attributes(ClassSet::ALL, filter, placed).ok() };
+        Guard { name: format!("hold {}", hold.name).into(), span: Span::Within(time), classes: hold.classes, filter }
+    }
+
+    fn of_rule(rule: &KeepRule, now: Timestamp) -> Guard {
+        let filter = Permission::new(ClassSet::ALL, &rule.filter, now).ok();
+        let name = format!("keep {}", rule.name).into();
+        Guard { name, span: Span::Younger(rule.age), classes: ClassSet::ALL, filter }
+    }
+
+    /// Builds the guard for audit events that carry encrypted data in `field`. It uses a filter because an event arrives
+    /// before the record that points to it; old versions are erased and then no longer match.
+    fn of_audit_field(name: &str, field: &str, now: Timestamp) -> Guard {
+        let filter = Permission::new(ClassSet::ALL, &format!("{field}:*"), now).ok();
+        Guard { name: name.into(), span: Span::WhilePresent, classes: ClassSet::one(Class::Audit), filter }
+    }
+
+    /// Returns until when the guard protects matching events from `first` to `last` of a block; `None` if it does not.
+    fn covers_until(&self, first: Timestamp, last: Timestamp, sealed: Timestamp, now: Timestamp) -> Option<Timestamp> {
+        match self.span {
+            Span::Within(time) => time.overlaps(first, last).then_some(Timestamp::MAX),
+            Span::Younger(age) => Some(last.min(sealed).plus(age)).filter(|until| *until > now),
+            Span::WhilePresent => Some(now),
+        }
+    }
+
+    fn presumed(&self, body: &BodyInfo, until: Timestamp) -> Protection {
+        Protection { by: self.name.clone(), until, first: body.first, was_read: false }
+    }
+
+    fn matches(&self, class: Class, record: &Record<'_>) -> bool {
+        self.filter.as_ref().is_none_or(|filter| filter.admits(class, record))
+    }
+}
+
+impl Guards {
+    /// Builds the guards for the current holds and keep rules.
+    pub(super) fn new(rules: &Rules, control: &Control, store: &dyn LogStore, now: Timestamp) -> Guards {
+        let holds = hold_filter::in_force(control.holds(), store);
+        let mut all: Vec<Guard> = holds.iter().map(|hold| Guard::of_hold(hold, now)).collect();
+        all.extend(rules.keep.iter().map(|rule| Guard::of_rule(rule, now)));
+        if personal::is_in_use(control) {
+            all.push(Guard::of_audit_field("user accounts", personal::CIPHERTEXT, now));
+        }
+        if search_filter::is_any_open(control) {
+            all.push(Guard::of_audit_field("unfinished erasures", search_filter::FIELDS.ciphertext, now));
+        }
+        Guards { all, now, version: format!("{holds:?} {:?}", rules.keep) }
+    }
+
+    pub(super) fn now(&self) -> Timestamp {
+        self.now
+    }
+
+    pub(super) fn version(&self) -> &str {
+        &self.version
+    }
+
+    /// Returns the guards that may apply to a body, judging by its header, each with the end of its protection.
+    fn touching(&self, class: Class, body: &BodyInfo) -> impl Iterator<Item = (&Guard, Timestamp)> {
+        let of_class = self.all.iter().filter(move |guard| guard.classes.has(class));
+        of_class.filter_map(|guard| Some((guard, guard.covers_until(body.first, body.last, body.sealed, self.now)?)))
+    }
+
+    /// Returns the protection of a body that cannot be read here, if any guard may apply to it.
+    pub(super) fn may_protect(&self, class: Class, body: &BodyInfo) -> Option<Protection> {
+        self.touching(class, body).next().map(|(guard, until)| guard.presumed(body, until))
+    }
+
+    /// Like [`Guards::may_protect`], for legal holds only.
+    pub(super) fn may_hold(&self, class: Class, body: &BodyInfo) -> Option<Protection> {
+        let mut holds = self.touching(class, body).filter(|(guard, _)| matches!(guard.span, Span::Within(_)));
+        holds.next().map(|(guard, until)| guard.presumed(body, until))
+    }
+
+    /// Returns the protection of all bodies of a numbering of metrics. A guard protects them if it covers some of their
+    /// times, and one of their series.
+    pub(super) fn protecting_numbering(
+        &self,
+        store: &dyn LogStore,
+        log: LogNumber,
+        numbering: &Numbering,
+    ) -> Option<Protection> {
+        let whole = &numbering.whole;
+        let protection =
+            |by: &Arc<str>, until| Protection { by: by.clone(), until, first: whole.first, was_read: true };
+        if numbering.is_open {
+            return Some(protection(&OPEN_NUMBERING.into(), self.now));
+        }
+        for (guard, until) in self.touching(Class::Metrics, whole) {
+            let Some(labels) = guard.filter.as_ref().map(LabelFilter::of_guard) else {
+                return Some(protection(&guard.name, until));
+            };
+            if numbering.is_incomplete {
+                return Some(guard.presumed(whole, self.now));
+            }
+            for body in &numbering.bodies {
+                match store.body(BlockRef { log, seq: body.seq }, Class::Metrics) {
+                    Ok(Some((_, records))) if records.iter().flatten().any(|it| labels.admits_definition(&it)) => {
+                        return Some(protection(&guard.name, until));
+                    }
+                    Ok(_) => {}
+                    Err(error) => return Some(protection(&format!("{} ({error})", guard.name).into(), self.now)),
+                }
+            }
+        }
+        None
+    }
+
+    /// Returns the protection of a stored body. An unreadable body is protected until the next pass.
+    pub(super) fn protecting(
+        &self,
+        store: &dyn LogStore,
+        block: BlockRef,
+        class: Class,
+        body: &BodyInfo,
+    ) -> Option<Protection> {
+        let touching: Vec<&Guard> = self.touching(class, body).map(|(guard, _)| guard).collect();
+        let protection = |by: Arc<str>, until| Protection { by, until, first: body.first, was_read: true };
+        // Most bodies concern no guard, and are not read.
+        let first = touching.first()?;
+        let records = match store.body(block, class) {
+            Ok(Some((_, records))) => records,
+            Ok(None) => return None,
+            Err(error) => {
+                tracing::debug!(seq = block.seq, %class, %error, "keeping an unreadable body that a guard may protect");
+                return Some(protection(format!("{} ({error})", first.name).into(), self.now));
+            }
+        };
+        // One event is enough to keep the whole body. When its protection ends, the body is checked again.
+        for guard in touching {
+            for record in records.iter().flatten() {
+                if let Some(until) = guard.covers_until(record.time(), record.time(), body.sealed, self.now)
+                    && guard.matches(class, &record)
+                {
+                    return Some(protection(guard.name.clone(), until));
+                }
+            }
+        }
+        None
+    }
+}

@@ -1,0 +1,393 @@
+//! Finds expired events by the rules of `retention` and has the state machine drop them.
+//!
+//! It runs at startup, periodically, and when rules, holds or marks change. A block stays while a hold or a keep rule
+//! protects one of its events; the blocks around it go regardless.
+//!
+//! When bodies of its own logs expire by age, a node writes a retention mark, and all nodes delete them. `size` and
+//! `free_disk` affect only the local copy. Results list what was deleted as `dropped_here` while another member may still
+//! hold it ([`gaps`]).
+
+mod bodies;
+mod clock_guard;
+pub(crate) mod gaps;
+mod grace_period;
+mod guards;
+pub(crate) mod legal_holds;
+mod numberings;
+mod pass;
+mod plan;
+mod policy;
+mod report;
+pub(crate) mod service;
+mod stalls;
+mod status;
+mod survey;
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use crossbeam_channel::{RecvTimeoutError, Sender};
+use vigil_crdt::control::{Holds, Op, StoragePolicy};
+use vigil_crdt::{LogHead, LogStore};
+use vigil_gossip::Event;
+use vigil_model::{LogId, Timestamp};
+use vigil_node::{Node, RetireWhy};
+use vigil_respond::MemberProblem;
+use vigil_settings::retention_rules::{FreeDisk, Rules};
+
+pub(crate) use self::bodies::{Bodies, BodyInfo, floor, listed};
+pub(crate) use self::clock_guard::{ClockGuard, ClockJump};
+use self::grace_period::GracePeriod;
+use self::guards::Guards;
+use self::legal_holds::hold_filter;
+pub(crate) use self::numberings::Numberings;
+use self::pass::{ClusterView, Limit, LogPlan, RetentionPass, data_classes};
+use self::stalls::{Stall, Stalls};
+pub(crate) use self::status::RetentionTracker;
+use crate::base::cluster::members::Members;
+use crate::base::headers::sealed;
+use crate::base::os::clock;
+use crate::base::shared::Shared;
+use crate::base::subsystem::Tasks;
+use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
+use crate::base::writing::message::CoreMessage;
+
+/// Maximum interval between two passes.
+const INTERVAL_MAX: Duration = Duration::from_secs(15 * 60);
+/// Minimum interval between two passes. Within these limits, the interval is a tenth of the shortest retention age.
+const INTERVAL_MIN: Duration = Duration::from_secs(1);
+/// How often free disk space is checked, which is also the time allowed for a cleanup to take effect.
+const FREE_DISK_INTERVAL: Duration = Duration::from_secs(5);
+/// Interval while waiting for peers to confirm the time or their copies.
+const STALLED_INTERVAL: Duration = Duration::from_secs(5);
+/// Maximum time by which waiting for the core thread delays shutdown.
+const SLICE: Duration = Duration::from_millis(250);
+/// How often to look up what peers have reported dropping.
+const PEER_FLOORS_INTERVAL: Duration = Duration::from_secs(2);
+
+/// What the workers of retention work with.
+pub(crate) struct RetentionWorker {
+    pub(crate) store: Arc<dyn LogStore>,
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) tracker: Arc<RetentionTracker>,
+    pub(crate) members: Arc<Members>,
+    pub(crate) core: Sender<CoreMessage>,
+    pub(crate) dir: PathBuf,
+    /// The newest seal time in the headers when this process started.
+    pub(crate) last_sealed: Option<Timestamp>,
+    /// See [`policy::fixed`].
+    pub(crate) fixed_policy: StoragePolicy,
+}
+
+/// What is remembered between passes.
+struct Memory {
+    clock_guard: ClockGuard,
+    grace_period: GracePeriod,
+    stalls: Stalls,
+}
+
+/// The disk's free bytes, and how many `retention.free_disk` requires.
+struct FreeSpace {
+    free: u64,
+    required: u64,
+}
+
+struct Passes {
+    retention: Arc<RetentionWorker>,
+    memory: Memory,
+}
+
+impl BlockingWorker for Passes {
+    fn round(&mut self) -> Outcome {
+        Ok(Next::OnChangeOrAfter(self.retention.run_and_report(&mut self.memory)))
+    }
+
+    fn after_panic(&mut self) {
+        self.retention.report(vec![Stall::Panicked], &mut self.memory);
+    }
+}
+
+/// Finds out which of the bodies that are deleted here no other member has either.
+struct PeerFloors(Arc<RetentionWorker>);
+
+impl BlockingWorker for PeerFloors {
+    fn round(&mut self) -> Outcome {
+        self.0.look_up_peer_floors();
+        Ok(if self.0.store.dropped().is_empty() { Next::OnChange } else { Next::After(PEER_FLOORS_INTERVAL) })
+    }
+}
+
+impl RetentionWorker {
+    pub(crate) fn start(self, tasks: &mut Tasks) {
+        let memory = Memory {
+            clock_guard: ClockGuard::open(self.dir.join("retention.looked")),
+            grace_period: GracePeriod::open(self.dir.join("retention.rules")),
+            stalls: Stalls::default(),
+        };
+        let retention = Arc::new(self);
+        let plan = Plan::new("retention").wake_on(retention.tracker.changes()).long_rounds();
+        tasks.blocking_worker(plan, Passes { retention: retention.clone(), memory });
+        let plan = Plan::new("peer-floors").wake_on(tasks.log_changes()).debounce(PEER_FLOORS_INTERVAL);
+        tasks.blocking_worker(plan, PeerFloors(retention));
+    }
+
+    /// Runs a pass and returns the time until the next.
+    fn run_and_report(&self, memory: &mut Memory) -> Duration {
+        let _span = tracing::debug_span!("retention_pass").entered();
+        let begun = Instant::now();
+        let rules = self.tracker.rules();
+        let stalls = self.run_pass(&rules, memory);
+        let mut pause = pause(&rules);
+        // Events may be waiting for the declaration, so one that was not written is repeated soon.
+        if stalls.iter().any(Stall::may_end_soon) || self.owes_quarantine_declaration() {
+            pause = pause.min(STALLED_INTERVAL);
+        }
+        tracing::debug!(took = ?begun.elapsed(), next_in = ?pause, "finished a retention pass");
+        self.report(stalls, memory);
+        pause
+    }
+
+    fn report(&self, stalls: Vec<Stall>, memory: &mut Memory) {
+        let problem = memory.stalls.update(stalls, Instant::now());
+        self.shared.health.report(MemberProblem::RetentionStalled, problem);
+    }
+
+    /// Returns what may keep the rules from being met.
+    fn run_pass(&self, configured: &Rules, memory: &mut Memory) -> Vec<Stall> {
+        let Some(view) = cluster_view(&self.core, &self.shared, configured) else { return Vec::new() };
+        for op in hold_filter::erasures_due(&view.me, &view.control, &*self.store) {
+            self.write(op);
+        }
+
+        // New rules delete nothing during their grace period. The marks of other authors apply regardless.
+        let now = clock::now();
+        let why_paused = memory.grace_period.why_paused(configured, now);
+        let rules = if why_paused.is_some() { &configured.paused() } else { configured };
+        self.declare_policy(&view, configured, rules);
+
+        let heads = self.store.log_heads();
+        let has_work = !rules.is_empty() || view.control.marked().next().is_some();
+        tracing::debug!(logs = heads.len(), has_work, paused = why_paused.is_some(), "began a retention pass");
+        if has_work {
+            let peer_time = heads.iter().filter(|head| head.log.node != view.me).map(sealed).max();
+            if let Err(jump) = memory.clock_guard.check(now, self.last_sealed, peer_time) {
+                self.show_clock_jump(jump);
+                return vec![Stall::Clock(jump)];
+            }
+        }
+        *self.tracker.problem.lock() = why_paused.unwrap_or_default();
+
+        let guards = Guards::new(rules, &view.control, &*self.store, now);
+        let is_stopping = &|| self.shared.is_stopping();
+        self.apply(&RetentionPass {
+            store: &*self.store,
+            rules,
+            heads: &heads,
+            view: &view,
+            guards: &guards,
+            archived: self.tracker.archived,
+            is_stopping,
+        })
+    }
+
+    /// Tells the other members, and this node's queries, what this node keeps.
+    fn declare_policy(&self, view: &ClusterView, configured: &Rules, in_force: &Rules) {
+        let mut policy = policy::of(configured, in_force, &self.fixed_policy);
+        policy.may_quarantine = self.may_quarantine();
+        if let Some(op) = view.control.declaration_due(&view.me, &policy) {
+            tracing::debug!("declaring a new storage policy");
+            self.write(op);
+        }
+        *self.tracker.gaps.policy.write() = policy;
+    }
+
+    /// A starting node does not know its plugins yet, and must not withdraw what it has declared.
+    fn may_quarantine(&self) -> bool {
+        let plugins = &self.shared.plugins;
+        if plugins.is_configured() { plugins.may_quarantine() } else { self.has_declared_quarantine() }
+    }
+
+    fn owes_quarantine_declaration(&self) -> bool {
+        self.members.snapshot().active(&self.members.me()) && self.may_quarantine() != self.has_declared_quarantine()
+    }
+
+    fn has_declared_quarantine(&self) -> bool {
+        self.members.snapshot().may_quarantine(&self.members.me())
+    }
+
+    /// Shows the jump in the status, and logs it unless the status has a problem already.
+    fn show_clock_jump(&self, jump: ClockJump) {
+        let mut problem = self.tracker.problem.lock();
+        if problem.is_empty() {
+            tracing::warn!("{jump}");
+        }
+        *problem = jump.to_string();
+    }
+
+    /// Chooses the bodies to delete and hands them to the state machine.
+    fn apply(&self, retention_pass: &RetentionPass<'_>) -> Vec<Stall> {
+        let mut survey = self.tracker.survey.lock();
+        let mut stalls = Vec::new();
+        let mut plans = Vec::new();
+        // Age, then size, then free disk: each takes into account what the earlier ones have chosen.
+        for class in retention_pass.classes().iter() {
+            let mut of_class = retention_pass.expire(class, &mut survey);
+            let excess = retention_pass.limit_size(class, &mut of_class);
+            if excess > 0 {
+                tracing::debug!(%class, excess_bytes = excess, "a class exceeds its size by bodies that must stay");
+                stalls.push(Stall::TooLarge { class, excess });
+            }
+            plans.extend(of_class);
+        }
+        stalls.extend(self.free_space(retention_pass, &mut plans));
+        if stalls.iter().any(Stall::may_end_soon) {
+            self.ask_for_copies(retention_pass.view);
+        }
+        if self.tracker.take_retry() {
+            retention_pass.heads.iter().for_each(|head| self.propose_again(head));
+        }
+        for plan in plans {
+            stalls.extend(self.propose_plan(&plan, retention_pass.view.control.holds()));
+            survey.close(plan.log);
+        }
+        stalls
+    }
+
+    /// Returns a stall that counts if the same bodies are still there in later passes.
+    fn propose_plan(&self, plan: &LogPlan<'_>, holds: &Holds) -> Option<Stall> {
+        let log = plan.log.head.log;
+        let class = plan.log.class;
+        let tracker = &self.tracker;
+        let selections = [
+            (RetireWhy::Age, &plan.expired, &tracker.retired),
+            (RetireWhy::Size, &plan.oversize, &tracker.retired),
+            (RetireWhy::FreeDisk, &plan.early, &tracker.cleanups),
+        ];
+        for (why, selection, counter) in selections {
+            if selection.seqs.is_empty() {
+                continue;
+            }
+            tracing::debug!(
+                %log,
+                %class,
+                ?why,
+                first_seq = selection.first_seq,
+                ranges = selection.seqs.len(),
+                events = selection.amount.records,
+                bytes = selection.amount.bytes,
+                "chose bodies for deletion"
+            );
+            counter.fetch_add(1, Ordering::Relaxed);
+            // The holds go along, so that the choice is discarded if they have changed since.
+            let seqs = selection.seqs.clone();
+            self.send(CoreMessage::Retire { why, log, class, seqs, holds: Some(holds.clone()) });
+        }
+        let first_seq = plan.expired.first_seq.or(plan.oversize.first_seq)?;
+        Some(Stall::NotDeleted { log, class, first_seq })
+    }
+
+    /// Repeats earlier deletions, because the state machine may not have learned of one that seemed to fail.
+    fn propose_again(&self, head: &LogHead) {
+        for (class, dropped) in &head.dropped {
+            let why = if dropped.is_retired() { RetireWhy::Size } else { RetireWhy::FreeDisk };
+            self.send(CoreMessage::Retire { why, log: head.log, class: *class, seqs: dropped.ranges(), holds: None });
+        }
+    }
+
+    /// Chooses the oldest data for early deletion while free disk space is below the minimum.
+    fn free_space<'a>(&self, retention_pass: &RetentionPass<'a>, plans: &mut [LogPlan<'a>]) -> Option<Stall> {
+        let FreeSpace { free, required } = self.measure_disk(retention_pass.rules.free_disk?)?;
+        if free >= required {
+            return None;
+        }
+        let shortfall = required - free;
+        let classes = data_classes(retention_pass.rules);
+        let data = plans.iter_mut().filter(|plan| classes.has(plan.log.class));
+        let unfreed = retention_pass.evict(data.collect(), shortfall, Limit::FreeDisk);
+        let has_freed = unfreed < shortfall;
+        let done = match has_freed {
+            true => "the oldest data was deleted early",
+            false => {
+                "nothing more can be deleted: it is under a hold, an edge node relies on it, it is not in cold storage \
+                 yet, or no data is left"
+            }
+        };
+        let now = retention_pass.guards.now();
+        let message =
+            format!("{now}: {free} bytes of the disk were free, retention.free_disk keeps {required}; {done}");
+        tracing::warn!("{message}");
+        *self.tracker.last_cleanup.lock() = message;
+        (!has_freed).then_some(Stall::DiskLow)
+    }
+
+    fn measure_disk(&self, rule: FreeDisk) -> Option<FreeSpace> {
+        let stat = rustix::fs::statvfs(&self.dir).ok()?;
+        let bytes = |blocks: u64| blocks.saturating_mul(stat.f_frsize);
+        Some(FreeSpace { free: bytes(stat.f_bavail), required: rule.bytes_of(bytes(stat.f_blocks)) })
+    }
+
+    /// Asks peers to confirm their copies of the logs that must otherwise stay. Peers do not report what they think is
+    /// known.
+    fn ask_for_copies(&self, view: &ClusterView) {
+        for log in view.relied_on().collect::<BTreeSet<LogId>>() {
+            tracing::debug!(%log, "asking peers to confirm their copies");
+            self.send(CoreMessage::Gossip(Box::new(Event::Confirm { log })));
+        }
+    }
+
+    fn look_up_peer_floors(&self) {
+        let gaps = &self.tracker.gaps;
+        let holders = gaps.possible_holders(&*self.store, &self.members, clock::now());
+        let floors = match holders.is_empty() {
+            true => None,
+            false => inspect(&self.core, &self.shared, move |node| holders.dropped_by_all(node)),
+        };
+        *gaps.dropped_by_all.write() = floors.unwrap_or_default();
+    }
+
+    /// Writes a control record. One that fails is due again in the next pass.
+    fn write(&self, op: Op) {
+        self.send(CoreMessage::Administer { op: Box::new(op), reply: tokio::sync::oneshot::channel().0 });
+    }
+
+    fn send(&self, message: CoreMessage) {
+        // If the core thread is gone, the process is exiting.
+        let _ = self.core.send(message);
+    }
+}
+
+/// Returns what a pass under these rules needs from the state machine; `None` if the node is stopping.
+fn cluster_view(core: &Sender<CoreMessage>, shared: &Shared, rules: &Rules) -> Option<ClusterView> {
+    let classes = rules.classes.keys().copied().collect();
+    inspect(core, shared, move |node| ClusterView::of(node, classes))
+}
+
+/// Runs `read` on the core thread and waits for its result.
+pub(crate) fn inspect<T: Send + 'static>(
+    core: &Sender<CoreMessage>,
+    shared: &Shared,
+    read: impl FnOnce(&Node) -> T + Send + 'static,
+) -> Option<T> {
+    let (reply, answer) = crossbeam_channel::bounded(1);
+    core.send(CoreMessage::Inspect(Box::new(move |node: &Node| drop(reply.send(read(node)))))).ok()?;
+    // The core thread of a stopping node may never reply.
+    loop {
+        match answer.recv_timeout(SLICE) {
+            Ok(result) => return Some(result),
+            Err(RecvTimeoutError::Timeout) if !shared.is_stopping() => {}
+            Err(_) => return None,
+        }
+    }
+}
+
+fn pause(rules: &Rules) -> Duration {
+    let ages = rules.classes.values().filter_map(|rule| rule.age).chain(rules.keep.iter().map(|rule| rule.age));
+    let by_age = ages.min().map_or(INTERVAL_MAX, |age| (age / 10).clamp(INTERVAL_MIN, INTERVAL_MAX));
+    let sized = rules.classes.values().any(|rule| rule.size.is_some());
+    let by_size = if sized { Duration::from_secs(60) } else { INTERVAL_MAX };
+    let by_room = if rules.free_disk.is_some() { FREE_DISK_INTERVAL } else { INTERVAL_MAX };
+    by_age.min(by_size).min(by_room)
+}

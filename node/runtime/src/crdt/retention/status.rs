@@ -1,0 +1,92 @@
+//! The rules and status of retention.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
+
+use parking_lot::{Mutex, RwLock};
+use tokio::sync::watch;
+use vigil_backend::Metrics;
+use vigil_model::{Class, ClassSet};
+use vigil_settings::ColdStorageSettings;
+use vigil_settings::retention_rules::Rules;
+
+use super::gaps::Gaps;
+use super::survey::Survey;
+use crate::base::worker::Signal;
+
+/// Shared between the retention worker, settings and status.
+#[derive(Default)]
+pub(crate) struct RetentionTracker {
+    rules: RwLock<Arc<Rules>>,
+    /// The classes that this node uploads to cold storage.
+    pub(super) archived: ClassSet,
+    /// Raised when something changes that may affect what can be dropped.
+    changed: Signal,
+    /// A truncation failed or has an unknown outcome, so all must be proposed again.
+    retry: AtomicBool,
+    /// Why retention is paused; empty while it runs.
+    pub(crate) problem: Mutex<String>,
+    /// What the passes have learned about the logs.
+    pub(super) survey: Mutex<Survey>,
+    pub(crate) gaps: Gaps,
+    /// The last action of the free disk guard, and its time; empty if there was none.
+    pub(crate) last_cleanup: Mutex<String>,
+    /// Number of log truncations because data expired.
+    pub(crate) retired: AtomicU64,
+    /// Number of log truncations because the disk was nearly full.
+    pub(crate) cleanups: AtomicU64,
+}
+
+impl RetentionTracker {
+    pub(crate) fn new(cold_storage: &ColdStorageSettings) -> RetentionTracker {
+        let archived = if cold_storage.location.to.is_empty() { ClassSet::NONE } else { cold_storage.classes };
+        RetentionTracker { archived, ..RetentionTracker::default() }
+    }
+
+    /// Returns the age at which all events of a class have expired under the rules in force, kept ones included.
+    pub(crate) fn longest_age(&self, class: Class) -> Option<Duration> {
+        let age = Duration::from_millis(*self.gaps.policy.read().max_age_ms.get(&class)?);
+        Some(self.rules().keep.iter().map(|rule| rule.age).fold(age, Duration::max))
+    }
+
+    /// Returns the current rules.
+    pub(crate) fn rules(&self) -> Arc<Rules> {
+        self.rules.read().clone()
+    }
+
+    /// Replaces the rules.
+    pub(crate) fn set_rules(&self, rules: Rules) {
+        if **self.rules.read() != rules {
+            *self.rules.write() = Arc::new(rules);
+            self.wake_up();
+        }
+    }
+
+    /// Asks for an early pass.
+    pub(crate) fn wake_up(&self) {
+        self.changed.raise();
+    }
+
+    pub(crate) fn changes(&self) -> watch::Receiver<()> {
+        self.changed.changes()
+    }
+
+    /// Records that the store did not confirm a truncation.
+    pub(crate) fn failed(&self) {
+        self.retry.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns whether truncations that seem complete must be proposed again, and clears the flag.
+    pub(super) fn take_retry(&self) -> bool {
+        self.retry.swap(false, Ordering::Relaxed)
+    }
+
+    /// Adds the current values to a scrape.
+    pub(crate) fn collect_metrics(&self, metrics: &mut Metrics) {
+        let help = "Log truncations caused by a retention rule or mark.";
+        metrics.counter("vigil_retention_retired_total", help, self.retired.load(Ordering::Relaxed));
+        let help = "Log truncations caused by a nearly full disk.";
+        metrics.counter("vigil_retention_made_room_total", help, self.cleanups.load(Ordering::Relaxed));
+    }
+}

@@ -1,0 +1,216 @@
+//! Runs the forwarders. Each has a thread that reads a feed, sends its events, and then commits them.
+
+mod cursor;
+mod partners;
+mod status;
+mod targets;
+mod worker;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+use tokio::runtime::Handle;
+use vigil_backend::{Boxed, ForwarderList, ForwarderTest, ForwardingBackend, Metrics};
+use vigil_crdt::LogStore;
+use vigil_forwarding::settings::Forwarder;
+use vigil_forwarding::{Delivery, Mark, SendError, Target};
+use vigil_respond::MemberProblem;
+
+use self::cursor::Cursor;
+use self::partners::Report;
+use self::status::Progress;
+use crate::base::calls::Calls;
+use crate::base::cluster::members::Members;
+use crate::base::endpoint::Surroundings;
+use crate::base::error::RunError;
+use crate::base::os::clock;
+use crate::base::shared::Shared;
+use crate::base::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::task::blocking;
+use crate::base::worker::{Next, Outcome, Plan, Worker};
+use crate::base::writing::admin::Admin;
+use crate::export::subscriptions::{FeedError, Feeds};
+
+/// How long a shutdown waits for the batches that are on their way. Those that take longer are sent again.
+const STOP_TIME_LIMIT: Duration = Duration::from_secs(2);
+const REPORT_PROBLEMS_EVERY: Duration = Duration::from_secs(1);
+
+#[derive(Debug, thiserror::Error)]
+enum ForwardError {
+    #[error(transparent)]
+    Send(#[from] SendError),
+    #[error(transparent)]
+    Feed(#[from] FeedError),
+    #[error(transparent)]
+    Run(#[from] RunError),
+    #[error("cannot record which events were left out: {0}")]
+    Audit(#[from] vigil_node::Refusal),
+    #[error("the node is stopping")]
+    Stopping,
+    #[error("the forwarder has crashed; see the diagnostic log")]
+    Panicked,
+}
+
+#[derive(Clone)]
+pub(crate) struct Forwarding {
+    node: Arc<Node>,
+    /// By name. It includes removed forwarders, whose threads may still be sending.
+    jobs: Arc<Mutex<BTreeMap<String, Arc<Job>>>>,
+    is_configured: Arc<AtomicBool>,
+}
+
+/// What forwarders need of the node.
+struct Node {
+    feeds: Feeds,
+    store: Arc<dyn LogStore>,
+    members: Arc<Members>,
+    calls: Calls,
+    admin: Admin,
+    shared: Arc<Shared>,
+    runtime: Handle,
+}
+
+/// A forwarder with one version of its settings.
+struct Job {
+    settings: Forwarder,
+    surroundings: Surroundings,
+    node: Arc<Node>,
+    is_retired: AtomicBool,
+    /// What other members are told; `None` until the position is loaded.
+    report: Mutex<Option<Report>>,
+    lasting: Arc<Lasting>,
+}
+
+/// What all versions of a forwarder share.
+#[derive(Default)]
+struct Lasting {
+    /// Held by the thread that uses the position.
+    running: Mutex<()>,
+    progress: Mutex<Progress>,
+}
+
+impl Node {
+    /// Waits for `work` on a thread that may outlive the runtime.
+    fn wait<T: Send + 'static>(&self, work: impl Future<Output = T> + Send + 'static) -> Result<T, ForwardError> {
+        self.runtime.block_on(self.runtime.spawn(work)).map_err(|_| ForwardError::Stopping)
+    }
+}
+
+impl Job {
+    fn retire(&self) {
+        self.is_retired.store(true, Ordering::Relaxed);
+    }
+
+    fn is_active(&self) -> bool {
+        !self.is_retired.load(Ordering::Relaxed)
+    }
+
+    fn open_target(&self) -> Result<Box<dyn Target>, SendError> {
+        targets::open(&self.settings, &self.surroundings, &self.node.shared.plugins)
+    }
+
+    fn new_delivery(&self) -> Result<Delivery, SendError> {
+        let cluster = self.node.members.snapshot().cluster().to_string();
+        let mut random = [0; 16];
+        getrandom::fill(&mut random).map_err(SendError::transport)?;
+        Ok(Delivery::new(Mark::new(&cluster, &self.settings.name, random)))
+    }
+
+    fn start(self: &Arc<Job>) {
+        // A new forwarder begins at the present, which must be fixed before the node accepts more events. After a
+        // failure, the thread tries again and reports it.
+        if let Some(_running) = self.lasting.running.try_lock() {
+            drop(Cursor::open(self));
+        }
+        // The thread is never joined, because a target that hangs must not delay a shutdown.
+        let job = self.clone();
+        if let Err(error) = crate::base::task::spawn("vigil-forward", move || worker::run(&job)) {
+            self.note_failure(&error.into());
+        }
+    }
+}
+
+impl Forwarding {
+    pub(crate) fn new(foundation: &Foundation, feeds: Feeds) -> Forwarding {
+        let node = Node {
+            feeds,
+            store: foundation.store.clone(),
+            members: foundation.members.clone(),
+            calls: foundation.calls.clone(),
+            admin: foundation.admin.clone(),
+            shared: foundation.shared.clone(),
+            runtime: foundation.runtime.clone(),
+        };
+        let forwarding = Forwarding { node: Arc::new(node), jobs: Arc::default(), is_configured: Arc::default() };
+        partners::serve(&forwarding);
+        forwarding
+    }
+
+    /// Starts, replaces and stops forwarders. It blocks.
+    pub(crate) fn configure(&self, mut wanted: Vec<Forwarder>, surroundings: &Surroundings) {
+        let mut jobs = self.jobs.lock();
+        jobs.values().filter(|job| !wanted.contains(&job.settings)).for_each(|job| job.retire());
+        wanted.retain(|settings| !jobs.get(&settings.name).is_some_and(|job| job.is_active()));
+        for settings in wanted {
+            let job = Arc::new(Job {
+                lasting: jobs.get(&settings.name).map(|job| job.lasting.clone()).unwrap_or_default(),
+                settings,
+                surroundings: surroundings.clone(),
+                node: self.node.clone(),
+                is_retired: AtomicBool::new(false),
+                report: Mutex::default(),
+            });
+            job.start();
+            jobs.insert(job.settings.name.clone(), job);
+        }
+        self.is_configured.store(true, Ordering::Release);
+    }
+
+    fn active(&self) -> Vec<Arc<Job>> {
+        self.jobs.lock().values().filter(|job| job.is_active()).cloned().collect()
+    }
+}
+
+impl Worker for Forwarding {
+    async fn round(&mut self) -> Outcome {
+        let jobs = self.active();
+        self.node.shared.health.report(MemberProblem::Forwarding, jobs.iter().flat_map(|job| job.problems()));
+        Ok(if jobs.is_empty() { Next::OnChange } else { Next::After(REPORT_PROBLEMS_EVERY) })
+    }
+}
+
+impl Subsystem for Forwarding {
+    fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
+        tasks.worker(Plan::new("forwarder-health").wake_on(tasks.settings_changes()), self.clone());
+        Ok(())
+    }
+
+    fn stop(&self) {
+        let jobs = self.active();
+        jobs.iter().for_each(|job| job.retire());
+        let deadline = Instant::now() + STOP_TIME_LIMIT;
+        jobs.iter().for_each(|job| drop(job.lasting.running.try_lock_until(deadline)));
+    }
+
+    fn metrics(&self, metrics: &mut Metrics) {
+        self.list().forwarders.iter().for_each(|forwarder| status::collect_metrics(forwarder, metrics));
+    }
+}
+
+impl ForwardingBackend for Forwarding {
+    fn list(&self) -> ForwarderList {
+        ForwarderList { forwarders: self.active().iter().map(|job| job.status()).collect() }
+    }
+
+    fn test(&self, name: &str) -> Option<Boxed<'static, ForwarderTest>> {
+        let job = self.active().into_iter().find(|job| job.settings.name == name)?;
+        Some(Box::pin(async move {
+            let sent = blocking(move || job.new_delivery()?.test(&mut *job.open_target()?, clock::now())).await;
+            let error = sent.unwrap_or_else(|error| Err(SendError::transport(error))).err();
+            ForwarderTest { delivered: error.is_none(), error: error.as_ref().map(status::scrubbed) }
+        }))
+    }
+}

@@ -1,0 +1,257 @@
+//! The thread of one forwarder.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::{Duration, Instant};
+
+use vigil_backend::subscriptions::Gap;
+use vigil_forwarding::limits::{REPEATS_MAX, RETRY_PAUSE_MAX, STUCK_AFTER};
+use vigil_forwarding::unconfirmed::Fate;
+use vigil_forwarding::{Delivery, SendError, Target};
+use vigil_index::{OwnedValue, Row};
+use vigil_model::{Class, RecordBuilder, Records, Value};
+
+use super::cursor::Cursor;
+use super::partners::Partners;
+use super::{ForwardError, Job};
+use crate::base::os::clock;
+use crate::export::subscriptions::Batch;
+
+/// How long a forwarder that has caught up lets events gather.
+const GATHER: Duration = Duration::from_millis(200);
+/// An unused connection is closed after this, before a firewall forgets it.
+const KEEP_CONNECTION: Duration = Duration::from_secs(30);
+/// The actions of the audit events about what was not forwarded.
+const REFUSED: &str = "forwarder.refused";
+const LOST: &str = "forwarder.lost";
+const IDS_PER_AUDIT_EVENT: usize = 500;
+
+/// Forwards until the job is retired.
+pub(super) fn run(job: &Job) {
+    let _running = job.lasting.running.lock();
+    job.lasting.progress.lock().failure = None;
+    while job.is_active() {
+        let worked = catch_unwind(AssertUnwindSafe(|| Worker::new(job).map(Worker::run)));
+        let Err(error) = worked.unwrap_or(Err(ForwardError::Panicked)) else { return };
+        // Without a report, the other members take over.
+        job.report.lock().take();
+        job.note_failure(&error);
+        let retry_at = Instant::now() + RETRY_PAUSE_MAX;
+        while job.is_active() && Instant::now() < retry_at {
+            std::thread::sleep(GATHER);
+        }
+    }
+}
+
+struct Worker<'a> {
+    job: &'a Job,
+    cursor: Cursor,
+    partners: Partners<'a>,
+    delivery: Delivery,
+    /// With the time of its last use.
+    target: Option<(Box<dyn Target>, Instant)>,
+    retry_at: Instant,
+    started: Instant,
+    /// How often the current batch was begun anew after a part of it had been sent.
+    batch_repeats: u32,
+}
+
+/// When the next step is due.
+enum Next {
+    AtOnce,
+    Soon,
+}
+
+impl<'a> Worker<'a> {
+    fn new(job: &'a Job) -> Result<Worker<'a>, ForwardError> {
+        let cursor = Cursor::open(job)?;
+        let delivery = job.new_delivery()?;
+        let now = Instant::now();
+        Ok(Worker {
+            job,
+            cursor,
+            partners: Partners::new(job),
+            delivery,
+            target: None,
+            retry_at: now,
+            started: now,
+            batch_repeats: 0,
+        })
+    }
+
+    fn run(mut self) {
+        while self.job.is_active() {
+            let next = self.step().unwrap_or_else(|error| {
+                self.retry_at = Instant::now() + self.job.note_failure(&error);
+                Next::Soon
+            });
+            self.show_progress();
+            if let Next::Soon = next {
+                std::thread::sleep(GATHER);
+            }
+        }
+        // Otherwise every restart and every change of the settings would repeat events.
+        if !self.cursor.unconfirmed.is_empty()
+            && let Err(error) = self.probe(Duration::MAX)
+        {
+            self.job.note_failure(&error);
+        }
+    }
+
+    fn step(&mut self) -> Result<Next, ForwardError> {
+        if self.cursor.unconfirmed.is_empty() {
+            self.target.take_if(|(_, used)| used.elapsed() > KEEP_CONNECTION || !self.job.settings.to.acknowledges());
+        } else if self.cursor.unconfirmed.needs_probe(self.started.elapsed()) {
+            self.probe(self.started.elapsed())?;
+        }
+        if self.partners.is_due() {
+            self.partners.consult(&mut self.cursor)?;
+        }
+        if Instant::now() < self.retry_at {
+            return Ok(Next::Soon);
+        }
+        let events_max = self.job.settings.batch;
+        // Each attempt reads again, so that events that were erased meanwhile stay here.
+        let batch = if self.partners.turns.held().is_empty() {
+            None
+        } else {
+            self.cursor.feed.read(&self.cursor.sent(), &|author| self.partners.holds(author), events_max)?
+        };
+        let Some(batch) = batch else {
+            self.job.note_idle();
+            return Ok(Next::Soon);
+        };
+        if self.partners.has_newcomer() {
+            return Ok(Next::AtOnce);
+        }
+        let began = self.started.elapsed();
+        if !batch.events.is_empty() {
+            self.show_progress();
+            self.with_target(|delivery, target| delivery.attempt(target, &batch.events, clock::now()))?;
+        }
+        self.record_omissions(&batch.events, &batch.gaps)?;
+        self.move_past(&batch, began)?;
+        self.batch_repeats = 0;
+        self.partners.publish(&self.cursor);
+        self.job.note_batch(&self.delivery.finish(), &batch.gaps);
+        let is_behind = batch.events.len() >= events_max || self.job.lasting.progress.lock().lag_seconds > 0;
+        Ok(if is_behind { Next::AtOnce } else { Next::Soon })
+    }
+
+    /// Keeps the connection unless `work` fails.
+    fn with_target(
+        &mut self,
+        work: impl FnOnce(&mut Delivery, &mut dyn Target) -> Result<(), SendError>,
+    ) -> Result<(), ForwardError> {
+        let mut target = match self.target.take() {
+            Some((target, _)) => target,
+            None => self.job.open_target()?,
+        };
+        if let Err(error) = work(&mut self.delivery, &mut *target) {
+            if !self.job.settings.to.acknowledges() {
+                self.take_back_unconfirmed()?;
+            }
+            return Err(error.into());
+        }
+        self.target = Some((target, Instant::now()));
+        Ok(())
+    }
+
+    /// Commits a batch whose sending began at `began`, or lets it wait for its confirmation.
+    fn move_past(&mut self, batch: &Batch, began: Duration) -> Result<(), ForwardError> {
+        let Cursor { feed, unconfirmed, .. } = &mut self.cursor;
+        if !self.job.settings.to.acknowledges() && self.delivery.outcome().sent > 0 {
+            unconfirmed.add(batch.claim.whole(), self.started.elapsed());
+            feed.merge(&unconfirmed.confirm(began))?;
+        } else if unconfirmed.is_empty() {
+            feed.commit(batch)?;
+        } else {
+            unconfirmed.extend_last(batch.claim.whole());
+        }
+        Ok(())
+    }
+
+    /// Checks that the target has not restarted, and commits the batches that are old enough at `time`.
+    fn probe(&mut self, time: Duration) -> Result<(), ForwardError> {
+        self.with_target(|_, target| target.send(&[]).map(drop))?;
+        self.cursor.feed.merge(&self.cursor.unconfirmed.confirm(time))?;
+        self.partners.publish(&self.cursor);
+        Ok(())
+    }
+
+    /// Goes back to what a failed target may have read but not stored, which includes parts of the current batch.
+    fn take_back_unconfirmed(&mut self) -> Result<(), ForwardError> {
+        match self.cursor.unconfirmed.fail() {
+            Some(Fate::Repeated) => {}
+            Some(Fate::GivenUp(events)) => {
+                self.record_give_up()?;
+                self.cursor.feed.merge(&events)?;
+            }
+            None if self.delivery.outcome().sent == 0 => return Ok(()),
+            // The delivery keeps its progress, or a batch of several requests might never end.
+            None if self.batch_repeats == REPEATS_MAX => return self.record_give_up(),
+            None => self.batch_repeats += 1,
+        }
+        self.job.note_doubt();
+        self.delivery.finish();
+        Ok(())
+    }
+
+    /// Writes one audit event for a series, since that event may be forwarded and given up as well.
+    fn record_give_up(&self) -> Result<(), ForwardError> {
+        if !self.job.lasting.progress.lock().is_giving_up() {
+            self.audit(LOST, "the syslog server fails after each repetition, and may lack events from now on", &[])?;
+        }
+        self.job.lasting.progress.lock().last_give_up = Some(clock::now());
+        Ok(())
+    }
+
+    /// Writes down what the target will never get, before the position passes it.
+    fn record_omissions(&self, events: &[Row], gaps: &[Gap]) -> Result<(), ForwardError> {
+        for gap in gaps {
+            self.audit(LOST, &gap.message, &[])?;
+        }
+        // Recording that such a record was refused would go on forever.
+        let is_own_record = |row: &Row| {
+            matches!(row.get("_id"), Some(OwnedValue::Id(id)) if id.class == Class::Audit)
+                && row.get("event.action").is_none_or(|action| action.to_string() == REFUSED)
+        };
+        if events.iter().all(is_own_record) {
+            return Ok(());
+        }
+        for refusal in &self.delivery.outcome().refusals {
+            // The target's reason is left out, because it may quote the event.
+            let which = if refusal.count < refusal.ids.len() as u64 { "some of these" } else { "these" };
+            for ids in refusal.ids.chunks(IDS_PER_AUDIT_EVENT) {
+                self.audit(REFUSED, &format!("the target has refused {which} events"), ids)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn audit(&self, action: &str, message: &str, ids: &[String]) -> Result<(), ForwardError> {
+        let ids = ids.join(" ");
+        let mut fields = RecordBuilder::new();
+        fields.push("event.action", Value::Str(action));
+        fields.push("event.outcome", Value::Str("failure"));
+        fields.push("forwarder.name", Value::Str(&self.job.settings.name));
+        fields.push("forwarder.events", Value::Str(&ids));
+        fields.push("message", Value::Str(message));
+        let mut records = Records::new();
+        records.push(&mut fields, clock::now(), false).expect("the number of ids is limited");
+        let admin = self.job.node.admin.clone();
+        self.job.node.wait(async move { admin.append_patiently(Class::Audit, records).await })??;
+        Ok(())
+    }
+
+    fn show_progress(&self) {
+        let turns = &self.partners.turns;
+        let lag = self.cursor.feed.lag(&self.cursor.sent(), &|author| self.partners.holds(author));
+        let delay = self.cursor.feed.problem().filter(|_| lag.seconds >= STUCK_AFTER.as_secs());
+        let mut progress = self.job.lasting.progress.lock();
+        progress.delay = delay;
+        progress.has_turn = !turns.held().is_empty();
+        progress.partners = turns.partners().map(|(member, _)| member).collect();
+        progress.lag_blocks = lag.blocks;
+        progress.lag_seconds = lag.seconds;
+    }
+}

@@ -1,0 +1,5 @@
+//! Keeps the search index up to date with the log.
+
+pub(crate) mod follower;
+pub(crate) mod progress;
+pub(crate) mod replay;

@@ -1,0 +1,116 @@
+//! The search subsystem: serves queries, event lookups and live tails.
+
+use std::sync::Arc;
+
+use tokio::sync::broadcast;
+use vigil_backend::{
+    Boxed, HolderCheck, Metrics, Neighbours, QueryAnswer, QueryFailure, QueryRequest, SearchBackend, TailBatch,
+    TailOrder, TailReceiver, TailStep,
+};
+use vigil_index::Row;
+use vigil_model::{Class, EventId};
+use vigil_query::{Permission, PermittedQuery};
+
+use super::queries::Queries;
+use super::{definitions_call, holder, records_call};
+use crate::base::subsystem::Subsystem;
+use crate::base::task::blocking;
+
+#[derive(Clone)]
+pub(crate) struct SearchService {
+    pub(crate) queries: Arc<Queries>,
+    /// Carries the bodies that become durable.
+    live: broadcast::Sender<TailBatch>,
+}
+
+impl SearchService {
+    /// Creates the service, which from now on also answers other members.
+    pub(crate) fn new(queries: Arc<Queries>, live: broadcast::Sender<TailBatch>) -> SearchService {
+        let for_queries = queries.clone();
+        queries.remote.serve(holder::KIND, move |asked| holder::answer(&for_queries, asked));
+        let for_records = queries.clone();
+        queries.remote.serve(records_call::KIND, move |asked| records_call::answer(&for_records, asked));
+        let for_definitions = queries.clone();
+        let answer = move |asked: &crate::index::remote::Asked| definitions_call::answer(&for_definitions, asked);
+        queries.remote.serve_holders(definitions_call::KIND, answer);
+        queries.remote.serve_checks();
+        SearchService { queries, live }
+    }
+}
+
+impl Subsystem for SearchService {
+    fn metrics(&self, metrics: &mut Metrics) {
+        self.queries.tally.collect_metrics(&self.queries.memory, metrics);
+        self.queries.remote.collect_metrics(metrics);
+    }
+}
+
+impl SearchBackend for SearchService {
+    fn query(&self, request: QueryRequest) -> Boxed<'static, Result<QueryAnswer, QueryFailure>> {
+        let queries = self.queries.clone();
+        Box::pin(async move { queries.answer(request).await })
+    }
+
+    fn supervise_query(&self) -> vigil_index::Supervisor {
+        self.queries.memory.supervise()
+    }
+
+    fn events(
+        &self,
+        ids: Vec<EventId>,
+        permission: Permission,
+    ) -> Boxed<'static, Result<Vec<Option<Row>>, QueryFailure>> {
+        Box::pin(
+            self.queries.clone().supervised(move |queries, supervisor| queries.events(&ids, &permission, supervisor)),
+        )
+    }
+
+    fn context(
+        &self,
+        id: EventId,
+        before: usize,
+        after: usize,
+        permission: Permission,
+    ) -> Boxed<'static, Result<Option<Neighbours>, QueryFailure>> {
+        let queries = self.queries.clone();
+        Box::pin(queries.supervised(move |it, supervisor| it.neighbours(id, before, after, &permission, supervisor)))
+    }
+
+    fn check_holders(&self) -> Boxed<'static, Result<Option<HolderCheck>, QueryFailure>> {
+        Box::pin(self.queries.remote.clone().check())
+    }
+
+    fn tail(&self) -> TailReceiver {
+        self.live.subscribe()
+    }
+
+    fn batches_after(&self, local_seq: u64, bytes: usize) -> Boxed<'static, Result<Vec<TailBatch>, QueryFailure>> {
+        let queries = self.queries.clone();
+        Box::pin(async move {
+            let source = queries.source_when_ready().await;
+            let batches = blocking(move || source.batches_after(local_seq, bytes));
+            batches.await?.map_err(|error| QueryFailure::Failed(error.to_string()))
+        })
+    }
+
+    fn lacks_new_events(&self, class: Class) -> bool {
+        self.queries.remote.lacks_new_bodies(class) || self.queries.remote.may_pause_bodies(class)
+    }
+
+    fn lacks_past_events(&self, class: Class) -> bool {
+        self.queries.remote.has_left_bodies_to_others(class)
+    }
+
+    fn tail_step(
+        &self,
+        permitted: Arc<PermittedQuery>,
+        order: TailOrder,
+        local_seq: u64,
+        bytes: usize,
+    ) -> Boxed<'static, Result<TailStep, QueryFailure>> {
+        let queries = self.queries.clone();
+        Box::pin(
+            queries.supervised(move |it, supervisor| it.tail_step(&permitted, order, local_seq, bytes, supervisor)),
+        )
+    }
+}

@@ -1,6 +1,0 @@
-//! Keeps the search index up to date with the log.
-
-pub(crate) mod follower;
-pub(crate) mod memory_buffer;
-pub(crate) mod progress;
-pub(crate) mod replay;

@@ -1,0 +1,134 @@
+//! The input `nats`. A message is acknowledged once its events are durable.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::watch;
+use tokio::task::{JoinSet, block_in_place};
+use vigil_backend::Backend;
+use vigil_forwarding::limits::TIMEOUT_DEFAULT;
+use vigil_ingest::{Batch, Datagrams, NatsInput, Source, Sources};
+use vigil_ingest_tokio::NotStored;
+use vigil_model::Class;
+use vigil_nats::{Consumer, NatsError, Received};
+
+use super::{TIME_LIMIT, intake};
+use crate::base::endpoint::{EndpointError, Surroundings};
+use crate::base::os::clock;
+
+const RECONNECT_PAUSE: Duration = Duration::from_secs(1);
+
+#[derive(Debug, thiserror::Error)]
+enum ReadError {
+    #[error(transparent)]
+    Endpoint(#[from] EndpointError),
+    #[error(transparent)]
+    Nats(#[from] NatsError),
+    #[error(transparent)]
+    NotStored(#[from] NotStored),
+}
+
+#[derive(Default)]
+pub(super) struct NatsInputs {
+    pub(super) surroundings: Surroundings,
+    /// The source of each reader, by name. Dropping it stops the reader.
+    sources: BTreeMap<String, watch::Sender<Arc<Source>>>,
+    readers: JoinSet<()>,
+}
+
+impl NatsInputs {
+    /// Starts and stops readers. One whose server and consumer stay the same keeps its connection.
+    pub(super) fn configure(&mut self, sources: &Sources, backend: &Arc<dyn Backend>) {
+        while self.readers.try_join_next().is_some() {}
+        let mut before = std::mem::take(&mut self.sources);
+        for source in sources.all().filter(|source| source.spec.enabled) {
+            let Some(settings) = source.spec.nats.clone() else { continue };
+            let kept = before.remove(&source.spec.name).filter(|known| known.borrow().spec.nats == source.spec.nats);
+            let sender = kept.unwrap_or_else(|| {
+                let (sender, source) = watch::channel(source.clone());
+                let reader =
+                    Reader { settings, source, surroundings: self.surroundings.clone(), backend: backend.clone() };
+                self.readers.spawn(reader.run());
+                sender
+            });
+            sender.send_replace(source.clone());
+            self.sources.insert(source.spec.name.clone(), sender);
+        }
+    }
+
+    /// Lets the readers acknowledge what they are storing.
+    pub(super) async fn stop(self) {
+        drop(self.sources);
+        // After a timeout, the server delivers those messages again.
+        let _ = tokio::time::timeout(TIME_LIMIT, self.readers.join_all()).await;
+    }
+}
+
+struct Reader {
+    settings: NatsInput,
+    source: watch::Receiver<Arc<Source>>,
+    surroundings: Surroundings,
+    backend: Arc<dyn Backend>,
+}
+
+impl Reader {
+    async fn run(self) {
+        let source = self.source();
+        while let Err(error) = self.read().await {
+            if source.counts().unread_paths().is_none() {
+                tracing::warn!(source = source.spec.name, %error, "cannot read from NATS; retrying");
+            }
+            source.counts().note(&error.to_string(), "", clock::now());
+            source.counts().set_unread_paths(Some(error.to_string()));
+            self.unless_stopped(tokio::time::sleep(RECONNECT_PAUSE)).await;
+            if self.source.has_changed().is_err() {
+                break;
+            }
+        }
+        source.counts().set_unread_paths(None);
+    }
+
+    /// Reads over one connection, until that fails or the reader is stopped.
+    async fn read(&self) -> Result<(), ReadError> {
+        let NatsInput { endpoint, stream, consumer, subject } = &self.settings;
+        let server = block_in_place(|| self.surroundings.nats(endpoint, TIMEOUT_DEFAULT))?;
+        let opened = self.unless_stopped(Consumer::open(server, stream, consumer, subject)).await;
+        let Some(mut consumer) = opened.transpose()? else { return Ok(()) };
+        while let Some(received) = self.unless_stopped(consumer.receive()).await.transpose()? {
+            // An open consumer is not enough, since the server may decline each request.
+            self.source().counts().set_unread_paths(None);
+            if received.is_empty() {
+                continue;
+            }
+            let mut batch = block_in_place(|| self.decode(&received));
+            intake::store(&*self.backend, &mut batch).await?;
+            consumer.acknowledge(received).await?;
+        }
+        Ok(())
+    }
+
+    fn decode(&self, received: &Received) -> Batch {
+        let mut decoder = Datagrams::new(self.source().decoder_config.clone());
+        let mut batch = Batch::new(Class::Logs);
+        let now = clock::now();
+        for (subject, payload) in received.messages() {
+            decoder.stamp("nats.subject", subject);
+            decoder.take(payload, now, &mut batch);
+        }
+        batch
+    }
+
+    fn source(&self) -> Arc<Source> {
+        self.source.borrow().clone()
+    }
+
+    async fn unless_stopped<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        let mut source = self.source.clone();
+        tokio::select! {
+            biased;
+            () = async { while source.changed().await.is_ok() {} } => None,
+            done = work => Some(done),
+        }
+    }
+}

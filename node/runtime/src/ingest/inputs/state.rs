@@ -1,0 +1,53 @@
+//! What the inputs and their reloading report in the node's status.
+//!
+//! The inputs open after all other subsystems and close before them, together with the HTTP server.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use parking_lot::Mutex;
+use vigil_backend::{CertificateStatus, Metrics, ProblemStatus, Status};
+
+use super::NEEDS_RESTART;
+use super::host::HostState;
+use crate::base::metrics;
+use crate::base::subsystem::Subsystem;
+
+#[derive(Default)]
+pub(crate) struct InputState {
+    /// Why changed settings were not applied; empty if they were.
+    pub(super) settings_problem: Mutex<String>,
+    /// The settings files have changes that only a restart applies.
+    pub(super) needs_restart: AtomicBool,
+    /// The certificates that listeners present.
+    pub(super) certificates: Mutex<Vec<CertificateStatus>>,
+    /// Set while the node's certificate does not cover its public name.
+    pub(super) uncovered_name: Mutex<Option<ProblemStatus>>,
+    /// The settings file that takes precedence.
+    pub(super) config_file: Mutex<Option<PathBuf>>,
+    pub(super) host: Arc<HostState>,
+}
+
+impl Subsystem for Arc<InputState> {
+    fn status(&self, status: &mut Status) {
+        let why = self.settings_problem.lock().clone();
+        if !why.is_empty() {
+            let problem = format!("the settings were not reloaded, the previous ones stay in force: {why}");
+            status.warnings.push(problem.clone());
+            status.settings_problem = Some(problem);
+        }
+        if self.needs_restart.load(Ordering::Relaxed) {
+            status.warnings.push(NEEDS_RESTART.to_owned());
+        }
+        self.host.add_status(status);
+        status.certificates.clone_from(&self.certificates.lock());
+        status.add_problems(self.uncovered_name.lock().clone());
+        status.config_file = self.config_file.lock().as_ref().map(|file| file.display().to_string());
+    }
+
+    fn metrics(&self, metrics: &mut Metrics) {
+        metrics::collect_certificates(metrics, &self.certificates.lock());
+        self.host.add_metrics(metrics);
+    }
+}

@@ -1,0 +1,128 @@
+//! Creates, lists, revokes and authenticates tokens. Only the hash of a secret is ever stored.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use vigil_backend::{
+    Access, ClusterFailure, FailureKind, TOKEN_PREFIX, TokenOrder, TokenRequest, TokenState, TokenStatus, fail,
+    scope_warning, token_hash,
+};
+use vigil_crdt::control::{Op, Scope, Token, TokenId};
+use vigil_model::Timestamp;
+
+use crate::base::cluster::identity::random;
+use crate::base::cluster::members::Members;
+use crate::base::os::clock;
+use crate::base::writing::admin::Admin;
+
+/// The token service.
+pub(crate) struct Tokens {
+    pub(crate) members: Arc<Members>,
+    pub(crate) admin: Admin,
+    /// When this process last saw each token.
+    pub(crate) used: Mutex<BTreeMap<TokenId, Timestamp>>,
+}
+
+impl Tokens {
+    /// Creates a token. The secret appears only in the response.
+    pub(crate) async fn create(&self, request: TokenRequest) -> Result<TokenStatus, ClusterFailure> {
+        let order = request.read(clock::now())?;
+        let bytes: [u8; 32] =
+            random().map_err(|error| fail(FailureKind::Internal, "internal", &error.to_string(), "try again"))?;
+        let secret = format!("{TOKEN_PREFIX}{}", vigil_model::ClusterId(bytes));
+        self.create_with(order, secret).await
+    }
+
+    /// Creates a token with a given secret.
+    pub(super) async fn create_with(&self, order: TokenOrder, secret: String) -> Result<TokenStatus, ClusterFailure> {
+        let TokenOrder { name, role, scope, expires } = order;
+        let hash = token_hash(&secret);
+        let id = TokenId::of(&hash);
+        let op = Op::CreateToken { id, hash, name: name.clone(), role, scope: scope.clone(), expires };
+        self.admin.change(op).await?;
+        // Built from the request, because the record may be applied a moment later.
+        let by = self.members.me();
+        let created = clock::now();
+        let made = Token { id, hash, name, role, scope, created, by, expires, revoked: false };
+        Ok(TokenStatus { secret: Some(secret), ..self.status(&made) })
+    }
+
+    /// Returns all tokens, oldest first.
+    pub(crate) fn list(&self) -> Vec<TokenStatus> {
+        let snapshot = self.members.snapshot();
+        let mut tokens: Vec<&Token> = snapshot.tokens().values().collect();
+        tokens.sort_by_key(|token| (token.created, token.id));
+        tokens.into_iter().map(|token| self.status(token)).collect()
+    }
+
+    fn status(&self, token: &Token) -> TokenStatus {
+        let state = match (token.revoked, token.good_at(clock::now())) {
+            (true, _) => TokenState::Revoked,
+            (false, true) => TokenState::Good,
+            (false, false) => TokenState::Expired,
+        };
+        TokenStatus {
+            id: token.id.to_string(),
+            name: token.name.clone(),
+            role: token.role.into(),
+            classes: token.scope.visible().iter().map(|class| class.name().to_owned()).collect(),
+            filter: token.scope.filter.clone(),
+            limits_writes: token.scope.limits_writes,
+            created: token.created.to_string(),
+            expires: token.expires.map(|at| at.to_string()),
+            last_used: self.used.lock().get(&token.id).map(ToString::to_string),
+            state,
+            warning: scope_warning(token.role, &token.scope, clock::now()),
+            secret: None,
+        }
+    }
+
+    /// Revokes a token by id or name.
+    pub(crate) async fn revoke(&self, text: &str) -> Result<TokenStatus, ClusterFailure> {
+        let found = self.find(text)?;
+        self.admin.change(Op::RevokeToken { id: found }).await?;
+        let revoked = self.list().into_iter().find(|token| token.id == found.to_string());
+        Ok(revoked.unwrap_or_default())
+    }
+
+    fn find(&self, text: &str) -> Result<TokenId, ClusterFailure> {
+        let snapshot = self.members.snapshot();
+        let fits = |token: &&Token| token.id.to_string() == text || (token.name == text && !token.revoked);
+        let mut found = snapshot.tokens().values().filter(fits);
+        match (found.next(), found.next()) {
+            (Some(token), None) => Ok(token.id),
+            (Some(_), Some(_)) => Err(fail(
+                FailureKind::Conflict,
+                "ambiguous",
+                &format!("several tokens are called `{text}`"),
+                "name one by its id: vigil token list",
+            )),
+            (None, _) => Err(fail(
+                FailureKind::NotFound,
+                "unknown_token",
+                &format!("there is no token `{text}`"),
+                "see: vigil token list",
+            )),
+        }
+    }
+
+    /// Returns the access that a secret currently grants.
+    pub(crate) fn access(&self, secret: &str) -> Option<Access> {
+        let snapshot = self.members.snapshot();
+        let now = clock::now();
+        let token = snapshot.token_by_hash(&token_hash(secret)).filter(|token| token.good_at(now))?;
+        self.used.lock().insert(token.id, now);
+        let scope = Scope { classes: token.scope.visible(), ..token.scope.clone() };
+        Some(Access { token: Some(token.id), session: None, name: token.name.clone(), role: token.role, scope })
+    }
+
+    /// Returns whether any token or user was ever created, or may have been: a node that has just joined does not know
+    /// yet, and must not treat everyone as an administrator meanwhile.
+    pub(crate) fn any(&self) -> bool {
+        let snapshot = self.members.snapshot();
+        snapshot.member(&self.members.me()).is_none()
+            || !snapshot.tokens().is_empty()
+            || super::accounts::exist(&snapshot)
+    }
+}
