@@ -15,9 +15,10 @@ mod startup;
 
 pub use crate::alerts::rules::{ReadRules, faults, read_rules};
 pub use crate::alerts::{backtest, forwarded};
+pub use crate::base::clock::jumps::use_test_clock;
+pub use crate::base::clock::now;
 pub use crate::base::error::{DAMAGE_REMEDY, RunError};
 pub use crate::base::logging::{LogFormat, start_logging};
-pub use crate::base::os::clock::now;
 pub use crate::base::os::cpu::of_this_thread as cpu_of_this_thread;
 pub use crate::base::started::{Ended, Started};
 pub use crate::base::{encryption, limits};

@@ -21,7 +21,7 @@ Usage: cargo xtask check [STEP…]
   fmt      rustfmt would change nothing
   headers  every .rs file begins with a `//!` comment that says what it is or does
   scan     no IO, clock, randomness or unordered map in layers 0 to 3; nowhere an unbounded channel,
-           an unfinished macro, an ignored test or a path in a home directory
+           an unfinished macro, an ignored test or a path in a home directory; no sleep in the runtime
   layers   imports point downward, between crates and between the groups of the runtime; no engine below
            layer 4; each engine in one crate
   supply   licences, banned crates and sources of dependencies, as deny.toml states them

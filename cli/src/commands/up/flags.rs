@@ -36,6 +36,9 @@ pub(crate) struct UpArgs {
     /// Defaults for unset options: full, or edge, which stores only the events that it ingests itself [default: full]
     #[arg(long)]
     profile: Option<String>,
+    /// For tests: a file with the number of seconds by which the clock is ahead
+    #[arg(long, hide = true, value_name = "FILE")]
+    pub(super) test_clock: Option<PathBuf>,
     #[command(flatten)]
     config: ConfigFlag,
     #[command(flatten)]

@@ -21,6 +21,9 @@ pub(crate) use flags::UpArgs;
 
 /// Runs a node until it receives a stop signal.
 pub(crate) fn run(context: &Context, args: UpArgs) -> Result<Exit, Failure> {
+    if let Some(file) = &args.test_clock {
+        vigil_runtime::use_test_clock(file).map_err(|error| Failure::new(Exit::Config, error.to_string()))?;
+    }
     let flags = args.flags();
     run_node(context, Layers::of_process(args.config_file(), flags))
 }

@@ -87,7 +87,7 @@ fn counted<E: Events>(events: &E, query: &Filter, limit: usize) -> Result<Found,
 fn replayed<E: Events>(events: &E, rule: &Rule, query: &Filter, limit: usize) -> Result<Found, E::Error> {
     let mut evaluator = RuleEvaluator::new(RuleSet::new([rule.clone()]));
     let mut trial = Trial::of(rule);
-    let now = crate::base::os::clock::now();
+    let now = crate::base::clock::now();
     let mut found = Found::default();
     let is_complete = events.each(query, usize::MAX, &mut |record, row| {
         evaluator.each(record, |_, record| {

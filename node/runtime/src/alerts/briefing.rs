@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Instant;
 
 use parking_lot::Mutex;
 use vigil_accounts::PersonId;
@@ -13,6 +12,7 @@ use vigil_model::{EventId, NodeId, RequestId};
 
 use crate::alerts::notifying::{IncidentService, action_for_site};
 use crate::base::calls::{Call, CallRefusal};
+use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
 use crate::base::limits::{BRIEFING_ITEMS_PER_CALL_MAX, BRIEFING_REPLY_BYTES};
 use crate::base::shared::Shared;

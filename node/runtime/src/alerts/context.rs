@@ -1,15 +1,14 @@
-//! What the threads of detection and notification use of the node.
+//! What the workers of detection and notification use of the node.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crossbeam_channel::Sender;
 use tokio::sync::broadcast;
 use vigil_backend::Change;
 use vigil_crdt::LogStore;
 use vigil_model::LogId;
 
-use super::notifying::Call;
+use super::notifying::CallQueue;
 use super::rules::Rules;
 use super::state::AlertState;
 use crate::base::cluster::identity::Identity;
@@ -35,8 +34,8 @@ pub(super) struct AlertContext {
     pub(super) queries: Arc<Queries>,
     pub(super) briefing: Arc<Briefing>,
     pub(super) rules: Arc<Rules>,
-    /// The queue of the notifying thread.
-    pub(super) calls: Sender<Call>,
+    /// The queue of the notifying worker.
+    pub(super) calls: CallQueue,
     /// Broadcasts incident and silence changes to subscribers.
     pub(super) changes: broadcast::Sender<Change>,
     /// The local sequence number at which this process started.

@@ -1,7 +1,7 @@
 //! Writes the records of detection and response to this node's log, in order, retrying until they are accepted.
 
 use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crossbeam_channel::{Sender, TrySendError};
 use tokio::sync::oneshot;
@@ -10,12 +10,13 @@ use vigil_model::limits::{BODY_BYTES_MAX, SUBMISSION_RECORDS_MAX};
 use vigil_model::{Class, RecordBuilder, Records, Timestamp};
 use vigil_node::Refusal;
 
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::wait::Attempts;
 use crate::base::writing::message::{CoreMessage, PendingReceipt, own_submission};
 
-/// The pause of a thread that has nothing to do.
-pub(super) const IDLE: Duration = Duration::from_millis(100);
-/// The pause of a thread that is behind the log or waits for its outbox.
+/// How long new blocks gather, so that one round takes many.
+pub(super) const GATHER: Duration = Duration::from_millis(50);
+/// The pause of a worker that is behind the log or waits for its outbox.
 pub(super) const BUSY: Duration = Duration::from_millis(5);
 /// How long a shutdown waits for the last records.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
@@ -85,13 +86,12 @@ impl Outbox {
         }
     }
 
-    /// Writes what is left when the thread ends, but waits only briefly.
+    /// Writes what is left when the worker ends, but waits only briefly.
     pub(super) fn flush(&mut self) {
-        let begun = Instant::now();
-        while !self.is_empty() && begun.elapsed() < FLUSH_TIMEOUT {
+        Attempts::every(BUSY).within(FLUSH_TIMEOUT).until_blocking(|| {
             self.advance();
-            std::thread::sleep(BUSY);
-        }
+            self.is_empty()
+        });
     }
 
     fn refused(&mut self, refusal: &Refusal, records: Records) {

@@ -2,37 +2,35 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::thread::JoinHandle;
 
-use crossbeam_channel::{Receiver, bounded};
 use parking_lot::Mutex;
+use tokio::runtime::Handle;
 use tokio::sync::broadcast;
+use tokio::task::JoinHandle;
 use vigil_backend::{Metrics, Status};
 use vigil_detect::{Figure, Rule, RuleKind, ValueForm, WindowTest};
 
 use super::assets::{self, Assets};
 use super::context::AlertContext;
-use super::notifying::{self, Call, IncidentService};
+use super::notifying::{self, CallQueue, IncidentService};
 use super::routing::Alerting;
 use super::rules::{self, Rules};
 use super::state::AlertState;
 use crate::base::error::RunError;
 use crate::base::metrics;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
-use crate::base::task::spawn;
+use crate::base::worker::Latch;
 use crate::index::search::queries::Queries;
 use crate::node::briefing::Briefing;
 
-/// Capacity of the notifying thread's queue, which holds API requests and notification outcomes.
-const CALL_QUEUE: usize = 1_024;
 /// Number of incident changes that a subscriber may lag behind before it skips some.
 const CHANGES_QUEUE: usize = 1_024;
 
 pub(crate) struct Alerts {
     context: AlertContext,
-    /// The thread takes it, so that calls fail once the thread has ended.
-    calls: Option<Receiver<Call>>,
-    thread: Mutex<Option<JoinHandle<()>>>,
+    stop: Latch,
+    workers: Mutex<Option<JoinHandle<()>>>,
+    runtime: Handle,
 }
 
 impl Alerts {
@@ -46,7 +44,6 @@ impl Alerts {
         rules: Arc<Rules>,
         begins_after: u64,
     ) -> Alerts {
-        let (call_sender, call_receiver) = bounded(CALL_QUEUE);
         let context = AlertContext {
             log: foundation.identity.log,
             identity: foundation.identity.clone(),
@@ -59,13 +56,13 @@ impl Alerts {
             queries,
             briefing,
             rules,
-            calls: call_sender,
+            calls: CallQueue::new(),
             changes: broadcast::Sender::new(CHANGES_QUEUE),
             begins_after,
             data_dir: foundation.settings.data_dir.clone(),
             window_bytes: foundation.settings.rules_memory as usize,
         };
-        Alerts { context, calls: Some(call_receiver), thread: Mutex::default() }
+        Alerts { context, stop: Latch::default(), workers: Mutex::default(), runtime: foundation.runtime.clone() }
     }
 
     pub(crate) fn state(&self) -> Arc<AlertState> {
@@ -134,20 +131,17 @@ fn newer_feature(rule: &Rule) -> Option<&'static str> {
 
 impl Subsystem for Alerts {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        let Some(calls) = self.calls.take() else { return Ok(()) };
         rules::follow(self.context.rules.clone(), tasks);
         assets::start_upkeep(self.context.state.assets.clone(), tasks);
-        let context = self.context.clone();
-        *self.thread.get_mut() = Some(spawn("vigil-notify", move || notifying::work(&context, &calls))?);
+        *self.workers.get_mut() = Some(notifying::start(&self.context, &self.stop, tasks));
         Ok(())
     }
 
-    /// Waits for both threads, because they have final records to write to the log.
+    /// Waits for both workers, because they have final records to write to the log.
     fn stop(&self) {
-        let Some(thread) = self.thread.lock().take() else { return };
-        // The thread may have ended already.
-        let _ = self.context.calls.send(Call::Stop);
-        if thread.join().is_err() {
+        self.stop.open();
+        let Some(workers) = self.workers.lock().take() else { return };
+        if self.runtime.block_on(workers).is_err() {
             tracing::error!("alerting panicked during shutdown");
         }
     }

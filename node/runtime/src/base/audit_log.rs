@@ -12,8 +12,8 @@ use vigil_model::{Class, EventId, Record, Timestamp, Value};
 
 use crate::base::authority::Authority;
 use crate::base::class_reader::{ClassReader, DAY_MS};
+use crate::base::clock;
 use crate::base::cluster::members::Members;
-use crate::base::os::clock;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Foundation;
 

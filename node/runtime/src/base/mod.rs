@@ -4,6 +4,7 @@ pub(crate) mod audit_log;
 pub(crate) mod authority;
 pub(crate) mod calls;
 pub(crate) mod class_reader;
+pub(crate) mod clock;
 pub(crate) mod cluster;
 #[cfg(test)]
 pub(crate) mod damage_for_tests;
@@ -26,5 +27,6 @@ pub(crate) mod shared;
 pub(crate) mod started;
 pub(crate) mod subsystem;
 pub(crate) mod task;
+pub(crate) mod wait;
 pub(crate) mod worker;
 pub(crate) mod writing;

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::data_dir::RESTORED_FILE;
 use crate::base::os::files::write_private;
-use crate::base::shared::Shared;
+use crate::base::worker::{Next, Outcome, Worker};
 
 /// How often to check whether the node is in sync with a member.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -59,13 +59,19 @@ fn report(path: &Path, done: Result<(), impl std::fmt::Display>) {
 }
 
 /// Clears the restore marker once the node is in sync with a member.
-pub(crate) async fn clear_when_synced(shared: Arc<Shared>, rows: Arc<PeerRows>) {
-    while shared.restored.known_until().is_some() {
-        if rows.is_in_sync_with_a_peer() {
-            shared.restored.forget();
+pub(crate) struct ClearWhenSynced(pub(crate) Arc<PeerRows>);
+
+impl Worker for ClearWhenSynced {
+    async fn round(&mut self) -> Outcome {
+        let restored = &self.0.shared.restored;
+        if restored.known_until().is_none() {
+            return Ok(Next::Never);
+        }
+        if self.0.is_in_sync_with_a_peer() {
+            restored.forget();
             tracing::info!("in sync with a member: all erasures since the backup are known");
         }
-        tokio::time::sleep(POLL_INTERVAL).await;
+        Ok(Next::After(POLL_INTERVAL))
     }
 }
 

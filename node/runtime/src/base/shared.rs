@@ -3,12 +3,12 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::Instant;
 
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::Notify;
 use vigil_backend::SampleRefusal;
 
+use crate::base::clock::Instant;
 use crate::base::health::Health;
 use crate::base::os::disk_usage::DiskUsage;
 use crate::base::restore_marker::Restored;

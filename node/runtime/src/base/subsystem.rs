@@ -17,7 +17,6 @@ use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
 use crate::base::shared::Shared;
-use crate::base::task::spawn;
 use crate::base::worker::{self, BlockingWorker, Plan, Worker};
 use crate::base::writing::admin::Admin;
 
@@ -77,8 +76,9 @@ impl Tasks {
         }
     }
 
-    pub(crate) fn worker(&self, plan: Plan, worker: impl Worker) {
-        self.runtime.spawn(worker::run(&self.shared.workers, plan, worker));
+    /// The handle resolves once the worker has finished.
+    pub(crate) fn worker(&self, plan: Plan, worker: impl Worker) -> tokio::task::JoinHandle<()> {
+        self.runtime.spawn(worker::run(&self.shared.workers, plan, worker))
     }
 
     pub(crate) fn blocking_worker(&mut self, plan: Plan, worker: impl BlockingWorker) {
@@ -111,12 +111,6 @@ impl Tasks {
                 tracing::error!(name, "a thread panicked");
             }
         }
-    }
-
-    /// Starts a thread. It must end by itself once the node is stopping, because the shutdown waits for it.
-    pub(crate) fn thread(&mut self, name: &str, work: impl FnOnce() + Send + 'static) -> Result<(), RunError> {
-        self.threads.push(spawn(name, work)?);
-        Ok(())
     }
 
     /// Starts a task, which is dropped at the shutdown.

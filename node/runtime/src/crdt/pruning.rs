@@ -4,7 +4,7 @@
 //! prune nothing. A header goes only once enough keepers have it.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crossbeam_channel::Sender;
 use vigil_backend::{Metrics, Status};
@@ -16,10 +16,11 @@ use vigil_model::{Class, LogId, NodeId, Timestamp};
 use vigil_node::Node;
 use vigil_settings::HeaderPruning;
 
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
 use crate::base::error::RunError;
 use crate::base::headers::sealed_before;
-use crate::base::os::clock;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};

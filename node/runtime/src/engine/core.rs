@@ -10,7 +10,7 @@ mod publish;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError};
 use tokio::sync::{broadcast, oneshot};
@@ -30,8 +30,9 @@ use super::store_probe::StoreProbe;
 use super::submit_change;
 use super::writer::{WriteJob, WriterMessage, Written};
 use crate::alerts::fork_alerts::ForkAlerts;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::cluster::peer_snapshot::REFRESH_EVERY;
-use crate::base::os::clock;
 use crate::base::shared::Shared;
 use crate::base::writing::memory_buffer::MemoryBuffer;
 use crate::base::writing::message::{CoreMessage, Denied};
@@ -127,7 +128,7 @@ impl Core {
         while !self.stopped {
             // The last input of a burst must reach the snapshot soon, not with the next round.
             let time_limit = if snapshot_is_current { self.time_limit() } else { self.time_limit().min(REFRESH_EVERY) };
-            let input = match messages.recv_timeout(time_limit) {
+            let input = match messages.recv_timeout(clock::jumps::until_next_look(time_limit)) {
                 Ok(message) => self.receive(message),
                 Err(RecvTimeoutError::Timeout) => Some(Input::Wake),
                 Err(RecvTimeoutError::Disconnected) => Some(Input::Stop),
@@ -189,7 +190,7 @@ impl Core {
     /// Returns how long to wait for a message before waking the state machine.
     fn time_limit(&self) -> Duration {
         let Some((at, _why)) = self.node.wake_at() else { return Duration::from_secs(1) };
-        Duration::from_nanos(at.0.saturating_sub(clock::now().0).clamp(0, 1_000_000_000) as u64)
+        clock::until(at).min(Duration::from_secs(1))
     }
 
     /// Converts a message into an input. The payload bytes stay here.
@@ -232,7 +233,6 @@ impl Core {
             CoreMessage::Retire { why, log, class, seqs, .. } => Input::Retire { why, log, class, seqs },
             CoreMessage::Retired { retired } => {
                 // Some index partitions may be empty now.
-                let _ = self.workers.follower.try_send(());
                 self.shared.log_changed.raise();
                 Input::Retired { retired }
             }
@@ -374,7 +374,6 @@ impl Core {
             Effect::Refuse { submission, refusal } => self.refuse(submission, refusal),
             Effect::Follow { local_seq } => {
                 self.shared.durable.store(local_seq, Ordering::Release);
-                let _ = self.workers.follower.try_send(());
                 self.shared.log_changed.raise();
             }
             Effect::CheckSpace => drop(self.workers.space.try_send(SpaceJob::Check)),

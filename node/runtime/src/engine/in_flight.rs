@@ -10,6 +10,7 @@ use vigil_node::{OfferId, Receipt};
 use super::disk_space::SpaceJob;
 use super::hasher::Job;
 use super::writer::WriterMessage;
+use crate::base::worker::Signal;
 use crate::base::writing::message::{Denied, Reply};
 use crate::base::writing::prepared::Prepared;
 use crate::crdt::erased::purge_queue::PurgeQueue;
@@ -54,8 +55,8 @@ pub(crate) struct Place {
 pub(crate) struct Workers {
     pub(crate) hashers: Sender<Job>,
     pub(crate) writer: Sender<WriterMessage>,
-    /// Wakes the follower. A capacity of one is enough, because it then reads the whole in-memory buffer.
-    pub(crate) follower: Sender<()>,
+    /// Tells the index that purges are queued.
+    pub(crate) index_purges: Signal,
     /// Disk space jobs. At most one check and one step are pending, so the capacity is two.
     pub(crate) space: Sender<SpaceJob>,
     /// One erase job at a time, and notices of new requests, which are sent again if the channel is full.

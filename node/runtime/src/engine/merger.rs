@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_crdt::{CommitError, LogStore};
 
+use crate::base::clock::Instant;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Tasks};
 use crate::base::worker::{Backoff, BlockingWorker, Next, Outcome, Plan};

@@ -3,8 +3,8 @@
 use vigil_backend::{IngestBackend, SubmitOptions};
 use vigil_model::{Class, RecordBuilder, Records, Value};
 
+use crate::base::clock;
 use crate::base::error::RunError;
-use crate::base::os::clock;
 use crate::base::subsystem::{Subsystem, Tasks};
 use crate::base::writing::ingest::Ingest;
 

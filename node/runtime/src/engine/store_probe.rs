@@ -3,7 +3,9 @@
 //! Only a successful write shows that the store works again, and until then the node is not ready. A load balancer sends
 //! nothing to such a node, so it has to write something itself.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use crate::base::clock::Instant;
 
 /// How long the node waits for an ordinary write before each probe.
 const PROBE_AFTER: Duration = Duration::from_secs(2);

@@ -12,6 +12,7 @@ use vigil_node::Node;
 
 use super::service::ErasureSubsystem;
 use crate::base::error::RunError;
+use crate::base::wait::Attempts;
 use crate::base::writing::message::{CoreMessage, send_to_core};
 use crate::crdt::backup::directory::ERASURES_FILE;
 use crate::crdt::backup::import::Importer;
@@ -100,9 +101,7 @@ fn was_imported<T>(taken: Result<T, ClusterFailure>) -> Result<bool, ClusterFail
 /// Waits until the state machine has processed everything in the store, then returns the erasures to hide.
 async fn open_erasures_after_import(node: &ErasureSubsystem) -> BTreeMap<RequestId, u64> {
     let last = node.store.last_local_seq();
-    while node.buffer.local_seq() < last {
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+    Attempts::every(POLL_INTERVAL).until(|| node.buffer.local_seq() >= last).await;
     let (answer, done) = oneshot::channel();
     // The last block is published in the step that applies its control records, so this runs after that.
     let inspect = move |machine: &Node| {

@@ -19,10 +19,11 @@ use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
-use crate::base::restore_marker::clear_when_synced;
+use crate::base::restore_marker::ClearWhenSynced;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::task::{blocking, flat, spawned};
+use crate::base::worker::Plan;
 use crate::base::writing::memory_buffer::MemoryBuffer;
 use crate::base::writing::message::CoreMessage;
 use crate::index::search::queries::Queries;
@@ -65,7 +66,7 @@ impl Subsystem for ErasureSubsystem {
         repeat_adopted_erasures(self.privacy.clone(), tasks);
         // The erasures that came with a restored backup are hidden before the barrier can let a query through.
         tasks.runtime.block_on(restored_erasures::apply(self))?;
-        tasks.task(clear_when_synced(self.shared.clone(), self.rows.clone()));
+        tasks.worker(Plan::new("restore-marker"), ClearWhenSynced(self.rows.clone()));
         let erasure_mask = self.privacy.erasure_mask.clone();
         tasks.task(release_when_synced(self.shared.clone(), self.members.clone(), self.rows.clone(), erasure_mask));
         Ok(())

@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 use vigil_crdt::control::Control;
 use vigil_model::RequestId;
 
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::shared::Shared;
+use crate::base::wait;
 use crate::crdt::erased::mask::ErasureMask;
 
 /// How long to wait for a member to connect. Most nodes that are alone for this long stay so.
@@ -37,7 +38,7 @@ pub(crate) async fn release_when_synced(
             tracing::info!("no member has reported recent erasures yet; query results name the missing members");
             break;
         }
-        sleep(POLL_INTERVAL).await;
+        wait::before_retry(POLL_INTERVAL).await;
     }
     shared.startup_barrier.open();
 }

@@ -20,17 +20,21 @@ use crate::base::error::RunError;
 use crate::base::os::service_manager;
 use crate::base::public_name::PublicName;
 use crate::base::started::{Ended, Started};
-use crate::base::{logging, os};
+use crate::base::worker::{Latch, Plan};
+use crate::base::{clock, logging, os};
 use crate::crdt::open::Opened;
 use crate::crdt::{open, rebuild};
 use crate::gossip::membership::join::{supervision, unattended};
 use crate::gossip::replication;
+use crate::ingest::inputs::upkeep::Upkeep;
 use crate::ingest::inputs::{Inputs, Opening};
 use crate::ingest::{inputs, plugins};
 use crate::node::access;
 
 /// How long in-flight requests may take to finish during shutdown.
 const DRAIN: Duration = Duration::from_secs(4);
+/// Tokio uses its threads for blocking work in rotation, so with its ten seconds, those of a burst would never end.
+const SPARE_THREAD_LIFETIME: Duration = Duration::from_millis(1_500);
 /// Time allowed for sending the response to the client that made the node join.
 const RESPONSE_GRACE: Duration = Duration::from_millis(200);
 
@@ -44,6 +48,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .thread_name("vigil-http")
+        .thread_keep_alive(SPARE_THREAD_LIFETIME)
         .build()
         .map_err(RunError::Threads)?;
     let reload_requests = os::signals::listen_for_reload(&runtime)?;
@@ -80,7 +85,9 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
     let network = replication::network::start(&opened, &settings, runtime.handle())?;
     let http = listener.local_addr().unwrap_or(settings.http);
     let mut started = opened.started(&settings, http, network.listen, tls.as_ref());
+    let begun = clock::Instant::now();
     let mut options = HttpOptions {
+        clock: vigil_api::Clock::new(move || begun.elapsed()),
         name: started.name.clone(),
         assets: web::assets(),
         loopback: settings.http.ip().is_loopback(),
@@ -107,7 +114,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
     let served = runtime.block_on(async {
         access::bootstrap::apply(&node.foundation, &node.live.access, &node.live.membership, &backend).await?;
         if unattended::is_asked_for(&settings, &layers.variables) {
-            supervision::start(&node.live.membership, &settings, runtime.handle())?;
+            supervision::start(&node.live.membership, &settings, &node.tasks)?;
         }
         started.needs_credentials = backend.token_store().has_tokens();
         started.setup_code = web::setup_code(&settings, started.needs_credentials);
@@ -221,18 +228,19 @@ async fn serve(
     (inputs, mut stop_requested): (Inputs, watch::Receiver<bool>),
 ) {
     let shared = node.foundation.shared.clone();
-    let (end, ended) = watch::channel(false);
-    let following = tokio::spawn(inputs.follow(ended));
+    // Not `stopping`, which a join opens before it has answered.
+    let closing = Latch::default();
+    let following = node.tasks.worker(Plan::new("inputs").stop_when(&closing), Upkeep::new(inputs));
     tokio::spawn(async move {
         tokio::select! {
             _ = stop_requested.changed() => service_manager::stopping(),
             () = shared.restart.notified() => {
                 service_manager::reloading("restarting");
-                tokio::time::sleep(RESPONSE_GRACE).await;
+                clock::timer(RESPONSE_GRACE).await;
             }
         }
         shared.stopping.open();
-        end.send_replace(true);
+        closing.open();
         stopper.stop();
     });
     if !server.serve(listener, DRAIN).await {

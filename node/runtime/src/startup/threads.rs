@@ -19,14 +19,15 @@ use vigil_settings::{Settings, Sync};
 use crate::alerts::state::AlertState;
 use crate::api::backend::LiveNode;
 use crate::base::calls::Calls;
+use crate::base::clock;
 use crate::base::cluster::identity::Identity;
 use crate::base::cluster::last_contact::LastContacts;
 use crate::base::cluster::members::Members;
 use crate::base::error::RunError;
-use crate::base::os::clock;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Tasks};
 use crate::base::task::spawn;
+use crate::base::worker::{Plan, Signal};
 use crate::base::writing::admin::Admin;
 use crate::base::writing::memory_buffer::MemoryBuffer;
 use crate::base::writing::message::CoreMessage;
@@ -80,7 +81,7 @@ impl Running {
     pub(crate) fn stop(self) {
         let Running { live, foundation, transport, tasks, .. } = self;
         start_watchdog();
-        // Not yet set if the start has failed. Detection would then begin again instead of ending.
+        // Not yet set if the start has failed.
         foundation.shared.stopping.open();
         // Subsystems stop before the engine, because they may have final records to write to the log.
         live.subsystems.iter().rev().for_each(|subsystem| subsystem.stop());
@@ -120,6 +121,7 @@ pub(crate) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     let (core_in, core_out) = bounded(CORE_QUEUE);
     let erasing = ErasureContext::new(&settings.data_dir, &store, &buffer);
     let (workers, queues) = channels(erasing.stale.clone(), retention.clone());
+    let index_purges = workers.index_purges.clone();
     let destroyer = Destroyer { erasing: erasing.clone(), core: core_in.clone() };
 
     let machine = machine_identity(&identity);
@@ -133,7 +135,7 @@ pub(crate) fn start(opened: Opened, settings: Settings, network: Network) -> Res
     network.transport.set_removed(node.control().authors().into_iter().filter(|author| !node.control().active(author)));
     network.transport.set_members(peering.members.contacts());
     destroyer.begin(&node);
-    let recheck = Recheck::new(&settings.data_dir, &node, &erasing);
+    let recheck = Recheck::new(&settings.data_dir, &node, &erasing, shared.clone(), core_in.clone());
     let Network { transport, events, listen, runtime } = network;
     let replicator = peering.replicator(&transport, &runtime);
     let core = Core::new(node, store.clone(), buffer.clone(), live.clone(), shared.clone(), workers, replicator);
@@ -155,7 +157,8 @@ pub(crate) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         shared: shared.clone(),
         core: core_in.clone(),
         commit_every: Duration::from_millis(settings.index.commit_ms),
-        retry_at: None,
+        dirty: None,
+        has_panicked: false,
         stale: erasing.stale.clone(),
         marks: erasing.marks.clone(),
         purges: Vec::new(),
@@ -211,11 +214,11 @@ pub(crate) fn start(opened: Opened, settings: Settings, network: Network) -> Res
         retention: &retention,
         series_index: node.series.follower(),
     };
-    let threads = spawn_all(core, core_out, (follower, destroyer), queues, &common)?;
+    let threads = spawn_all(core, core_out, destroyer, queues, &common)?;
     let mut tasks = Tasks::new(&foundation, threads);
     Merger::start(&foundation, &mut tasks);
-    let shared = foundation.shared.clone();
-    tasks.thread("vigil-recheck", move || recheck.work(&shared, &core_in))?;
+    follower.start(&index_purges, &mut tasks);
+    tasks.blocking_worker(Plan::new("receipts").long_rounds(), recheck);
     for subsystem in &mut node.subsystems {
         // The process waits for the rounds of the workers that have started.
         subsystem.start(&mut tasks).inspect_err(|_| foundation.shared.stopping.open())?;
@@ -238,7 +241,6 @@ fn follow_links(runtime: &tokio::runtime::Handle, links: Links, events: mpsc::Re
 struct Queues {
     hashers: Receiver<hasher::Job>,
     writer: Receiver<WriterMessage>,
-    follower: Receiver<()>,
     space: Receiver<SpaceJob>,
     eraser: Receiver<EraserMessage>,
     purger: Receiver<PurgeJob>,
@@ -247,7 +249,6 @@ struct Queues {
 fn channels(stale: Arc<PurgeQueue>, retention: Arc<RetentionTracker>) -> (Workers, Queues) {
     let (hash_in, hash_out) = bounded(WORK_QUEUE);
     let (write_in, write_out) = bounded(WORK_QUEUE);
-    let (follow_in, follow_out) = bounded(1);
     // The state machine has at most one space check, one drop and one retirement or reopening pending.
     let (space_in, space_out) = bounded(3);
     let (erase_in, erase_out) = bounded(ERASE_QUEUE);
@@ -256,28 +257,25 @@ fn channels(stale: Arc<PurgeQueue>, retention: Arc<RetentionTracker>) -> (Worker
         Workers {
             hashers: hash_in,
             writer: write_in,
-            follower: follow_in,
+            index_purges: Signal::default(),
             space: space_in,
             eraser: erase_in,
             purger: purge_in,
             stale,
             retention,
         },
-        Queues {
-            hashers: hash_out,
-            writer: write_out,
-            follower: follow_out,
-            space: space_out,
-            eraser: erase_out,
-            purger: purge_out,
-        },
+        Queues { hashers: hash_out, writer: write_out, space: space_out, eraser: erase_out, purger: purge_out },
     )
 }
 
 fn config(settings: &Settings, interest: Interest) -> vigil_node::Config {
     let version = crate::base::cluster::software::VERSION.to_owned();
     let gossipsub = settings.peers.discovery.gossipsub;
-    let base = vigil_node::Config::default().gossip;
+    let mut base = vigil_node::Config::default().gossip;
+    if clock::jumps::are_possible() {
+        // A jump would look like silence. The transport still ends a silent link, in real time.
+        base.silence_ms = u64::MAX;
+    }
     let gossip = vigil_gossip::Config { interest, version, gossipsub, ..base };
     let sync = match settings.storage.sync {
         Sync::Always => vigil_node::Sync::Always,
@@ -325,7 +323,7 @@ struct Common<'a> {
 fn spawn_all(
     core: Core,
     messages: Receiver<CoreMessage>,
-    (follower, destroyer): (Follower, Destroyer),
+    destroyer: Destroyer,
     queues: Queues,
     common: &Common<'_>,
 ) -> Result<Vec<JoinHandle<()>>, RunError> {
@@ -338,7 +336,6 @@ fn spawn_all(
     }
     let writer = writer(common);
     threads.push(spawn_vital("vigil-write", move || writer.work(&queues.writer))?);
-    threads.push(spawn("vigil-index", move || follower.work(&queues.follower))?);
     let space = space(common);
     let core = common.core.clone();
     threads.push(spawn("vigil-space", move || space.work(&queues.space, &core))?);

@@ -1,4 +1,4 @@
-//! Checks that the runtime's groups of modules import each other in one direction.
+//! Checks that the runtime's groups of modules import each other in one direction, and that they wait in one way.
 
 use std::collections::BTreeSet;
 
@@ -9,6 +9,23 @@ const SOURCES: &str = "node/runtime/src/";
 /// A group may import only from those before it.
 const GROUPS: [&str; 12] =
     ["base", "crdt", "gossip", "index", "node", "alerts", "export", "ingest", "erasure", "engine", "api", "startup"];
+
+/// What may sleep and read the system's clock. The watchdog must work when nothing else does.
+const OWNERS_OF_TIME: [&str; 3] = ["base/clock/", "base/wait.rs", "startup/shutdown_watchdog.rs"];
+
+/// Complains about a line of the runtime that sleeps, or that bypasses the node's clock. `used` has its imports.
+pub(super) fn own_timer(path: &str, line: &Line, used: &[&str]) -> Option<String> {
+    let file = path.strip_prefix(SOURCES)?;
+    if OWNERS_OF_TIME.iter().any(|owner| file.starts_with(owner)) {
+        return None;
+    }
+    let names = |name: &str| line.code.contains(name) || used.iter().any(|path| path.contains(name));
+    let sleeps = words(&line.code).any(|word| matches!(word, "sleep" | "sleep_until" | "park_timeout"));
+    if sleeps || names("time::interval") {
+        return Some("a sleep; use a worker, or `base::wait` within one operation".to_owned());
+    }
+    names("SystemTime::now").then(|| "the system's clock; use `base::clock`".to_owned())
+}
 
 /// Returns a message for each import from a later group.
 pub(super) fn findings(files: &[TextFile]) -> Vec<String> {
@@ -82,6 +99,22 @@ mod tests {
         ] {
             assert_eq!(count("index/search/mod.rs", text), 1, "{text}");
         }
+    }
+
+    #[test]
+    fn only_the_owners_of_time_may_sleep() {
+        let is_refused =
+            |file: &str, text: &str| own_timer(&format!("{SOURCES}{file}"), &lines(text)[0], &[]).is_some();
+        for text in [
+            "std::thread::sleep(PAUSE);",
+            "use tokio::time::{sleep as rest};",
+            "time::interval(PAUSE)",
+            "SystemTime::now()",
+        ] {
+            assert!(is_refused("crdt/pruning.rs", text), "{text}");
+            assert!(!is_refused("base/clock/mod.rs", text), "{text}");
+        }
+        assert!(!is_refused("crdt/pruning.rs", "let interval = 1; // no sleep"));
     }
 
     #[test]

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::pure;
+use super::{pure, runtime};
 use crate::source::{Line, lines, test_lines, test_modules, use_paths, words};
 use crate::tracked::TextFile;
 use crate::workspace::Workspace;
@@ -51,11 +51,12 @@ fn in_rust(file: &TextFile, pure: bool, whole_file_tests: bool) -> Vec<String> {
     let mut findings = stray_homes(file, in_tests);
     for n in 0..lines.len() {
         let mut complaints: Vec<String> = unfinished(&lines[n]).into_iter().collect();
+        let used: Vec<&str> = uses.iter().filter(|(at, _)| *at == n).map(|(_, path)| path.as_str()).collect();
         if !in_tests(n) {
             complaints.extend(boundless(&lines[n]));
+            complaints.extend(runtime::own_timer(&file.path, &lines[n], &used));
         }
         if pure && !in_tests(n) {
-            let used: Vec<&str> = uses.iter().filter(|(at, _)| *at == n).map(|(_, path)| path.as_str()).collect();
             complaints.extend(pure::complaints(&lines, n, &used));
         }
         findings.extend(complaints.into_iter().map(|what| format!("{}:{}: {what}", file.path, n + 1)));

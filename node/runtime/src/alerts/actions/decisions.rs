@@ -10,7 +10,7 @@ use vigil_respond::alerts::truncated;
 
 use super::views::find;
 use super::{Desk, invalid, wait_for};
-use crate::base::os::clock;
+use crate::base::clock;
 
 impl Desk {
     pub(super) async fn decide(

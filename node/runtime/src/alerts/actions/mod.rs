@@ -12,7 +12,7 @@ mod worker;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_action_queue::limits::WINDOW_MS;
@@ -26,11 +26,12 @@ use self::stop::Stops;
 use self::worker::{HostStatus, Worker};
 use crate::alerts::state::AlertState;
 use crate::base::audit_log::AuditLog;
+use crate::base::clock;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
-use crate::base::os::clock;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::wait::Attempts;
 use crate::base::worker::Plan;
 use crate::base::writing::admin::{Admin, not_written};
 
@@ -180,10 +181,7 @@ impl Subsystem for Actions {
 
 /// Waits until the condition holds, but no longer than [`ANSWER_TIMEOUT`].
 async fn wait_for(condition: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !condition() && begun.elapsed() < ANSWER_TIMEOUT {
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+    Attempts::every(POLL_INTERVAL).within(ANSWER_TIMEOUT).until(condition).await;
 }
 
 fn invalid(why: &impl ToString) -> ClusterFailure {

@@ -16,8 +16,8 @@ use vigil_model::units::parse_duration;
 use super::executor::{self, CallError};
 use super::views::find;
 use super::{Desk, invalid, wait_for};
+use crate::base::clock;
 use crate::base::cluster::identity;
-use crate::base::os::clock;
 use crate::base::task::{blocking, flat};
 
 impl Desk {

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use vigil_actions::protocol::{Context, Protected, Protection};
 
 use super::Desk;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::subsystem::Foundation;
 use crate::base::worker::{Next, Outcome, Worker};
 

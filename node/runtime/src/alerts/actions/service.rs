@@ -10,7 +10,7 @@ use vigil_backend::{
 };
 
 use super::{Actions, Desk, wait_for};
-use crate::base::os::clock;
+use crate::base::clock;
 
 type Answer<T> = Boxed<'static, Result<T, ClusterFailure>>;
 

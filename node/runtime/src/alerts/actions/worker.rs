@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::runtime::Handle;
 use vigil_action_queue::{ActionRecord, Book, Mode, Queue, Step};
@@ -16,14 +16,15 @@ use super::Desk;
 use super::executor::{self, CallError};
 use crate::alerts::peer_view::{self, PeerWatermarks};
 use crate::base::audit_log::Followed;
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{self, Backoff, BlockingWorker, Next, Plan};
 
 /// How long new blocks gather before a round reads them.
 const GATHER: Duration = Duration::from_millis(100);
 /// The pause between rounds on a node that was never asked to act.
-const IDLE: Duration = Duration::from_secs(2);
+const IDLE: Duration = Duration::from_secs(5);
 /// How often the executor and the deadlines are checked while no record arrives. Also the pause after an error.
 const ROUND_INTERVAL: Duration = Duration::from_millis(500);
 /// How long new actions wait for an executor that is starting, or for this node to catch up with its peers.

@@ -8,7 +8,7 @@ mod upkeep;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use parking_lot::{Mutex, RwLock};
@@ -21,6 +21,7 @@ use vigil_respond::Settings;
 
 pub(super) use self::service::shown_affected;
 pub(super) use self::upkeep::start as start_upkeep;
+use crate::base::clock::Instant;
 use crate::base::cluster::identity::random;
 use crate::base::cluster::members::Members;
 use crate::base::task::blocking;

@@ -14,7 +14,7 @@ use vigil_respond::Settings;
 
 use crate::alerts::notifying::IncidentService;
 use crate::alerts::state::AlertState;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::task::{blocking, flat, spawned};
 
 /// Changes of each kind, and unknown owners, that the report of an import names.

@@ -5,13 +5,14 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_accounts::personal::{self, Topic};
 use vigil_assets::Inventory;
 use vigil_backend::ClusterFailure;
 
 use super::Assets;
+use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::task::blocking;
 use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};

@@ -90,7 +90,7 @@ impl EpisodeBuilder {
         self.indexes.get(id).map(|index| &self.active.rules[*index])
     }
 
-    /// Reports memory use and overflow. The notifying thread adds what concerns incidents.
+    /// Reports memory use and overflow. The notifying worker adds what concerns incidents.
     pub(super) fn overflowing(&self) -> Overflow {
         let rules = self.windows.impaired().map(str::to_owned).collect();
         let held = Held { window_bytes: self.windows.bytes(), findings: self.correlator.held(), incidents: 0 };
@@ -171,6 +171,10 @@ impl EpisodeBuilder {
     /// Returns how the incident of an episode ends.
     pub(super) fn ending(&self, episode: &Episode) -> Ending {
         self.windows.ended_at(episode).map_or(Ending::WhenQuiet, Ending::Ended)
+    }
+
+    pub(super) fn next_evaluation(&self) -> Timestamp {
+        self.evaluated.plus_millis(EVALUATE_EVERY_MS)
     }
 
     /// Returns new and changed episodes. The log was processed up to `upto`, so absence cannot be inferred for later

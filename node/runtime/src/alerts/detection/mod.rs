@@ -1,8 +1,8 @@
-//! The detection thread: evaluates rules, and turns findings into cases.
+//! Evaluates rules, and turns findings into cases.
 //!
 //! Events ingested by this node are evaluated against the rules, and the findings are written to its own log
 //! ([`LogEvaluator`]). The findings of all nodes, including this one, form episodes ([`EpisodeBuilder`]), which go to
-//! the notifying thread. All state comes from the log: findings are read again at startup.
+//! the notifying worker. All state comes from the log: findings are read again at startup.
 
 mod episodes;
 mod evaluation;
@@ -13,7 +13,7 @@ mod replay;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
+use crossbeam_channel::Sender;
 use tokio::sync::watch;
 use vigil_backend::TailBatch;
 use vigil_crdt::StoreError;
@@ -27,19 +27,25 @@ use self::evaluation::LogEvaluator;
 use super::context::AlertContext;
 use super::findings::{arrived, received};
 use super::labels::labels;
-use super::outbox::{BUSY, IDLE, Outbox};
+use super::outbox::{BUSY, GATHER, Outbox};
 use super::overflow::Overflow;
 use super::peer_view::{self, PeerWatermarks};
 use super::rules::ActiveRules;
 use crate::base::class_reader::ClassReader;
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::worker::Next;
 
 /// Maximum body bytes processed in one step.
 const STEP_BYTES: usize = 8 * 1024 * 1024;
 /// How often memory use is reported while there is nothing else to report.
 const REPORT_EVERY_MS: i64 = 1_000;
+/// After new blocks, rounds follow at short pauses for a while, so that their counts are written soon.
+const ACTIVE_FOR: Duration = Duration::from_secs(1);
+const ACTIVE_PAUSE: Duration = Duration::from_millis(100);
+/// It must be short enough not to look like a suspension of the machine.
+const PAUSE_WITHOUT_RULES: Duration = Duration::from_secs(5);
 
-/// What detection tells the notifying thread. The first one has all cases that the log held at the start.
+/// What detection tells the notifying worker. The first one has all cases that the log held at the start.
 pub(super) struct Detected {
     /// The rules that new events are evaluated against.
     pub(super) rules: ActiveRules,
@@ -50,8 +56,8 @@ pub(super) struct Detected {
     pub(super) overflow: Overflow,
 }
 
-/// The state of the thread.
-struct Detector {
+/// The state of detection.
+pub(super) struct Detector {
     context: AlertContext,
     evaluator: LogEvaluator,
     episode_builder: EpisodeBuilder,
@@ -67,32 +73,15 @@ struct Detector {
     rules: watch::Receiver<ActiveRules>,
     /// When the last report was made, and the rule set that it named.
     reported: Option<(Timestamp, Hash)>,
-}
-
-/// Runs detection until `stop` is disconnected, or nobody takes its reports.
-pub(super) fn work(context: AlertContext, reports: &Sender<Detected>, stop: &Receiver<()>) {
-    let mut detector = match Detector::begin(context) {
-        Ok(detector) => detector,
-        Err(error) => return tracing::error!(%error, "cannot read findings; alerting starts once they are readable"),
-    };
-    loop {
-        // The queue is bounded, so a notifying thread that cannot keep up slows detection down.
-        let is_heard = detector.step().is_none_or(|detected| reports.send(detected).is_ok());
-        let wait_began = clock::now();
-        if !is_heard || stop.recv_timeout(detector.pause()) != Err(RecvTimeoutError::Timeout) {
-            break;
-        }
-        if let Some(outage) = outages::during_wait(&detector.context, wait_began, clock::now()) {
-            detector.episode_builder.note_outage(outage);
-        }
-    }
-    detector.evaluator.finish(clock::now(), &mut detector.outbox);
-    detector.outbox.flush();
+    reports: Sender<Detected>,
+    /// When a round last found new blocks.
+    active_at: Timestamp,
+    round_ended: Option<Timestamp>,
 }
 
 impl Detector {
     /// Loads the findings from the log, and evaluates the events that the previous process left unprocessed.
-    fn begin(context: AlertContext) -> Result<Detector, StoreError> {
+    pub(super) fn begin(context: AlertContext, reports: Sender<Detected>) -> Result<Detector, StoreError> {
         let now = clock::now();
         let rules = context.rules.active();
         let active = context.rules.now();
@@ -106,6 +95,9 @@ impl Detector {
             watermarks: PeerWatermarks::new(),
             rules,
             reported: None,
+            reports,
+            active_at: now,
+            round_ended: None,
             context,
         };
         if let Some(outage) = outages::before_start(&detector.context, now) {
@@ -116,9 +108,55 @@ impl Detector {
         Ok(detector)
     }
 
-    fn pause(&self) -> Duration {
-        let is_behind = self.seen < self.context.shared.durable.load(Ordering::Acquire);
-        if is_behind || !self.outbox.is_empty() { BUSY } else { IDLE }
+    pub(super) fn round(&mut self) -> Next {
+        // A notifier that cannot keep up slows detection down.
+        if self.reports.is_full() {
+            self.round_ended = None;
+            self.context.calls.wake();
+            return Next::After(GATHER);
+        }
+        let now = clock::now();
+        if let Some(outage) = self.round_ended.and_then(|from| outages::during_wait(&self.context, from, now)) {
+            self.episode_builder.note_outage(outage);
+        }
+        if self.is_behind() {
+            self.active_at = now;
+        }
+        let rules_before = self.evaluator.active().set;
+        if let Some(detected) = self.step() {
+            let is_urgent = !detected.cases.is_empty() || detected.rules.set != rules_before;
+            // A notifier that has failed starts detection again, which then reports all cases.
+            let _ = self.reports.send(detected);
+            if is_urgent {
+                self.context.calls.wake();
+            }
+        }
+        let now = clock::now();
+        self.round_ended = Some(now);
+        self.next(now)
+    }
+
+    /// Writes the last counts.
+    pub(super) fn finish(mut self) {
+        self.evaluator.finish(clock::now(), &mut self.outbox);
+        self.outbox.flush();
+    }
+
+    fn is_behind(&self) -> bool {
+        self.seen < self.context.shared.durable.load(Ordering::Acquire)
+    }
+
+    fn next(&self, now: Timestamp) -> Next {
+        if self.is_behind() || !self.outbox.is_empty() {
+            return Next::After(BUSY);
+        }
+        if now.minus(ACTIVE_FOR) < self.active_at {
+            return Next::After(ACTIVE_PAUSE);
+        }
+        if self.evaluator.active().rules.is_empty() {
+            return Next::OnChangeOrAfter(PAUSE_WITHOUT_RULES);
+        }
+        Next::OnChangeOrAfter(clock::until(self.episode_builder.next_evaluation()).clamp(ACTIVE_PAUSE, ACTIVE_FOR))
     }
 
     /// Does a bounded amount of work. Returns a report if one is due.

@@ -12,6 +12,7 @@ use vigil_backend::scrub_secrets;
 use vigil_client::Outbound;
 
 use crate::base::os::files::read_secrets;
+use crate::base::wait;
 
 struct Server<'a> {
     api: &'a dyn HttpApi,
@@ -37,7 +38,7 @@ pub(super) fn send(
         let pause = retry_after(&response).unwrap_or(Duration::from_secs(attempt.into()));
         let may_retry = attempt < ATTEMPTS_MAX && pause < deadline.saturating_duration_since(Instant::now());
         match server.read(response) {
-            Err(error) if error.is_transient() && may_retry => std::thread::sleep(pause),
+            Err(error) if error.is_transient() && may_retry => wait::before_retry_blocking(pause),
             outcome => return outcome,
         }
         attempt += 1;

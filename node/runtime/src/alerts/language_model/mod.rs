@@ -20,7 +20,7 @@ use vigil_backend::{Boxed, Metrics, ModelBackend, ModelResponse, Status};
 use vigil_client::Outbound;
 
 use self::usage::Usage;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem};
 

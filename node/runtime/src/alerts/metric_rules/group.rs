@@ -13,7 +13,7 @@ use vigil_model::{GroupKey, NodeId};
 use super::MetricRules;
 use super::absences::Absences;
 use super::round::Round;
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// The most by which a node waits longer than the one before it.
 const STAGGER_MS: i64 = 2_000;
@@ -50,7 +50,7 @@ pub(super) async fn run(shared: Arc<MetricRules>, mut versions: watch::Receiver<
                 // Just before the next samples, which another rule may add to the same series.
                 retire(&shared, gone, instant - group.offset_ms - 1).await;
             }
-            () = tokio::time::sleep(Duration::from_millis(wait_ms.max(0).unsigned_abs())) => {
+            () = clock::timer(Duration::from_millis(wait_ms.max(0).unsigned_abs())) => {
                 let turn = shared.turns.acquire().await;
                 let round = Round::begin(&shared, &group, instant, &mut absences, states.is_empty()).await;
                 round.evaluate(&mut states).await;

@@ -1,7 +1,7 @@
 //! Evaluates Prometheus's recording and alerting rules, and takes in the alerts of Prometheus servers.
 //!
 //! Each group of rules is a task ([`group`]). What the tasks find goes into the log as reports about alerts
-//! ([`reporter`]), from which the notifying thread makes incidents.
+//! ([`reporter`]), from which the notifying worker makes incidents.
 
 mod absences;
 mod group;
@@ -27,9 +27,9 @@ use self::reporter::Reporter;
 use self::status::Outcome;
 use super::rules::Rules;
 use super::state::AlertState;
+use crate::base::clock;
 use crate::base::error::RunError;
 use crate::base::limits::RULE_GROUPS_AT_ONCE_MAX;
-use crate::base::os::clock;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::index::promql::Promql;
 use crate::index::search::queries::Queries;

@@ -8,7 +8,7 @@ use vigil_node::Refusal;
 use vigil_respond::alerts::{ALERT_NAME, AlertBook, AlertDetails, AlertKey, AlertReport, AlertSource, ReportedState};
 
 use super::reporter::Reporter;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::index::search::queries::Queries;
 
 /// The part of an incident's rule id that stands for all senders.

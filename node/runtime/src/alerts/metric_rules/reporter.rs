@@ -8,7 +8,7 @@ use vigil_node::Refusal;
 use vigil_respond::alerts::{AlertBook, AlertDetails, AlertReport, truncated};
 
 use crate::alerts::state::AlertState;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::task::blocking;
 use crate::base::writing::admin::Admin;
 
@@ -22,7 +22,7 @@ pub(crate) struct Reporter {
 }
 
 impl Reporter {
-    /// Runs `work` off the async threads, because the notifying thread holds the book while it reads events.
+    /// Runs `work` off the async threads, because the notifying worker holds the book while it reads events.
     pub(crate) async fn with_book<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut AlertBook) -> T + Send + 'static,

@@ -25,8 +25,8 @@ use super::MetricRules;
 use super::absences::{Absences, MissingSeries};
 use super::group::RuleState;
 use super::status::Outcome;
+use crate::base::clock;
 use crate::base::limits::{RULE_BACKFILL_STEPS_MAX, RULE_QUERY_TIME_MAX};
-use crate::base::os::clock;
 use crate::base::task::{TaskError, blocking};
 
 /// How long after this node's start its scrapes and senders may need to resume.

@@ -12,7 +12,7 @@ use vigil_respond::alerts::{AlertBook, AlertKey, AlertReport, AlertSource, Repor
 
 use super::{MetricRules, group};
 use crate::alerts::rules::ActiveRules;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::subsystem::Tasks;
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Plan, Worker};

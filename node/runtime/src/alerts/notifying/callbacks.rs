@@ -1,14 +1,15 @@
 //! Serves the callbacks of notification services: checks the signature, and records what the reply asks for.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_backend::{CallbackRequest, CallbackResponse, CallbackService, ClusterFailure, FailureKind, fail};
 use vigil_respond::Action;
 use vigil_respond::channel::{Author, Callback, Receivers, Reply, Service, Verified, twiml_response};
 
 use super::{IncidentService, Responder};
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::wait::Attempts;
 
 /// How long a callback waits for the record of its notification. PagerDuty expects the response within five seconds.
 const RECORD_WAIT: Duration = Duration::from_secs(3);
@@ -89,7 +90,7 @@ async fn react(
     reply: &Reply,
     channels: &BTreeSet<String>,
 ) -> Result<Option<Vec<Action>>, ClusterFailure> {
-    let began = Instant::now();
+    let attempts = Attempts::every(RECORD_POLL_INTERVAL).within(RECORD_WAIT);
     loop {
         let (reply, channels) = (reply.clone(), channels.clone());
         let ask = move |responder: &mut Responder| {
@@ -97,9 +98,8 @@ async fn react(
             responder.notifier.react(&reply, &channels, clock::now())
         };
         let actions = incidents.call(ask).await?;
-        if actions.is_some() || began.elapsed() >= RECORD_WAIT {
+        if actions.is_some() || !attempts.another().await {
             return Ok(actions);
         }
-        tokio::time::sleep(RECORD_POLL_INTERVAL).await;
     }
 }

@@ -13,8 +13,8 @@ use vigil_respond::people::Page;
 use vigil_respond::{Action, ActionKind, Decision, Incident, Notice, Settings, State};
 
 use super::{IncidentService, Responder, responses};
+use crate::base::clock;
 use crate::base::cluster::members::Members;
-use crate::base::os::clock;
 use crate::base::task::{blocking, flat};
 
 type Answer<T> = Result<T, ClusterFailure>;
@@ -47,7 +47,7 @@ impl EscalationBackend for IncidentService {
     }
 }
 
-/// Anybody can send a token, so it is checked before the notifying thread is asked.
+/// Anybody can send a token, so it is checked before the notifying worker is asked.
 fn verify(token: &str, members: &Members) -> Answer<Link> {
     let control = members.snapshot();
     let signers = control.active_members().filter(|node| **node == members.me() || control.is_full(node));

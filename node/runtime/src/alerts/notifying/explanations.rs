@@ -1,4 +1,4 @@
-//! Hands new incidents to the API, which explains them away from the notifying thread, and publishes the results.
+//! Hands new incidents to the API, which explains them away from the notifying worker, and publishes the results.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use vigil_respond::{Incident, Notice, Outcome};
 
 use super::test_notification::random_id;
 use super::{IncidentService, Responder};
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// The `rule` of a summary, by which a webhook tells it from an alert.
 const RULE: &str = "vigil.explanation";
@@ -18,6 +18,10 @@ const PAUSES: [Duration; 4] =
 
 impl ExplanationQueue for IncidentService {
     fn take_due(&self) -> Boxed<'static, Result<Option<String>, ClusterFailure>> {
+        // It is asked every few seconds, which need not wake an idle notifier.
+        if self.state.overflow.held().incidents == 0 {
+            return Box::pin(async { Ok(None) });
+        }
         let service = self.clone();
         let take = |responder: &mut Responder| {
             let due = responder.notifier.take_unexplained(clock::now())?;
@@ -80,7 +84,7 @@ impl IncidentService {
     /// Returns whether all recipients got the notice.
     async fn send_with_retries(&self, channel: &str, notice: &Notice) -> bool {
         for pause in PAUSES {
-            tokio::time::sleep(pause).await;
+            clock::timer(pause).await;
             let receivers = self.state.alerting.routing().receivers.clone();
             let courier = self.state.courier.clone();
             let channel = channel.to_owned();

@@ -1,4 +1,4 @@
-//! What workflows need from the notifying thread.
+//! What workflows need from the notifying worker.
 
 use vigil_backend::ClusterFailure;
 use vigil_model::IncidentId;
@@ -6,7 +6,7 @@ use vigil_respond::{ActionKind, Decision, Notice};
 use vigil_workflows::Sighting;
 
 use super::{IncidentService, Responder};
-use crate::base::os::clock;
+use crate::base::clock;
 
 impl IncidentService {
     /// Returns all incidents.

@@ -4,7 +4,7 @@ use vigil_model::Timestamp;
 use vigil_respond::{HandoverNotice, HandoverRecord, Outcome, PeerView};
 
 use super::{Call, Responder};
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::task::spawn;
 
 impl Responder {
@@ -22,7 +22,7 @@ impl Responder {
             let send = move || match courier.attempt(&receivers, &channel, &notice, None) {
                 Outcome::Delivered(_) => {
                     // A stopping node does not wait for its receivers.
-                    let _ = calls.send(Call::Run(Box::new(move |responder| responder.record_handover(attempt))));
+                    calls.send(Call::Run(Box::new(move |responder| responder.record_handover(attempt))));
                 }
                 _ => tracing::warn!(
                     channel,

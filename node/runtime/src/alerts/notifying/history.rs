@@ -10,7 +10,7 @@ use super::paging_service::report_warnings;
 use super::test_notification::{channels_of, deliver, random_id};
 use super::{IncidentService, Responder};
 use crate::alerts::report::{History, PastIncident};
-use crate::base::os::clock;
+use crate::base::clock;
 
 impl IncidentService {
     /// Returns all incidents, and why some of `period` may be missing.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crossbeam_channel::{Sender, TrySendError};
+use crossbeam_channel::TrySendError;
 use tokio::sync::{broadcast, oneshot};
 use vigil_backend::{
     AlertBackend, Boxed, CallbackRequest, CallbackResponse, Change, ClusterFailure, Decision as Ordered, DecisionOrder,
@@ -15,28 +15,29 @@ use vigil_model::{Class, Hash, IncidentId, RecordBuilder, Records, Severity, Sil
 use vigil_respond::{Action, ActionKind, Decision, LabelMatcher, Labels, Notifier, Silence};
 
 use super::risks::risks;
-use super::{Call, Responder, responses, test_notification};
+use super::{Call, CallQueue, Responder, responses, test_notification};
 use crate::alerts::state::AlertState;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
-use crate::base::os::clock;
+use crate::base::wait::Attempts;
 use crate::base::writing::admin::{Admin, not_written};
+use crate::base::{clock, wait};
 
-/// How often to check whether the notifying thread has processed a write.
+/// How often to check whether the notifying worker has processed a write.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Maximum time to wait for that.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Actions that are written concurrently.
 const ACTIONS_AT_ONCE: usize = 100;
 
-/// Forwards requests to the notifying thread.
+/// Forwards requests to the notifying worker.
 #[derive(Clone)]
 pub(crate) struct IncidentService {
     pub(crate) admin: Admin,
     pub(crate) members: Arc<Members>,
     pub(crate) rows: Arc<PeerRows>,
     pub(crate) state: Arc<AlertState>,
-    pub(crate) calls: Sender<Call>,
+    pub(crate) calls: CallQueue,
     pub(crate) changes: broadcast::Sender<Change>,
 }
 
@@ -48,7 +49,7 @@ impl IncidentService {
         self.call(move |responder| read(&responder.notifier)).await
     }
 
-    /// Runs `operation` on the notifying thread, which handles calls between two steps.
+    /// Runs `operation` on the notifying worker, which handles calls between two steps.
     pub(super) async fn call<T: Send + 'static>(
         &self,
         operation: impl FnOnce(&mut Responder) -> T + Send + 'static,
@@ -61,7 +62,7 @@ impl IncidentService {
                 Err(TrySendError::Full(back)) => call = back,
                 Err(TrySendError::Disconnected(_)) => return Err(unavailable()),
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            wait::before_retry(POLL_INTERVAL).await;
         }
         answer.await.map_err(|_| unavailable())
     }
@@ -84,11 +85,11 @@ impl IncidentService {
         written.map_err(|why| fail(FailureKind::Invalid, "bad_action", &why, "nothing was changed"))?;
         let receipt = self.admin.append(Class::Findings, records).await.map_err(|refusal| not_written(&refusal))?;
         let local_seq = receipt.local_seq;
-        let begun = std::time::Instant::now();
-        while !self.call(move |responder| responder.findings.position() >= local_seq).await?
-            && begun.elapsed() < APPLY_TIMEOUT
-        {
-            tokio::time::sleep(POLL_INTERVAL).await;
+        let attempts = Attempts::every(POLL_INTERVAL).within(APPLY_TIMEOUT);
+        while !self.call(move |responder| responder.findings.position() >= local_seq).await? {
+            if !attempts.another().await {
+                break;
+            }
         }
         Ok(())
     }
@@ -291,6 +292,9 @@ impl AlertBackend for IncidentService {
     }
 
     fn changes(&self) -> broadcast::Receiver<Change> {
-        self.changes.subscribe()
+        let changes = self.changes.subscribe();
+        // Changes are sent from the notifier's next round on.
+        self.calls.wake();
+        changes
     }
 }

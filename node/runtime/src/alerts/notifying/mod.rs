@@ -1,7 +1,7 @@
-//! The notifying thread: holds the incidents, sends their notifications and answers requests about them.
+//! Holds the incidents, sends their notifications and answers requests about them.
 //!
-//! `vigil_respond` decides what happens to an incident and which node notifies. Cases come from the detection thread.
-//! Everything else (acknowledgements, silences, what other nodes have sent, problems of members) this thread reads from
+//! `vigil_respond` decides what happens to an incident and which node notifies. Cases come from the detection worker.
+//! Everything else (acknowledgements, silences, what other nodes have sent, problems of members) this worker reads from
 //! the log itself and writes through its own outbox, so that slow rules delay only new cases.
 
 mod alert_cases;
@@ -16,47 +16,47 @@ mod incident_service;
 mod long_silences;
 mod member_problems;
 mod paging_service;
+mod queue;
 mod records;
 mod reports;
 mod responses;
 mod restricted;
 mod risks;
-mod supervisor;
 mod test_notification;
 mod withheld;
+mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
-use crossbeam_channel::{Receiver, select};
 use vigil_backend::Change;
 use vigil_crdt::StoreError;
 use vigil_crdt::control::Erasures;
 use vigil_detect::Rule;
-use vigil_model::{Class, EventId, LogId, NoticeId, Timestamp};
+use vigil_model::{Class, EventId, LogId, Timestamp};
 use vigil_respond::limits::{INCIDENT_DAYS_MAX, INCIDENTS_MAX};
-use vigil_respond::{Action, ActionKind, Case, Effect, Handovers, Input, Notice, Notifier, Outcome};
+use vigil_respond::{Action, ActionKind, Case, Effect, Handovers, Input, Notice, Notifier};
 
 pub(crate) use self::incident_service::IncidentService;
 use self::long_silences::LongSilences;
 use self::member_problems::MemberProblems;
+pub(crate) use self::queue::{Call, CallQueue};
 use self::records::IncidentRecord;
 pub(crate) use self::restricted::action_for_site;
-use self::supervisor::End;
-pub(super) use self::supervisor::work;
 use self::withheld::WithheldLog;
+pub(super) use self::workers::start;
 use super::context::AlertContext;
 use super::detection::Detected;
 use super::labels::labels;
-use super::outbox::{BUSY, IDLE, Outbox};
+use super::outbox::{BUSY, GATHER, Outbox};
 use super::overflow::Overflow;
 use super::peer_view::{self, PeerWatermarks};
 use super::rules::ActiveRules;
 use crate::base::authority::Authority;
 use crate::base::class_reader::{ClassReader, DAY_MS};
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::node::briefing::Held;
 
 /// How often the peer view is refreshed.
@@ -64,17 +64,7 @@ const PEER_VIEW_EVERY_MS: i64 = 1_000;
 /// How often changes are sent to incident subscribers.
 const BROADCAST_EVERY_MS: i64 = 250;
 
-/// A message to the notifying thread.
-pub(crate) enum Call {
-    /// Runs a closure on the thread, to read incidents or act on them.
-    Run(Box<dyn FnOnce(&mut Responder) + Send>),
-    /// The outcome of a notification.
-    Outcome(NoticeId, Outcome),
-    /// Write the pending records and stop, together with detection.
-    Stop,
-}
-
-/// The state of the thread.
+/// The state of the worker.
 pub(crate) struct Responder {
     context: AlertContext,
     notifier: Notifier,
@@ -156,42 +146,19 @@ impl Responder {
         Ok(responder)
     }
 
-    /// Runs until it is stopped or detection has failed.
-    fn run(mut self, calls: &Receiver<Call>, reports: &Receiver<Detected>) -> End {
-        // Until the first report, incidents are missing: nothing may be answered or sent.
-        let Ok(first) = reports.recv() else { return End::StoppedOrFailed };
-        self.take_report(first);
-        loop {
-            if self.authority.has_misjudged() {
-                self.outbox.flush();
-                return End::RolesChanged;
-            }
-            self.step();
-            let pause = if self.outbox.is_empty() { IDLE } else { BUSY };
-            select! {
-                recv(calls) -> call => {
-                    if self.take_call(call.unwrap_or(Call::Stop)).is_break() {
-                        break;
-                    }
-                },
-                recv(reports) -> report => match report {
-                    Ok(detected) => self.take_report(detected),
-                    Err(_) => break,
-                },
-                default(pause) => {}
-            }
-            // An evaluation visits every open incident. On a busy machine the next one is due when it ends, so all that
-            // has arrived meanwhile must share that one.
-            reports.try_iter().take(reports.len()).for_each(|detected| self.take_report(detected));
-            if calls.try_iter().take(calls.len()).try_for_each(|call| self.take_call(call)).is_break() {
-                break;
-            }
+    /// Returns the time until the next step, unless something arrives before.
+    fn pause(&self) -> Duration {
+        if !self.outbox.is_empty() {
+            return BUSY;
         }
-        self.outbox.flush();
-        End::StoppedOrFailed
+        let peer_view = self.peer_view_at.plus_millis(PEER_VIEW_EVERY_MS);
+        let broadcast = self.broadcast_state.as_ref().map(|_| self.broadcast_at.plus_millis(BROADCAST_EVERY_MS));
+        let due = [self.notifier.wake_at(), broadcast].into_iter().flatten().fold(peer_view, Timestamp::min);
+        // The maximum matters when the wall clock is set back.
+        clock::until(due).clamp(GATHER, Duration::from_millis(PEER_VIEW_EVERY_MS.unsigned_abs()))
     }
 
-    fn take_call(&mut self, call: Call) -> ControlFlow<()> {
+    fn take_call(&mut self, call: Call) {
         match call {
             Call::Run(run) => {
                 // A request must see what was written or configured before it.
@@ -202,9 +169,7 @@ impl Responder {
                 self.notifier.apply_outcome(id, outcome, clock::now(), &mut self.effects);
                 self.perform_effects();
             }
-            Call::Stop => return ControlFlow::Break(()),
         }
-        ControlFlow::Continue(())
     }
 
     fn step(&mut self) {
@@ -287,7 +252,7 @@ impl Responder {
     }
 
     fn take_report(&mut self, detected: Detected) {
-        // Detection may have read further than this thread. Another node's record that it has notified of these cases
+        // Detection may have read further than this worker. Another node's record that it has notified of these cases
         // must be known before they are.
         self.catch_up();
         self.overflow = detected.overflow;
@@ -417,7 +382,7 @@ impl Responder {
         notice.members.iter_mut().for_each(|member| self.add_runbooks(member));
     }
 
-    /// For live updates of pages. What they then ask is answered by this thread, and so after the input has been
+    /// For live updates of pages. What they then ask is answered by this worker, and so after the input has been
     /// handled.
     fn note_revisions(&self, input: &Input) {
         let state = &self.context.state;

@@ -17,7 +17,7 @@ use vigil_respond::{Labels, TimelineEntry};
 
 use super::{IncidentService, Responder, test_notification};
 use crate::base::class_reader::DAY_MS;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::task::{blocking, flat};
 
 type Answer<T> = Boxed<'static, Result<T, ClusterFailure>>;

@@ -8,7 +8,7 @@ use vigil_model::{BlockRef, Class, EventId, NodeId, RecordBuilder, Records, Time
 use vigil_respond::{Action, ActionKind, Input, Recorded, SiteIncidents};
 
 use super::{IncidentService, Responder, long_silences};
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::node::briefing::Contents;
 
 /// A full member whose copy of a site's findings is older than this does not promise to notify for it.

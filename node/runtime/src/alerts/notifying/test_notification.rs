@@ -10,8 +10,8 @@ use vigil_respond::{Labels, Notice, OWN_LABELS, Outcome, Settings, Status, asset
 
 use super::delivery::Courier;
 use crate::alerts::state::AlertState;
+use crate::base::clock;
 use crate::base::cluster::identity::random;
-use crate::base::os::clock;
 
 /// Notifies all channels concurrently and waits for their responses. `receiver` overrides the routes.
 pub(super) async fn send(

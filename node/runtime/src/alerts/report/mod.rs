@@ -18,7 +18,7 @@ use self::events::Reader;
 pub(crate) use self::incidents::{History, PastIncident};
 use self::period::Period;
 use crate::alerts::notifying::IncidentService;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::index::search::queries::Queries;
 
 /// Items in one section.

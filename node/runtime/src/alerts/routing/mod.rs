@@ -1,12 +1,12 @@
 //! Holds the routing in force: the node's own `alerts:` section, composed with the on-call documents and the accounts.
 //!
-//! The notifying thread refreshes it before every decision, so no decision lags behind a document that the node has.
+//! The notifying worker refreshes it before every decision, so no decision lags behind a document that the node has.
 
 mod runner;
 mod source;
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
 use vigil_respond::Settings;
@@ -16,7 +16,8 @@ use vigil_settings::Alerts;
 
 pub(crate) use self::runner::runners;
 pub(crate) use self::source::Source;
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 
 /// How long the previous routing stays in force while parts of the next are unreadable, as on a member that has just
 /// joined. Half a set of documents would page the wrong people, but one that stays unreadable must not stop the others.

@@ -8,7 +8,7 @@ use vigil_respond::routing::Part;
 
 use super::source::KINDS;
 use crate::alerts::state::AlertState;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::task::{blocking, flat};
 use crate::node::documents::Runner;
 

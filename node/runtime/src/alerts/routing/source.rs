@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_accounts::{CONTACTS_TOPIC, Directory, Person, PersonId, personal};
 use vigil_backend::AccountStore;
@@ -12,6 +12,7 @@ use vigil_model::EventId;
 use vigil_respond::people::Contacts;
 use vigil_respond::routing::{Account, Group, Part, Replicated};
 
+use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
 use crate::node::documents::ErasableStore;
 

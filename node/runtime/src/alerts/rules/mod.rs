@@ -42,6 +42,8 @@ pub(crate) struct Rules {
     /// Number of live [`Hold`]s.
     holds: AtomicUsize,
     released: Signal,
+    /// Raised when the active rules have changed.
+    pub(super) changed: Signal,
     /// The rules that cannot fire yet, as detection last reported them.
     pub(super) learning: Mutex<BTreeMap<String, Learning>>,
 }
@@ -67,6 +69,7 @@ impl Rules {
             active,
             holds: AtomicUsize::new(0),
             released: Signal::default(),
+            changed: Signal::default(),
             learning: Mutex::default(),
         })
     }
@@ -106,13 +109,16 @@ impl Rules {
         if !cached.shows(&documents) {
             *cached = Arc::new(cached.next(documents));
         }
-        self.active.send_if_modified(|known| {
+        let has_changed = self.active.send_if_modified(|known| {
             let changed = whole && known.set != cached.active.set;
             if changed {
                 known.clone_from(&cached.active);
             }
             changed
         });
+        if has_changed {
+            self.changed.raise();
+        }
         cached.clone()
     }
 }

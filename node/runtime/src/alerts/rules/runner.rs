@@ -1,13 +1,14 @@
 //! What the document service needs from detection: checking rules, and knowing when they are in force.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_backend::{Boxed, ClusterFailure, DocumentValidation, FailureKind, RuleText, fail};
 
 use super::{Rules, incoming};
 use crate::alerts::notifying::IncidentService;
 use crate::alerts::rules::service::run_blocking;
+use crate::base::wait::Attempts;
 use crate::node::documents::Runner;
 
 /// How long detection may take to apply a rule change, and the polling interval.
@@ -54,14 +55,16 @@ impl Runner for RuleRunner {
 impl RuleRunner {
     /// Resolves once all new events are evaluated against the chosen rules.
     async fn wait_until_in_force(&self) -> Result<(), ClusterFailure> {
-        let begun = Instant::now();
-        while begun.elapsed() < IN_FORCE_WITHIN {
+        let attempts = Attempts::every(POLL_INTERVAL).within(IN_FORCE_WITHIN);
+        loop {
             let rules = self.rules.clone();
             let set = run_blocking(move || Ok(rules.now().set)).await?;
             if self.incident_service.rules_in_force().await == Some(set) {
                 return Ok(());
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            if !attempts.another().await {
+                break;
+            }
         }
         let message = "the change is stored, but detection on this node has not applied it yet";
         let hint = "it takes effect automatically; `vigil status` shows what delays the node";

@@ -18,7 +18,7 @@ use super::StatusPages;
 use super::store::Stored;
 use crate::alerts::notifying::delivery::letter::{self, Posted};
 use crate::alerts::peer_view::{self, PeerWatermarks};
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{self, Next, Plan, Worker};
 

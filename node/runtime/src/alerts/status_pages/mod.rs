@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_backend::{Metrics, Status};
@@ -26,10 +26,12 @@ use self::rendering::Rendered;
 pub(crate) use self::store::Store;
 use crate::alerts::state::AlertState;
 use crate::alerts::uptime::board::{Board, Maintenance};
+use crate::base::clock::Instant;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::wait::Attempts;
 use crate::base::writing::admin::Admin;
 
 /// How long a shutdown waits for mails under way. Those that it cuts off may be sent twice.
@@ -105,10 +107,8 @@ impl Subsystem for StatusPages {
     }
 
     fn stop(&self) {
-        let begun = Instant::now();
-        while self.is_sending.load(Ordering::Acquire) && begun.elapsed() < STOP_TIMEOUT {
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        let attempts = Attempts::every(Duration::from_millis(10)).within(STOP_TIMEOUT);
+        attempts.until_blocking(|| !self.is_sending.load(Ordering::Acquire));
     }
 
     fn status(&self, status: &mut Status) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use vigil_status_page::Page;
 
 use super::StatusPages;
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// How long mail may wait before that is a problem.
 const OVERDUE_MS: i64 = 300_000;

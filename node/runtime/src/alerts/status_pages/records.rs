@@ -8,7 +8,7 @@ use vigil_status_page::mail::{Outbox, Record};
 
 use super::StatusPages;
 use crate::base::audit_log::{AuditLog, Followed};
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::subsystem::Foundation;
 
 const ACTION: &str = "status_page.mail";

@@ -11,7 +11,7 @@ use vigil_status_page::{Measurements, Page, Period, Situation, View, render};
 use super::StatusPages;
 use super::store::Stored;
 use crate::alerts::uptime::board::Verdict;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::task::{blocking, flat, spawned};
 
 /// How long a rendering is served. A change of a page or a new post ends that at once.

@@ -13,8 +13,8 @@ use vigil_status_page::{Draft, InvalidDraft, Moment, Notice, NoticeView, Page, R
 
 use super::StatusPages;
 use super::store::Stored;
+use crate::base::clock;
 use crate::base::cluster::identity;
-use crate::base::os::clock;
 use crate::base::task::{blocking, flat, spawned};
 
 type Answer<'a, T> = Boxed<'a, Result<T, ClusterFailure>>;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -19,7 +19,8 @@ use vigil_status_page::{Catalog, Page, Post, Subscription, subscriber_id};
 
 use super::StatusPages;
 use crate::alerts::peer_view::{self, PeerWatermarks};
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
 use crate::node::access::accounts::Accounts;

@@ -8,7 +8,7 @@ use vigil_model::Timestamp;
 pub(crate) use vigil_uptime::{History, Verdict};
 use vigil_uptime::{Ledger, Outlook};
 
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// Says which checks are in a maintenance window. They go on probing and keep their history, but open no incident.
 pub(crate) trait Maintenance: Send + Sync {

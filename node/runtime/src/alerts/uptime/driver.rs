@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_crdt::StoreError;
 use vigil_model::{NodeId, Timestamp};
@@ -15,7 +15,8 @@ use super::catalog::{Catalog, spares_edge_nodes};
 use super::journal::Journal;
 use super::rounds::Rounds;
 use crate::alerts::peer_view::{self, PeerWatermarks};
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
 

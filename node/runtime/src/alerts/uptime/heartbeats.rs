@@ -3,7 +3,6 @@
 //! A secret is a value of the erasable store and no part of the document, which readers see and a rollback restores.
 
 use std::sync::atomic::Ordering;
-use std::time::Instant;
 
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use data_encoding::HEXLOWER;
@@ -14,8 +13,9 @@ use vigil_uptime::limits::{CALLS_MAX, CALLS_WINDOW};
 use vigil_uptime::{Entry, Signal};
 
 use super::Uptime;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::cluster::identity;
-use crate::base::os::clock;
 use crate::base::writing::admin::not_written;
 
 /// Scrubbing knows it, so a cron daemon's log line does not give the URL away.

@@ -11,7 +11,7 @@ use vigil_uptime::{Check, ORIGIN, Outlook, SiteState, Verdict};
 
 use super::Uptime;
 use super::catalog::Catalog;
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// Milliseconds for which a report is not contradicted, since it may rest on views that are still on their way here.
 const REPORT_STANDS: i64 = 3_000;

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_crdt::StoreError;
 use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
@@ -14,7 +14,8 @@ use vigil_uptime::{Entry, Ledger, Report, Session};
 use super::Uptime;
 use crate::alerts::metric_rules::reporter::submissions;
 use crate::base::class_reader::ClassReader;
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 
 const HISTORY_RETRY_PAUSE: Duration = Duration::from_secs(30);
 

@@ -10,7 +10,7 @@ use vigil_uptime::limits::{DAY_MS, HISTORY_DAYS};
 use vigil_uptime::{Check, Outcome, Period, Task};
 
 use super::{Uptime, listing};
-use crate::base::os::clock;
+use crate::base::clock;
 
 type Answer<T> = Result<T, ClusterFailure>;
 

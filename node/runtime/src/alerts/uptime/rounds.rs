@@ -15,7 +15,8 @@ use super::Uptime;
 use super::catalog::{Catalog, spares_edge_nodes};
 use super::probe::Measurement;
 use super::samples::SampleBuffer;
-use crate::base::os::{clock, open_files};
+use crate::base::clock;
+use crate::base::os::open_files;
 
 /// The pause between the first probes of checks that begin together.
 const STAGGER_MS: i64 = 10;

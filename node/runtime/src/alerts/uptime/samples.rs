@@ -1,7 +1,7 @@
 //! Gathers the results of probes as samples, and writes them every few seconds.
 
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_metrics::Samples;
 use vigil_model::Timestamp;
@@ -11,6 +11,7 @@ use vigil_uptime::Check;
 use vigil_uptime::limits::SAMPLES_WAITING_MAX;
 
 use super::Uptime;
+use crate::base::clock::Instant;
 
 /// Each write is a block, whose header every member keeps.
 const WRITE_EVERY: Duration = Duration::from_secs(5);

@@ -1,7 +1,7 @@
 //! The worker that tells the engine the situation, and performs its effects.
 
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::task::JoinSet;
 use vigil_backend::ClusterFailure;
@@ -13,7 +13,8 @@ use vigil_workflows::{Effect, Engine, Incidents, Job, Situation};
 
 use super::{Workflows, actions};
 use crate::alerts::peer_view::{self, PeerWatermarks};
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
 

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
@@ -35,6 +35,7 @@ use crate::base::audit_log::{AuditLog, Followed};
 use crate::base::class_reader::DAY_MS;
 use crate::base::error::RunError;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::wait::Attempts;
 use crate::index::promql::Promql;
 use crate::index::search::service::SearchService;
 use crate::node::documents::ErasableStore;
@@ -153,10 +154,8 @@ impl Subsystem for Workflows {
 
     fn stop(&self) {
         self.is_stopping.store(true, Ordering::Release);
-        let begun = Instant::now();
-        while self.is_busy.load(Ordering::Acquire) && begun.elapsed() < STOP_TIMEOUT {
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        let attempts = Attempts::every(Duration::from_millis(10)).within(STOP_TIMEOUT);
+        attempts.until_blocking(|| !self.is_busy.load(Ordering::Acquire));
     }
 
     /// The status is passed around, and the problems may name people, so it only counts them.

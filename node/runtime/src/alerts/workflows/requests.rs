@@ -15,7 +15,7 @@ use vigil_workflows::runs::{Run, RunError, RunRecord, Runs, derive_key};
 use vigil_workflows::{Active, Context, Sighting, Subject, Threshold, Workflow, preview};
 
 use super::{Workflows, catalog, responses};
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::writing::admin::not_written;
 
 /// For all queries and plans of a dry run.

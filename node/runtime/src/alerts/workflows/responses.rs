@@ -6,8 +6,8 @@ use serde_json::Value;
 use vigil_backend::{RunQuestion, RunState, RunStep, StepState, TimelineEntryStatus, TimelineEvent, WorkflowRun};
 use vigil_workflows::runs::{Change, Detail, Entry, Phase, Report, Run, Slot, StepResult};
 
+use crate::base::clock;
 use crate::base::cluster::members::Members;
-use crate::base::os::clock;
 
 const ERASED: &str = "(erased)";
 

@@ -16,7 +16,7 @@ use vigil_workflows::steps::{ActionOrder, NoResponse, Response, Rows, Services, 
 
 use super::{Workflows, actions};
 use crate::alerts::notifying::delivery;
-use crate::base::os::clock;
+use crate::base::clock;
 
 const TIMED_OUT: &str = "the step's timeout has passed";
 

@@ -19,8 +19,8 @@ use vigil_workflows::{Active, Threshold, Trigger};
 use super::Workflows;
 use super::driver::IDLE_PAUSE;
 use super::measure::MeasureError;
+use crate::base::clock;
 use crate::base::limits::RULE_GROUPS_AT_ONCE_MAX;
-use crate::base::os::clock;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
 

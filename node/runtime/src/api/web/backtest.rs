@@ -15,7 +15,7 @@ use vigil_query::common::Sites;
 use vigil_query::{Filter, TimeRange};
 
 use crate::alerts::backtest::{self, Events, record_of};
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::task::{blocking, flat};
 use crate::index::search::queries::Queries;
 

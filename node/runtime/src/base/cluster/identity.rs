@@ -52,7 +52,7 @@ impl Identity {
 
 /// Renames the key and cluster files, so that the next start is a new node on the same data.
 pub(crate) fn retire_identity(dir: &Path) -> Result<(), RunError> {
-    let stamp = crate::base::os::clock::now().millis();
+    let stamp = crate::base::clock::now().millis();
     for file in [KEY_FILE, super::home_cluster::FILE] {
         let path = dir.join(file);
         match fs::rename(&path, dir.join(format!("{file}{LEFT_MARK}{stamp}"))) {

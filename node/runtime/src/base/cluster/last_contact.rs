@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_model::{NodeId, Timestamp};
 
 use super::peer_snapshot::PeersSnapshot;
 use super::peer_status::PeerRows;
+use crate::base::clock::Instant;
 use crate::base::os::files::write_private;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
@@ -68,7 +69,10 @@ fn parse_line(line: &str) -> Option<(NodeId, Timestamp)> {
 
 /// Saves the contacts whenever a peer comes or goes, and periodically in between.
 pub(crate) fn keep_saved(rows: Arc<PeerRows>, tasks: &Tasks) {
-    tasks.worker(Plan::new("last-contacts"), Saver { rows, connected: BTreeSet::new(), saved_at: Instant::now() });
+    tasks.worker(
+        Plan::new("last-contacts").wake_on(tasks.control_changes()),
+        Saver { rows, connected: BTreeSet::new(), saved_at: Instant::now() },
+    );
 }
 
 struct Saver {
@@ -88,6 +92,7 @@ impl Worker for Saver {
             self.saved_at = Instant::now();
             self.connected = connected;
         }
-        Ok(Next::After(CHECK_EVERY))
+        let is_alone = self.connected.is_empty() && self.rows.members.contacts().is_empty();
+        Ok(if is_alone { Next::OnChange } else { Next::After(CHECK_EVERY) })
     }
 }

@@ -9,7 +9,7 @@ use vigil_gossip::{Lag, PeerView, Placement};
 use vigil_model::{Hash, LogId, NodeId, Timestamp};
 use vigil_node::{Freshness, Node};
 
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// Minimum interval between snapshots.
 pub(crate) const REFRESH_EVERY: Duration = Duration::from_millis(100);
@@ -25,6 +25,18 @@ pub(crate) struct Peer {
     pub(crate) lagging: Vec<LogId>,
     /// Its progress in replicating this node's data.
     pub(crate) taken: PeerProgress,
+    /// When a snapshot first had its last message.
+    heard_at: Instant,
+}
+
+impl Peer {
+    pub(crate) fn silent_ms(&self, now: Timestamp) -> i64 {
+        if clock::jumps::are_possible() {
+            return self.heard_at.elapsed().as_millis() as i64;
+        }
+        // Unlike `heard_at`, the wall clock includes the time for which this machine was suspended.
+        self.last_message.map_or(0, |last_message| now.millis().saturating_sub(last_message.millis()))
+    }
 }
 
 /// How much a peer has replicated, and when it last made progress.
@@ -101,7 +113,9 @@ fn peer(node: &Node, view: PeerView, before: &PeersSnapshot) -> Peer {
     let lagging = if view.behind == Lag::default() { Vec::new() } else { lagging(node, &view.peer) };
     let taken = before.peers.get(&view.peer).map(|peer| peer.taken);
     let taken = PeerProgress::note(taken, node.gossip().blocks(), view.ahead, clock::now());
-    Peer { view, last_message, lagging, taken }
+    let unchanged = before.peers.get(&view.peer).filter(|peer| peer.view.last_heard == view.last_heard);
+    let heard_at = unchanged.map_or_else(Instant::now, |peer| peer.heard_at);
+    Peer { view, last_message, lagging, taken, heard_at }
 }
 
 fn lagging(node: &Node, peer: &NodeId) -> Vec<LogId> {

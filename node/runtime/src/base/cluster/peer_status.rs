@@ -24,10 +24,10 @@ use super::block_rate::BlockRate;
 use super::last_contact::LastContacts;
 use super::link_status::{LinkTracker, PeerLinkState};
 use super::peer_snapshot::{Peer, PeerTracker, PeersSnapshot};
+use crate::base::clock;
 use crate::base::cluster::identity::Identity;
 use crate::base::cluster::members::Members;
 use crate::base::headers::sealed;
-use crate::base::os::clock;
 use crate::base::shared::Shared;
 
 /// Offset in milliseconds beyond which a clock is certainly wrong. Up to `CLOCK_AHEAD_MAX_MS`, a clock that is ahead
@@ -57,7 +57,7 @@ pub(crate) struct PeerRows {
     pub(crate) interest: Interest,
     /// Provides the byte counts of links.
     pub(crate) transport: Transport,
-    /// The members that have reported a full disk. The notifying thread takes them from the open incidents.
+    /// The members that have reported a full disk. The notifying worker takes them from the open incidents.
     pub(crate) full_members: Mutex<Vec<NodeId>>,
 }
 
@@ -77,7 +77,7 @@ const SILENT_MS: i64 = 2_500;
 fn sync_state(peer: Option<&Peer>, seen: &PeerLinkState, now: Timestamp) -> PeerSyncState {
     let state_of = |state, reason: &str, incomplete| PeerSyncState { state, reason: reason.to_owned(), incomplete };
     let Some(peer) = peer else { return offline(seen) };
-    let silent = peer.last_message.map_or(0, |last_message| now.millis().saturating_sub(last_message.millis()));
+    let silent = peer.silent_ms(now);
     match peer.view.progress {
         Progress::NotLinked => offline(seen),
         _ if silent > SILENT_MS => state_of(

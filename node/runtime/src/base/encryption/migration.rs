@@ -1,4 +1,4 @@
-//! The thread that encrypts bodies written before encryption was enabled.
+//! Encrypts the bodies written before encryption was enabled.
 //!
 //! Bodies are rewritten in small batches, with other writes in between. Finally the older files are compacted away;
 //! only then is no plaintext left. A node that stops earlier starts over and quickly skips what is done.
@@ -15,12 +15,14 @@ use super::ring::mark_fully_encrypted;
 use super::subsystem::EncryptionProgress;
 use crate::base::error::RunError;
 use crate::base::shared::Shared;
+use crate::base::subsystem::Tasks;
+use crate::base::wait::Attempts;
+use crate::base::worker::{Backoff, BlockingWorker, Next, Outcome, Plan};
 
-/// Maximum time by which this thread delays shutdown, except during a compaction.
+/// Maximum time by which a pause delays shutdown, except during a compaction.
 const SLICE: Duration = Duration::from_millis(250);
 /// Delay before a retry, doubled after each further failure: a failure may force the store to reopen.
-const RETRY: Duration = Duration::from_secs(60);
-const RETRY_MAX: Duration = Duration::from_secs(24 * 60 * 60);
+const RETRY: Backoff = Backoff::doubling(Duration::from_secs(60), Duration::from_secs(24 * 60 * 60));
 
 /// Why an attempt to encrypt the older bodies failed.
 #[derive(Debug, thiserror::Error)]
@@ -38,21 +40,26 @@ pub(crate) struct BodyEncryptor {
     pub(crate) dir: PathBuf,
 }
 
-impl BodyEncryptor {
-    /// Runs until everything is encrypted or the node stops.
-    pub(super) fn work(self, shared: &Shared, progress: &EncryptionProgress) {
-        let mut backoff = RETRY;
-        while !shared.is_stopping() {
-            match self.run(shared, progress) {
-                Ok(()) => return,
-                Err(why) => {
-                    tracing::warn!(%why, "older bodies are not all encrypted yet; retrying");
-                    progress.set(format!("on, but not of all that was there before: {why}"));
-                    wait(shared, backoff);
-                    backoff = (backoff * 2).min(RETRY_MAX);
-                }
-            }
+struct Migration {
+    encryptor: BodyEncryptor,
+    shared: Arc<Shared>,
+    progress: Arc<EncryptionProgress>,
+}
+
+impl BlockingWorker for Migration {
+    fn round(&mut self) -> Outcome {
+        if let Err(why) = self.encryptor.run(&self.shared, &self.progress) {
+            self.progress.set(format!("on, but not of all that was there before: {why}"));
+            return Err(why.into());
         }
+        Ok(Next::Never)
+    }
+}
+
+impl BodyEncryptor {
+    pub(super) fn start(self, progress: Arc<EncryptionProgress>, tasks: &mut Tasks) {
+        let migration = Migration { encryptor: self, shared: tasks.shared.clone(), progress };
+        tasks.blocking_worker(Plan::new("encryption").retry(RETRY).long_rounds(), migration);
     }
 
     /// Makes one attempt, to completion or until the node stops.
@@ -109,18 +116,8 @@ impl BodyEncryptor {
             let all = self.store.stats().blocks.max(1) * Class::ALL.len() as u64;
             progress.set(format!("on, {} % of what was there before", (*passed * 100 / all).min(99)));
             // Yield to other writers for as long as they were blocked.
-            wait(shared, began.elapsed());
+            Attempts::every(SLICE).within(began.elapsed()).until_blocking(|| shared.is_stopping());
         }
         Ok(damaged)
-    }
-}
-
-fn wait(shared: &Shared, time: Duration) {
-    let until = Instant::now() + time;
-    while !shared.is_stopping() {
-        match until.checked_duration_since(Instant::now()) {
-            Some(left) if !left.is_zero() => std::thread::sleep(left.min(SLICE)),
-            _ => return,
-        }
     }
 }

@@ -7,7 +7,6 @@ use vigil_backend::Status;
 
 use super::BodyEncryptor;
 use crate::base::error::RunError;
-use crate::base::shared::Shared;
 use crate::base::subsystem::{Subsystem, Tasks};
 
 /// The text for `vigil status`.
@@ -20,29 +19,27 @@ impl EncryptionProgress {
 }
 
 pub(crate) struct Encryption {
-    shared: Arc<Shared>,
-    /// Set while there are plaintext bodies, until its thread takes it.
+    /// Set while there are plaintext bodies, until its worker takes it.
     encryptor: Option<BodyEncryptor>,
     progress: Arc<EncryptionProgress>,
 }
 
 impl Encryption {
-    pub(crate) fn new(shared: Arc<Shared>, is_on: bool, encryptor: Option<BodyEncryptor>) -> Encryption {
+    pub(crate) fn new(is_on: bool, encryptor: Option<BodyEncryptor>) -> Encryption {
         let text = match (is_on, &encryptor) {
             (false, _) => "off",
             (true, Some(_)) => "on, 0 % of what was there before",
             (true, None) => "on",
         };
-        Encryption { shared, encryptor, progress: Arc::new(EncryptionProgress(Mutex::new(text.to_owned()))) }
+        Encryption { encryptor, progress: Arc::new(EncryptionProgress(Mutex::new(text.to_owned()))) }
     }
 }
 
 impl Subsystem for Encryption {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         let Some(encryptor) = self.encryptor.take() else { return Ok(()) };
-        let shared = self.shared.clone();
-        let progress = self.progress.clone();
-        tasks.thread("vigil-encrypt", move || encryptor.work(&shared, &progress))
+        encryptor.start(self.progress.clone(), tasks);
+        Ok(())
     }
 
     fn status(&self, status: &mut Status) {

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::task::AbortHandle;
-use tokio::time::Instant;
 use tracing_subscriber::{EnvFilter, Registry, reload};
 use vigil_backend::{LogLevel, LogLevels, LogModule, LogOverride};
 use vigil_model::Timestamp;
 
 use super::modules::targets;
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 
 /// The filter of the process, as the default plus the overrides.
 #[derive(Debug)]
@@ -79,7 +79,7 @@ impl Levels {
         let deadline = Instant::now() + duration;
         let levels = Arc::clone(self);
         let timer = tokio::spawn(async move {
-            tokio::time::sleep_until(deadline).await;
+            clock::timer(duration).await;
             levels.remove_expired(deadline);
         });
         let time = clock::now().plus_millis(i64::try_from(duration.as_millis()).unwrap_or(i64::MAX));

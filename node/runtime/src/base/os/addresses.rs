@@ -5,6 +5,7 @@ use std::net::{IpAddr, UdpSocket};
 use std::time::Duration;
 
 use super::service_manager;
+use crate::base::wait::Attempts;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -18,7 +19,5 @@ pub(crate) fn wait_if_supervised(address: IpAddr) {
     let reason = format!("waiting for this machine to have the address {address}");
     tracing::warn!("{reason}");
     service_manager::status(&reason);
-    while is_missing() {
-        std::thread::sleep(POLL_INTERVAL);
-    }
+    Attempts::every(POLL_INTERVAL).until_blocking(|| !is_missing());
 }

@@ -1,7 +1,6 @@
-//! Wraps the clock, CPU accounting, files and limits of the operating system.
+//! Wraps the CPU accounting, files and limits of the operating system.
 
 pub(crate) mod addresses;
-pub(crate) mod clock;
 pub(crate) mod cpu;
 pub(crate) mod disk_usage;
 pub(crate) mod file_modes;

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use crossbeam_channel::Receiver;
 
+use crate::base::wait;
+
 /// How often to check whether the program has exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long to wait for output after the program exits: a child that it left behind may hold the pipes open forever.
@@ -44,7 +46,7 @@ fn end(child: &mut Child, must_end: impl Fn() -> bool) -> Option<i32> {
     while !must_end() {
         match child.try_wait() {
             Ok(Some(status)) => return status.code(),
-            Ok(None) => std::thread::sleep(POLL_INTERVAL),
+            Ok(None) => wait::before_retry_blocking(POLL_INTERVAL),
             Err(_) => break,
         }
     }

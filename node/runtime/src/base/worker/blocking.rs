@@ -3,11 +3,13 @@
 use std::panic::resume_unwind;
 use std::sync::Arc;
 
+use crossbeam_channel::{Sender, bounded};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use vigil_backend::Boxed;
 
-use super::{Outcome, Plan, Worker, Workers, run};
+use super::{Outcome, Plan, Threading, Worker, Workers, run};
+use crate::base::error::RunError;
 use crate::base::os::cpu::lower_priority;
 use crate::base::task::spawn;
 
@@ -25,47 +27,80 @@ pub(crate) trait BlockingWorker: Send + 'static {
 
 struct Adapter {
     worker: Arc<Mutex<dyn BlockingWorker>>,
-    name: &'static str,
-    niceness: Option<i32>,
+    name: String,
+    threading: Threading,
+    /// The queue of its thread, while it has one. Dropping it ends the thread.
+    thread: Option<Sender<Job>>,
 }
 
-/// Like [`run`], and then lets the worker finish.
+type Job = Box<dyn FnOnce() + Send>;
+
+/// Like [`run`], for work that blocks.
 pub(crate) fn run_blocking(workers: &Workers, plan: Plan, worker: impl BlockingWorker) -> Boxed<'static, ()> {
     let worker: Arc<Mutex<dyn BlockingWorker>> = Arc::new(Mutex::new(worker));
-    let name = plan.name;
-    let adapter = Adapter { worker: worker.clone(), name, niceness: plan.niceness };
-    let rounds = run(workers, plan, adapter);
-    Box::pin(async move {
-        rounds.await;
-        if let Err(error) = vigil_backend::run_blocking(move || worker.lock().finish()).await {
-            tracing::error!(worker = name, %error, "background work did not save its state");
-        }
-    })
+    let adapter = Adapter { worker, name: plan.name.clone(), threading: plan.threading, thread: None };
+    run(workers, plan, adapter)
 }
 
 impl Worker for Adapter {
     async fn round(&mut self) -> Outcome {
-        let worker = self.worker.clone();
-        let span = tracing::Span::current();
-        let round = move || span.in_scope(|| worker.lock().round());
-        let Some(niceness) = self.niceness else {
-            return match vigil_backend::run_blocking(round).await {
-                Ok(outcome) => outcome,
-                Err(error) => resume_unwind(error.try_into_panic()?),
-            };
-        };
-
-        // Without privileges a thread cannot raise its priority again, so it cannot come from the pool.
-        let (reply, outcome) = oneshot::channel();
-        spawn(&format!("vigil-{}", self.name), move || {
-            lower_priority(niceness);
-            drop(reply.send(round()));
-        })?;
-        // Only a panic keeps the thread from replying.
-        outcome.await.unwrap_or_else(|no_reply| resume_unwind(Box::new(no_reply)))
+        let outcome = self.call(|worker| worker.round())?.await;
+        if matches!(self.threading, Threading::Nice(_)) {
+            self.thread = None;
+        }
+        // Only a panic or the end of the process keeps a thread from replying.
+        outcome.unwrap_or_else(|no_reply| resume_unwind(Box::new(no_reply)))
     }
 
     fn after_panic(&mut self) {
+        self.thread = None;
         self.worker.lock().after_panic();
+    }
+
+    async fn finish(mut self) {
+        let has_finished = match self.call(|worker| worker.finish()) {
+            Ok(reply) => reply.await.is_ok(),
+            Err(_) => false,
+        };
+        if !has_finished {
+            tracing::error!(worker = self.name, "background work did not save its state");
+        }
+    }
+}
+
+impl Adapter {
+    fn call<T: Send + 'static>(
+        &mut self,
+        work: fn(&mut dyn BlockingWorker) -> T,
+    ) -> Result<oneshot::Receiver<T>, RunError> {
+        let worker = self.worker.clone();
+        let span = tracing::Span::current();
+        let (reply, result) = oneshot::channel();
+        let job: Job = Box::new(move || {
+            let done = span.in_scope(|| work(&mut *worker.lock()));
+            // Once the runner has the reply, the shutdown must not find the store still in use.
+            drop(worker);
+            drop(reply.send(done));
+        });
+        if matches!(self.threading, Threading::Pool) {
+            tokio::task::spawn_blocking(job);
+        } else {
+            let thread = self.thread.take().map_or_else(|| self.start_thread(), Ok)?;
+            // There is room, because the previous job has replied.
+            drop(self.thread.insert(thread).try_send(job));
+        }
+        Ok(result)
+    }
+
+    fn start_thread(&self) -> Result<Sender<Job>, RunError> {
+        let (sender, jobs) = bounded::<Job>(1);
+        let threading = self.threading;
+        spawn(&format!("vigil-{}", self.name), move || {
+            if let Threading::Nice(niceness) = threading {
+                lower_priority(niceness);
+            }
+            jobs.iter().for_each(|job| job());
+        })?;
+        Ok(sender)
     }
 }

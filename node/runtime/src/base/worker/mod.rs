@@ -1,7 +1,7 @@
 //! Runs background work in rounds.
 //!
 //! A subsystem says what one round does and when it wants the next. This module does the rest: it waits for a change, a
-//! deadline or the stop, retries after an error or a panic, and reports work that is stuck. A waiting worker has no
+//! deadline or the stop, retries after an error or a panic, and reports work that is stuck. A waiting worker needs no
 //! thread.
 
 mod backoff;
@@ -25,6 +25,7 @@ pub(crate) use self::runner::run;
 /// How long a round may take before the worker counts as stuck.
 const ROUND_TIME_MAX: Duration = Duration::from_secs(10 * 60);
 const BACKOFF: Backoff = Backoff::doubling(Duration::from_secs(1), Duration::from_secs(5 * 60));
+const PANIC_BACKOFF: Backoff = Backoff::doubling(Duration::from_secs(15), Duration::from_secs(5 * 60));
 
 /// The result of a round. The status shows the error, so it must not quote events.
 pub(crate) type Outcome = Result<Next, Box<dyn std::error::Error + Send + Sync>>;
@@ -43,7 +44,7 @@ pub(crate) enum Next {
 }
 
 /// Background work that does not block. The shutdown may drop a round at any `await`.
-pub(crate) trait Worker: Send + 'static {
+pub(crate) trait Worker: Sized + Send + 'static {
     fn round(&mut self) -> impl Future<Output = Outcome> + Send;
 
     /// Resolves at an event of its own that ends any pause. It must be safe to cancel.
@@ -53,6 +54,11 @@ pub(crate) trait Worker: Send + 'static {
 
     /// Discards the state that a round may have left inconsistent.
     fn after_panic(&mut self) {}
+
+    /// Saves its state after the last round. The shutdown waits for it only if its subsystem does.
+    fn finish(self) -> impl Future<Output = ()> + Send {
+        std::future::ready(())
+    }
 }
 
 /// Tells workers that something has changed.
@@ -71,14 +77,26 @@ impl Signal {
 
 /// How a worker is run.
 pub(crate) struct Plan {
-    name: &'static str,
+    name: String,
     changes: Vec<watch::Receiver<()>>,
+    requests: Vec<watch::Receiver<()>>,
     debounce: Duration,
     start: Start,
     stop: Option<Latch>,
     backoff: Backoff,
+    /// A panic is likely to recur, so its pauses grow even for a worker that retries errors quickly.
+    panic_backoff: Backoff,
     round_time_max: Duration,
-    niceness: Option<i32>,
+    threading: Threading,
+}
+
+/// Where the rounds of a [`BlockingWorker`] run.
+#[derive(Clone, Copy)]
+enum Threading {
+    Pool,
+    Own,
+    /// On a new thread for each round. Without privileges it cannot raise its priority again, so it cannot come from the pool.
+    Nice(i32),
 }
 
 /// When the first round begins.
@@ -89,21 +107,29 @@ enum Start {
 
 impl Plan {
     /// The name appears in the status, the log and the metrics.
-    pub(crate) fn new(name: &'static str) -> Plan {
+    pub(crate) fn new(name: impl Into<String>) -> Plan {
         Plan {
-            name,
+            name: name.into(),
+            requests: Vec::new(),
             changes: Vec::new(),
             debounce: Duration::ZERO,
             start: Start::After(Duration::ZERO),
             stop: None,
             backoff: BACKOFF,
+            panic_backoff: PANIC_BACKOFF,
             round_time_max: ROUND_TIME_MAX,
-            niceness: None,
+            threading: Threading::Pool,
         }
     }
 
     pub(crate) fn wake_on(mut self, changes: watch::Receiver<()>) -> Plan {
         self.changes.push(changes);
+        self
+    }
+
+    /// Like [`Plan::wake_on`], but without the debounce, because somebody waits for the round.
+    pub(crate) fn wake_at_once_on(mut self, requests: watch::Receiver<()>) -> Plan {
+        self.requests.push(requests);
         self
     }
 
@@ -137,6 +163,12 @@ impl Plan {
 
     /// Lowers the priority of a [`BlockingWorker`].
     pub(crate) fn niceness(self, niceness: i32) -> Plan {
-        Plan { niceness: Some(niceness), ..self }
+        Plan { threading: Threading::Nice(niceness), ..self }
+    }
+
+    /// Keeps a thread for a [`BlockingWorker`]: one that requests wait for while they occupy the pool, or one whose round may
+    /// hang when the process ends.
+    pub(crate) fn own_thread(self) -> Plan {
+        Plan { threading: Threading::Own, ..self }
     }
 }

@@ -18,12 +18,12 @@ const RULE: &str = "vigil.member.worker";
 /// The workers of a node.
 pub(crate) struct Workers {
     pub(super) stop: Latch,
-    records: Mutex<BTreeMap<&'static str, Arc<Mutex<Record>>>>,
+    records: Mutex<BTreeMap<String, Arc<Mutex<Record>>>>,
 }
 
 #[derive(Default)]
 pub(super) struct Record {
-    name: &'static str,
+    name: String,
     round_time_max: Duration,
     rounds: u64,
     failures: u64,
@@ -57,11 +57,16 @@ impl Workers {
     }
 
     pub(super) fn register(&self, plan: &Plan) -> Arc<Mutex<Record>> {
-        let record = Record { name: plan.name, round_time_max: plan.round_time_max, ..Record::default() };
+        let record = Record { name: plan.name.clone(), round_time_max: plan.round_time_max, ..Record::default() };
         let record = Arc::new(Mutex::new(record));
-        let namesake = self.records.lock().insert(plan.name, record.clone());
+        let namesake = self.records.lock().insert(plan.name.clone(), record.clone());
         assert!(namesake.is_none(), "two workers are named {}", plan.name);
         record
+    }
+
+    /// Frees the name of a worker that has ended.
+    pub(crate) fn forget(&self, name: &str) {
+        self.records.lock().remove(name);
     }
 
     /// Says why the last round of a worker failed, if it did.
@@ -80,7 +85,7 @@ impl Workers {
         let now = Instant::now();
         for record in self.records.lock().values() {
             let record = record.lock();
-            let labels = &[("worker", record.name)];
+            let labels = &[("worker", record.name.as_str())];
             let help = "Rounds of background work that have ended.";
             metrics.labelled_counter("vigil_worker_rounds_total", help, labels, record.rounds);
             let help = "Rounds of background work that have failed.";

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use vigil_backend::Boxed;
@@ -176,10 +176,11 @@ fn a_round_that_does_not_end_is_a_problem_unless_rounds_are_long() {
 
 #[tokio::test]
 async fn a_blocking_worker_recovers_from_errors_and_panics_and_then_finishes() {
-    for plan in [Plan::new("w"), Plan::new("w").niceness(1)] {
+    for plan in [Plan::new("w"), Plan::new("w").niceness(1), Plan::new("w").own_thread()] {
         let workers = workers();
         let deadline = Step::Return(Next::OnChangeOrAfter(Duration::from_millis(1)));
         let worker = Scripted::new([Step::Fail, Step::Panic, deadline, Step::Return(Next::Never)]);
+        let plan = Plan { panic_backoff: Backoff::constant(Duration::ZERO), ..plan };
         run_blocking(&workers, plan.retry(Backoff::constant(Duration::ZERO)), worker.clone()).await;
         assert_eq!(worker.calls(), "round round after_panic round round finish");
         assert!(details(&workers, Instant::now() + HOUR).is_empty());

@@ -1,6 +1,6 @@
 //! Changes membership and access. Each change is one control record, durable before it is acknowledged.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crossbeam_channel::Sender;
 use tokio::sync::oneshot;
@@ -9,7 +9,8 @@ use vigil_crdt::control::{ControlError, Op};
 use vigil_model::{Class, RecordBuilder, Records, Value};
 use vigil_node::{Node, Receipt, Refusal};
 
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::wait::Attempts;
 use crate::base::writing::message::{CoreMessage, Denied, own_submission, send_to_core};
 
 /// How long a change is retried while the queues are full.
@@ -29,13 +30,12 @@ pub(crate) struct Admin {
 impl Admin {
     /// Applies the change; resolves when it is durable locally. Queues that are full of events only delay it.
     pub(crate) async fn change(&self, op: Op) -> Result<Receipt, ClusterFailure> {
-        let begun = Instant::now();
+        let attempts = Attempts::every(BUSY_PAUSE).within(BUSY_TIME_LIMIT);
         loop {
-            match self.submit(op.clone()).await {
-                Err(Denied::Refused(Refusal::Busy { .. })) if begun.elapsed() < BUSY_TIME_LIMIT => {
-                    tokio::time::sleep(BUSY_PAUSE).await;
-                }
-                outcome => return outcome.map_err(|denied| failure(&denied)),
+            let outcome = self.submit(op.clone()).await;
+            let is_busy = matches!(outcome, Err(Denied::Refused(Refusal::Busy { .. })));
+            if !is_busy || !attempts.another().await {
+                return outcome.map_err(|denied| failure(&denied));
             }
         }
     }
@@ -63,11 +63,12 @@ impl Admin {
 
     /// Like [`Admin::append`], but queues that are full of events only delay it.
     pub(crate) async fn append_patiently(&self, class: Class, records: Records) -> Result<Receipt, Refusal> {
-        let begun = Instant::now();
+        let attempts = Attempts::every(BUSY_PAUSE).within(BUSY_TIME_LIMIT);
         loop {
-            match self.append(class, records.clone()).await {
-                Err(Refusal::Busy { .. }) if begun.elapsed() < BUSY_TIME_LIMIT => tokio::time::sleep(BUSY_PAUSE).await,
-                outcome => return outcome,
+            let outcome = self.append(class, records.clone()).await;
+            let is_busy = matches!(outcome, Err(Refusal::Busy { .. }));
+            if !is_busy || !attempts.another().await {
+                return outcome;
             }
         }
     }

@@ -12,7 +12,7 @@ use vigil_node::{Receipt, Refusal, Submission, SubmissionId};
 use vigil_settings::Sync;
 
 use super::message::CoreMessage;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Foundation;
 use crate::base::task::blocking;

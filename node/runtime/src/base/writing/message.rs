@@ -17,6 +17,7 @@ use vigil_node::{
 };
 
 use super::offers::Held;
+use crate::base::wait;
 use crate::base::writing::prepared::{Outcome, Prepared};
 
 /// Channel for the result of a submission.
@@ -88,7 +89,7 @@ pub(crate) async fn send_to_core(core: &Sender<CoreMessage>, mut message: CoreMe
             // The core thread has stopped.
             Ok(()) | Err(TrySendError::Disconnected(_)) => return,
         }
-        tokio::time::sleep(Duration::from_millis(1)).await;
+        wait::before_retry(Duration::from_millis(1)).await;
     }
 }
 

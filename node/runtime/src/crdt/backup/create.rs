@@ -19,9 +19,8 @@ use super::redundancy;
 use super::service::BackupService;
 use crate::base::cluster::identity::NAME_FILE;
 use crate::base::data_dir::{CHECKPOINT_DIR, LOG_DIR, MODELS_DIR};
-use crate::base::encryption;
-use crate::base::os::clock;
 use crate::base::positions::{BUNDLE_DRAFT, BUNDLE_FILE, bundle};
+use crate::base::{clock, encryption};
 use crate::crdt::backup::directory::{
     BackupError, Extra, HOME_FILE, Job, KEY_FILE, LogEnd, Manifest, Progress, Stamp, Written,
 };

@@ -15,9 +15,9 @@ use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt::{Layout, LogHead, LogStore, StoreError, Summary};
 use vigil_model::{BlockRef, Class, ClassSet, ClusterId, LogNumber, NodeId};
 
+use crate::base::clock;
 use crate::base::follower::LogFollower;
 use crate::base::headers::{self, held, sealed, sealed_before};
-use crate::base::os::clock;
 
 /// Bytes buffered before a chunk is sent.
 const PIECE_BYTES: usize = 256 * 1024;

@@ -14,6 +14,7 @@ use vigil_node::Offer;
 
 use crate::base::limits::{IMPORT_BLOCKS_MAX, IMPORT_BYTES_MAX};
 use crate::base::task::{blocking, flat};
+use crate::base::wait;
 use crate::base::writing::message::{CoreMessage, send_to_core};
 use crate::base::writing::offers::{Held, offer_of, permits};
 use crate::crdt::cold_storage::Repairs;
@@ -100,7 +101,7 @@ impl Importer {
             if moved.elapsed() > refusal.time_limit {
                 return Err(refusal.failure);
             }
-            tokio::time::sleep(PAUSE).await;
+            wait::before_retry(PAUSE).await;
         }
         if let Some(job) = self.repairs.as_mut().and_then(Repairs::job) {
             for outcome in flat(blocking(move || Ok(job())).await)? {

@@ -10,7 +10,7 @@ use vigil_model::{BlockRef, Class, ClassSet, LogId, NodeId};
 use vigil_node::Node;
 
 use super::ColdStorage;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::crdt::retention::{Bodies, floor};
 
 /// Returns, for each class of a log, the seq below which its bodies are neither here nor on any member. A member that

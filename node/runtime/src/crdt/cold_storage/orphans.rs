@@ -1,13 +1,14 @@
 //! Erases events from the objects of removed members, which no longer do so themselves.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_crdt::control::{Control, CoverageStep, Op, RemovedProgress};
 use vigil_model::{NodeId, RequestId};
 
 use super::ColdStorage;
 use super::error::ColdStorageError;
+use crate::base::clock::Instant;
 
 /// Members take turns in a fixed order, this far apart, so that two rarely rewrite the same object at once.
 const TURN: Duration = Duration::from_secs(5);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_crdt::LogHead;
 use vigil_crdt::control::{ColdObject, Control, Op};
@@ -15,9 +15,10 @@ use super::error::ColdStorageError;
 use super::lost::only_in_cold_storage;
 use super::orphans::Orphans;
 use super::pack::{self, ErasureFilter, Limits};
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::headers::sealed;
 use crate::base::limits::NUMBERING_TIME_MAX;
-use crate::base::os::clock;
 use crate::base::worker::{Backoff, BlockingWorker, Next, Outcome};
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::retention::legal_holds::LegalHolds;

@@ -13,9 +13,9 @@ use vigil_crdt::LogStore;
 use vigil_model::cipher::{Key, Note};
 use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, Value};
 
+use crate::base::clock;
 use crate::base::cluster::identity::random;
 use crate::base::encryption::OneKey;
-use crate::base::os::clock;
 use crate::base::writing::admin::{Admin, not_written};
 
 /// Prefix of a reference. The unmatched bracket makes it invalid VQL.

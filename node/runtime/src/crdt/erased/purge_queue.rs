@@ -1,4 +1,4 @@
-//! Hands the bodies that lost events to the index thread, which purges them from the index.
+//! Hands the bodies that lost events to the index worker, which purges them from the index.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -10,8 +10,8 @@ use vigil_index::SourceError;
 use vigil_index_tantivy::{PartitionName, PurgeSource};
 use vigil_model::{BlockRef, Class, LogId, LogNumber, Records, Timestamp, ranges};
 
+use crate::base::clock;
 use crate::base::error::source_error;
-use crate::base::os::clock;
 use crate::crdt::dropped::DroppedBodies;
 
 /// The index work left by one round of erasures.
@@ -66,7 +66,7 @@ impl PurgeSource for Source<'_> {
     }
 }
 
-/// Work queued for the index thread.
+/// Work queued for the index worker.
 #[derive(Default)]
 pub(crate) struct PurgeQueue(Mutex<Waiting>);
 

@@ -8,7 +8,7 @@ mod report;
 mod shortfalls;
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_backend::{Boxed, ClusterFailure, FailureKind, Metrics, PlacementBackend, PlacementStatus, fail};
@@ -21,10 +21,11 @@ use vigil_respond::MemberProblem;
 use self::choice::Choice;
 use self::report::{AuthorCopies, Reporter, Scope};
 use self::shortfalls::Shortfalls;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
-use crate::base::os::clock;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::task::blocking;

@@ -11,9 +11,9 @@ use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp};
 use vigil_node::{HolderState, LAG_MAX_MS, Node};
 
 use super::DATA;
+use crate::base::clock;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
-use crate::base::os::clock;
 
 /// Headers of one log that are read in search of a body that a holder lacks. Beyond this, it is taken to lack one.
 const HEADERS_MAX: usize = 4_096;

@@ -1,12 +1,13 @@
 //! Decides when too few copies are a problem: when nothing has changed about them for a while.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_backend::{AuthorPlacement, CopyState};
 use vigil_model::{Class, NodeId};
 
 use super::report::AuthorCopies;
+use crate::base::clock::Instant;
 use crate::base::health::Problem;
 
 /// How long copying may make no progress. Restarts and the declarations after a change take less.

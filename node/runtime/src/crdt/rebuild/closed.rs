@@ -12,6 +12,8 @@ use tokio::runtime::Handle;
 use tokio::task::JoinHandle;
 use vigil_settings::Settings;
 
+use crate::base::wait;
+
 /// How long one client may take. Clients are answered one after another.
 const TIME_LIMIT: Duration = Duration::from_millis(500);
 /// Backoff when the system is out of sockets.
@@ -54,7 +56,7 @@ async fn refuse_all(socket: std::net::TcpListener, body: Arc<Mutex<String>>) {
     let Ok(listener) = TcpListener::from_std(socket) else { return };
     loop {
         let Ok((stream, _)) = listener.accept().await else {
-            tokio::time::sleep(ACCEPT_PAUSE).await;
+            wait::before_retry(ACCEPT_PAUSE).await;
             continue;
         };
         let body = body.lock().clone();

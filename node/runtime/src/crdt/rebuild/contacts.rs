@@ -10,6 +10,8 @@ use super::is_recovering;
 use crate::base::cluster::home_cluster::Contact;
 use crate::base::cluster::members::Members;
 use crate::base::os::files::write_private;
+use crate::base::subsystem::Tasks;
+use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 
 const FILE: &str = "members.json";
 
@@ -31,28 +33,31 @@ fn load(dir: &Path) -> Listed {
 }
 
 /// Updates the list whenever the members or their addresses change.
-pub(super) async fn remember_contacts(members: Arc<Members>, data_dir: PathBuf) {
-    let dir = &data_dir;
-    if is_recovering(dir).unwrap_or(true) {
+pub(super) fn remember_contacts(members: Arc<Members>, data_dir: PathBuf, tasks: &mut Tasks) {
+    if is_recovering(&data_dir).unwrap_or(true) {
         return;
     }
-    let mut changes = members.changes();
-    let mut written = load(dir);
-    loop {
-        let mut contacts = members.contacts();
+    let list = ContactList { members, written: load(&data_dir), path: data_dir.join(FILE) };
+    tasks.blocking_worker(Plan::new("member-list").wake_on(tasks.control_changes()), list);
+}
+
+struct ContactList {
+    members: Arc<Members>,
+    path: PathBuf,
+    written: Listed,
+}
+
+impl BlockingWorker for ContactList {
+    fn round(&mut self) -> Outcome {
+        let mut contacts = self.members.contacts();
         // Without its control records, this node would not know what to withhold from a restricted member.
-        let control = members.snapshot();
+        let control = self.members.snapshot();
         contacts.retain(|node, _| !control.is_restricted(node));
         let listed: Listed = contacts.into_iter().map(|(node, addresses)| (node.to_string(), addresses)).collect();
-        if listed != written {
-            let text = serde_json::to_string(&listed).expect("plain data");
-            match tokio::task::block_in_place(|| write_private(&dir.join(FILE), &text)) {
-                Ok(()) => written = listed,
-                Err(error) => tracing::warn!(%error, "cannot list the members for a rebuild"),
-            }
+        if listed != self.written {
+            write_private(&self.path, &serde_json::to_string(&listed)?)?;
+            self.written = listed;
         }
-        if changes.changed().await.is_err() {
-            return;
-        }
+        Ok(Next::OnChange)
     }
 }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crossbeam_channel::Sender;
 use vigil_backend::{ArchiveImport, ClusterFailure, RebuildStage, RebuildStatus};
@@ -16,6 +16,7 @@ use vigil_model::units::{count_text, events_text};
 
 use super::contacts::remember_contacts;
 use super::journal::{Journal, WantedEnd};
+use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
@@ -23,14 +24,14 @@ use crate::base::health::Problem;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::task::{TaskError, blocking};
+use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::backup::import::Importer;
 use crate::crdt::integrity::audit::AuditTracker;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause after an import that failed. It doubles up to the maximum, since each attempt reads the damaged store.
-const RETRY_FIRST: Duration = Duration::from_secs(2);
-const RETRY_MAX: Duration = Duration::from_secs(15 * 60);
+const RETRY: Backoff = Backoff::doubling(Duration::from_secs(2), Duration::from_secs(15 * 60));
 
 /// Why the last blocks of the damaged store were not imported.
 #[derive(Debug, thiserror::Error)]
@@ -64,9 +65,43 @@ impl Subsystem for Refill {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         // Results are marked as incomplete before any is served.
         self.shared.rebuild_gaps.set(Journal::load(&self.data_dir)?.gaps());
-        tasks.task(self.clone().run());
-        tasks.task(remember_contacts(self.members.clone(), self.data_dir.clone()));
+        let rounds = Rounds { refill: Arc::new(self.clone()), tried_at: Vec::new(), retry_at: None, backoff: RETRY };
+        tasks.worker(Plan::new("refill").retry(Backoff::constant(POLL_INTERVAL)).long_rounds(), rounds);
+        remember_contacts(self.members.clone(), self.data_dir.clone(), tasks);
         Ok(())
+    }
+}
+
+/// Runs until nothing is missing, or its loss is accepted.
+struct Rounds {
+    refill: Arc<Refill>,
+    /// How much of each wanted log was here at the last import.
+    tried_at: Vec<u64>,
+    retry_at: Option<Instant>,
+    backoff: Backoff,
+}
+
+impl Worker for Rounds {
+    async fn round(&mut self) -> Outcome {
+        let refill = self.refill.clone();
+        let Some(journal) = blocking(move || refill.step()).await?? else {
+            *self.refill.audit.after_rebuild.lock() = None;
+            return Ok(Next::Never);
+        };
+        // The damaged store is read again only after peers have delivered more, or after a failure.
+        let held: Vec<u64> = journal.ends.iter().map(|end| end.held(&*self.refill.store)).collect();
+        let is_due = held != self.tried_at || self.retry_at.is_some_and(|at| at <= Instant::now());
+        if !held.is_empty() && is_due && self.refill.has_heard_a_member() {
+            self.tried_at = held;
+            self.retry_at = None;
+            let refill = self.refill.clone();
+            let imported = blocking(move || refill.import_remains(&journal.ends)).await;
+            if let Err(why) = imported.unwrap_or_else(|error| Err(error.into())) {
+                tracing::warn!(%why, "cannot import the last blocks from the damaged store; retrying");
+                self.retry_at = Some(Instant::now() + self.backoff.fail());
+            }
+        }
+        Ok(Next::After(POLL_INTERVAL))
     }
 }
 
@@ -82,40 +117,6 @@ impl Refill {
             audit,
             options,
         }
-    }
-
-    /// Runs until nothing is missing, or its loss is accepted.
-    async fn run(self) {
-        let refill = Arc::new(self);
-        let mut tried_at = Vec::new();
-        let mut retry_at: Option<Instant> = None;
-        let mut pause = RETRY_FIRST;
-        while !refill.shared.is_stopping() {
-            let this = refill.clone();
-            match blocking(move || this.step()).await {
-                Ok(Ok(None)) => break,
-                Ok(Ok(Some(journal))) => {
-                    // The damaged store is read again only after peers have delivered more, or after a failure.
-                    let held: Vec<u64> = journal.ends.iter().map(|end| end.held(&*refill.store)).collect();
-                    let is_due = held != tried_at || retry_at.is_some_and(|at| at <= Instant::now());
-                    if !held.is_empty() && is_due && refill.has_heard_a_member() {
-                        tried_at = held;
-                        retry_at = None;
-                        let this = refill.clone();
-                        let imported = blocking(move || this.import_remains(&journal.ends)).await;
-                        if let Err(why) = imported.unwrap_or_else(|error| Err(error.into())) {
-                            tracing::warn!(%why, "cannot import the last blocks from the damaged store; retrying");
-                            retry_at = Some(Instant::now() + pause);
-                            pause = (2 * pause).min(RETRY_MAX);
-                        }
-                    }
-                }
-                Ok(Err(error)) => tracing::warn!(%error, "cannot record the progress of the rebuild; retrying"),
-                Err(why) => tracing::warn!(%why, "cannot check the progress of the rebuild; retrying"),
-            }
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        *refill.audit.after_rebuild.lock() = None;
     }
 
     /// Updates the journal. Returns it while there is more to wait for.

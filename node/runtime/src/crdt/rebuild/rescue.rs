@@ -21,9 +21,9 @@ use vigil_query::Permission;
 
 use super::copy::{open_remains, remove_dir, rename};
 use super::journal::WantedEnd;
+use crate::base::clock;
 use crate::base::cluster::identity::Identity;
 use crate::base::error::RunError;
-use crate::base::os::clock;
 use crate::crdt::interest::fold;
 
 /// The directory of the files, until they are complete.

@@ -1,9 +1,11 @@
 //! Guards against clock jumps: a clock set far ahead must not make all data look expired.
 
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_model::Timestamp;
+
+use crate::base::clock::Instant;
 
 /// A forward jump larger than this is distrusted.
 const JUMP: i64 = Timestamp::DAY;
@@ -49,7 +51,7 @@ impl ClockGuard {
             && is_long_ago(last_check)
             && !is_confirmed
         {
-            // Measured on the monotonic clock, which does not jump.
+            // Measured on the monotonic clock, which setting the time does not move.
             let since = *self.distrusted_since.get_or_insert_with(Instant::now);
             if since.elapsed() < STEADY {
                 return Err(ClockJump { now, last_check });

@@ -11,8 +11,8 @@ use vigil_model::{Class, LogId, NodeId, Timestamp};
 use vigil_node::Node;
 use vigil_query::TimeRange;
 
+use crate::base::clock;
 use crate::base::cluster::members::Members;
-use crate::base::os::clock;
 
 /// Maximum number of members named in a reason.
 const NAMED_MAX: usize = 3;

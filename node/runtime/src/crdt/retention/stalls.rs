@@ -1,12 +1,13 @@
 //! Decides when retention counts as stalled: its rules are in force, but the node cannot meet them.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_model::units::size_round;
 use vigil_model::{Class, LogId};
 
 use super::ClockJump;
+use crate::base::clock::Instant;
 use crate::base::health::Problem;
 
 /// How long a deletion or a confirmation of the time may take.

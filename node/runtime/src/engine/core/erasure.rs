@@ -50,8 +50,7 @@ impl Core {
     /// See [`vigil_node::Effect::Purge`].
     pub(super) fn purge(&self, ranges: Vec<(LogId, Class, Range<u64>)>, requests: Vec<RequestId>) {
         let (upto, purged) = self.workers.stale.hand_over(ranges.clone());
-        // A full channel means that the follower is already awake.
-        let _ = self.workers.follower.try_send(());
+        self.workers.index_purges.raise();
         // Only one job runs at a time, so the channel has capacity. If the thread is gone, the node is stopping.
         let _ = self.workers.purger.try_send(PurgeJob { ranges, requests, upto, purged });
     }

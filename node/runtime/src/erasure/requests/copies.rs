@@ -13,7 +13,7 @@ use vigil_workflows::runs::RunRecord;
 
 use super::Privacy;
 use crate::base::class_reader::ClassReader;
-use crate::base::os::clock;
+use crate::base::clock;
 
 impl Privacy {
     /// Adds the content of the runs that have copied from these events.

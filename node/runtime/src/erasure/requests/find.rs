@@ -8,7 +8,7 @@ use vigil_query::{Permission, Pipe, Query, TimeRange};
 
 use super::Privacy;
 use super::error::SearchError;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::crdt::erased::search_filter;
 use crate::node::access::accounts;
 

@@ -17,7 +17,7 @@ mod tables;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_backend::{ClusterFailure, ErasureOrder, ErasureStarted, ErasureStatus, FailureKind, QueryFailure, fail};
@@ -29,11 +29,12 @@ use vigil_settings::PrivacySettings;
 
 use super::worker::ErasureContext;
 use crate::base::calls::Calls;
+use crate::base::clock;
 use crate::base::cluster::identity::random;
 use crate::base::cluster::members::Members;
 use crate::base::encryption::Notes;
-use crate::base::os::clock;
 use crate::base::subsystem::Foundation;
+use crate::base::wait::Attempts;
 use crate::base::writing::admin::Admin;
 use crate::crdt::erased::late_filters;
 use crate::crdt::erased::mask::ErasureMask;
@@ -203,13 +204,10 @@ impl Privacy {
 
     /// Waits until local queries no longer find the events of a request.
     pub(crate) async fn until_hidden(&self, request: &RequestId, events: u64) -> Result<(), ClusterFailure> {
-        let begun = Instant::now();
-        while !self.erasure_mask.hides(request, events) {
-            if begun.elapsed() > HIDE_TIMEOUT {
-                let why = "the request is stored, but this node has not started the erasure yet";
-                return Err(fail(FailureKind::Timeout, "slow", why, "see: vigil privacy status"));
-            }
-            tokio::time::sleep(HIDE_EVERY).await;
+        let is_hidden = || self.erasure_mask.hides(request, events);
+        if !Attempts::every(HIDE_EVERY).within(HIDE_TIMEOUT).until(is_hidden).await {
+            let why = "the request is stored, but this node has not started the erasure yet";
+            return Err(fail(FailureKind::Timeout, "slow", why, "see: vigil privacy status"));
         }
         Ok(())
     }

@@ -6,12 +6,13 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_crdt::LogStore;
 use vigil_model::{Class, RequestId, Timestamp};
 use vigil_query::TimeRange;
 
+use crate::base::clock::Instant;
 use crate::base::follower::LogFollower;
 use crate::base::headers::spans;
 

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tracing::Instrument;
 use vigil_backend::{ClusterFailure, Coverage, FailureKind, LateOrder, fail};
@@ -16,7 +16,8 @@ use vigil_query::{Permission, Query, TimeRange};
 use super::error::SearchError;
 use super::late::LateFilter;
 use super::{Privacy, orphans, tables};
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Plan, Worker};

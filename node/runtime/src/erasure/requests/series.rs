@@ -11,8 +11,8 @@ use vigil_query::{PermittedQuery, TimeRange};
 
 use super::arrivals::Arrivals;
 use super::{Privacy, orphans};
+use crate::base::clock;
 use crate::base::error::source_error;
-use crate::base::os::clock;
 use crate::base::task::blocking;
 use crate::index::search::queries::Queries;
 use crate::index::search::snapshot::Snapshot;

@@ -16,6 +16,7 @@ use vigil_node::Node;
 
 use super::ErasureContext;
 use crate::base::shared::Shared;
+use crate::base::worker::{BlockingWorker, Next, Outcome};
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::retention::legal_holds::LegalHolds;
 
@@ -29,18 +30,41 @@ pub(crate) struct Recheck {
     holds: Holds,
     me: NodeId,
     path: PathBuf,
+    shared: Arc<Shared>,
+    core: Sender<CoreMessage>,
+}
+
+impl BlockingWorker for Recheck {
+    fn round(&mut self) -> Outcome {
+        self.check();
+        Ok(Next::Never)
+    }
 }
 
 impl Recheck {
-    pub(crate) fn new(data_dir: &Path, node: &Node, erasing: &ErasureContext) -> Recheck {
+    pub(crate) fn new(
+        data_dir: &Path,
+        node: &Node,
+        erasing: &ErasureContext,
+        shared: Arc<Shared>,
+        core: Sender<CoreMessage>,
+    ) -> Recheck {
         let control = node.control();
         let erasures = control.erasures().clone();
         let holds = control.holds().clone();
-        Recheck { erasing: erasing.clone(), erasures, holds, me: node.log().node, path: data_dir.join(FILE) }
+        Recheck {
+            erasing: erasing.clone(),
+            erasures,
+            holds,
+            me: node.log().node,
+            path: data_dir.join(FILE),
+            shared,
+            core,
+        }
     }
 
     /// Checks the receipts that are newer than those checked at the last start.
-    pub(crate) fn work(&self, shared: &Arc<Shared>, core: &Sender<CoreMessage>) {
+    fn check(&self) {
         let has_had_holds = self.holds.all().next().is_some();
         let since = if has_had_holds { Timestamp::MIN } else { self.checked() };
         let mut newest = since;
@@ -50,7 +74,7 @@ impl Recheck {
             let Some(receipt) = receipt.filter(|it| it.at > since && it.covers(request)) else {
                 continue;
             };
-            if shared.stopped.is_open() {
+            if self.shared.is_stopping() {
                 return;
             }
             newest = newest.max(receipt.at);
@@ -59,9 +83,9 @@ impl Recheck {
                 Ok(left) => {
                     all_true = false;
                     tracing::warn!(request = %id, left, "events reported as erased still exist; erasing them now");
-                    // The core thread outlives this one except during shutdown; the events are then found at the next
+                    // The core thread is gone only during shutdown; the events are then found at the next
                     // start.
-                    let _ = core.send(CoreMessage::Undone { request: *id, left });
+                    let _ = self.core.send(CoreMessage::Undone { request: *id, left });
                 }
                 Err(error) => {
                     all_true = false;

@@ -15,7 +15,7 @@ use vigil_model::limits::CLOCK_AHEAD_MAX_MS;
 use vigil_subscriptions::Position;
 
 use super::{ForwardError, Job};
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::positions::Files;
 use crate::export::subscriptions::{Feed, FeedError, FeedSpec};
 

@@ -1,4 +1,4 @@
-//! Runs the forwarders. Each has a thread that reads a feed, sends its events, and then commits them.
+//! Runs the forwarders. Each has a worker that reads a feed, sends its events, and then commits them.
 
 mod cursor;
 mod partners;
@@ -9,7 +9,7 @@ mod worker;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
@@ -23,14 +23,14 @@ use self::cursor::Cursor;
 use self::partners::Report;
 use self::status::Progress;
 use crate::base::calls::Calls;
+use crate::base::clock;
 use crate::base::cluster::members::Members;
 use crate::base::endpoint::Surroundings;
 use crate::base::error::RunError;
-use crate::base::os::clock;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::task::blocking;
-use crate::base::worker::{Next, Outcome, Plan, Worker};
+use crate::base::worker::{Latch, Next, Outcome, Plan, Worker};
 use crate::base::writing::admin::Admin;
 use crate::export::subscriptions::{FeedError, Feeds};
 
@@ -57,7 +57,7 @@ enum ForwardError {
 #[derive(Clone)]
 pub(crate) struct Forwarding {
     node: Arc<Node>,
-    /// By name. It includes removed forwarders, whose threads may still be sending.
+    /// By name. It includes removed forwarders, whose workers may still be sending.
     jobs: Arc<Mutex<BTreeMap<String, Arc<Job>>>>,
     is_configured: Arc<AtomicBool>,
 }
@@ -78,7 +78,7 @@ struct Job {
     settings: Forwarder,
     surroundings: Surroundings,
     node: Arc<Node>,
-    is_retired: AtomicBool,
+    retired: Latch,
     /// What other members are told; `None` until the position is loaded.
     report: Mutex<Option<Report>>,
     lasting: Arc<Lasting>,
@@ -87,8 +87,8 @@ struct Job {
 /// What all versions of a forwarder share.
 #[derive(Default)]
 struct Lasting {
-    /// Held by the thread that uses the position.
-    running: Mutex<()>,
+    /// Held by the worker that uses the position.
+    running: tokio::sync::Mutex<()>,
     progress: Mutex<Progress>,
 }
 
@@ -101,14 +101,14 @@ impl Node {
 
 impl Job {
     fn retire(&self) {
-        self.is_retired.store(true, Ordering::Relaxed);
+        self.retired.open();
     }
 
     fn is_active(&self) -> bool {
-        !self.is_retired.load(Ordering::Relaxed)
+        !self.retired.is_open()
     }
 
-    fn open_target(&self) -> Result<Box<dyn Target>, SendError> {
+    fn open_target(&self) -> Result<Box<dyn Target + Send>, SendError> {
         targets::open(&self.settings, &self.surroundings, &self.node.shared.plugins)
     }
 
@@ -121,15 +121,12 @@ impl Job {
 
     fn start(self: &Arc<Job>) {
         // A new forwarder begins at the present, which must be fixed before the node accepts more events. After a
-        // failure, the thread tries again and reports it.
-        if let Some(_running) = self.lasting.running.try_lock() {
+        // failure, the worker tries again and reports it.
+        if let Ok(_running) = self.lasting.running.try_lock() {
             drop(Cursor::open(self));
         }
-        // The thread is never joined, because a target that hangs must not delay a shutdown.
-        let job = self.clone();
-        if let Err(error) = crate::base::task::spawn("vigil-forward", move || worker::run(&job)) {
-            self.note_failure(&error.into());
-        }
+        // The shutdown does not wait for this task, because a target may hang.
+        self.node.runtime.spawn(worker::run(self.clone()));
     }
 }
 
@@ -160,7 +157,7 @@ impl Forwarding {
                 settings,
                 surroundings: surroundings.clone(),
                 node: self.node.clone(),
-                is_retired: AtomicBool::new(false),
+                retired: Latch::default(),
                 report: Mutex::default(),
             });
             job.start();
@@ -191,8 +188,8 @@ impl Subsystem for Forwarding {
     fn stop(&self) {
         let jobs = self.active();
         jobs.iter().for_each(|job| job.retire());
-        let deadline = Instant::now() + STOP_TIME_LIMIT;
-        jobs.iter().for_each(|job| drop(job.lasting.running.try_lock_until(deadline)));
+        let ended = futures::future::join_all(jobs.iter().map(|job| job.lasting.running.lock()));
+        drop(self.node.runtime.block_on(async { tokio::time::timeout(STOP_TIME_LIMIT, ended).await }));
     }
 
     fn metrics(&self, metrics: &mut Metrics) {

@@ -1,6 +1,7 @@
 //! Exchanges claims and positions with the members that have the same forwarder. None of this is written to the log.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -80,8 +81,8 @@ fn report_for(forwarding: &Forwarding, request: &[u8]) -> Result<Found, CallRefu
 }
 
 /// What one forwarder knows about the other members.
-pub(super) struct Partners<'a> {
-    job: &'a Job,
+pub(super) struct Partners {
+    job: Arc<Job>,
     pub(super) turns: Turns,
     started: Instant,
     due: Instant,
@@ -89,10 +90,10 @@ pub(super) struct Partners<'a> {
     asked: Vec<NodeId>,
 }
 
-impl<'a> Partners<'a> {
-    pub(super) fn new(job: &'a Job) -> Partners<'a> {
+impl Partners {
+    pub(super) fn new(job: Arc<Job>) -> Partners {
         let now = Instant::now();
-        Partners { job, turns: Turns::new(job.node.members.me()), started: now, due: now, asked: Vec::new() }
+        Partners { turns: Turns::new(job.node.members.me()), job, started: now, due: now, asked: Vec::new() }
     }
 
     /// Whether a member has connected since. It may bring events that it has already sent.
@@ -153,7 +154,7 @@ impl<'a> Partners<'a> {
         let others = control.full_members().copied().filter(|member| *member != node.members.me());
         node.wait(join_all(others.map(|member| {
             let calls = node.calls.clone();
-            let identity = Identity::of(self.job);
+            let identity = Identity::of(&self.job);
             async move { (member, calls.exchange(member, CALL, &identity, ANSWER_TIME_LIMIT).await) }
         })))
     }

@@ -1,7 +1,7 @@
 //! What a forwarder has done, as its status, its metrics and the node's problems.
 
 use std::fmt::Display;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_backend::subscriptions::Gap;
 use vigil_backend::{ForwarderState, ForwarderStatus, Metrics, scrub_secrets};
@@ -10,8 +10,9 @@ use vigil_forwarding::limits::{STUCK_AFTER, YIELD_FOR};
 use vigil_model::{NodeId, Timestamp};
 
 use super::{ForwardError, Job};
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::health::Problem;
-use crate::base::os::clock;
 
 /// How long events that were left out stay a problem of the node.
 const WARN_FOR: Duration = Duration::from_secs(60 * 60);

@@ -1,6 +1,6 @@
-//! The thread of one forwarder.
+//! The worker of one forwarder.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use vigil_backend::subscriptions::Gap;
@@ -13,7 +13,8 @@ use vigil_model::{Class, RecordBuilder, Records, Value};
 use super::cursor::Cursor;
 use super::partners::Partners;
 use super::{ForwardError, Job};
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::worker::{BlockingWorker, Next, Outcome, Plan, run_blocking};
 use crate::export::subscriptions::Batch;
 
 /// How long a forwarder that has caught up lets events gather.
@@ -26,75 +27,92 @@ const LOST: &str = "forwarder.lost";
 const IDS_PER_AUDIT_EVENT: usize = 500;
 
 /// Forwards until the job is retired.
-pub(super) fn run(job: &Job) {
-    let _running = job.lasting.running.lock();
+pub(super) async fn run(job: Arc<Job>) {
+    // An earlier version of the forwarder may still be sending.
+    let _running = job.lasting.running.lock().await;
     job.lasting.progress.lock().failure = None;
-    while job.is_active() {
-        let worked = catch_unwind(AssertUnwindSafe(|| Worker::new(job).map(Worker::run)));
-        let Err(error) = worked.unwrap_or(Err(ForwardError::Panicked)) else { return };
-        // Without a report, the other members take over.
-        job.report.lock().take();
-        job.note_failure(&error);
-        let retry_at = Instant::now() + RETRY_PAUSE_MAX;
-        while job.is_active() && Instant::now() < retry_at {
-            std::thread::sleep(GATHER);
+    let workers = &job.node.shared.workers;
+    let name = format!("forwarder/{}", job.settings.name);
+    let plan = Plan::new(&name).stop_when(&job.retired).long_rounds().own_thread();
+    run_blocking(workers, plan, Rounds { job: job.clone(), sender: None }).await;
+    workers.forget(&name);
+}
+
+struct Rounds {
+    job: Arc<Job>,
+    /// `None` until the position is loaded, and after a panic.
+    sender: Option<Sender>,
+}
+
+/// Errors go to the forwarder's own status, which also opens an incident.
+impl BlockingWorker for Rounds {
+    fn round(&mut self) -> Outcome {
+        let mut sender = match self.sender.take().map_or_else(|| Sender::new(&self.job), Ok) {
+            Ok(sender) => sender,
+            Err(error) => {
+                self.step_down(&error);
+                return Ok(Next::After(RETRY_PAUSE_MAX));
+            }
+        };
+        let next = sender.step().unwrap_or_else(|error| {
+            sender.retry_at = clock::Instant::now() + self.job.note_failure(&error);
+            Next::After(GATHER)
+        });
+        sender.show_progress();
+        self.sender = Some(sender);
+        Ok(next)
+    }
+
+    fn after_panic(&mut self) {
+        self.step_down(&ForwardError::Panicked);
+    }
+
+    fn finish(&mut self) {
+        let Some(mut sender) = self.sender.take() else { return };
+        // Otherwise every restart and every change of the settings would repeat events.
+        if !sender.cursor.unconfirmed.is_empty()
+            && let Err(error) = sender.probe(Duration::MAX)
+        {
+            self.job.note_failure(&error);
         }
     }
 }
 
-struct Worker<'a> {
-    job: &'a Job,
+impl Rounds {
+    fn step_down(&self, error: &ForwardError) {
+        // Without a report, the other members take over.
+        self.job.report.lock().take();
+        self.job.note_failure(error);
+    }
+}
+
+struct Sender {
+    job: Arc<Job>,
     cursor: Cursor,
-    partners: Partners<'a>,
+    partners: Partners,
     delivery: Delivery,
     /// With the time of its last use.
-    target: Option<(Box<dyn Target>, Instant)>,
-    retry_at: Instant,
+    target: Option<(Box<dyn Target + Send>, Instant)>,
+    retry_at: clock::Instant,
     started: Instant,
     /// How often the current batch was begun anew after a part of it had been sent.
     batch_repeats: u32,
 }
 
-/// When the next step is due.
-enum Next {
-    AtOnce,
-    Soon,
-}
-
-impl<'a> Worker<'a> {
-    fn new(job: &'a Job) -> Result<Worker<'a>, ForwardError> {
+impl Sender {
+    fn new(job: &Arc<Job>) -> Result<Sender, ForwardError> {
         let cursor = Cursor::open(job)?;
         let delivery = job.new_delivery()?;
-        let now = Instant::now();
-        Ok(Worker {
-            job,
+        Ok(Sender {
+            job: job.clone(),
             cursor,
-            partners: Partners::new(job),
+            partners: Partners::new(job.clone()),
             delivery,
             target: None,
-            retry_at: now,
-            started: now,
+            retry_at: clock::Instant::now(),
+            started: Instant::now(),
             batch_repeats: 0,
         })
-    }
-
-    fn run(mut self) {
-        while self.job.is_active() {
-            let next = self.step().unwrap_or_else(|error| {
-                self.retry_at = Instant::now() + self.job.note_failure(&error);
-                Next::Soon
-            });
-            self.show_progress();
-            if let Next::Soon = next {
-                std::thread::sleep(GATHER);
-            }
-        }
-        // Otherwise every restart and every change of the settings would repeat events.
-        if !self.cursor.unconfirmed.is_empty()
-            && let Err(error) = self.probe(Duration::MAX)
-        {
-            self.job.note_failure(&error);
-        }
     }
 
     fn step(&mut self) -> Result<Next, ForwardError> {
@@ -106,8 +124,8 @@ impl<'a> Worker<'a> {
         if self.partners.is_due() {
             self.partners.consult(&mut self.cursor)?;
         }
-        if Instant::now() < self.retry_at {
-            return Ok(Next::Soon);
+        if clock::Instant::now() < self.retry_at {
+            return Ok(Next::After(GATHER));
         }
         let events_max = self.job.settings.batch;
         // Each attempt reads again, so that events that were erased meanwhile stay here.
@@ -118,10 +136,10 @@ impl<'a> Worker<'a> {
         };
         let Some(batch) = batch else {
             self.job.note_idle();
-            return Ok(Next::Soon);
+            return Ok(Next::After(GATHER));
         };
         if self.partners.has_newcomer() {
-            return Ok(Next::AtOnce);
+            return Ok(Next::Now);
         }
         let began = self.started.elapsed();
         if !batch.events.is_empty() {
@@ -134,7 +152,7 @@ impl<'a> Worker<'a> {
         self.partners.publish(&self.cursor);
         self.job.note_batch(&self.delivery.finish(), &batch.gaps);
         let is_behind = batch.events.len() >= events_max || self.job.lasting.progress.lock().lag_seconds > 0;
-        Ok(if is_behind { Next::AtOnce } else { Next::Soon })
+        Ok(if is_behind { Next::Now } else { Next::After(GATHER) })
     }
 
     /// Keeps the connection unless `work` fails.

@@ -12,8 +12,8 @@ use vigil_node::Node;
 
 use super::Lake;
 use super::error::LakeError;
+use crate::base::clock;
 use crate::base::limits::LAKE_HEADERS_MAX;
-use crate::base::os::clock;
 use crate::base::writing::message::CoreMessage;
 
 /// The number of intervals that other members get to export blocks which this node lacks.

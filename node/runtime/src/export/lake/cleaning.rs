@@ -14,7 +14,7 @@ use vigil_model::{Class, Hash, RequestId, Timestamp};
 use super::duties::{Duties, Duty, Verdict};
 use super::error::LakeError;
 use super::{Lake, OpenTable};
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// A file of at least this size is rewritten for expiry alone only once it is [`EXPIRY_PAUSE`] old. Rows expire all
 /// day, and each rewrite fails the queries that are reading the file.

@@ -11,7 +11,7 @@ use vigil_model::{Class, ClassSet, Hash, LogId, RequestId, Timestamp};
 
 use super::Lake;
 use super::error::LakeError;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::crdt::retention::legal_holds::LegalHolds;
 
 /// The erasures, expiries and legal holds of a class at one moment.

@@ -12,8 +12,8 @@ use vigil_model::{Class, Timestamp};
 use vigil_settings::Settings;
 
 use super::error::LakeError;
+use crate::base::clock;
 use crate::base::cluster::identity::random;
-use crate::base::os::clock;
 use crate::base::shared::Shared;
 
 /// Lets a thread wait for a future without delaying the shutdown.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_crdt::control::Control;
 use vigil_model::{Class, LogId};
@@ -11,7 +11,8 @@ use vigil_model::{Class, LogId};
 use super::Lake;
 use super::error::LakeError;
 use super::export::Reach;
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Backoff, BlockingWorker, Next, Outcome, Plan};
 

@@ -1,7 +1,7 @@
 //! Subscriptions for the node's own use, such as forwarding: one reader, no leases, and no route. Every call blocks.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_model::cipher::Cipher;
@@ -12,6 +12,7 @@ use super::incidents::IncidentCache;
 use super::source::{Authors, Lag, Source};
 use super::{Batch, FeedError};
 use crate::alerts::notifying::IncidentService;
+use crate::base::clock::Instant;
 use crate::base::error::RunError;
 use crate::base::positions::Files;
 use crate::base::subsystem::Foundation;

@@ -20,7 +20,7 @@ use super::source::Lag;
 use super::{Batch, FeedError};
 use crate::alerts::notifying::IncidentService;
 use crate::base::class_reader::DAY_MS;
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// A copy of the incidents is used for this many times as long as it took to make, within the bounds below.
 const REUSE_FACTOR: u32 = 20;
@@ -45,7 +45,7 @@ pub(crate) struct RememberedIncident {
     decisions: BTreeMap<Change, Arc<Recorded>>,
 }
 
-/// Shares a recent copy of the incidents among all consumers, which spares the notifying thread.
+/// Shares a recent copy of the incidents among all consumers, which spares the notifying worker.
 pub(super) struct IncidentCache {
     pub(super) service: Arc<IncidentService>,
     pub(super) runtime: Handle,

@@ -1,6 +1,6 @@
 //! One named subscription: its ledger, its source and its file.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,8 @@ use vigil_subscriptions::{AcknowledgeError, BatchId, Ledger, Position, Progress,
 use super::rights::Rights;
 use super::source::{Lag, Source};
 use super::{FeedError, Feeds};
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 
 /// Sets the files of subscriptions apart from those of feeds.
 pub(super) const KEY_PREFIX: &str = "named.";

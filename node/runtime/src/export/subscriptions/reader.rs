@@ -1,7 +1,7 @@
 //! One connected reader of a subscription. It reads only when there may be something new.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::sync::watch;
 use vigil_backend::subscriptions::{Consumer, Delivery, SubscriptionReader};
@@ -9,6 +9,7 @@ use vigil_backend::{Boxed, ClusterFailure};
 use vigil_subscriptions::ReaderId;
 
 use super::named::{Found, Named};
+use crate::base::clock::Instant;
 use crate::base::task::blocking;
 
 /// How often an idle reader looks for new blocks.

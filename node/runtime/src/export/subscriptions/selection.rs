@@ -8,7 +8,7 @@ use vigil_subscriptions::Topic;
 
 use super::FeedError;
 use crate::base::class_reader::DAY_MS;
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// Parses a query, which must make at most one row of each event, and the same one whenever it is read.
 pub(super) fn parse(text: &str) -> Result<Query, FeedError> {

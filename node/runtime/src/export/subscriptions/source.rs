@@ -7,7 +7,7 @@ use vigil_subscriptions::{Position, Topic};
 use super::events::{Backlog, EventReader};
 use super::selection::{self, Selection};
 use super::{Batch, FeedError, Feeds};
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// Chooses the members whose events are read. Incidents have no author.
 pub(super) type Authors<'a> = &'a dyn Fn(&NodeId) -> bool;

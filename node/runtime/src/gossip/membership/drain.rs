@@ -14,8 +14,8 @@ use vigil_node::{Node, Undrained};
 
 use self::judge::{Judge, Progress, Step};
 use super::service::Membership;
-use crate::base::os::clock;
 use crate::base::writing::message::{CoreMessage, send_to_core};
+use crate::base::{clock, wait};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Number of voided changes that a warning names.
@@ -116,7 +116,7 @@ impl Membership {
         let mut judge = Judge::new(is_reachable);
         let started = Instant::now();
         while !judge.has_stalled(started.elapsed()) {
-            tokio::time::sleep(POLL_INTERVAL).await;
+            wait::before_retry(POLL_INTERVAL).await;
             self.request_pause(member).await;
             let Some(progress) = self.progress(member, begun, trusted, &doubted) else { continue };
             match judge.observe(&progress, started.elapsed(), |undrained| self.count_events(undrained)) {

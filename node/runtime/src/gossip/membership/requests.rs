@@ -9,7 +9,7 @@ use vigil_query::common::Sites;
 
 use super::join::{Pending, pass};
 use super::service::Membership;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::task::{blocking, flat, spawned};
 
 impl MembershipBackend for Membership {

@@ -1,7 +1,7 @@
 //! Changes the role of a member, and warns of what undermines a restriction.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_backend::{ClusterFailure, FailureKind, fail};
@@ -10,7 +10,9 @@ use vigil_crdt::control::MemberRole;
 use vigil_model::{Class, LogId, NodeId};
 
 use super::service::Membership;
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
+use crate::base::wait::Attempts;
 use crate::base::writing::admin::failure;
 use crate::base::writing::message::Denied;
 
@@ -78,18 +80,16 @@ impl Membership {
     /// Waits for the headers and control records that a member has now. Returns whether they arrived.
     async fn catch_up_with(&self, node: &NodeId) -> bool {
         let begun = clock::now();
-        let until = Instant::now() + CATCH_UP_TIMEOUT;
-        while Instant::now() < until {
+        let attempts = Attempts::every(CATCH_UP_POLL).within(CATCH_UP_TIMEOUT);
+        loop {
             let snapshot = self.rows.snapshots.snapshot();
             if snapshot.freshness.caught_up_at(node, Class::Control, clock::now()) >= Some(begun) {
                 return true;
             }
-            if self.rows.tracker.seen(node).path.is_empty() {
-                break;
+            if self.rows.tracker.seen(node).path.is_empty() || !attempts.another().await {
+                return false;
             }
-            tokio::time::sleep(CATCH_UP_POLL).await;
         }
-        false
     }
 
     pub(super) fn role_warnings(&self) -> Vec<String> {

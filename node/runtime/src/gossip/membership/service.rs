@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_backend::{
     ClusterFailure, Departure, FailureKind, Handover, Invite, InviteRequest, JoinStatus, ProfileName, Status, fail,
@@ -21,14 +21,16 @@ use super::join::unattended::Standing;
 use super::join::{Invites, JoinEndpoint, Joined, Joining, RunningNode, SharedSecret, Undecided, shown_id};
 use super::role_change::IgnoredSince;
 use crate::base::calls::Calls;
+use crate::base::clock;
 use crate::base::cluster::identity::{Identity, retire_identity};
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
 use crate::base::limits::INVITE_SECONDS_MAX;
-use crate::base::os::clock;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::wait::Attempts;
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 use crate::base::writing::admin::{Admin, failure};
 use crate::base::writing::message::Denied;
 use crate::gossip::replication::addresses::reachable;
@@ -73,10 +75,29 @@ pub(crate) struct Membership {
     addresses: Vec<String>,
 }
 
+/// Publishes this node's name and addresses unless the log already has them.
+struct Introduction {
+    membership: Membership,
+    pause: Duration,
+}
+
+impl Worker for Introduction {
+    async fn round(&mut self) -> Outcome {
+        let Membership { members, identity, admin, .. } = &self.membership;
+        let known = members.snapshot().member(&identity.log.node).cloned();
+        // If there is no such member, this node's admission has not replicated yet.
+        if let Some(member) = known.filter(|member| member.state == MemberState::Active) {
+            let Some(op) = self.membership.missing_introduction(&member) else { return Ok(Next::Never) };
+            let written = admin.change(op).await.is_ok();
+            self.pause = (self.pause * 2).min(if written { REWRITE_BACKOFF_MAX } else { RETRY_BACKOFF_MAX });
+        }
+        Ok(Next::After(self.pause))
+    }
+}
+
 impl Subsystem for Membership {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
-        let membership = self.clone();
-        tasks.task(async move { membership.introduce().await });
+        tasks.worker(Plan::new("introduction"), Introduction { membership: self.clone(), pause: INTRODUCE_EVERY });
         Ok(())
     }
 
@@ -316,30 +337,9 @@ impl Membership {
 
     /// Waits for a member to learn that this node left: it holds the record, or closed the link because of it.
     async fn removal_received(&self, receipt: &Receipt) -> bool {
-        let until = Instant::now() + LEAVE_TIMEOUT;
-        while Instant::now() < until {
-            let holds = self.copies.count(receipt.log, receipt.placed.seq, Class::Control) > 0;
-            if holds || self.rows.tracker.removal_reported() {
-                return true;
-            }
-            tokio::time::sleep(LEAVE_POLL).await;
-        }
-        false
-    }
-
-    /// Publishes this node's name and addresses unless the log already has them.
-    async fn introduce(&self) {
-        let mut pause = INTRODUCE_EVERY;
-        loop {
-            let known = self.members.snapshot().member(&self.identity.log.node).cloned();
-            // If there is no such member, this node's admission has not replicated yet.
-            if let Some(member) = known.filter(|member| member.state == MemberState::Active) {
-                let Some(op) = self.missing_introduction(&member) else { return };
-                let written = self.admin.change(op).await.is_ok();
-                pause = (pause * 2).min(if written { REWRITE_BACKOFF_MAX } else { RETRY_BACKOFF_MAX });
-            }
-            tokio::time::sleep(pause).await;
-        }
+        let is_held = || self.copies.count(receipt.log, receipt.placed.seq, Class::Control) > 0;
+        let is_received = || is_held() || self.rows.tracker.removal_reported();
+        Attempts::every(LEAVE_POLL).within(LEAVE_TIMEOUT).until(is_received).await
     }
 
     fn missing_introduction(&self, member: &Member) -> Option<Op> {

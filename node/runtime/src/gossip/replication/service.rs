@@ -1,7 +1,7 @@
 //! The replication subsystem: reports how this replica differs from those of the peers, and waits for them.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_backend::{
     Boxed, ClusterFailure, ClusterStatus, Coverage, FailureKind, LogLag, Metrics, Missing, ReplicationBackend, fail,
@@ -14,10 +14,11 @@ use super::copies::Copies;
 use crate::base::cluster::last_contact;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::error::RunError;
-use crate::base::metrics;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::wait::Attempts;
 use crate::base::writing::admin::Admin;
 use crate::base::writing::message::{CoreMessage, send_to_core};
+use crate::base::{metrics, wait};
 
 /// Duration of a sync round on a low-latency link.
 const SYNC_ROUND: Duration = Duration::from_millis(300);
@@ -46,17 +47,16 @@ impl Replication {
     async fn sync_round(&self, peer: Option<&str>, time_limit: Duration) -> Result<Vec<Missing>, ClusterFailure> {
         let only = peer.map(|text| self.rows.members.named(text)).transpose()?.map(|member| member.node);
         send_to_core(&self.admin.core, CoreMessage::Gossip(Box::new(Event::SyncNow))).await;
-        let begun = Instant::now();
+        let attempts = Attempts::every(SYNC_EVERY).within(time_limit);
         // The state is only meaningful after a full round trip.
-        tokio::time::sleep(SYNC_ROUND.max(3 * self.rows.longest_round_trip()).min(time_limit)).await;
+        wait::before_retry(SYNC_ROUND.max(3 * self.rows.longest_round_trip()).min(time_limit)).await;
         loop {
             self.refresh();
             let missing = self.rows.missing(only.as_ref());
             let reachable = missing.iter().any(|one| !one.is_offline());
-            if !reachable || begun.elapsed() >= time_limit {
+            if !reachable || !attempts.another().await {
                 return Ok(missing);
             }
-            tokio::time::sleep(SYNC_EVERY).await;
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The thread that keeps the index up to date with the log: adds durable blocks, commits about once a second, and trims
+//! Keeps the index up to date with the log: adds durable blocks, commits about once a second, and trims
 //! the in-memory buffer.
 //!
 //! A panic or error here never stops the log: the index is reopened and catches up from the log. Unindexed blocks stay
@@ -6,13 +6,12 @@
 //! queries read it from the log.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError};
+use crossbeam_channel::{RecvTimeoutError, Sender};
 use parking_lot::RwLock;
 use vigil_crdt::LogStore;
 use vigil_index_tantivy::{
@@ -22,8 +21,11 @@ use vigil_model::cipher::Cipher;
 
 use super::progress::IndexProgress;
 use super::replay::catch_up;
+use crate::base::clock::Instant;
 use crate::base::error::RunError;
 use crate::base::shared::Shared;
+use crate::base::subsystem::Tasks;
+use crate::base::worker::{BlockingWorker, Next, Outcome, Plan, Signal};
 use crate::base::writing::memory_buffer::{BufferedBlock, MemoryBuffer};
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::dropped::DroppedBodies;
@@ -46,8 +48,10 @@ const AFTER_ERROR: Duration = Duration::from_secs(1);
 const RETIRE_FOR: Duration = Duration::from_secs(1);
 /// Minimum delay before a failed rewrite of a partition is repeated. Each attempt may fill the disk.
 const AFTER_FAILED_REWRITE: Duration = Duration::from_secs(10 * 60);
-/// Delay after a panic, which is likely to recur.
-const AFTER_PANIC: Duration = Duration::from_secs(15);
+/// How long new blocks gather, so that one round adds many.
+const GATHER: Duration = Duration::from_millis(20);
+/// How often an idle index looks for rewrites to repeat.
+const IDLE: Duration = Duration::from_secs(60);
 
 /// The current index reader, shared with queries.
 pub(crate) struct Published(RwLock<PartitionReader>);
@@ -63,7 +67,7 @@ impl Published {
     }
 }
 
-/// State of the indexing thread.
+/// State of the worker.
 pub(crate) struct Follower {
     /// The index; `None` after an error, until it is reopened.
     pub(crate) partitions: Option<Partitions>,
@@ -93,8 +97,9 @@ pub(crate) struct Follower {
     pub(crate) commit_every: Duration,
     /// Local sequence number of the last block added.
     pub(crate) added: u64,
-    /// After an error: when to try again.
-    pub(crate) retry_at: Option<Instant>,
+    pub(crate) dirty: Option<Dirty>,
+    /// Whether the last round has left the index in an unknown state.
+    pub(crate) has_panicked: bool,
     /// Index partitions that hold erased events.
     pub(crate) stale: Arc<PurgeQueue>,
     pub(crate) marks: Arc<Marks>,
@@ -103,66 +108,77 @@ pub(crate) struct Follower {
 }
 
 /// Uncommitted changes.
-struct Dirty {
+pub(crate) struct Dirty {
     since: Instant,
     bytes: u64,
 }
 
+impl BlockingWorker for Follower {
+    fn round(&mut self) -> Outcome {
+        if std::mem::take(&mut self.has_panicked) {
+            self.fail("the index follower panicked");
+        }
+        let begun = std::time::Instant::now();
+        match self.step() {
+            Ok(next) => {
+                self.recovered();
+                Ok(next)
+            }
+            // It has a warning of its own, which says at once why queries are slower.
+            Err(error) => {
+                self.fail(&describe(&error));
+                Ok(Next::After(AFTER_ERROR.max(begun.elapsed())))
+            }
+        }
+    }
+
+    /// Closing the index blocks and may panic too, so the next round does that.
+    fn after_panic(&mut self) {
+        self.has_panicked = true;
+    }
+
+    fn finish(&mut self) {
+        let is_sound = self.partitions.is_some() && !self.has_panicked;
+        if is_sound && let Err(error) = self.add_and_commit(Duration::ZERO) {
+            tracing::warn!(%error, "cannot commit the index; the next start catches up from the log");
+        }
+        drop(self.partitions.take());
+    }
+}
+
 impl Follower {
-    /// Runs until the wake channel closes, and commits before returning.
-    pub(crate) fn work(mut self, woken: &Receiver<()>) {
-        let mut dirty: Option<Dirty> = None;
-        let mut first = true;
-        loop {
-            // Recover from the previous process before waiting for new blocks.
-            let stop = if std::mem::take(&mut first) { is_ended(woken) } else { self.wait(woken, dirty.as_ref()) };
-            if stop && self.partitions.is_none() {
-                // The next start catches up from the log.
-                return;
-            }
-            let begun = Instant::now();
-            match catch_unwind(AssertUnwindSafe(|| self.step(&mut dirty, stop, woken))) {
-                Ok(Ok(())) => self.recovered(),
-                Ok(Err(error)) => self.fail(&describe(&error), AFTER_ERROR.max(begun.elapsed()), &mut dirty),
-                Err(_) => self.fail("the index follower panicked", AFTER_PANIC, &mut dirty),
-            }
-            if stop {
-                return;
-            }
-        }
+    /// Runs until the log has closed. The engine raises `purges` when it has queued one.
+    pub(crate) fn start(self, purges: &Signal, tasks: &mut Tasks) {
+        let plan = Plan::new("index").wake_on(tasks.log_changes()).debounce(GATHER).wake_at_once_on(purges.changes());
+        tasks.blocking_worker(plan.stop_when(&self.shared.stopped).long_rounds().own_thread(), self);
     }
 
-    /// Waits for work. Returns whether to stop.
-    fn wait(&self, woken: &Receiver<()>, dirty: Option<&Dirty>) -> bool {
-        if let Some(retry_at) = self.retry_at {
-            // New blocks do not shorten the backoff.
-            while let Ok(()) = woken.recv_deadline(retry_at) {}
-            return is_ended(woken);
-        }
-        if self.has_retired {
-            return is_ended(woken);
-        }
-        let time_limit =
-            dirty.map_or(Duration::from_secs(60), |dirty| self.commit_every.saturating_sub(dirty.since.elapsed()));
-        matches!(woken.recv_timeout(time_limit), Err(RecvTimeoutError::Disconnected))
-    }
-
-    fn step(&mut self, dirty: &mut Option<Dirty>, stop: bool, woken: &Receiver<()>) -> Result<(), RunError> {
+    fn step(&mut self) -> Result<Next, RunError> {
         if self.partitions.is_none() {
             self.reopen()?;
         }
-        let whole = stop || (self.rebuild(woken)? && self.purge_erased(dirty, woken)?);
-        if !whole {
-            return Ok(());
+        let is_whole = self.rebuild()? && self.purge_erased()?;
+        if !is_whole {
+            // The node is stopping.
+            return Ok(Next::OnChange);
         }
+        self.add_and_commit(self.commit_every)?;
+        self.has_retired = self.dirty.is_none() && self.retire_dropped()?;
+        Ok(match &self.dirty {
+            Some(dirty) => Next::OnChangeOrAfter(self.commit_every.saturating_sub(dirty.since.elapsed())),
+            None if self.has_retired => Next::Now,
+            None => Next::OnChangeOrAfter(IDLE),
+        })
+    }
+
+    /// Adds the new blocks, and commits if the oldest uncommitted one has waited for `delay`.
+    fn add_and_commit(&mut self, delay: Duration) -> Result<(), IndexError> {
         if self.added >= self.buffer.begins_after() && self.partitions().is_verified() {
-            self.add_durable(dirty)?;
+            self.add_durable()?;
         }
-        let due = dirty.as_ref().is_some_and(|dirty| stop || dirty.since.elapsed() >= self.commit_every);
-        if due {
-            self.commit(dirty)?;
+        if self.dirty.as_ref().is_some_and(|dirty| dirty.since.elapsed() >= delay) {
+            self.commit()?;
         }
-        self.has_retired = !stop && dirty.is_none() && self.retire_dropped()?;
         Ok(())
     }
 
@@ -193,18 +209,18 @@ impl Follower {
 
     /// Verifies the partitions and catches the index up to the start of the in-memory buffer, while queries read the
     /// missing part from the log. Returns `false` if the node stops meanwhile.
-    fn rebuild(&mut self, woken: &Receiver<()>) -> Result<bool, RunError> {
+    fn rebuild(&mut self) -> Result<bool, RunError> {
         // An unreadable partition must not stop ingest.
         while self.partitions().verify_next().inspect_err(|_| self.shorten_buffer())? {
             self.added = self.partitions().resume() - 1;
             self.progress.indexed.store(self.added, Ordering::Relaxed);
             self.shorten_buffer();
-            if is_ended(woken) {
+            if self.shared.is_stopping() {
                 return Ok(false);
             }
         }
         while self.added < self.buffer.begins_after() {
-            if !self.catch_up(woken)? {
+            if !self.catch_up()? {
                 return Ok(false);
             }
         }
@@ -216,15 +232,15 @@ impl Follower {
     }
 
     /// Purges erased events from the index and signals the waiters. Returns `false` if the node stops meanwhile.
-    fn purge_erased(&mut self, dirty: &mut Option<Dirty>, woken: &Receiver<()>) -> Result<bool, RunError> {
+    fn purge_erased(&mut self) -> Result<bool, RunError> {
         // Purges interrupted by an error are repeated.
         self.purges.extend(self.stale.take());
         while !self.purges.is_empty() {
-            self.commit(dirty)?;
+            self.commit()?;
             let mut partitions = self.partitions.take().expect("a step begins by opening the index");
             self.purge(&mut partitions, &self.purges[0])?;
             self.resume(partitions);
-            if !self.rebuild(woken)? {
+            if !self.rebuild()? {
                 return Ok(false);
             }
             // The waiter is only gone if the node is stopping.
@@ -253,7 +269,7 @@ impl Follower {
         })
     }
 
-    fn catch_up(&mut self, woken: &Receiver<()>) -> Result<bool, RunError> {
+    fn catch_up(&mut self) -> Result<bool, RunError> {
         let to = self.buffer.begins_after();
         // Not put back after an error, because the state of its writers is then unknown.
         let mut partitions = self.partitions.take().expect("a step begins by opening the index");
@@ -277,7 +293,7 @@ impl Follower {
                 tracing::warn!("index: rebuilding, {percent} %");
             }
             self.shorten_buffer();
-            !is_ended(woken)
+            !self.shared.is_stopping()
         })?;
         self.is_rebuilding |= before == 0 || is_slow;
         self.added = partitions.resume() - 1;
@@ -295,7 +311,7 @@ impl Follower {
         let _ = self.core.send(CoreMessage::Indexed { local_seq, lag_bytes });
     }
 
-    fn add_durable(&mut self, dirty: &mut Option<Dirty>) -> Result<(), IndexError> {
+    fn add_durable(&mut self) -> Result<(), IndexError> {
         loop {
             let durable = self.shared.durable.load(Ordering::Acquire);
             let blocks = self.buffer.after(self.added, TAKE_BLOCKS);
@@ -305,11 +321,11 @@ impl Follower {
             }
             for block in blocks {
                 self.add(&block)?;
-                let dirty = dirty.get_or_insert_with(|| Dirty { since: Instant::now(), bytes: 0 });
+                let dirty = self.dirty.get_or_insert_with(|| Dirty { since: Instant::now(), bytes: 0 });
                 dirty.bytes += block.bytes;
             }
-            if dirty.as_ref().is_some_and(|dirty| dirty.bytes >= COMMIT_BYTES) {
-                self.commit(dirty)?;
+            if self.dirty.as_ref().is_some_and(|dirty| dirty.bytes >= COMMIT_BYTES) {
+                self.commit()?;
             }
         }
     }
@@ -365,10 +381,10 @@ impl Follower {
         Ok(true)
     }
 
-    fn commit(&mut self, dirty: &mut Option<Dirty>) -> Result<(), IndexError> {
+    fn commit(&mut self) -> Result<(), IndexError> {
         let indexed = self.partitions().commit()?;
         assert_eq!(indexed, self.added, "a commit covers what was added");
-        *dirty = None;
+        self.dirty = None;
         let count = self.partitions().len();
         self.note_indexed(indexed, count);
         Ok(())
@@ -389,26 +405,22 @@ impl Follower {
     }
 
     /// Drops the index after a failure, because the state of its writers is unknown.
-    fn fail(&mut self, why: &str, pause: Duration, dirty: &mut Option<Dirty>) {
+    fn fail(&mut self, why: &str) {
         let mut problem = self.progress.problem.lock();
         if *problem != why {
             tracing::error!(why, "the index does not follow the log; reopening it until it does");
             *problem = why.to_owned();
         }
         drop(problem);
-        *dirty = None;
+        self.dirty = None;
         self.has_retired = false;
-        let partitions = self.partitions.take();
-        if catch_unwind(AssertUnwindSafe(|| drop(partitions))).is_err() {
-            tracing::error!("closing the failed index panicked");
-        }
-        self.retry_at = Some(Instant::now() + pause);
+        drop(self.partitions.take());
     }
 
     fn recovered(&mut self) {
-        if self.retry_at.take().is_some() {
+        let problem = std::mem::take(&mut *self.progress.problem.lock());
+        if !problem.is_empty() {
             tracing::warn!(local_seq = self.added, "the index follows the log again");
-            self.progress.problem.lock().clear();
         }
     }
 }
@@ -419,9 +431,4 @@ fn describe(error: &RunError) -> String {
         RunError::Index(error) => error.to_string(),
         error => error.to_string(),
     }
-}
-
-/// Returns whether the wake channel is closed, which means that the node is stopping.
-fn is_ended(woken: &Receiver<()>) -> bool {
-    matches!(woken.try_recv(), Err(TryRecvError::Disconnected))
 }

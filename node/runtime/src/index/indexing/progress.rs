@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::Mutex;
 use vigil_backend::IndexStatus;
 
-/// Written only by the indexing thread.
+/// Written only by the indexing worker.
 pub(crate) struct IndexProgress {
     /// The local sequence number up to which everything is indexed.
     pub(super) indexed: AtomicU64,

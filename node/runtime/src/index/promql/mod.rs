@@ -24,8 +24,9 @@ use vigil_promql::{Answer, Engine, LabelSet, Options, Query, StorageError, Times
 pub(crate) use self::missing::IncompleteMember;
 use self::missing::MissingMembers;
 use self::queue::Queue;
+use crate::base::clock;
 use crate::base::limits::PROMQL_STACK_BYTES;
-use crate::base::os::{clock, cpu};
+use crate::base::os::cpu;
 use crate::index::remote::Elsewhere;
 use crate::index::search::pool::NICE;
 use crate::index::search::queries::Queries;

@@ -21,6 +21,7 @@ use super::{Gathered, Lacking, Remote, Share};
 use crate::base::calls::{CallError, Kind};
 use crate::base::limits::REMOTE_RESULT_BYTES_MAX;
 use crate::base::task::blocking;
+use crate::base::wait::Attempts;
 
 /// How often a waiting query checks whether it was stopped.
 const STOP_CHECK: Duration = Duration::from_millis(20);
@@ -147,14 +148,11 @@ impl Remote {
         share: Share,
         request: Arc<Request<T>>,
     ) -> Result<(Share, T), CallError> {
-        let silence = async {
-            while self.is_reachable(&member) {
-                tokio::time::sleep(CONTACT_CHECK).await;
-            }
-        };
+        let checks = Attempts::every(CONTACT_CHECK);
+        let silence = checks.until(|| !self.is_reachable(&member));
         let (covered, result) = tokio::select! {
             reply = self.call(member, share, &request) => reply?,
-            () = silence => return Err(CallError::Unreachable),
+            _ = silence => return Err(CallError::Unreachable),
         };
         let is_small = result.len() <= DECODED_IN_PLACE_BYTES;
         let decode = move || (request.decode)(&result, &covered).map(|result| (covered, result));

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Semaphore;
-use tokio::time::{Instant, sleep};
 use vigil_index::Supervisor;
 use vigil_model::{Class, RequestId};
 
@@ -13,6 +12,7 @@ use super::{Remote, Share};
 use crate::base::calls::{Call, CallRefusal, Kind};
 use crate::base::limits::{REMOTE_PIECE_BYTES, REMOTE_RESULT_BYTES_MAX};
 use crate::base::task::blocking;
+use crate::base::wait::Attempts;
 
 /// How long a holder waits for an erasure that the asking node knows already. It is usually on its way.
 const ERASURE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -125,13 +125,10 @@ impl Remote {
     }
 
     async fn wait_for_erasures(&self, erasures: &[(RequestId, u64)]) -> Result<(), CallRefusal> {
-        let deadline = Instant::now() + ERASURE_TIMEOUT;
+        let attempts = Attempts::every(ERASURE_CHECK).within(ERASURE_TIMEOUT);
         for (request, events) in erasures {
-            while !self.has_erased(request, *events) {
-                if Instant::now() > deadline {
-                    return Err(failed("it has not received a recent erasure yet"));
-                }
-                sleep(ERASURE_CHECK).await;
+            if !attempts.until(|| self.has_erased(request, *events)).await {
+                return Err(failed("it has not received a recent erasure yet"));
             }
         }
         Ok(())

@@ -6,7 +6,7 @@ use tokio::sync::Mutex;
 use vigil_metrics::scrape::Target;
 use vigil_metrics::scrape::turns::{Lease, LeaseTable};
 
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::task::blocking;
 use crate::index::series::SeriesStore;
 

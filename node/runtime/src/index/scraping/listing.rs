@@ -9,7 +9,7 @@ use vigil_model::{RecordBuilder, Timestamp, Value};
 use vigil_promql::{LabelSet, METRIC_NAME};
 
 use super::state::{Overview, TrackedTarget};
-use crate::base::os::clock;
+use crate::base::clock;
 
 const MASK: &str = "***";
 /// Prometheus's time of a scrape that has not happened.

@@ -34,6 +34,7 @@ use crate::base::limits::{SCRAPE_CONNECTIONS_MAX, SCRAPE_LOOKUPS_MAX, SCRAPE_RES
 use crate::base::os::open_files;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::task::{TaskError, blocking};
+use crate::base::worker::{Latch, Plan};
 use crate::index::series::SeriesStore;
 
 /// How long the shutdown waits for gathered samples to be written.
@@ -52,7 +53,7 @@ struct Context {
     series: SeriesStore,
     members: Arc<Members>,
     settings: watch::Sender<Arc<ScrapeSettings>>,
-    is_stopping: watch::Sender<bool>,
+    stopping: Latch,
     overview: RwLock<Arc<Overview>>,
     /// One permit for each scrape in progress.
     connections: Semaphore,
@@ -83,7 +84,7 @@ impl Scraping {
             series,
             members: foundation.members.clone(),
             settings: watch::Sender::default(),
-            is_stopping: watch::Sender::new(false),
+            stopping: Latch::default(),
             overview: RwLock::default(),
             connections: Semaphore::new(open_files::connections(SCRAPE_CONNECTIONS_MAX)),
             lookups: Arc::new(Semaphore::new(SCRAPE_LOOKUPS_MAX)),
@@ -113,12 +114,6 @@ impl Context {
         let _core = self.cores.acquire().await;
         blocking(work).await
     }
-
-    /// Resolves once the node stops.
-    async fn stopping(&self) {
-        // It cannot fail, because `self` has the sender.
-        let _ = self.is_stopping.subscribe().wait_for(|is_stopping| *is_stopping).await;
-    }
 }
 
 impl ScrapeBackend for Scraping {
@@ -132,12 +127,14 @@ impl ScrapeBackend for Scraping {
 impl Subsystem for Scraping {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         let supervisor = Supervisor::new(self.context.clone());
-        *self.supervisor.lock() = Some(tasks.runtime.spawn(supervisor.run()));
+        // A change of the control records may give this node another name.
+        let plan = Plan::new("scrape-targets").wake_on(tasks.control_changes()).stop_when(&self.context.stopping);
+        *self.supervisor.lock() = Some(tasks.worker(plan, supervisor));
         Ok(())
     }
 
     fn stop(&self) {
-        self.context.is_stopping.send_replace(true);
+        self.context.stopping.open();
         let Some(supervisor) = self.supervisor.lock().take() else { return };
         if self.runtime.block_on(async { tokio::time::timeout(STOP_TIME_LIMIT, supervisor).await }).is_err() {
             tracing::warn!("timed out storing the last scraped samples");

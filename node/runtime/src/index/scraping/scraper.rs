@@ -15,8 +15,8 @@ use super::Context;
 use super::discovery::Assignment;
 use super::fetch::{Fetch, FetchError, Fetched};
 use super::state::{Attempt, ShownError, TargetState};
-use crate::base::os::clock;
 use crate::base::task::TaskError;
+use crate::base::{clock, wait};
 
 /// Why a scrape has failed.
 #[derive(Debug, thiserror::Error)]
@@ -66,7 +66,7 @@ impl Scraper {
             let wait = Duration::from_millis(u64::try_from(due - now()).unwrap_or(0));
             tokio::select! {
                 biased;
-                () = context.stopping() => break,
+                () = context.stopping.wait() => break,
                 changed = assignments.changed() => {
                     if changed.is_err() {
                         return self.end_series().await;
@@ -75,12 +75,12 @@ impl Scraper {
                     due = self.reassign(assignment, due).await;
                     continue;
                 }
-                () = tokio::time::sleep(wait) => {}
+                () = clock::timer(wait) => {}
             }
             // A scrape that the shutdown interrupts says nothing about the target.
             let round = tokio::select! {
                 biased;
-                () = context.stopping() => break,
+                () = context.stopping.wait() => break,
                 round = self.take_turn(due) => round,
             };
             self.finish(round).await;
@@ -287,7 +287,7 @@ impl Scraper {
         loop {
             match self.context.series.write(samples.clone()).await {
                 Err(Refusal::Busy { retry_after_ms, .. }) if Instant::now() < deadline => {
-                    tokio::time::sleep(Duration::from_millis(retry_after_ms)).await;
+                    wait::before_retry(Duration::from_millis(retry_after_ms)).await;
                 }
                 outcome => return outcome,
             }

@@ -7,18 +7,21 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use vigil_settings::ScrapeSettings;
 
 use super::Context;
 use super::discovery::{Assignment, Discovery, Found, TargetKey};
 use super::scraper::Scraper;
 use super::state::{Overview, TargetState, TrackedTarget};
 use crate::base::task::blocking;
+use crate::base::worker::{Next, Outcome, Worker};
 
 /// How often the files of targets are checked for changes.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 pub(super) struct Supervisor {
     context: Arc<Context>,
+    settings: watch::Receiver<Arc<ScrapeSettings>>,
     discovery: Arc<Mutex<Discovery>>,
     scrapers: BTreeMap<TargetKey, ScraperHandle>,
     tasks: JoinSet<()>,
@@ -30,38 +33,38 @@ struct ScraperHandle {
     state: Arc<Mutex<TargetState>>,
 }
 
-impl Supervisor {
-    pub(super) fn new(context: Arc<Context>) -> Supervisor {
-        Supervisor { context, discovery: Arc::default(), scrapers: BTreeMap::new(), tasks: JoinSet::new() }
+impl Worker for Supervisor {
+    async fn round(&mut self) -> Outcome {
+        while self.tasks.try_join_next().is_some() {}
+        let discovery = self.discovery.clone();
+        let settings = self.settings.borrow_and_update().clone();
+        let has_files = settings.jobs.iter().any(|job| !job.target_files.is_empty());
+        let node_name = self.context.members.my_name();
+        if let Some(found) = blocking(move || discovery.lock().refresh(settings, node_name)).await? {
+            self.apply(found);
+        }
+        Ok(if has_files { Next::OnChangeOrAfter(POLL_INTERVAL) } else { Next::OnChange })
     }
 
-    /// Runs until the node stops, and all scrapers have written what they hold.
-    pub(super) async fn run(mut self) {
-        let mut settings = self.context.settings.subscribe();
-        let mut member_changes = self.context.members.changes();
-        loop {
-            self.refresh().await;
-            let has_files = self.context.settings.borrow().jobs.iter().any(|job| !job.target_files.is_empty());
-            tokio::select! {
-                () = self.context.stopping() => break,
-                _ = settings.changed() => {}
-                // This node may have got another name.
-                Ok(()) = member_changes.changed() => {}
-                () = tokio::time::sleep(POLL_INTERVAL), if has_files => {}
-            }
-            while self.tasks.try_join_next().is_some() {}
-        }
+    async fn interruption(&mut self) {
+        // It cannot fail, because the context has the sender.
+        let _ = self.settings.changed().await;
+    }
+
+    /// Waits until all scrapers have written what they hold.
+    async fn finish(mut self) {
         while self.tasks.join_next().await.is_some() {}
     }
+}
 
-    async fn refresh(&mut self) {
-        let discovery = self.discovery.clone();
-        let settings = self.context.settings.borrow().clone();
-        let node_name = self.context.members.my_name();
-        match blocking(move || discovery.lock().refresh(settings, node_name)).await {
-            Ok(Some(found)) => self.apply(found),
-            Ok(None) => {}
-            Err(error) => tracing::error!(%error, "cannot find the targets to scrape"),
+impl Supervisor {
+    pub(super) fn new(context: Arc<Context>) -> Supervisor {
+        Supervisor {
+            settings: context.settings.subscribe(),
+            context,
+            discovery: Arc::default(),
+            scrapers: BTreeMap::new(),
+            tasks: JoinSet::new(),
         }
     }
 

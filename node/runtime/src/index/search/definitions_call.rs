@@ -14,7 +14,7 @@ use super::queries::Queries;
 use super::records_call::{self, SentBody};
 use super::samples::label_filter;
 use crate::base::calls::{CallRefusal, Kind};
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::index::remote::{Answered, Asked, Request, Share, failed};
 
 /// The question is a byte that says whether the query is about a person, followed by the query. The result is that of

@@ -15,7 +15,8 @@ use super::queries::Queries;
 use super::snapshot::Snapshot;
 use super::watched::READ_ATTEMPTS;
 use crate::base::calls::{CallRefusal, Kind};
-use crate::base::os::{clock, cpu};
+use crate::base::clock;
+use crate::base::os::cpu;
 use crate::index::remote::{Answered, Asked, Inventory, Share, failed};
 use crate::index::traces::{Copies, SentCopies};
 

@@ -19,6 +19,7 @@ use super::queries::Queries;
 use super::records_call::{self, Wanted};
 use super::source::Source;
 use crate::base::follower::LogFollower;
+use crate::base::wait;
 use crate::index::remote::Share;
 
 /// How often the holders are asked for a block, and the pause in between. A header may be faster than its body.
@@ -65,7 +66,7 @@ impl Queries {
                 break;
             }
             if attempt > 0 {
-                std::thread::sleep(PAUSE);
+                wait::before_retry_blocking(PAUSE);
                 // The body may have arrived here meanwhile, and its holders may be unable to answer.
                 let source = self.source();
                 for body in bodies.iter_mut().filter(|body| skipped.contains(&body.log, body.seq)) {

@@ -8,7 +8,7 @@ use vigil_metrics::writer::Writer;
 use vigil_model::{LogId, LogNumber};
 
 use super::IndexFollower;
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// Blocks until the index has caught up, or has taken long enough that queries do not wait for it either.
 pub(super) fn inherit(writer: &mut Writer, follower: &IndexFollower, own_log: LogId) {

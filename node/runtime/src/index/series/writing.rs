@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
-use std::time::Instant;
 
 use parking_lot::Mutex;
 use tokio::sync::{OnceCell, RwLock, RwLockReadGuard};
@@ -15,8 +14,9 @@ use vigil_node::Refusal;
 
 use super::IndexFollower;
 use super::inheritance::inherit;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::limits::SAMPLE_SUBMISSIONS_MAX;
-use crate::base::os::clock;
 use crate::base::shared::{LastRefusal, Shared};
 use crate::base::subsystem::Foundation;
 use crate::base::task::{TaskError, blocking};

@@ -13,7 +13,7 @@ use vigil_traces::statistics::{STEPS_PER_MINUTE, minute_of, start_of_step};
 use super::bodies::{self, Bodies};
 use super::cache::Key;
 use super::holders::{self, MinuteBlocks};
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::crdt::cold_storage::FetchedData;
 use crate::index::remote::{Elsewhere, Lacking, Share};
 use crate::index::search::queries::Queries;

@@ -16,8 +16,8 @@ use vigil_settings::fleet::{OwnFile, renamed_file_sources, retention, validate};
 
 use super::FleetService;
 use super::health::Survey;
+use crate::base::clock;
 use crate::base::cluster::members::Found;
-use crate::base::os::clock;
 use crate::ingest::inputs::trace::{Trace, Tracer, Traces};
 use crate::node::documents::Runner;
 use crate::node::documents::control_log::ControlLog;

@@ -10,7 +10,7 @@ use vigil_documents::kinds::fleet::KIND;
 use vigil_fleet::{Fact, Fleet, Member, Report, Reports, Rollout, Version};
 use vigil_model::{Hash, NodeId};
 
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::writing::admin::Admin;
 use crate::node::documents::control_log::ControlLog;
 

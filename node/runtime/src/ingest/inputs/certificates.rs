@@ -14,8 +14,8 @@ use vigil_settings::Settings;
 
 use super::InputState;
 use super::http_sockets::ExtraSockets;
+use crate::base::clock;
 use crate::base::health::{Health, Problem};
-use crate::base::os::clock;
 use crate::base::public_name::PublicName;
 
 /// The name of the node's own listener in the status. Names of sources follow `source:`.

@@ -12,6 +12,7 @@ use vigil_model::{Class, Records, Timestamp};
 use vigil_node::Refusal;
 
 use super::kubernetes::ApiServer;
+use crate::base::wait;
 
 /// Maximum backoff between two attempts to submit the same records.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
@@ -67,7 +68,7 @@ pub(super) async fn submit_through(
         match backend.ingest().transform(current.clone(), records.clone()).await {
             Ok(transformed) => break transformed.chunks,
             Err(Refusal::Busy { retry_after_ms, .. }) => {
-                tokio::time::sleep(Duration::from_millis(retry_after_ms)).await
+                wait::before_retry(Duration::from_millis(retry_after_ms)).await
             }
             Err(refusal) => {
                 // The node is stopping, so nobody will see the counters of the source.
@@ -99,7 +100,7 @@ async fn submit(backend: &dyn Backend, class: Class, mut records: Records) -> Re
             // rest.
             Err((_, refused)) => records = refused,
         }
-        tokio::time::sleep(pause).await;
+        wait::before_retry(pause).await;
         pause = (pause * 2).min(PAUSE_MAX);
     }
 }

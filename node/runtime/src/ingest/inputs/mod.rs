@@ -15,6 +15,7 @@ pub mod scrubbed;
 mod state;
 mod switch;
 pub mod trace;
+pub(crate) mod upkeep;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -22,7 +23,6 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::signal::unix::Signal;
-use tokio::sync::watch;
 use vigil_api::{Server, Tls};
 use vigil_backend::Backend;
 use vigil_ingest::{Resolver, Sources};
@@ -42,19 +42,16 @@ use self::rollout::Progress;
 pub(crate) use self::state::InputState;
 use self::switch::Selection;
 use crate::alerts::state::AlertState;
+use crate::base::clock;
 use crate::base::endpoint::Surroundings;
 use crate::base::os::files::FileVersion;
-use crate::base::os::{clock, service_manager};
+use crate::base::os::service_manager;
 use crate::base::shared::Shared;
 use crate::crdt::retention::RetentionTracker;
 use crate::export::forwarding::Forwarding;
 use crate::index::scraping::Scraping;
 use crate::ingest::fleet::FleetService;
 
-/// How often stage summaries are collected.
-const SUMMARISE_EVERY: Duration = Duration::from_secs(1);
-/// How often the settings files and certificates are checked for changes.
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Timeout for storing what listeners have read at shutdown, and for storing stage summaries.
 const TIME_LIMIT: Duration = Duration::from_secs(3);
 /// Subdirectory of the data directory that stores the read positions in files.
@@ -221,26 +218,6 @@ impl Inputs {
         inputs.scraping.configure(scrape.settings);
         inputs.refresh_certificates();
         Ok(inputs)
-    }
-
-    /// Watches the settings and collects summaries until `stop` fires, then writes the final summaries.
-    pub(crate) async fn follow(mut self, mut stop: watch::Receiver<bool>) {
-        let mut second = tokio::time::interval(SUMMARISE_EVERY);
-        let mut poll = tokio::time::interval(POLL_INTERVAL);
-        loop {
-            tokio::select! {
-                _ = second.tick() => {
-                    self.summarise(false).await;
-                    self.follow_fleet().await;
-                }
-                _ = poll.tick() => self.poll().await,
-                Some(()) = self.reload_requests.recv() => self.reload().await,
-                _ = stop.changed() => break,
-            }
-        }
-        let last = self.sources();
-        tokio::join!(self.listeners.stop(TIME_LIMIT), self.host.stop(), self.nats.stop(), self.plugin_inputs.stop());
-        summarise(&last, &*self.backend, true).await;
     }
 
     /// Writes the stages' summaries as events.

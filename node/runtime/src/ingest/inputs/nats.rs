@@ -15,7 +15,7 @@ use vigil_nats::{Consumer, NatsError, Received};
 
 use super::{TIME_LIMIT, intake};
 use crate::base::endpoint::{EndpointError, Surroundings};
-use crate::base::os::clock;
+use crate::base::{clock, wait};
 
 const RECONNECT_PAUSE: Duration = Duration::from_secs(1);
 
@@ -81,7 +81,7 @@ impl Reader {
             }
             source.counts().note(&error.to_string(), "", clock::now());
             source.counts().set_unread_paths(Some(error.to_string()));
-            self.unless_stopped(tokio::time::sleep(RECONNECT_PAUSE)).await;
+            self.unless_stopped(wait::before_retry(RECONNECT_PAUSE)).await;
             if self.source.has_changed().is_err() {
                 break;
             }

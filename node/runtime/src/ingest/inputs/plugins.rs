@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, block_in_place};
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, timeout_at};
 use vigil_backend::Backend;
 use vigil_ingest::{Batch, Decoder, Source, Sources};
 use vigil_ingest_tokio::NotStored;
@@ -14,6 +14,7 @@ use vigil_model::Class;
 use vigil_plugins::Plugins;
 
 use super::{TIME_LIMIT, intake};
+use crate::base::clock;
 
 /// How often a failing plugin is asked. Its supervisor decides when it is really tried again.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
@@ -62,7 +63,7 @@ async fn read(name: String, mut source: watch::Receiver<Arc<Source>>, plugins: P
     let mut pause = Duration::ZERO;
     loop {
         let next = async {
-            sleep(pause).await;
+            clock::timer(pause).await;
             plugins.pull(&name).await
         };
         let pulled = tokio::select! {

@@ -7,12 +7,13 @@ use std::collections::{HashMap, VecDeque};
 use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 use std::thread::Builder;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 use parking_lot::Mutex;
 use vigil_ingest::Resolver;
 
+use crate::base::clock::Instant;
 use crate::base::limits::{NAME_LOOKUPS_QUEUED_MAX, NAMES_KEPT_MAX};
 
 /// How long a name is cached.

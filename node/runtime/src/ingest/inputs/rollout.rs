@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::task::block_in_place;
 use vigil_backend::ClusterFailure;
@@ -11,6 +11,7 @@ use vigil_model::NodeId;
 use vigil_settings::fleet::check_paths;
 
 use super::{InputError, Inputs, Watched};
+use crate::base::clock::Instant;
 use crate::ingest::fleet::{self, LocalState, RetentionPhase};
 
 /// Pause after a setback, and between attempts at the parts that are left out.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::json;
 use vigil_documents::kinds::models::KIND;
@@ -11,12 +11,14 @@ use vigil_models::{Assignment, Content, Job, Model, PLUGIN, Recipe, Role, Versio
 use super::catalog::{self, Catalog};
 use super::trial::Verdict;
 use super::{Models, Report};
+use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 /// How soon a change of the node's plugins or of its files is noticed.
 const PERIOD: Duration = Duration::from_secs(2);
+const PERIOD_WITHOUT_MODELS: Duration = Duration::from_secs(10);
 const PERIOD_WHILE_SWITCHING: Duration = Duration::from_millis(50);
 /// A trial may have failed only because the machine was busy.
 const TRIAL_RETRY: Duration = Duration::from_secs(15);
@@ -73,7 +75,11 @@ impl Worker for Keeper {
             keeper
         });
         *self = reconciling.await?;
-        let is_switching = self.models.report.borrow().is_switching;
+        let report = self.models.report.borrow();
+        let is_switching = report.is_switching;
+        if self.assigned.is_empty() && report.problems.is_empty() && !is_switching {
+            return Ok(Next::OnChangeOrAfter(PERIOD_WITHOUT_MODELS));
+        }
         Ok(Next::OnChangeOrAfter(if is_switching { PERIOD_WHILE_SWITCHING } else { PERIOD }))
     }
 

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_backend::{Backend, leaked_secrets};
 use vigil_model::Class;
 use vigil_query::Permission;
 
+use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
 

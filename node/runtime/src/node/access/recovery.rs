@@ -17,6 +17,7 @@ use vigil_api::{Recovered, RecoveryRefused, Server};
 use crate::base::cluster::identity::random;
 use crate::base::os::files::{read_secrets, write_private};
 use crate::base::subsystem::Tasks;
+use crate::base::wait;
 use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
 
 const REQUEST_FILE: &str = "recovery.request";
@@ -64,7 +65,7 @@ pub fn request_recovery(dir: &Path, order: RecoveryOrder, timeout: Duration) -> 
     let _locked = place_request(dir, &Request { id, order }).map_err(failed)?;
     let begun = Instant::now();
     loop {
-        std::thread::sleep(ANSWER_INTERVAL);
+        wait::before_retry_blocking(ANSWER_INTERVAL);
         if let Some(answer) = collect_answer(dir, id).map_err(failed)? {
             return Ok(answer.result?);
         }

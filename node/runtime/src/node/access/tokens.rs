@@ -11,9 +11,9 @@ use vigil_backend::{
 use vigil_crdt::control::{Op, Scope, Token, TokenId};
 use vigil_model::Timestamp;
 
+use crate::base::clock;
 use crate::base::cluster::identity::random;
 use crate::base::cluster::members::Members;
-use crate::base::os::clock;
 use crate::base::writing::admin::Admin;
 
 /// The token service.

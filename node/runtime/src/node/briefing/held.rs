@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use data_encoding::BASE64;
 use parking_lot::Mutex;
@@ -14,10 +14,11 @@ use vigil_model::{EventId, NodeId, Timestamp};
 
 use super::{Contents, Reply};
 use crate::base::calls::Calls;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::encryption::Notes;
-use crate::base::os::clock;
 use crate::base::subsystem::Foundation;
 
 /// How long a full member's promise to notify is relied on, while that member can be reached.

@@ -32,7 +32,7 @@ use crate::base::subsystem::{Subsystem, Tasks};
 use crate::crdt::retention::legal_holds::hold_filter;
 
 pub(crate) const KIND: Kind = "briefing/1";
-/// The shortest time between two calls of one member, since each takes some of the notifying thread's.
+/// The shortest time between two calls of one member, since each takes some of the notifying worker's.
 pub(crate) const PAUSE_MIN: Duration = Duration::from_millis(200);
 
 /// What a full member has for one restricted member.

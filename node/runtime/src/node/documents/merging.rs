@@ -13,6 +13,7 @@ use vigil_documents::{Storage, kinds};
 use vigil_model::NodeId;
 
 use super::{Documents, Latest, Revision};
+use crate::base::clock;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
 
@@ -51,7 +52,7 @@ async fn take_turn(service: &Documents, collection: Collection) -> Result<(), Cl
     let listing = service.read(move |service| Ok(service.listing(collection))).await?;
     let mergeable = listing.values().filter(|latest| latest.is_mergeable());
     let Some(turn) = mergeable.filter_map(|latest| turn(&control, &me, latest)).min() else { return Ok(()) };
-    tokio::time::sleep(TURN * turn.min(TURNS_MAX) as u32).await;
+    clock::timer(TURN * turn.min(TURNS_MAX) as u32).await;
     service.merge(collection).await
 }
 

@@ -11,7 +11,7 @@ use vigil_model::Hash;
 
 use super::service::{by_prefix, check_base, history_hint, invalid, require_activation, unknown, unknown_version};
 use super::{Documents, History, UNREADABLE};
-use crate::base::os::clock;
+use crate::base::clock;
 
 impl Documents {
     pub(super) async fn change_state(

@@ -11,7 +11,7 @@ use vigil_respond::channel::Receivers;
 use vigil_respond::people::split_channel;
 use vigil_respond::{Notice, Outcome, REFUSED_RULE, Settings};
 
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// Sends notifications and tests. Clones share what they remember.
 #[derive(Clone)]

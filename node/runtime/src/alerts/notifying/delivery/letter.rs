@@ -5,7 +5,7 @@ use vigil_respond::Outcome;
 use vigil_respond::channel::{Letter, Receiver, Rejection};
 
 use super::{DeliveryResponse, mail};
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// What became of a letter.
 #[derive(Debug, PartialEq, Eq)]

@@ -9,14 +9,13 @@ mod mail;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::Sender;
 use vigil_client::Outbound;
 use vigil_model::NoticeId;
 use vigil_respond::channel::{AddressError, Answer, Delivery, Receiver, Receivers, Rejection};
 use vigil_respond::{Notice, Outcome, Status};
 
-use super::Call;
-use crate::base::os::clock;
+use super::{Call, CallQueue};
+use crate::base::clock;
 pub(crate) use courier::Courier;
 
 /// Timeout for a receiver, or for each reply of a mail server. The notifier waits slightly longer.
@@ -70,13 +69,13 @@ pub(super) fn deliver(
     id: NoticeId,
     notice: Notice,
     first: Option<String>,
-    calls: &Sender<Call>,
+    calls: &CallQueue,
 ) {
     let calls_back = calls.clone();
     let work = move || {
         let outcome = courier.attempt(&receivers, &receiver, &notice, first.as_deref());
         // A stopping node does not wait for its receivers.
-        let _ = calls_back.send(Call::Outcome(id, outcome));
+        calls_back.send(Call::Outcome(id, outcome));
     };
     if let Err(error) = std::thread::Builder::new().name("vigil-deliver".to_owned()).spawn(work) {
         let _ = calls.try_send(Call::Outcome(id, Outcome::Failed(None, error.to_string())));

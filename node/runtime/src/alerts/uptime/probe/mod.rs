@@ -24,7 +24,7 @@ use vigil_uptime::{Endpoint, Outcome, Probe, Refused, Task};
 
 use self::error::ProbeError;
 use crate::alerts::state::AlertState;
-use crate::base::os::clock;
+use crate::base::clock;
 use crate::base::task::blocking;
 use crate::index::scraping::connect::connect_to_any;
 

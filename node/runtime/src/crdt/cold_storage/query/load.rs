@@ -13,6 +13,7 @@ use vigil_settings::ColdStorageSettings;
 use super::FetchedData;
 use super::missing::LeftOut;
 use crate::base::limits::{COLD_OBJECTS_OPEN_MAX, COLD_TRANSFER_PERMITS};
+use crate::base::wait::Attempts;
 use crate::crdt::cold_storage::ColdStorage;
 use crate::crdt::cold_storage::error::ColdStorageError;
 use crate::crdt::cold_storage::index::Verdict;
@@ -214,9 +215,7 @@ impl FetchedData {
         let patience = budget.patience;
         let has_given_up = || stop.load(Ordering::Relaxed) || patience.is_some_and(|most| begun.elapsed() >= most);
         let giving_up = || async {
-            while !has_given_up() {
-                tokio::time::sleep(POLL_INTERVAL).await;
-            }
+            Attempts::every(POLL_INTERVAL).until(has_given_up).await;
         };
         let one = |object: ColdObject| {
             let cold_storage = self.cold_storage.clone();

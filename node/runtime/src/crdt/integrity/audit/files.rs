@@ -1,11 +1,12 @@
 //! Finds the damaged files of the store, and replaces them once nothing depends on their unreadable parts.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_crdt::audit::Damage;
 use vigil_crdt_rocksdb::{Replacement, RocksStore, ScanPosition};
 
 use super::Auditor;
+use crate::base::clock::Instant;
 use crate::base::worker::Backoff;
 
 /// Bytes read in one step. A background scan takes at most five steps a second.

@@ -1,11 +1,12 @@
 //! Handles damage: logs it once, repairs it where possible, and rechecks it until it is repaired.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_crdt::LogStore;
 use vigil_crdt::audit::{Damage, Part};
 
 use super::Auditor;
+use crate::base::clock::Instant;
 use crate::base::writing::message::CoreMessage;
 
 /// Interval between rechecks of unrepaired damage.

@@ -1,7 +1,7 @@
 //! The background scrubber: takes periodic steps so that the whole log is checked once per interval.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use vigil_backend::{DamageStatus, WalkState, WalkStatus};
@@ -11,7 +11,8 @@ use vigil_model::{LogId, Timestamp};
 
 use super::status::{damage_status, walk_status};
 use super::{AuditTracker, Auditor};
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::os::cpu::of_this_thread;
 
 pub(crate) const FILE: &str = "scrub.json";

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_backend::{DamageStatus, Metrics, VerifyStatus, WalkState, WalkStatus};
@@ -13,6 +13,7 @@ use vigil_crdt::limits::AUDIT_DAMAGES_MAX;
 use vigil_model::{LogId, Timestamp};
 
 use super::verify::Verification;
+use crate::base::clock::Instant;
 use crate::base::error::DAMAGE_REMEDY;
 use crate::base::health::Problem;
 use crate::base::worker::Signal;

@@ -7,7 +7,7 @@ use vigil_crdt::audit::{Damage, Round, Serial};
 use vigil_model::{LogId, Timestamp};
 
 use super::status::walk_status;
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// The most recently requested verification.
 #[derive(Default)]

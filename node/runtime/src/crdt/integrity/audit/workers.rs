@@ -13,7 +13,7 @@ use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 /// The pause between the steps of a repair, or of a scan of the files that nobody waits for.
 const STEP_PAUSE: Duration = Duration::from_millis(200);
 /// How often to look for damage that a compaction has met, which nothing announces.
-const COMPACTION_CHECK_EVERY: Duration = Duration::from_secs(2);
+const COMPACTION_CHECK_EVERY: Duration = Duration::from_secs(5);
 const LOWEST_PRIORITY: i32 = 19;
 
 pub(super) fn start(auditor: &Arc<Auditor>, tasks: &mut Tasks) {

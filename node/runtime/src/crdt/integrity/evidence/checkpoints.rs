@@ -15,8 +15,8 @@ use vigil_node::{Submission, SubmissionId};
 use super::schedule::{grown, is_due, summary};
 use super::summary::Unwitnessed;
 use super::{EvidenceService, EvidenceTracker};
+use crate::base::clock;
 use crate::base::limits::CHECKPOINT_LOGS_MAX;
-use crate::base::os::clock;
 use crate::base::subsystem::Tasks;
 use crate::base::task::blocking;
 use crate::base::worker::{Next, Outcome, Plan, Worker};
@@ -24,6 +24,8 @@ use crate::base::writing::message::{CoreMessage, send_to_core};
 
 /// How often to check for a due checkpoint and for new checkpoints of other nodes.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// The same at most, while no block arrives.
+const IDLE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Result of comparing other nodes' checkpoints.
 #[derive(Default)]
@@ -48,7 +50,11 @@ enum Comparison {
 
 /// Starts maintaining checkpoints. This node writes its own every `every_ms` milliseconds.
 pub(super) fn start(evidence: EvidenceService, every_ms: u64, tasks: &Tasks) {
-    let plan = Plan::new("checkpoints").start_after(POLL_INTERVAL).long_rounds();
+    let plan = Plan::new("checkpoints")
+        .start_after(POLL_INTERVAL)
+        .wake_on(tasks.log_changes())
+        .debounce(POLL_INTERVAL)
+        .long_rounds();
     tasks.worker(plan, Checkpoints { evidence, every_ms });
 }
 
@@ -67,7 +73,7 @@ impl Worker for Checkpoints {
         let service = self.evidence.clone();
         let compared = blocking(move || compare_all(&service)).await?;
         act(&self.evidence, compared).await;
-        Ok(Next::After(POLL_INTERVAL))
+        Ok(Next::OnChangeOrAfter((Duration::from_millis(every_ms) / 10).clamp(POLL_INTERVAL, IDLE_INTERVAL)))
     }
 }
 

@@ -8,7 +8,7 @@ use vigil_model::{BlockRef, Class, NodeId, Timestamp};
 
 use super::EvidenceService;
 use super::summary::Summary;
-use crate::base::os::clock;
+use crate::base::clock;
 
 /// A checkpoint dated further in the future than this was written with a wrong clock.
 const AHEAD_MS: i64 = 60_000;

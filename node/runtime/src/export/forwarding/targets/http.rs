@@ -1,7 +1,7 @@
 //! Posts events to Splunk, Elasticsearch or an OTLP receiver.
 
 use std::io::{self, Write};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use data_encoding::BASE64;
 use flate2::Compression;
@@ -17,6 +17,7 @@ use vigil_ingest::endpoint::{Address, Endpoint, Login};
 
 use super::socket::SocketError;
 use crate::base::endpoint::Surroundings;
+use crate::base::wait::Attempts;
 
 /// The pause between two questions whether Splunk has indexed a request.
 const ACK_POLL: Duration = Duration::from_millis(250);
@@ -73,12 +74,11 @@ impl HttpTarget {
 
     fn await_indexing(&self, id: AckId) -> Result<(), SendError> {
         let url = hec::url(&self.address, "ack");
-        let deadline = Instant::now() + self.timeout;
+        let attempts = Attempts::every(ACK_POLL).within(self.timeout);
         while !id.is_confirmed_by(&self.post(&url, id.request().as_bytes(), None)?)? {
-            if Instant::now() >= deadline {
+            if !attempts.another_blocking() {
                 return Err(SendError::Unconfirmed);
             }
-            std::thread::sleep(ACK_POLL);
         }
         Ok(())
     }

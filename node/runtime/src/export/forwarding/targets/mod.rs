@@ -25,7 +25,7 @@ pub(super) fn open(
     forwarder: &Forwarder,
     surroundings: &Surroundings,
     plugins: &Plugins,
-) -> Result<Box<dyn Target>, SendError> {
+) -> Result<Box<dyn Target + Send>, SendError> {
     let timeout = forwarder.timeout;
     let dialer = |endpoint| Dialer::new(endpoint, surroundings, timeout);
     Ok(match &forwarder.to {

@@ -19,13 +19,13 @@ use super::invites::{InviteError, Invites, shown_id};
 use super::messages::{Answer, Hello, Refused, Request, VERSION, WrittenLog, decode, encode};
 use super::shared_secret::{Offer, SharedSecret};
 use super::words;
+use crate::base::clock;
 use crate::base::cluster::home_cluster::Home;
 use crate::base::cluster::identity::{Identity, random};
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_status::PeerRows;
 use crate::base::cluster::software;
 use crate::base::limits::{JOIN_CLOCK_OFF_MAX_MS, JOIN_PENDING_MAX};
-use crate::base::os::clock;
 use crate::base::writing::admin::Admin;
 
 /// How long a challenge stays valid.

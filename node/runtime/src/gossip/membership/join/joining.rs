@@ -23,9 +23,9 @@ use crate::base::cluster::identity::{Identity, random};
 use crate::base::cluster::members::Members;
 use crate::base::cluster::peer_snapshot::PeerTracker;
 use crate::base::limits::JOIN_PENDING_MAX;
-use crate::base::os::clock;
 use crate::base::shared::Shared;
 use crate::base::writing::message::{CoreMessage, send_to_core};
+use crate::base::{clock, wait};
 use crate::crdt::erased::late_filters::forget_late_filters;
 
 const LATE_FILTERS: &str = "the erasures that were requested on this node no longer watch for late events, and do not \
@@ -303,7 +303,7 @@ impl Joining {
             if answered.as_ref().err().is_none_or(|failure| failure.code != "unreachable") {
                 break;
             }
-            tokio::time::sleep(REDEEM_PAUSE).await;
+            wait::before_retry(REDEEM_PAUSE).await;
             answered = self.join_request(vec![contacted.address.clone()], Some(contacted.peer), request).await;
         }
         answered.map(|(_, _, answer)| answer)

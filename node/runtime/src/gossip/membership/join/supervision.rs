@@ -12,6 +12,8 @@ use vigil_settings::Settings;
 use super::discovery::Discovery;
 use super::unattended::{Standing, outranks};
 use crate::base::error::RunError;
+use crate::base::subsystem::Tasks;
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 use crate::gossip::membership::service::Membership;
 
 /// How often a founder asks while it is alone. Clients may be writing to the wrong cluster meanwhile.
@@ -32,23 +34,21 @@ pub(crate) struct JoinState {
 }
 
 /// Starts the tasks. Call it before the node serves.
-pub(crate) fn start(
-    service: &Membership,
-    settings: &Settings,
-    runtime: &tokio::runtime::Handle,
-) -> Result<(), RunError> {
+pub(crate) fn start(service: &Membership, settings: &Settings, tasks: &Tasks) -> Result<(), RunError> {
     if Standing::of(&service.identity, &service.members.snapshot(), settings)? == Standing::Left {
         warn(service, Some(LEFT.to_owned()));
         return Ok(());
     }
     if !service.knows_its_admission() {
         service.join_state.awaits_admission.store(true, Ordering::Relaxed);
-        runtime.spawn(await_admission(service.clone()));
+        tasks.task(await_admission(service.clone()));
     }
     if let Some(secret) = service.endpoint.shared_secret.clone()
         && !settings.join.urls.is_empty()
     {
-        runtime.spawn(watch_for_split(service.clone(), Discovery::new(&settings.join.urls, secret)?));
+        let watch = SplitWatch { service: service.clone(), discovery: Discovery::new(&settings.join.urls, secret)? };
+        // The node's own address does not answer yet.
+        tasks.worker(Plan::new("split-watch").start_after(ASK_ALONE_EVERY), watch);
     }
     Ok(())
 }
@@ -74,17 +74,22 @@ pub(crate) async fn await_admission(service: Membership) {
     service.join_state.awaits_admission.store(false, Ordering::Relaxed);
 }
 
-async fn watch_for_split(service: Membership, discovery: Discovery) {
-    let identity = &service.identity;
-    let is_alone = || !identity.home.is_joined() && service.members.snapshot().authors().len() == 1;
-    // The first pause is short, because the node's own address does not answer yet.
-    let mut pause = ASK_ALONE_EVERY;
-    loop {
-        tokio::time::sleep(pause).await;
+struct SplitWatch {
+    service: Membership,
+    discovery: Discovery,
+}
+
+impl Worker for SplitWatch {
+    async fn round(&mut self) -> Outcome {
+        let SplitWatch { service, discovery } = &*self;
+        let identity = &service.identity;
+        let is_alone = || !identity.home.is_joined() && service.members.snapshot().authors().len() == 1;
+
         let survey = discovery.survey().await;
         if is_alone() && survey.offers.iter().any(|offer| outranks(offer, identity)) {
             tracing::warn!("a member of another cluster answers at join.url; restarting to join it");
-            return service.restart();
+            service.restart();
+            return Ok(Next::Never);
         }
         let mut offers = survey.offers.iter().chain(&survey.other_offers);
         // A founder that is alone comes over by itself.
@@ -97,8 +102,8 @@ async fn watch_for_split(service: Membership, discovery: Discovery) {
                 offer.cluster
             )
         });
-        warn(&service, warning);
-        pause = if is_alone() { ASK_ALONE_EVERY } else { ASK_EVERY };
+        warn(service, warning);
+        Ok(Next::After(if is_alone() { ASK_ALONE_EVERY } else { ASK_EVERY }))
     }
 }
 

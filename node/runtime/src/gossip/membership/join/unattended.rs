@@ -25,6 +25,7 @@ use crate::base::os::files::read_secrets;
 use crate::base::os::service_manager;
 use crate::base::os::signals::Signals;
 use crate::base::started::Ended;
+use crate::base::wait;
 use crate::crdt::open::Opened;
 use crate::gossip::replication::network::{self, Network};
 
@@ -175,7 +176,7 @@ impl Start<'_> {
         let joined = self.unless_stopped(async {
             while let ControlFlow::Continue(why) = attempt(&joining, method, profile).await? {
                 progress.report(why);
-                tokio::time::sleep(RETRY).await;
+                wait::before_retry(RETRY).await;
             }
             Ok(Outcome::Joined)
         });
@@ -236,7 +237,7 @@ async fn must_found(discovery: &Discovery, opened: &Opened, progress: &mut Progr
             tracing::info!("no member answers at join.url, so this node founds the cluster");
             return true;
         }
-        tokio::time::sleep(RETRY).await;
+        wait::before_retry(RETRY).await;
     }
 }
 

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use vigil_crdt::StoreError;
 use vigil_metrics::index::{DecodedBody, Index, NumberingId, Segment};
 use vigil_model::{BlockRef, Class, ranges};
 
 use super::{FollowError, IndexFollower, Progress};
+use crate::base::clock::Instant;
 use crate::base::limits::SERIES_HEAD_BYTES_MAX;
 use crate::index::series::losses::{self, Changes, KnownLosses};
 use crate::index::series::manifest::{Block, ListedSegment, Manifest, StoredFile};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::sync::mpsc::{self, Receiver, WeakSender};
 use vigil_backend::{HostGap, HostStatus, SensorState};
@@ -15,7 +15,8 @@ use vigil_ingest::{Batch, Decoder, Pipeline};
 use vigil_model::Class;
 
 use super::{Job, sensor};
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::{Instant, Ticker};
 use crate::ingest::inputs::intake;
 
 const STATUS_INTERVAL: Duration = Duration::from_secs(1);
@@ -93,8 +94,7 @@ pub(super) async fn run(job: Job) {
 
 impl Events {
     async fn store_all(mut self, mut receiver: Receiver<Incoming>) {
-        let mut status_due = tokio::time::interval(STATUS_INTERVAL);
-        status_due.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
+        let mut status_due = Ticker::every(STATUS_INTERVAL);
         let mut incoming = Vec::new();
         self.arrange_watchers();
         loop {

@@ -2,7 +2,6 @@
 
 use std::collections::HashSet;
 
-use tokio::time::MissedTickBehavior;
 use vigil_host::Subject;
 use vigil_host::metrics::Reading;
 use vigil_host_linux::{Host, Sampler};
@@ -10,7 +9,8 @@ use vigil_metrics::{Samples, SeriesKey};
 use vigil_promql::{Label, METRIC_NAME, STALE};
 
 use super::Job;
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Ticker;
 use crate::base::task::blocking;
 
 pub(super) async fn run(job: Job) {
@@ -27,8 +27,7 @@ async fn take_rounds(job: &Job) {
     let instance = job.settings.instance.clone().unwrap_or_else(|| host.name());
     let mut sampler = Sampler::new(host);
     let mut previous = Samples::default();
-    let mut rounds = tokio::time::interval(job.settings.interval);
-    rounds.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let mut rounds = Ticker::every(job.settings.interval);
     loop {
         rounds.tick().await;
         let taken = blocking(move || (clock::now(), sampler.take(), sampler)).await;

@@ -8,13 +8,13 @@ use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::net::UnixStream;
 use tokio::sync::mpsc::Sender;
-use tokio::time::sleep;
+use tokio::time::timeout;
 use vigil_host::Message;
 use vigil_host::limits::MESSAGE_BYTES_MAX;
 
 use super::Job;
 use super::events::Incoming;
-use crate::base::os::clock;
+use crate::base::{clock, wait};
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// After this silence, which is several reports long, the node polls until the sensor speaks again.
@@ -31,7 +31,7 @@ pub(super) async fn run(job: Job, socket: String, out: Sender<Incoming>) {
         tokio::select! {
             biased;
             () = job.stopping() => return,
-            () = sleep(RETRY_INTERVAL) => {}
+            () = wait::before_retry(RETRY_INTERVAL) => {}
         }
     }
 }
@@ -50,17 +50,18 @@ async fn read(job: &Job, stream: UnixStream, out: &Sender<Incoming>) -> io::Resu
                 handle.shutdown(Shutdown::Read)?;
                 is_draining = true;
             }
-            read = limited.read_until(b'\n', &mut line) => {
+            read = timeout(PATIENCE, limited.read_until(b'\n', &mut line)) => {
+                let Ok(read) = read else {
+                    let why = "it does not answer, or serves another node".to_owned();
+                    let _ = out.send(Incoming::NoSensor(why)).await;
+                    continue;
+                };
                 read?;
                 if !line.ends_with(b"\n") {
                     return if line.len() < MESSAGE_BYTES_MAX { Ok(()) } else { Err(io::Error::other("a message is too long")) };
                 }
                 pass_on(job, &line, out).await;
                 line.clear();
-            }
-            () = sleep(PATIENCE) => {
-                let why = "it does not answer, or serves another node".to_owned();
-                let _ = out.send(Incoming::NoSensor(why)).await;
             }
         }
     }

@@ -8,7 +8,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
 use vigil_accounts::personal::{self, Pointer, Topic};
 use vigil_backend::ClusterFailure;
 use vigil_crdt::control::Control;
@@ -16,7 +15,8 @@ use vigil_model::{Class, NodeId};
 
 use super::keys;
 use super::store::Store;
-use crate::base::os::clock;
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
 
@@ -81,7 +81,7 @@ impl Store {
         let lacking = keys::lacking(control, &self.keys(control));
         if !lacking.is_empty() {
             if !lacking.iter().any(|(_, node)| control.member(node).is_some_and(|member| member.by == me)) {
-                sleep(BACKOFF).await;
+                clock::timer(BACKOFF).await;
             }
             self.share().await?;
         }
@@ -97,7 +97,7 @@ impl Store {
         let events: Vec<_> = old.filter_map(|version| version.location).map(|location| location.event).collect();
         if events.iter().any(|event| !control.erasures().contains(event)) {
             // A node that is erasing a person may be about to request erasure of these events itself.
-            sleep(BACKOFF).await;
+            clock::timer(BACKOFF).await;
         }
         self.destroy(events, "old versions of personal data").await.map(drop)
     }

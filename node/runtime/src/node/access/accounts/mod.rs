@@ -10,7 +10,7 @@ mod store;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use vigil_accounts::personal::{self, Topic};
@@ -24,8 +24,9 @@ use vigil_model::{ClusterId, EventId, Hash, NodeId, RequestId, Timestamp};
 
 use self::local_marks::LocalMarks;
 use self::store::{Entry, Store};
+use crate::base::clock;
+use crate::base::clock::Instant;
 use crate::base::cluster::peer_status::PeerRows;
-use crate::base::os::clock;
 use crate::base::subsystem::{Foundation, Tasks};
 use crate::base::task::{blocking, flat, spawned};
 use crate::crdt::retention::RetentionTracker;

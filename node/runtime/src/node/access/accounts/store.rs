@@ -16,9 +16,9 @@ use vigil_model::cipher::Key;
 use vigil_model::{BlockRef, Class, EventId, Hash, RecordBuilder, Records, RequestId, Timestamp, Value};
 
 use super::keys::{self, Keys};
+use crate::base::clock;
 use crate::base::cluster::identity::{self, Identity};
 use crate::base::cluster::members::Members;
-use crate::base::os::clock;
 use crate::base::subsystem::Foundation;
 use crate::base::writing::admin::{Admin, not_written};
 use crate::crdt::personal::{CIPHERTEXT, KEY_KIND};

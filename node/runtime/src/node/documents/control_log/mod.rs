@@ -16,8 +16,8 @@ use vigil_documents::Kind;
 use self::cache::Cache;
 use self::loader::{Loader, unreadable};
 use super::{History, Listing, Revision};
+use crate::base::clock;
 use crate::base::cluster::members::Members;
-use crate::base::os::clock;
 use crate::base::subsystem::Foundation;
 use crate::base::writing::admin::Admin;
 

@@ -24,9 +24,9 @@ use vigil_documents::{Kind, Storage, kinds};
 use self::catalog::{Catalog, StoredVersion, ToChoose, Versions, tag_of};
 use self::topics::TopicLocations;
 use super::{History, Listing, Revision};
+use crate::base::clock;
 use crate::base::cluster::identity;
 use crate::base::cluster::members::Members;
-use crate::base::os::clock;
 
 /// Versions that are kept of a shared document. Edits can be merged while their common ancestor is among them.
 const SHARED_VERSIONS_MAX: usize = 100;

@@ -1,0 +1,62 @@
+//! The clock behind the node's dates and timers.
+//!
+//! A test can make it [jump forward](jumps). What must not jump uses the standard library's `Instant` instead: time
+//! limits of requests, connections and programs, and measurements of how long work took.
+
+mod instant;
+pub(crate) mod jumps;
+
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use vigil_model::Timestamp;
+
+pub(crate) use self::instant::Instant;
+
+/// The wall clock; before 1970 it reads as 1970.
+pub fn now() -> Timestamp {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default() + jumps::offset();
+    Timestamp(i64::try_from(since.as_nanos()).unwrap_or(i64::MAX))
+}
+
+/// Returns how far ahead a time is; zero if it has passed.
+pub(crate) fn until(time: Timestamp) -> Duration {
+    Duration::from_nanos(time.0.saturating_sub(now().0).max(0).unsigned_abs())
+}
+
+/// Resolves when this much time has passed on the clock. It is for a schedule or a turn; work that recurs until the node
+/// stops is a [worker](crate::base::worker).
+pub(crate) async fn timer(time: Duration) {
+    if time.is_zero() {
+        // Tokio would round it up to a millisecond.
+        return tokio::task::yield_now().await;
+    }
+    let begun = Instant::now();
+    let mut left = time;
+    while !left.is_zero() {
+        tokio::time::sleep(jumps::until_next_look(left)).await;
+        left = time.saturating_sub(begun.elapsed());
+    }
+}
+
+/// A timer with a fixed rhythm. The first tick is immediate, and missed ones are skipped.
+pub(crate) struct Ticker {
+    period: Duration,
+    due: Instant,
+}
+
+impl Ticker {
+    pub(crate) fn every(period: Duration) -> Ticker {
+        Ticker { period, due: Instant::now() }
+    }
+
+    /// It is safe to cancel.
+    pub(crate) async fn tick(&mut self) {
+        let left = self.due.saturating_duration_since(Instant::now());
+        if !left.is_zero() {
+            timer(left).await;
+        }
+        let now = Instant::now();
+        let into_period = (now - self.due).as_nanos() % self.period.as_nanos().max(1);
+        self.due = now + (self.period - Duration::from_nanos(into_period as u64));
+    }
+}

@@ -1,0 +1,50 @@
+//! Follows the settings while the inputs are open, and closes them when the node stops.
+
+use std::time::Duration;
+
+use super::{Inputs, TIME_LIMIT, summarise};
+use crate::base::clock::Instant;
+use crate::base::worker::{Next, Outcome, Worker};
+
+/// How often stage summaries are collected.
+const SUMMARISE_EVERY: Duration = Duration::from_secs(1);
+/// How often the settings files and certificates are checked for changes.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+
+pub(crate) struct Upkeep {
+    inputs: Inputs,
+    poll_due: Instant,
+    is_reload_requested: bool,
+}
+
+impl Upkeep {
+    pub(crate) fn new(inputs: Inputs) -> Upkeep {
+        Upkeep { inputs, poll_due: Instant::now(), is_reload_requested: false }
+    }
+}
+
+impl Worker for Upkeep {
+    async fn round(&mut self) -> Outcome {
+        if std::mem::take(&mut self.is_reload_requested) {
+            self.inputs.reload().await;
+        }
+        if Instant::now() >= self.poll_due {
+            self.poll_due = Instant::now() + POLL_INTERVAL;
+            self.inputs.poll().await;
+        }
+        self.inputs.summarise(false).await;
+        self.inputs.follow_fleet().await;
+        Ok(Next::After(SUMMARISE_EVERY))
+    }
+
+    async fn interruption(&mut self) {
+        self.is_reload_requested = self.inputs.reload_requests.recv().await.is_some();
+    }
+
+    async fn finish(self) {
+        let last = self.inputs.sources();
+        let Inputs { listeners, mut host, nats, plugin_inputs, backend, .. } = self.inputs;
+        tokio::join!(listeners.stop(TIME_LIMIT), host.stop(), nats.stop(), plugin_inputs.stop());
+        summarise(&last, &*backend, true).await;
+    }
+}
