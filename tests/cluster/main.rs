@@ -18,6 +18,7 @@ mod full;
 mod idle;
 mod join;
 mod merging;
+mod ninety_days;
 mod partition;
 mod placement;
 mod pruning;

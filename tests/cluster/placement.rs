@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use vigil_tests::remote_write::{Series, now_millis};
-use vigil_tests::{Cluster, Site, dated_events};
+use vigil_tests::{Cluster, Site, TestClock, dated_events};
 
 use crate::edge;
 use crate::removal::wait_until_paused;
@@ -130,7 +130,7 @@ fn every_member_answers_like_a_full_replica_until_both_holders_are_down() {
 
 #[test]
 fn a_silent_holder_gets_a_stand_in_and_too_few_copies_raise_an_incident() {
-    let mut cluster = Cluster::start(3);
+    let mut cluster = Cluster::with_clock(&TestClock::start(), &[("site-a", ""), ("site-b", ""), ("site-c", "")]);
     ingest_everywhere(&cluster, 0..EACH);
     let now = now_millis();
     for site in &cluster.sites {
@@ -162,7 +162,7 @@ fn a_silent_holder_gets_a_stand_in_and_too_few_copies_raise_an_incident() {
         site.wait_equal(events, |site| count(site)["rows"][0]["n"].take());
     }
     let is_open = |site: &Site| get(site, "/v1/incidents", &[]).to_string().contains("vigil.member.too_few_copies");
-    a.wait("an incident opens", is_open);
+    a.hurry("an incident opens", is_open);
     let doctor =
         |a: &Site| String::from_utf8_lossy(&vigil_tests::run(&["doctor", "--url", &a.node().url]).stdout).into_owned();
     let shortfall = "the metrics of site-a have too few copies: only 2 of 3 members";

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use serde_json::Value;
-use vigil_tests::{Cluster, Site, dated_events};
+use vigil_tests::{Cluster, Site, TestClock, dated_events};
 
 const DAY: i64 = 86_400;
 
@@ -91,18 +91,18 @@ fn the_volume_of_another_site_deletes_only_copies() {
 #[test]
 fn a_copy_that_an_edge_node_relies_on_stays_until_a_member_with_room_has_it() {
     let limited = "retention: {grace: 0s, logs: {size: 1MiB}}\n";
-    let mut cluster = Cluster::with_settings(&[("small", ""), ("edge", "profile: edge\n")]);
+    let mut cluster = Cluster::with_clock(&TestClock::start(), &[("small", ""), ("edge", "profile: edge\n")]);
     cluster.sites[0].client().ingest(&dated_events(0..100, "own", -DAY));
     send_bulk(&cluster.sites[1], 0..20_000, "edge");
     cluster.sites[0].wait("the events arrive", |site| count(site, "case:edge") == 20_000);
     cluster.sites[0].write_settings(limited);
-    cluster.sites[0].wait("the stall is an incident", |site| {
+    cluster.sites[0].hurry("the stall is an incident", |site| {
         site.client().get("/v1/incidents", &[]).expect("reachable").text.contains("retention")
     });
     assert_eq!(count(&cluster.sites[0], "*"), 20_100);
 
     cluster.join_with_settings("big", "");
-    cluster.sites[0].wait("the copies go", |site| count(site, "case:edge") < 15_000);
+    cluster.sites[0].hurry("the copies go", |site| count(site, "case:edge") < 15_000);
     // The new member may still be pulling, but it has at least as many as have gone.
     let gone = 20_000 - count(&cluster.sites[0], "case:edge");
     assert!(count(&cluster.sites[2], "case:edge") >= gone);

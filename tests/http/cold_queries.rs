@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 use vigil_tests::spans::Span;
-use vigil_tests::{Client, Cluster, Release, Site, files_with, test_each_release};
+use vigil_tests::{Client, Cluster, Release, Site, TestClock, files_with, test_each_release};
 
 use crate::archive::{command, objects};
 
@@ -327,18 +327,18 @@ fn the_size_of_retention_takes_only_what_is_in_cold_storage() {
     let outside = place.path().join("outside");
     let both =
         format!("{}retention: {{grace: 0s, logs: {{size: 1MiB}}}}", settings(&outside, "after: 1s, keep_local: 100y"));
-    let mut cluster = Cluster::with_settings(&[("site", "")]);
+    let mut cluster = Cluster::with_clock(&TestClock::start(), &[("site", "")]);
     let site = &mut cluster.sites[0];
     ingest(&site.client(), 0..EVENTS);
     site.restart_with_settings(&both);
-    site.wait("retention waits for the store", |site| {
+    site.hurry("retention waits for the store", |site| {
         let doctor = command(site.node(), &["doctor"]);
         String::from_utf8_lossy(&doctor.stdout).contains("retention is stalled")
     });
     assert_eq!(site.client().count("*"), EVENTS);
 
     std::fs::create_dir(&outside).expect("writable");
-    site.wait("the disk holds less", |site| site.client().count("*") < EVENTS);
+    site.hurry("the disk holds less", |site| site.client().count("*") < EVENTS);
     let all = [("q", "* | stats count() as n"), ("archive", "true")];
     site.wait("nothing is lost", |site| {
         let answer = get(site, "/v1/query", &all);

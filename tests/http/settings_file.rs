@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 use tempfile::TempDir;
-use vigil_tests::{Site, run};
+use vigil_tests::{Site, TestClock, run};
 
 pub(crate) struct Configured {
     pub(crate) site: Site,
@@ -16,7 +16,9 @@ impl Configured {
     pub(crate) fn new() -> Configured {
         let place = tempfile::tempdir().expect("a place for tests");
         let file = place.path().join("vigil.yaml").display().to_string();
-        Configured { site: Site::new(place.path().join("data"), "site-a", &["--config", &file]), place }
+        let mut site = Site::new(place.path().join("data"), "site-a", &["--config", &file]);
+        site.use_clock(&TestClock::start());
+        Configured { site, place }
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
@@ -50,7 +52,7 @@ impl Configured {
     /// Waits until the incident of a built-in rule is open, or no longer is.
     pub(crate) fn wait_incident(&self, rule: &str, is_open: bool) {
         let line = format!("vigil_member_incident{{member=\"site-a\",rule=\"{rule}\"}} 1");
-        self.site.wait(rule, |_| self.metrics().contains(&line) == is_open);
+        self.site.hurry(rule, |_| self.metrics().contains(&line) == is_open);
     }
 
     /// Returns the verdict of a check of `vigil doctor`.

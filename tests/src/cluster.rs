@@ -7,6 +7,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::client::Client;
+use crate::clock::TestClock;
 use crate::ports::free_port;
 use crate::process::{Exit, NodeOptions, NodeProcess, run};
 use crate::releases::Release;
@@ -23,13 +24,15 @@ pub struct Site {
     pub dir: PathBuf,
     options: NodeOptions,
     process: Option<NodeProcess>,
+    pub(crate) clock: Option<TestClock>,
 }
 
 /// A group of sites in a temporary directory.
 pub struct Cluster {
     place: TempDir,
     /// See [`Cluster::asking_members`].
-    asks_members: bool,
+    pub asks_members: bool,
+    clock: Option<TestClock>,
     pub sites: Vec<Site>,
 }
 
@@ -44,7 +47,7 @@ impl Site {
             environment: vec![(REMOTE_QUERIES.to_owned(), "false".to_owned())],
             ..NodeOptions::default()
         };
-        Site { dir, options, process: None }
+        Site { dir, options, process: None, clock: None }
     }
 
     /// Changes the address on which it listens for peers.
@@ -60,6 +63,12 @@ impl Site {
     /// Sets an environment variable, from its next start on.
     pub fn set(&mut self, name: &str, value: &str) {
         self.options.environment.push((name.to_owned(), value.to_owned()));
+    }
+
+    /// Runs it on a test clock, from its next start on.
+    pub fn use_clock(&mut self, clock: &TestClock) {
+        self.options.arguments.extend(clock.arguments());
+        self.clock = Some(clock.clone());
     }
 
     /// Runs another program than the one under test, such as a release, from its next start on.
@@ -258,6 +267,13 @@ impl Cluster {
         cluster
     }
 
+    /// Like [`Cluster::with_settings`], but these and later sites run on a test clock.
+    pub fn with_clock(clock: &TestClock, sites: &[(&str, &str)]) -> Cluster {
+        let mut cluster = Cluster { clock: Some(clock.clone()), ..Cluster::apart(0, &[]) };
+        sites.iter().for_each(|(name, settings)| cluster.join_with_settings(name, settings));
+        cluster
+    }
+
     /// Starts a site with a settings file, and lets it join the first site.
     pub fn join_with_settings(&mut self, name: &str, settings: &str) {
         self.join_invited(name, settings, Site::invite);
@@ -297,7 +313,7 @@ impl Cluster {
     /// Starts `count` sites that do not know each other.
     pub fn apart(count: usize, arguments: &[&str]) -> Cluster {
         let place = tempfile::tempdir().expect("a place for tests");
-        let mut cluster = Cluster { place, asks_members: false, sites: Vec::new() };
+        let mut cluster = Cluster { place, asks_members: false, clock: None, sites: Vec::new() };
         for n in 0..count {
             cluster.add(&format!("site-{}", (b'a' + n as u8) as char), arguments).start();
         }
@@ -309,6 +325,9 @@ impl Cluster {
         let mut site = Site::new(self.place.path().join(name), name, arguments);
         if self.asks_members {
             site.ask_members();
+        }
+        if let Some(clock) = &self.clock {
+            site.use_clock(clock);
         }
         self.sites.push(site);
         self.sites.last_mut().expect("one was just added")

@@ -2,6 +2,7 @@
 
 pub mod authenticator;
 mod client;
+mod clock;
 mod cluster;
 mod events;
 mod eventually;
@@ -24,6 +25,7 @@ mod usage;
 mod web_server;
 
 pub use client::{Answer, Client};
+pub use clock::TestClock;
 pub use cluster::{Cluster, Site};
 pub use events::dated_events;
 pub use files::{data_size, files_with};

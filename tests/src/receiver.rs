@@ -86,7 +86,9 @@ impl Receiver {
 
 fn take(mut stream: TcpStream, status: u16) -> Option<Value> {
     let request = ReceivedRequest::read(&stream)?;
-    write!(stream, "HTTP/1.1 {status} x\r\ncontent-length: 0\r\nconnection: close\r\n\r\n").ok()?;
+    // A forwarder to Splunk's collector needs a confirmation.
+    let body = if request.head.contains("/services/collector") { r#"{"code":0}"# } else { "" };
+    write!(stream, "HTTP/1.1 {status} x\r\ncontent-length: {}\r\nconnection: close\r\n\r\n{body}", body.len()).ok()?;
     serde_json::from_str(&request.body).ok()
 }
 
