@@ -4,15 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use vigil_model::NodeId;
+use vigil_turns::{Place, policies};
 
 use crate::{Fleet, Member, Rollout, Version};
 
-/// The time for a connected member, and once more for a trial that has begun.
-const TURN: Duration = Duration::from_secs(15);
-/// The time for a member without a link to this one. It may be online all the same, and be heard through others.
-const UNREACHABLE_TURN: Duration = Duration::from_secs(2);
-/// Added once to those turns. Where shops have no links to each other, the first one's report must outrun the second.
-const RELAY: Duration = Duration::from_secs(3);
 /// The time for all members that have not described themselves. One of an older release never does.
 pub(crate) const INTRODUCTION: Duration = Duration::from_secs(8);
 
@@ -63,14 +58,13 @@ impl Fleet {
         let Some(version) = &rollout.version else { return Duration::ZERO };
         let group = &version.document.group;
         let rank = version.rank(member);
-        let mut for_connected = Duration::ZERO;
-        let mut for_unreachable = Duration::ZERO;
+        let mut place = Place::default();
         let mut for_unknown = Duration::ZERO;
-        let mut for_trial = Duration::ZERO;
+        let mut is_being_tried = false;
         for other in self.active_members().filter(|other| other.id != member.id && group.may_include(other)) {
             let has_a_say = member.is_restricted || !other.is_restricted;
             if has_a_say && other.reports.trying.contains(&rollout.id) {
-                for_trial = TURN;
+                is_being_tried = true;
             }
             if version.rank(other) > rank {
                 continue;
@@ -78,11 +72,13 @@ impl Fleet {
             if other.reports.description.is_none() {
                 for_unknown = INTRODUCTION;
             } else if group.includes(other) && links.reachable.contains(&other.id) {
-                for_connected += TURN;
+                place.ahead += 1;
             } else if group.includes(other) {
-                for_unreachable = for_unreachable.max(RELAY) + UNREACHABLE_TURN;
+                place.unheard_ahead += 1;
             }
         }
-        for_connected + for_unreachable + for_unknown + for_trial
+        // A trial that has begun gets a turn of its own.
+        place.ahead += usize::from(is_being_tried);
+        policies::FLEET_TRIALS.wait(place).duration() + for_unknown
     }
 }

@@ -2,10 +2,11 @@
 
 use proptest::prelude::*;
 use vigil_model::{Class, Epoch, EventId, GroupKey, LogId, NodeId, RecordBuilder, Records, Severity, Timestamp};
+use vigil_turns::{Member, Roster};
 
 use super::*;
 use crate::action::Recorded;
-use crate::{Effect, IncidentTimeouts, Incidents, Input, Member, Notifier, Outcome, PeerView, Settings};
+use crate::{Effect, IncidentTimeouts, Incidents, Input, Notifier, Outcome, Settings};
 
 const NODE: NodeId = NodeId([1; 32]);
 const TIMEOUTS: IncidentTimeouts = IncidentTimeouts { resolve_after: 1_000_000, late_after: None };
@@ -69,7 +70,7 @@ fn notifier(node: NodeId) -> Notifier {
     );
     let mut notifier = Notifier::new(node, Settings::read(&tree.unwrap(), &mut Vec::new()));
     let members = [(node, Member { reachable: true, ..Member::default() })].into();
-    notifier.apply(Input::PeerView(PeerView { members, in_step: true, ..PeerView::default() }), second(0));
+    notifier.apply(Input::Roster(Roster { members, in_step: true, ..Roster::default() }), second(0));
     notifier
 }
 

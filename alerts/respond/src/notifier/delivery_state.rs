@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 
 use vigil_model::{Hash, NodeId, Timestamp, TopicId};
+use vigil_turns::{Line, Place, Roster, policies};
 
 use super::pacing::Pacer;
-use super::peer_view::PeerView;
 use crate::action::{ActionKind, FollowUp, NoticeRecord, Recorded};
 
 /// The delivery state of one topic.
@@ -72,10 +72,12 @@ pub(super) enum FlightStage {
 /// The inputs for computing a node's turn.
 pub(super) struct TurnQuery<'a> {
     pub(super) me: &'a NodeId,
-    pub(super) peer_view: &'a PeerView,
+    pub(super) roster: &'a Roster,
     pub(super) pacer: &'a Pacer,
     pub(super) topic: &'a TopicId,
     pub(super) via: &'a str,
+    /// Whether this node lacks something that `via` needs, such as a secret.
+    pub(super) is_unavailable: bool,
     /// The nodes that `via` recently refused, and when.
     pub(super) refused: &'a BTreeMap<NodeId, Timestamp>,
     /// Since when the notification has been due.
@@ -107,11 +109,6 @@ pub(super) const CLAIM_DURATION: i64 = 60_000;
 pub(super) const TRIES_PER_TURN: u32 = 6;
 /// How long a receiver that refused is not retried.
 pub(super) const REFUSED: i64 = 15 * 60_000;
-/// Extra delay for each unreachable member that would precede this node, since it may still be running.
-const UNHEARD: i64 = 1_000;
-const UNHEARD_MAX: i64 = 5_000;
-/// How long a node that is not in sync lets others go first.
-const CATCH_UP: i64 = 60_000;
 /// Age after which attempt records are ignored. Clocks may be ten minutes off in either direction.
 pub(super) const STALE: i64 = 30 * 60_000;
 
@@ -174,9 +171,8 @@ impl DeliveryState {
             let by_tries = claim_of(id).map_or(0, |claim| claim.tries / TRIES_PER_TURN);
             by_tries + u32::from(query.refused.contains_key(id))
         };
-        let order = query.peer_view.order(query, failed_turns);
-        let rank = order.iter().position(|id| id == query.me)?;
-        let wait_for_predecessors = query.peer_view.spacing() * rank as i64;
+        let Line { order, place } = query.roster.line(query.me, query.topic, query.via, failed_turns)?;
+        let wait = policies::NOTIFICATIONS.wait(Place { lacks: usize::from(query.is_unavailable), ..place });
         // If two members are attempting, as after a partition, the first in the order continues.
         let is_attempting = |id: &&NodeId| claim_of(id).is_some_and(|claim| claim.until > query.now);
         let claimed_by = order.iter().find(is_attempting).copied();
@@ -188,12 +184,11 @@ impl DeliveryState {
             if let Some(last_claim_end) = self.claims.values().map(|claim| claim.until).max() {
                 at = at.max(last_claim_end);
             }
-            let wait_for_unheard = (UNHEARD * query.peer_view.unheard_before(query) as i64).min(UNHEARD_MAX);
-            at = at.plus_millis(wait_for_predecessors).plus_millis(wait_for_unheard);
+            at = at.plus_millis(wait.turns_ms + wait.unheard_ms);
         }
-        if !query.peer_view.in_step && order.len() > 1 {
-            // All members may be out of sync, so they take turns here too.
-            at = at.max(query.due.plus_millis(CATCH_UP + wait_for_predecessors));
+        if wait.behind_ms > 0 {
+            // This node catches up while others attempt, so the wait does not begin anew after each claim.
+            at = at.max(query.due.plus_millis(wait.turns_ms + wait.unheard_ms + wait.behind_ms));
         }
         if let Some(next_try) = self.next_try {
             at = at.max(next_try);
@@ -201,9 +196,11 @@ impl DeliveryState {
         if let Some(refused_at) = query.refused.get(query.me) {
             at = at.max(refused_at.plus_millis(REFUSED));
         }
-        let wait = if claimed_by == Some(*query.me) { 0 } else { wait_for_predecessors };
-        at = at.max(query.pacer.earliest(query.via, query.due, wait));
-        Some(Turn { rank, of: order.len(), at, claimed_by })
+        let turns_ms = if claimed_by == Some(*query.me) { 0 } else { wait.turns_ms };
+        at = at.max(query.pacer.earliest(query.via, query.due, turns_ms));
+        // A node that cannot send waits for all others. Its attempt then records why nothing has arrived.
+        at = at.plus_millis(wait.lacking_ms);
+        Some(Turn { rank: place.ahead, of: order.len(), at, claimed_by })
     }
 }
 

@@ -6,23 +6,18 @@
 use std::collections::BTreeMap;
 
 use vigil_model::{IncidentId, Severity, Timestamp, TopicId};
+use vigil_turns::{Place, Roster, policies};
 
 use super::delivery_state::STALE;
 use super::next_stage::Replanned;
 use super::steps::When;
 use super::survey::{Escalation, Survey};
-use super::{EVALUATION_INTERVAL_MIN, Effect, Notifier, PeerView, earliest};
+use super::{EVALUATION_INTERVAL_MIN, Effect, Notifier, earliest};
 use crate::action::{ActionKind, Recorded};
 use crate::escalation::{Gap, Plan, Position, Skipped, Stage, StepRecord, person_of};
 use crate::incidents::{Incident, State};
 use crate::limits::{NOTICE_INCIDENTS_MAX, STEP_UNHEARD_MAX};
 use crate::settings::{Receiver, Settings};
-
-/// Milliseconds that a member waits for each one before it in the order, and for all of them.
-const STAGGER: i64 = 500;
-const STAGGER_MAX: i64 = 5_000;
-/// Milliseconds that a member waits if others may know better: it lacks records, labels, or something that the step names.
-const DOUBT: i64 = 10_000;
 
 /// Since when this node has seen the next step of a group of incidents as due.
 pub(super) type DueSince = BTreeMap<(TopicId, Position), Timestamp>;
@@ -51,8 +46,8 @@ struct Batch {
 impl Notifier {
     /// Takes the steps that are due, and returns when to evaluate again.
     pub(super) fn escalate(&mut self, survey: &Survey, now: Timestamp, effects: &mut Vec<Effect>) -> Option<Timestamp> {
-        // Until the first peer view, the logs on disk are not read.
-        let peer_view = self.peer_view.clone()?;
+        // Until the first roster, the logs on disk are not read.
+        let roster = self.roster.clone()?;
         self.steps.forget(&self.incidents, now);
         let due_before = std::mem::take(&mut self.steps_due_since);
         let mut batches = BTreeMap::new();
@@ -63,7 +58,7 @@ impl Notifier {
             if let State::Acknowledged(acknowledged) = &incident.state {
                 wake_at = earliest(wake_at, acknowledged.until);
             }
-            if peer_view.in_step && matches!(incident.state, State::Quiet | State::Resolved(_)) {
+            if roster.in_step && matches!(incident.state, State::Quiet | State::Resolved(_)) {
                 self.steps.note_end(incident);
             }
             if escalation.paused.is_some() || self.is_route_covered(escalation.route) {
@@ -84,7 +79,7 @@ impl Notifier {
 
             let stage = self.next_stage(escalation, survey, &mut replanned);
             let key = batch_key(escalation, stage, self.owner_for(escalation, survey), survey);
-            let batch = batches.entry(key).or_insert_with(|| self.new_batch(&key, &peer_view, now));
+            let batch = batches.entry(key).or_insert_with(|| self.new_batch(&key, &roster, now));
             let turn = due_since.plus_millis(grouping + batch.patience);
             if now < turn {
                 self.steps_due_since.insert(group, due_since);
@@ -95,7 +90,7 @@ impl Notifier {
             wake_at = earliest(wake_at, Some(turn));
         }
         for (key, batch) in batches {
-            self.take_step(&key, batch, &peer_view, now, effects);
+            self.take_step(&key, batch, &roster, now, effects);
         }
         // Thousands of timers must not cause an evaluation each.
         wake_at.map(|at| at.max(now.plus_millis(EVALUATION_INTERVAL_MIN)))
@@ -109,19 +104,15 @@ impl Notifier {
         crate::assets::owner(&survey.incidents[escalation.incident].case.assets)
     }
 
-    fn new_batch(&self, key: &BatchKey<'_>, peer_view: &PeerView, now: Timestamp) -> Batch {
+    fn new_batch(&self, key: &BatchKey<'_>, roster: &Roster, now: Timestamp) -> Batch {
         let policy = self.settings.policies.get(key.policy);
         let plan = self.settings.plan_with_owner(policy, key.stage, key.severity, key.owner, now);
-        let others = || peer_view.members.iter().filter(|(id, member)| member.reachable && **id != self.me);
-        let rank = others().filter(|(id, _)| **id < self.me).count() as i64;
-        let mut patience = (rank * STAGGER).min(STAGGER_MAX);
-        if others().next().is_some() {
-            // The doubts add up, so that a member that can page goes first even if all lack records.
-            let lacks_target = matches!(plan.gap, Some(Gap::Unreachable | Gap::NoPolicy))
-                // Another member may have the event or the page that names the owner.
-                || plan.skipped.contains(&Skipped::NoOwner);
-            patience += DOUBT * (i64::from(!peer_view.in_step) + i64::from(lacks_target) + i64::from(key.lack_labels));
-        }
+        let lacks_target = matches!(plan.gap, Some(Gap::Unreachable | Gap::NoPolicy))
+            // Another member may have the event or the page that names the owner.
+            || plan.skipped.contains(&Skipped::NoOwner);
+        let lacks = usize::from(lacks_target) + usize::from(key.lack_labels);
+        let place = roster.place(&self.me, &roster.order_of_ids());
+        let patience = policies::ESCALATION.wait(Place { lacks, ..place }).millis();
         Batch { plan, patience, incidents: Vec::new() }
     }
 
@@ -129,13 +120,13 @@ impl Notifier {
         &mut self,
         key: &BatchKey<'_>,
         mut batch: Batch,
-        peer_view: &PeerView,
+        roster: &Roster,
         now: Timestamp,
         effects: &mut Vec<Effect>,
     ) {
         batch.incidents.sort_unstable();
         for incidents in batch.incidents.chunks(NOTICE_INCIDENTS_MAX) {
-            let unheard = peer_view.members.iter().filter(|(_, member)| !member.reachable);
+            let unheard = roster.members.iter().filter(|(_, member)| !member.reachable);
             let record = StepRecord {
                 policy: key.policy.to_owned(),
                 position: key.position,
@@ -166,8 +157,8 @@ impl Notifier {
     /// Returns when an action happened by this node's clock. One that comes straight from its author happened just now,
     /// whatever that member's clock shows.
     fn local_time(&self, recorded: &Recorded, now: Timestamp) -> Timestamp {
-        let hears_author = self.peer_view.as_ref().is_some_and(|peer_view| {
-            peer_view.in_step && peer_view.members.get(&recorded.author()).is_some_and(|author| author.reachable)
+        let hears_author = self.roster.as_ref().is_some_and(|roster| {
+            roster.in_step && roster.members.get(&recorded.author()).is_some_and(|author| author.reachable)
         });
         let at = recorded.action.at;
         if hears_author && now <= at.plus_millis(STALE) { now } else { at.min(now) }

@@ -7,9 +7,9 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{IncidentId, Severity, Timestamp, TopicId};
+use vigil_turns::policies;
 
 use super::Notifier;
-use super::peer_view::weight;
 use crate::action::{Action, ActionKind, Decision};
 use crate::incidents::{Case, Incident, State, TimelineEntry};
 use crate::limits::UNEXPLAINED_MAX;
@@ -21,8 +21,6 @@ const NOTE_START: &str = "Explained automatically: ";
 const SETTLE: i64 = 5_000;
 /// Milliseconds after which a notification is no longer waited for.
 const NOTIFICATION_WAIT_MAX: i64 = 360_000;
-/// Milliseconds between the turns of two members.
-const TURN: i64 = 20_000;
 
 /// The new incidents that this node may have to explain.
 #[derive(Debug, Default)]
@@ -61,7 +59,7 @@ impl Notifier {
                 }
             }
             let Waiting::ForTurn { since } = *waiting else { return true };
-            if due.is_some() || now < since.plus_millis(TURN * self.members_ahead(&incident)) {
+            if due.is_some() || now < since.plus_millis(self.wait_to_explain(&incident)) {
                 return true;
             }
             due = Some(incident.id);
@@ -98,9 +96,10 @@ impl Notifier {
         is_routed && incident.state == State::Open && self.incidents.sent_about(&incident.names).next().is_none()
     }
 
-    fn members_ahead(&self, incident: &Incident) -> i64 {
-        let topic = TopicId(incident.id.0);
-        let members = self.peer_view.iter().flat_map(|view| &view.members);
-        members.filter(|(id, member)| member.reachable && weight(&topic, id) < weight(&topic, &self.me)).count() as i64
+    /// Returns the milliseconds for which the explanation is left to others.
+    fn wait_to_explain(&self, incident: &Incident) -> i64 {
+        let Some(roster) = &self.roster else { return 0 };
+        let order = roster.order(&TopicId(incident.id.0));
+        policies::EXPLANATIONS.wait(roster.place(&self.me, &order)).millis()
     }
 }

@@ -224,7 +224,7 @@ impl Notifier {
         now: Timestamp,
         effects: &mut Vec<Effect>,
     ) -> Option<Timestamp> {
-        self.peer_view.as_ref()?;
+        self.roster.as_ref()?;
         if delivery.flight.is_some() {
             return self.wait_for_flight(delivery, now, effects);
         }

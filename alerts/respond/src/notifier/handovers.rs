@@ -7,10 +7,8 @@ use std::collections::BTreeMap;
 
 use vigil_model::{Hash, NodeId, NoticeId, Record, RecordBuilder, Timestamp, TopicId, Value};
 use vigil_oncall::Schedule;
+use vigil_turns::{Roster, policies};
 
-use super::delivery_state::TurnQuery;
-use super::pacing::Pacer;
-use super::peer_view::PeerView;
 use crate::{Notice, Settings};
 
 /// For how long after a handover its notice is still sent, in milliseconds like the following.
@@ -19,8 +17,6 @@ const WINDOW: i64 = 15 * 60_000;
 const MEMORY: i64 = 4 * WINDOW;
 /// How long an attempt keeps all nodes from making the next one.
 const CLAIM: i64 = 60_000;
-/// Delay on a node that may not know what others have sent, such as one that has just started.
-const WHILE_UNSURE: i64 = 30_000;
 /// How far ahead the end of a shift is looked for.
 const LOOK_AHEAD: i64 = 62 * 86_400_000;
 /// These kinds of channel wake people up, or open an incident elsewhere.
@@ -97,7 +93,7 @@ impl Handovers {
         &mut self,
         settings: &Settings,
         me: NodeId,
-        peer_view: &PeerView,
+        roster: &Roster,
         now: Timestamp,
     ) -> Vec<HandoverNotice> {
         self.0.retain(|_, progress| now < progress.due.plus_millis(MEMORY));
@@ -114,7 +110,7 @@ impl Handovers {
                 let hash = Hash::of("vigil handover v1", name.as_bytes());
                 let id = NoticeId(std::array::from_fn(|at| hash.0[at]));
                 let progress = self.progress(id, now);
-                if progress.turn(id, &channel, me, peer_view, now).is_some_and(|turn| turn <= now) {
+                if progress.turn(id, &channel, me, roster).is_some_and(|turn| turn <= now) {
                     progress.due = now.plus_millis(CLAIM);
                     let mut notice = change.notice(id, schedule.name().unwrap_or(schedule_id), schedule);
                     notice.url = settings.url.as_ref().map(|url| format!("{url}/oncall"));
@@ -132,25 +128,13 @@ impl Handovers {
 }
 
 impl Progress {
-    fn turn(&self, id: NoticeId, via: &str, me: NodeId, peer_view: &PeerView, now: Timestamp) -> Option<Timestamp> {
+    fn turn(&self, id: NoticeId, via: &str, me: NodeId, roster: &Roster) -> Option<Timestamp> {
         if self.is_sent {
             return None;
         }
-        let query = TurnQuery {
-            me: &me,
-            peer_view,
-            pacer: &Pacer::default(),
-            topic: &TopicId(id.0),
-            via,
-            refused: &BTreeMap::new(),
-            due: self.due,
-            now,
-        };
-        let order = peer_view.order(&query, |node| self.attempts.get(node).copied().unwrap_or_default());
-        let rank = order.iter().position(|node| *node == me)?;
-        let knows_all = peer_view.in_step && order.len() == peer_view.members.len();
-        let delay = if knows_all { 0 } else { WHILE_UNSURE };
-        Some(self.due.plus_millis(delay + peer_view.spacing() * rank as i64))
+        let attempts = |node: &NodeId| self.attempts.get(node).copied().unwrap_or_default();
+        let line = roster.line(&me, &TopicId(id.0), via, attempts)?;
+        Some(self.due.plus_millis(policies::HANDOVERS.wait(line.place).millis()))
     }
 }
 
@@ -205,9 +189,9 @@ mod tests {
     use std::sync::Arc;
 
     use serde_json::json;
+    use vigil_turns::Member;
 
     use super::*;
-    use crate::Member;
     use crate::channel::testing::tree;
     use crate::people::Person;
 
@@ -224,14 +208,14 @@ mod tests {
         settings.schedules.insert("ops".to_owned(), Arc::new(schedule));
         let ids = [1, 2, 3].map(|byte| NodeId([byte; 32]));
         let members = ids.map(|id| (id, Member { reachable: true, ..Member::default() })).into();
-        let peer_view = PeerView { members, in_step: true, gossip_p99: 0 };
+        let roster = Roster { members, in_step: true, gossip_p99: 0 };
 
         let start: Timestamp = "2026-01-06T07:59:00Z".parse().expect("a time");
         let mut nodes = ids.map(|id| (id, Handovers::default()));
         let mut all = Vec::new();
         for now in (0..1_200).map(|second| start.plus_millis(second * 1_000)) {
             let due: Vec<_> =
-                nodes.iter_mut().flat_map(|(id, node)| node.take_due(&settings, *id, &peer_view, now)).collect();
+                nodes.iter_mut().flat_map(|(id, node)| node.take_due(&settings, *id, &roster, now)).collect();
             for notice in due {
                 for (_, node) in &mut nodes {
                     node.apply(HandoverRecord { is_sent: all.len() >= failures, ..notice.attempt }, now);

@@ -2,7 +2,7 @@
 //! inputs and the time into effects.
 //!
 //! ```text
-//! episodes, actions, peer view, outcomes ──► Notifier ──► append this record │ send this notification
+//! episodes, actions, roster, outcomes ──► Notifier ──► append this record │ send this notification
 //! ```
 //! Every decision is made from the whole current state, so each attempt checks again whether the incident was notified,
 //! acknowledged, silenced or resolved. State lost in a crash is recomputed.
@@ -18,7 +18,6 @@ mod label_waits;
 mod next_stage;
 mod outcome;
 mod pacing;
-mod peer_view;
 mod refusals;
 mod render;
 mod replies;
@@ -35,11 +34,11 @@ use std::sync::Arc;
 
 use vigil_assets::Inventory;
 use vigil_model::{ClusterId, IncidentId, NodeId, NoticeId, Timestamp, TopicId};
+use vigil_turns::Roster;
 
 pub use explanations::EXPLAINER;
 pub use handovers::{HandoverNotice, HandoverRecord, Handovers};
 pub use outcome::{Outcome, Shortfall};
-pub use peer_view::{Member, PeerView};
 pub use standby::Cover;
 pub(crate) use standby::channel_hash;
 pub use withheld::{Withheld, WithheldReason};
@@ -67,7 +66,7 @@ pub enum Input {
     Action(Recorded),
     /// The members and their reachability. Nothing is sent before the first one: provide it once the logs on disk have
     /// been read.
-    PeerView(PeerView),
+    Roster(Roster),
     /// The time returned by [`Notifier::wake_at`] has come.
     Wake,
 }
@@ -100,7 +99,7 @@ pub struct Notifier {
     settings: Settings,
     inventory: Arc<Inventory>,
     incidents: Incidents,
-    peer_view: Option<PeerView>,
+    roster: Option<Roster>,
     cover: Cover,
     deliveries: BTreeMap<TopicId, DeliveryState>,
     /// The topics of the notifications in flight as of the last evaluation, which is where flights begin.
@@ -138,7 +137,7 @@ impl Notifier {
             settings,
             inventory: Arc::default(),
             incidents: Incidents::default(),
-            peer_view: None,
+            roster: None,
             cover: Cover::new(),
             deliveries: BTreeMap::new(),
             in_flight: BTreeMap::new(),
@@ -217,7 +216,7 @@ impl Notifier {
             }
             Input::Report(case) => self.incidents.report(case),
             Input::Action(recorded) => self.apply_action(recorded, now),
-            Input::PeerView(peer_view) => self.peer_view = Some(peer_view),
+            Input::Roster(roster) => self.roster = Some(roster),
             Input::Wake => {}
         }
         if is_relevant {
@@ -255,7 +254,7 @@ impl Notifier {
                 self.unsettled.extend(recorded.action.incidents());
                 self.unsettled.extend(Case::opened_by(recorded).map(|case| case.episode.id));
             }
-            Input::PeerView(_) | Input::Wake => {}
+            Input::Roster(_) | Input::Wake => {}
         }
     }
 
@@ -271,7 +270,7 @@ impl Notifier {
                 let is_steady = self.steady.contains(&case.episode.id);
                 !is_steady || !self.incidents.only_goes_on(case)
             }
-            Input::PeerView(new) => match &self.peer_view {
+            Input::Roster(new) => match &self.roster {
                 None => true,
                 Some(old) if old.members != new.members => true,
                 // Round-trip times and lag only affect the turns for notifications that are due.
@@ -458,8 +457,8 @@ impl Notifier {
         now: Timestamp,
         effects: &mut Vec<Effect>,
     ) -> Option<Timestamp> {
-        // Until the first peer view, the logs on disk are not read, and they may say that it was sent.
-        self.peer_view.as_ref()?;
+        // Until the first roster, the logs on disk are not read, and they may say that it was sent.
+        self.roster.as_ref()?;
         if delivery.flight.is_some() {
             return self.wait_for_flight(delivery, now, effects);
         }
@@ -502,22 +501,18 @@ impl Notifier {
     fn turn(&self, topic: &TopicId, delivery: &DeliveryState, via: &str, now: Timestamp) -> Option<Turn> {
         let none_refused = BTreeMap::new();
         let refused = self.refused.get(&(*topic, via.to_owned())).unwrap_or(&none_refused);
-        let peer_view = self.peer_view.as_ref()?;
-        let mut turn = delivery.turn(&TurnQuery {
+        let roster = self.roster.as_ref()?;
+        delivery.turn(&TurnQuery {
             me: &self.me,
-            peer_view,
+            roster,
             pacer: &self.pacer,
             topic,
             via,
+            is_unavailable: self.settings.unavailable.contains_key(via),
             refused,
             due: delivery.due_since.unwrap_or(now),
             now,
-        })?;
-        // A node that cannot send waits for all others. Its attempt then records why nothing has arrived.
-        if turn.of > 1 && self.settings.unavailable.contains_key(via) {
-            turn.at = turn.at.plus_millis(peer_view.spacing() * turn.of as i64);
-        }
-        Some(turn)
+        })
     }
 
     /// Returns the configured extra delay if this node reaches less than half of the members.
@@ -527,7 +522,7 @@ impl Notifier {
         if wait <= 0 {
             return 0;
         }
-        let is_cut_off = self.peer_view.as_ref().is_some_and(|peer_view| peer_view.is_cut_off(&self.me));
+        let is_cut_off = self.roster.as_ref().is_some_and(|roster| roster.is_cut_off(&self.me));
         if is_cut_off { wait } else { 0 }
     }
 }

@@ -55,7 +55,7 @@ impl Notifier {
     }
 
     fn reachable_peers(&self) -> impl Iterator<Item = &NodeId> {
-        let members = self.peer_view.iter().flat_map(|peer_view| &peer_view.members);
+        let members = self.roster.iter().flat_map(|roster| &roster.members);
         members.filter(|(id, member)| member.reachable && **id != self.me).map(|(id, _)| id)
     }
 }

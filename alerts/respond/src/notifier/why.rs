@@ -248,7 +248,7 @@ impl Notifier {
         if *id == self.me {
             return "this node".to_owned();
         }
-        let member = self.peer_view.as_ref().and_then(|view| view.members.get(id));
+        let member = self.roster.as_ref().and_then(|view| view.members.get(id));
         member.map_or_else(|| "another node".to_owned(), |member| member.name.clone())
     }
 }

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use vigil_model::{IncidentId, NoticeId, Timestamp};
 use vigil_respond::limits::NOTICE_INCIDENTS_MAX;
 use vigil_respond::{
-    Action, ActionKind, Case, Decision, Effect, Input, Member, Notice, NoticeRecord, Notifier, Outcome, PeerView,
-    Recorded, Silence, State, Status, TimelineEntry,
+    Action, ActionKind, Case, Decision, Effect, Input, Notice, NoticeRecord, Notifier, Outcome, Recorded, Silence,
+    State, Status, TimelineEntry,
 };
+use vigil_turns::{Member, Roster};
 
 use crate::actions::notice_record;
 use crate::support::{START, after, case, node, one_receiver, recorded, settings};
@@ -22,7 +23,7 @@ struct Machine {
 impl Machine {
     fn new(me: u8, members: u8) -> Machine {
         let mut machine = Machine { notifier: Notifier::new(node(me), one_receiver()), written: 0 };
-        machine.feed(Input::PeerView(peer_view(members, in_reach(members))), START);
+        machine.feed(Input::Roster(roster(members, in_reach(members))), START);
         machine
     }
 
@@ -85,10 +86,10 @@ fn in_reach(members: u8) -> Vec<bool> {
     vec![true; usize::from(members)]
 }
 
-fn peer_view(members: u8, reachable: Vec<bool>) -> PeerView {
+fn roster(members: u8, reachable: Vec<bool>) -> Roster {
     let member = |number: u8| Member { reachable: reachable[usize::from(number) - 1], ..Member::default() };
     let members = (1..=members).map(|number| (node(number), member(number))).collect();
-    PeerView { members, gossip_p99: 500, in_step: true }
+    Roster { members, gossip_p99: 500, in_step: true }
 }
 
 fn notified_by_another(machine: &Machine, case: &Case, status: Status, as_of: Timestamp, at: Timestamp) -> Input {
@@ -96,7 +97,7 @@ fn notified_by_another(machine: &Machine, case: &Case, status: Status, as_of: Ti
     let mut other_machine =
         Machine { notifier: Notifier::new(node(1), machine.notifier.settings().clone()), written: 0 };
     let mut effects = Vec::new();
-    other_machine.notifier.handle(Input::PeerView(peer_view(1, in_reach(1))), START, &mut effects);
+    other_machine.notifier.handle(Input::Roster(roster(1, in_reach(1))), START, &mut effects);
     other_machine.notifier.handle(Input::Case(case.clone()), START, &mut effects);
     while effects.is_empty() {
         let at = other_machine.notifier.wake_at().expect("there is a notification to send");
@@ -224,7 +225,7 @@ fn grafana_125705_all_may_think_that_they_are_first() {
     let mut machines: Vec<Machine> = (1..=3).map(|me| Machine::new(me, 3)).collect();
     for (place, machine) in machines.iter_mut().enumerate() {
         let alone = (0..3).map(|other| other == place).collect();
-        machine.feed(Input::PeerView(peer_view(3, alone)), START);
+        machine.feed(Input::Roster(roster(3, alone)), START);
         machine.feed(Input::Case(case.clone()), START);
     }
     let mut senders = 0;
@@ -280,7 +281,7 @@ fn keep_1549_two_sides_make_one_ticket() {
     let notices = [1, 2].map(|me| {
         let mut machine = Machine::new(me, 2);
         let alone = (1..=2).map(|other| other == me).collect();
-        machine.feed(Input::PeerView(peer_view(2, alone)), START);
+        machine.feed(Input::Roster(roster(2, alone)), START);
         machine.feed(Input::Case(case("disk", "db1", START, START)), START);
         machine.wait(after(30)).remove(0)
     });
@@ -481,7 +482,7 @@ fn more_evidence_after_notifying_and_a_new_round_trip_time_cause_no_evaluation()
     let planned = machine.notifier.wake_at();
     let more = case("disk", "db1", START, after(100));
     machine.feed(Input::Case(more.clone()), after(100));
-    machine.feed(Input::PeerView(PeerView { gossip_p99: 501, ..peer_view(1, in_reach(1)) }), after(100));
+    machine.feed(Input::Roster(Roster { gossip_p99: 501, ..roster(1, in_reach(1)) }), after(100));
     assert_eq!(machine.notifier.wake_at(), planned);
 
     let mut withdrawn = more;

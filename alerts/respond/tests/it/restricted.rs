@@ -1,8 +1,7 @@
 //! Tests what a restricted member can decide, and when it notifies.
 
-use vigil_respond::{
-    Action, ActionKind, Case, Cover, Decision, Effect, Input, Member, Notifier, PeerView, Silence, State,
-};
+use vigil_respond::{Action, ActionKind, Case, Cover, Decision, Effect, Input, Notifier, Silence, State};
+use vigil_turns::{Member, Roster};
 
 use crate::support::{START, after, case, node, one_receiver, record, recorded, settings};
 
@@ -74,7 +73,7 @@ fn a_restricted_member_sends_exactly_what_no_full_member_covers() {
     for later_cover in [Cover::new(), other_receiver.cover()] {
         let mut shop = Notifier::new(node(SHOP), one_receiver());
         let members = [(node(SHOP), Member { reachable: true, ..Member::default() })].into();
-        shop.apply(Input::PeerView(PeerView { members, in_step: true, gossip_p99: 0 }), START);
+        shop.apply(Input::Roster(Roster { members, in_step: true, gossip_p99: 0 }), START);
         shop.apply(Input::Case(of_shop()), START);
         let mut sends_within_a_minute = |cover: Cover, from: i64| {
             let mut effects = Vec::new();

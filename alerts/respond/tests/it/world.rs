@@ -1,12 +1,11 @@
 //! A deterministic simulation of real notifiers on a virtual clock, with slow and partitioned links, crashes and
 //! failing receivers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{EventId, IncidentId, NodeId, NoticeId, Timestamp};
-use vigil_respond::{
-    Action, ActionKind, Case, Effect, Input, Member, Notice, Notifier, Outcome, PeerView, Recorded, Settings, Status,
-};
+use vigil_respond::{Action, ActionKind, Case, Effect, Input, Notice, Notifier, Outcome, Recorded, Settings, Status};
+use vigil_turns::{Member, Roster};
 
 use crate::support::{Random, START, node, recorded};
 
@@ -29,6 +28,12 @@ pub(crate) struct Plan {
     pub(crate) lost_answers: Option<usize>,
     /// Whether no node is in sync, for example because each lacks some bodies.
     pub(crate) out_of_sync: bool,
+    /// This many nodes, the first to send, never get through to the receiver.
+    pub(crate) hanging: usize,
+    /// Milliseconds after which the request of such a node fails.
+    pub(crate) hangs_for: i64,
+    /// Extra milliseconds that the receiver takes to answer.
+    pub(crate) slowness: i64,
 }
 
 impl Plan {
@@ -47,6 +52,9 @@ impl Plan {
             skew: 0,
             lost_answers,
             out_of_sync,
+            hanging: 0,
+            hangs_for: 15_000,
+            slowness: 0,
         }
     }
 }
@@ -75,6 +83,8 @@ pub(crate) struct World {
     pub(crate) alarms: Vec<Alarm>,
     /// Number of requests to the receiver.
     pub(crate) attempts: usize,
+    /// The nodes whose requests hang.
+    hanging: BTreeSet<usize>,
     queue: BTreeMap<(Timestamp, u64), Event>,
     events: u64,
 }
@@ -136,6 +146,7 @@ impl World {
             deliveries: Vec::new(),
             alarms: Vec::new(),
             attempts: 0,
+            hanging: BTreeSet::new(),
             queue: BTreeMap::new(),
             events: 0,
             plan,
@@ -212,7 +223,7 @@ impl World {
         assert!(effects.is_empty(), "nothing is sent before a node knows the members");
         self.nodes[place].machine = Some(machine);
         self.nodes[place].wakes = None;
-        self.send_peer_view(place);
+        self.send_roster(place);
     }
 
     /// Gives a running node other settings than the plan's.
@@ -313,6 +324,14 @@ impl World {
 
     fn arrive(&mut self, place: usize, life: u64, receiver: String, id: NoticeId, notice: Notice) {
         self.attempts += 1;
+        if self.hanging.len() < self.plan.hanging {
+            self.hanging.insert(place);
+        }
+        if self.hanging.contains(&place) {
+            let timeout = Outcome::Failed(None, "timeout".to_owned());
+            self.push(self.plan.hangs_for, Event::Answer(place, life, id, timeout));
+            return;
+        }
         let mut outcome = match &self.plan.broken {
             Some((channel, outcome)) if *channel == receiver => outcome.clone(),
             _ => (self.plan.answer)(self.now),
@@ -326,7 +345,7 @@ impl World {
                 outcome = Outcome::Failed(None, "no answer".to_owned());
             }
         }
-        let delay = 100 + self.random.below(300) as i64;
+        let delay = self.plan.slowness + 100 + self.random.below(300) as i64;
         self.push(delay, Event::Answer(place, life, id, outcome));
     }
 
@@ -379,7 +398,7 @@ impl World {
             }
         }
         for place in 0..self.nodes.len() {
-            self.send_peer_view(place);
+            self.send_roster(place);
         }
         self.push(ROUND, Event::Round);
     }
@@ -406,7 +425,7 @@ impl World {
         }
     }
 
-    fn send_peer_view(&mut self, place: usize) {
+    fn send_roster(&mut self, place: usize) {
         let gone = self.now.plus_millis(-GONE);
         let this = &self.nodes[place];
         let member = |other: usize| Member {
@@ -421,6 +440,6 @@ impl World {
         let mut theirs = last_seen.flat_map(|other| self.nodes[other].records.iter());
         let in_step = !self.plan.out_of_sync && theirs.all(|(id, (at, _))| *at > old || this.records.contains_key(id));
         let gossip_p99 = (self.plan.gossip * 5.1) as i64;
-        self.feed(place, Input::PeerView(PeerView { members, gossip_p99, in_step }));
+        self.feed(place, Input::Roster(Roster { members, gossip_p99, in_step }));
     }
 }

@@ -6,7 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::{NodeId, Timestamp};
+use vigil_model::{Hash, NodeId, Timestamp, TopicId};
+use vigil_turns::{Place, Roster, policies};
 
 use super::Outbox;
 
@@ -18,10 +19,6 @@ pub const RENEW_MS: i64 = CLAIM_MS / 3;
 const RETRY_MS: i64 = 2 * CLAIM_MS;
 /// A record that is older than this on arrival is history, and claims nothing. Clocks may differ by less.
 const SKEW_MS_MAX: i64 = 300_000;
-/// Extra turns to wait while a member is unreachable: after a start, the links may only be coming up.
-const TURNS_FOR_UNREACHABLE: i64 = 3;
-/// Extra wait of a member that is catching up, and so does not know what was sent.
-const CATCH_UP_MS: i64 = 120_000;
 
 /// The cluster, as one member sees it.
 #[derive(Clone, Debug)]
@@ -118,13 +115,21 @@ impl Turn {
 }
 
 impl Members {
+    /// Puts the members in the order of a page.
+    pub fn of_page(page: &str, me: NodeId, roster: &Roster) -> Members {
+        let hash = Hash::of("vigil status mail v1", page.as_bytes());
+        let order = roster.order(&TopicId(std::array::from_fn(|at| hash.0[at])));
+        Members {
+            me,
+            roster: order.into_iter().map(|node| (node, roster.members[&node].reachable)).collect(),
+            spacing: roster.spacing(),
+            in_step: roster.in_step,
+        }
+    }
+
     /// Returns how long this member leaves unclaimed mail to the others.
     fn patience(&self) -> i64 {
-        let earlier = self.roster.iter().take_while(|(node, _)| *node != self.me);
-        let mut turns = earlier.filter(|(_, is_reachable)| *is_reachable).count() as i64;
-        if self.roster.iter().any(|(_, is_reachable)| !is_reachable) {
-            turns += TURNS_FOR_UNREACHABLE;
-        }
-        turns * self.spacing + if self.in_step { 0 } else { CATCH_UP_MS }
+        let counted = Place::in_order(&self.me, self.roster.iter().copied());
+        policies::STATUS_MAIL.wait(Place { is_behind: !self.in_step, spacing_ms: self.spacing, ..counted }).millis()
     }
 }

@@ -15,8 +15,9 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{ClusterId, IncidentId, NodeId, Timestamp};
+use vigil_respond::OWN_LABELS;
 use vigil_respond::routing::Routing;
-use vigil_respond::{OWN_LABELS, PeerView};
+use vigil_turns::Roster;
 
 pub use self::catalog::{Active, Catalog};
 use self::claims::{Claims, Decision};
@@ -37,7 +38,7 @@ const SCHEDULE_DELAY_MAX: i64 = 3_600_000;
 /// What a member knows besides the runs.
 pub struct Situation<'a> {
     pub now: Timestamp,
-    pub peers: &'a PeerView,
+    pub peers: &'a Roster,
     pub catalog: &'a Catalog,
     pub incidents: &'a Incidents,
     pub routing: &'a Routing,

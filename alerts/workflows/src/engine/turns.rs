@@ -3,29 +3,28 @@
 use std::collections::BTreeMap;
 
 use vigil_model::{Hash, NodeId, Timestamp, TopicId};
-use vigil_respond::PeerView;
+use vigil_turns::{Place, Roster, policies};
 
 use crate::runs::Change;
 
 /// Attempts after which the next member goes first, since it may have a better connection.
 const ATTEMPTS_PER_TURN: u32 = 3;
-/// Milliseconds for which a member that lacks records leaves everything to the others.
-const BEHIND: i64 = 60_000;
 
 /// This member's place in the order for one attempt.
-pub(super) struct Turn<'a> {
-    peers: &'a PeerView,
+pub(super) struct Turn {
+    place: Place,
     before: Vec<NodeId>,
 }
 
-impl<'a> Turn<'a> {
+impl Turn {
     /// The order depends on the workflow and not on the incident, which members may know under different ids.
-    pub(super) fn new(me: NodeId, peers: &'a PeerView, workflow: &str, attempt: u32) -> Turn<'a> {
+    pub(super) fn new(me: NodeId, peers: &Roster, workflow: &str, attempt: u32) -> Turn {
         let hash = Hash::of("vigil workflow topic v1", workflow.as_bytes());
-        let mut order = peers.roster(&TopicId(std::array::from_fn(|at| hash.0[at])));
+        let mut order = peers.order(&TopicId(std::array::from_fn(|at| hash.0[at])));
         let passed = (attempt / ATTEMPTS_PER_TURN) as usize % order.len().max(1);
         order.rotate_left(passed);
-        Turn { peers, before: order.into_iter().take_while(|member| *member != me).collect() }
+        let place = peers.place(&me, &order);
+        Turn { place, before: order.into_iter().take_while(|member| *member != me).collect() }
     }
 
     pub(super) fn is_first(&self) -> bool {
@@ -38,14 +37,12 @@ impl<'a> Turn<'a> {
 
     /// Returns the milliseconds for which something that is due is left to others.
     pub(super) fn patience(&self, readiness: Readiness) -> i64 {
-        let reachable = self.peers.members.values().filter(|member| member.reachable).count();
-        let rank = self.before.iter().filter(|id| self.peers.members[id].reachable).count();
-        let turns = match readiness {
-            Readiness::Leading => 0,
-            Readiness::Lacking if reachable > 1 => reachable + rank,
-            Readiness::Ready | Readiness::Lacking => rank,
+        let place = match readiness {
+            Readiness::Leading => Place { ahead: 0, ..self.place },
+            Readiness::Ready => self.place,
+            Readiness::Lacking => Place { lacks: 1, ..self.place },
         };
-        turns as i64 * self.peers.spacing() + if self.peers.in_step { 0 } else { BEHIND }
+        policies::WORKFLOWS.wait(place).millis()
     }
 }
 

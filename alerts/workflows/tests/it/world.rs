@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use vigil_model::{Cause, ClusterId, Hash, IncidentId, NodeId, Timestamp};
+use vigil_respond::Settings;
 use vigil_respond::channel::Receivers;
 use vigil_respond::routing::{Routing, Secrets};
-use vigil_respond::{Member, PeerView, Settings};
+use vigil_turns::{Member, Roster};
 use vigil_workflows::runs::{Ending, Phase, Report, Run, RunRecord, Runs};
 use vigil_workflows::steps::Attempt;
 use vigil_workflows::{
@@ -210,7 +211,7 @@ impl World {
                 Member { name: other.to_string(), reachable: self.reaches(index, other), ..Member::default() },
             )
         };
-        let peers = PeerView { members: (0..self.nodes.len()).map(member).collect(), gossip_p99: 0, in_step: true };
+        let peers = Roster { members: (0..self.nodes.len()).map(member).collect(), gossip_p99: 0, in_step: true };
         let is_detected = self.outside.clock.get() >= self.nodes[index].detects_at;
         // The target of an action is also its id and its state.
         let done = |id: &str| Report::done("done").with_output(serde_json::json!({ Report::ACTION: id, "state": id }));

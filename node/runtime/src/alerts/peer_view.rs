@@ -1,10 +1,10 @@
-//! Builds the notifier's peer view: which members can send notifications, and whose data is complete locally.
+//! Builds the roster: which members take turns, and whose data is complete locally.
 
 use std::collections::BTreeMap;
 
 use vigil_gossip::{Lag, Progress};
 use vigil_model::{Class, NodeId, Timestamp};
-use vigil_respond::{Member, PeerView};
+use vigil_turns::{Member, Roster};
 
 use crate::base::cluster::peer_snapshot::Peer;
 use crate::base::cluster::peer_status::PeerRows;
@@ -18,11 +18,11 @@ pub(crate) type PeerWatermarks = BTreeMap<NodeId, Timestamp>;
 
 /// Returns the members that take turns, which are the full ones. Members that are complete now are recorded in
 /// `watermarks` as of `upto`.
-pub(crate) fn build(rows: &PeerRows, upto: Timestamp, watermarks: &mut PeerWatermarks) -> PeerView {
+pub(crate) fn build(rows: &PeerRows, upto: Timestamp, watermarks: &mut PeerWatermarks) -> Roster {
     let me = rows.members.me();
     let snapshot = rows.snapshots.snapshot();
     let members = rows.members.snapshot();
-    let mut peer_view = PeerView { in_step: true, ..PeerView::default() };
+    let mut roster = Roster { in_step: true, ..Roster::default() };
     let before = std::mem::take(watermarks);
     for node in members.active_members() {
         let peer = snapshot.peers.get(node);
@@ -38,10 +38,10 @@ pub(crate) fn build(rows: &PeerRows, upto: Timestamp, watermarks: &mut PeerWater
         if *node != me && (members.is_restricted(node) || members.is_restricted(&me)) {
             continue;
         }
-        peer_view.in_step &= complete || is_recent || !reachable;
-        peer_view.members.insert(*node, Member { name: rows.members.name(node), reachable, serves: None });
+        roster.in_step &= complete || is_recent || !reachable;
+        roster.members.insert(*node, Member { name: rows.members.name(node), reachable, serves: None });
     }
     // A record travels with the next announcement, about one round trip after it was sealed.
-    peer_view.gossip_p99 = i64::try_from(rows.longest_round_trip().as_millis()).unwrap_or(i64::MAX);
-    peer_view
+    roster.gossip_p99 = i64::try_from(rows.longest_round_trip().as_millis()).unwrap_or(i64::MAX);
+    roster
 }

@@ -1,19 +1,20 @@
 //! Sends the notices of handovers when it is this node's turn, and records them.
 
 use vigil_model::Timestamp;
-use vigil_respond::{HandoverNotice, HandoverRecord, Outcome, PeerView};
+use vigil_respond::{HandoverNotice, HandoverRecord, Outcome};
+use vigil_turns::Roster;
 
 use super::{Call, Responder};
 use crate::base::clock;
 use crate::base::task::spawn;
 
 impl Responder {
-    pub(super) fn send_handover_notices(&mut self, peer_view: &PeerView, now: Timestamp) {
+    pub(super) fn send_handover_notices(&mut self, roster: &Roster, now: Timestamp) {
         // A fenced node could not record them, and a restricted one would repeat those of the others.
         if !self.context.shared.fenced.lock().is_empty() || self.context.members.is_restricted() {
             return;
         }
-        let due = self.handovers.take_due(self.notifier.settings(), self.context.log.node, peer_view, now);
+        let due = self.handovers.take_due(self.notifier.settings(), self.context.log.node, roster, now);
         for HandoverNotice { attempt, channel, notice } in due {
             self.outbox.push(now, |fields| attempt.write(fields));
             let receivers = self.context.state.alerting.receivers();

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use vigil_model::{NodeId, Record, RecordBuilder, Timestamp, Value};
 use vigil_respond::MemberProblem;
+use vigil_turns::{Place, policies};
 
 /// How long a problem must last before it is reported.
 const LASTS_MS: i64 = 30_000;
@@ -12,10 +13,6 @@ const LASTS_MS: i64 = 30_000;
 const OWN_LASTS_MS: i64 = 10_000;
 /// How long a problem must be gone before its incident ends.
 const GONE_MS: i64 = 10_000;
-/// How much longer each member waits than the one before it, so that only one reports; and the maximum number of such
-/// turns.
-const TURN_MS: i64 = 1_000;
-const TURNS_MAX: i64 = 20;
 
 /// The `event.action` of such a finding.
 const ACTION: &str = "member.trouble";
@@ -105,7 +102,7 @@ impl MemberProblems {
 
 /// Returns how long the member at this index waits for others to report first.
 fn turn_ms(index: usize) -> i64 {
-    TURN_MS * i64::try_from(index).unwrap_or(TURNS_MAX).min(TURNS_MAX)
+    policies::MEMBER_PROBLEMS.wait(Place::after(index)).millis()
 }
 
 /// Builds the fields of a finding.

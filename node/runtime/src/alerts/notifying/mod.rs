@@ -182,7 +182,7 @@ impl Responder {
             peer_view.in_step &= !self.context.state.alerting.is_behind() && !self.context.state.assets.is_behind();
             self.update_standby(now);
             self.send_handover_notices(&peer_view, now);
-            self.inform_notifier(Input::PeerView(peer_view));
+            self.inform_notifier(Input::Roster(peer_view));
             self.note_overflow(now);
             self.report_member_problems(now);
             self.report_clone(now);

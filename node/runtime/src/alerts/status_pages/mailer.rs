@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use vigil_backend::run_blocking;
 use vigil_crdt::StoreError;
-use vigil_model::{Hash, Timestamp, TopicId};
+use vigil_model::Timestamp;
 use vigil_node::Refusal;
 use vigil_respond::channel::Letter;
 use vigil_status_page::mail::{Members, Owed, RENEW_MS, Record, Retries, Step, Turn};
@@ -168,14 +168,7 @@ impl Mailer {
 
     fn members(&mut self, page: &str, now: Timestamp) -> Members {
         let peers = peer_view::build(&self.pages.rows, now, &mut self.watermarks);
-        let hash = Hash::of("vigil status mail v1", page.as_bytes());
-        let roster = peers.roster(&TopicId(std::array::from_fn(|at| hash.0[at])));
-        Members {
-            me: self.pages.rows.members.me(),
-            roster: roster.into_iter().map(|node| (node, peers.members[&node].reachable)).collect(),
-            spacing: peers.spacing(),
-            in_step: peers.in_step,
-        }
+        Members::of_page(page, self.pages.rows.members.me(), &peers)
     }
 
     /// Returns the results by the ids of the letters. The claim is renewed for as long as the server takes.

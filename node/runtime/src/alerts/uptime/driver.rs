@@ -153,7 +153,7 @@ impl Driver {
     }
 
     /// Whether this node knows what the others know, or has waited long enough for that.
-    fn is_settled(&mut self, peers: &vigil_respond::PeerView) -> bool {
+    fn is_settled(&mut self, peers: &vigil_turns::Roster) -> bool {
         // After a suspension, the links seem sound and in step until they have noticed it. A node that is merely slow
         // must not wait again and again.
         let pause = std::mem::replace(&mut self.round_at, Instant::now()).elapsed();
@@ -173,7 +173,7 @@ impl Driver {
     }
 
     /// Puts the present state of every check on the board.
-    fn post(&mut self, catalog: &Catalog, peers: &vigil_respond::PeerView) {
+    fn post(&mut self, catalog: &Catalog, peers: &vigil_turns::Roster) {
         let me = self.uptime.members.me();
         let members = peers.members.keys().copied().chain([me]).collect();
         let mut hearing = Hearing { now: clock::now(), members, lost: Default::default() };

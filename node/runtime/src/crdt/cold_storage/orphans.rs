@@ -5,13 +5,12 @@ use std::time::Duration;
 
 use vigil_crdt::control::{Control, CoverageStep, Op, RemovedProgress};
 use vigil_model::{NodeId, RequestId};
+use vigil_turns::{Place, policies};
 
 use super::ColdStorage;
 use super::error::ColdStorageError;
 use crate::base::clock::Instant;
 
-/// Members take turns in a fixed order, this far apart, so that two rarely rewrite the same object at once.
-const TURN: Duration = Duration::from_secs(5);
 /// The pause after a failed attempt. It doubles up to [`RETRY_MAX`].
 const RETRY: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(60);
@@ -43,7 +42,7 @@ impl Orphans {
         let members = &cold_storage.members;
         let control = members.snapshot();
         let Some(rank) = control.full_members().position(|member| *member == members.me()) else { return };
-        let first_attempt = Instant::now() + TURN * u32::try_from(rank).unwrap_or(u32::MAX).min(60);
+        let first_attempt = Instant::now() + policies::ORPHANED_OBJECTS.wait(Place::after(rank)).duration();
         let open = self.open_jobs(&control);
         self.jobs.retain(|job, _| open.contains(job));
         for job in open {

@@ -11,15 +11,13 @@ use vigil_backend::{ClusterFailure, Collection};
 use vigil_crdt::control::Control;
 use vigil_documents::{Storage, kinds};
 use vigil_model::NodeId;
+use vigil_turns::{Place, policies};
 
 use super::{Documents, Latest, Revision};
 use crate::base::clock;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
 
-/// How long a node leaves a merge to each node that comes before it, so that usually only one writes it.
-const TURN: Duration = Duration::from_millis(500);
-const TURNS_MAX: usize = 20;
 /// How long control records gather before a look at the documents.
 const GATHER: Duration = Duration::from_millis(200);
 /// How long to wait after a failure.
@@ -52,7 +50,7 @@ async fn take_turn(service: &Documents, collection: Collection) -> Result<(), Cl
     let listing = service.read(move |service| Ok(service.listing(collection))).await?;
     let mergeable = listing.values().filter(|latest| latest.is_mergeable());
     let Some(turn) = mergeable.filter_map(|latest| turn(&control, &me, latest)).min() else { return Ok(()) };
-    clock::timer(TURN * turn.min(TURNS_MAX) as u32).await;
+    clock::timer(policies::MERGING.wait(Place::after(turn)).duration()).await;
     service.merge(collection).await
 }
 
