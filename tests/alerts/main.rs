@@ -10,6 +10,7 @@ mod escalation;
 mod executor;
 mod explain;
 mod mail;
+mod mixed_cluster;
 mod operations;
 mod report;
 mod restricted;

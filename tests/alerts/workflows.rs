@@ -20,7 +20,7 @@ policy:
 \t\t- escalate_after: 1s -> notify: webhook:pager
 ";
 
-fn activate(site: &Site, path: &str, text: &str) {
+pub(crate) fn activate(site: &Site, path: &str, text: &str) {
     site.put(&format!("/v1/documents/{path}"), &json!({"text": text, "activate": true}));
 }
 
@@ -31,7 +31,7 @@ fn vigil(site: &Site, arguments: &[&str]) -> String {
 }
 
 /// Waits for a run of the workflow in this state, and returns its id.
-fn run_in(site: &Site, workflow: &str, state: &str) -> String {
+pub(crate) fn run_in(site: &Site, workflow: &str, state: &str) -> String {
     let find = |site: &Site| {
         get(site, &format!("/v1/workflows/runs?workflow={workflow}&state={state}"))["runs"][0]["id"].clone()
     };

@@ -76,5 +76,5 @@ fn write_failure(f: &mut fmt::Formatter<'_>, failure: &Failure) -> fmt::Result {
     if failure.refused {
         return write!(f, "{} refuses notifications; check its settings", failure.via);
     }
-    write!(f, "{} could not be notified, attempt {}", failure.via, failure.tries)
+    write!(f, "{} could not be notified, attempt {}", failure.via, failure.attempts())
 }

@@ -128,14 +128,24 @@ pub struct Failure {
     pub topic: TopicId,
     /// The receiver that did not accept it.
     pub via: String,
-    /// The author's failed attempts since the topic's last successful notification.
+    /// The author's failed attempts since the topic's last successful notification, and those that it has forfeited.
+    /// Members of every release derive the order of turns from this number.
     pub tries: u32,
+    /// How many of `tries` were never made, because the author ended a turn early.
+    pub forfeited: u32,
     /// How long the author keeps retrying, so that others need not. A duration, because clocks differ.
     pub goes_on_ms: u32,
     /// The receiver's `Retry-After`, which holds for all its notifications from all members; 0 if there is none.
     pub pause_ms: u32,
     /// The receiver rejected it permanently: its settings are wrong.
     pub refused: bool,
+}
+
+impl Failure {
+    /// Returns the number of attempts that were really made.
+    pub fn attempts(&self) -> u32 {
+        self.tries.saturating_sub(self.forfeited)
+    }
 }
 
 /// An error writing or parsing an action.

@@ -126,6 +126,7 @@ fn read_failure(fields: &Fields<'_, '_>) -> Result<Failure, ActionError> {
         topic: fields.id("action.topic", TopicId::parse)?,
         via: fields.text("action.via")?.to_owned(),
         tries: fields.count("action.tries")?,
+        forfeited: if fields.0.get("action.forfeited").is_some() { fields.count("action.forfeited")? } else { 0 },
         goes_on_ms: fields.count("action.goes_on_ms")?,
         pause_ms: if fields.0.get("action.pause_ms").is_some() { fields.count("action.pause_ms")? } else { 0 },
         refused,

@@ -23,7 +23,8 @@
 //!   `action.remaining` (bytes: 4 of a hash of each address that is still to be tried)
 //! - `notify.failed`: delivery failed; the author keeps trying for that many milliseconds; `action.note` is the
 //!   receiver's response. Fields: `action.notice`, `action.topic`, `action.via`, `action.tries`, `action.goes_on_ms`
-//!   (integers), `action.pause_ms`? (its `Retry-After`), `action.refused` (true or false)
+//!   (integers), `action.forfeited`? (tries that were never made), `action.pause_ms`? (its `Retry-After`),
+//!   `action.refused` (true or false)
 //!
 //! `?` marks an optional field. Every kind may have `action.by` (the actor; if absent, the node) and `action.note` (the
 //! reason).
@@ -172,6 +173,9 @@ fn push_failure(fields: &mut RecordBuilder, failure: &Failure) {
     fields.push("action.via", Value::Str(&failure.via));
     fields.push("action.tries", Value::Int(i64::from(failure.tries)));
     fields.push("action.goes_on_ms", Value::Int(i64::from(failure.goes_on_ms)));
+    if failure.forfeited > 0 {
+        fields.push("action.forfeited", Value::Int(i64::from(failure.forfeited)));
+    }
     if failure.pause_ms > 0 {
         fields.push("action.pause_ms", Value::Int(i64::from(failure.pause_ms)));
     }

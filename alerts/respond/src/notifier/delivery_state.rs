@@ -9,7 +9,7 @@ use vigil_model::{Hash, NodeId, Timestamp, TopicId};
 use vigil_turns::{Line, Place, Roster, policies};
 
 use super::pacing::Pacer;
-use crate::action::{ActionKind, FollowUp, NoticeRecord, Recorded};
+use crate::action::{ActionKind, Failure, FollowUp, NoticeRecord, Recorded};
 
 /// The delivery state of one topic.
 #[derive(Debug, Default)]
@@ -20,6 +20,8 @@ pub(super) struct DeliveryState {
     pub(super) due_since: Option<Timestamp>,
     /// The latest reported attempt of each member, including this node.
     claims: BTreeMap<NodeId, DeliveryClaim>,
+    /// How many of the tries in this node's claim were never made.
+    forfeited: u32,
     /// The notification that this node has in flight.
     pub(super) flight: Option<Flight>,
     /// When this node may retry after a failure.
@@ -32,7 +34,7 @@ pub(super) struct DeliveryState {
 #[derive(Debug)]
 struct DeliveryClaim {
     via: String,
-    /// Number of failed attempts.
+    /// See [`Failure::tries`].
     tries: u32,
     /// When the claim expires, by this node's clock.
     until: Timestamp,
@@ -107,6 +109,8 @@ pub(super) const ATTEMPT_BY_MAIL: i64 = 45_000;
 pub(super) const CLAIM_DURATION: i64 = 60_000;
 /// Consecutive failures after which the next member takes over, since this node's network path may be at fault.
 pub(super) const TRIES_PER_TURN: u32 = 6;
+/// An attempt that takes this long to fail has hung, and ends the turn: six of them would hold a page for minutes.
+pub(super) const HUNG_AFTER: i64 = 3_000;
 /// How long a receiver that refused is not retried.
 pub(super) const REFUSED: i64 = 15 * 60_000;
 /// Age after which attempt records are ignored. Clocks may be ten minutes off in either direction.
@@ -139,14 +143,21 @@ impl DeliveryState {
         *self = DeliveryState { flight: still_in_flight, ..DeliveryState::default() };
     }
 
-    /// Returns the number of this node's failed attempts.
+    /// Returns the number of this node's failed and forfeited tries.
     pub(super) fn tries(&self, me: &NodeId, via: &str) -> u32 {
         self.claims.get(me).filter(|claim| claim.via == via).map_or(0, |claim| claim.tries)
     }
 
+    /// Returns how many of those tries were forfeited.
+    pub(super) fn forfeited(&self, me: &NodeId, via: &str) -> u32 {
+        if self.tries(me, via) == 0 { 0 } else { self.forfeited }
+    }
+
     /// Records a failure of this node immediately, without waiting for its record.
-    pub(super) fn failed(&mut self, me: NodeId, via: &str, tries: u32, until: Timestamp) {
-        self.claims.insert(me, DeliveryClaim { via: via.to_owned(), tries, until, made_at: Timestamp::MAX });
+    pub(super) fn failed(&mut self, me: NodeId, failure: &Failure, until: Timestamp) {
+        let claim = DeliveryClaim { via: failure.via.clone(), tries: failure.tries, until, made_at: Timestamp::MAX };
+        self.claims.insert(me, claim);
+        self.forfeited = failure.forfeited;
     }
 
     /// Whether a notification waits for its turn or is in flight.

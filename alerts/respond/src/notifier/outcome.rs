@@ -2,12 +2,15 @@
 //!
 //! While a receiver is down, one node retries after 1, 2, 4 and 8 seconds, then every 15 seconds. The next node in line
 //! may send a duplicate if recording a delivery takes longer than a turn (5 to 30 seconds).
+//!
+//! A node whose attempt has hung hands over at once. It does so only after the attempt has failed, so a receiver that is
+//! merely slow is not notified twice.
 
 use std::collections::BTreeSet;
 
 use vigil_model::{NoticeId, Timestamp, TopicId};
 
-use super::delivery_state::{CLAIM_DURATION, DeliveryState, Flight, FlightStage, TRIES_PER_TURN, backoff};
+use super::delivery_state::{CLAIM_DURATION, DeliveryState, Flight, FlightStage, HUNG_AFTER, TRIES_PER_TURN, backoff};
 use super::pacing::RETRY_AFTER_MAX;
 use super::{Effect, Notifier, RECORDED_WITHIN, follow_up};
 use crate::action::{ActionKind, Failure, FollowUp, NoticeRecord};
@@ -175,26 +178,48 @@ impl Notifier {
         effects: &mut Vec<Effect>,
     ) {
         let via = &flight.notice_record.via;
-        let tries = delivery.tries(&self.me, via).saturating_add(1);
+        let mut failure = self.next_failure(delivery, flight);
+        let tries = failure.attempts();
         let requested_pause = retry_after.unwrap_or(0).clamp(0, RETRY_AFTER_MAX);
         let own_pause = backoff(tries, &flight.notice_record.topic, &self.me);
         let next_try = now.plus_millis(requested_pause.max(own_pause));
         delivery.next_try = Some(next_try);
 
         // The next member may have a better network path, but a `Retry-After` applies to all members.
-        let hands_over = tries.is_multiple_of(TRIES_PER_TURN) && retry_after.is_none();
+        let may_hand_over = retry_after.is_none();
         let claimed_until = delivery.claimed_until(&self.me).unwrap_or(Timestamp::MIN);
         let claim_covers_next_try = claimed_until > next_try.plus_millis(self.time_limit(via));
-        if claim_covers_next_try && !hands_over && requested_pause == 0 {
+        let until = if may_hand_over && failure.tries.is_multiple_of(TRIES_PER_TURN) {
+            now
+        } else if may_hand_over && self.ends_turn_early(flight, now) {
+            forfeit_rest_of_turn(&mut failure);
+            // The next member keeps the pause, in case the receiver is overloaded.
+            next_try
+        } else if claim_covers_next_try && requested_pause == 0 {
             // The others wait long enough already, so the log needs no record of this failure.
-            delivery.failed(self.me, via, tries, claimed_until);
+            delivery.failed(self.me, &failure, claimed_until);
             return;
-        }
-        let until = if hands_over { now } else { next_try.plus_millis(CLAIM_DURATION) };
-        delivery.failed(self.me, via, tries, until);
+        } else {
+            next_try.plus_millis(CLAIM_DURATION)
+        };
+        delivery.failed(self.me, &failure, until);
         let goes_on_ms = (until.0.saturating_sub(now.0) / 1_000_000).clamp(0, i64::from(u32::MAX)) as u32;
-        let failure = Failure { goes_on_ms, pause_ms: requested_pause as u32, ..failure(&flight.notice_record, tries) };
+        let failure = Failure { goes_on_ms, pause_ms: requested_pause as u32, ..failure };
         self.append(ActionKind::Failed(failure), &bounded(response), now, effects);
+    }
+
+    /// Whether a failed attempt has hung, and another member should make the next one.
+    fn ends_turn_early(&self, flight: &Flight, now: Timestamp) -> bool {
+        let has_hung = now >= flight.since.plus_millis(HUNG_AFTER);
+        // The attempts of a follow-up are not recorded, so only this node's claim keeps all from trying at once.
+        has_hung && flight.follow_up.is_none() && self.reachable_peers().next().is_some()
+    }
+
+    /// Returns the record of one more failed attempt of this node.
+    fn next_failure(&self, delivery: &DeliveryState, flight: &Flight) -> Failure {
+        let via = &flight.notice_record.via;
+        let tries = delivery.tries(&self.me, via).saturating_add(1);
+        Failure { forfeited: delivery.forfeited(&self.me, via), ..failure(&flight.notice_record, tries) }
     }
 
     /// Gives up this node's claim at once, so that a fallback or another member can take over.
@@ -207,12 +232,18 @@ impl Notifier {
         effects: &mut Vec<Effect>,
     ) {
         let via = &flight.notice_record.via;
-        let tries = delivery.tries(&self.me, via).saturating_add(1);
         self.refused.entry((flight.notice_record.topic, via.clone())).or_default().insert(self.me, now);
-        delivery.failed(self.me, via, tries, now);
-        let failure = Failure { refused: true, ..failure(&flight.notice_record, tries) };
+        let failure = Failure { refused: true, ..self.next_failure(delivery, flight) };
+        delivery.failed(self.me, &failure, now);
         self.append(ActionKind::Failed(failure), &bounded(response), now, effects);
     }
+}
+
+/// Counts the turn's remaining tries as used. That moves this node to the end of the order, in earlier releases too.
+fn forfeit_rest_of_turn(failure: &mut Failure) {
+    let rest = TRIES_PER_TURN - failure.tries % TRIES_PER_TURN;
+    failure.tries = failure.tries.saturating_add(rest);
+    failure.forfeited = failure.forfeited.saturating_add(rest);
 }
 
 /// The topic of a [`loss`]. A real one would be blocked for later notifications and other recipients too.
@@ -230,6 +261,7 @@ fn failure(record: &NoticeRecord, tries: u32) -> Failure {
         topic: record.topic,
         via: record.via.clone(),
         tries,
+        forfeited: 0,
         goes_on_ms: 0,
         pause_ms: 0,
         refused: false,

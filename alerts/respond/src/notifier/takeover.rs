@@ -54,7 +54,7 @@ impl Notifier {
         notification.not_before
     }
 
-    fn reachable_peers(&self) -> impl Iterator<Item = &NodeId> {
+    pub(super) fn reachable_peers(&self) -> impl Iterator<Item = &NodeId> {
         let members = self.roster.iter().flat_map(|roster| &roster.members);
         members.filter(|(id, member)| member.reachable && **id != self.me).map(|(id, _)| id)
     }

@@ -51,7 +51,8 @@ fn effects() -> Vec<ActionKind> {
         notice: NoticeId([1; 16]),
         topic: TopicId([2; 16]),
         via: "ops".to_owned(),
-        tries: 3,
+        tries: 6,
+        forfeited: 3,
         goes_on_ms: 60_000,
         pause_ms: 30_000,
         refused: false,
@@ -80,7 +81,7 @@ fn effects() -> Vec<ActionKind> {
         ActionKind::FollowUp(notice_record(&[incident], START), FollowUp::Acknowledged),
         ActionKind::FollowUp(notice_record(&[incident], START), FollowUp::Remaining([RecipientKey([7; 4])].into())),
         ActionKind::Failed(failure.clone()),
-        ActionKind::Failed(Failure { refused: true, ..failure }),
+        ActionKind::Failed(Failure { refused: true, forfeited: 0, ..failure }),
     ]);
     effects
 }

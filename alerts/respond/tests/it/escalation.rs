@@ -277,6 +277,7 @@ fn a_page_that_is_lost_after_the_provider_took_it_starts_the_next_method() {
         topic: TopicId([0; 16]),
         via: "person/7/sms".to_owned(),
         tries: 1,
+        forfeited: 0,
         goes_on_ms: 0,
         pause_ms: 0,
         refused: false,

@@ -5,6 +5,7 @@ mod assets;
 mod delivery;
 mod escalation;
 mod escalation_faults;
+mod hanging;
 mod invariants;
 mod laws;
 mod regressions;

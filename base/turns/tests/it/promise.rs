@@ -21,6 +21,7 @@ const STATED: [Stated; 10] = [
     Stated { policy: policies::HANDOVERS, order: Order::Line, turn: 5_000, if_down: 30_000, catch_up: 30_000 },
     Stated { policy: policies::ESCALATION, order: Order::Ids, turn: 500, if_down: 0, catch_up: 10_000 },
     Stated { policy: policies::EXPLANATIONS, order: Order::Topic, turn: 20_000, if_down: 0, catch_up: 0 },
+    // Any member but the first then lets its claim settle for a turn, which the manual includes.
     Stated { policy: policies::WORKFLOWS, order: Order::Topic, turn: 5_000, if_down: 0, catch_up: 60_000 },
     Stated { policy: policies::STATUS_MAIL, order: Order::Topic, turn: 5_000, if_down: 15_000, catch_up: 120_000 },
     Stated { policy: policies::MEMBER_PROBLEMS, order: Order::AllIds, turn: 1_000, if_down: 1_000, catch_up: 0 },

@@ -61,7 +61,7 @@ pub(super) fn with_timeline(
             repeat: sent.repeat,
             grouped: others.take(GROUPED_MAX).map(|item| item.incident.to_string()).collect(),
             failed: failure.map(|(recorded, failure)| NotificationFailure {
-                tries: failure.tries,
+                tries: failure.attempts(),
                 refused: failure.refused,
                 error: recorded.action.note.clone(),
             }),
