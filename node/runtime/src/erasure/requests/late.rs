@@ -18,7 +18,7 @@ use vigil_query::{Query, TimeRange};
 
 use super::Privacy;
 use super::error::SearchError;
-use super::find::Matches;
+use super::matches::Matches;
 use super::schedule::{Schedule, Search, event_times};
 use crate::base::clock;
 use crate::base::clock::Instant;

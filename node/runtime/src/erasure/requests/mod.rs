@@ -6,6 +6,7 @@ mod copies;
 mod error;
 mod find;
 mod late;
+mod matches;
 mod orphans;
 mod progress;
 mod quarantines;
@@ -14,6 +15,7 @@ mod search;
 mod series;
 mod site_finds;
 mod tables;
+mod verdict;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

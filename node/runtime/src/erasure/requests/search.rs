@@ -15,6 +15,7 @@ use vigil_query::{Permission, Query, TimeRange};
 
 use super::error::SearchError;
 use super::late::LateFilter;
+use super::verdict::{FinishedSearch, Verdict};
 use super::{Privacy, orphans, tables};
 use crate::base::clock;
 use crate::base::clock::Instant;
@@ -306,9 +307,8 @@ impl Privacy {
         let awaits_bodies = orphans::awaits_bodies(&self.members.snapshot(), *request, &self.queries.source());
         let heads = self.queries.store.log_heads();
         // The disk comes first: a body that leaves it meanwhile is then found in cold storage.
-        let problem = self.search_disk(request, search, filter, &query).await?;
+        let mut obstacles = self.search_disk(request, search, filter, &query).await?;
         let cold = self.search_cold_storage(request, search, filter, query.time, task).await?;
-        let mut obstacles: Vec<String> = problem.into_iter().collect();
         // Without a complete search of the disk, no file of a table can be skipped.
         let heads = if obstacles.is_empty() { heads } else { Vec::new() };
         obstacles.extend(self.search_tables(request, search, filter, query.time, heads).await?);
@@ -322,17 +322,15 @@ impl Privacy {
         let control = self.members.snapshot();
         let has_kept_everything =
             task.holds_everything && !self.has_deleted_within(&control, search.classes, &query.time);
-        let extent = if has_kept_everything && is_disk_searched && cold.unreadable.is_empty() {
-            // This one report ends the search for all members.
-            Some(Extent::Cluster)
-        } else if obstacles.is_empty() {
-            task.due
-        } else {
-            None
+        let finished = FinishedSearch {
+            me,
+            due: task.due,
+            removed: task.removed.clone(),
+            has_kept_everything,
+            is_disk_searched,
+            unreadable_owners: cold.unreadable.into_keys().collect(),
         };
-        let is_readable = |member: &NodeId| is_disk_searched && !cold.unreadable.contains_key(member);
-        let removed: Vec<NodeId> = task.removed.iter().copied().filter(is_readable).collect();
-        if extent.is_some() || !removed.is_empty() {
+        if let Some(Verdict { extent, removed }) = finished.verdict() {
             tracing::debug!(?extent, removed_members = removed.len(), "reporting a finished search");
             let step = CoverageStep::Searched { extent, removed };
             self.report(*request, step).await.map_err(SearchError::NotRecorded)?;
@@ -347,7 +345,7 @@ impl Privacy {
         search: &Search,
         filter: &SearchFilter,
         query: &Query,
-    ) -> Result<Option<String>, SearchError> {
+    ) -> Result<Vec<String>, SearchError> {
         // The finds of a restricted member do not all become part of the request.
         let mut reported = BTreeSet::new();
         loop {
@@ -359,7 +357,7 @@ impl Privacy {
             }
             self.add(request, matches.ids, filter).await?;
             if !matches.has_more {
-                return Ok(matches.problem);
+                return Ok(matches.problems.iter().map(ToString::to_string).collect());
             }
         }
     }
