@@ -6,6 +6,8 @@ use crate::workspace::{LAYER_MAX, Member, Workspace};
 const ENGINES: [&str; 5] = ["tokio", "libp2p", "rocksdb", "librocksdb-sys", "tantivy"];
 /// Only one crate may depend directly on each of these, so that it can be replaced in one folder.
 const SINGLE_OWNER: [&str; 3] = ["libp2p", "rocksdb", "tantivy"];
+/// The one crate that its own layer may import. It does IO, so it cannot be lower, yet the adapters beside it need it.
+const SHARED_IO: &str = "vigil-os";
 
 /// Returns a message for each violation of the layering.
 pub(super) fn findings(workspace: &Workspace) -> Vec<String> {
@@ -36,7 +38,7 @@ fn wrong_imports(workspace: &Workspace, member: &Member) -> Vec<String> {
 fn wrong_import(member: &Member, import: &Member) -> Option<String> {
     let from = member.layer?;
     let to = import.layer?;
-    if to < from {
+    if to < from || (to == from && import.name == SHARED_IO) {
         return None;
     }
     let direction = if to == from { "sideways" } else { "upward" };
@@ -153,6 +155,17 @@ mod tests {
         let found = findings(&wrong);
         assert_eq!(found.len(), 1, "{found:?}");
         assert!(found[0].contains("reaches tokio: vigil-node -> helper -> deeper -> tokio"), "{found:?}");
+    }
+
+    #[test]
+    fn adapters_may_import_the_shared_io_but_pure_crates_may_not() {
+        let found = findings(&workspace(&[
+            ("vigil-os", Some(4), &[]),
+            ("vigil-index-tantivy", Some(4), &["vigil-os"]),
+            ("vigil-node", Some(3), &["vigil-os"]),
+        ]));
+        assert_eq!(found.len(), 1, "{found:?}");
+        assert!(found[0].contains("vigil-node (layer 3) imports vigil-os (layer 4): upward"), "{found:?}");
     }
 
     #[test]
