@@ -1,5 +1,7 @@
 //! Why a content is not a schedule.
 
+use vigil_model::zone::ZoneError;
+
 use crate::limits::NAME_BYTES_MAX;
 
 /// An error in a schedule, with its place.
@@ -28,10 +30,8 @@ impl ScheduleError {
 pub enum Invalid {
     #[error(transparent)]
     Form(#[from] serde_json::Error),
-    #[error("`{0:.64}` is not a time zone such as Europe/Berlin")]
-    Zone(String),
-    #[error("`{0:.64}` is not a time such as 2026-01-31T09:00")]
-    Time(String),
+    #[error(transparent)]
+    Zone(#[from] ZoneError),
     #[error("`{0:.64}` is not a time such as 20260131T090000")]
     CalendarTime(String),
     #[error("`{0:.64}` is not a time of day such as 09:00")]

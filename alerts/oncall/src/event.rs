@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use vigil_model::Timestamp;
+use vigil_model::zone::{DAY, Moment, Zone};
 
+use crate::Invalid;
 use crate::form::{EventForm, RepeatForm};
 use crate::limits::REPEATED_DAYS_MAX;
 use crate::recurrence::Recurrence;
 use crate::shifts::Cover;
-use crate::time::{DAY, Moment, overlap};
-use crate::{Invalid, Zone};
+use crate::time::overlap;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Event {

@@ -1,10 +1,11 @@
 //! Writes the shifts of one person as an iCalendar feed.
 
+use vigil_model::zone::Zone;
 use vigil_model::{Hash, Timestamp};
 
 use crate::shifts::join;
 use crate::time::plus_days;
-use crate::{Schedule, Zone, same_person};
+use crate::{Schedule, same_person};
 
 const DAYS_BACK: i64 = 31;
 const DAYS_AHEAD: i64 = 183;

@@ -1,10 +1,10 @@
 //! The parts of a schedule as they are written in its document. Imports produce these too.
 
 use serde::{Deserialize, Serialize};
+use vigil_model::zone::{DAY, HOUR, WEEK};
 
 use crate::Invalid;
 use crate::limits::{GROUP_MAX, NAME_BYTES_MAX};
-use crate::time::{DAY, HOUR, WEEK};
 
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, expecting = "a layer with a `start` and `people`")]

@@ -3,13 +3,14 @@
 use std::ops::Range;
 
 use vigil_model::Timestamp;
+use vigil_model::zone::{DAY, HOUR, WEEK, Wall, Zone};
 
+use crate::Invalid;
 use crate::form::{Advance, Group, LayerForm, Rotation, Unit};
 use crate::limits::INTERVAL_MAX;
 use crate::restriction::Windows;
 use crate::shifts::{Cover, join};
-use crate::time::{DAY, HOUR, WEEK, Wall, overlap};
-use crate::{Invalid, Zone};
+use crate::time::overlap;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Layer {

@@ -25,4 +25,4 @@ pub use overrides::{Effect, Override};
 pub use schedule::Schedule;
 pub use shifts::Shift;
 pub use swap::{SwapError, SwapSide};
-pub use time::{Zone, plus_days};
+pub use time::plus_days;

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
+use vigil_model::zone::Zone;
 use vigil_model::{Hash, Timestamp};
 
 use crate::form::{OverrideForm, check_name};
-use crate::{Invalid, Zone, same_person};
+use crate::{Invalid, same_person};
 
 const ID_DOMAIN: &str = "vigil override id v1";
 const ID_CHARS: usize = 8;

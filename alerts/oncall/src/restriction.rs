@@ -3,11 +3,11 @@
 use std::ops::Range;
 
 use jiff::civil::Time;
+use vigil_model::zone::{DAY, WEEK, Wall};
 
 use crate::Invalid;
 use crate::form::{Day, RestrictionForm};
 use crate::limits::RESTRICTIONS_MAX;
-use crate::time::{DAY, WEEK, Wall};
 
 /// Windows in seconds from Monday 00:00, sorted by start. One may end in the next week.
 #[derive(Clone, Debug, PartialEq)]

@@ -7,12 +7,13 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use vigil_model::Timestamp;
+use vigil_model::zone::Zone;
 
 use crate::event::Event;
 use crate::form::{RemovalForm, check_name};
 use crate::layer::Layer;
 use crate::limits::{COUNT_STEPS_MAX, LAYERS_MAX, LOOKUP_STARTS_MAX, STARTS_PER_DAY_MAX};
-use crate::{Invalid, Override, ScheduleError, Zone};
+use crate::{Invalid, Override, ScheduleError};
 
 /// A valid schedule.
 #[derive(Clone, Debug, PartialEq)]
@@ -51,7 +52,7 @@ impl Schedule {
         }
         let outline = Outline::deserialize(content).map_err(|error| Invalid::Form(error).in_field(""))?;
         outline.name.as_deref().map_or(Ok(()), check_name).map_err(|reason| reason.in_field("name"))?;
-        let zone = Zone::named(&outline.zone).map_err(|reason| reason.in_field("zone"))?;
+        let zone = Zone::named(&outline.zone).map_err(|reason| Invalid::Zone(reason).in_field("zone"))?;
         if outline.layers.as_ref().is_some_and(|layers| layers.len() > LAYERS_MAX) {
             return Err(Invalid::TooMany(LAYERS_MAX, "layers").in_field("layers"));
         }

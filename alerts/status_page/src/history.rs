@@ -5,7 +5,7 @@ use jiff::civil::Date;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_model::Timestamp;
-use vigil_oncall::Zone;
+use vigil_model::zone::Zone;
 
 use crate::limits::HISTORY_DAYS;
 use crate::periods::Periods;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use vigil_oncall::Zone;
+use vigil_model::zone::Zone;
 
 use crate::limits::{CHECKS_MAX, COMPONENTS_MAX, NAME_CHARS_MAX, TEXT_CHARS_MAX, URL_BYTES_MAX};
 

@@ -6,7 +6,7 @@ use jiff::Zoned;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use vigil_model::Timestamp;
-use vigil_oncall::Zone;
+use vigil_model::zone::Zone;
 
 pub(crate) const MINUTE_MS: i64 = 60_000;
 

@@ -9,7 +9,7 @@ use jiff::tz::Offset;
 use vigil_model::Timestamp;
 use vigil_model::tree::Options;
 use vigil_model::units::{duration_text, parse_duration};
-use vigil_oncall::Zone;
+use vigil_model::zone::Zone;
 
 use crate::Outcome;
 use crate::check::duration_within;

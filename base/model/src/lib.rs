@@ -3,6 +3,7 @@
 //! All higher layers use these types. They do no IO and use no clock or randomness. The byte layouts are documented in
 //! `docs/formats/`.
 
+mod backoff;
 mod block;
 mod body;
 mod cause;
@@ -32,7 +33,9 @@ pub mod syslog;
 pub mod ticket;
 pub mod tree;
 pub mod units;
+pub mod zone;
 
+pub use backoff::{Backoff, Jitter};
 pub use block::{BlockRef, BodyRef, LogNumber};
 pub use body::{BodyDigest, SaltSeed};
 pub use cause::Cause;

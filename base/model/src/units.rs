@@ -1,6 +1,10 @@
 //! Parses and formats sizes and durations: `10GiB`, `64MiB`, `1s`, `500ms`.
 
+mod duration;
+
 use std::time::Duration;
+
+pub use self::duration::{DurationTerm, is_ambiguous_duration, parse_duration};
 
 const SIZES: [(&str, u64); 12] = [
     ("tib", 1 << 40),
@@ -15,17 +19,6 @@ const SIZES: [(&str, u64); 12] = [
     ("g", 1 << 30),
     ("m", 1 << 20),
     ("k", 1 << 10),
-];
-
-const SPANS_MS: [(&str, u64); 8] = [
-    ("ms", 1),
-    ("s", 1_000),
-    ("m", 60_000),
-    ("min", 60_000),
-    ("h", 3_600_000),
-    ("d", 86_400_000),
-    ("w", 7 * 86_400_000),
-    ("y", 365 * 86_400_000),
 ];
 
 /// Why a text is not a size or a duration. Each variant holds the text.
@@ -54,16 +47,6 @@ pub fn parse_size(text: &str) -> Result<u64, UnitError> {
         unit => SIZES.iter().find(|(name, _)| *name == unit).ok_or_else(not_a_size)?.1,
     };
     scaled(number, factor).ok_or_else(|| UnitError::SizeTooLarge(text.to_owned()))
-}
-
-/// Parses a duration such as `1s`, `500ms` or `1.5h`.
-pub fn parse_duration(text: &str) -> Result<Duration, UnitError> {
-    let not_a_duration = || UnitError::NotADuration(text.to_owned());
-    let (number, unit) = split_unit(text).ok_or_else(not_a_duration)?;
-    let known = SPANS_MS.iter().find(|(name, _)| *name == unit);
-    let zero = unit.is_empty() && number == 0.0;
-    let factor = if zero { 1 } else { known.ok_or_else(not_a_duration)?.1 };
-    scaled(number, factor).map(Duration::from_millis).ok_or_else(|| UnitError::DurationTooLong(text.to_owned()))
 }
 
 /// Formats a size in its shortest exact form: `64MiB`, `1500B`.

@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 
 use vigil_model::Value;
+use vigil_model::units::DurationTerm;
 
 use crate::{Bound, Expression};
 
@@ -14,59 +15,6 @@ pub enum Number {
     /// Any other finite number.
     Float(f64),
 }
-
-const MICROSECOND: i64 = 1_000;
-const MILLISECOND: i64 = 1_000_000;
-const SECOND: i64 = 1_000_000_000;
-const MINUTE: i64 = 60 * SECOND;
-const HOUR: i64 = 60 * MINUTE;
-const DAY: i64 = 24 * HOUR;
-
-/// Time units in nanoseconds. Case-insensitive except for `m`, because `M` means a million.
-const DURATIONS: [(&str, i64); 42] = [
-    ("ns", 1),
-    ("us", MICROSECOND),
-    ("µs", MICROSECOND),
-    ("μs", MICROSECOND),
-    ("ms", MILLISECOND),
-    ("s", SECOND),
-    ("m", MINUTE),
-    ("h", HOUR),
-    ("d", DAY),
-    ("w", 7 * DAY),
-    ("y", 365 * DAY),
-    ("nanosecond", 1),
-    ("nanoseconds", 1),
-    ("microsecond", MICROSECOND),
-    ("microseconds", MICROSECOND),
-    ("nsec", 1),
-    ("usec", MICROSECOND),
-    ("msec", MILLISECOND),
-    ("msecs", MILLISECOND),
-    ("millis", MILLISECOND),
-    ("millisecond", MILLISECOND),
-    ("milliseconds", MILLISECOND),
-    ("sec", SECOND),
-    ("secs", SECOND),
-    ("second", SECOND),
-    ("seconds", SECOND),
-    ("min", MINUTE),
-    ("mins", MINUTE),
-    ("minute", MINUTE),
-    ("minutes", MINUTE),
-    ("hr", HOUR),
-    ("hrs", HOUR),
-    ("hour", HOUR),
-    ("hours", HOUR),
-    ("day", DAY),
-    ("days", DAY),
-    ("wk", 7 * DAY),
-    ("week", 7 * DAY),
-    ("weeks", 7 * DAY),
-    ("yr", 365 * DAY),
-    ("year", 365 * DAY),
-    ("years", 365 * DAY),
-];
 
 /// Size units in bytes. Case-insensitive except for `M`, because `m` means a minute.
 const SIZES: [(&str, i64); 29] = [
@@ -101,7 +49,7 @@ const SIZES: [(&str, i64); 29] = [
     ("gigabytes", 1_000_000_000),
 ];
 /// Length of the longest unit in bytes.
-const UNIT_BYTES_MAX: usize = "milliseconds".len();
+const UNIT_BYTES_MAX: usize = "kilobytes".len();
 
 impl Number {
     /// Parses `42`, `-1.5`, `1e6`, a size such as `10KiB` (in bytes) or a duration such as `1h30m` (in nanoseconds).
@@ -117,7 +65,7 @@ impl Number {
         if unit.is_empty() {
             return plain(digits);
         }
-        match lookup(&SIZES, "m", unit) {
+        match size_factor(unit) {
             Some(scale) => scaled(digits, scale),
             None => Number::duration(text),
         }
@@ -131,9 +79,12 @@ impl Number {
         };
         let mut total = Number::Int(0);
         while !rest.is_empty() {
-            let (digits, after) = rest.split_at(digits_len(rest));
-            let (unit, next) = after.split_at(after.find(|c: char| !c.is_alphabetic()).unwrap_or(after.len()));
-            total = total.plus(scaled(digits, sign * lookup(&DURATIONS, "M", unit)?)?);
+            let (term, next) = DurationTerm::split(rest)?;
+            // In a query, `M` is a million.
+            if term.is_ambiguous() || digits_len(term.number) < term.number.len() {
+                return None;
+            }
+            total = total.plus(scaled(term.number, sign * term.unit_nanos)?);
             rest = next;
         }
         (!text.is_empty()).then_some(total).filter(|total| total.to_f64().is_finite())
@@ -256,12 +207,12 @@ fn decimal_product(digits: &str, scale: i64) -> Option<f64> {
         .then(|| if is_exact { (product / divisor) as f64 } else { product as f64 / divisor as f64 })
 }
 
-/// Returns the factor of a unit, ignoring case. `other` is the spelling that belongs to the other table.
-fn lookup(units: &[(&str, i64)], other: &str, unit: &str) -> Option<i64> {
-    if unit.len() > UNIT_BYTES_MAX || unit == other {
+/// Returns the bytes in a unit of size.
+fn size_factor(unit: &str) -> Option<i64> {
+    if unit.len() > UNIT_BYTES_MAX || unit == "m" {
         return None;
     }
-    units.iter().find(|(name, _)| name.eq_ignore_ascii_case(unit)).map(|(_, scale)| *scale)
+    SIZES.iter().find(|(name, _)| name.eq_ignore_ascii_case(unit)).map(|(_, scale)| *scale)
 }
 
 /// Returns the unknown unit of a text such as `5parsecs`, `5m30` or `50%`. Versions, addresses and ids have none.
@@ -292,6 +243,9 @@ fn compare_mixed(whole: i64, float: f64) -> Option<Ordering> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const SECOND: i64 = 1_000_000_000;
+    const MINUTE: i64 = 60 * SECOND;
 
     #[test]
     fn plain_numbers_sizes_and_durations() {

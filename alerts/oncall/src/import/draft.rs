@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use vigil_model::zone::Zone;
 
 use super::{ImportError, Imported};
 use crate::form::{EventForm, Group, LayerForm, OverrideForm, check_name};
 use crate::limits::IMPORT_DATES_MAX;
-use crate::{Invalid, Schedule, Zone};
+use crate::{Invalid, Schedule};
 
 const WARNINGS_MAX: usize = 50;
 

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 use serde_json::Value;
+use vigil_model::zone::{DAY, HOUR, WEEK, Wall, Zone};
 
 use super::draft::{Draft, person};
 use super::objects::{Objects, label, select, typed};
@@ -14,8 +15,7 @@ use super::{ImportError, Options};
 use crate::form::{EventForm, Group, LayerForm, OverrideForm, RepeatForm, Rotation};
 use crate::limits::STARTS_PER_DAY_MAX;
 use crate::recurrence::{Recurrence, WEEKDAYS};
-use crate::time::{DAY, HOUR, WEEK, Wall};
-use crate::{Invalid, Zone, feed};
+use crate::{Invalid, feed};
 
 const SHIFT: &[&str] = &["type", "start", "duration"];
 const FINAL_SHIFT: &[&str] = &["shift_start", "shift_end"];
@@ -111,7 +111,7 @@ pub(super) fn read(objects: &Objects, options: &Options) -> Result<Draft, Import
     };
     let default_zone = options.zone.clone().unwrap_or_else(Zone::utc);
     let exported_zone = default_zone.unless_named(schedule["time_zone"].as_str());
-    let exported_zone = exported_zone.map_err(|reason| reason.at(label(schedule)))?;
+    let exported_zone = exported_zone.map_err(|reason| Invalid::Zone(reason).at(label(schedule)))?;
     let zone = options.zone.clone().unwrap_or_else(|| exported_zone.clone());
     // Grafana computes the schedules of its web editor in UTC, and uses their zone only for display.
     let shift_zone = if schedule["type"] == "web" { Zone::utc() } else { exported_zone };
@@ -205,7 +205,7 @@ impl Reader<'_> {
     fn shift(&mut self, object: &Value) -> Result<(), ImportError> {
         let shift: Shift = typed(object)?;
         let place = format!("the shift {}", label(object));
-        let invalid = |reason: Invalid| reason.at(&place);
+        let invalid = |reason| Invalid::Zone(reason).at(&place);
         let groups = self.groups(&shift);
         let zone = self.shift_zone.unless_named(shift.time_zone.as_deref()).map_err(invalid)?;
         let start = zone.moment(&shift.start).map_err(invalid)?.wall;
@@ -255,7 +255,7 @@ impl Reader<'_> {
         for turn in shift.turns(frequency, start, groups.len(), &place)? {
             let from = late_start.map(|start| zone.write(start));
             let repeat = RepeatForm { rule: turn.rule + &ending, from, ..RepeatForm::default() };
-            self.draft.add_event(event(turn.group, turn.start, Some(repeat))).map_err(invalid)?;
+            self.draft.add_event(event(turn.group, turn.start, Some(repeat))).map_err(|reason| reason.at(&place))?;
         }
         Ok(())
     }

@@ -12,11 +12,12 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 use vigil_model::Timestamp;
+use vigil_model::zone::Zone;
 
 use self::objects::Objects;
 use crate::limits::{IMPORT_BYTES_MAX, PAST_DAYS_KEPT};
 use crate::time::plus_days;
-use crate::{Invalid, Schedule, ScheduleError, Zone};
+use crate::{Invalid, Schedule, ScheduleError};
 
 /// What the files do not say themselves.
 #[derive(Clone, Debug, Default)]

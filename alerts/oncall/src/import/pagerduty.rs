@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Deserialize;
 use serde_json::Value;
 use vigil_model::Timestamp;
+use vigil_model::zone::{DAY, WEEK, Wall, Zone};
 
 use super::draft::{Draft, person};
 use super::objects::{Objects, label, select, typed};
@@ -12,8 +13,8 @@ use super::{ImportError, Options};
 use crate::form::{Advance, Day, Group, LayerForm, OverrideForm, RestrictionForm, Rotation};
 use crate::limits::RANGE_DAYS_MAX;
 use crate::restriction::time_of_day;
-use crate::time::{DAY, WEEK, Wall, plus_days};
-use crate::{Invalid, Schedule, Shift, Zone};
+use crate::time::plus_days;
+use crate::{Invalid, Schedule, Shift};
 
 #[derive(Deserialize)]
 struct Export {
@@ -95,7 +96,7 @@ pub(super) fn read(objects: &Objects, options: &Options) -> Result<Draft, Import
     let schedules = objects.with(&["schedule_layers"]);
     let export: Export = typed(select(&schedules, options.select.as_deref())?)?;
     let layer_zone = Zone::named(&export.time_zone).or_else(|reason| options.zone.clone().ok_or(reason));
-    let layer_zone = layer_zone.map_err(|reason| reason.at("choose a zone for the import"))?;
+    let layer_zone = layer_zone.map_err(|reason| Invalid::Zone(reason).at("choose a zone for the import"))?;
     let zone = options.zone.clone().unwrap_or_else(|| layer_zone.clone());
     let mut reader = Reader { draft: Draft::new(export.name.as_deref(), zone), addresses: objects.users(), layer_zone };
     objects.warn_of_further_pages(&mut reader.draft);
@@ -139,7 +140,7 @@ impl Reader<'_> {
             return Err(ImportError::Unsupported { place, why: "its turns are not whole hours" });
         };
         let zone = &self.layer_zone;
-        let parse = |time: &str| zone.parse(time).map_err(|reason| reason.at(&place));
+        let parse = |time: &str| zone.parse(time).map_err(|reason| Invalid::Zone(reason).at(&place));
         let start = parse(&layer.start)?;
         let end = layer.end.as_deref().map(parse).transpose()?;
         if layer.users.is_empty() || end.is_some_and(|end| end <= start) {
@@ -176,7 +177,8 @@ impl Reader<'_> {
 
     /// Returns the shifts that PagerDuty has computed, in order and with the gaps between them.
     fn computed_shifts(&self, rendered: Rendered) -> Result<Vec<Shift>, ImportError> {
-        let parse = |time: &str| self.layer_zone.parse(time).map_err(|reason| reason.at("final_schedule"));
+        let parse =
+            |time: &str| self.layer_zone.parse(time).map_err(|reason| Invalid::Zone(reason).at("final_schedule"));
         let mut shifts = Vec::new();
         for Entry { start, end, user } in rendered.rendered_schedule_entries {
             shifts.push(Shift { from: parse(&start)?, to: parse(&end)?, on_call: vec![self.name(&user)] });

@@ -8,10 +8,11 @@ mod rule;
 use std::ops::Range;
 
 pub(crate) use self::rule::WEEKDAYS;
+use vigil_model::zone::{DAY, HOUR, MINUTE, WEEK, Wall, Zone};
+
 use self::rule::{Frequency, Rule};
+use crate::Invalid;
 use crate::limits::STARTS_PER_DAY_MAX;
-use crate::time::{DAY, HOUR, MINUTE, WEEK, Wall};
-use crate::{Invalid, Zone};
 
 /// In 2286, after every instant.
 const NEVER: Wall = Wall(10_000_000_000);

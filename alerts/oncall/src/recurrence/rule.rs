@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use vigil_model::zone::{DAY, Wall};
+
 use crate::Invalid;
 use crate::limits::{INTERVAL_MAX, RULE_BYTES_MAX};
-use crate::time::{DAY, Wall};
 
 pub(crate) const WEEKDAYS: [&str; 7] = ["MO", "TU", "WE", "TH", "FR", "SA", "SU"];
 

@@ -1,7 +1,7 @@
 //! Imports from PagerDuty and Grafana OnCall.
 
 use serde_json::{Value, json};
-use vigil_oncall::Zone;
+use vigil_model::zone::Zone;
 use vigil_oncall::import::{ImportError, Imported, Options, import};
 
 use super::shifts;

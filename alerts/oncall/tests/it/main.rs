@@ -5,7 +5,8 @@ mod exports;
 mod rotations;
 
 use vigil_model::Timestamp;
-use vigil_oncall::{Schedule, Shift, Zone, plus_days};
+use vigil_model::zone::Zone;
+use vigil_oncall::{Schedule, Shift, plus_days};
 
 fn utc(time: &str) -> Timestamp {
     Zone::utc().parse(time).expect("a time")

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use vigil_oncall::Zone;
+use vigil_model::zone::Zone;
 
 use super::{Escaped, with_breaks};
 use crate::limits::FEED_ITEMS_MAX;

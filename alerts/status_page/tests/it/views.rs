@@ -1,6 +1,6 @@
 //! States, days and uptime.
 
-use vigil_oncall::Zone;
+use vigil_model::zone::Zone;
 use vigil_status_page::{Draft, Impact, Measurements, Page, Period, Post, Situation, Stage, State, View};
 
 use super::{DAY, HOUR, MINUTE, at, incident, maintenance, page, period, post, up, update, view_at};

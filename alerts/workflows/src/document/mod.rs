@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use vigil_model::Severity;
 use vigil_model::tree::{Content, Entry, Fault, Node, Options, Place};
 use vigil_model::units::duration_text;
-use vigil_oncall::Zone;
+use vigil_model::zone::Zone;
 
 pub use self::condition::Threshold;
 use self::condition::{Condition, Test};

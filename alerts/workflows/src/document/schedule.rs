@@ -7,7 +7,7 @@ use croner::Cron;
 use jiff::tz::Offset;
 use vigil_model::Timestamp;
 use vigil_model::units::parse_duration;
-use vigil_oncall::Zone;
+use vigil_model::zone::Zone;
 
 use super::millis;
 

@@ -10,9 +10,10 @@ use serde_json::Value;
 use vigil_backend::schedules::{ScheduleImportRequest, ScheduleImported, ScheduleStatus};
 use vigil_backend::{FailureKind, run_blocking};
 use vigil_documents::kinds::schedules::{KIND, from_files, with_added_overrides};
+use vigil_model::zone::Zone;
 use vigil_oncall::import::{Imported, Options};
 use vigil_oncall::limits::{IMPORT_BYTES_MAX, RANGE_DAYS_MAX};
-use vigil_oncall::{Schedule, Zone, plus_days};
+use vigil_oncall::{Schedule, plus_days};
 
 use super::editor::{Editor, crowded_bytes};
 use super::{account, gap_warning, invalid, now};

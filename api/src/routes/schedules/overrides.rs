@@ -129,7 +129,7 @@ fn requested(schedule: &Schedule, request: &OverrideRequest, now: Timestamp) -> 
 }
 
 fn swapped(schedule: &Schedule, request: &SwapRequest, now: Timestamp) -> Result<[Override; 2], SwapError> {
-    let time = |text: Option<&str>| schedule.local().parse_near(text.unwrap_or("now"), now);
+    let time = |text: Option<&str>| schedule.local().parse_near(text.unwrap_or("now"), now).map_err(Invalid::Zone);
     let one = SwapSide { person: &request.person, at: time(request.at.as_deref())? };
     let other = SwapSide { person: &request.other, at: time(request.other_at.as_deref())? };
     schedule.swap(one, other, now)

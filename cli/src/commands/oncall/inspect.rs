@@ -7,8 +7,9 @@ use serde_json::json;
 use vigil_backend::schedules::{ScheduleList, ScheduleShifts, ScheduleStatus};
 use vigil_client::{Exit, Failure};
 use vigil_documents::kinds::schedules::from_files;
+use vigil_model::zone::Zone;
+use vigil_oncall::Schedule;
 use vigil_oncall::import::Options;
-use vigil_oncall::{Schedule, Zone};
 
 use super::import::read_files;
 use super::{local_time, overrides, print_warnings, schedule_path, usage};

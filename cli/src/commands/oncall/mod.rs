@@ -11,7 +11,7 @@ mod report;
 
 use clap::{Args, Subcommand};
 use vigil_client::{Exit, Failure, segment};
-use vigil_oncall::Zone;
+use vigil_model::zone::Zone;
 
 pub(super) use self::inspect::problem as schedule_problem;
 use super::documents::{Collection, DocumentCommand};

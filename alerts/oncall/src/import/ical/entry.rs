@@ -1,13 +1,13 @@
 //! Reads the person and the times of one `VEVENT`.
 
 use vigil_model::Timestamp;
+use vigil_model::zone::{DAY, Wall, Zone};
 
 use super::Reader;
 use super::syntax::{Component, Property};
+use crate::Invalid;
 use crate::import::ImportError;
 use crate::import::draft::person;
-use crate::time::{DAY, Wall};
-use crate::{Invalid, Zone};
 
 /// A date or time in its own zone.
 #[derive(Clone)]

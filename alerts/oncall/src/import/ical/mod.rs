@@ -7,11 +7,12 @@ mod zones;
 
 use std::collections::BTreeMap;
 
+use vigil_model::zone::Zone;
+
 use self::syntax::Component;
 use self::zones::Zones;
 use super::draft::Draft;
 use super::{ImportError, Options};
-use crate::Zone;
 use crate::limits::COUNT_STEPS_MAX;
 
 struct Reader<'c> {

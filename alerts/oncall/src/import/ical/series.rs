@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use vigil_model::zone::{DAY, Wall};
+
 use super::Reader;
 use super::entry::{Entry, Extent, Time};
 use super::syntax::Component;
@@ -9,7 +11,6 @@ use crate::Invalid;
 use crate::form::{EventForm, Group, RepeatForm};
 use crate::import::ImportError;
 use crate::recurrence::Recurrence;
-use crate::time::{DAY, Wall};
 
 const RULES_MAX: usize = 16;
 

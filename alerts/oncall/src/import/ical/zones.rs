@@ -5,13 +5,13 @@
 use std::collections::BTreeMap;
 
 use jiff::civil::date;
+use vigil_model::zone::{HOUR, MINUTE, Wall, Zone, ZoneError};
 use windows_timezones::WindowsTimezone;
 
 use super::syntax::Component;
+use crate::Invalid;
 use crate::limits::NAME_BYTES_MAX;
 use crate::recurrence::Recurrence;
-use crate::time::{HOUR, MINUTE, Wall};
-use crate::{Invalid, Zone};
 
 /// After this many years, dates fall on the same weekdays again.
 const CYCLE_YEARS: i64 = 28;
@@ -38,7 +38,7 @@ impl<'c> Zones<'c> {
 
     pub(super) fn find(&mut self, id: &str) -> Result<Found, Invalid> {
         if id.len() > NAME_BYTES_MAX {
-            return Err(Invalid::Zone(id.to_owned()));
+            return Err(ZoneError::Unknown(id.to_owned()).into());
         }
         if let Some(found) = self.found.get(id) {
             return Ok(found.clone());
@@ -49,7 +49,7 @@ impl<'c> Zones<'c> {
         let definition = self.definitions.get(id);
         let known = by_name(id).or_else(|| by_name(definition?.value("X-LIC-LOCATION")?));
         let found = known.map(|zone| Found { zone, exact_from: None }).or_else(|| defined(definition?));
-        let found = found.ok_or_else(|| Invalid::Zone(id.to_owned()))?;
+        let found = found.ok_or_else(|| ZoneError::Unknown(id.to_owned()))?;
         self.found.insert(id.to_owned(), found.clone());
         Ok(found)
     }

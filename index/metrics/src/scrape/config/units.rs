@@ -12,21 +12,12 @@ const DURATION_MAX: Duration = Duration::from_secs(7 * 86_400);
 #[error("`{0}` is not a duration from 10ms to 7d, such as 15s or 1m30s")]
 pub struct InvalidDuration(String);
 
-/// Parses an interval or a timeout, which may have several parts, as in `1m30s`.
+/// Parses an interval or a timeout.
 pub(crate) fn parse_duration(text: &str) -> Result<Duration, InvalidDuration> {
-    let invalid = || InvalidDuration(text.to_owned());
-    let mut total = Duration::ZERO;
-    let mut rest = text;
-    while let Some(unit_start) = rest.find(|next: char| !next.is_ascii_digit()) {
-        let unit_bytes = rest[unit_start..].find(|next: char| next.is_ascii_digit());
-        let (part, after) = rest.split_at(unit_bytes.map_or(rest.len(), |bytes| unit_start + bytes));
-        total = total.saturating_add(units::parse_duration(part).map_err(|_| invalid())?);
-        rest = after;
+    match units::parse_duration(text) {
+        Ok(span) if (DURATION_MIN..=DURATION_MAX).contains(&span) => Ok(span),
+        _ => Err(InvalidDuration(text.to_owned())),
     }
-    if !rest.is_empty() || !(DURATION_MIN..=DURATION_MAX).contains(&total) {
-        return Err(invalid());
-    }
-    Ok(total)
 }
 
 /// Parses a size. For Prometheus, `MB` means the same as `MiB`.
