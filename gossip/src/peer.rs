@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 
 use vigil_model::ranges::{Ranges, subtract};
-use vigil_model::{Class, ClassSet, Hash, LogId, NodeId};
+use vigil_model::{Backoff, Class, ClassSet, Hash, LogId, NodeId};
 
 use crate::audit::Search;
 use crate::catch_up::CatchUp;
@@ -38,6 +38,8 @@ pub(crate) struct Holding {
     pub backoff: Option<Box<PullBackoff>>,
 }
 
+const PULL_RETRY: Backoff = Backoff::doubling_ms(1_000, 256_000);
+
 /// Backoff for pulls of one log.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct PullBackoff {
@@ -65,8 +67,9 @@ impl Holding {
         if self.is_backing_off(now) {
             return;
         }
-        let times = self.backoff.as_ref().map_or(0, |backoff| backoff.times).min(8) + 1;
-        self.backoff = Some(Box::new(PullBackoff { until: now + (500 << times), times }));
+        let earlier = self.backoff.as_ref().map_or(0, |backoff| backoff.times);
+        let until = now + PULL_RETRY.pause_ms(earlier);
+        self.backoff = Some(Box::new(PullBackoff { until, times: earlier.saturating_add(1) }));
     }
 }
 

@@ -1,6 +1,6 @@
 //! Peer scoring: faults raise a penalty score, and a high score affects only the peer's own link.
 
-use vigil_model::{LogId, NodeId};
+use vigil_model::{Backoff, LogId, NodeId};
 
 use crate::machine::Gossip;
 use crate::peer::PeerScore;
@@ -13,8 +13,8 @@ const FORGIVE_MS: u64 = 30_000;
 /// Cap on the score, so that the peer is accepted again after four decay steps. It may be the only peer that this node
 /// knows.
 const SCORE_WORST: u32 = SCORE_MAX + 3;
-/// Maximum number of doublings of the backoff after a grave fault, which gives about a minute.
-const REST_DOUBLED_MAX: u32 = 7;
+/// The pauses after grave faults.
+const REST: Backoff = Backoff::doubling_ms(500, 64_000);
 /// Faults of this weight back off the whole link, not only the affected log.
 const SEVERE_WEIGHT: u32 = 4;
 
@@ -41,7 +41,7 @@ impl PeerScore {
         self.score = (self.score(now) + weight(fault)).min(SCORE_WORST);
         self.score_at = now;
         if weight(fault) >= SEVERE_WEIGHT {
-            self.backoff_until = now + (500 << (self.score / SEVERE_WEIGHT).min(REST_DOUBLED_MAX));
+            self.backoff_until = now + REST.pause_ms(self.score / SEVERE_WEIGHT);
         }
     }
 }

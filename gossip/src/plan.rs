@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use vigil_model::ranges::subtract;
-use vigil_model::{ClassSet, LogId, NodeId};
+use vigil_model::{Backoff, ClassSet, LogId, NodeId};
 
 use crate::limits::{LINK_CREDIT_BYTES_MAX, LINK_PULLS_MAX, PULL_BLOCKS_MAX, PULL_BYTES_MAX, PULL_BYTES_MIN};
 use crate::logs::Held;
@@ -275,8 +275,9 @@ impl Peer {
     fn judge_end(&mut self, number: Option<u32>, pull: &Pull, next: u64, end: End, now: u64) {
         let link_state = self.link_state.as_mut().expect("the pull was on it");
         if end == End::Busy {
-            link_state.busy_times = (link_state.busy_times + 1).min(6);
-            link_state.busy_until = now + (250 << link_state.busy_times);
+            const BUSY: Backoff = Backoff::doubling_ms(500, 16_000);
+            link_state.busy_until = now + BUSY.pause_ms(link_state.busy_times);
+            link_state.busy_times = link_state.busy_times.saturating_add(1);
             return;
         }
         link_state.busy_times = 0;

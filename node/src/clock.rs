@@ -20,11 +20,6 @@ impl Elapsed {
     }
 }
 
-/// Returns the retry delay in milliseconds: `first_ms`, doubled after each further failure, up to `most_ms`.
-pub(crate) fn backoff_ms(first_ms: u64, failures: u32, most_ms: u64) -> u64 {
-    first_ms.saturating_mul(1 << failures.min(32)).min(most_ms)
-}
-
 /// Turns the shell's wall clock into [`Elapsed`]. When the wall clock is set back, time stands
 /// still for one step instead of for an hour, so no deadline is lost.
 #[derive(Clone, Debug)]
@@ -58,12 +53,6 @@ impl Clock {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn pauses_double_up_to_a_maximum() {
-        let pauses = [0, 1, 2, 9, u32::MAX].map(|failures| backoff_ms(10, failures, 1_000));
-        assert_eq!(pauses, [10, 20, 40, 1_000, 1_000]);
-    }
 
     #[test]
     fn a_clock_set_back_loses_no_deadline() {

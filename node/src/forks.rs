@@ -5,16 +5,13 @@ use std::collections::BTreeMap;
 use vigil_crdt::control::Op;
 use vigil_crdt::replica::ForkProof;
 use vigil_gossip::Link;
-use vigil_model::{LogId, SignedHeader};
+use vigil_model::{Backoff, LogId, SignedHeader};
 
-use crate::clock::{Elapsed, backoff_ms};
+use crate::clock::Elapsed;
 use crate::limits::SUSPECTS_MAX;
 
-/// Milliseconds after which a proof is written again if its record did not get through (queues full, disk full).
-/// Doubles with each retry.
-const AGAIN_MS: u64 = 10_000;
-/// Maximum retry delay.
-const AGAIN_MS_MOST: u64 = 60 * 60 * 1_000;
+/// The pauses after which an alarm that did not get through is repeated.
+const AGAIN: Backoff = Backoff::doubling_ms(10_000, 60 * 60 * 1_000);
 
 /// A header for an occupied position. The stored header must be looked up for comparison.
 #[derive(Debug)]
@@ -103,7 +100,7 @@ impl Forks {
     pub(crate) fn due(&mut self, now: Elapsed) -> Vec<Op> {
         let due = self.alarms.values_mut().filter(|alarm| alarm.due <= now);
         due.map(|alarm| {
-            alarm.due = now.plus_millis(backoff_ms(AGAIN_MS, alarm.tries, AGAIN_MS_MOST));
+            alarm.due = now.plus_millis(AGAIN.pause_ms(alarm.tries));
             alarm.tries = alarm.tries.saturating_add(1);
             alarm.op()
         })

@@ -1,15 +1,14 @@
 //! Schedules the restatement of denials, so that no member misses them.
 
 use vigil_crdt::control::Op;
+use vigil_model::Backoff;
 
-use crate::clock::{Elapsed, backoff_ms};
+use crate::clock::Elapsed;
 
 /// Delay in milliseconds after a change of the control records, since more often follow.
 const CHECK_DELAY_MS: u64 = 200;
-/// Milliseconds after which a restatement that did not get through is repeated. Doubles with each retry.
-const AGAIN_MS: u64 = 10_000;
-/// Maximum retry delay.
-const AGAIN_MS_MOST: u64 = 60 * 60 * 1_000;
+/// The pauses after which a restatement that did not get through is repeated.
+const AGAIN: Backoff = Backoff::doubling_ms(10_000, 60 * 60 * 1_000);
 
 /// The restatements written so far, and when to check again.
 #[derive(Debug, Default)]
@@ -46,7 +45,7 @@ impl Restating {
             self.submitted.clear();
         }
         if self.submitted.is_empty() {
-            self.again_at = now.plus_millis(backoff_ms(AGAIN_MS, self.failed_attempts, AGAIN_MS_MOST));
+            self.again_at = now.plus_millis(AGAIN.pause_ms(self.failed_attempts));
             self.failed_attempts = self.failed_attempts.saturating_add(1);
         }
         self.check_at = Some(self.again_at);

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use vigil_index::Row;
-use vigil_model::{Cause, Timestamp};
+use vigil_model::{Backoff, Cause, Jitter, Timestamp};
 
 use crate::event::{Event, notice};
 use crate::limits::{REQUEST_BYTES_MAX, RETRY_AFTER_MAX, RETRY_PAUSE_MAX, RETRY_PAUSE_MIN};
@@ -106,8 +106,9 @@ impl SendError {
     /// Returns how long to wait, if this many attempts have failed before this one. `jitter` shortens the pause by up
     /// to a quarter, so that nodes do not retry in step.
     pub fn pause(&self, earlier_failures: u32, jitter: u8) -> Duration {
-        let backoff = RETRY_PAUSE_MIN.saturating_mul(2_u32.saturating_pow(earlier_failures)).min(RETRY_PAUSE_MAX);
-        let backoff = backoff - backoff * u32::from(jitter) / 1_024;
+        const RETRY: Backoff = Backoff::doubling(RETRY_PAUSE_MIN, RETRY_PAUSE_MAX);
+        const JITTER: Jitter = Jitter { from_percent: 0, to_percent: -25 };
+        let backoff = Duration::from_millis(RETRY.jittered_ms(earlier_failures, JITTER, jitter));
         match self {
             SendError::Status { retry_after: Some(asked), .. } => (*asked).clamp(backoff, RETRY_AFTER_MAX),
             _ => backoff,

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::NodeId;
+use vigil_model::{Backoff, Jitter, NodeId};
 
 use crate::limits::MEMBER_ADDRESSES_MAX;
 
@@ -143,9 +143,10 @@ impl Peer {
 
     /// Schedules a retry. The backoff doubles each time, with jitter over its upper half.
     fn wait(&mut self, now: u64, jitter: u64) {
-        let wait = (WAIT_MS_MIN << self.failures.min(16)).min(WAIT_MS_MAX);
+        const JITTER: Jitter = Jitter { from_percent: -50, to_percent: 0 };
+        let wait = Backoff::doubling_ms(WAIT_MS_MIN, WAIT_MS_MAX).jittered_ms(self.failures, JITTER, jitter as u8);
         self.failures = self.failures.saturating_add(1);
-        self.state = State::Waiting { due: now + wait / 2 + jitter % (wait / 2 + 1) };
+        self.state = State::Waiting { due: now + wait };
     }
 }
 

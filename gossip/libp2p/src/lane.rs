@@ -12,6 +12,7 @@
 //! - no delay or loss: streams 138 MB/s, bulk lane 156 MB/s
 
 use futures::future::BoxFuture;
+use vigil_model::Backoff;
 
 use crate::frames::{ReadHalf, WriteHalf};
 use crate::registry::OpenLink;
@@ -101,7 +102,7 @@ impl Meter {
 
     /// Records that the bulk lane failed to open.
     pub(crate) fn bulk_failed(&mut self, now: u64) {
-        self.backoff_until = now + (REST_MS_MIN << self.failures.min(10)).min(REST_MS_MAX);
+        self.backoff_until = now + Backoff::doubling_ms(REST_MS_MIN, REST_MS_MAX).pause_ms(self.failures);
         self.failures += 1;
     }
 

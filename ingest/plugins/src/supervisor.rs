@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 use vigil_backend::{PluginState, PluginStatus};
+use vigil_model::Backoff;
 
 use crate::files::Files;
 use crate::process::{Process, Program};
@@ -46,7 +47,7 @@ pub(crate) struct Supervisor {
     process: Option<Process>,
     started: Instant,
     outage: Option<Outage>,
-    next_pause: Duration,
+    backoff: Backoff,
     rejected: Option<Rejected>,
     /// Set when the process was ended from outside or got new data, and reset by whoever acts on that.
     pub(crate) may_be_mended: bool,
@@ -60,7 +61,7 @@ impl Supervisor {
             process: None,
             started,
             outage: None,
-            next_pause: PAUSE_MIN,
+            backoff: Backoff::doubling(PAUSE_MIN, PAUSE_MAX),
             rejected: None,
             may_be_mended: false,
         }
@@ -157,7 +158,7 @@ impl Supervisor {
         let result = requests(self);
         match &result {
             Ok(_) => {
-                self.next_pause = PAUSE_MIN;
+                self.backoff.reset();
                 if self.outage.take().is_some() {
                     tracing::info!(plugin = self.definition().name, "a plugin works again");
                 }
@@ -208,8 +209,7 @@ impl Supervisor {
 
     /// The pause grows with the time `lost`, or callers would spend nearly all of theirs on a plugin that hangs.
     fn pause(&mut self, error: PluginError, lost: Duration, of_request: bool) {
-        let pause = self.next_pause.max(lost).min(PAUSE_MAX);
-        self.next_pause = (self.next_pause * 2).min(PAUSE_MAX);
+        let pause = self.backoff.fail().max(lost).min(PAUSE_MAX);
         self.outage = Some(Outage { error, retry_at: Instant::now() + pause, of_request });
     }
 

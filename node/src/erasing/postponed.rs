@@ -6,14 +6,12 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::RequestId;
+use vigil_model::{Backoff, RequestId};
 
-use crate::clock::{Elapsed, backoff_ms};
+use crate::clock::Elapsed;
 
-/// Delay before the first retry, in milliseconds.
-const RETRY_MS: u64 = 10_000;
-/// Maximum retry delay: about ten minutes.
-const RETRY_MS_MAX: u64 = 640_000;
+/// The pauses before retries, of up to about ten minutes.
+const RETRY: Backoff = Backoff::doubling_ms(10_000, 640_000);
 
 /// Waiting requests, and the failure history of those being retried.
 #[derive(Debug, Default)]
@@ -48,7 +46,7 @@ impl Postponed {
     /// Postpones a request that failed on its own.
     pub(super) fn insert(&mut self, request: RequestId, now: Elapsed) {
         let past = self.past.entry(request).or_default();
-        let until = now.plus_millis(backoff_ms(RETRY_MS, past.failures, RETRY_MS_MAX));
+        let until = now.plus_millis(RETRY.pause_ms(past.failures));
         past.failures = past.failures.saturating_add(1);
         self.waiting.insert(request, until);
         self.due_at = Some(self.due_at.map_or(until, |due| due.min(until)));

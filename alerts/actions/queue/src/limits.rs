@@ -1,5 +1,7 @@
 //! The limits and delays of the queue.
 
+use vigil_model::Backoff;
+
 const DAY_MS: i64 = 86_400_000;
 
 /// Actions of one node that wait or are in force.
@@ -27,4 +29,4 @@ pub const GATHER_MS: i64 = 1_000;
 /// How long a rollback waits for another member to revert a later action.
 pub const ROLLBACK_WAIT_MS: i64 = 60_000;
 /// The pause before the first retry. It doubles six times.
-pub const RETRY_PAUSE_MS: i64 = 1_000;
+pub const RETRY: Backoff = Backoff::doubling_ms(1_000, 64_000);

@@ -8,7 +8,7 @@ use vigil_actions::protocol::{EndCause, Submission};
 use vigil_actions::{Level, Plan, Request};
 use vigil_model::NodeId;
 
-use crate::limits::{GATHER_MS, QUEUED_MS_MAX, RESTATE_MS, RETRY_PAUSE_MS, ROLLBACK_WAIT_MS};
+use crate::limits::{GATHER_MS, QUEUED_MS_MAX, RESTATE_MS, RETRY, ROLLBACK_WAIT_MS};
 use crate::{ActionRecord, Book, Choice, Entry, Event, Progress, State, rivals};
 
 /// One node's view of the book at one moment.
@@ -209,9 +209,9 @@ impl<'a> Queue<'a> {
         if progress.state != State::Queued || progress.failures == 0 {
             return false;
         }
-        let pause = RETRY_PAUSE_MS << (progress.failures - 1).min(6);
+        let pause = RETRY.pause_ms(progress.failures - 1);
         // The clock may have been set back.
-        self.age(progress.at_ms).saturating_abs() < pause
+        self.age(progress.at_ms).unsigned_abs() < pause
     }
 
     fn rollback(&self, group: &str) -> Option<Rollback> {

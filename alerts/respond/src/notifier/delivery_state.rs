@@ -5,8 +5,16 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::{Hash, NodeId, Timestamp, TopicId};
-use vigil_turns::{Line, Place, Roster, policies};
+use vigil_model::Backoff;
+use vigil_model::Hash;
+use vigil_model::Jitter;
+use vigil_model::NodeId;
+use vigil_model::Timestamp;
+use vigil_model::TopicId;
+use vigil_turns::Line;
+use vigil_turns::Place;
+use vigil_turns::Roster;
+use vigil_turns::policies;
 
 use super::pacing::Pacer;
 use crate::action::{ActionKind, Failure, FollowUp, NoticeRecord, Recorded};
@@ -218,16 +226,11 @@ impl DeliveryState {
 /// Returns the milliseconds to wait after `tries` consecutive failures: 1, 2, 4, 8, 15, 15 … seconds, with up to ±20 %
 /// of hash-based jitter so that nodes and topics do not retry in lockstep.
 pub(super) fn backoff(tries: u32, topic: &TopicId, me: &NodeId) -> i64 {
-    let usual = match tries {
-        0 | 1 => 1_000,
-        2 => 2_000,
-        3 => 4_000,
-        4 => 8_000,
-        _ => 15_000,
-    };
+    const RETRY: Backoff = Backoff::doubling_ms(1_000, 15_000);
+    const JITTER: Jitter = Jitter { from_percent: -20, to_percent: 20 };
     let mut bytes = topic.0.to_vec();
     bytes.extend_from_slice(&me.0);
     bytes.extend_from_slice(&tries.to_le_bytes());
-    let draw = i64::from(Hash::of("vigil backoff v1", &bytes).0[0]);
-    usual + usual * (draw - 128) / 640
+    let draw = Hash::of("vigil backoff v1", &bytes).0[0];
+    RETRY.jittered_ms(tries.saturating_sub(1), JITTER, draw) as i64
 }

@@ -8,7 +8,7 @@ mod turns;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use vigil_model::{NodeId, Timestamp};
+use vigil_model::{Backoff, NodeId, Timestamp};
 
 use self::turns::Claims;
 pub use self::turns::{Members, RENEW_MS, Step, Turn};
@@ -18,9 +18,8 @@ use crate::{Catalog, Post, Subscription};
 /// What stands in the id of a confirmation mail instead of the id of a post.
 const CONFIRMATION: &str = "confirm";
 
-/// The first and the longest pause before a mail that has failed is tried again.
-const RETRY_MS_MIN: i64 = 60_000;
-const RETRY_MS_MAX: i64 = 3_600_000;
+/// The pauses before a mail that has failed is tried again.
+const RETRY: Backoff = Backoff::doubling_ms(60_000, 3_600_000);
 
 /// One mail to one address.
 #[derive(Clone, Debug)]
@@ -117,15 +116,15 @@ impl Outbox {
     }
 }
 
-/// The mails that have failed on one member, by id: the last pause, and when it ends.
+/// The mails that have failed on one member, by id: the pauses, and when the last one ends.
 #[derive(Debug, Default)]
-pub struct Retries(BTreeMap<String, (i64, Timestamp)>);
+pub struct Retries(BTreeMap<String, (Backoff, Timestamp)>);
 
 impl Retries {
     /// Puts a mail aside, each time for twice as long.
     pub fn defer(&mut self, mail: String, now: Timestamp) {
-        let pause = self.0.get(&mail).map_or(RETRY_MS_MIN, |(last, _)| (2 * last).min(RETRY_MS_MAX));
-        self.0.insert(mail, (pause, now.plus_millis(pause)));
+        let (backoff, until) = self.0.entry(mail).or_insert((RETRY, now));
+        *until = now.plus(backoff.fail());
     }
 
     /// Picks at most `most` mails to send. An address gets only its oldest, so that updates arrive in order. Strangers

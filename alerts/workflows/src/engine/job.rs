@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use serde_json::{Value, json};
-use vigil_model::Timestamp;
+use vigil_model::{Backoff, Timestamp};
 
 use crate::runs::{Detail, Report, RunRecord, Slot, StepResult, derive_key};
 use crate::steps::StepError;
 use crate::{Context, Step, Workflow};
 
-/// Milliseconds between attempts. The pause doubles up to the second bound, and a server may ask for up to the third.
-const PAUSE_MIN: i64 = 1_000;
-const PAUSE_MAX: i64 = 60_000;
+/// The pauses between attempts.
+const RETRY: Backoff = Backoff::doubling_ms(1_000, 60_000);
+/// The longest pause that a server may ask for, in milliseconds.
 const ASKED_PAUSE_MAX: i64 = 3_600_000;
 
 #[derive(Clone, Debug)]
@@ -83,6 +83,6 @@ pub(super) fn failure(step: &Step, attempt: u32, was_unconfirmed: bool, error: &
         return Report::new(StepResult::Failed, format!("{error}{caveat}"));
     }
     let asked = if let StepError::Unavailable { pause, .. } = error { *pause } else { 0 };
-    let pause = (PAUSE_MIN << attempt.min(16)).min(PAUSE_MAX).max(asked.min(ASKED_PAUSE_MAX));
+    let pause = (RETRY.pause_ms(attempt) as i64).max(asked.min(ASKED_PAUSE_MAX));
     Report::new(StepResult::Retrying { pause, unconfirmed }, error.to_string())
 }

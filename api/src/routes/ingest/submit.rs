@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use vigil_backend::{Backend, Boxed, SubmitOptions};
 use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
 use vigil_ingest::{Transformed, Transforms};
-use vigil_model::{LogId, Records};
+use vigil_model::{Backoff, LogId, Records};
 use vigil_node::{Receipt, Refusal};
 
 use super::response::Rejected;
@@ -226,14 +226,13 @@ impl Submitter {
     /// Retries one part with exponential backoff until it is accepted or the timeout expires.
     async fn retry(&mut self, mut part: Part, mut refusal: Refusal) {
         let deadline = Instant::now() + self.busy_timeout;
-        let mut pause = Duration::from_millis(50);
+        let mut backoff = Backoff::doubling(Duration::from_millis(50), PAUSE_MAX);
         while let Refusal::Busy { retry_after_ms, .. } = refusal {
             if Instant::now() >= deadline {
                 break;
             }
-            let wait = pause.max(Duration::from_millis(retry_after_ms)).min(PAUSE_MAX);
+            let wait = backoff.fail().max(Duration::from_millis(retry_after_ms)).min(PAUSE_MAX);
             tokio::time::sleep_until((Instant::now() + wait).min(deadline)).await;
-            pause *= 2;
             match self.backend.ingest().submit(part.records, part.options.clone()).await {
                 Ok(receipt) => return self.accept(receipt),
                 Err((again, records)) => (part.records, refusal) = (records, again),

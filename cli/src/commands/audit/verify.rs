@@ -9,6 +9,7 @@ use clap::Args;
 use serde_json::json;
 use vigil_backend::{DamageStatus, VerifyRequest, VerifyStatus, WalkState, WalkStatus};
 use vigil_client::{Client, Exit, Failure, read_json};
+use vigil_model::Backoff;
 use vigil_model::units::{count_text, events_text, size_round};
 
 use super::offline;
@@ -18,10 +19,8 @@ use crate::output::{Paint, print_json, print_stderr, stdout};
 use crate::{Context, interrupt};
 
 const PATH: &str = "/v1/audit/verify";
-/// Maximum interval between polls of a verifying node.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// Initial polling interval, because a small store finishes immediately.
-const FIRST_POLL: Duration = Duration::from_millis(20);
+/// The pauses between polls of a verifying node.
+const POLLS: Backoff = Backoff::doubling(Duration::from_millis(20), Duration::from_millis(250));
 
 /// Arguments of `vigil audit verify`.
 #[derive(Debug, Args)]
@@ -63,7 +62,7 @@ fn ask(context: &Context, args: &VerifyArgs) -> Result<Exit, Failure> {
     let mut bytes = client.post_json(PATH, &[], &json!(wanted))?;
     let progress = Progress::new(context.style);
     stop_on_interrupt(&client, &progress);
-    let mut pause = FIRST_POLL;
+    let mut backoff = POLLS;
     loop {
         let status: VerifyStatus = read_json(&bytes)?;
         if status.verify.state != WalkState::Running {
@@ -74,8 +73,7 @@ fn ask(context: &Context, args: &VerifyArgs) -> Result<Exit, Failure> {
             return report(context, &status.verify, Some(&status.open));
         }
         progress.at(&status.verify);
-        std::thread::sleep(pause);
-        pause = (pause * 2).min(POLL_INTERVAL);
+        std::thread::sleep(backoff.fail());
         bytes = client.fetch(PATH, &[])?;
     }
 }

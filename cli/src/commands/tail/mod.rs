@@ -10,6 +10,7 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 use vigil_client::row::Row;
 use vigil_client::{Client, Exit, Failure, Stream, StreamError};
+use vigil_model::Backoff;
 use vigil_model::limits::RECORD_BYTES_MAX;
 use vigil_model::units::events_text;
 
@@ -22,9 +23,8 @@ use crate::{Context, interrupt};
 
 /// Maximum line length: a record, each byte of which JSON may escape to six, plus its field names.
 const LINE_BYTES_MAX: u64 = 8 * RECORD_BYTES_MAX as u64;
-/// Initial and maximum delay between reconnect attempts.
-const RETRY_FIRST: Duration = Duration::from_millis(250);
-const RETRY_MOST: Duration = Duration::from_secs(5);
+/// The pauses between attempts to reconnect.
+const RETRY: Backoff = Backoff::doubling(Duration::from_millis(250), Duration::from_secs(5));
 /// HTTP status returned when the node does not know the cursor.
 const GONE: u16 = 410;
 
@@ -103,9 +103,9 @@ impl Tail {
 
     /// Reconnects, retrying through transient errors such as a node that is still starting.
     fn come_back(&self, progress: &mut Progress) -> Result<Stream, Failure> {
-        let mut pause = RETRY_FIRST;
+        let mut backoff = RETRY;
         loop {
-            std::thread::sleep(pause);
+            std::thread::sleep(backoff.fail());
             match self.open(progress) {
                 Ok(stream) => return Ok(stream),
                 Err(StreamError::Refused(reply)) if reply.status == GONE && progress.parameter().is_some() => {
@@ -116,7 +116,7 @@ impl Tail {
                 Err(StreamError::Refused(reply)) if Exit::of_status(reply.status) != Exit::Partial => {
                     return Err(reply.refused());
                 }
-                Err(_) => pause = (pause * 2).min(RETRY_MOST),
+                Err(_) => {}
             }
         }
     }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
-use vigil_model::Cause;
+use vigil_model::{Backoff, Cause};
 
 use super::{Fields, Pod, PodApi, PodDetails};
 use crate::control::Job;
@@ -19,9 +19,8 @@ const SILENCE_MAX: Duration = Duration::from_secs(3);
 const WAIT_MAX: Duration = Duration::from_secs(20);
 /// Age at which details are fetched again, since labels can change.
 const REFRESH_AFTER: Duration = Duration::from_secs(300);
-/// Pause after a pod's first failed request. It doubles with each further one.
-const RETRY_AFTER_MIN: Duration = Duration::from_secs(1);
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);
+/// The pauses after a pod's failed requests.
+const RETRY: Backoff = Backoff::doubling(Duration::from_secs(1), Duration::from_secs(60));
 
 type Answer = (Pod, Result<Option<PodDetails>, Cause>);
 
@@ -39,7 +38,7 @@ struct Entry {
     fields: Fields,
     /// When to ask next; `None` while a request is under way.
     ask_at: Option<Instant>,
-    retry_after: Duration,
+    backoff: Backoff,
     used: Instant,
 }
 
@@ -105,7 +104,7 @@ impl Pods {
                 }
                 entry.fields = details.into_fields();
                 entry.ask_at = Some(now + REFRESH_AFTER);
-                entry.retry_after = RETRY_AFTER_MIN;
+                entry.backoff.reset();
                 self.last_success = Some(now);
             }
             // Ask again, because a static pod appears in the API only after it has started.
@@ -133,17 +132,10 @@ impl Pods {
 
 impl Entry {
     fn new(now: Instant) -> Entry {
-        Entry {
-            waiting_since: Some(now),
-            fields: Fields::default(),
-            ask_at: Some(now),
-            retry_after: RETRY_AFTER_MIN,
-            used: now,
-        }
+        Entry { waiting_since: Some(now), fields: Fields::default(), ask_at: Some(now), backoff: RETRY, used: now }
     }
 
     fn retry_later(&mut self, now: Instant) {
-        self.ask_at = Some(now + self.retry_after);
-        self.retry_after = (self.retry_after * 2).min(RETRY_AFTER_MAX);
+        self.ask_at = Some(now + self.backoff.fail());
     }
 }

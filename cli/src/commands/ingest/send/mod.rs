@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 use vigil_client::{Client, Exit, Failure, NoAnswer, Refusal, Reply};
+use vigil_model::Backoff;
 use vigil_model::units::{size_round, span_round};
 
 use super::batch::Batch;
@@ -185,7 +186,7 @@ impl Sender {
         }
         let mut request = Request { batch, key, body: &body, packed, is_retry: false };
         let began = Instant::now();
-        let mut pause = RETRY_FIRST;
+        let mut backoff = Backoff::doubling(RETRY_FIRST, RETRY_MOST);
         let mut warned = false;
         let mut taken = Answer::default();
         loop {
@@ -215,8 +216,8 @@ impl Sender {
                 self.progress.warn(&format!("{}; trying again for {}", again.why, span_round(self.time_limit)));
                 warned = true;
             }
+            let pause = backoff.fail();
             sleep(again.after.unwrap_or(pause).min(self.time_limit));
-            pause = (pause * 2).min(RETRY_MOST);
         }
     }
 

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use vigil_crdt::{CommitError, LogStore};
 use vigil_crdt_rocksdb::RocksStore;
-use vigil_model::Class;
+use vigil_model::{Backoff, Class};
 
 use super::ring::mark_fully_encrypted;
 use super::subsystem::EncryptionProgress;
@@ -17,7 +17,7 @@ use crate::base::error::RunError;
 use crate::base::shared::Shared;
 use crate::base::subsystem::Tasks;
 use crate::base::wait::Attempts;
-use crate::base::worker::{Backoff, BlockingWorker, Next, Outcome, Plan};
+use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 
 /// Maximum time by which a pause delays shutdown, except during a compaction.
 const SLICE: Duration = Duration::from_millis(250);

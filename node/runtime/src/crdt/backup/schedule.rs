@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use vigil_backend::{BackupBackend, BackupDone, BackupRequest, BackupSchedule, ClusterFailure};
 use vigil_model::units::span_round;
-use vigil_model::{Class, RecordBuilder, Records, Timestamp, Value};
+use vigil_model::{Backoff, Class, RecordBuilder, Records, Timestamp, Value};
 use vigil_respond::MemberProblem;
 use vigil_settings::BackupSettings;
 
@@ -26,9 +26,8 @@ use crate::base::writing::admin::Admin;
 const FILE: &str = "backup.schedule";
 /// How often the schedule is checked.
 const TICK: Duration = Duration::from_secs(1);
-/// The pause after a failed attempt. It doubles with each further one, up to the maximum.
-const RETRY_FIRST: Duration = Duration::from_secs(10);
-const RETRY_MAX: Duration = Duration::from_secs(15 * 60);
+/// The pauses after failed attempts.
+const RETRY: Backoff = Backoff::doubling(Duration::from_secs(10), Duration::from_secs(15 * 60));
 /// A backup is overdue once it is late by half its interval, and at least by this much.
 const LATE_MIN: Duration = Duration::from_secs(60);
 
@@ -58,6 +57,7 @@ struct Made {
 /// Attempts that failed in a row.
 struct Failing {
     why: String,
+    backoff: Backoff,
     pause: Duration,
     retry_at: Timestamp,
 }
@@ -102,9 +102,9 @@ impl Schedule {
     }
 
     fn failed(&mut self, why: String, now: Timestamp) {
-        let pause = self.failing.as_ref().map_or(RETRY_FIRST, |failing| 2 * failing.pause);
-        let pause = pause.min(RETRY_MAX).min(self.settings.every);
-        self.failing = Some(Failing { why, pause, retry_at: after(now, pause) });
+        let mut backoff = self.failing.as_ref().map_or(RETRY, |failing| failing.backoff);
+        let pause = backoff.fail().min(self.settings.every);
+        self.failing = Some(Failing { why, backoff, pause, retry_at: after(now, pause) });
         self.failures += 1;
     }
 

@@ -4,16 +4,18 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use vigil_crdt::control::{Control, CoverageStep, Op, RemovedProgress};
-use vigil_model::{NodeId, RequestId};
-use vigil_turns::{Place, policies};
+use vigil_model::Backoff;
+use vigil_model::NodeId;
+use vigil_model::RequestId;
+use vigil_turns::Place;
+use vigil_turns::policies;
 
 use super::ColdStorage;
 use super::error::ColdStorageError;
 use crate::base::clock::Instant;
 
-/// The pause after a failed attempt. It doubles up to [`RETRY_MAX`].
-const RETRY: Duration = Duration::from_secs(2);
-const RETRY_MAX: Duration = Duration::from_secs(60);
+/// The pauses after failed attempts.
+const RETRY: Backoff = Backoff::doubling(Duration::from_secs(2), Duration::from_secs(60));
 
 /// A request whose events are in the objects of a removed member.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,7 +27,7 @@ struct Job {
 /// When to try a job next.
 struct Retry {
     at: Instant,
-    pause: Duration,
+    backoff: Backoff,
 }
 
 /// The unfinished jobs.
@@ -46,7 +48,7 @@ impl Orphans {
         let open = self.open_jobs(&control);
         self.jobs.retain(|job, _| open.contains(job));
         for job in open {
-            let retry = self.jobs.entry(job).or_insert(Retry { at: first_attempt, pause: RETRY });
+            let retry = self.jobs.entry(job).or_insert(Retry { at: first_attempt, backoff: RETRY });
             if Instant::now() < retry.at {
                 continue;
             }
@@ -55,7 +57,7 @@ impl Orphans {
                 Err(error) => {
                     // Members may use different stores, so this is expected on most of them.
                     tracing::debug!(request = %job.request, %error, "cannot erase from a removed member's cold storage");
-                    *retry = Retry { at: Instant::now() + retry.pause, pause: (retry.pause * 2).min(RETRY_MAX) };
+                    retry.at = Instant::now() + retry.backoff.fail();
                 }
             }
         }

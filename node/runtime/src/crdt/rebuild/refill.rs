@@ -11,8 +11,8 @@ use vigil_crdt::salvage::{LostBody, Remains};
 use vigil_crdt::transfer::{BlockFrame, WireBody};
 use vigil_crdt::{CommitError, LogStore};
 use vigil_crdt_rocksdb::{Options, Wreck};
-use vigil_model::Class;
 use vigil_model::units::{count_text, events_text};
+use vigil_model::{Backoff, Class};
 
 use super::contacts::remember_contacts;
 use super::journal::{Journal, WantedEnd};
@@ -24,7 +24,7 @@ use crate::base::health::Problem;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
 use crate::base::task::{TaskError, blocking};
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::backup::import::Importer;
 use crate::crdt::integrity::audit::AuditTracker;

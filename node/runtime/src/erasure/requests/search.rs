@@ -10,7 +10,7 @@ use std::time::Duration;
 use tracing::Instrument;
 use vigil_backend::{ClusterFailure, Coverage, FailureKind, LateOrder, fail};
 use vigil_crdt::control::{Control, CoverageStep, Extent, Op, Search};
-use vigil_model::{BlockRef, Class, ClassSet, EventId, NodeId, RequestId, Timestamp};
+use vigil_model::{Backoff, BlockRef, Class, ClassSet, EventId, NodeId, RequestId, Timestamp};
 use vigil_query::{Permission, Query, TimeRange};
 
 use super::error::SearchError;
@@ -28,16 +28,16 @@ use crate::crdt::retention::gaps;
 
 /// How often to look for searches that are due.
 const EVERY: Duration = Duration::from_millis(250);
-/// The pause after a search that left something undone. It doubles up to [`RETRY_MAX`].
-const RETRY: Duration = Duration::from_secs(2);
-const RETRY_MAX: Duration = Duration::from_secs(5 * 60);
+/// The pauses after searches that left something undone.
+const RETRY: Backoff = Backoff::doubling(Duration::from_secs(2), Duration::from_secs(5 * 60));
 
 /// The last attempt at a search.
 struct Attempt {
     /// What was due then. Once that changes, there is no reason to wait.
     task: Task,
     ended: Instant,
-    pause: Duration,
+    /// How many attempts at the same task came before it.
+    repeats: u32,
     /// Whether its obstacles are on record. That is done once, because the text of an error differs at every attempt.
     has_reported: bool,
 }
@@ -208,7 +208,7 @@ impl Privacy {
 
         let had_reported = last.as_ref().is_some_and(|last| last.has_reported);
         let repeated = last.filter(|last| task.repeats(&last.task));
-        let is_pausing = repeated.as_ref().is_some_and(|last| last.ended.elapsed() < last.pause);
+        let is_pausing = repeated.as_ref().is_some_and(|last| last.ended.elapsed() < RETRY.pause(last.repeats));
         if is_pausing {
             return repeated;
         }
@@ -237,8 +237,8 @@ impl Privacy {
             // Reports the obstacles, or withdraws them with an empty list.
             self.report_obstacles(request, &obstacles).await;
         }
-        let pause = repeated.map_or(RETRY, |last| (last.pause * 2).min(RETRY_MAX));
-        Some(Attempt { task, ended: Instant::now(), pause, has_reported })
+        let repeats = repeated.map_or(0, |last| last.repeats.saturating_add(1));
+        Some(Attempt { task, ended: Instant::now(), repeats, has_reported })
     }
 
     /// The member with the last report closes a search. In case that one fails, its requester does so too, or every

@@ -11,7 +11,7 @@ use vigil_backend::{
 use vigil_crdt::LogStore;
 use vigil_crdt::control::{Member, MemberRole, MemberState, Op};
 use vigil_model::ticket::Ticket;
-use vigil_model::{Class, LogId, NodeId};
+use vigil_model::{Backoff, Class, LogId, NodeId};
 use vigil_node::Receipt;
 use vigil_node::limits::PENDING_BLOCKS_MAX;
 
@@ -89,7 +89,9 @@ impl Worker for Introduction {
         if let Some(member) = known.filter(|member| member.state == MemberState::Active) {
             let Some(op) = self.membership.missing_introduction(&member) else { return Ok(Next::Never) };
             let written = admin.change(op).await.is_ok();
-            self.pause = (self.pause * 2).min(if written { REWRITE_BACKOFF_MAX } else { RETRY_BACKOFF_MAX });
+            let max = if written { REWRITE_BACKOFF_MAX } else { RETRY_BACKOFF_MAX };
+            // The maximum varies, so each step starts from the last pause.
+            self.pause = Backoff::doubling(self.pause, max).pause(1);
         }
         Ok(Next::After(self.pause))
     }

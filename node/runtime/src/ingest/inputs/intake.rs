@@ -8,7 +8,7 @@ use futures::future::try_join_all;
 use vigil_backend::{Backend, SubmitOptions};
 use vigil_ingest::{Batch, Kubernetes, Transforms};
 use vigil_ingest_tokio::{Intake, NotStored, PodApi, Submitted};
-use vigil_model::{Class, Records, Timestamp};
+use vigil_model::{Backoff, Class, Records, Timestamp};
 use vigil_node::Refusal;
 
 use super::kubernetes::ApiServer;
@@ -89,7 +89,7 @@ pub(super) async fn submit_through(
 /// Retries until the records are accepted. Fails only if they never will be.
 async fn submit(backend: &dyn Backend, class: Class, mut records: Records) -> Result<(), NotStored> {
     let options = SubmitOptions { class, seal_now: false, idempotent: None };
-    let mut pause = Duration::from_millis(20);
+    let mut backoff = Backoff::doubling(Duration::from_millis(20), PAUSE_MAX);
     loop {
         match backend.ingest().submit(records, options.clone()).await {
             Ok(_) => return Ok(()),
@@ -100,7 +100,6 @@ async fn submit(backend: &dyn Backend, class: Class, mut records: Records) -> Re
             // rest.
             Err((_, refused)) => records = refused,
         }
-        wait::before_retry(pause).await;
-        pause = (pause * 2).min(PAUSE_MAX);
+        wait::before_retry(backoff.fail()).await;
     }
 }
