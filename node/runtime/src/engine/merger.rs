@@ -5,11 +5,12 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use vigil_crdt::{CommitError, LogStore};
+use vigil_model::Backoff;
 
 use crate::base::clock::Instant;
 use crate::base::shared::Shared;
 use crate::base::subsystem::{Foundation, Tasks};
-use crate::base::worker::{Backoff, BlockingWorker, Next, Outcome, Plan};
+use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 
 /// Ingest and queries go first.
 const NICE: i32 = 5;

@@ -11,6 +11,7 @@ use vigil_actions::protocol::{Call, Outcome, Receipt, Reply, Status, Submission}
 use vigil_actions::{RefusalKind, Request};
 use vigil_backend::ClusterFailure;
 use vigil_crdt::StoreError;
+use vigil_model::Backoff;
 
 use super::Desk;
 use super::executor::{self, CallError};
@@ -19,7 +20,7 @@ use crate::base::audit_log::Followed;
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
-use crate::base::worker::{self, Backoff, BlockingWorker, Next, Plan};
+use crate::base::worker::{self, BlockingWorker, Next, Plan};
 
 /// How long new blocks gather before a round reads them.
 const GATHER: Duration = Duration::from_millis(100);

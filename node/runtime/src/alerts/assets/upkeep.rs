@@ -10,12 +10,13 @@ use std::time::Duration;
 use vigil_accounts::personal::{self, Topic};
 use vigil_assets::Inventory;
 use vigil_backend::ClusterFailure;
+use vigil_model::Backoff;
 
 use super::Assets;
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
 use crate::base::task::blocking;
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 /// How long changes gather, and the pause while a page is unreadable.
 const GATHER: Duration = Duration::from_millis(250);

@@ -23,13 +23,14 @@ use vigil_documents::kinds::rules::KIND;
 
 use crate::base::subsystem::Tasks;
 use crate::base::task::blocking;
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Signal, Worker};
+use crate::base::worker::{Next, Outcome, Plan, Signal, Worker};
 use crate::node::documents::control_log::ControlLog;
 
 pub use reading::{ReadRules, read_rules};
 pub(crate) use runner::RuleRunner;
 pub(crate) use snapshot::ActiveRules;
 use snapshot::RulesSnapshot;
+use vigil_model::Backoff;
 
 /// Pause between two attempts to read a change of a rule from a damaged log.
 const RETRY: Duration = Duration::from_secs(2);

@@ -14,7 +14,7 @@ use vigil_accounts::personal::{self, CLUSTER};
 use vigil_backend::{AccountStore, ClusterFailure};
 use vigil_crdt::control::{Control, DocumentsOfKind, Erasures};
 use vigil_documents::kinds::status_pages::KIND;
-use vigil_model::{EventId, RequestId};
+use vigil_model::{Backoff, EventId, RequestId};
 use vigil_status_page::{Catalog, Page, Post, Subscription, subscriber_id};
 
 use super::StatusPages;
@@ -22,7 +22,7 @@ use crate::alerts::peer_view::{self, PeerWatermarks};
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 use crate::node::access::accounts::Accounts;
 use crate::node::documents::Listing;
 use crate::node::documents::control_log::ControlLog;

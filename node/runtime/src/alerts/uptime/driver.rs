@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use vigil_crdt::StoreError;
-use vigil_model::{NodeId, Timestamp};
+use vigil_model::{Backoff, NodeId, Timestamp};
 use vigil_node::Refusal;
 use vigil_uptime::{Entry, Health, Hearing};
 
@@ -18,7 +18,7 @@ use crate::alerts::peer_view::{self, PeerWatermarks};
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 pub(super) const NAME: &str = "checks";
 

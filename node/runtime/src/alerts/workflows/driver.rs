@@ -6,6 +6,7 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use vigil_backend::ClusterFailure;
 use vigil_crdt::StoreError;
+use vigil_model::Backoff;
 use vigil_node::Refusal;
 use vigil_workflows::runs::{Change, Ending, Report, RunRecord, StepResult};
 use vigil_workflows::steps::Attempt;
@@ -16,7 +17,7 @@ use crate::alerts::peer_view::{self, PeerWatermarks};
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 const PAUSE: Duration = Duration::from_millis(200);
 const PAUSE_MAX: Duration = Duration::from_secs(2);

@@ -4,7 +4,6 @@
 //! deadline or the stop, retries after an error or a panic, and reports work that is stuck. A waiting worker needs no
 //! thread.
 
-mod backoff;
 mod blocking;
 mod latch;
 mod registry;
@@ -15,8 +14,8 @@ mod tests;
 use std::time::Duration;
 
 use tokio::sync::watch;
+use vigil_model::Backoff;
 
-pub(crate) use self::backoff::Backoff;
 pub(crate) use self::blocking::{BlockingWorker, run_blocking};
 pub(crate) use self::latch::Latch;
 pub(crate) use self::registry::Workers;

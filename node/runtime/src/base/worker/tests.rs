@@ -190,11 +190,3 @@ async fn a_blocking_worker_recovers_from_errors_and_panics_and_then_finishes() {
         assert!(metrics.into_text().contains("vigil_worker_failures_total{worker=\"w\"} 2\n"));
     }
 }
-
-#[test]
-fn pauses_double_up_to_their_maximum_until_a_success() {
-    let mut backoff = Backoff::doubling(HOUR, 5 * HOUR);
-    assert_eq!([(); 5].map(|()| backoff.fail()), [1, 2, 4, 5, 5].map(|hours| hours * HOUR));
-    backoff.reset();
-    assert_eq!(backoff.fail(), HOUR);
-}

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use vigil_crdt::LogHead;
 use vigil_crdt::control::{ColdObject, Control, Op};
-use vigil_model::{BlockRef, Class, LogId, NodeId, Timestamp, ranges};
+use vigil_model::{Backoff, BlockRef, Class, LogId, NodeId, Timestamp, ranges};
 use vigil_node::RetireWhy;
 
 use super::ColdStorage;
@@ -19,7 +19,9 @@ use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::headers::sealed;
 use crate::base::limits::NUMBERING_TIME_MAX;
-use crate::base::worker::{Backoff, BlockingWorker, Next, Outcome};
+use crate::base::worker::BlockingWorker;
+use crate::base::worker::Next;
+use crate::base::worker::Outcome;
 use crate::base::writing::message::CoreMessage;
 use crate::crdt::retention::legal_holds::LegalHolds;
 use crate::crdt::retention::{Bodies, ClockGuard, Numberings, floor};

@@ -10,12 +10,12 @@ use std::time::Duration;
 use vigil_backend::ClusterFailure;
 use vigil_crdt::control::{Control, Op, Target, load_log};
 use vigil_crdt::{LogHead, LogStore, StoreError};
-use vigil_model::{BlockRef, EventId, NodeId, RequestId};
+use vigil_model::{Backoff, BlockRef, EventId, NodeId, RequestId};
 
 use super::Privacy;
 use crate::base::subsystem::Tasks;
 use crate::base::task::{TaskError, blocking};
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 /// The pause after a failure.
 const RETRY: Duration = Duration::from_secs(30);

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use vigil_crdt::control::Control;
-use vigil_model::{Class, LogId};
+use vigil_model::{Backoff, Class, LogId};
 
 use super::Lake;
 use super::error::LakeError;
@@ -14,7 +14,7 @@ use super::export::Reach;
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
-use crate::base::worker::{Backoff, BlockingWorker, Next, Outcome, Plan};
+use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 
 /// How long changes of the control records gather before a round looks for erasures among them.
 const GATHER: Duration = Duration::from_millis(100);

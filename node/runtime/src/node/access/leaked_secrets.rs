@@ -6,12 +6,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use vigil_backend::{Backend, leaked_secrets};
-use vigil_model::Class;
+use vigil_model::{Backoff, Class};
 use vigil_query::Permission;
 
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 /// Interval between scans. Members running an earlier release may still write secrets.
 const SCAN_INTERVAL: Duration = Duration::from_secs(60 * 60);

@@ -13,12 +13,16 @@ use std::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 pub use vigil_api::RecoveryOrder;
 use vigil_api::{Recovered, RecoveryRefused, Server};
+use vigil_model::Backoff;
 
 use crate::base::cluster::identity::random;
 use crate::base::os::files::{read_secrets, write_private};
 use crate::base::subsystem::Tasks;
 use crate::base::wait;
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::worker::Next;
+use crate::base::worker::Outcome;
+use crate::base::worker::Plan;
+use crate::base::worker::Worker;
 
 const REQUEST_FILE: &str = "recovery.request";
 const ANSWER_FILE: &str = "recovery.answer";

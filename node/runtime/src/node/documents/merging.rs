@@ -10,13 +10,15 @@ use std::time::Duration;
 use vigil_backend::{ClusterFailure, Collection};
 use vigil_crdt::control::Control;
 use vigil_documents::{Storage, kinds};
+use vigil_model::Backoff;
 use vigil_model::NodeId;
-use vigil_turns::{Place, policies};
+use vigil_turns::Place;
+use vigil_turns::policies;
 
 use super::{Documents, Latest, Revision};
 use crate::base::clock;
 use crate::base::subsystem::Tasks;
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 /// How long control records gather before a look at the documents.
 const GATHER: Duration = Duration::from_millis(200);

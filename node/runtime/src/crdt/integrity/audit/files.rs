@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use vigil_crdt::audit::Damage;
 use vigil_crdt_rocksdb::{Replacement, RocksStore, ScanPosition};
+use vigil_model::Backoff;
 
 use super::Auditor;
 use crate::base::clock::Instant;
-use crate::base::worker::Backoff;
 
 /// Bytes read in one step. A background scan takes at most five steps a second.
 const STEP_BYTES: usize = 2 << 20;

@@ -11,14 +11,14 @@ use std::time::Duration;
 use vigil_accounts::personal::{self, Pointer, Topic};
 use vigil_backend::ClusterFailure;
 use vigil_crdt::control::Control;
-use vigil_model::{Class, NodeId};
+use vigil_model::{Backoff, Class, NodeId};
 
 use super::keys;
 use super::store::Store;
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 /// How long changes of the control records gather before a round.
 const GATHER: Duration = Duration::from_millis(250);

@@ -9,10 +9,11 @@ use std::time::Duration;
 use vigil_accounts::{FACTS_KIND, MARKS_KIND, personal, restated};
 use vigil_backend::ClusterFailure;
 use vigil_crdt::control::{Change, Control, DocumentHistory};
+use vigil_model::Backoff;
 
 use super::store::Store;
 use crate::base::subsystem::Tasks;
-use crate::base::worker::{Backoff, Next, Outcome, Plan, Worker};
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 /// How long to wait after a failure.
 const RETRY: Duration = Duration::from_secs(1);
