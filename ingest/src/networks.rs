@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
+use vigil_net::{as_ipv6, parse_cidr};
+
 /// A network as a 128-bit prefix and its length. IPv4 is mapped into `::ffff:0:0/96`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Network {
@@ -13,15 +15,8 @@ pub(crate) struct Network {
 impl Network {
     /// Parses `10.0.0.0/8`, `fe80::/10`, or a single address. Host bits are ignored.
     pub(crate) fn read(text: &str) -> Option<Network> {
-        let text = text.trim_ascii();
-        let (address, length) = match text.split_once('/') {
-            Some((address, length)) => (address, Some(length.parse::<u8>().ok()?)),
-            None => (text, None),
-        };
-        let address: IpAddr = address.parse().ok()?;
-        let width = if address.is_ipv4() { 32 } else { 128 };
-        let length = length.unwrap_or(width);
-        (length <= width).then(|| Network::of(address, 128 - width + length))
+        let network = as_ipv6(parse_cidr(text.trim_ascii()).ok()?);
+        Some(Network { length: network.prefix_len(), bits: network.addr().to_bits() })
     }
 
     fn of(address: IpAddr, length: u8) -> Network {

@@ -5,8 +5,8 @@ use std::str::FromStr;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use vigil_net::Network;
 
-use crate::Network;
 use crate::limits::{NAME_BYTES_MAX, TEXT_BYTES_MAX};
 
 /// A kind of action. The order is from the least intrusive to the most.
@@ -124,7 +124,10 @@ impl Action {
     /// arguments yet, and `isolate` takes the empty text.
     pub fn parse(verb: Verb, target: &str) -> Result<Action, InvalidAction> {
         let action = match verb {
-            Verb::Block => Action::Block { network: target.parse()? },
+            Verb::Block => {
+                let expected = "an address or network, such as 192.0.2.7 or 2001:db8::/64";
+                Action::Block { network: target.parse().map_err(|_| InvalidAction::malformed(target, expected))? }
+            }
             Verb::BlockDomain => Action::BlockDomain { domain: target.trim_end_matches('.').to_ascii_lowercase() },
             Verb::Quarantine => Action::Quarantine { path: target.to_owned(), sha256: None },
             Verb::DisableUser => Action::DisableUser { user: target.to_owned() },

@@ -6,7 +6,6 @@
 
 mod action;
 mod approval;
-mod network;
 mod plan;
 mod refusal;
 
@@ -17,6 +16,5 @@ pub mod settings;
 
 pub use action::{Action, InvalidAction, Verb};
 pub use approval::{Approval, KeyError, PasskeyKey, PublicKey, SecretKey};
-pub use network::Network;
 pub use plan::{Digest, Level, Plan, Request, Risk};
 pub use refusal::{Refusal, RefusalKind};

@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use vigil_net::Network;
 
-use crate::{Approval, Level, Network, Plan, Refusal, Request, Verb};
+use crate::{Approval, Level, Plan, Refusal, Request, Verb};
 
 /// Where the executor listens unless its file says otherwise.
 pub const DEFAULT_SOCKET: &str = "/run/vigil-executor/socket";

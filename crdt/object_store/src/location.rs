@@ -7,6 +7,7 @@ use std::time::Duration;
 use object_store::local::LocalFileSystem;
 use object_store::path::Path;
 use object_store::{ObjectStore, RetryConfig};
+use vigil_net::host;
 
 use crate::profile::ProfileError;
 use crate::transport::HttpTransport;
@@ -151,9 +152,7 @@ pub(crate) fn uses_plain_http(endpoint: &str) -> Result<bool, InvalidLocation> {
 
 /// Whether an endpoint is on this machine.
 pub(crate) fn is_loopback(endpoint: &str) -> bool {
-    let host = endpoint.parse::<http::Uri>().ok().and_then(|uri| uri.host().map(str::to_owned)).unwrap_or_default();
-    let address = host.trim_matches(['[', ']']).parse::<std::net::IpAddr>();
-    host == "localhost" || address.is_ok_and(|address| address.is_loopback())
+    endpoint.parse::<http::Uri>().is_ok_and(|uri| uri.host().is_some_and(host::is_loopback))
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use std::io::Write;
 use std::path::Path;
 
 use vigil_crdt::{STORE_FORMAT, StoreError};
+use vigil_os::Durability;
 
 use crate::error::file_failed;
 
@@ -92,7 +93,7 @@ pub(crate) fn raise(dir: &Path, encrypted: bool) -> Result<(), StoreError> {
 pub(crate) fn copy(from: &Path, to: &Path) -> std::io::Result<()> {
     fs::copy(from.join(FILE), to.join(FILE))?;
     File::open(to.join(FILE))?.sync_all()?;
-    File::open(to)?.sync_all()
+    vigil_os::sync_dir(to)
 }
 
 fn number(text: &str) -> Option<u32> {
@@ -107,10 +108,5 @@ fn line(encrypted: bool) -> String {
 /// Writes the format file durably, so that it is on disk before the database.
 fn write(dir: &Path, encrypted: bool) -> std::io::Result<()> {
     fs::create_dir_all(dir)?;
-    let draft = dir.join("FORMAT.new");
-    let mut file = File::create(&draft)?;
-    file.write_all(line(encrypted).as_bytes())?;
-    file.sync_all()?;
-    fs::rename(&draft, dir.join(FILE))?;
-    File::open(dir)?.sync_all()
+    vigil_os::replace(&dir.join(FILE), line(encrypted).as_bytes(), vigil_os::ORDINARY, Durability::Durable)
 }

@@ -9,6 +9,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use rocksdb::{DB, WriteBatch};
+use vigil_os::Durability;
 
 use crate::engine::family;
 use crate::files::TableFile;
@@ -58,11 +59,8 @@ pub(crate) fn remove_files(dir: &Path, removals: &[Removal]) -> io::Result<()> {
     }
     removals.iter().for_each(|Removal(record)| append(&mut bytes, record));
     let draft = dir.join("manifest.new");
-    let mut file = File::create(&draft)?;
-    file.write_all(&bytes)?;
-    file.sync_all()?;
-    fs::rename(&draft, &path)?;
-    File::open(dir)?.sync_all()
+    vigil_os::replace_through(&path, &draft, vigil_os::ORDINARY, Durability::Durable, |file| file.write_all(&bytes))?;
+    Ok(())
 }
 
 /// Whether the last record of a log is complete, and nothing follows it.

@@ -4,12 +4,13 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
 
+use vigil_os::Durability;
+
 use crate::IndexError;
 use crate::partition::PartitionId;
 use crate::schema::SCHEMA_VERSION;
 
 const FILE: &str = "progress";
-const FRESH: &str = "progress.new";
 
 /// All blocks up to `local_seq` are indexed in `partitions`, and all blocks up to `from` also in the `lost` partitions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,12 +31,9 @@ impl Progress {
 
     /// Replaces the file atomically.
     pub(crate) fn write(&self, root: &Path) -> Result<(), IndexError> {
-        let fresh = root.join(FRESH);
-        let mut file = File::create(&fresh).map_err(IndexError::io("create", &fresh))?;
-        file.write_all(self.to_text().as_bytes()).map_err(IndexError::io("write", &fresh))?;
-        file.sync_all().map_err(IndexError::io("sync", &fresh))?;
-        fs::rename(&fresh, root.join(FILE)).map_err(IndexError::io("rename", &fresh))?;
-        sync_dir(root)
+        let path = root.join(FILE);
+        vigil_os::replace(&path, self.to_text().as_bytes(), vigil_os::ORDINARY, Durability::Durable)
+            .map_err(IndexError::io("write", &path))
     }
 
     fn to_text(&self) -> String {
@@ -51,8 +49,7 @@ impl Progress {
 }
 
 pub(crate) fn sync_dir(dir: &Path) -> Result<(), IndexError> {
-    let open = File::open(dir).and_then(|dir| dir.sync_all());
-    open.map_err(IndexError::io("sync", dir))
+    vigil_os::sync_dir(dir).map_err(IndexError::io("sync", dir))
 }
 
 fn parse(text: &str) -> Option<Progress> {

@@ -69,5 +69,5 @@ pub(crate) fn remove_unused_files(index: &Index, dir: &Path) -> tantivy::Result<
             fs::remove_file(entry.path())?;
         }
     }
-    Ok(File::open(dir)?.sync_all()?)
+    Ok(vigil_os::sync_dir(dir)?)
 }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf, absolute};
 use std::sync::Arc;
 
 use serde_json::value::RawValue;
+use vigil_os::Durability;
 
 use crate::limits::QUARANTINE_BYTES_MAX;
 use crate::{Definition, Definitions, PluginError};
@@ -57,10 +58,10 @@ impl Files {
     }
 
     pub(crate) fn save_cursor(&self, cursor: &RawValue) -> Result<(), PluginError> {
-        let fresh = self.cursor.with_extension("new");
-        write_private(&fresh, OpenOptions::new().write(true).truncate(true), cursor.get())
-            .and_then(|()| fs::rename(&fresh, &self.cursor))
-            .and_then(|()| sync_directory(&self.cursor))
+        create_parent(&self.cursor)
+            .and_then(|()| {
+                vigil_os::replace(&self.cursor, cursor.get().as_bytes(), vigil_os::PRIVATE, Durability::Durable)
+            })
             .map_err(|cause| failed(&self.cursor, cause))
     }
 
@@ -76,9 +77,7 @@ impl Files {
         if let Some(list) = &self.elsewhere {
             remember(path, list).map_err(|cause| failed(list, cause))?;
         }
-        write_private(path, OpenOptions::new().append(true), lines)
-            .and_then(|()| sync_directory(path))
-            .map_err(|cause| failed(path, cause))
+        append_private(path, lines).and_then(|()| vigil_os::sync_parent(path)).map_err(|cause| failed(path, cause))
     }
 
     pub(crate) fn has_quarantine(&self) -> bool {
@@ -133,8 +132,8 @@ fn remember(file: &Path, list: &Path) -> io::Result<()> {
     if remembered(list)?.contains(&file) {
         return Ok(());
     }
-    write_private(list, OpenOptions::new().append(true), &format!("{}\n", file.display()))?;
-    sync_directory(list)
+    append_private(list, &format!("{}\n", file.display()))?;
+    vigil_os::sync_parent(list)
 }
 
 fn remembered(list: &Path) -> io::Result<Vec<PathBuf>> {
@@ -157,12 +156,15 @@ fn or_empty<T: Default>(read: io::Result<T>) -> io::Result<T> {
     }
 }
 
-fn write_private(path: &Path, options: &mut OpenOptions, text: &str) -> io::Result<()> {
-    if let Some(directory) = path.parent().filter(|directory| !directory.is_dir()) {
-        DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
-        sync_directory(directory)?;
-    }
-    let mut file = options.create(true).mode(0o600).open(path)?;
+fn create_parent(path: &Path) -> io::Result<()> {
+    let Some(directory) = path.parent().filter(|directory| !directory.is_dir()) else { return Ok(()) };
+    DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
+    vigil_os::sync_parent(directory)
+}
+
+fn append_private(path: &Path, text: &str) -> io::Result<()> {
+    create_parent(path)?;
+    let mut file = OpenOptions::new().append(true).create(true).mode(vigil_os::PRIVATE).open(path)?;
     let length = file.metadata()?.len();
     if let Err(error) = file.write_all(text.as_bytes()) {
         // Half a line, as on a full disk, would spoil the next one.
@@ -170,10 +172,6 @@ fn write_private(path: &Path, options: &mut OpenOptions, text: &str) -> io::Resu
         return Err(error);
     }
     file.sync_all()
-}
-
-fn sync_directory(of: &Path) -> io::Result<()> {
-    of.parent().map_or(Ok(()), |directory| File::open(directory)?.sync_all())
 }
 
 fn failed(path: &Path, cause: io::Error) -> PluginError {

@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use vigil_model::tree::Options;
+use vigil_net::SecretSource;
 
 /// A server, and how the node proves and checks identities there.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,15 +32,8 @@ pub struct Address {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Login {
-    Token(Secret),
-    Password { username: String, password: Secret },
-}
-
-#[derive(Clone, PartialEq, Eq)]
-pub enum Secret {
-    Text(String),
-    /// Read for each connection, so that it can be rotated.
-    File(PathBuf),
+    Token(SecretSource),
+    Password { username: String, password: SecretSource },
 }
 
 /// The schemes that a URL may have, each with its default port.
@@ -107,8 +101,8 @@ impl Address {
 
 impl Login {
     fn read(options: &mut Options<'_, '_>) -> Option<Login> {
-        let token = Secret::read(options, "token", "token_file");
-        let password = Secret::read(options, "password", "password_file");
+        let token = read_secret(options, "token", "token_file");
+        let password = read_secret(options, "password", "password_file");
         match (token, options.text("username"), password) {
             (None, None, None) => None,
             (Some(token), None, None) => Some(Login::Token(token)),
@@ -121,19 +115,8 @@ impl Login {
     }
 }
 
-impl Secret {
-    fn read(options: &mut Options<'_, '_>, key: &'static str, file_key: &'static str) -> Option<Secret> {
-        let text = options.text(key).map(|(_, text)| Secret::Text(text.to_owned()));
-        let Some((at, path)) = options.text(file_key) else { return text };
-        if text.is_some() {
-            options.fault(at, format_args!("give either `{key}` or `{file_key}`"));
-        }
-        Some(Secret::File(Path::new(path).to_owned()))
-    }
-}
-
-impl fmt::Debug for Secret {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("***")
-    }
+fn read_secret(options: &mut Options<'_, '_>, key: &'static str, file_key: &'static str) -> Option<SecretSource> {
+    let found = SecretSource::read([key, file_key], |key| options.text(key));
+    let (_, source) = found.map_err(|both| options.fault(both.file_at, both)).ok()??;
+    Some(source)
 }

@@ -13,6 +13,7 @@ use rustix::fs::{XattrFlags, fgetxattr, flistxattr, fsetxattr};
 use rustix::io::Errno;
 use sha2::{Digest, Sha256};
 use vigil_actions::limits::FILE_BYTES_MAX;
+use vigil_os::Durability;
 
 const WRITABLE_BY_OTHERS: u32 = 0o022;
 const STICKY: u32 = 0o1000;
@@ -57,26 +58,15 @@ pub(crate) fn read_or_empty(path: impl AsRef<Path>) -> Result<String> {
 pub(crate) fn replace(path: &Path, new_mode: u32, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
     // Resolvers that read a whole directory skip hidden files.
     let pending = path.with_file_name(format!(".{}.vigil", path.file_name().unwrap_or_default().display()));
-    if_present(fs::remove_file(&pending))?;
-    let write = || {
-        let mut file = File::create_new(&pending)?;
-        fill(&mut file)?;
-        match if_present(File::open(path))? {
-            Some(old) => {
-                let facts = old.metadata()?;
-                set_access(&file, facts.uid(), facts.gid(), facts.mode(), &attributes(&old)?)?;
-            }
-            None => file.set_permissions(Permissions::from_mode(new_mode))?,
-        }
-        file.sync_all()?;
-        fs::rename(&pending, path)
+    let prepare = |file: &mut File| {
+        fill(file)?;
+        let Some(old) = if_present(File::open(path))? else {
+            return file.set_permissions(Permissions::from_mode(new_mode));
+        };
+        let facts = old.metadata()?;
+        set_access(file, facts.uid(), facts.gid(), facts.mode(), &attributes(&old)?)
     };
-    write().inspect_err(|_| drop(fs::remove_file(&pending)))?;
-    sync_parent(path)
-}
-
-pub(crate) fn sync_parent(path: &Path) -> io::Result<()> {
-    File::open(path.parent().unwrap_or(path))?.sync_all()
+    vigil_os::replace_through(path, &pending, vigil_os::PRIVATE, Durability::Durable, prepare).map(drop)
 }
 
 pub(crate) fn attributes(file: &File) -> io::Result<Attributes> {

@@ -31,7 +31,7 @@ impl JournalFile {
             Err(TryLockError::WouldBlock) => return Ok(None),
             other => other?,
         }
-        files::sync_parent(state)?;
+        vigil_os::sync_parent(state)?;
         Ok(Some(JournalFile { path: state.join("journal"), _lock: lock }))
     }
 
@@ -44,7 +44,7 @@ impl JournalFile {
         file.set_len(complete as u64)?;
         // The last process may have written more than it synced.
         file.sync_all()?;
-        files::sync_parent(&self.path)?;
+        vigil_os::sync_parent(&self.path)?;
 
         let mut content = Content { records: Vec::new(), is_damaged: false };
         for line in bytes[..complete].split_inclusive(|byte| *byte == b'\n') {

@@ -2,11 +2,13 @@
 
 use std::sync::LazyLock;
 
+use vigil_net::Network;
+
 use super::Target;
 use crate::RefusalKind::{NotAllowed, Protected as IsProtected};
 use crate::protocol::{Context, Protected, Protection};
 use crate::settings::{Settings, Targets, unit_name};
-use crate::{Action, Network, Refusal};
+use crate::{Action, Refusal};
 
 static ALWAYS: LazyLock<[Protected; 7]> = LazyLock::new(|| {
     let networks = [

@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use regex::Regex;
 use serde::{Deserialize, Serialize};
+use vigil_net::Network;
 
-use crate::{Level, Network, PublicKey, Verb};
+use crate::{Level, PublicKey, Verb};
 
 #[derive(Clone, Debug)]
 pub struct Settings {

@@ -143,17 +143,5 @@ fn compared(comparison: crate::Comparison, bound: Bound) -> FieldTest {
 
 /// Parses `10.0.0.0/8`, `fe80::/10`, or a single address.
 fn block(text: &str) -> std::result::Result<IpRange, ValueError> {
-    let bad = || ValueError::NotACidrBlock(text.to_owned());
-    let (address, bits) = text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
-    let (address, longest): (Ipv6Addr, u32) = match address.parse().map_err(|_| bad())? {
-        IpAddr::V4(address) => (address.to_ipv6_mapped(), 32),
-        IpAddr::V6(address) => (address, 128),
-    };
-    let bits = bits.map_or(Ok(longest), |bits| bits.parse().map_err(|_| bad()))?;
-    if bits > longest {
-        return Err(bad());
-    }
-    let host = u128::MAX.checked_shr(128 - longest + bits).unwrap_or(0);
-    let base = address.to_bits();
-    Ok(IpRange { first: Ipv6Addr::from_bits(base & !host), last: Ipv6Addr::from_bits(base | host) })
+    IpRange::of_network(text).ok_or_else(|| ValueError::NotACidrBlock(text.to_owned()))
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::secret::Secret;
+use vigil_net::Secret;
 
 /// One message to send. `Debug` shows neither secrets nor content.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,10 +1,10 @@
 //! The Discord channel: posts an embed through a channel's webhook.
 
 use serde_json::json;
+use vigil_net::Secret;
 
 use super::answer::Answer;
 use super::delivery::{Delivery, Request};
-use super::secret::Secret;
 use super::settings::Settings;
 use super::text::{markdown, paragraphs};
 use super::{Channel, Kind, Outgoing, Pace, links};

@@ -3,11 +3,11 @@
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
 use vigil_model::Hash;
+use vigil_net::Secret;
 
 use super::answer::Answer;
 use super::delivery::{Delivery, Request};
 use super::recipient::AddressForm;
-use super::secret::Secret;
 use super::settings::Settings;
 use super::text::{clip, escaped, paragraphs, unmentioned};
 use super::{Channel, Kind, Outgoing, Pace, links};

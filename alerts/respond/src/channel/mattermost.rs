@@ -1,10 +1,10 @@
 //! The Mattermost channel: posts Markdown through an incoming webhook.
 
 use serde_json::json;
+use vigil_net::Secret;
 
 use super::delivery::{Delivery, Request};
 use super::recipient::AddressForm;
-use super::secret::Secret;
 use super::settings::Settings;
 use super::text::{markdown, paragraphs};
 use super::{Channel, Kind, Outgoing, Pace, links};

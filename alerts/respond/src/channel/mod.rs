@@ -50,7 +50,7 @@ pub use read::{lacks_recipient, split};
 pub(crate) use read::{pace_of, warning};
 pub use receiver::{Receiver, Receivers};
 pub use recipient::{AddressError, RecipientKey};
-pub use secret::Secret;
+pub(crate) use secret::redact;
 pub use text::escaped;
 pub use twilio::twiml_response;
 

@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 use vigil_model::Severity;
+use vigil_net::Secret;
 
 use super::answer::Answer;
 use super::delivery::{Delivery, Request};
 use super::recipient::AddressForm;
-use super::secret::Secret;
 use super::settings::Settings;
 use super::text::clip;
 use super::{Channel, Kind, Outgoing, Pace, links};

@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 use vigil_model::Severity;
+use vigil_net::Secret;
 
 use super::answer::Answer;
 use super::delivery::{Delivery, Request};
 use super::facts::host;
-use super::secret::Secret;
 use super::settings::Settings;
 use super::text::{clip, paragraphs};
 use super::{Channel, Kind, Outgoing, Pace, links};

@@ -5,12 +5,12 @@ use hmac::{Hmac, KeyInit, Mac};
 use serde_json::{Value, json};
 use sha2::Sha256;
 use vigil_model::{NoticeId, Severity};
+use vigil_net::Secret;
 
 use super::answer::Answer;
 use super::callback::{Author, Callback, Intent, Reply, Service, Subject, Verified};
 use super::delivery::{Delivery, Request};
 use super::facts::host;
-use super::secret::Secret;
 use super::settings::Settings;
 use super::text::{clip, one_line};
 use super::{Channel, Kind, Outgoing, Pace, links};

@@ -5,12 +5,13 @@ use std::fmt;
 use std::sync::Arc;
 
 use vigil_model::Timestamp;
+use vigil_net::Secret;
 
 use super::answer::Answer;
 use super::callback::{Callback, Verified};
 use super::delivery::Delivery;
 use super::recipient::{AddressError, Recipients};
-use super::secret::Secret;
+use super::secret::redact;
 use super::text::{clip, one_line, plain};
 use super::{Channel, Kind, Outgoing, links};
 use crate::limits::{NOTICE_ITEMS_MAX, NOTICE_LABEL_CHARACTERS_MAX, NOTICE_TEXT_CHARACTERS_MAX};
@@ -125,7 +126,7 @@ impl Receiver {
 
     /// Interprets the response to [`Receiver::send`], redacting the configured secrets from error messages.
     pub fn outcome(&self, answer: &Answer<'_>) -> Outcome {
-        let hide = |why: String| self.secrets.iter().fold(why, |why, secret| secret.hide(&why));
+        let hide = |why: String| self.secrets.iter().fold(why, |why, secret| redact(secret, &why));
         self.channel.outcome(answer).map_reason(hide)
     }
 }

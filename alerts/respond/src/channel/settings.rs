@@ -2,9 +2,10 @@
 
 use vigil_model::Cause;
 use vigil_model::tree::{Options, Place};
+use vigil_net::host::without_port;
+use vigil_net::{Secret, SecretSource};
 
 use super::recipient::{AddressForm, Recipients};
-use super::secret::Secret;
 
 /// Reads a file named in the settings, or returns the reason why it cannot.
 pub(super) type ReadFile<'f> = &'f dyn Fn(&str) -> Result<String, Cause>;
@@ -95,17 +96,17 @@ impl Settings<'_, '_> {
 
     /// Like [`Settings::secret`], and also returns its position.
     pub(super) fn secret_at(&mut self, (key, file): SecretKeys) -> Option<(Place, Secret)> {
-        let given = self.options.text(key);
-        let path = self.options.text(file);
-        let (at, text) = match (given, path) {
-            (None, None) => return None,
-            (Some((at, _)), Some(_)) => {
-                self.options.fault(at, format_args!("`{key}` and `{file}` are alternatives; set only one"));
+        let (at, source) = match SecretSource::read([key, file], |key| self.options.text(key)) {
+            Ok(found) => found?,
+            Err(both) => {
+                self.options.fault(both.text_at, format_args!("`{key}` and `{file}` are alternatives; set only one"));
                 return None;
             }
-            (Some((at, text)), None) => (at, text.to_owned()),
-            (None, Some((at, path))) => match (self.files)(path) {
-                Ok(text) => (at, text.trim_end_matches(['\r', '\n']).to_owned()),
+        };
+        let text = match source {
+            SecretSource::Text(secret) => secret.reveal().to_owned(),
+            SecretSource::File(path) => match (self.files)(&path.to_string_lossy()) {
+                Ok(text) => text.trim_end_matches(['\r', '\n']).to_owned(),
                 Err(why) => {
                     self.options.fault(at, format_args!("`{file}`: {why}"));
                     return None;
@@ -135,15 +136,7 @@ impl Settings<'_, '_> {
             let form = "is an address that begins with https:// or http://, without a user in it";
             self.options.fault(at, format_args!("`{key}` {form}"));
         }
-        self.hosts.extend(host.map(without_port));
+        self.hosts.extend(host.map(|host| without_port(host).to_ascii_lowercase()));
         good
     }
-}
-
-fn without_port(authority: &str) -> String {
-    let host = match authority.strip_prefix('[') {
-        Some(bracketed) => bracketed.split(']').next(),
-        None => authority.split(':').next(),
-    };
-    host.unwrap_or_default().to_ascii_lowercase()
 }

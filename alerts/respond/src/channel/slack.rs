@@ -1,11 +1,11 @@
 //! The Slack channel: an incoming webhook, or an app with a token, which posts follow-ups as thread replies.
 
 use serde_json::{Value, json};
+use vigil_net::Secret;
 
 use super::answer::Answer;
 use super::delivery::{Delivery, Request};
 use super::recipient::AddressForm;
-use super::secret::Secret;
 use super::settings::{Settings, URL};
 use super::text::{angles, clip_escaped};
 use super::{Channel, Kind, Outgoing, Pace, links};

@@ -1,11 +1,11 @@
 //! The Telegram channel: a bot that posts follow-ups as replies.
 
 use serde_json::{Value, json};
+use vigil_net::Secret;
 
 use super::answer::Answer;
 use super::delivery::{Delivery, Request};
 use super::recipient::AddressForm;
-use super::secret::Secret;
 use super::settings::Settings;
 use super::text::{clip, escaped, paragraphs, unmentioned};
 use super::{Channel, Kind, Outgoing, Pace, links};

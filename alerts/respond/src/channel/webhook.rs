@@ -5,12 +5,12 @@ use hmac::{Hmac, KeyInit, Mac};
 use serde_json::json;
 use sha2::Sha256;
 use vigil_model::Timestamp;
+use vigil_net::Secret;
 
 use super::answer::Answer;
 use super::delivery::{Delivery, Request};
 use super::facts::facts;
 use super::recipient::AddressForm;
-use super::secret::Secret;
 use super::settings::Settings;
 use super::{Channel, Kind, Outgoing, Pace, alertmanager};
 use crate::Outcome;

@@ -5,8 +5,10 @@ use std::net::IpAddr;
 
 use vigil_model::Cause;
 use vigil_model::tree::{Fault, Node, Options};
+use vigil_net::Secret;
+use vigil_net::host::is_loopback;
 
-use crate::channel::{Secret, is_name};
+use crate::channel::{is_name, redact};
 
 const HIDDEN_BYTES_MIN: usize = 5;
 /// Shorter parts of a secret are words such as `Bearer` or `services`.
@@ -80,7 +82,7 @@ impl Secrets {
         parts.retain(|part| part.len() >= HIDDEN_BYTES_MIN);
         // One may contain another.
         parts.sort_by_key(|part| std::cmp::Reverse(part.len()));
-        parts.into_iter().fold(text.to_owned(), |text, part| Secret::new(part).hide(&text))
+        parts.into_iter().fold(text.to_owned(), |text, part| redact(&Secret::new(part), &text))
     }
 
     /// Returns a secret, which must not be sent anywhere without a check of the host.
@@ -95,8 +97,7 @@ impl Secrets {
         if !covers(&declared.hosts, &host) {
             return Err(SecretError::Host { name: name.to_owned(), host });
         }
-        let is_local = host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
-        if is_encrypted || is_local || declared.insecure_http {
+        if is_encrypted || is_loopback(&host) || declared.insecure_http {
             Ok(())
         } else {
             Err(SecretError::Unencrypted(name.to_owned()))

@@ -11,7 +11,7 @@ mod target;
 mod tests;
 pub mod turns;
 
-pub use config::{Authorization, Http, Job, JobReader, Secret, TlsFiles};
+pub use config::{Authorization, Http, Job, JobReader, TlsFiles};
 pub use discovery::{TargetGroup, read_target_file};
 pub use gathering::{Gathering, ROUNDS_MAX};
 pub use response::{ResponseError, Scraped, read_response};

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use vigil_model::units::duration_text;
+use vigil_net::host::differs_by_machine;
 use vigil_promql::LabelSet;
 
 use super::config::{InvalidDuration, parse_duration};
@@ -31,8 +32,6 @@ const JITTER_MS: i64 = 20;
 /// Characters of an address that a message shows.
 const SHOWN_CHARS_MAX: usize = 200;
 
-/// Names that lead to a different machine on every node.
-const LOCAL_NAMES: [&str; 4] = ["localhost", "ip6-localhost", "host.docker.internal", "host.containers.internal"];
 /// The characters that are escaped in the path of a URL.
 const ESCAPED_IN_PATH: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'/')
@@ -126,7 +125,7 @@ impl Job {
         let address = labels.get(ADDRESS).to_owned();
         let host = host_of(&address).ok_or(TargetError::InvalidAddress)?;
         let is_shared = match labels.get(SHARED) {
-            "" => !is_local(host),
+            "" => !differs_by_machine(host),
             written => written.parse().map_err(|_| TargetError::InvalidShared)?,
         };
         let interval = parse_duration(labels.get(INTERVAL))?;
@@ -231,18 +230,4 @@ fn host_of(address: &str) -> Option<&str> {
         return ipv6.parse::<IpAddr>().is_ok().then_some(ipv6);
     }
     host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte)).then_some(host)
-}
-
-fn is_local(host: &str) -> bool {
-    match host.parse::<IpAddr>().map(|address| address.to_canonical()) {
-        Ok(IpAddr::V4(address)) => address.is_loopback() || address.is_unspecified() || address.is_link_local(),
-        Ok(IpAddr::V6(address)) => address.is_loopback() || address.is_unspecified(),
-        Err(_) => {
-            let name = host.trim_end_matches('.').to_ascii_lowercase();
-            name.is_empty()
-                || LOCAL_NAMES.contains(&name.as_str())
-                || name.starts_with("localhost.")
-                || name.ends_with(".localhost")
-        }
-    }
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use expect_test::expect;
 use vigil_model::tree::Options;
+use vigil_net::SecretSource;
 use vigil_promql::is_stale;
 
 use super::turns::{Health, Lease};
@@ -64,7 +65,7 @@ fn jobs_inherit_global_settings() {
     let seconds: Vec<_> = jobs.iter().map(|job| [job.interval.as_secs(), job.timeout.as_secs()]).collect();
     assert_eq!(seconds, [[90, 20], [5, 5]]);
     assert_eq!(jobs[1].http.body_bytes_max, 1 << 20);
-    let credentials = Secret::File("/etc/token".into());
+    let credentials = SecretSource::File("/etc/token".into());
     assert_eq!(jobs[0].http.authorization, Some(Authorization::Credentials { scheme: "Bearer".into(), credentials }));
 }
 

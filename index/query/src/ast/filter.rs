@@ -4,6 +4,7 @@ use std::net::Ipv6Addr;
 
 use serde::{Deserialize, Serialize};
 use vigil_model::Timestamp;
+use vigil_net::{as_ipv6, parse_cidr};
 
 use super::{Glob, Pattern, Query};
 use crate::wire::nested;
@@ -193,4 +194,12 @@ pub struct IpRange {
     pub first: Ipv6Addr,
     /// Last address, inclusive.
     pub last: Ipv6Addr,
+}
+
+impl IpRange {
+    /// Parses `10.0.0.0/8`, `fe80::/10`, or a single address.
+    pub fn of_network(text: &str) -> Option<IpRange> {
+        let network = as_ipv6(parse_cidr(text).ok()?);
+        Some(IpRange { first: network.network(), last: network.broadcast() })
+    }
 }

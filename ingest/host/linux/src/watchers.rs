@@ -15,6 +15,7 @@ use serde::de::DeserializeOwned;
 use vigil_host::limits::STEP_PATIENCE;
 use vigil_host::{Event, Gap, Loss, Message, Scope, Subject};
 use vigil_model::Timestamp;
+use vigil_os::Durability;
 
 use crate::host::Host;
 use crate::{files, logins, processes, sockets};
@@ -188,10 +189,8 @@ impl Context {
         let path = self.state_file(subject);
         let write = || -> io::Result<bool> {
             DirBuilder::new().recursive(true).mode(0o700).create(&self.state)?;
-            let temporary = path.with_extension("new");
-            fs::write(&temporary, serde_json::to_vec(state)?)?;
-            fs::File::open(&temporary)?.sync_all()?;
-            fs::rename(temporary, &path).map(|()| true)
+            vigil_os::replace(&path, &serde_json::to_vec(state)?, vigil_os::ORDINARY, Durability::Intact)?;
+            Ok(true)
         };
         write().map_err(|error| {
             let detail = format!("cannot write {}, so a restart may miss or repeat events: {error}", path.display());

@@ -6,6 +6,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use vigil_os::Durability;
 
 use super::find::{self, FoundFile};
 use super::logs::Logs;
@@ -229,12 +230,7 @@ impl Positions {
             truncated: self.truncated.clone(),
             logs: Some(self.logs.clone()),
         };
-        let partial = self.path.with_extension("new");
-        let mut file = File::create(&partial)?;
-        file.write_all(&serde_json::to_vec(&saved)?)?;
-        file.sync_all()?;
-        fs::rename(&partial, &self.path)?;
-        File::open(self.path.parent().expect("it lies in the state directory"))?.sync_all()?;
+        vigil_os::replace(&self.path, &serde_json::to_vec(&saved)?, vigil_os::ORDINARY, Durability::Durable)?;
         self.dirty = false;
         Ok(())
     }

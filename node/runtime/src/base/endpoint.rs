@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use rustls::ClientConfig;
 use vigil_client::{ClientCertificate, Failure, Outbound, Trust};
-use vigil_ingest::endpoint::{Endpoint, Login, Secret};
+use vigil_ingest::endpoint::{Endpoint, Login};
+use vigil_net::SecretSource;
 
 use crate::base::os::files::read_secrets;
 
@@ -27,10 +28,10 @@ pub(crate) struct Surroundings {
 }
 
 impl Surroundings {
-    pub(crate) fn reveal(&self, secret: &Secret) -> Result<String, EndpointError> {
+    pub(crate) fn reveal(&self, secret: &SecretSource) -> Result<String, EndpointError> {
         let file = match secret {
-            Secret::Text(text) => return Ok(text.clone()),
-            Secret::File(file) => self.directory.join(file),
+            SecretSource::Text(text) => return Ok(text.reveal().to_owned()),
+            SecretSource::File(file) => self.directory.join(file),
         };
         let text = read_secrets(&file).map_err(|source| EndpointError::Unreadable { file, source })?;
         Ok(text.trim().to_owned())

@@ -23,6 +23,7 @@ pub(crate) mod positions;
 pub(crate) mod public_name;
 pub(crate) mod rebuild_gaps;
 pub(crate) mod restore_marker;
+pub(crate) mod retry_after;
 pub(crate) mod shared;
 pub(crate) mod started;
 pub(crate) mod subsystem;

@@ -130,7 +130,7 @@ impl OwnFile {
             let name = text(&option.value).unwrap_or_default();
             let secret = self.fleet.secrets.get(name).ok_or_else(|| Refusal::UnknownSecret(name.to_owned()))?;
             option.key = "secret".to_owned();
-            option.value.content = Content::Scalar(secret.0.clone());
+            option.value.content = Content::Scalar(secret.reveal().to_owned());
         }
         if !self.fleet.weaken_scrubbing {
             let required = scrubbing::required(own.pipeline.as_ref(), documents);

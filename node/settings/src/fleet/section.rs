@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use vigil_fleet::limits::{LABEL_BYTES_MAX, LABELS_MAX};
 use vigil_model::tree::{Content, Options};
+use vigil_net::Secret;
 
 use super::made;
 use super::paths::is_plain;
@@ -28,15 +29,6 @@ pub struct FleetSettings {
     pub(super) weaken_scrubbing: bool,
 }
 
-#[derive(Clone, PartialEq)]
-pub(super) struct Secret(pub(super) String);
-
-impl std::fmt::Debug for Secret {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("***")
-    }
-}
-
 /// Returns the settings and their problems.
 pub(crate) fn read(sections: &Sections) -> (FleetSettings, Vec<Problem>) {
     let section = sections.get(FLEET);
@@ -48,7 +40,7 @@ pub(crate) fn read(sections: &Sections) -> (FleetSettings, Vec<Problem>) {
         labels: labels(&mut options),
         retention_delay: options.duration("retention_delay", RETENTION_DELAY_MAX).unwrap_or(RETENTION_DELAY),
         directories: directories(&mut options),
-        secrets: options.pairs("secrets").into_iter().map(|(name, it)| (name.into(), Secret(it.into()))).collect(),
+        secrets: options.pairs("secrets").into_iter().map(|(name, it)| (name.into(), Secret::new(it))).collect(),
         host_events: options.flag("host_events", false),
         weaken_scrubbing: options.flag("weaken_scrubbing", false),
     };

@@ -4,9 +4,9 @@ use std::fs;
 
 use anyhow::{Context, Result};
 use serde_json::Value;
-use vigil_actions::Network;
 use vigil_actions::protocol::{Protected, Protection};
 use vigil_actions::settings::Settings;
+use vigil_net::Network;
 
 use super::command::tool;
 use super::users;

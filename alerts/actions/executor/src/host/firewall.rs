@@ -10,9 +10,10 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result};
 use serde::Deserialize;
 use serde_json::Value;
+use vigil_actions::Action;
 use vigil_actions::executor::Change;
 use vigil_actions::protocol::{Context, Protected, Protection};
-use vigil_actions::{Action, Network};
+use vigil_net::Network;
 
 use super::Step;
 use super::command::{TOOL_TIMEOUT, tool, tool_with};

@@ -93,7 +93,7 @@ impl Vault {
     pub(super) fn open(state: &Path) -> Result<Vault> {
         let directory = state.join("quarantine");
         fs::create_dir_all(&directory)?;
-        files::sync_parent(&directory)?;
+        vigil_os::sync_parent(&directory)?;
         Ok(Vault(directory))
     }
 

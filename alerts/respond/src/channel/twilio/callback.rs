@@ -6,10 +6,10 @@ use data_encoding::BASE64;
 use hmac::{Hmac, KeyInit, Mac};
 use sha1::Sha1;
 use vigil_model::NoticeId;
+use vigil_net::Secret;
 
 use super::{ACKNOWLEDGE_KEY, Medium};
 use crate::channel::callback::{Author, Callback, Intent, Reply, ReplyCode, Subject, Verified};
-use crate::channel::secret::Secret;
 use crate::channel::text::{clip, one_line};
 
 /// The final states of a message or call that reached no one.

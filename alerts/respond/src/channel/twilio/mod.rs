@@ -3,13 +3,13 @@
 mod callback;
 
 use data_encoding::BASE64;
+use vigil_net::Secret;
 
 use super::answer::Answer;
 use super::callback::{Callback, ReplyCode, Service, Verified};
 use super::delivery::{Delivery, Request};
 use super::facts::host;
 use super::recipient::AddressForm;
-use super::secret::Secret;
 use super::settings::Settings;
 use super::text::{CUT, angles, clip, clip_escaped, escaped};
 use super::{Channel, Kind, Outgoing, Pace, links};

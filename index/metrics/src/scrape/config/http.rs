@@ -3,9 +3,10 @@
 use std::path::Path;
 
 use vigil_model::tree::{Fault, Node, Options};
+use vigil_net::{Secret, SecretSource};
 
 use super::read::skip;
-use super::{Authorization, Http, Secret, TlsFiles};
+use super::{Authorization, Http, TlsFiles};
 use crate::exposition::Format;
 
 /// A value of `scrape_protocols`.
@@ -94,7 +95,7 @@ fn read_authorization(options: &mut Options<'_, '_>, directory: &Path) -> Option
         let username = read_secret(&mut basic, "username", "username_file", directory);
         let password = read_secret(&mut basic, "password", "password_file", directory);
         basic.finish();
-        let empty = || Secret::Text(String::new());
+        let empty = || SecretSource::Text(Secret::default());
         found.push(Authorization::Basic {
             username: username.unwrap_or_else(empty),
             password: password.unwrap_or_else(empty),
@@ -123,13 +124,13 @@ fn read_secret(
     text_key: &'static str,
     file_key: &'static str,
     directory: &Path,
-) -> Option<Secret> {
-    let text = options.text(text_key).map(|(_, text)| Secret::Text(text.to_owned()));
-    let Some((at, file)) = options.text(file_key) else { return text };
-    if text.is_some() {
-        options.fault(at, format_args!("set either `{text_key}` or `{file_key}`"));
+) -> Option<SecretSource> {
+    let found = SecretSource::read([text_key, file_key], |key| options.text(key));
+    let (_, source) = found.map_err(|both| options.fault(both.file_at, both)).ok()??;
+    match source {
+        SecretSource::File(file) => Some(SecretSource::File(directory.join(file))),
+        SecretSource::Text(_) => Some(source),
     }
-    Some(Secret::File(directory.join(file)))
 }
 
 fn read_tls(node: &Node, directory: &Path, faults: &mut Vec<Fault>) -> TlsFiles {

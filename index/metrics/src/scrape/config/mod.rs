@@ -7,6 +7,7 @@ mod units;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use vigil_net::SecretSource;
 use vigil_promql::LabelSet;
 
 pub use self::read::JobReader;
@@ -81,30 +82,14 @@ pub struct Http {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Authorization {
     Basic {
-        username: Secret,
-        password: Secret,
+        username: SecretSource,
+        password: SecretSource,
     },
     /// A scheme such as `Bearer`, followed by the credentials.
     Credentials {
         scheme: String,
-        credentials: Secret,
+        credentials: SecretSource,
     },
-}
-
-/// A text in the settings, or in a file that is read for every scrape.
-#[derive(Clone, PartialEq)]
-pub enum Secret {
-    Text(String),
-    File(PathBuf),
-}
-
-impl std::fmt::Debug for Secret {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Secret::Text(_) => f.write_str("***"),
-            Secret::File(path) => path.fmt(f),
-        }
-    }
 }
 
 /// The section `tls_config`.

@@ -34,14 +34,8 @@ fn read(text: &str) -> Option<IpRange> {
     let Some((network, bits)) = text.split_once('/') else {
         return address(text).map(|own| IpRange { first: own, last: own });
     };
-    let network = address(network)?;
-    let bits = bits.parse::<u32>().ok()?;
-    let kept = if is_v4(network) { bits.checked_add(96)? } else { bits };
-    let rest = u128::MAX.checked_shr(kept).unwrap_or(0);
-    (kept <= 128).then(|| {
-        let network = u128::from(network);
-        IpRange { first: Ipv6Addr::from(network & !rest), last: Ipv6Addr::from(network | rest) }
-    })
+    // Here, the prefix of an IPv4-mapped address counts the bits of IPv4.
+    IpRange::of_network(&format!("{}/{bits}", address(network)?.to_canonical()))
 }
 
 fn address(text: &str) -> Option<Ipv6Addr> {

@@ -48,14 +48,11 @@ fn block(call: &Call<'_>, argument: &Argument, v4: bool) -> Result<IpRange> {
         let (address, _) = address(call, argument, v4)?;
         return Ok(IpRange { first: address, last: address });
     };
-    let (base, longest) = address(call, &(base.to_owned(), span.clone()), v4)?;
-    let bits = bits.parse::<u32>().ok().filter(|given| *given <= longest && !bits.starts_with('+'));
-    let Some(bits) = bits else {
-        return call.fail(span.clone(), format!("the prefix length must be a number from 0 to {longest}"));
-    };
-    let host = u128::MAX.checked_shr(128 - longest + bits).unwrap_or(0);
-    let base = base.to_bits();
-    Ok(IpRange { first: Ipv6Addr::from_bits(base & !host), last: Ipv6Addr::from_bits(base | host) })
+    let (_, longest) = address(call, &(base.to_owned(), span.clone()), v4)?;
+    match IpRange::of_network(text) {
+        Some(range) if !bits.starts_with('+') => Ok(range),
+        _ => call.fail(span.clone(), format!("the prefix length must be a number from 0 to {longest}")),
+    }
 }
 
 fn between(call: &Call<'_>, first: &Argument, last: &Argument, v4: bool) -> Result<IpRange> {

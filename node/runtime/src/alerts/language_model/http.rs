@@ -12,6 +12,7 @@ use vigil_backend::scrub_secrets;
 use vigil_client::Outbound;
 
 use crate::base::os::files::read_secrets;
+use crate::base::retry_after;
 use crate::base::wait;
 
 struct Server<'a> {
@@ -35,7 +36,7 @@ pub(super) fn send(
     let mut attempt = 1;
     loop {
         let response = server.post(request, deadline)?;
-        let pause = retry_after(&response).unwrap_or(Duration::from_secs(attempt.into()));
+        let pause = retry_after::read(response.headers()).unwrap_or(Duration::from_secs(attempt.into()));
         let may_retry = attempt < ATTEMPTS_MAX && pause < deadline.saturating_duration_since(Instant::now());
         match server.read(response) {
             Err(error) if error.is_transient() && may_retry => wait::before_retry_blocking(pause),
@@ -50,11 +51,6 @@ fn api_key(settings: &ModelSettings) -> Result<Option<String>, ModelError> {
     let Some(file) = &settings.api_key_file else { return Ok(None) };
     let text = read_secrets(file).map_err(|source| ModelError::Io { action: "read assistant.api_key_file", source })?;
     Ok(text.split_whitespace().next().map(str::to_owned))
-}
-
-fn retry_after(response: &Response<ureq::Body>) -> Option<Duration> {
-    let seconds = response.headers().get("retry-after")?.to_str().ok()?.parse().ok()?;
-    Duration::try_from_secs_f64(seconds).ok()
 }
 
 impl Server<'_> {

@@ -52,9 +52,9 @@ impl Marks {
             let mut file = File::create(&path)?;
             file.write_all(text.as_bytes())?;
             file.sync_all()?;
-            File::open(&self.dir)?.sync_all()?;
+            vigil_os::sync_dir(&self.dir)?;
             // The directory itself may be new.
-            self.dir.parent().map_or(Ok(()), |parent| File::open(parent)?.sync_all())
+            vigil_os::sync_parent(&self.dir)
         });
         wrote.map_err(|error| RunError::file("write", &path, error))
     }

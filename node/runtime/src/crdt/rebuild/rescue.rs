@@ -186,6 +186,6 @@ impl<'a> ClassFiles<'a> {
         for file in self.files.into_values() {
             file.into_inner()?.sync_all()?;
         }
-        File::open(self.dir)?.sync_all()
+        vigil_os::sync_dir(self.dir)
     }
 }

@@ -10,7 +10,8 @@ use parking_lot::Mutex;
 use rustls::ClientConfig;
 use rustls::client::Resumption;
 use vigil_client::{ClientCertificate, Failure, Trust};
-use vigil_metrics::scrape::{Authorization, Http, Secret, TlsFiles};
+use vigil_metrics::scrape::{Authorization, Http, TlsFiles};
+use vigil_net::SecretSource;
 
 use crate::base::os::files::{FileVersion, read_secrets};
 
@@ -86,10 +87,10 @@ fn load_tls(files: &TlsFiles) -> Result<ClientConfig, Failure> {
     Ok(config)
 }
 
-fn reveal(secret: &Secret) -> Result<String, CredentialsError> {
+fn reveal(secret: &SecretSource) -> Result<String, CredentialsError> {
     match secret {
-        Secret::Text(text) => Ok(text.clone()),
-        Secret::File(file) => match read_secrets(file) {
+        SecretSource::Text(text) => Ok(text.reveal().to_owned()),
+        SecretSource::File(file) => match read_secrets(file) {
             Ok(text) => Ok(text.trim().to_owned()),
             Err(source) => Err(CredentialsError::Unreadable { file: file.clone(), source }),
         },

@@ -15,6 +15,7 @@ use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{DefaultHashBuilder, OptionsBuilder, Weighter};
 use vigil_metrics::index::{Extent, PageError, PageSink, PageSource};
 use vigil_model::cipher::{self, Cipher, EncryptionDomain, Key, Note};
+use vigil_os::Durability;
 
 use crate::base::data_dir::SERIES_DIR;
 use crate::base::error::RunError;
@@ -149,14 +150,9 @@ impl Files {
             None => stored = [manifest, &checksum(0, manifest)].concat(),
         }
         let path = self.dir.join(MANIFEST);
-        let fresh = path.with_extension("new");
-        let written = create(&self.dir, &fresh).and_then(|mut file| {
-            file.write_all(&stored)?;
-            file.sync_all()?;
-            fs::rename(&fresh, &path)
-        });
-        written.map_err(|error| RunError::file("write", &path, error))?;
-        sync_dir(&path)
+        create_folder(&self.dir)
+            .and_then(|()| vigil_os::replace(&path, &stored, vigil_os::PRIVATE, Durability::Durable))
+            .map_err(|error| RunError::file("write", &path, error))
     }
 }
 
@@ -174,8 +170,12 @@ fn segment_number(path: &Path) -> Option<u64> {
 }
 
 fn create(folder: &Path, path: &Path) -> io::Result<File> {
-    fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+    create_folder(folder)?;
     OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path)
+}
+
+fn create_folder(folder: &Path) -> io::Result<()> {
+    fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)
 }
 
 fn checksum(offset: u64, bytes: &[u8]) -> [u8; CHECKSUM_BYTES] {

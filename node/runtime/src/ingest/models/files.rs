@@ -86,12 +86,7 @@ impl Files {
     /// Durable on return.
     pub(super) fn write(&self, file: &ModelFile) -> Result<(), RunError> {
         let _writing = self.writing.lock();
-        let written = self.notes.write(&self.path(&file.sha256), &file.base64());
-        if written.is_err() {
-            // On a full disk, the log needs the space more.
-            fs::remove_file(self.temporary_path(&file.sha256)).ok();
-        }
-        written
+        self.notes.write(&self.path(&file.sha256), &file.base64())
     }
 
     /// Deletes a file if `is_unwanted` still says so while none is being written.
@@ -119,7 +114,7 @@ impl Files {
         self.notes.dir.join(sha256)
     }
 
-    /// See [`crate::base::os::files::write_private`].
+    /// The draft of [`vigil_os::replace`], which a crash may leave.
     fn temporary_path(&self, sha256: &str) -> PathBuf {
         self.path(sha256).with_extension("new")
     }

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 pub use vigil_api::RecoveryOrder;
 use vigil_api::{Recovered, RecoveryRefused, Server};
 use vigil_model::Backoff;
+use vigil_os::Durability;
 
 use crate::base::cluster::identity::random;
 use crate::base::os::files::{read_secrets, write_private};
@@ -87,21 +88,12 @@ pub fn request_recovery(dir: &Path, order: RecoveryOrder, timeout: Duration) -> 
 /// The request appears complete and locked. It stays locked while the returned file is open.
 fn place_request(dir: &Path, request: &Request) -> io::Result<File> {
     let draft = dir.join(format!("recovery.{:016x}", request.id));
-    let mut file = File::create_new(&draft)?;
-    let mut place = || {
+    vigil_os::replace_through(&dir.join(REQUEST_FILE), &draft, vigil_os::PRIVATE, Durability::Volatile, |file| {
         // The node must be able to read what the superuser has written.
         file.set_permissions(Permissions::from_mode(0o644))?;
         file.write_all(&serde_json::to_vec(request)?)?;
-        file.lock()?;
-        fs::rename(&draft, dir.join(REQUEST_FILE))
-    };
-    match place() {
-        Ok(()) => Ok(file),
-        Err(error) => {
-            let _ = fs::remove_file(&draft);
-            Err(error)
-        }
-    }
+        file.lock()
+    })
 }
 
 fn collect_answer(dir: &Path, id: u64) -> io::Result<Option<Answer>> {

@@ -10,6 +10,7 @@ use vigil_respond::channel;
 use vigil_workflows::steps::{NoResponse, Response};
 
 use super::{ANSWER_BYTES_MAX, DeliveryResponse, TIME_LIMIT};
+use crate::base::retry_after;
 
 /// Sends the request of a notification.
 pub(super) fn send(request: &channel::Request, outbound: &Outbound) -> DeliveryResponse {
@@ -66,34 +67,14 @@ fn is_before_connection(error: &Error) -> bool {
 fn read(response: ureq::http::Response<ureq::Body>, bytes_max: usize) -> Response {
     let status = response.status().as_u16();
     let header = |name: &str| response.headers().get(name).and_then(|value| value.to_str().ok());
-    let retry_after = header("retry-after").and_then(|value| delay(value.trim(), header("date")));
     let is_used_up = matches!(status, 403 | 429) && header("x-ratelimit-remaining") == Some("0");
     let reset = header("x-ratelimit-reset").filter(|_| is_used_up);
-    let retry_after = retry_after.or_else(|| until_reset(reset?, header("date")));
+    let retry_after =
+        retry_after::read(response.headers()).or_else(|| retry_after::until_reset(reset?, header("date")));
     let mut body = Vec::new();
     // The start of a body that breaks off still shows whether it is an error.
     let _ = response.into_body().into_reader().take(bytes_max as u64).read_to_end(&mut body);
     Response { status, retry_after, body }
-}
-
-/// Parses `Retry-After`: seconds or a date.
-fn delay(retry_after: &str, date: Option<&str>) -> Option<Duration> {
-    if let Ok(seconds) = retry_after.parse() {
-        return Duration::try_from_secs_f64(seconds).ok();
-    }
-    until(httpdate::parse_http_date(retry_after).ok()?, date)
-}
-
-/// Parses the end of GitHub's hourly limit, in seconds since 1970. Other servers use other units for this header.
-fn until_reset(reset: &str, date: Option<&str>) -> Option<Duration> {
-    let reset = SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(reset.parse().ok()?))?;
-    until(reset, date).filter(|pause| pause.as_secs() <= 3_600)
-}
-
-/// Compares a time with the server's own `date`, since clocks differ.
-fn until(time: SystemTime, date: Option<&str>) -> Option<Duration> {
-    let now = date.and_then(|date| httpdate::parse_http_date(date).ok()).unwrap_or_else(SystemTime::now);
-    time.duration_since(now).ok()
 }
 
 #[cfg(test)]
@@ -101,26 +82,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_limit_ends_at_its_reset() {
-        let date = Some("Fri, 31 Dec 1999 23:30:00 GMT");
-        assert_eq!(until_reset("946684800", date), Some(Duration::from_secs(1_800)));
-        assert_eq!(until_reset("946684800000", date), None);
-    }
-
-    #[test]
     fn a_request_without_a_route_has_not_arrived() {
         assert!(is_before_connection(&Error::Io(ErrorKind::NetworkUnreachable.into())));
         assert!(!is_before_connection(&Error::Io(ErrorKind::ConnectionReset.into())));
-    }
-
-    #[test]
-    fn retry_after_is_seconds_or_a_date() {
-        let date = Some("Fri, 31 Dec 1999 23:58:29 GMT");
-        for text in ["90", "Fri, 31 Dec 1999 23:59:59 GMT", "Friday, 31-Dec-99 23:59:59 GMT"] {
-            assert_eq!(delay(text, date), Some(Duration::from_secs(90)), "{text}");
-        }
-        for text in ["soon", "-1", "NaN", "Fri, 31 Dec 1999 23:00:00 GMT"] {
-            assert_eq!(delay(text, date), None, "{text}");
-        }
     }
 }

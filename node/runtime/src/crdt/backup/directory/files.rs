@@ -65,7 +65,7 @@ pub(super) fn make_dir(path: &Path) -> Result<(), BackupError> {
 
 /// Syncs a directory so that its entries survive a power cut.
 pub(super) fn sync_dir(path: &Path) -> Result<(), BackupError> {
-    File::open(path).and_then(|dir| dir.sync_all()).map_err(|error| BackupError::file("sync", path, error))
+    vigil_os::sync_dir(path).map_err(|error| BackupError::file("sync", path, error))
 }
 
 /// Returns the sorted relative paths of all entries below a directory, except directories. Does not follow links.

@@ -8,6 +8,7 @@ use vigil_backend::{DamageStatus, WalkState, WalkStatus};
 use vigil_crdt::LogStore;
 use vigil_crdt::audit::{AuditPosition, Damage, Part, Report, Round, Serial, Tally};
 use vigil_model::{LogId, Timestamp};
+use vigil_os::Durability;
 
 use super::status::{damage_status, walk_status};
 use super::{AuditTracker, Auditor};
@@ -138,9 +139,7 @@ impl Scrub {
             open: tracker.open().iter().map(damage_status).collect(),
         };
         let bytes = serde_json::to_vec(&saved).expect("plain fields have a JSON form");
-        let draft = data_dir.join("scrub.json.new");
-        let file = data_dir.join(FILE);
-        if let Err(error) = std::fs::write(&draft, bytes).and_then(|()| std::fs::rename(&draft, &file)) {
+        if let Err(error) = vigil_os::replace(&data_dir.join(FILE), &bytes, vigil_os::ORDINARY, Durability::Volatile) {
             tracing::debug!(%error, "cannot save the progress of the scrub");
         }
     }

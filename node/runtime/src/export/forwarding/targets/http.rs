@@ -17,6 +17,7 @@ use vigil_ingest::endpoint::{Address, Endpoint, Login};
 
 use super::socket::SocketError;
 use crate::base::endpoint::Surroundings;
+use crate::base::retry_after;
 use crate::base::wait::Attempts;
 
 /// The pause between two questions whether Splunk has indexed a request.
@@ -67,7 +68,7 @@ impl HttpTarget {
         }
         let response = request.config().timeout_global(Some(self.timeout)).build().send(body).map_err(failure)?;
         let status = response.status().as_u16();
-        let retry_after = response.headers().get("retry-after").and_then(|value| retry_after(value.to_str().ok()?));
+        let retry_after = retry_after::read(response.headers());
         let body = response.into_body().into_with_config().limit(RESPONSE_BYTES_MAX).read_to_vec().map_err(failure)?;
         Ok(Response { status, retry_after, body })
     }
@@ -121,11 +122,6 @@ fn compressed(body: &[u8]) -> io::Result<Vec<u8>> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
     encoder.write_all(body)?;
     encoder.finish()
-}
-
-fn retry_after(header: &str) -> Option<Duration> {
-    let until_date = || httpdate::parse_http_date(header).ok()?.duration_since(SystemTime::now()).ok();
-    header.parse().ok().map(Duration::from_secs).or_else(until_date)
 }
 
 fn failure(error: ureq::Error) -> SendError {
