@@ -10,7 +10,7 @@ use vigil_model::{Backoff, LogId, SignedHeader};
 use crate::clock::Elapsed;
 use crate::limits::SUSPECTS_MAX;
 
-/// The pauses after which an alarm that did not get through is repeated.
+/// The pauses after which a proof is written again if its record did not get through (queues full, disk full).
 const AGAIN: Backoff = Backoff::doubling_ms(10_000, 60 * 60 * 1_000);
 
 /// A header for an occupied position. The stored header must be looked up for comparison.

@@ -8,7 +8,6 @@
 //! A newer format is refused without touching the directory. `crdt/src/rows.rs` lists how the formats differ.
 
 use std::fs::{self, File};
-use std::io::Write;
 use std::path::Path;
 
 use vigil_crdt::{STORE_FORMAT, StoreError};

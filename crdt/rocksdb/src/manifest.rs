@@ -4,7 +4,7 @@
 //! skips the first level. So this appends the same record to the manifest as that tool. The manifest has the format of a
 //! write-ahead log, and each of its records is a list of tagged varints.
 
-use std::fs::{self, File};
+use std::fs::{self};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 

@@ -1,7 +1,6 @@
 //! The progress file: how far the whole index has got, and which partitions it has.
 
-use std::fs::{self, File};
-use std::io::Write;
+use std::fs::{self};
 use std::path::Path;
 
 use vigil_os::Durability;
@@ -46,10 +45,6 @@ impl Progress {
         text.push_str("end\n");
         text
     }
-}
-
-pub(crate) fn sync_dir(dir: &Path) -> Result<(), IndexError> {
-    vigil_os::sync_dir(dir).map_err(IndexError::io("sync", dir))
 }
 
 fn parse(text: &str) -> Option<Progress> {

@@ -3,7 +3,7 @@
 //! Tantivy's deletes leave words in its dictionary, so every segment with a delete is rewritten.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::fs::{self};
 use std::path::Path;
 use std::sync::Arc;
 

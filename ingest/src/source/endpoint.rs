@@ -1,7 +1,6 @@
 //! The settings of a server that the node connects to, for inputs and forwarders.
 
-use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use vigil_model::tree::Options;
 use vigil_net::SecretSource;

@@ -28,5 +28,5 @@ pub const QUEUED_MS_MAX: i64 = 3_600_000;
 pub const GATHER_MS: i64 = 1_000;
 /// How long a rollback waits for another member to revert a later action.
 pub const ROLLBACK_WAIT_MS: i64 = 60_000;
-/// The pause before the first retry. It doubles six times.
+/// The pauses before retries.
 pub const RETRY: Backoff = Backoff::doubling_ms(1_000, 64_000);

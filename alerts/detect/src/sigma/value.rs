@@ -1,7 +1,5 @@
 //! Translates a Sigma field and its values into a filter.
 
-use std::net::{IpAddr, Ipv6Addr};
-
 use vigil_model::tree::{Content, Node};
 use vigil_query::{Bound, Case, Field, FieldTest, Filter, Glob, IpRange, Number, Pattern, Relation};
 

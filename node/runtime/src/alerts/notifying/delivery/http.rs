@@ -1,7 +1,7 @@
 //! Sends the HTTP requests of notifications and workflows.
 
 use std::io::{ErrorKind, Read};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use ureq::http::Request;
 use ureq::{Error, Timeout};

@@ -1,7 +1,7 @@
 //! Posts events to Splunk, Elasticsearch or an OTLP receiver.
 
 use std::io::{self, Write};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use data_encoding::BASE64;
 use flate2::Compression;
