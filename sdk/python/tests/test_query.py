@@ -106,6 +106,7 @@ def test_invalid_time_ranges(time_range):
 
 def test_ranges_limits_and_aggregates(events):
     first = AuditQuery.search()[0].timestamp
+    assert operations(time_range="last_23h59m") == ["b", "c"]
     assert operations(time_range="last_24h") == operations(limit=2) == ["b", "c"]
     assert operations(time_range=first[:10]) == operations(time_range=(first, f"{first}-01:00")) == ["a"]
     assert operations(time_range=f"..{first}Z") == []

@@ -95,6 +95,17 @@ impl Alerts {
         Some(format!("rules with `{feature}`, such as {rule}, miss all events of {names}; upgrade Vigil there"))
     }
 
+    fn newer_duration_warning(&self) -> Option<String> {
+        let AlertContext { rows, members, rules, .. } = &self.context;
+        let rule = rules.active().borrow().with_newer_duration.clone()?;
+        let names: Vec<String> = rows.members_with_simple_durations().iter().map(|node| members.name(node)).collect();
+        if names.is_empty() {
+            return None;
+        }
+        let names = names.join(", ");
+        Some(format!("rule {rule} misses all events of {names}; write its durations like 90m, or upgrade Vigil there"))
+    }
+
     /// Returns the service that answers requests about incidents and silences.
     pub(crate) fn incident_service(&self) -> IncidentService {
         let AlertContext { admin, members, rows, state, calls, changes, .. } = &self.context;
@@ -150,6 +161,7 @@ impl Subsystem for Alerts {
         let overflow = &self.context.state.overflow;
         status.warnings.extend(overflow.warnings());
         status.warnings.extend(self.outdated_member_warning());
+        status.warnings.extend(self.newer_duration_warning());
         status.warnings.extend(self.context.state.alerting.warnings());
         status.warnings.extend(self.escalation_warning());
         status.warnings.extend(self.context.state.assets.warnings(&self.context.state.alerting.routing().settings));

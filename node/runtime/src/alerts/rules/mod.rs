@@ -4,6 +4,7 @@
 
 pub mod faults;
 mod incoming;
+mod newer_durations;
 mod reading;
 mod responses;
 mod runner;

@@ -7,6 +7,7 @@ use vigil_detect::{Heading, Refused, Rule};
 use vigil_metrics::rules::Group;
 use vigil_model::Hash;
 
+use super::newer_durations::has_newer_duration;
 use super::reading::{ReadRules, read_rules};
 use crate::node::documents::{Latest, Listing};
 
@@ -21,6 +22,8 @@ pub(crate) struct ActiveRules {
     pub(crate) groups: Arc<[Arc<Group>]>,
     /// Hash of the active versions; nodes with the same hash run the same rules.
     pub(crate) set: Hash,
+    /// The name of a rule with a duration that earlier releases cannot read.
+    pub(crate) with_newer_duration: Option<String>,
 }
 
 /// One rule document.
@@ -97,11 +100,12 @@ fn set(entries: &BTreeMap<String, Arc<Entry>>) -> Hash {
 /// Parses all texts together, because a correlation refers to rules in other texts.
 fn read(entries: &BTreeMap<String, Arc<Entry>>, set: Hash) -> (ActiveRules, Arc<BTreeMap<String, Vec<Refused>>>) {
     let texts = entries.iter().filter_map(|(name, entry)| Some((name.as_str(), entry.active_text()?)));
+    let with_newer_duration = texts.clone().find(|(_, text)| has_newer_duration(text)).map(|(name, _)| name.to_owned());
     let ReadRules { rules, groups, refused, .. } = read_rules(texts);
     let mut problems: BTreeMap<String, Vec<Refused>> = BTreeMap::new();
     for fault in refused {
         tracing::warn!(%fault, "a rule in force is not used");
         problems.entry(fault.text.clone()).or_default().push(fault);
     }
-    (ActiveRules { rules: rules.into(), groups: groups.into(), set }, Arc::new(problems))
+    (ActiveRules { rules: rules.into(), groups: groups.into(), set, with_newer_duration }, Arc::new(problems))
 }

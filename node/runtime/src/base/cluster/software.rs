@@ -7,8 +7,10 @@ use super::peer_status::PeerRows;
 
 /// The releases up to `d8d5714` all have this version.
 const EARLIER_RELEASES: &str = "0.1.0";
+/// The version of `375b0c6`.
+const THIRD_RELEASE: &str = "0.1.0+3";
 /// The build metadata counts the releases, which tells this one from the earlier ones.
-pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+3");
+pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+4");
 
 /// Whether a version is that of `d8d5714` or an earlier release.
 pub(crate) fn is_outdated(version: &str) -> bool {
@@ -43,9 +45,18 @@ impl PeerRows {
 
     /// Returns the members that ran `d8d5714` or an earlier release when they last greeted this process.
     pub(crate) fn outdated_members(&self) -> Vec<NodeId> {
+        self.members_by_version(is_outdated)
+    }
+
+    /// Returns the members whose release reads `90m` in a document, but not `1h30m`.
+    pub(crate) fn members_with_simple_durations(&self) -> Vec<NodeId> {
+        self.members_by_version(|version| is_outdated(version) || version == THIRD_RELEASE)
+    }
+
+    fn members_by_version(&self, matches: fn(&str) -> bool) -> Vec<NodeId> {
         let control = self.members.snapshot();
         let snapshot = self.snapshots.snapshot();
-        let was_outdated = |node: &NodeId| snapshot.peers.get(node).is_some_and(|peer| is_outdated(&peer.view.version));
-        control.active_members().copied().filter(was_outdated).collect()
+        let has_version = |node: &NodeId| snapshot.peers.get(node).is_some_and(|peer| matches(&peer.view.version));
+        control.active_members().copied().filter(has_version).collect()
     }
 }

@@ -13,6 +13,7 @@ from vigil.core.exceptions import QueryError
 DAY = 86400
 _UNITS = {"s": 1, "m": 60, "h": 3600, "d": DAY, "w": 7 * DAY, "y": 365 * DAY}
 _DURATION = re.compile(r"([1-9]\d{0,8})?_?(s|m|h|d|w|y|(?:second|minute|min|hour|day|week|year)s?)")
+_BETWEEN_TERMS = re.compile(r"(?<=[a-z])(?=\d)")
 
 Moment = Union[str, date, None]
 TimeRangeLike = Union[str, timedelta, Tuple[Moment, Moment], None]
@@ -55,9 +56,14 @@ def parse_time(moment: str | date) -> datetime:
 
 
 def parse_duration(text: str) -> int | None:
-    """Return the seconds in ``15m``, ``7_days`` or ``hour``, or ``None`` if it is not a duration."""
-    match = _DURATION.fullmatch(text)
-    return int(match[1] or 1) * _UNITS[match[2][0]] if match else None
+    """Return the seconds in ``1h30m``, ``7_days`` or ``hour``, or ``None`` if it is not a duration."""
+    seconds = 0
+    for term in _BETWEEN_TERMS.split(text):
+        match = _DURATION.fullmatch(term)
+        if not match:
+            return None
+        seconds += int(match[1] or 1) * _UNITS[match[2][0]]
+    return seconds
 
 
 def parse_range(value: TimeRangeLike) -> TimeRange:
