@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use vigil_tests::{Client, NodeOptions, NodeProcess, data_size, dir_size};
 
+use crate::archive::command;
+
 /// Events in one request.
 const BATCH: u64 = 10_000;
 
@@ -89,6 +91,41 @@ fn expired_events_free_their_disk_space_and_do_not_return() {
     let node = start(&dir, "");
     assert_eq!(node.client().count("*"), 1_000, "nothing is back after a crash, and without the rule");
     assert_complete(&node.client());
+    assert_eq!(node.stop().code, Some(0));
+}
+
+#[test]
+fn an_age_of_months_or_minutes_deletes_nothing_until_it_is_clarified() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let dir = place.path().join("data");
+    let config = dir.with_extension("yaml");
+    let rules = |age: &str| format!("{}  keep: [{{where: 'case:kept', age: {age}}}]\n", RULES.replace("1h", "1h30m"));
+    let node = start(&dir, "");
+    ingest(&node.client(), 0..100, "old", 3);
+    ingest(&node.client(), 100..200, "kept", 3);
+    assert_eq!(node.stop().code, Some(0));
+
+    let node = start(&dir, &rules("6M"));
+    let client = node.client();
+    let output = |name: &str| {
+        let output = command(&node, &[name]);
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    };
+    wait("the other events go", || client.count("case:old") == 0);
+    assert_eq!(client.count("case:kept"), 100);
+    for text in ["status", "doctor"].map(output) {
+        assert!(text.contains("`6M` could mean months or minutes, so it deletes nothing"), "{text}");
+    }
+    let checked = command(&node, &["config", "check", &config.to_string_lossy()]);
+    assert!(!checked.status.success() && String::from_utf8_lossy(&checked.stdout).contains("180d"), "{checked:?}");
+
+    std::fs::write(&config, rules("12M")).expect("writable");
+    wait("a new one is refused", || output("status").contains("`12M` could mean months or minutes; write"));
+    assert_eq!(client.count("case:kept"), 100);
+
+    std::fs::write(&config, rules("6m")).expect("writable");
+    wait("the clarified rule deletes", || client.count("case:kept") == 0);
+    wait("the warnings end", || !output("status").contains("months or minutes"));
     assert_eq!(node.stop().code, Some(0));
 }
 

@@ -261,7 +261,7 @@ pub const SETTINGS: &[Setting] = &[
     },
     Setting {
         path: "storage.peer_age",
-        kind: Kind::DurationOrNone(1_000, 100 * YEAR_MS),
+        kind: Kind::AgeOrNone(1_000, 100 * YEAR_MS),
         default: "none",
         help: "Drop other nodes' logs, metrics and traces at this age, once another member has confirmed that it keeps them.",
     },
@@ -273,7 +273,7 @@ pub const SETTINGS: &[Setting] = &[
     },
     Setting {
         path: "storage.prune_headers_after",
-        kind: Kind::Duration(1_000, 100 * YEAR_MS),
+        kind: Kind::Age(1_000, 100 * YEAR_MS),
         default: "30d",
         help: "How old a header must be before it is pruned. Keep it above the age of the backups that you rely on.",
     },
@@ -358,13 +358,13 @@ pub const SETTINGS: &[Setting] = &[
     },
     Setting {
         path: "archive.keep_local",
-        kind: Kind::Duration(1_000, 200 * YEAR_MS),
+        kind: Kind::Age(1_000, 200 * YEAR_MS),
         default: "30d",
         help: "Age at which events that are in cold storage are removed from this node's disk.",
     },
     Setting {
         path: "archive.keep",
-        kind: Kind::Duration(0, 200 * YEAR_MS),
+        kind: Kind::Age(0, 200 * YEAR_MS),
         default: "0s",
         help: "Age at which events are permanently deleted from cold storage and every node. 0 is never.",
     },

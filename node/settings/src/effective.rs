@@ -9,6 +9,7 @@ use vigil_metrics::writer::WriterSettings;
 use vigil_model::{Class, ClassSet};
 
 use super::{Loaded, Value};
+use crate::ambiguous_age::NEVER;
 use crate::typed::{
     Audit, BackupSettings, BootstrapSettings, ColdStorageSettings, HeaderPruning, Index, JoinSettings, KeyFiles,
     LakeSettings, Peers, PrivacySettings, QuerySettings, Settings, Storage, Sync, Tls, WhenFull,
@@ -66,13 +67,10 @@ impl Loaded {
                     "drop_replicated" => WhenFull::DropReplicated,
                     _ => WhenFull::Refuse,
                 },
-                peer_age: match at("storage.peer_age") {
-                    Value::Duration(age) => Some(*age),
-                    _ => None,
-                },
+                peer_age: age_of(at("storage.peer_age")),
                 merge_ms: number_of(at("storage.merge_interval")),
                 header_pruning: flag_of(at("storage.prune_headers")).then(|| HeaderPruning {
-                    after: Duration::from_millis(number_of(at("storage.prune_headers_after"))),
+                    after: age_of(at("storage.prune_headers_after")).unwrap_or(NEVER),
                     copies: usize::try_from(number_of(at("storage.header_copies"))).unwrap_or(usize::MAX),
                 }),
                 min_free: number_of(at("storage.min_free")),
@@ -197,8 +195,8 @@ fn cold_storage(at: &At<'_>) -> ColdStorageSettings {
         },
         classes: classes_of(at("archive.classes")).without(ClassSet::ALWAYS),
         after: age("archive.after"),
-        keep_local: age("archive.keep_local"),
-        keep: Some(age("archive.keep")).filter(|keep| !keep.is_zero()),
+        keep_local: age_of(at("archive.keep_local")).unwrap_or(NEVER),
+        keep: age_of(at("archive.keep")).filter(|keep| !keep.is_zero()),
         object_size: number_of(at("archive.object_size")),
         cache: number_of(at("archive.cache")),
         in_every_query: at("archive.query").to_string() == "always",
@@ -231,6 +229,11 @@ fn metrics(at: &At<'_>) -> WriterSettings {
         label_value_bytes_max: count("metrics.max_label_value"),
         replica_labels: list_of(at("metrics.replica_labels")).unwrap_or_default(),
     }
+}
+
+/// Returns an age, unless it is `none` or ambiguous.
+fn age_of(value: &Value) -> Option<Duration> {
+    if let Value::Duration(age) = value { Some(*age) } else { None }
 }
 
 fn classes_of(value: &Value) -> ClassSet {

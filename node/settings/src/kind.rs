@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use vigil_api::{Network, PublicUrl};
 use vigil_model::tree::parse_flag;
-use vigil_model::units::{duration_text, parse_duration, parse_size, size_text};
+use vigil_model::units::{duration_text, is_ambiguous_duration, parse_duration, parse_size, size_text};
 
 use super::list_value;
 use super::value_error::ValueError;
@@ -50,8 +50,10 @@ pub(crate) enum Kind {
     SizeOrAuto(u64, u64),
     /// A duration in milliseconds, with its minimum and maximum.
     Duration(u64, u64),
-    /// A duration, or `none`.
-    DurationOrNone(u64, u64),
+    /// A duration after which data is deleted.
+    Age(u64, u64),
+    /// An age, or `none`.
+    AgeOrNone(u64, u64),
     /// An integer, with its minimum and maximum.
     Count(u64, u64),
 }
@@ -71,6 +73,8 @@ pub enum Value {
     /// `none`.
     None,
     Duration(Duration),
+    /// The text of an `Age` that [deletes nothing](crate::AmbiguousAge).
+    AmbiguousAge(String),
     Count(u64),
 }
 
@@ -94,8 +98,8 @@ impl Kind {
             Kind::Size(..) => "a size such as 64MiB".into(),
             Kind::SizeOrNone(..) => "a size such as 10GiB, or none".into(),
             Kind::SizeOrAuto(..) => "a size such as 2GiB, or auto".into(),
-            Kind::Duration(..) => "a duration such as 500ms or 1s".into(),
-            Kind::DurationOrNone(..) => "a duration such as 7d, or none".into(),
+            Kind::Duration(..) | Kind::Age(..) => "a duration such as 500ms or 1s".into(),
+            Kind::AgeOrNone(..) => "a duration such as 7d, or none".into(),
             Kind::Count(least, most) => format!("a whole number from {least} to {most}"),
         }
     }
@@ -136,12 +140,15 @@ impl Kind {
             Kind::Word(words) => {
                 Err(ValueError::UnknownWord { text: text.to_owned(), expected: self.expected(), words })
             }
-            Kind::SizeOrNone(..) | Kind::DurationOrNone(..) if is_none(text) => Ok(Value::None),
+            Kind::SizeOrNone(..) | Kind::AgeOrNone(..) if is_none(text) => Ok(Value::None),
             Kind::SizeOrAuto(..) if text == "auto" => Ok(Value::Text(text.into())),
             Kind::Size(least, most) | Kind::SizeOrNone(least, most) | Kind::SizeOrAuto(least, most) => {
                 bounded(parse_size(text).map_err(ValueError::unparsable)?, least, most, size_text).map(Value::Size)
             }
-            Kind::Duration(least, most) | Kind::DurationOrNone(least, most) => read_duration(text, least, most),
+            Kind::Age(..) | Kind::AgeOrNone(..) if is_ambiguous_duration(text) => Ok(Value::AmbiguousAge(text.into())),
+            Kind::Duration(least, most) | Kind::Age(least, most) | Kind::AgeOrNone(least, most) => {
+                read_duration(text, least, most)
+            }
             Kind::Count(least, most) => {
                 let n = text.replace('_', "").parse().map_err(|_| self.mismatch(text))?;
                 bounded(n, least, most, |n| n.to_string()).map(Value::Count)
@@ -158,7 +165,7 @@ impl std::fmt::Display for Value {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Value::Text(text) if text.is_empty() => f.write_str("\"\""),
-            Value::Text(text) => f.write_str(text),
+            Value::Text(text) | Value::AmbiguousAge(text) => f.write_str(text),
             Value::Path(path) => write!(f, "{}", path.display()),
             Value::Address(address) => write!(f, "{address}"),
             Value::List(items) => f.write_str(&items.join(", ")),

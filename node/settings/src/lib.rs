@@ -2,6 +2,7 @@
 //! files, the profile, defaults.
 
 mod address;
+mod ambiguous_age;
 mod assistant;
 mod check;
 mod checks;
@@ -40,6 +41,7 @@ use vigil_crdt_object_store::BUCKET_SCHEMES;
 use vigil_model::{Class, ClassSet};
 
 use crate::retention_rules::Rules;
+pub use ambiguous_age::AmbiguousAge;
 use check::Checked;
 pub use check::{Found, Values};
 pub use checks::CheckSettings;
@@ -120,6 +122,7 @@ pub fn load(layers: &Layers) -> Loaded {
     let Checked { mut values, sections, mut problems } = merge(layers);
     profile::apply(&mut values);
     problems.extend(check_together(&values));
+    problems.extend(ambiguous_age::check(&values));
     problems.extend(assistant::check(&values));
     problems.extend(status_page::check(&values));
     problems.extend(usable::check(&values));
@@ -328,7 +331,8 @@ fn check_cold_storage(values: &Values, rules: &Rules) -> Option<Problem> {
             return Some(Problem::error(to.origin.clone(), message));
         }
         let longest = rules.keep.iter().map(|rule| rule.age).chain(rule.age).max();
-        if keep_ms > 0 && longest.is_some_and(|age| keep_ms < age.as_millis()) {
+        // `archive.keep` waits while a rule is ambiguous.
+        if keep_ms > 0 && rules.ambiguous.is_empty() && longest.is_some_and(|age| keep_ms < age.as_millis()) {
             let message = format!("`archive.keep` would delete {class} that `retention` keeps; remove or raise it");
             return Some(Problem::error(keep.origin.clone(), message));
         }

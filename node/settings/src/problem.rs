@@ -6,6 +6,8 @@ use serde::Serialize;
 use vigil_backend::mask_secrets;
 pub(crate) use vigil_model::tree::Place;
 
+use crate::AmbiguousAge;
+
 /// Severity of a problem.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
@@ -40,6 +42,8 @@ pub struct Problem {
     pub origin: Origin,
     /// One sentence without a final full stop.
     pub message: String,
+    /// Its cause, if that is an error only in new settings.
+    pub(crate) ambiguous_age: Option<AmbiguousAge>,
 }
 
 #[derive(Serialize)]
@@ -54,11 +58,17 @@ struct ProblemJson<'a> {
 
 impl Problem {
     pub(crate) fn error(origin: Origin, message: impl Into<String>) -> Problem {
-        Problem { severity: Severity::Error, origin, message: mask_secrets(&message.into()).into_owned() }
+        let message = mask_secrets(&message.into()).into_owned();
+        Problem { severity: Severity::Error, origin, message, ambiguous_age: None }
     }
 
     pub(crate) fn warning(origin: Origin, message: impl Into<String>) -> Problem {
-        Problem { severity: Severity::Warning, origin, message: mask_secrets(&message.into()).into_owned() }
+        Problem { severity: Severity::Warning, ..Problem::error(origin, message) }
+    }
+
+    pub(crate) fn ambiguous(origin: Origin, age: AmbiguousAge) -> Problem {
+        let warning = Problem::warning(origin, age.warning());
+        Problem { ambiguous_age: Some(age), ..warning }
     }
 
     /// As JSON: `{severity, origin, file, line, column, message}`.

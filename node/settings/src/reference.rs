@@ -49,7 +49,9 @@ fn allowed(kind: Kind) -> String {
         Kind::Size(min, max) | Kind::SizeOrNone(min, max) | Kind::SizeOrAuto(min, max) => {
             format!("{}–{}", size_text(min), size_text(max))
         }
-        Kind::Duration(min, max) | Kind::DurationOrNone(min, max) => format!("{}–{}", duration(min), duration(max)),
+        Kind::Duration(min, max) | Kind::Age(min, max) | Kind::AgeOrNone(min, max) => {
+            format!("{}–{}", duration(min), duration(max))
+        }
         Kind::Count(min, max) => format!("{min}–{max}"),
     }
 }

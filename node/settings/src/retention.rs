@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use vigil_model::tree::{Content, Entry, Node, parse_flag};
-use vigil_model::units::{parse_duration, parse_size};
+use vigil_model::units::{is_ambiguous_duration, parse_duration, parse_size};
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
 use vigil_query::common::SITE_WARNING;
 
 use super::problem::{Place, with_hint};
+use crate::ambiguous_age::{AmbiguousAge, NEVER};
 use crate::retention_rules::{ClassRule, FreeDisk, KeepRule, Rules};
 use crate::value_error::ValueError;
 
@@ -31,17 +32,19 @@ const KEEP_KEYS: [&str; 3] = ["where", "age", "name"];
 /// Messages with their positions in the file.
 type Messages = Vec<(Place, String)>;
 
-/// Parses the section. Returns the valid rules, the errors and the warnings.
-pub(super) fn read(node: &Node) -> (Rules, Messages, Messages) {
+/// Parses the section. Returns the valid rules, and the reader with its findings.
+pub(super) fn read(node: &Node) -> (Rules, Reader) {
     let mut reader = Reader::default();
-    let rules = reader.rules(node);
-    (rules, reader.faults, reader.warnings)
+    let mut rules = reader.rules(node);
+    rules.ambiguous = reader.ambiguous.iter().map(|(_, age)| age.clone()).collect();
+    (rules, reader)
 }
 
 #[derive(Default)]
-struct Reader {
-    faults: Messages,
-    warnings: Messages,
+pub(super) struct Reader {
+    pub(super) faults: Messages,
+    pub(super) warnings: Messages,
+    pub(super) ambiguous: Vec<(Place, AmbiguousAge)>,
 }
 
 impl Reader {
@@ -84,9 +87,15 @@ impl Reader {
 
     fn class(&mut self, entry: &Entry) -> ClassRule {
         let mut rule = ClassRule::default();
+        let mut is_ambiguous = false;
         for part in self.entries(&entry.value, "`age`, `size` or both") {
             let Some(text) = self.text(&part) else { continue };
             match part.key.as_str() {
+                "age" if is_ambiguous_duration(&text) => {
+                    is_ambiguous = true;
+                    let path = format!("retention.{}.age", entry.key);
+                    self.ambiguous.push((part.value.at, AmbiguousAge::new(&path, &text)));
+                }
                 "age" => {
                     rule.age = self.read(&part, age(&text));
                     if rule.age.is_some_and(|age| age < AGE_USUAL) {
@@ -99,7 +108,7 @@ impl Reader {
                 key => self.unknown(&part, key, &CLASS_KEYS),
             }
         }
-        if rule == ClassRule::default() && self.faults.is_empty() {
+        if rule == ClassRule::default() && !is_ambiguous && self.faults.is_empty() {
             self.fault(entry.at, format!("`{}` needs an `age` or a `size`; leave it out to keep all", entry.key));
         }
         rule
@@ -128,6 +137,11 @@ impl Reader {
                     if vigil_query::parse_stored(&text, Timestamp(0)).is_ok_and(|query| query.filter.tests_site()) {
                         self.warnings.push((part.value.at, format!("`retention`: {SITE_WARNING}")));
                     }
+                }
+                "age" if is_ambiguous_duration(&text) => {
+                    age_of = Some(NEVER);
+                    let setting = format!("rule {n} of `retention.keep`");
+                    self.ambiguous.push((part.value.at, AmbiguousAge { setting, text }));
                 }
                 "age" => age_of = self.read(&part, age(&text)),
                 "name" => name = text,

@@ -1,12 +1,14 @@
 //! Retention rules, as configured in the `retention` section.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use vigil_model::Class;
 
+use crate::AmbiguousAge;
+
 /// The `retention` section. Without any rule, everything is kept forever.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Default, PartialEq)]
 pub struct Rules {
     /// Rules by class. A class without a rule is kept forever.
     pub classes: BTreeMap<Class, ClassRule>,
@@ -18,6 +20,22 @@ pub struct Rules {
     pub grace: Option<Duration>,
     /// Only report what the rules would delete.
     pub dry_run: bool,
+    /// The ages that await clarification. Meanwhile their class has no age, and their `keep` rule does not end.
+    pub ambiguous: BTreeSet<AmbiguousAge>,
+}
+
+/// Nodes store a hash of this text, and begin a grace period when it changes. So it has only what decides deletions.
+impl std::fmt::Debug for Rules {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Rules { classes, keep, free_disk, grace, dry_run, ambiguous: _ } = self;
+        f.debug_struct("Rules")
+            .field("classes", classes)
+            .field("keep", keep)
+            .field("free_disk", free_disk)
+            .field("grace", grace)
+            .field("dry_run", dry_run)
+            .finish()
+    }
 }
 
 /// Default grace period, which leaves time to undo a mistake.

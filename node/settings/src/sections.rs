@@ -199,11 +199,12 @@ pub(super) fn sso(sections: &Sections, outbound: &Outbound, has_tls: bool) -> (S
 /// Parses the `retention` section and returns its problems.
 pub(crate) fn retention(sections: &Sections) -> (Rules, Vec<Problem>) {
     let Some(Section { file, node }) = sections.get(RETENTION) else { return Default::default() };
-    let (rules, faults, warnings) = super::retention::read(node);
+    let (rules, found) = super::retention::read(node);
     let origin = |at| Origin::File(file.clone(), at);
-    let faults = faults.into_iter().map(|(at, fault)| Problem::error(origin(at), fault));
-    let warnings = warnings.into_iter().map(|(at, warning)| Problem::warning(origin(at), warning));
-    (rules, faults.chain(warnings).collect())
+    let faults = found.faults.into_iter().map(|(at, fault)| Problem::error(origin(at), fault));
+    let warnings = found.warnings.into_iter().map(|(at, warning)| Problem::warning(origin(at), warning));
+    let ambiguous = found.ambiguous.into_iter().map(|(at, age)| Problem::ambiguous(origin(at), age));
+    (rules, faults.chain(warnings).chain(ambiguous).collect())
 }
 
 /// Returns facts about this host under ECS field names.

@@ -8,9 +8,13 @@ use crate::retention_rules::{ClassRule, Rules};
 pub fn retention<'d>(own: &Rules, documents: impl IntoIterator<Item = &'d Document>) -> Rules {
     let mut rules = own.clone();
     for section in documents.into_iter().filter_map(|document| document.retention.as_ref()) {
-        let (of_document, ..) = crate::retention::read(section);
+        let (of_document, _) = crate::retention::read(section);
         rules.classes.extend(of_document.classes);
         rules.keep.extend(of_document.keep);
+        for mut age in of_document.ambiguous {
+            age.setting.push_str(" in fleet settings");
+            rules.ambiguous.insert(age);
+        }
         // It deletes early from every class with a rule, and so would undercut the node's own.
         if own.is_empty() {
             rules.free_disk = of_document.free_disk.or(rules.free_disk);
@@ -32,6 +36,7 @@ pub fn common_retention(mut earlier: Rules, later: &Rules) -> Rules {
             earlier.keep.push(rule.clone());
         }
     }
+    earlier.ambiguous.extend(later.ambiguous.iter().cloned());
     if earlier.free_disk != later.free_disk {
         earlier.free_disk = None;
     }

@@ -164,6 +164,16 @@ fn what_only_the_own_file_may_set_is_refused_when_saving_and_on_the_node() {
 }
 
 #[test]
+fn an_ambiguous_age_cannot_be_saved_but_a_saved_one_runs() {
+    let text = "retention: {logs: {age: 6M}}";
+    assert!(validate(&document(text)).errors[0].message.contains("`6M` could mean months or minutes"));
+    assert!(Host::new("").run(text).is_ok());
+    let rules = retention(&Rules::default(), [&document(text)]);
+    assert_eq!(rules.classes[&Class::Logs].age, None);
+    assert!(rules.ambiguous.first().unwrap().warning().starts_with("`retention.logs.age` in fleet settings"));
+}
+
+#[test]
 fn a_change_of_retention_at_first_deletes_only_what_both_versions_delete() {
     let rules = |own: &Rules, text: &str| retention(own, [&document(&format!("retention: {{{text}}}"))]);
     let none = Rules::default();

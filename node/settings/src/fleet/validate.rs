@@ -51,15 +51,17 @@ pub fn validate(document: &Document) -> Validation {
         }
     }
     found.errors.extend(forbidden(document));
-    found.errors.sort_by_key(|error| error.at);
 
     for stage in pipelines(document).flat_map(items).filter(|stage| scrubbing::weakens(stage)) {
         found.warnings.push(fault(stage.at, "only nodes with `fleet.weaken_scrubbing: true` accept this `scrub`"));
     }
     if let Some(section) = &document.retention {
-        let (_, _, warnings) = crate::retention::read(section);
-        found.warnings.extend(warnings.into_iter().map(|(at, message)| fault(at, message)));
+        let (_, reader) = crate::retention::read(section);
+        found.warnings.extend(reader.warnings.into_iter().map(|(at, message)| fault(at, message)));
+        // These are not `forbidden`, since a document that is saved already must go on running.
+        found.errors.extend(reader.ambiguous.into_iter().map(|(at, age)| fault(at, age.refusal())));
     }
+    found.errors.sort_by_key(|error| error.at);
     found
 }
 
@@ -107,8 +109,8 @@ pub(super) fn forbidden(document: &Document) -> Vec<Fault> {
     let stages = pipelines(document).flat_map(items).flat_map(entries);
     errors.extend(stages.filter(|stage| stage.key == "plugin").map(own_only));
     if let Some(section) = &document.retention {
-        let (_, faults, _) = crate::retention::read(section);
-        errors.extend(faults.into_iter().map(|(at, message)| fault(at, message)));
+        let (_, reader) = crate::retention::read(section);
+        errors.extend(reader.faults.into_iter().map(|(at, message)| fault(at, message)));
         errors.extend(entries(section).iter().filter(|it| ["grace", "dry_run"].contains(&&*it.key)).map(own_only));
     }
     errors

@@ -287,6 +287,10 @@ impl ColdStorageWorker {
     /// Returns the age at which this thread ends an object. Retention does that by itself if it has the object's headers.
     fn keep(&self, class: Class, has_headers: bool) -> Option<Duration> {
         let of_retention = self.cold_storage.retention.longest_age(class).filter(|_| !has_headers);
+        // An ambiguous rule may be meant to keep events for longer than `archive.keep`.
+        if !self.cold_storage.retention.rules().ambiguous.is_empty() {
+            return of_retention;
+        }
         self.cold_storage.settings.keep.into_iter().chain(of_retention).min()
     }
 

@@ -168,6 +168,7 @@ impl Inputs {
             return Err(InputError::Settings(scrape.problems));
         }
         alert_state.alerting.replace(alerts);
+        *state.ambiguous_ages.lock() = loaded.fixed_ambiguous_ages();
         *state.config_file.lock() = loaded.files.first().and_then(|file| std::path::absolute(file).ok());
         let mut sockets = ExtraSockets::new(server.clone(), tls, settings.insecure_http);
         sockets.serve_status_pages(settings.status_page.as_ref()).await?;
@@ -286,7 +287,9 @@ impl Inputs {
     }
 
     async fn read_again(&mut self) -> Result<(), InputError> {
-        let loaded = load(&self.layers);
+        let mut loaded = load(&self.layers);
+        let in_force = self.state.ambiguous_ages.lock().union(&self.own.retention.ambiguous).cloned().collect();
+        loaded.refuse_ambiguous_ages(&in_force);
         let mut read = inputs(&loaded.sections, Arc::clone(&self.resolver));
         let mut alerts = alerts(&loaded.sections);
         let scrape = scrape(&loaded.sections, &self.layers.variables);

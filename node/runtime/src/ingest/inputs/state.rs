@@ -2,12 +2,14 @@
 //!
 //! The inputs open after all other subsystems and close before them, together with the HTTP server.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use vigil_backend::{CertificateStatus, Metrics, ProblemStatus, Status};
+use vigil_settings::AmbiguousAge;
 
 use super::NEEDS_RESTART;
 use super::host::HostState;
@@ -20,6 +22,8 @@ pub(crate) struct InputState {
     pub(super) settings_problem: Mutex<String>,
     /// The settings files have changes that only a restart applies.
     pub(super) needs_restart: AtomicBool,
+    /// Those that the node started with. Retention reports its own.
+    pub(super) ambiguous_ages: Mutex<BTreeSet<AmbiguousAge>>,
     /// The certificates that listeners present.
     pub(super) certificates: Mutex<Vec<CertificateStatus>>,
     /// Set while the node's certificate does not cover its public name.
@@ -40,6 +44,7 @@ impl Subsystem for Arc<InputState> {
         if self.needs_restart.load(Ordering::Relaxed) {
             status.warnings.push(NEEDS_RESTART.to_owned());
         }
+        status.warnings.extend(self.ambiguous_ages.lock().iter().map(AmbiguousAge::warning));
         self.host.add_status(status);
         status.certificates.clone_from(&self.certificates.lock());
         status.add_problems(self.uncovered_name.lock().clone());

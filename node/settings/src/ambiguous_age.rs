@@ -1,0 +1,118 @@
+//! Ages such as `6M`, which count as minutes but may be meant as months. Nothing is deleted by a guess.
+//!
+//! New settings with such an age are refused. A node that has one already must still start, so there it is a warning.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use crate::{Loaded, Problem, Severity, Value, Values};
+
+/// Stands in where an age cannot be left out. No event is this old.
+pub(crate) const NEVER: Duration = Duration::from_secs(100 * 365 * 86_400);
+
+const ADVICE: &str = "write months as days, such as 180d, and minutes with a small `m`";
+
+/// A setting that deletes data at an age with the unit `M`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct AmbiguousAge {
+    /// Names the setting in messages.
+    pub(crate) setting: String,
+    pub(crate) text: String,
+}
+
+impl AmbiguousAge {
+    pub(crate) fn new(path: &str, text: &str) -> AmbiguousAge {
+        AmbiguousAge { setting: format!("`{path}`"), text: text.to_owned() }
+    }
+
+    /// The message for settings that are in force.
+    pub fn warning(&self) -> String {
+        format!("{}: `{}` could mean months or minutes, so it deletes nothing; {ADVICE}", self.setting, self.text)
+    }
+
+    /// The message for new settings.
+    pub(crate) fn refusal(&self) -> String {
+        format!("{}: `{}` could mean months or minutes; {ADVICE}", self.setting, self.text)
+    }
+}
+
+/// Warns of the ambiguous ages outside the section `retention`.
+pub(crate) fn check(values: &Values) -> impl Iterator<Item = Problem> {
+    values.iter().filter_map(|(path, found)| match &found.value {
+        Value::AmbiguousAge(text) => Some(Problem::ambiguous(found.origin.clone(), AmbiguousAge::new(path, text))),
+        _ => None,
+    })
+}
+
+impl Loaded {
+    /// Returns the ambiguous ages outside the section `retention`, which only a restart changes.
+    pub fn fixed_ambiguous_ages(&self) -> BTreeSet<AmbiguousAge> {
+        check(&self.values).filter_map(|problem| problem.ambiguous_age).collect()
+    }
+
+    /// Makes each ambiguous age an error, unless it is `in_force` already.
+    pub fn refuse_ambiguous_ages(&mut self, in_force: &BTreeSet<AmbiguousAge>) {
+        for problem in &mut self.problems {
+            if let Some(age) = &problem.ambiguous_age
+                && !in_force.contains(age)
+            {
+                problem.severity = Severity::Error;
+                problem.message = age.refusal();
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use vigil_model::Class;
+
+    use super::*;
+    use crate::retention_rules::ClassRule;
+    use crate::{Layers, load};
+
+    fn loaded(text: &str) -> Loaded {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, text).unwrap();
+        let loaded = load(&Layers { files: vec![file.path().into()], ..Layers::default() });
+        assert!(!loaded.has_errors(), "{:?}", loaded.problems);
+        loaded
+    }
+
+    #[test]
+    fn ambiguous_rules_load_without_their_ages() {
+        let rules = "retention: {logs: {age: 6M}, traces: {age: 40d12h}, keep: [{where: a, age: 1y6M}]}";
+        let rules = loaded(&format!("{rules}\narchive: {{to: 'file:///cold', keep: 90d}}")).settings().retention;
+        assert_eq!(rules.classes[&Class::Logs], ClassRule::default());
+        assert_eq!(rules.classes[&Class::Traces].age, Some(Duration::from_secs(972 * 3_600)));
+        assert_eq!((rules.keep[0].age, rules.ambiguous.len()), (NEVER, 2));
+    }
+
+    #[test]
+    fn other_ambiguous_ages_delete_nothing() {
+        let loaded = loaded(
+            "storage: {peer_age: 6M, prune_headers: true, prune_headers_after: 6M}\n\
+             archive: {to: 'file:///cold', after: 1M, keep_local: 2M, keep: 6M}",
+        );
+        assert_eq!(loaded.fixed_ambiguous_ages().len(), 4);
+        let crate::Settings { storage, cold_storage, .. } = loaded.settings();
+        assert_eq!((storage.peer_age, cold_storage.keep), (None, None));
+        assert_eq!((storage.header_pruning.unwrap().after, cold_storage.keep_local), (NEVER, NEVER));
+        assert_eq!(cold_storage.after, Duration::from_secs(60), "it only copies");
+    }
+
+    #[test]
+    fn only_a_new_ambiguous_age_is_refused() {
+        let in_force = loaded("retention: {logs: {age: 6M}}").settings().retention.ambiguous;
+        for (text, is_refused) in [
+            ("retention: {audit: {age: 1y}, logs: {age: 6M}}", false),
+            ("retention: {logs: {age: 6m}}", false),
+            ("retention: {logs: {age: 7M}}", true),
+            ("archive: {keep: 6M}", true),
+        ] {
+            let mut changed = loaded(text);
+            changed.refuse_ambiguous_ages(&in_force);
+            assert_eq!(changed.has_errors(), is_refused, "{text}");
+        }
+    }
+}
