@@ -38,7 +38,7 @@ use vigil_model::Timestamp;
 
 use crate::template::{RenderedText, Templates};
 use crate::{Notice, Outcome, Status};
-pub(crate) use read::{is_name, with_main_key};
+pub(crate) use read::{is_name, pace_of, warning, with_main_key};
 use settings::Settings;
 
 pub use answer::{Answer, Rejection};
@@ -47,7 +47,6 @@ pub use delivery::{Command, Delivery, Login, Mail, Relay, Request, Security};
 pub use letter::Letter;
 pub(crate) use pace::Pace;
 pub use read::{lacks_recipient, split};
-pub(crate) use read::{pace_of, warning};
 pub use receiver::{Receiver, Receivers};
 pub use recipient::{AddressError, RecipientKey};
 pub(crate) use secret::redact;

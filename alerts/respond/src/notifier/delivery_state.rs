@@ -5,16 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use vigil_model::Backoff;
-use vigil_model::Hash;
-use vigil_model::Jitter;
-use vigil_model::NodeId;
-use vigil_model::Timestamp;
-use vigil_model::TopicId;
-use vigil_turns::Line;
-use vigil_turns::Place;
-use vigil_turns::Roster;
-use vigil_turns::policies;
+use vigil_model::{Backoff, Hash, Jitter, NodeId, Timestamp, TopicId};
+use vigil_turns::{Line, Place, Roster, policies};
 
 use super::pacing::Pacer;
 use crate::action::{ActionKind, Failure, FollowUp, NoticeRecord, Recorded};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use ureq::http::HeaderMap;
 use vigil_model::Timestamp;
 
-use crate::base::os::clock;
+use crate::base::clock;
 
 pub(crate) fn read(headers: &HeaderMap) -> Option<Duration> {
     vigil_net::retry_after::read(|name| headers.get(name)?.to_str().ok(), since_1970(clock::now()))

@@ -15,7 +15,7 @@ use vigil_model::Backoff;
 
 use super::Desk;
 use super::executor::{self, CallError};
-use crate::alerts::peer_view::{self, PeerWatermarks};
+use crate::alerts::roster::{self, PeerWatermarks};
 use crate::base::audit_log::Followed;
 use crate::base::clock;
 use crate::base::clock::Instant;
@@ -174,7 +174,7 @@ impl Worker {
     }
 
     fn is_catching_up(&mut self) -> bool {
-        if peer_view::build(&self.desk.rows, clock::now(), &mut self.watermarks).in_step {
+        if roster::build(&self.desk.rows, clock::now(), &mut self.watermarks).in_step {
             self.behind_since = None;
             return false;
         }

@@ -12,7 +12,7 @@ use vigil_model::{Class, Episode, EventId, NodeId, Record, RequestId, Timestamp}
 use vigil_respond::Ending;
 
 use crate::alerts::overflow::{Held, Overflow};
-use crate::alerts::peer_view::PeerWatermarks;
+use crate::alerts::roster::PeerWatermarks;
 use crate::alerts::rules::ActiveRules;
 
 /// How often window rules are evaluated.

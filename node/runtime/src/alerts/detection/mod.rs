@@ -29,8 +29,8 @@ use super::findings::{arrived, received};
 use super::labels::labels;
 use super::outbox::{BUSY, GATHER, Outbox};
 use super::overflow::Overflow;
-use super::peer_view::{self, PeerWatermarks};
 use super::rules::ActiveRules;
+use crate::alerts::roster::{self, PeerWatermarks};
 use crate::base::class_reader::ClassReader;
 use crate::base::clock;
 use crate::base::worker::Next;
@@ -260,7 +260,7 @@ impl Detector {
         let Detector { context, episode_builder, watermarks, upto, .. } = self;
         let control = context.members.snapshot();
         let changed = episode_builder.update_episodes(&control, now, *upto, || {
-            peer_view::build(&context.rows, *upto, watermarks);
+            roster::build(&context.rows, *upto, watermarks);
             watermarks.clone()
         });
         if changed.is_empty() {

@@ -12,8 +12,7 @@ use vigil_backend::scrub_secrets;
 use vigil_client::Outbound;
 
 use crate::base::os::files::read_secrets;
-use crate::base::retry_after;
-use crate::base::wait;
+use crate::base::{retry_after, wait};
 
 struct Server<'a> {
     api: &'a dyn HttpApi,

@@ -52,15 +52,15 @@ use super::detection::Detected;
 use super::labels::labels;
 use super::outbox::{BUSY, GATHER, Outbox};
 use super::overflow::Overflow;
-use super::peer_view::{self, PeerWatermarks};
 use super::rules::ActiveRules;
+use crate::alerts::roster::{self, PeerWatermarks};
 use crate::base::authority::Authority;
 use crate::base::class_reader::{ClassReader, DAY_MS};
 use crate::base::clock;
 use crate::node::briefing::Held;
 
-/// How often the peer view is refreshed.
-const PEER_VIEW_EVERY_MS: i64 = 1_000;
+/// How often the roster is refreshed.
+const ROSTER_EVERY_MS: i64 = 1_000;
 /// How often changes are sent to incident subscribers.
 const BROADCAST_EVERY_MS: i64 = 250;
 
@@ -85,7 +85,7 @@ pub(crate) struct Responder {
     watermarks: PeerWatermarks,
     /// The same for the findings of the restricted members that this node briefs.
     site_watermarks: PeerWatermarks,
-    peer_view_at: Timestamp,
+    roster_at: Timestamp,
     member_problems: MemberProblems,
     long_silences: LongSilences,
     withheld: WithheldLog,
@@ -121,7 +121,7 @@ impl Responder {
             erasures: Erasures::default(),
             watermarks: PeerWatermarks::new(),
             site_watermarks: PeerWatermarks::new(),
-            peer_view_at: Timestamp::MIN,
+            roster_at: Timestamp::MIN,
             member_problems: MemberProblems::default(),
             long_silences: LongSilences::new(&context.data_dir),
             withheld: WithheldLog::default(),
@@ -151,11 +151,11 @@ impl Responder {
         if !self.outbox.is_empty() {
             return BUSY;
         }
-        let peer_view = self.peer_view_at.plus_millis(PEER_VIEW_EVERY_MS);
+        let roster = self.roster_at.plus_millis(ROSTER_EVERY_MS);
         let broadcast = self.broadcast_state.as_ref().map(|_| self.broadcast_at.plus_millis(BROADCAST_EVERY_MS));
-        let due = [self.notifier.wake_at(), broadcast].into_iter().flatten().fold(peer_view, Timestamp::min);
+        let due = [self.notifier.wake_at(), broadcast].into_iter().flatten().fold(roster, Timestamp::min);
         // The maximum matters when the wall clock is set back.
-        clock::until(due).clamp(GATHER, Duration::from_millis(PEER_VIEW_EVERY_MS.unsigned_abs()))
+        clock::until(due).clamp(GATHER, Duration::from_millis(ROSTER_EVERY_MS.unsigned_abs()))
     }
 
     fn take_call(&mut self, call: Call) {
@@ -176,13 +176,13 @@ impl Responder {
         self.outbox.advance();
         self.catch_up();
         let now = clock::now();
-        if now >= self.peer_view_at.plus_millis(PEER_VIEW_EVERY_MS) {
-            self.peer_view_at = now;
-            let mut peer_view = peer_view::build(&self.context.rows, now, &mut self.watermarks);
-            peer_view.in_step &= !self.context.state.alerting.is_behind() && !self.context.state.assets.is_behind();
+        if now >= self.roster_at.plus_millis(ROSTER_EVERY_MS) {
+            self.roster_at = now;
+            let mut roster = roster::build(&self.context.rows, now, &mut self.watermarks);
+            roster.in_step &= !self.context.state.alerting.is_behind() && !self.context.state.assets.is_behind();
             self.update_standby(now);
-            self.send_handover_notices(&peer_view, now);
-            self.inform_notifier(Input::Roster(peer_view));
+            self.send_handover_notices(&roster, now);
+            self.inform_notifier(Input::Roster(roster));
             self.note_overflow(now);
             self.report_member_problems(now);
             self.report_clone(now);

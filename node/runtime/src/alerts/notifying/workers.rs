@@ -10,13 +10,14 @@ use crossbeam_channel::{Receiver, TryRecvError, bounded};
 use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 use vigil_crdt::StoreError;
+use vigil_model::Backoff;
 
 use super::Responder;
 use crate::alerts::context::AlertContext;
 use crate::alerts::detection::{Detected, Detector};
 use crate::alerts::outbox::GATHER;
 use crate::base::subsystem::Tasks;
-use crate::base::worker::{Backoff, BlockingWorker, Latch, Next, Outcome, Plan, Signal, run_blocking};
+use crate::base::worker::{BlockingWorker, Latch, Next, Outcome, Plan, Signal, run_blocking};
 
 /// Delay before restarting after a failure, which is likely to recur.
 const AFTER_FAILURE: Duration = Duration::from_secs(15);

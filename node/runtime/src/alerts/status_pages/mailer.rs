@@ -17,7 +17,7 @@ use vigil_status_page::{Page, render};
 use super::StatusPages;
 use super::store::Stored;
 use crate::alerts::notifying::delivery::letter::{self, Posted};
-use crate::alerts::peer_view::{self, PeerWatermarks};
+use crate::alerts::roster::{self, PeerWatermarks};
 use crate::base::clock;
 use crate::base::subsystem::Tasks;
 use crate::base::worker::{self, Next, Plan, Worker};
@@ -167,7 +167,7 @@ impl Mailer {
     }
 
     fn members(&mut self, page: &str, now: Timestamp) -> Members {
-        let peers = peer_view::build(&self.pages.rows, now, &mut self.watermarks);
+        let peers = roster::build(&self.pages.rows, now, &mut self.watermarks);
         Members::of_page(page, self.pages.rows.members.me(), &peers)
     }
 

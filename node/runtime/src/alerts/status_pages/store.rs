@@ -18,7 +18,7 @@ use vigil_model::{Backoff, EventId, RequestId};
 use vigil_status_page::{Catalog, Page, Post, Subscription, subscriber_id};
 
 use super::StatusPages;
-use crate::alerts::peer_view::{self, PeerWatermarks};
+use crate::alerts::roster::{self, PeerWatermarks};
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
@@ -219,7 +219,7 @@ impl Worker for Cleanup {
     async fn round(&mut self) -> Outcome {
         let pages = &self.0;
         // A node that lacks records may take a page for deleted that was saved again, and an erasure is final.
-        if pages.is_cut_off() || !peer_view::build(&pages.rows, clock::now(), &mut PeerWatermarks::new()).in_step {
+        if pages.is_cut_off() || !roster::build(&pages.rows, clock::now(), &mut PeerWatermarks::new()).in_step {
             return Ok(Next::After(REREAD));
         }
         let obsolete = pages.store.read().catalog.obsolete(clock::now());

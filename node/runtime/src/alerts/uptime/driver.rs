@@ -14,7 +14,7 @@ use super::Uptime;
 use super::catalog::{Catalog, spares_edge_nodes};
 use super::journal::Journal;
 use super::rounds::Rounds;
-use crate::alerts::peer_view::{self, PeerWatermarks};
+use crate::alerts::roster::{self, PeerWatermarks};
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
@@ -115,7 +115,7 @@ impl Driver {
         let uptime = self.uptime.clone();
         let catalog = uptime.catalog();
         // Before the log is read, so that being in step holds for what was read.
-        let peers = peer_view::build(&uptime.rows, clock::now(), &mut self.watermarks);
+        let peers = roster::build(&uptime.rows, clock::now(), &mut self.watermarks);
         let is_settled = self.is_settled(&peers);
         if uptime.prober.is_enabled() || !catalog.entries.is_empty() || !self.rounds.duties.is_empty() {
             // Even then the board must show that the views it knows are getting old.

@@ -13,7 +13,7 @@ use vigil_workflows::steps::Attempt;
 use vigil_workflows::{Effect, Engine, Incidents, Job, Situation};
 
 use super::{Workflows, actions};
-use crate::alerts::peer_view::{self, PeerWatermarks};
+use crate::alerts::roster::{self, PeerWatermarks};
 use crate::base::clock;
 use crate::base::clock::Instant;
 use crate::base::subsystem::Tasks;
@@ -153,7 +153,7 @@ impl Driver {
         }
         self.refresh_incidents().await?;
         // Before the log is read, so that being in step holds for what was read.
-        let peers = peer_view::build(&workflows.uses.search.queries.rows, clock::now(), &mut self.watermarks);
+        let peers = roster::build(&workflows.uses.search.queries.rows, clock::now(), &mut self.watermarks);
         let crossed = workflows.crossed.lock().clone();
         Ok(workflows.with_runs(|runs| {
             let situation = Situation {

@@ -11,17 +11,10 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tracing::Instrument;
 use vigil_backend::{Boxed, scrub_secrets};
-use vigil_model::Backoff;
 
 use super::registry::{Cause, Record};
+use super::{Latch, Next, Outcome, Plan, Start, Worker, Workers};
 use crate::base::clock;
-use super::Latch;
-use super::Next;
-use super::Outcome;
-use super::Plan;
-use super::Start;
-use super::Worker;
-use super::Workers;
 
 /// [`Worker`] as a trait object, so that the loop is compiled once.
 trait DynWorker: Send {

@@ -4,11 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use vigil_crdt::control::{Control, CoverageStep, Op, RemovedProgress};
-use vigil_model::Backoff;
-use vigil_model::NodeId;
-use vigil_model::RequestId;
-use vigil_turns::Place;
-use vigil_turns::policies;
+use vigil_model::{Backoff, NodeId, RequestId};
+use vigil_turns::{Place, policies};
 
 use super::ColdStorage;
 use super::error::ColdStorageError;

@@ -7,9 +7,8 @@ use vigil_query::{Permission, Pipe, Query, TimeRange};
 
 use super::Privacy;
 use super::error::SearchError;
+use super::matches::{Matches, Unsearched};
 use crate::base::clock;
-use super::matches::Matches;
-use super::matches::Unsearched;
 use crate::crdt::erased::search_filter;
 use crate::node::access::accounts;
 

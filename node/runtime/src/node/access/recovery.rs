@@ -20,10 +20,7 @@ use crate::base::cluster::identity::random;
 use crate::base::os::files::{read_secrets, write_private};
 use crate::base::subsystem::Tasks;
 use crate::base::wait;
-use crate::base::worker::Next;
-use crate::base::worker::Outcome;
-use crate::base::worker::Plan;
-use crate::base::worker::Worker;
+use crate::base::worker::{Next, Outcome, Plan, Worker};
 
 const REQUEST_FILE: &str = "recovery.request";
 const ANSWER_FILE: &str = "recovery.answer";

@@ -10,10 +10,8 @@ use std::time::Duration;
 use vigil_backend::{ClusterFailure, Collection};
 use vigil_crdt::control::Control;
 use vigil_documents::{Storage, kinds};
-use vigil_model::Backoff;
-use vigil_model::NodeId;
-use vigil_turns::Place;
-use vigil_turns::policies;
+use vigil_model::{Backoff, NodeId};
+use vigil_turns::{Place, policies};
 
 use super::{Documents, Latest, Revision};
 use crate::base::clock;
