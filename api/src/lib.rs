@@ -2,7 +2,7 @@
 //!
 //! [`router`] handles requests and [`serve`] binds it to a socket. This crate makes no decisions for the node.
 //!
-//! A request passes `server`, `middleware` and `auth`. The table in `router.rs` then selects its handler: in `routes`
+//! A request passes `server`, `middleware` and `auth`. The router then selects its handler: in `routes`
 //! (Vigil's own endpoints), `inputs` and `compat` (the protocols of other products) or `web` (the web interface).
 //! `grpc` turns a call of Vigil's gRPC services into such a request.
 
@@ -19,7 +19,6 @@ pub mod limits;
 mod middleware;
 mod router;
 mod routes;
-#[cfg(test)]
 mod schemas;
 mod server;
 mod trace_search;

@@ -8,7 +8,7 @@ use axum::response::Response;
 use vigil_assistant::limits::{QUESTION_CHARS_MAX, ROWS_MAX};
 use vigil_assistant::plan::{self, Vocabulary};
 use vigil_assistant::{Arguments, PersonalData, Task, Tool, ToolCall, ToolOutput, question};
-use vigil_backend::{AskRequest, AssistantQuery};
+use vigil_backend::{AskRequest, AssistantAnswer, AssistantQuery};
 use vigil_model::Timestamp;
 
 use super::caller::Caller;
@@ -16,11 +16,22 @@ use super::consultation::Consultation;
 use super::tools::Range;
 use super::{UNUSABLE_ANSWER, tools};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
 
 /// Sentences of a result that are shown with its query.
 const FINDINGS_SHOWN: usize = 5;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/assistant/ask", Need::Read, ask, |op| {
+        op.id("ask").summary("Answer a question from a bounded number of read-only queries");
+        op.required_body().json::<AskRequest>();
+        op.response(200).json::<AssistantAnswer>().about("The queries, and the answer if a model is enabled");
+        op.errors(&[400, 429, 502, 504]);
+    });
+}
 
 #[derive(Clone, Copy, PartialEq)]
 enum ChosenBy {
@@ -35,7 +46,7 @@ struct Inquiry {
     outputs: Vec<ToolOutput>,
 }
 
-pub(super) async fn ask(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn ask(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let caller = Caller::of(&app, &request);
     let asked: AskRequest = json_body::read(&app, request).await?;
     let question = asked.question.trim().to_owned();

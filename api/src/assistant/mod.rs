@@ -18,19 +18,17 @@ use vigil_backend::{AssistantStatus, FailureKind, ModelBackend, run_blocking};
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
-use crate::http::methods::{get, post};
 use crate::http::reply;
-use crate::router::{Needs, READ, Route};
+use crate::http::routes::Routes;
 
-const READ_BY_POST: Needs = &[("post", Need::Read)];
-
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/mcp", READ_BY_POST, post(mcp::serve_http)),
-        ("/v1/assistant", READ, get(status)),
-        ("/v1/assistant/ask", READ_BY_POST, post(ask::ask)),
-        ("/v1/assistant/summary", READ_BY_POST, post(summary::summary)),
-    ]
+pub(crate) fn routes(api: &mut Routes) {
+    mcp::routes(api);
+    ask::routes(api);
+    summary::routes(api);
+    api.get("/v1/assistant", Need::Read, status, |op| {
+        op.id("assistant").summary("Get the node's language model and its token budget");
+        op.response(200).json::<AssistantStatus>().about("The model");
+    });
 }
 
 /// `GET /v1/assistant`

@@ -6,19 +6,38 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_assistant::{Arguments, ModelError, Task, Tool, ToolCall};
+use vigil_backend::AssistantAnswer;
 
 use super::caller::Caller;
 use super::consultation::Consultation;
 use super::tools::text;
 use super::{blocking, tools};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::http::routes::Routes;
 
 const PARAMETERS: &[&str] = &["incident", "q", "from", "to", "baseline_from", "baseline_to", "preview", "if_sampled"];
 
-pub(super) async fn summary(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/assistant/summary", Need::Read, summary, |op| {
+        op.id("summarise").summary("Let the language model phrase an explanation");
+        op.query("incident").about("As in `/v1/explain`");
+        op.query("q").about("As in `/v1/explain`");
+        op.query("from").about("As in `/v1/explain`");
+        op.query("to").about("As in `/v1/explain`");
+        op.query("baseline_from").about("As in `/v1/explain`");
+        op.query("baseline_to").about("As in `/v1/explain`");
+        op.query("preview").boolean().about("Send nothing, and return `previews`. This needs no model");
+        op.query("if_sampled").boolean().about("Do nothing unless `assistant.sample_percent` selects the incident");
+        op.response(200).json::<AssistantAnswer>().about("The statements that cite events");
+        op.errors(&[400, 404, 409, 429, 502, 504]);
+    });
+}
+
+async fn summary(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut params = Params::of_uri(request.uri());
     let arguments = arguments(&mut params)?;
     let is_preview = params.read("preview")?.unwrap_or(false);

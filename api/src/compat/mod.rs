@@ -10,3 +10,14 @@ pub(crate) mod prometheus;
 pub(crate) mod stream_labels;
 pub(crate) mod tempo;
 pub(crate) mod victoria;
+
+use crate::http::routes::Routes;
+
+pub(crate) fn routes(api: &mut Routes) {
+    alertmanager::routes(api);
+    jaeger::routes(api);
+    loki::routes(api);
+    prometheus::routes(api);
+    tempo::routes(api);
+    victoria::routes(api);
+}

@@ -4,7 +4,7 @@ pub(crate) mod body;
 pub(crate) mod decompress;
 pub(crate) mod failure;
 pub(crate) mod json_body;
-pub(crate) mod methods;
 pub(crate) mod params;
 pub(crate) mod public_url;
 pub(crate) mod reply;
+pub(crate) mod routes;

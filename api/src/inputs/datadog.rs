@@ -10,26 +10,46 @@ use vigil_ingest::protocols::datadog::datadog;
 use vigil_ingest::{Asked, InputKind};
 use vigil_model::Timestamp;
 
+use super::encoding_header;
 use super::errors::ErrorContent;
 use super::intake::Intake;
+use super::options::{field_parameters, source_parameter};
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{get, post};
 use crate::http::reply;
-use crate::router::{Needs, Route};
+use crate::http::routes::Routes;
+use crate::schemas::{AnyObject, Content, Operation, json_text};
 
-const WRITE: Needs = &[("post", Need::Write)];
 /// Header with the time, in milliseconds since 1970, for events that have none.
 const TIME: &str = "dd-message-timestamp";
 
-pub(super) fn routes() -> Vec<Route> {
-    vec![
-        ("/api/v2/logs", WRITE, post(logs)),
-        ("/v1/input", WRITE, post(logs)),
-        ("/v1/input/{api_key}", WRITE, post(logs)),
-        ("/api/v1/validate", &[("get", Need::Write)], get(validate)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/api/v2/logs", Need::Write, logs, |op| describe_logs(op.id("datadogLogs")));
+    api.post("/v1/input", Need::Write, logs, |op| describe_logs(op.id("datadogInput")));
+    api.post("/v1/input/{api_key}", Need::Write, logs, |op| describe_logs(op.id("datadogInputKey")));
+    api.get("/api/v1/validate", Need::Write, validate, |op| {
+        op.id("datadogValidate").summary("Datadog: validate the API key");
+        op.response(200).any_json().about("The key is valid").example(json_text!({ "valid": true }));
+        op.responses(&[401, 403], error_response);
+    });
+}
+
+fn describe_logs(op: &mut Operation) {
+    op.summary("Datadog: ingest events");
+    op.query("dd-api-key").about("Token secret; also accepted in the DD-API-KEY header");
+    op.header("dd-message-timestamp").integer().about("Unix time in milliseconds for events without their own");
+    op.with(encoding_header).with(field_parameters).with(source_parameter);
+    op.required_body().any_json().example(json_text!([{
+        "message": "disk full", "status": "error", "ddtags": "env:prod,team:a", "hostname": "web-1",
+        "service": "shop"
+    }]));
+    op.response(202).any_json().about("Accepted").example(json_text!({}));
+    op.responses(&[400, 413, 429, 503], error_response);
+}
+
+fn error_response(response: &mut Content) {
+    response.json::<AnyObject>().about("Errors in the list `errors`");
 }
 
 pub(super) fn owns(route: &str) -> bool {

@@ -13,16 +13,29 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use vigil_ingest::{DecoderConfig, Format, InputKind};
 
+use super::decoder_config;
 use super::stream::Stream;
-use super::{WRITE, decoder_config};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::body;
 use crate::http::failure::Failure;
-use crate::http::methods::post;
-use crate::router::Route;
+use crate::http::routes::Routes;
+use crate::schemas::Operation;
 
-pub(super) fn routes() -> Vec<Route> {
-    vec![("/upload", WRITE, post(upload)), ("/insert/journald/upload", WRITE, post(upload))]
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/upload", Need::Write, upload, |op| describe_upload(op.id("journalUpload")));
+    api.post("/insert/journald/upload", Need::Write, upload, |op| describe_upload(op.id("journalUploadVictoria")));
+}
+
+fn describe_upload(op: &mut Operation) {
+    op.summary("systemd-journal-upload: ingest a stream of journal entries in export format");
+    op.details("A busy node applies backpressure instead of refusing the request.");
+    op.header("Content-Encoding").one_of(&["identity", "gzip", "zstd"]);
+    op.required_body().media("application/vnd.fdo.journal").text_example("MESSAGE=disk full\nPRIORITY=3\n\n");
+    op.response(200).about("All entries are stored").media("text/plain");
+    op.response(400).about("The body could not be read to its end; earlier entries are stored").media("text/plain");
+    op.response(408).about("Timed out waiting for data").media("text/plain");
+    op.response(503).about("The node does not accept events at the moment").media("text/plain");
 }
 
 async fn upload(State(app): State<Arc<App>>, request: Request) -> Response {

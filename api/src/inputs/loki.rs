@@ -14,21 +14,42 @@ use vigil_ingest::protocols::loki;
 use vigil_ingest::{Asked, InputKind};
 use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 
-use super::admit;
 use super::intake::{Intake, media_type};
+use super::options::{field_parameters, source_parameter};
+use super::{admit, encoding_header};
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::decompress::{Encoding, unsnap};
 use crate::http::failure::Failure;
-use crate::http::methods::post;
-use crate::router::Route;
+use crate::http::routes::Routes;
+use crate::schemas::common::plain_error;
+use crate::schemas::json_text;
 
 pub(super) const PUSH: &str = "/loki/api/v1/push";
 /// The header that names a tenant, and the field that stores it.
 const TENANT: (&str, &str) = ("x-scope-orgid", "tenant");
 
-pub(super) fn routes() -> Vec<Route> {
-    vec![(PUSH, &[("post", Need::Write)], post(push))]
+pub(super) fn routes(api: &mut Routes) {
+    api.post(PUSH, Need::Write, push, |op| {
+        op.id("lokiPush").summary("Loki: push log streams");
+        op.details(
+            "Also served at /api/prom/push and /insert/loki/api/v1/push. A body that is not application/json is read \
+             as a snappy-compressed protobuf PushRequest.",
+        );
+        op.header("X-Scope-OrgID").max_length(512).about("Stored as the field `tenant`");
+        op.with(encoding_header).with(field_parameters).with(source_parameter);
+        op.required_body()
+            .any_json()
+            .example(json_text!({
+                "streams": [{
+                    "stream": { "app": "shop" }, "values": [["1769860800000000000", "a line", { "trace_id": "a1" }]]
+                }]
+            }))
+            .media("application/x-protobuf");
+        op.response(204).about("The valid lines are stored; the others are counted");
+        op.response(422).about("The push has no streams; error message in plain text").media("text/plain");
+        op.responses(&[400, 413, 429, 503], plain_error);
+    });
 }
 
 async fn push(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {

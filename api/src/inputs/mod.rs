@@ -12,7 +12,7 @@ pub(crate) mod hec;
 mod intake;
 mod journald;
 mod loki;
-mod options;
+pub(crate) mod options;
 pub(crate) mod otlp;
 mod remote_write;
 mod samples;
@@ -33,33 +33,28 @@ use vigil_model::Class;
 
 use crate::app::App;
 use crate::auth::access;
-use crate::auth::need::Need;
 use crate::http::body::{BodyReader, PIECE_BYTES};
 use crate::http::decompress::Encoding;
 use crate::http::failure::Failure;
-use crate::router::{Needs, Route};
+use crate::http::routes::Routes;
 use crate::routes::ingest::submit::Submitter;
+use crate::schemas::Operation;
 
 pub(crate) use self::dialect::Dialect;
 
-/// Permission required to ingest events.
-const WRITE: Needs = &[("post", Need::Write)];
+pub(crate) fn routes(api: &mut Routes) {
+    loki::routes(api);
+    elastic::routes(api);
+    otlp::routes(api);
+    remote_write::routes(api);
+    hec::routes(api);
+    journald::routes(api);
+    victoria::routes(api);
+    datadog::routes(api);
+}
 
-/// Returns the routes of all inputs.
-pub(crate) fn routes() -> Vec<Route> {
-    [
-        loki::routes(),
-        elastic::routes(),
-        otlp::routes(),
-        remote_write::routes(),
-        hec::routes(),
-        journald::routes(),
-        victoria::routes(),
-        datadog::routes(),
-    ]
-    .into_iter()
-    .flatten()
-    .collect()
+fn encoding_header(op: &mut Operation) {
+    op.header("Content-Encoding").one_of(&["identity", "gzip", "zstd", "deflate", "snappy"]);
 }
 
 pub(crate) use errors::in_client_format;

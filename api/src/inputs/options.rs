@@ -7,6 +7,7 @@ use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::limits::REQUEST_FIELD_NAMES_MAX;
+use crate::schemas::Operation;
 
 /// The requested options, and whether this is a dry run that stores nothing.
 pub(super) struct RequestOptions {
@@ -82,4 +83,37 @@ impl Given<'_> {
         };
         self.names(argument, header)?.iter().map(pair).collect()
     }
+}
+
+pub(crate) fn source_parameter(op: &mut Operation) {
+    op.query("source")
+        .about("Name of the configured source of this input that receives the events")
+        .named("Asked.source");
+}
+
+pub(crate) fn field_parameters(op: &mut Operation) {
+    op.query("_msg_field")
+        .about(
+            "Candidate message fields. The first with text is used, and another `message` becomes `message_`. \
+             Header: VL-Msg-Field",
+        )
+        .named("Asked.msg_field");
+    op.query("_time_field")
+        .about("Candidate time fields; `0`, `-` and an empty value mean now. Header: VL-Time-Field")
+        .named("Asked.time_field");
+    op.query("_stream_fields")
+        .about("Comma-separated fields that are the stream labels. Header: VL-Stream-Fields")
+        .named("Asked.stream_fields");
+    op.query("ignore_fields")
+        .about("Fields to drop, as `name` or `prefix*`. Header: VL-Ignore-Fields")
+        .named("Asked.ignore_fields");
+    op.query("decolorize_fields")
+        .about("Fields to strip of terminal colours. Header: VL-Decolorize-Fields")
+        .named("Asked.decolorize_fields");
+    op.query("extra_fields")
+        .about("`name=value,…` to set on every event, replacing fields of the same name. Header: VL-Extra-Fields")
+        .named("Asked.extra_fields");
+    op.query("debug")
+        .about("`1` writes the events to the node's own log instead of storing them. Header: VL-Debug")
+        .named("Asked.debug");
 }

@@ -15,13 +15,13 @@ use vigil_metrics::push::{REQUEST_BYTES_MAX, Reserve};
 use vigil_metrics::remote_write::{self, Version};
 
 use super::samples::{SampleIntake, Stored};
-use super::{WRITE, errors, whole_body};
+use super::{errors, whole_body};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::body;
 use crate::http::decompress::Encoding;
 use crate::http::failure::Failure;
-use crate::http::methods::post;
-use crate::router::Route;
+use crate::http::routes::Routes;
 
 pub(super) const PATH: &str = "/api/v1/write";
 
@@ -29,8 +29,28 @@ const SAMPLES_WRITTEN: &str = "x-prometheus-remote-write-samples-written";
 const HISTOGRAMS_WRITTEN: &str = "x-prometheus-remote-write-histograms-written";
 const EXEMPLARS_WRITTEN: &str = "x-prometheus-remote-write-exemplars-written";
 
-pub(super) fn routes() -> Vec<Route> {
-    vec![(PATH, WRITE, post(write))]
+pub(super) fn routes(api: &mut Routes) {
+    api.post(PATH, Need::Write, write, |op| {
+        op.id("promWrite").summary("Prometheus: ingest samples with remote write 1.0 or 2.0");
+        op.details(
+            "The body is a snappy-compressed `prometheus.WriteRequest`, or an `io.prometheus.write.v2.Request` if \
+             the parameter `proto` of the Content-Type names it. In version 2.0, the headers \
+             X-Prometheus-Remote-Write-Samples-Written, -Histograms-Written and -Exemplars-Written count what is \
+             stored. Sending a request again is harmless.",
+        );
+        op.required_body().media("application/x-protobuf");
+        op.response(204).about("All samples are stored");
+        op.response(400)
+            .about(
+                "The request is malformed, or some samples are refused and the first is named. The others are stored",
+            )
+            .media("text/plain");
+        op.response(413).about("The body exceeds 30 MiB, before or after decompression").media("text/plain");
+        op.response(415).about("The message or the compression is unknown").media("text/plain");
+        op.response(503)
+            .about("The node is busy, its disk is full, or it is stopping; send the request again")
+            .media("text/plain");
+    });
 }
 
 /// Returns the status that makes Prometheus react correctly to a failure.

@@ -11,21 +11,43 @@ use vigil_ingest::{Asked, Batch, Decoder, DecoderConfig, Format, InputKind, Tran
 use vigil_model::Class;
 
 use super::intake::{Intake, rejected};
+use super::options::{field_parameters, source_parameter};
 use super::{delivered, deliverer, options};
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::body::{self, BodyReader};
 use crate::http::failure::Failure;
-use crate::http::methods::{get, post};
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::limits::REQUEST_BYTES_MAX;
-use crate::router::Route;
+use crate::schemas::common::plain_error;
+use crate::schemas::{AnyObject, json_text};
 
 pub(super) const JSONLINE: &str = "/insert/jsonline";
 pub(super) const READY: &str = "/insert/ready";
 
-pub(super) fn routes() -> Vec<Route> {
-    vec![(JSONLINE, &[("post", Need::Write)], post(jsonline)), (READY, &[("get", Need::Nothing)], get(ready))]
+pub(super) fn routes(api: &mut Routes) {
+    api.post(JSONLINE, Need::Write, jsonline, |op| {
+        op.id("victoriaJsonline").summary("VictoriaLogs: ingest JSON lines");
+        op.details(
+            "Also served at /ingest and /api/v1/ingest. Invalid lines are stored as text with `parse_error`. The \
+             body may have 1 GiB. Retry on 429 or 503.",
+        );
+        op.header("Content-Encoding").one_of(&["identity", "gzip", "zstd", "deflate"]);
+        op.with(field_parameters).with(source_parameter);
+        op.required_body()
+            .media("application/stream+json")
+            .text_example("{\"_time\":\"2026-01-31T12:00:00Z\",\"_msg\":\"disk full\"}\n");
+        op.response(200)
+            .json::<AnyObject>()
+            .about("Every line is stored; `accepted` is their number")
+            .example(json_text!({ "accepted": 2, "rejected": 0, "status": "ok" }));
+        op.responses(&[400, 413, 429, 503], plain_error);
+    });
+    api.get(READY, Need::Nothing, ready, |op| {
+        op.id("victoriaReady").summary("VictoriaLogs: check readiness");
+        op.response(200).any_json().about("The node accepts events").example(json_text!({ "status": "ok" }));
+    });
 }
 
 /// Returns the default time and message fields.

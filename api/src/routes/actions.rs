@@ -12,8 +12,9 @@ use serde::{Deserialize, Serialize};
 use vigil_actions::Approval;
 use vigil_actions::limits::{BATCH_MAX, NAME_BYTES_MAX};
 use vigil_backend::{
-    Access, ActionBackend, ActionCaller, ActionDecision, ActionFilter, ActionOrder, ActionRequest, ActionState,
-    ActionView, ClusterFailure, Credentials, FailureKind, IncidentStory, Requester, fail,
+    Access, ActionBackend, ActionCaller, ActionDecision, ActionFilter, ActionList, ActionOrder, ActionPreview,
+    ActionRequest, ActionState, ActionStop, ActionView, ClusterFailure, Credentials, FailureKind, IncidentStory,
+    Requester, fail,
 };
 
 use super::accounts::with_names;
@@ -23,23 +24,67 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{get, post};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, public_url};
-use crate::router::{Needs, Route};
+use crate::schemas::json_text;
 
-const OPERATE: Needs = &[("post", Need::Operate)];
-const READ_OR_OPERATE: Needs = &[("get", Need::Read), ("post", Need::Operate)];
 const BATCH_BYTES_MAX: usize = 4 << 20;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/actions", READ_OR_OPERATE, get(list).post(queue)),
-        ("/v1/actions/plan", OPERATE, post(plan)),
-        ("/v1/actions/stop", OPERATE, post(stop)),
-        ("/v1/actions/resume", &[("post", Need::Administer)], post(resume)),
-        ("/v1/actions/{id}", READ_OR_OPERATE, get(show).post(decide)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/actions", Need::Read, list, |op| {
+        op.id("actions").summary("List the response actions of all members");
+        op.query("state").of::<Vec<ActionState>>().about("Only actions in these states");
+        op.query("incident").of::<Vec<String>>().about("Only actions for the incidents with these full ids");
+        op.query("limit").integer().min(1).max(10_000).about("Maximum number of results; defaults to 100");
+        op.response(200).json::<ActionList>().about("The newest first");
+        op.errors(&[400, 503]);
+    });
+    api.post("/v1/actions", Need::Operate, queue, |op| {
+        op.id("requestActions").summary("Request actions");
+        op.required_body()
+            .json::<ActionRequests>()
+            .example(json_text!({ "actions": [{ "verb": "block", "target": "203.0.113.9", "duration": "1h" }] }));
+        op.response(200).json::<QueuedActions>().about("The actions are queued. Their nodes plan and start them later");
+        op.errors(&[400, 404, 409, 429, 503]);
+    });
+    api.post("/v1/actions/plan", Need::Operate, plan, |op| {
+        op.id("planAction").summary("Show the effect and risk of an action, and change nothing");
+        op.required_body()
+            .json::<ActionRequest>()
+            .example(json_text!({ "verb": "block", "target": "203.0.113.9", "duration": "1h" }));
+        op.response(200).json::<ActionPreview>().about("The plan");
+        op.errors(&[400, 404, 409, 502, 503]);
+    });
+    api.post("/v1/actions/stop", Need::Operate, stop, |op| {
+        op.id("stopActions").summary("Cancel all waiting actions and refuse new ones, on every member");
+        op.response(200)
+            .json::<ActionStop>()
+            .about("The members that have confirmed the stop within 20 seconds, and the others");
+        op.errors(&[503]);
+    });
+    api.post("/v1/actions/resume", Need::Administer, resume, |op| {
+        op.id("resumeActions").summary("Allow actions again");
+        op.response(200).json::<ActionStop>().about("Every stop that this node knew of has ended");
+        op.errors(&[503]);
+    });
+    api.get("/v1/actions/{id}", Need::Read, show, |op| {
+        op.id("action").summary("Get an action with its plan and history");
+        op.path("id").about("The id of the action, or a prefix of it");
+        op.response(200).json::<ActionView>().about("The action");
+        op.errors(&[404, 409, 503]);
+    });
+    api.post("/v1/actions/{id}", Need::Operate, decide, |op| {
+        op.id("decideAction").summary("Approve, deny or revert an action");
+        op.path("id").about("The id of the action, or a prefix of it");
+        op.required_body()
+            .json::<ActionDecisionRequest>()
+            .example(json_text!({ "decision": "revert", "reason": "a customer" }));
+        op.response(200)
+            .json::<ActionView>()
+            .about("The decision is recorded. While `unanswered` is true, it has not taken effect");
+        op.errors(&[400, 404, 409, 503]);
+    });
 }
 
 /// Request of `POST /v1/actions`.

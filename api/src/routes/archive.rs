@@ -13,18 +13,46 @@ use vigil_model::{Class, ClassSet, Epoch, LogId, NodeId, Timestamp};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
+use crate::auth::need::Need;
 use crate::http::body::BodyReader;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::limits::ARCHIVE_BYTES_MAX;
 use crate::routes::backup::backups_of;
+use crate::schemas::json_text;
 
 /// Content type of an archive.
 const CONTENT_TYPE: HeaderValue = HeaderValue::from_static("application/vnd.vigil.archive");
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/export", Need::Administer, export, |op| {
+        op.id("exportArchive").summary("Export an archive of signed blocks (docs/formats/archive.md)");
+        op.query("log").about("Only these logs, as node.epoch; comma-separated or repeated");
+        op.query("node").about("Only the logs of these nodes, by name or key prefix");
+        op.query("class").about("Only bodies of these classes; defaults to all. Headers are always included");
+        op.query("from").about("Only blocks sealed at or after this time");
+        op.query("to").about("Only blocks sealed before this time");
+        op.response(200)
+            .about("The archive. If its end marker is missing, the export was interrupted")
+            .media("application/vnd.vigil.archive")
+            .schema(json_text!({ "type": "string", "format": "binary" }));
+        op.errors(&[400, 404, 409]);
+    });
+    api.post("/v1/import", Need::Administer, import, |op| {
+        op.id("importArchive").summary("Import an archive of this cluster's blocks");
+        op.details("Verifies every signature, link and root. Blocks that the node already has are skipped.");
+        op.body().media("application/vnd.vigil.archive").schema(json_text!({ "type": "string", "format": "binary" }));
+        op.response(200).json::<Imported>().about("The whole archive is durable on this node").example(json_text!({
+            "blocks": 5120, "new_blocks": 312, "new_events": 90211, "repaired_objects": 0, "failed_repairs": []
+        }));
+        op.errors(&[400, 409]);
+    });
+}
+
 /// `GET /v1/export`
-pub(crate) async fn export(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn export(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act =
         AuditedAction::of("archive.export", &request).with("archive.choice", request.uri().query().unwrap_or_default());
     let begun = match choice(&mut Params::of_uri(request.uri()), app.backend.now()) {
@@ -82,7 +110,7 @@ fn class(text: &str) -> Result<Class, Failure> {
 }
 
 /// `POST /v1/import`
-pub(crate) async fn import(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn import(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("archive.import", &request);
     Params::of_uri(request.uri()).finish(&[])?;
     let (parts, body) = request.into_parts();

@@ -7,7 +7,10 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use vigil_backend::{ASSETS_FILE_BYTES_MAX, AssetBackend, AssetEdit, AssetImportOrder, AssetQuery, Credentials};
+use vigil_backend::{
+    ASSETS_FILE_BYTES_MAX, Asset, AssetBackend, AssetCriticality, AssetEdit, AssetImport, AssetImportOrder, AssetKind,
+    AssetList, AssetQuery, Credentials,
+};
 
 use super::alerts::{LIMIT, check_limit};
 use crate::app::App;
@@ -15,23 +18,89 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{get, post};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
-use crate::router::{READ, Route};
+use crate::schemas::json_text;
 
 const FILTERS: &[&str] = &["q", "kind", "criticality", "owner", "tag", "label", "offset", "limit"];
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        (
-            "/v1/assets",
-            &[("get", Need::Read), ("post", Need::Operate), ("delete", Need::Operate)],
-            get(list).post(edit).delete(delete),
-        ),
-        ("/v1/assets/export", READ, get(export)),
-        ("/v1/assets/import", &[("post", Need::Operate)], post(import)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/assets", Need::Read, list, |op| {
+        op.id("assets").summary("List hosts, users and services with their owners");
+        op.details("All routes of assets need a scope without a filter that includes the classes logs and findings.");
+        op.query("q").about("Words that each occur in the name, the owner, an alias or a tag");
+        op.query("kind").of::<AssetKind>().about("Only assets of this kind");
+        op.query("criticality").of::<AssetCriticality>().about("Only assets of this criticality");
+        op.query("owner").about("Only assets of this owner");
+        op.query("tag").about("Only assets with this tag");
+        op.query("label")
+            .of::<Vec<String>>()
+            .about("Instead of the filters: the labels of an incident, each as `name=value`");
+        op.query("offset").integer().min(0).about("Number of results to skip");
+        op.query("limit").integer().min(1).max(10_000).about("Maximum number of results; defaults to 100");
+        op.response(200)
+            .json::<AssetList>()
+            .about("The assets by name; with `label`, the most critical first")
+            .example(json_text!({
+                "assets": [{
+                    "kind": "host", "name": "db1", "aliases": ["10.0.0.5"], "owner": "dba", "owner_known": true,
+                    "criticality": "critical", "tags": ["pci"]
+                }],
+                "matching": 1, "total": 1, "complete": true
+            }));
+        op.errors(&[400]);
+    });
+    api.post("/v1/assets", Need::Operate, edit, |op| {
+        op.id("editAsset").summary("Create an asset, or change some of its fields");
+        op.required_body()
+            .json::<AssetEdit>()
+            .example(json_text!({ "kind": "host", "name": "db1", "owner": "dba", "criticality": "critical" }));
+        op.response(200).json::<Asset>().about("The asset as it is now").example(json_text!({
+            "kind": "host", "name": "db1", "aliases": [], "owner": "dba", "owner_known": true,
+            "criticality": "critical", "tags": []
+        }));
+        op.errors(&[400, 409]);
+    });
+    api.delete("/v1/assets", Need::Operate, delete, |op| {
+        op.id("deleteAsset").summary("Delete an asset");
+        op.query("kind").required().of::<AssetKind>().about("Its kind");
+        op.query("name").required().about("Its name");
+        op.response(200).json::<Asset>().about("The asset as it was").example(json_text!({
+            "kind": "host", "name": "db1", "aliases": [], "owner": "", "owner_known": false, "criticality": null,
+            "tags": []
+        }));
+        op.errors(&[400, 404]);
+    });
+    api.get("/v1/assets/export", Need::Read, export, |op| {
+        op.id("exportAssets").summary("Download all assets as CSV");
+        op.response(200)
+            .about("A file that imports unchanged, and in which no cell is a formula")
+            .media("text/csv")
+            .of::<String>()
+            .text_example("kind,name,aliases,owner,criticality,tags\r\nhost,db1,10.0.0.5,dba,critical,pci\r\n");
+        op.errors(&[503]);
+    });
+    api.post("/v1/assets/import", Need::Operate, import, |op| {
+        op.id("importAssets").summary("Add and update assets from a CSV file: all of them, or none");
+        op.query("kind").of::<AssetKind>().about("Take all rows as assets of this kind");
+        op.query("replace").boolean().about("Also delete the assets that the file lacks, of the kinds that it has");
+        op.query("dry_run").boolean().about("Only report the changes or the errors");
+        op.required_body().media("text/csv").of::<String>().text_example("kind,name,owner\nhost,db1,dba\n");
+        op.response(200).json::<AssetImport>().about("What was changed, or the result of a dry run").example(
+            json_text!({
+                "imported": true, "added": 1, "changed": 0, "removed": 0, "unchanged": 0, "examples": ["add host db1"],
+                "errors": [], "error_count": 0, "warnings": []
+            }),
+        );
+        op.response(422).json::<AssetImport>().about("The file has errors, and nothing was imported").example(
+            json_text!({
+                "imported": false, "added": 0, "changed": 0, "removed": 0, "unchanged": 0, "examples": [],
+                "errors": [{ "line": 2, "message": "the name is empty" }], "error_count": 1, "warnings": []
+            }),
+        );
+        op.errors(&[400, 413, 503]);
+    });
 }
 
 /// No filter of a scope applies to assets, and they name hosts and people of all sources. So, like incidents, they

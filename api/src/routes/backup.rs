@@ -5,16 +5,69 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{Backend, BackupBackend, BackupRequest, ClusterFailure, FailureKind};
+use vigil_backend::{
+    Backend, BackupBackend, BackupDone, BackupProgress, BackupRequest, ClusterFailure, FailureKind, Redundancy,
+};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
+use crate::schemas::json_text;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/backup", Need::Administer, progress, |op| {
+        op.id("backupProgress").summary("Get the progress of the running backup");
+        op.response(200)
+            .json::<BackupProgress>()
+            .about(
+                "The progress, and all erasure requests known to this node, because older backups still contain the \
+                 erased events",
+            )
+            .example(json_text!({
+                "running": true, "files": 41, "files_done": 12, "bytes": 187000000, "bytes_done": 66000000,
+                "erasures": []
+            }));
+    });
+    api.post("/v1/backup", Need::Administer, make, |op| {
+        op.id("backup").summary("Back up the running node to a directory on its machine");
+        op.details(
+            "Responds once the backup is complete and has been read back. The backup continues if the client \
+             disconnects.",
+        );
+        op.body()
+            .json::<BackupRequest>()
+            .example(json_text!({ "path": "/mnt/backup", "with_identity": false, "keep": 7 }));
+        op.response(200).json::<BackupDone>().about("The completed backup").example(json_text!({
+            "path": "/mnt/backup/20260131T120000.123Z", "files": 43, "bytes": 187000000, "new_bytes": 2100000,
+            "events": 1000000, "archived": 0, "identity": false, "removed": ["/mnt/backup/20260124T120000.045Z"],
+            "took_ms": 812
+        }));
+        op.errors(&[400, 409]);
+    });
+    api.get("/v1/redundancy", Need::Operate, redundancy, |op| {
+        op.id("redundancy").summary("Count the events that would survive the loss of this node's disk");
+        op.response(200)
+            .json::<Redundancy>()
+            .about(
+                "The number of events on other members, in the newest backup, in cold storage, and nowhere else; an \
+                 event may be in several places",
+            )
+            .example(json_text!({
+                "events": 1000000, "members": 0, "backup": 900000, "archive": 400000, "only_here": 100000,
+                "damaged": 0, "oldest_only_here": "2026-01-31T12:00:01Z",
+                "backup_path": "/mnt/backup/20260131T120000.123Z", "backup_made": "2026-01-31T12:00:00.123Z",
+                "backup_problem": "", "archive_problem": ""
+            }));
+        op.errors(&[404]);
+    });
+}
 
 /// `POST /v1/backup`
-pub(crate) async fn make(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn make(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("backup.make", &request);
     let order: BackupRequest = json_body::read(&app, request).await?;
     let identity = order.with_identity.to_string();
@@ -28,13 +81,13 @@ pub(crate) async fn make(State(app): State<Arc<App>>, request: Request) -> Resul
 }
 
 /// `GET /v1/backup`
-pub(crate) async fn progress(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn progress(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
     Ok(reply::json(StatusCode::OK, &backups_of(&*app.backend)?.backing_up()))
 }
 
 /// `GET /v1/redundancy`
-pub(crate) async fn redundancy(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn redundancy(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
     let report = backups_of(&*app.backend)?.redundancy().await.map_err(Failure::Cluster)?;
     Ok(reply::json(StatusCode::OK, &report))

@@ -6,29 +6,66 @@ use axum::extract::{Path, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
-use vigil_backend::{CheckBackend, CheckTrialRequest, FailureKind, HeartbeatUrl, HeartbeatUrlRequest};
+use vigil_backend::{
+    CheckBackend, CheckList, CheckTrial, CheckTrialRequest, FailureKind, HeartbeatUrl, HeartbeatUrlRequest,
+};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
-use crate::http::methods::{get, post};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{body, json_body, public_url, reply};
-use crate::router::{Needs, READ, Route};
+use crate::schemas::{Operation, json_text};
 
-const OPERATE: Needs = &[("post", Need::Operate)];
-const BY_SECRET: Needs = &[("get", Need::Nothing), ("post", Need::Nothing)];
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/checks", Need::Read, list, |op| {
+        op.id("listChecks").summary("List uptime checks and heartbeats with their state and history");
+        op.query("id").about("Only this check, with its outages");
+        op.query("days").integer().min(1).max(90).default(1).about("Days of history");
+        op.response(200).json::<CheckList>().about("The checks");
+        op.errors(&[400, 403, 404]);
+    });
+    api.post("/v1/checks/try", Need::Operate, try_check, |op| {
+        op.id("tryCheck").summary("Probe once from this node, and record nothing");
+        op.body().json::<CheckTrialRequest>().example(json_text!({ "text": "http: https://shop.example.com/health" }));
+        op.response(200).json::<CheckTrial>().about("The result");
+        op.errors(&[400, 429]);
+    });
+    api.post("/v1/checks/{id}/url", Need::Operate, url, |op| {
+        op.id("heartbeatUrl").summary("Show or rotate the secret URL of a heartbeat");
+        op.path("id").about("Id of the heartbeat");
+        op.body().json::<HeartbeatUrlRequest>().example(json_text!({ "rotate": false }));
+        op.response(200).json::<HeartbeatUrl>().about("The URL");
+        op.errors(&[404]);
+    });
+    api.get("/v1/heartbeats/{id}/{secret}", Need::Nothing, call, |op| {
+        op.id("callHeartbeat").summary("Report that a job has succeeded");
+        op.with(describe_call);
+    });
+    api.post("/v1/heartbeats/{id}/{secret}", Need::Nothing, call, |op| {
+        op.id("callHeartbeatByPost").summary("Report that a job has succeeded");
+        op.with(describe_call);
+    });
+    api.get("/v1/heartbeats/{id}/{secret}/{signal}", Need::Nothing, call, |op| {
+        op.id("signalHeartbeat").summary("Report that a job has started, succeeded or failed");
+        op.with(describe_call);
+        op.path("signal").about("`start`, `success`, `fail`, or the job's exit code");
+    });
+    api.post("/v1/heartbeats/{id}/{secret}/{signal}", Need::Nothing, call, |op| {
+        op.id("signalHeartbeatByPost").summary("Report that a job has started, succeeded or failed");
+        op.with(describe_call);
+        op.path("signal").about("`start`, `success`, `fail`, or the job's exit code");
+    });
+}
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/checks", READ, get(list)),
-        ("/v1/checks/try", OPERATE, post(try_check)),
-        ("/v1/checks/{id}/url", OPERATE, post(url)),
-        ("/v1/heartbeats/{id}/{secret}", BY_SECRET, get(call).post(call)),
-        ("/v1/heartbeats/{id}/{secret}/{signal}", BY_SECRET, get(call).post(call)),
-    ]
+fn describe_call(op: &mut Operation) {
+    op.path("id").about("Id of the heartbeat");
+    op.path("secret").about("The heartbeat's secret, which takes the place of a token");
+    op.response(204).about("The call is recorded");
+    op.errors(&[400, 404, 429]);
 }
 
 fn backend(app: &App) -> Result<&dyn CheckBackend, Failure> {

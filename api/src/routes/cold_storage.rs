@@ -5,21 +5,32 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{ClusterFailure, ColdStorage, FailureKind, TierReport, VerifyObject};
+use vigil_backend::{ClusterFailure, ColdStorage, FailureKind, ObjectStatus, TierReport, VerifyObject};
 
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{get, post};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
-use crate::router::Route;
+use crate::schemas::json_text;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/archive", &[("get", Need::Operate)], get(show)),
-        ("/v1/archive/verify", &[("post", Need::Operate)], post(verify)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/archive", Need::Operate, show, |op| {
+        op.id("archive").summary("Get the size and health of cold storage");
+        op.query("objects").boolean().default(false).about("Include every object in `list`");
+        op.response(200).json::<TierReport>().about("The cold storage status").example(json_text!({
+            "to": "s3://logs/vigil", "problem": "", "objects": 12, "bytes": 98000000, "events": 4100000,
+            "uploaded": 8100000, "fetched": 0, "damaged": 0, "failures": 0
+        }));
+        op.errors(&[404]);
+    });
+    api.post("/v1/archive/verify", Need::Operate, verify, |op| {
+        op.id("verifyArchived").summary("Fetch a cold storage object and verify its signatures, links and roots");
+        op.body().json::<VerifyObject>();
+        op.response(200).json::<ObjectStatus>().about("The object matches its listing and signatures");
+        op.errors(&[404, 409, 502]);
+    });
 }
 
 async fn show(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {

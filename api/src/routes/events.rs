@@ -12,21 +12,51 @@ use vigil_model::EventId;
 
 use crate::app::App;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::routes::query::{self, Deadline, Envelope};
+use crate::schemas::json_text;
+use crate::schemas::rows::EventContext;
 
 /// Default number of neighbours on each side.
 const CONTEXT_ROWS: usize = 10;
 /// The column that marks the requested event among its neighbours.
 const HERE: &str = "_here";
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/events/{id}", Need::Read, event, |op| {
+        op.id("event").summary("Get an event");
+        op.details("Returns 404 if this node does not hold the event or the token may not see it.");
+        op.path("id").about("The `_id` of a row, which is the same on every node: node.epoch.seq.class.offset");
+        op.response(200).json::<crate::schemas::rows::Row>().about("The event");
+        op.response(410).about(
+            "The event was erased. Only callers who may see every event of its class get this status; others get 404",
+        );
+        op.errors(&[400, 404]);
+    });
+    api.get("/v1/events/{id}/context", Need::Read, context, |op| {
+        op.id("context").summary("Get an event with its neighbours in the log");
+        op.path("id").about("The `_id` of a row");
+        op.query("before").integer().min(0).max(1_000).default(10).about("Number of preceding events");
+        op.query("after").integer().min(0).max(1_000).default(10).about("Number of following events");
+        op.response(200).json::<EventContext>().about("Rows in log order; `_here` marks the requested event").example(
+            json_text!({
+                "rows": [{ "message": "disk full", "_here": true }],
+                "as_of": {
+                    "frontier": "5f0c7a6a2d4ef3d8b21b6f1f1a1ab5cb3ec8cbd2a6a44d5be86ad2ee6a3b0f11", "arrival": 90,
+                    "time": "2026-01-31T12:00:05Z"
+                },
+                "complete": true, "missing": []
+            }),
+        );
+        op.errors(&[400, 404]);
+    });
+}
+
 /// Returns the event as the same row that a query would give.
-pub(crate) async fn event(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn event(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let permission = access::permission(access::of(&request), app.backend.now())?;
     let event = read_id(&id)?;
     // An event that the caller may not see is reported as missing.
@@ -39,11 +69,7 @@ pub(crate) async fn event(
 }
 
 /// Returns the event and its neighbours, in log order.
-pub(crate) async fn context(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn context(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let access = access::of(&request).clone();
     let permission = access::permission(&access, app.backend.now())?;
     let event = read_id(&id)?;

@@ -5,7 +5,10 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{FailureKind, FleetBackend, fail};
+use vigil_backend::{
+    FailureKind, FleetBackend, FleetChange, FleetPreview, FleetPreviewRequest, FleetRetentionRequest, FleetStatus,
+    RetentionStatus, fail,
+};
 use vigil_documents::kinds::fleet::KIND;
 
 use super::documents::{Intent, open};
@@ -13,22 +16,47 @@ use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{get, post};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
-use crate::router::Route;
+use crate::schemas::json_text;
 
 /// A draft and its sample lines, with room for JSON's escapes.
 const DRAFT_BYTES_MAX: usize = 1024 * 1024;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/fleet", &[("get", Need::Operate)], get(show)),
-        ("/v1/fleet/preview", &[("post", Need::Administer)], post(preview)),
-        ("/v1/fleet/retention", &[("post", Need::Administer)], post(dry_run)),
-        ("/v1/fleet/settings/{id}/retry", &[("post", Need::Administer)], post(retry)),
-        ("/v1/fleet/settings/{id}/rollback", &[("post", Need::Administer)], post(roll_back)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/fleet", Need::Operate, show, |op| {
+        op.id("getFleet").summary("List each member's version, health, fleet settings and drift");
+        op.response(200).json::<FleetStatus>().about("The members and the rollouts");
+    });
+    api.post("/v1/fleet/preview", Need::Administer, preview, |op| {
+        op.id("previewFleetSettings").summary("Parse sample lines by unsaved fleet settings");
+        op.body().json::<FleetPreviewRequest>().example(json_text!({
+            "text": "nodes: all\npipeline: [scrub: strict]", "lines": "mail to ann@example.com"
+        }));
+        op.response(200).json::<FleetPreview>().about("The events; nothing is stored");
+        op.errors(&[400, 404, 413]);
+    });
+    api.post("/v1/fleet/retention", Need::Administer, dry_run, |op| {
+        op.id("tryFleetRetention").summary("Show what unsaved fleet settings would delete on a member");
+        op.body()
+            .json::<FleetRetentionRequest>()
+            .example(json_text!({ "text": "nodes: all\nretention: {logs: {age: 30d}}", "id": "shops" }));
+        op.response(200).json::<RetentionStatus>().about("The report; nothing is deleted");
+        op.errors(&[400, 404, 503]);
+    });
+    api.post("/v1/fleet/settings/{id}/retry", Need::Administer, retry, |op| {
+        op.id("retryFleetSettings").summary("Try a version again that was rolled back");
+        op.path("id").about("The document");
+        op.response(200).json::<FleetChange>().about("Another trial has begun");
+        op.errors(&[404, 409]);
+    });
+    api.post("/v1/fleet/settings/{id}/rollback", Need::Administer, roll_back, |op| {
+        op.id("rollBackFleetSettings").summary("Return to the previous version that worked");
+        op.path("id").about("The document");
+        op.response(200).json::<FleetChange>().about("The change is durable on this node");
+        op.errors(&[404]);
+    });
 }
 
 /// `GET /v1/fleet`

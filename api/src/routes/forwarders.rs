@@ -5,21 +5,26 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{FailureKind, ForwardingBackend, fail};
+use vigil_backend::{FailureKind, ForwarderList, ForwarderTest, ForwardingBackend, fail};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{get, post};
 use crate::http::reply;
-use crate::router::Route;
+use crate::http::routes::Routes;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/forwarders", &[("get", Need::Administer)], get(list)),
-        ("/v1/forwarders/{name}/test", &[("post", Need::Administer)], post(test)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/forwarders", Need::Administer, list, |op| {
+        op.id("forwarders").summary("List this node's forwarders");
+        op.response(200).json::<ForwarderList>().about("What each has sent, and why it fails");
+    });
+    api.post("/v1/forwarders/{name}/test", Need::Administer, test, |op| {
+        op.id("testForwarder").summary("Send a test event to a forwarder's target");
+        op.path("name").about("The forwarder's name");
+        op.response(200).json::<ForwarderTest>().about("Whether the target has accepted it");
+        op.errors(&[404]);
+    });
 }
 
 async fn list(State(app): State<Arc<App>>) -> Response {

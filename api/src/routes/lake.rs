@@ -5,22 +5,31 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{FailureKind, LakeBackend, fail};
+use vigil_backend::{FailureKind, LakeBackend, LakeStatus, fail};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{delete, get, post};
 use crate::http::reply;
-use crate::router::Route;
+use crate::http::routes::Routes;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/lake", &[("get", Need::Operate)], get(show)),
-        ("/v1/lake/flush", &[("post", Need::Operate)], post(flush)),
-        ("/v1/lake/tables/{table}", &[("delete", Need::Administer)], delete(forget)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/lake", Need::Operate, show, |op| {
+        op.id("lake").summary("Get the Delta tables that events are exported to, and what they lack");
+        op.response(200).json::<LakeStatus>().about("The status of the lake");
+    });
+    api.post("/v1/lake/flush", Need::Operate, flush, |op| {
+        op.id("flushLake").summary("Export everything that waits on this node now");
+        op.response(200).json::<LakeStatus>().about("The status after the export");
+        op.errors(&[409, 502]);
+    });
+    api.delete("/v1/lake/tables/{table}", Need::Administer, forget, |op| {
+        op.id("forgetLakeTable").summary("Declare that a table was deleted, so that erasures no longer wait for it");
+        op.path("table").about("The table's id");
+        op.response(200).json::<LakeStatus>().about("The table is forgotten; its files are not touched");
+        op.errors(&[404]);
+    });
 }
 
 async fn show(State(app): State<Arc<App>>) -> Result<Response, Failure> {

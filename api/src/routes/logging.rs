@@ -6,32 +6,58 @@ use std::time::Duration;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{Credentials, FailureKind, LogLevelRequest, LogModule, Logging, run_blocking};
+use vigil_backend::{Credentials, FailureKind, LogLevelRequest, LogLevels, LogLines, LogModule, Logging, run_blocking};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
-use crate::http::methods::get;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
-use crate::router::Route;
+use crate::schemas::{Operation, json_text};
 
 /// How long a level lasts unless the request says otherwise. A forgotten `debug` must not fill a disk.
 const USUAL_SECONDS: u64 = 15 * 60;
 /// The longest time that a request may name.
 const SECONDS_MAX: u64 = 30 * 24 * 60 * 60;
 
-/// Returns the routes of the diagnostic log.
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        (
-            "/v1/logging",
-            &[("get", Need::Operate), ("put", Need::Administer), ("delete", Need::Administer)],
-            get(levels).put(set_level).delete(reset_levels),
-        ),
-        ("/v1/logging/lines", &[("get", Need::Administer)], get(recent_lines)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/logging", Need::Operate, levels, |op| {
+        op.id("logLevels").summary("Get the levels of this node's diagnostic log");
+        op.with(levels_response);
+    });
+    api.put("/v1/logging", Need::Administer, set_level, |op| {
+        op.id("setLogLevel").summary("Set a log level on this node, by default for 15 minutes");
+        op.body()
+            .json::<LogLevelRequest>()
+            .example(json_text!({ "level": "debug", "modules": ["replication"], "for_s": 900 }));
+        op.with(levels_response);
+        op.errors(&[400]);
+    });
+    api.delete("/v1/logging", Need::Administer, reset_levels, |op| {
+        op.id("resetLogLevels").summary("Return to the log levels with which this node started");
+        op.response(200)
+            .json::<LogLevels>()
+            .about("The levels in force")
+            .example(json_text!({ "default": "warn", "overrides": [] }));
+    });
+    api.get("/v1/logging/lines", Need::Administer, recent_lines, |op| {
+        op.id("logLines").summary("Get the most recent lines of this node's diagnostic log");
+        op.response(200).json::<LogLines>().about("The lines, without secrets and the text of queries").example(
+            json_text!({
+                "lines": ["2026-03-01T12:00:00.000000Z  INFO vigil_runtime::ingest::inputs: reloaded the settings"],
+                "dropped": 0
+            }),
+        );
+    });
+}
+
+fn levels_response(op: &mut Operation) {
+    op.response(200).json::<LogLevels>().about("The levels in force").example(json_text!({
+        "default": "warn",
+        "overrides": [{ "module": "replication", "level": "debug", "until": "2026-03-01T12:15:00Z" }]
+    }));
 }
 
 /// `GET /v1/logging`

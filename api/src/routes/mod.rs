@@ -1,7 +1,4 @@
 //! Handlers of Vigil's own endpoints, one module per subject.
-//!
-//! To add an endpoint, write its handler in the subject's module, list it in that module's `routes` or in `router.rs`,
-//! and describe it in `openapi.json`, whose schemas `schemas` generates.
 
 pub(crate) mod accounts;
 pub(crate) mod actions;
@@ -47,3 +44,52 @@ pub(crate) mod trace_search;
 pub(crate) mod traces;
 pub(crate) mod verify;
 pub(crate) mod workflows;
+
+use crate::http::routes::Routes;
+
+pub(crate) fn routes(api: &mut Routes) {
+    accounts::routes(api);
+    actions::routes(api);
+    alerts::routes(api);
+    archive::routes(api);
+    assets::routes(api);
+    backup::routes(api);
+    checks::routes(api);
+    cold_storage::routes(api);
+    discover::routes(api);
+    documents::routes(api);
+    events::routes(api);
+    evidence::routes(api);
+    explain::routes(api);
+    fleet::routes(api);
+    forwarders::routes(api);
+    health::routes(api);
+    ingest::routes(api);
+    lake::routes(api);
+    leaked_secrets::routes(api);
+    local_accounts::routes(api);
+    logging::routes(api);
+    membership::routes(api);
+    models::routes(api);
+    paging::routes(api);
+    peers::routes(api);
+    placement::routes(api);
+    plugins::routes(api);
+    privacy::routes(api);
+    query::routes(api);
+    rebuild::routes(api);
+    report::routes(api);
+    retention::routes(api);
+    rules::routes(api);
+    schedules::routes(api);
+    sso::routes(api);
+    status_pages::routes(api);
+    subscriptions::routes(api);
+    sync::routes(api);
+    tail::routes(api);
+    tokens::routes(api);
+    trace_search::routes(api);
+    traces::routes(api);
+    verify::routes(api);
+    workflows::routes(api);
+}

@@ -7,14 +7,128 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use vigil_backend::{Credentials, Departure, LogLag, MemberRoleRequest, PeerStatus, mask_secrets};
+use vigil_backend::{
+    ClusterStatus, Credentials, Departure, LogLag, MemberRoleRequest, PeerStatus, Removed, mask_secrets,
+};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
+use crate::schemas::{Content, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/cluster", Need::Operate, cluster, |op| {
+        op.id("cluster").summary("Get a summary of the replica");
+        op.query("full").boolean().default(false).about("Include the end of every log, to compare two nodes");
+        op.response(200).json::<ClusterStatus>().about("The cluster status").example(json_text!({
+            "cluster": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq",
+            "node": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq", "name": "site-a", "members": 3,
+            "connected": 2, "frontier": "5f0c7a6a2d4ef3d8b21b6f1f1a1ab5cb3ec8cbd2a6a44d5be86ad2ee6a3b0f11",
+            "logs": [{
+                "log": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq.aaaqeayeaudaocajbifqydiob4",
+                "author": "site-a", "blocks": 90,
+                "hash": "5f0c7a6a2d4ef3d8b21b6f1f1a1ab5cb3ec8cbd2a6a44d5be86ad2ee6a3b0f11", "state": "open"
+            }],
+            "forks": [], "listen": "0.0.0.0:7701", "fenced": ""
+        }));
+        op.errors(&[400]);
+    });
+    api.get("/v1/peers", Need::Operate, peers, |op| {
+        op.id("peers").summary("List members and pending nodes");
+        op.response(200).json::<Peers>().about("The peers, this node first").example(json_text!({
+            "peers": [{
+                "node": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq", "name": "site-c",
+                "state": "catching up", "reason": "", "profile": "full", "role": "full", "behind_events": 18204,
+                "behind_blocks": 40, "behind_exact": true, "ahead_events": 0, "ahead_blocks": 0,
+                "oldest_missing": "2026-01-31T11:56:50Z", "last_heard": "2026-01-31T11:59:59Z",
+                "last_heard_ms": 1000, "rtt_ms": 84.5, "path": "quic 10.0.0.5:7701",
+                "addresses": ["10.0.0.5:7701"], "version": "0.1.0", "received_bytes": 9100000, "sent_bytes": 12000,
+                "eta_s": 12, "faults": {}, "words": "", "since": "2026-01-30T08:00:00Z"
+            }]
+        }));
+    });
+    api.get("/v1/peers/{peer}/lag", Need::Operate, lag, |op| {
+        op.id("lag").summary("Get a peer's lag per log, and why replication is stalled");
+        op.path("peer").about("Name or key prefix of the peer");
+        op.response(200).json::<Lag>().about("The logs that differ").example(json_text!({
+            "logs": [{
+                "author": "site-c",
+                "log": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq.aaaqeayeaudaocajbifqydiob4",
+                "ours": 90, "theirs": 130, "missing_bodies": 0, "explanation": "pulling 40 blocks from site-b"
+            }]
+        }));
+        op.errors(&[404]);
+    });
+    api.post("/v1/peers/{peer}/approve", Need::Administer, approve, |op| {
+        op.id("approvePeer").summary("Approve a pending node after comparing its four words");
+        op.path("peer").about("Name or key prefix of the peer");
+        op.responses(&[200], peer_response);
+        op.errors(&[404, 409]);
+    });
+    api.post("/v1/peers/{peer}/reject", Need::Administer, reject, |op| {
+        op.id("rejectPeer").summary("Reject a pending node");
+        op.path("peer").about("Name or key prefix of the peer");
+        op.response(200).json::<Rejected>().about("Success").example(json_text!({ "rejected": "site-c" }));
+        op.errors(&[404]);
+    });
+    api.post("/v1/peers/{peer}/rename", Need::Administer, rename, |op| {
+        op.id("renamePeer").summary("Rename a member");
+        op.path("peer").about("Name or key prefix of the peer");
+        op.body().json::<Rename>().example(json_text!({ "name": "site-c" }));
+        op.responses(&[200], peer_response);
+        op.errors(&[400, 404, 409]);
+    });
+    api.put("/v1/peers/{peer}/role", Need::Administer, assign_role, |op| {
+        op.id("assignPeerRole").summary("Replace the role and the grants of a member");
+        op.path("peer").about("Name or key prefix of the peer");
+        op.required_body()
+            .json::<MemberRoleRequest>()
+            .example(json_text!({ "role": "restricted", "grants": { "users": ["ana"] } }));
+        op.responses(&[200], peer_response);
+        op.errors(&[400, 404, 409]);
+    });
+    api.delete("/v1/peers/{peer}", Need::Administer, remove, |op| {
+        op.id("removePeer").summary("Remove a member permanently");
+        op.details(
+            "A connected member first stops accepting events and hands over what only it holds. The request lasts \
+             while that makes progress; otherwise it fails with 409 `not_drained` and changes nothing. A member that \
+             is not connected is removed without that. Besides the peer's status, the response has `drained`, \
+             `lost_events` (those known) and a `warning` that says what is or may be lost, and names the member's \
+             changes that the removal voids. During the handover the member refuses changes with 503 `departing`.",
+        );
+        op.path("peer").about("Name or key prefix of the peer");
+        op.query("reason").about("Free-text reason");
+        op.query("now").boolean().default(false).about("Do not wait for the member's events, as for a stolen node");
+        op.response(200).json::<Removed>().about("The removed member, and what became of its events").example(
+            json_text!({
+                "node": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq", "name": "site-c", "state": "removed",
+                "reason": "removed by site-a", "profile": "full", "role": "full", "behind_events": 0,
+                "behind_blocks": 0, "behind_exact": true, "ahead_events": 0, "ahead_blocks": 0, "oldest_missing": null,
+                "last_heard": "2026-01-31T11:59:59Z", "last_heard_ms": 1000, "rtt_ms": 84.5,
+                "path": "quic 10.0.0.5:7701", "addresses": ["10.0.0.5:7701"], "version": "0.1.0",
+                "received_bytes": 9100000, "sent_bytes": 12000, "eta_s": null, "faults": {}, "words": "",
+                "since": "2026-01-30T08:00:00Z", "drained": true, "lost_events": 0, "warning": ""
+            }),
+        );
+        op.errors(&[404, 409]);
+    });
+}
+
+fn peer_response(response: &mut Content) {
+    response.named("Peer").json::<PeerStatus>().about("The peer's current status").example(json_text!({
+        "node": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq", "name": "site-c", "state": "catching up",
+        "reason": "", "profile": "full", "role": "full", "behind_events": 18204, "behind_blocks": 40,
+        "behind_exact": true, "ahead_events": 0, "ahead_blocks": 0, "oldest_missing": "2026-01-31T11:56:50Z",
+        "last_heard": "2026-01-31T11:59:59Z", "last_heard_ms": 1000, "rtt_ms": 84.5, "path": "quic 10.0.0.5:7701",
+        "addresses": ["10.0.0.5:7701"], "version": "0.1.0", "received_bytes": 9100000, "sent_bytes": 12000,
+        "eta_s": 12, "faults": {}, "words": "", "since": "2026-01-30T08:00:00Z"
+    }));
+}
 
 /// Response of `GET /v1/peers`.
 #[derive(Serialize, JsonSchema)]
@@ -43,7 +157,7 @@ pub(crate) struct Rejected {
 }
 
 /// `GET /v1/cluster`
-pub(crate) async fn cluster(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn cluster(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut params = Params::of_uri(request.uri());
     let full = params.read::<bool>("full")?.unwrap_or(false);
     params.finish(&["full"])?;
@@ -51,38 +165,26 @@ pub(crate) async fn cluster(State(app): State<Arc<App>>, request: Request) -> Re
 }
 
 /// `GET /v1/peers`
-pub(crate) async fn peers(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn peers(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
     Ok(reply::json(StatusCode::OK, &Peers { peers: app.backend.membership().peers() }))
 }
 
 /// `GET /v1/peers/{peer}/lag`
-pub(crate) async fn lag(
-    State(app): State<Arc<App>>,
-    Path(peer): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn lag(State(app): State<Arc<App>>, Path(peer): Path<String>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
     Ok(reply::json(StatusCode::OK, &Lag { logs: app.backend.replication().lag(peer)? }))
 }
 
 /// `POST /v1/peers/{peer}/approve`
-pub(crate) async fn approve(
-    State(app): State<Arc<App>>,
-    Path(peer): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn approve(State(app): State<Arc<App>>, Path(peer): Path<String>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("peer.approve", &request).with("peer.name", &peer);
     let approved = app.backend.membership().approve(peer, access::of(&request).clone()).await.map_err(Failure::Cluster);
     Ok(reply::json(StatusCode::OK, &act.end(&app, approved).await?))
 }
 
 /// `POST /v1/peers/{peer}/reject`
-pub(crate) async fn reject(
-    State(app): State<Arc<App>>,
-    Path(peer): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn reject(State(app): State<Arc<App>>, Path(peer): Path<String>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("peer.reject", &request).with("peer.name", &peer);
     let rejected =
         app.backend.membership().reject(peer.clone(), access::of(&request).clone()).await.map_err(Failure::Cluster);
@@ -91,11 +193,7 @@ pub(crate) async fn reject(
 }
 
 /// `POST /v1/peers/{peer}/rename`
-pub(crate) async fn rename(
-    State(app): State<Arc<App>>,
-    Path(peer): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn rename(State(app): State<Arc<App>>, Path(peer): Path<String>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("peer.rename", &request).with("peer.name", &peer);
     let by = access::of(&request).clone();
     let order: Rename = json_body::read(&app, request).await?;
@@ -105,7 +203,7 @@ pub(crate) async fn rename(
 }
 
 /// `PUT /v1/peers/{peer}/role`
-pub(crate) async fn assign_role(
+async fn assign_role(
     State(app): State<Arc<App>>,
     Path(peer): Path<String>,
     request: Request,
@@ -127,11 +225,7 @@ pub(crate) async fn assign_role(
 }
 
 /// `DELETE /v1/peers/{peer}`
-pub(crate) async fn remove(
-    State(app): State<Arc<App>>,
-    Path(peer): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn remove(State(app): State<Arc<App>>, Path(peer): Path<String>, request: Request) -> Result<Response, Failure> {
     let mut params = Params::of_uri(request.uri());
     let reason = params.take("reason")?.unwrap_or_default();
     let departure = departure(&mut params)?;

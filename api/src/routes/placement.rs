@@ -5,23 +5,50 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{ClusterFailure, FailureKind, PlacementBackend, PlacementRequest, fail};
+use vigil_backend::{ClusterFailure, FailureKind, PlacementBackend, PlacementRequest, PlacementStatus, fail};
 use vigil_model::{Class, ClassSet};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{get, put};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
-use crate::router::Route;
+use crate::schemas::json_text;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/placement", &[("get", Need::Operate)], get(show)),
-        ("/v1/placement/{class}", &[("put", Need::Administer), ("delete", Need::Administer)], put(set).delete(reset)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/placement", Need::Operate, show, |op| {
+        op.id("placement").summary("Show how many members keep each class, and who holds whose events");
+        op.response(200).json::<PlacementStatus>().about("The placement as this node sees it").example(json_text!({
+            "classes": [{
+                "class": "logs", "copies": 2, "across": "site", "restore_after_s": 3600, "records_here": 120000,
+                "authors": [{
+                    "name": "site-a", "removed": false, "shortfall": null,
+                    "holders": [
+                        { "name": "site-a", "state": "complete", "lacks_since": null },
+                        { "name": "site-c", "state": "copying", "lacks_since": "2026-01-31T12:00:00Z" }
+                    ]
+                }],
+                "members": [{ "name": "site-a", "site": "berlin", "excluded": null }]
+            }]
+        }));
+    });
+    api.put("/v1/placement/{class}", Need::Administer, set, |op| {
+        op.id("setPlacement").summary("Keep a class on a number of members");
+        op.path("class").about("`logs`, `metrics` or `traces`");
+        op.body()
+            .json::<PlacementRequest>()
+            .example(json_text!({ "copies": 2, "across": "site", "restore_after_s": 3600 }));
+        op.response(200).json::<PlacementStatus>().about("The rule is durable on this node");
+        op.errors(&[400]);
+    });
+    api.delete("/v1/placement/{class}", Need::Administer, reset, |op| {
+        op.id("resetPlacement").summary("Keep a class on every member again");
+        op.path("class").about("`logs`, `metrics` or `traces`");
+        op.response(200).json::<PlacementStatus>().about("The change is durable on this node");
+        op.errors(&[400]);
+    });
 }
 
 /// `GET /v1/placement`

@@ -10,14 +10,15 @@ use vigil_backend::PluginList;
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::reply;
-use crate::router::Route;
+use crate::http::routes::Routes;
 
-/// Returns the routes of plugins.
-pub(crate) fn routes() -> Vec<Route> {
-    vec![("/v1/plugins", &[("get", Need::Operate)], get(list))]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/plugins", Need::Operate, list, |op| {
+        op.id("listPlugins").summary("Show the state of this node's plugins");
+        op.response(200).json::<PluginList>().about("The plugins");
+    });
 }
 
 async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {

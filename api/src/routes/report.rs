@@ -14,15 +14,41 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::reply;
-use crate::router::Route;
+use crate::http::routes::Routes;
 use crate::routes::alerts::{self, receivers::Deliveries};
 use crate::routes::query::moment;
+use crate::schemas::common::period_parameters;
+use crate::schemas::json_text;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![("/v1/report", &[("get", Need::Read), ("post", Need::Operate)], get(show).post(send))]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/report", Need::Read, show, |op| {
+        op.id("report").summary("Rank the errors, rules, services and pages of a period");
+        op.with(period_parameters);
+        op.response(200).json::<Report>().about("The report").example(json_text!({
+            "from": "2026-01-24T12:00:00Z", "to": "2026-01-31T12:00:00Z",
+            "sections": [{
+                "title": "Recurring errors", "measure": "events",
+                "items": [{
+                    "name": "cart: lock <_> timed out", "value": 9, "previous": 3, "trend": [0, 0, 1, 0, 2, 6, 0],
+                    "example": "lock 17 timed out", "link": "search?q=service%3Acart"
+                }]
+            }],
+            "warnings": []
+        }));
+        op.errors(&[400, 503]);
+    });
+    api.post("/v1/report", Need::Operate, send, |op| {
+        op.id("sendReport").summary("Send the report of a period to a receiver");
+        op.query("receiver").required().about("The name of the receiver");
+        op.with(period_parameters);
+        op.response(200)
+            .json::<Deliveries>()
+            .about("The outcome on each channel")
+            .example(json_text!({ "deliveries": [{ "channel": "team/email", "error": null }] }));
+        op.errors(&[400, 404, 503]);
+    });
 }
 
 /// `GET /v1/report`

@@ -11,13 +11,38 @@ use serde::Serialize;
 use vigil_backend::{HolderCheck, Missing};
 
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::limits::WAIT_SECONDS_MAX;
+use crate::schemas::json_text;
 
 /// Default timeout.
 const TIME_LIMIT: Duration = Duration::from_secs(30);
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/sync", Need::Operate, sync, |op| {
+        op.id("sync").summary("Wait until the node is in sync with its peers");
+        op.query("peer").about("Wait for this peer only");
+        op.query("timeout").default("30").about("Timeout, in seconds or with a unit (10, 500ms, 2m); at most 600 s");
+        op.response(200)
+            .json::<Synced>()
+            .about(
+                "The node is in sync with all connected peers, or the timeout expired; see `in_step`. Offline \
+                 members are listed in `missing` and not awaited",
+            )
+            .example(json_text!({
+                "in_step": false, "connected": 1,
+                "missing": [{
+                    "node": "site-d", "behind_events": 88120, "oldest_missing": "2026-01-31T09:46:00Z",
+                    "last_heard": "2026-01-31T09:46:00Z", "reason": "offline"
+                }]
+            }));
+        op.errors(&[400, 404]);
+    });
+}
 
 /// The response body.
 #[derive(Serialize, JsonSchema)]
@@ -32,7 +57,7 @@ pub(crate) struct Synced {
 }
 
 /// Starts a sync round with all peers or with one.
-pub(crate) async fn sync(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn sync(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut params = Params::of_uri(request.uri());
     let peer = params.take("peer")?.filter(|peer| !peer.is_empty());
     let time_limit = time_limit(&mut params)?.unwrap_or(TIME_LIMIT);

@@ -16,9 +16,65 @@ use vigil_crdt::control::Role;
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
+use crate::schemas::json_text;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/tokens", Need::Administer, list, |op| {
+        op.id("tokens").summary("List tokens, without secrets");
+        op.response(200)
+            .json::<Tokens>()
+            .about("The tokens with their role, scope, expiry, last use and state")
+            .example(json_text!({
+                "tokens": [{
+                    "id": "0101010101010101", "name": "grafana", "role": "reader", "classes": ["logs"],
+                    "filter": "host:web-1", "created": "2026-01-31T12:00:00Z", "expires": "2026-05-01T12:00:00Z",
+                    "last_used": null, "limits_writes": false, "state": "good"
+                }]
+            }));
+    });
+    api.post("/v1/tokens", Need::Administer, create, |op| {
+        op.id("createToken").summary("Create a token");
+        op.details(
+            "The first token must be an admin token (409 `first_token`); from then on, every request needs \
+             credentials. Valid tokens have unique names (409 `name_taken`).\n\n\
+             `classes` and `filter` form the token's scope. Events outside it are invisible in rows, query counts, \
+             tails and lookups by `_id`. For a scoped token, `stats` figures are 0 except `elapsed_ms`, `_skipped` is \
+             always 1, `/v1/status` shows no source samples, and rules are linted as if none were stored. Stored \
+             rules and dashboards are inaccessible. An operator's `/v1/status` and `/metrics` still cover all events, \
+             as does `as_of`. Admin tokens have no scope, because an admin can create any token.",
+        );
+        op.body().json::<TokenRequest>().example(json_text!({
+            "name": "grafana", "role": "reader", "for_s": 7776000, "classes": ["logs"], "filter": "host:web-1"
+        }));
+        op.response(200).json::<TokenStatus>().about("The token with its secret, which is returned only once").example(
+            json_text!({
+                "id": "0101010101010101", "name": "grafana", "role": "reader", "classes": ["logs"],
+                "filter": "host:web-1", "created": "2026-01-31T12:00:00Z", "expires": "2026-05-01T12:00:00Z",
+                "last_used": null, "limits_writes": false, "state": "good", "secret": "vigil-secret-1"
+            }),
+        );
+        op.errors(&[400, 409]);
+    });
+    api.delete("/v1/tokens/{token}", Need::Administer, revoke, |op| {
+        op.id("revokeToken").summary("Revoke a token permanently on every node");
+        op.details(
+            "The last valid admin token cannot be revoked (409 `last_admin`), because no one could create another.",
+        );
+        op.path("token")
+            .about("Id, name or secret of the token. A secret may lack its prefix or be embedded in other text");
+        op.response(200).json::<TokenStatus>().about("The revoked token").example(json_text!({
+            "id": "0101010101010101", "name": "grafana", "role": "reader", "classes": ["logs"],
+            "filter": "host:web-1", "created": "2026-01-31T12:00:00Z", "expires": "2026-05-01T12:00:00Z",
+            "last_used": null, "limits_writes": false, "state": "revoked"
+        }));
+        op.errors(&[404, 409]);
+    });
+}
 
 /// Response of `GET /v1/tokens`.
 #[derive(Serialize, JsonSchema)]
@@ -27,7 +83,7 @@ pub(crate) struct Tokens {
 }
 
 /// `GET /v1/tokens`
-pub(crate) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
     let shown = |token: TokenStatus| TokenStatus { secret: None, ..token };
     let tokens = app.backend.token_store().tokens().into_iter().map(shown).collect();
@@ -35,7 +91,7 @@ pub(crate) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
 }
 
 /// `POST /v1/tokens`
-pub(crate) async fn create(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn create(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("token.create", &request);
     let by = access::of(&request).clone();
     let wanted: TokenRequest = json_body::read(&app, request).await?;
@@ -49,11 +105,7 @@ pub(crate) async fn create(State(app): State<Arc<App>>, request: Request) -> Res
 }
 
 /// `DELETE /v1/tokens/{token}`
-pub(crate) async fn revoke(
-    State(app): State<Arc<App>>,
-    Path(token): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn revoke(State(app): State<Arc<App>>, Path(token): Path<String>, request: Request) -> Result<Response, Failure> {
     let named = by_secret(&app, &token);
     let act = AuditedAction::of("token.revoke", &request).with("token.name", named.as_ref().unwrap_or(&token));
     let named = named.and_then(|token| spares_other_admins(&app, access::of(&request), &token).map(|()| token));

@@ -8,12 +8,14 @@ use vigil_backend::{FoundService, FoundSpan, FoundTrace, TraceSearchResponse};
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_traceql::{Attribute, ListedSet, ListedSpan, Summary, Value, parse_attribute};
 
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::reply;
-use crate::router::{READ, Route};
+use crate::http::routes::Routes;
 use crate::routes::query::{fault, time_range};
+use crate::schemas::common::traceql_parameter;
+use crate::schemas::{Operation, json_text};
 use crate::trace_search::{LISTED_SPANS_DEFAULT, SpanReader, TRACES_DEFAULT, parse_search, read_limit};
 
 /// The attributes of spans, as TraceQL writes them.
@@ -32,12 +34,45 @@ pub(crate) struct TraceValues {
     warnings: Vec<String>,
 }
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/traces/search", READ, get(search)),
-        ("/v1/traces/attributes", READ, get(attributes)),
-        ("/v1/traces/values", READ, get(values)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/traces/search", Need::Read, search, |op| {
+        op.id("searchTraces").summary("Find the most recent traces that match a TraceQL query");
+        op.with(traceql_parameter).with(from_parameter);
+        op.query("to").about("End of the time range, exclusive");
+        op.query("limit").about("Maximum number of traces, up to 10,000; defaults to 20");
+        op.query("spans").about("Matching spans to list for each trace; defaults to 3");
+        op.response(200)
+            .json::<TraceSearchResponse>()
+            .about("The result")
+            .example(json_text!({ "traces": [], "more": false, "complete": true, "warnings": [] }));
+        op.default_error();
+    });
+    api.get("/v1/traces/attributes", Need::Read, attributes, |op| {
+        op.id("traceAttributes").summary("List the attributes of spans");
+        op.with(traceql_parameter).with(from_parameter);
+        op.query("to").about("End of the time range, exclusive");
+        op.response(200)
+            .json::<TraceAttributes>()
+            .about("The result")
+            .example(json_text!({ "attributes": ["resource.service.name"], "warnings": [] }));
+        op.default_error();
+    });
+    api.get("/v1/traces/values", Need::Read, values, |op| {
+        op.id("traceValues").summary("List the values of an attribute of spans");
+        op.query("attribute").about("Required: a name in TraceQL, such as `resource.service.name`");
+        op.with(traceql_parameter).with(from_parameter);
+        op.query("to").about("End of the time range, exclusive");
+        op.query("limit").about("Maximum number of items, up to 10,000");
+        op.response(200)
+            .json::<TraceValues>()
+            .about("The result")
+            .example(json_text!({ "values": ["cart"], "warnings": [] }));
+        op.default_error();
+    });
+}
+
+fn from_parameter(op: &mut Operation) {
+    op.query("from").about("Start of the time range, as in `/v1/query`; defaults to all time");
 }
 
 async fn search(reader: SpanReader, uri: Uri) -> Result<Response, Failure> {

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use vigil_backend::{
-    DryRunRequest, IncidentStory, RunAnswer, RunFilter, RunOrder, RunRequest, RunState, WorkflowBackend,
+    DryRun, DryRunRequest, IncidentStory, RunAnswer, RunFilter, RunList, RunOrder, RunRequest, RunState,
+    WorkflowBackend, WorkflowList, WorkflowRun,
 };
 
 use crate::app::App;
@@ -14,21 +15,60 @@ use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::json_body;
-use crate::http::methods::{get, post};
 use crate::http::params::Params;
-use crate::router::{READ, Route};
+use crate::http::routes::Routes;
 use crate::routes::accounts::with_names;
 use crate::routes::alerts::{LIMIT, check_limit, not_running, person};
+use crate::schemas::json_text;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/workflows", READ, get(list)),
-        ("/v1/workflows/dry-run", &[("post", Need::Operate)], post(dry_run)),
-        ("/v1/workflows/runs", &[("get", Need::Read), ("post", Need::Operate)], get(runs).post(start)),
-        ("/v1/workflows/runs/{id}", READ, get(show)),
-        ("/v1/workflows/runs/{id}/answer", &[("post", Need::Operate)], post(answer)),
-        ("/v1/workflows/runs/{id}/cancel", &[("post", Need::Operate)], post(cancel)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/workflows", Need::Read, list, |op| {
+        op.id("listWorkflows").summary("List the active workflows and their problems");
+        op.response(200).json::<WorkflowList>().about("The workflows");
+        op.errors(&[403]);
+    });
+    api.post("/v1/workflows/dry-run", Need::Operate, dry_run, |op| {
+        op.id("dryRunWorkflow").summary("Show what a workflow would do");
+        op.body()
+            .json::<DryRunRequest>()
+            .example(json_text!({ "workflow": "checkout", "labels": { "host": "web-1" } }));
+        op.response(200).json::<DryRun>().about("Its conditions and steps");
+        op.errors(&[400, 404]);
+    });
+    api.get("/v1/workflows/runs", Need::Read, runs, |op| {
+        op.id("listRuns").summary("List the runs of workflows, the newest first");
+        op.query("workflow").about("Workflow id");
+        op.query("incident").about("Incident id, or a prefix of it");
+        op.query("state").about("Only runs in this state");
+        op.query("limit").integer().about("Maximum number of runs; 100 by default");
+        op.response(200).json::<RunList>().about("The runs, without their steps");
+        op.errors(&[400]);
+    });
+    api.post("/v1/workflows/runs", Need::Operate, start, |op| {
+        op.id("startRun").summary("Start a run, whatever the conditions say");
+        op.body().json::<RunRequest>().example(json_text!({ "workflow": "digest" }));
+        op.response(200).json::<WorkflowRun>().about("The run");
+        op.errors(&[400, 404]);
+    });
+    api.get("/v1/workflows/runs/{id}", Need::Read, show, |op| {
+        op.id("showRun").summary("Show a run with its steps");
+        op.path("id").about("Run id, or a prefix of it");
+        op.response(200).json::<WorkflowRun>().about("The run");
+        op.errors(&[404]);
+    });
+    api.post("/v1/workflows/runs/{id}/answer", Need::Operate, answer, |op| {
+        op.id("answerRun").summary("Answer the question of a run");
+        op.path("id").about("Run id, or a prefix of it");
+        op.body().json::<RunAnswer>().example(json_text!({ "answer": "yes", "step": "ask" }));
+        op.response(200).json::<WorkflowRun>().about("The run");
+        op.errors(&[400, 404, 409]);
+    });
+    api.post("/v1/workflows/runs/{id}/cancel", Need::Operate, cancel, |op| {
+        op.id("cancelRun").summary("End a run before its remaining steps");
+        op.path("id").about("Run id, or a prefix of it");
+        op.response(200).json::<WorkflowRun>().about("The run");
+        op.errors(&[404, 409]);
+    });
 }
 
 /// Runs hold labels and rows from any source, so callers with a limited scope see none.

@@ -4,11 +4,20 @@ use std::collections::BTreeMap;
 
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
-use schemars::{JsonSchema, Schema, SchemaGenerator};
+use schemars::{Schema, SchemaGenerator};
 use serde_json::{Value, json};
+
+use super::operation::Shape;
 
 /// Schemas by name.
 pub(super) type Schemas = BTreeMap<String, Value>;
+
+/// Whether a node reads a value or writes it.
+#[derive(Clone, Copy)]
+pub(super) enum Direction {
+    Request,
+    Response,
+}
 
 /// Collects the schemas of bodies, and of all types within them.
 pub(super) struct Generator {
@@ -28,12 +37,15 @@ impl Generator {
         Generator { requests: requests.into_generator(), responses: responses.into_generator() }
     }
 
-    pub(super) fn request<T: JsonSchema>(&mut self) {
-        self.requests.subschema_for::<T>();
-    }
-
-    pub(super) fn response<T: JsonSchema>(&mut self) {
-        self.responses.subschema_for::<T>();
+    /// Returns a schema, which refers to named types, and remembers those.
+    pub(super) fn schema(&mut self, shape: &Shape, direction: Direction) -> Value {
+        let mut schema = match (shape, direction) {
+            (Shape::Schema(written), _) => return written.clone(),
+            (Shape::Type(derive), Direction::Request) => derive(&mut self.requests),
+            (Shape::Type(derive), Direction::Response) => derive(&mut self.responses),
+        };
+        tidy(&mut schema);
+        schema.to_value()
     }
 
     pub(super) fn finish(mut self) -> Schemas {

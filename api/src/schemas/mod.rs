@@ -1,52 +1,45 @@
-//! Generates `components.schemas` of `openapi.json`, and the types of the web interface, from the Rust types.
+//! Generates `openapi.json` and the types of the web interface from the declarations of the routes.
 //!
-//! The tests here fail if a committed file is stale. `UPDATE_EXPECT=1` rewrites it.
+//! Only the tests here run the descriptions. They fail if a committed file is stale, and `UPDATE_EXPECT=1` rewrites it.
+//! The program serves the committed document, so it has no code for descriptions or schemas.
+//!
+//! The schemas come from `schemars`, but no library fits the rest. `aide` builds the document together with the router,
+//! which would put the code of every schema into the program, and it learns from typed extractors, whereas our handlers
+//! take the whole request. `utoipa` needs its own derive on every type, beside that of `schemars`.
 
-mod bodies;
+pub(crate) mod common;
+#[cfg(test)]
 mod generator;
-mod openapi;
-mod query_parameters;
-mod rows;
+#[cfg(test)]
+mod layout;
+#[cfg(test)]
+pub(crate) mod openapi;
+#[cfg_attr(not(test), expect(dead_code, reason = "only the tests read the descriptions"))]
+mod operation;
+pub(crate) mod query_parameters;
+pub(crate) mod rows;
+#[cfg(test)]
 mod typescript;
 
-use std::collections::BTreeSet;
+pub(crate) use operation::{AnyObject, Content, Either, Operation, json_text};
 
-use expect_test::expect_file;
-use serde_json::Value;
+#[cfg(test)]
+mod tests {
+    use expect_test::expect_file;
 
-const DOCUMENT: &str = include_str!("../../openapi.json");
+    use super::{layout, openapi, typescript};
+    use crate::router::routes;
 
-#[test]
-fn openapi_schemas_are_current() {
-    let document = openapi::with_schemas(DOCUMENT, &bodies::all());
-    expect_file!["../../openapi.json"].assert_eq(&document);
-}
+    #[test]
+    fn openapi_is_current() {
+        let document = openapi::document(routes().described);
+        expect_file!["../../openapi.json"].assert_eq(&layout::text(&document));
+    }
 
-#[test]
-fn web_types_are_current() {
-    expect_file!["../../../web/src/lib/api/types.ts"].assert_eq(&typescript::module(&bodies::all()));
-}
-
-#[test]
-fn every_reference_has_a_schema_and_every_schema_is_used() {
-    let schemas = bodies::all();
-    let document: Value = serde_json::from_str(&openapi::with_schemas(DOCUMENT, &schemas)).expect("JSON");
-    let mut referenced = BTreeSet::new();
-    collect_references(&document, &mut referenced);
-    let defined: BTreeSet<&str> = schemas.keys().map(String::as_str).collect();
-    let undefined: Vec<_> = referenced.difference(&defined).collect();
-    assert!(undefined.is_empty(), "list the types of {undefined:?} in schemas/bodies.rs");
-    let unused: Vec<_> = defined.difference(&referenced).collect();
-    assert!(unused.is_empty(), "no operation of openapi.json refers to {unused:?}");
-}
-
-fn collect_references<'a>(value: &'a Value, names: &mut BTreeSet<&'a str>) {
-    match value {
-        Value::Object(members) => {
-            names.extend(generator::referenced_name(value));
-            members.values().for_each(|member| collect_references(member, names));
-        }
-        Value::Array(items) => items.iter().for_each(|item| collect_references(item, names)),
-        _ => {}
+    #[test]
+    fn web_types_are_current() {
+        let document = openapi::document(routes().described);
+        let schemas = serde_json::from_value(document["components"]["schemas"].clone()).expect("schemas by name");
+        expect_file!["../../../web/src/lib/api/types.ts"].assert_eq(&typescript::module(&schemas));
     }
 }

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use vigil_backend::ClassName;
 
-pub(super) struct QueryParameters;
+pub(crate) struct QueryParameters;
 
 impl JsonSchema for QueryParameters {
     fn schema_name() -> Cow<'static, str> {

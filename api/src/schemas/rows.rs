@@ -9,7 +9,7 @@ use crate::routes::query::render::Meta;
 
 /// The result of a query.
 #[derive(JsonSchema)]
-pub(super) struct QueryAnswer {
+pub(crate) struct QueryAnswer {
     rows: Vec<Row>,
     #[serde(flatten)]
     meta: Meta,
@@ -17,7 +17,7 @@ pub(super) struct QueryAnswer {
 
 /// The events around an event.
 #[derive(JsonSchema)]
-pub(super) struct EventContext {
+pub(crate) struct EventContext {
     rows: Vec<Row>,
     #[serde(flatten)]
     envelope: Envelope,
@@ -25,7 +25,7 @@ pub(super) struct EventContext {
 
 /// Events that a reader of a subscription must acknowledge. There may be none if there are gaps.
 #[derive(JsonSchema)]
-pub(super) struct SubscriptionBatch {
+pub(crate) struct SubscriptionBatch {
     /// Its id, for the acknowledgement.
     batch: String,
     events: Vec<Row>,
@@ -34,4 +34,4 @@ pub(super) struct SubscriptionBatch {
 
 /// Values by column name; events have `_time` and `_id`.
 #[derive(JsonSchema)]
-pub(super) struct Row(Map<String, Value>);
+pub(crate) struct Row(Map<String, Value>);

@@ -15,10 +15,85 @@ use vigil_documents::kinds::dashboards::KIND;
 
 use crate::app::App;
 use crate::audit::AuditedAction;
+use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
 use crate::routes::documents::{Intent, open};
+use crate::schemas::{Operation, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/dashboards", Need::Read, list, |op| {
+        op.id("dashboards").summary("List dashboards without their content");
+        op.details("Callers with a scope cannot access dashboards.");
+        op.response(200).json::<Dashboards>().about("The dashboards, ordered by id").example(json_text!({
+            "dashboards": [{
+                "id": "errors", "title": "Errors", "description": "", "edited": "2026-01-31T12:00:00Z",
+                "by": "site-a", "base": ["60303ae22b998861bce3b28f33eec1be758a213c86c93c076dbe9f558c11c752"]
+            }]
+        }));
+        op.errors(&[403]);
+    });
+    api.get("/v1/dashboards/{dashboard}", Need::Read, show, |op| {
+        op.id("dashboard").summary("Get a dashboard");
+        op.with(id_parameter);
+        op.response(200)
+            .json::<DashboardDetails>()
+            .about(
+                "`dashboard` is the content, or null if deleted, and `base` lists the latest versions. If nodes \
+                 accepted concurrent edits, the newest is shown and the others stay in `conflicts` until the next \
+                 save",
+            )
+            .example(json_text!({
+                "id": "errors", "title": "Errors", "description": "", "edited": "2026-01-31T12:00:00Z", "by": "site-a",
+                "base": ["60303ae22b998861bce3b28f33eec1be758a213c86c93c076dbe9f558c11c752"],
+                "dashboard": { "title": "Errors", "panels": [] },
+                "conflicts": [{
+                    "edited": "2026-01-31T12:00:00Z", "by": "site-b",
+                    "dashboard": { "title": "All errors", "panels": [] }
+                }]
+            }));
+        op.errors(&[403, 404]);
+    });
+    api.put("/v1/dashboards/{dashboard}", Need::Operate, save, |op| {
+        op.id("saveDashboard").summary("Create or replace a dashboard");
+        op.details(
+            "Returns 409 `edit_conflict` unless `base` lists exactly the latest versions. Dashboards replicate to \
+             every node, and there may be 500. Every saved version stays in the control log and in every node's \
+             memory, even after deletion, and cannot be erased. Changes are audited as `dashboard.save` and \
+             `dashboard.delete`.",
+        );
+        op.with(id_parameter);
+        op.body()
+            .json::<DashboardSaveRequest>()
+            .example(json_text!({ "dashboard": { "title": "Errors", "panels": [] }, "base": [] }));
+        op.response(200).json::<DashboardDetails>().about("The saved dashboard").example(json_text!({
+            "id": "errors", "title": "Errors", "description": "", "edited": "2026-01-31T12:00:00Z", "by": "site-a",
+            "base": ["60303ae22b998861bce3b28f33eec1be758a213c86c93c076dbe9f558c11c752"],
+            "dashboard": { "title": "Errors", "panels": [] },
+            "conflicts": [{
+                "edited": "2026-01-31T12:00:00Z", "by": "site-b",
+                "dashboard": { "title": "All errors", "panels": [] }
+            }]
+        }));
+        op.errors(&[400, 409, 413]);
+    });
+    api.delete("/v1/dashboards/{dashboard}", Need::Operate, delete, |op| {
+        op.id("deleteDashboard").summary("Delete a dashboard; its history stays in the log");
+        op.with(id_parameter);
+        op.query("base").about("Delete only if these are the latest versions; repeat once per version");
+        op.response(200)
+            .json::<DeletedDashboard>()
+            .about("The dashboard is deleted")
+            .example(json_text!({ "deleted": true }));
+        op.errors(&[404, 409]);
+    });
+}
+
+fn id_parameter(op: &mut Operation) {
+    op.path("dashboard").about("Dashboard id: 1 to 128 ASCII letters, digits, `-`, `_` or `.`");
+}
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -77,7 +152,7 @@ pub(crate) struct DeletedDashboard {
 }
 
 /// `GET /v1/dashboards`
-pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let (service, collection) = open(&app, &request, &KIND, Intent::Display)?;
     Params::of_uri(request.uri()).finish(&[])?;
     let documents = service.list(collection).await?;
@@ -86,22 +161,14 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
 }
 
 /// `GET /v1/dashboards/{dashboard}`
-pub(super) async fn show(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn show(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let (service, collection) = open(&app, &request, &KIND, Intent::Display)?;
     Params::of_uri(request.uri()).finish(&[])?;
     Ok(details(find(&*service, collection, id).await?))
 }
 
 /// `PUT /v1/dashboards/{dashboard}`
-pub(super) async fn save(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn save(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let (service, collection) = open(&app, &request, &KIND, Intent::Write)?;
     let act = AuditedAction::of("dashboard.save", &request).with("dashboard.id", &id);
     // The request may be indented.
@@ -114,11 +181,7 @@ pub(super) async fn save(
 }
 
 /// `DELETE /v1/dashboards/{dashboard}`
-pub(super) async fn delete(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn delete(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let (service, collection) = open(&app, &request, &KIND, Intent::Write)?;
     let act = AuditedAction::of("dashboard.delete", &request).with("dashboard.id", &id);
     let mut params = Params::of_uri(request.uri());

@@ -27,6 +27,7 @@ use crate::auth::authenticate::AccessRecheck;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::routes::tail;
 
 /// Streams that may be open at once.
@@ -35,6 +36,29 @@ pub(crate) const STREAMS_MAX: usize = 256;
 const POLL_EVERY: Duration = Duration::from_millis(250);
 /// How often the lag of peers is compared: under load it changes all the time.
 const LAG_EVERY: Duration = Duration::from_secs(1);
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/live", Need::Read, stream, |op| {
+        op.id("liveUpdates").summary("Follow which topics change, as server-sent events");
+        op.details(
+            "At most four messages per second name the topics that changed, so that a client can fetch them again. \
+             The first message names all of the caller's topics, so a reconnecting client misses nothing. Nothing is \
+             queued for a slow client. A node serves at most 256 of these streams at once.\n\n\
+             - `incidents` and `silences`, for readers of all logs and findings, also cover timelines and risk. Both \
+             are also sent every 15 seconds, because they expire.\n\
+             - `rules` and `dashboards`, for readers without a scope, cover edits on any node.\n\
+             - `peers`, for operators, covers members, join requests and, at most once per second, their lag.\n\
+             - `privacy`, for operators without a scope, covers erasures and legal holds.\n\
+             - `accounts`, for admins, covers users, groups and tokens.",
+        );
+        op.response(200)
+            .about("A stream of messages, which ends when the session or token ends or its permissions change")
+            .media("text/event-stream")
+            .of::<LiveUpdate>()
+            .text_example("data: {\"changed\":[\"incidents\",\"peers\"]}\n\n");
+        op.errors(&[429]);
+    });
+}
 
 struct Subscription {
     /// Not kept alive by a stream: a node that is gone ends it.
@@ -59,7 +83,7 @@ pub(crate) struct LiveUpdate {
 }
 
 /// `GET /v1/live`
-pub(super) async fn stream(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn stream(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
     let visible = visible(access::of(&request));
     let now = Instant::now();

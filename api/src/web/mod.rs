@@ -13,29 +13,18 @@ use std::sync::Arc;
 use vigil_backend::{FailureKind, WebBackend};
 
 use crate::app::App;
-use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
-use crate::http::methods::{get, post};
-use crate::router::{READ, Route};
+use crate::http::routes::Routes;
 
 pub use assets::Assets;
 pub(crate) use assets::{AssetCache, serve};
 pub(crate) use live::STREAMS_MAX;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/auth/state", &[("get", Need::Nothing)], get(setup::state)),
-        ("/v1/live", READ, get(live::stream)),
-        ("/v1/dashboards", READ, get(dashboards::list)),
-        (
-            "/v1/dashboards/{dashboard}",
-            &[("get", Need::Read), ("put", Need::Operate), ("delete", Need::Operate)],
-            get(dashboards::show).put(dashboards::save).delete(dashboards::delete),
-        ),
-        ("/v1/backtest", &[("post", Need::Read)], post(tools::backtest)),
-        ("/v1/scrub/test", &[("post", Need::Operate)], post(tools::scrub_test)),
-        ("/v1/events/{id}/provenance", READ, get(tools::provenance)),
-    ]
+pub(crate) fn routes(api: &mut Routes) {
+    setup::routes(api);
+    live::routes(api);
+    dashboards::routes(api);
+    tools::routes(api);
 }
 
 fn backend(app: &App) -> Result<Arc<dyn WebBackend>, Failure> {

@@ -11,7 +11,26 @@ use serde::Serialize;
 use crate::Tls;
 use crate::app::App;
 use crate::auth::authenticate::is_free;
+use crate::auth::need::Need;
 use crate::http::reply;
+use crate::http::routes::Routes;
+use crate::schemas::json_text;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/auth/state", Need::Nothing, state, |op| {
+        op.id("authState").summary("Check whether the node is set up and whether credentials are required");
+        op.response(200)
+            .json::<AuthState>()
+            .about(
+                "`has_users`: users exist. `has_tokens`: credentials are required. `anonymous_access`: the caller \
+                 has full access without them. `tls_fingerprint`: the fingerprint of a self-signed certificate",
+            )
+            .example(json_text!({
+                "node": "site-a", "has_users": false, "has_tokens": false, "anonymous_access": true,
+                "public_url": null, "tls_fingerprint": null
+            }));
+    });
+}
 
 /// What a browser needs to know before it signs in.
 #[derive(Serialize, JsonSchema)]
@@ -29,7 +48,7 @@ pub(crate) struct AuthState {
 }
 
 /// `GET /v1/auth/state`
-pub(super) async fn state(State(app): State<Arc<App>>, request: Request) -> Response {
+async fn state(State(app): State<Arc<App>>, request: Request) -> Response {
     let options = &app.options;
     let state = AuthState {
         node: options.name.clone(),

@@ -10,15 +10,87 @@ use serde::Serialize;
 use vigil_backend::{AlertBackend, IncidentFilter, IncidentState, IncidentStatus};
 use vigil_index::limits::ANSWER_ROWS_MAX;
 
-use super::date;
+use super::{ALERTS, GROUPS, bad_request, date};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::http::routes::Routes;
+use crate::inputs::options::source_parameter;
 use crate::routes::alerts::open;
+use crate::schemas::{Operation, json_text};
 
 /// The label by which alerts are grouped.
 const NAME: &str = "alertname";
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get(ALERTS, Need::Read, list, |op| {
+        op.id("alertmanagerAlerts").summary("Alertmanager: list ongoing incidents as alerts");
+        op.query("filter").about("Label matcher; repeatable");
+        op.with(alert_filters);
+        op.response(200).any_json().about("The alerts").example(json_text!([{
+            "annotations": {
+                "acknowledged_by": "anna", "description": "Somebody tries passwords. Block the address.",
+                "summary": "Many failed logins"
+            },
+            "endsAt": "2026-02-01T12:00:00.000Z", "fingerprint": "mfzwgytemvzgk43unfxgoylcmu",
+            "receivers": [{ "name": "oncall" }], "startsAt": "2026-01-31T11:00:00.000Z",
+            "status": { "state": "active", "silencedBy": [], "inhibitedBy": [], "mutedBy": [] },
+            "updatedAt": "2026-01-31T12:00:00.000Z",
+            "labels": {
+                "alertname": "Many failed logins", "host": "web1", "rule": "ssh-brute-force", "severity": "high"
+            }
+        }]));
+        op.with(bad_request);
+    });
+    api.post(ALERTS, Need::Write, crate::inputs::alertmanager::alerts, |op| {
+        op.id("alertmanagerPost").summary("Alertmanager: ingest Prometheus alerts as events");
+        op.details(
+            "Each alert becomes an event of the source `alertmanager`, with `status` (`firing` or `resolved`), \
+             `labels.NAME` and `annotations.NAME`.",
+        );
+        op.with(source_parameter);
+        op.required_body().any_json().example(json_text!([{
+            "labels": { "alertname": "DiskFull", "severity": "critical", "host": "web1" },
+            "annotations": { "summary": "The disk of web1 is full" }, "startsAt": "2026-01-31T12:00:00.000Z",
+            "endsAt": "2026-01-31T12:04:00.000Z"
+        }]));
+        op.response(200).any_json().about("Accepted").example(json_text!({}));
+        op.with(bad_request);
+    });
+    api.get(GROUPS, Need::Read, groups, |op| {
+        op.id("alertmanagerGroups").summary("Alertmanager: list alerts grouped by receiver and name");
+        op.query("filter").about("Label matcher; repeatable");
+        op.with(alert_filters);
+        op.response(200).any_json().about("The alert groups").example(json_text!([{
+            "labels": { "alertname": "Many failed logins" }, "receiver": { "name": "oncall" },
+            "alerts": [{
+                "annotations": {
+                    "acknowledged_by": "anna", "description": "Somebody tries passwords. Block the address.",
+                    "summary": "Many failed logins"
+                },
+                "endsAt": "2026-02-01T12:00:00.000Z", "fingerprint": "mfzwgytemvzgk43unfxgoylcmu",
+                "receivers": [{ "name": "oncall" }], "startsAt": "2026-01-31T11:00:00.000Z",
+                "status": { "state": "active", "silencedBy": [], "inhibitedBy": [], "mutedBy": [] },
+                "updatedAt": "2026-01-31T12:00:00.000Z",
+                "labels": {
+                    "alertname": "Many failed logins", "host": "web1", "rule": "ssh-brute-force",
+                    "severity": "high"
+                }
+            }]
+        }]));
+        op.with(bad_request);
+    });
+}
+
+fn alert_filters(op: &mut Operation) {
+    op.query("active").boolean().default(true).about("Include alerts that are neither silenced nor inhibited");
+    op.query("silenced").boolean().default(true).about("Include silenced alerts");
+    op.query("inhibited").boolean().default(true).about("Include inhibited alerts");
+    op.query("unprocessed").boolean().default(true).about("Accepted and ignored");
+    op.query("receiver").about("Only alerts routed to this receiver, by its full name");
+}
 
 /// An alert in a response.
 #[derive(Clone, Serialize)]
@@ -66,7 +138,7 @@ struct AlertFilter {
 }
 
 /// `GET /api/v2/alerts`
-pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let wanted = AlertFilter::read(&request)?;
     let alerts: Vec<Alert> = wanted.of(&*alerts).await?.into_iter().map(Alert::of).collect();
@@ -74,7 +146,7 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
 }
 
 /// `GET /api/v2/alerts/groups`: alerts grouped by receiver and name.
-pub(super) async fn groups(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn groups(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let wanted = AlertFilter::read(&request)?;
     let mut groups: BTreeMap<(String, String), Vec<Alert>> = BTreeMap::new();

@@ -9,11 +9,9 @@ mod status;
 
 use axum::http::StatusCode;
 
-use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::get;
-use crate::inputs;
-use crate::router::{READ, Route};
+use crate::http::routes::Routes;
+use crate::schemas::Operation;
 
 const ALERTS: &str = "/api/v2/alerts";
 const GROUPS: &str = "/api/v2/alerts/groups";
@@ -22,15 +20,14 @@ const SILENCE: &str = "/api/v2/silence/{id}";
 const STATUS: &str = "/api/v2/status";
 const RECEIVERS: &str = "/api/v2/receivers";
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        (ALERTS, &[("get", Need::Read), ("post", Need::Write)], get(alerts::list).post(inputs::alertmanager::alerts)),
-        (GROUPS, READ, get(alerts::groups)),
-        (SILENCES, &[("get", Need::Read), ("post", Need::Operate)], get(silences::list).post(silences::save)),
-        (SILENCE, &[("get", Need::Read), ("delete", Need::Operate)], get(silences::show).delete(silences::expire)),
-        (STATUS, READ, get(status::status)),
-        (RECEIVERS, READ, get(status::receivers)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    alerts::routes(api);
+    silences::routes(api);
+    status::routes(api);
+}
+
+fn bad_request(op: &mut Operation) {
+    op.response(400).json::<String>().about("Error message and remedy, as a JSON string");
 }
 
 /// Returns whether the route belongs to this API.

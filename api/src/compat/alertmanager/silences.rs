@@ -11,16 +11,65 @@ use vigil_backend::{
 };
 use vigil_model::Timestamp;
 
-use super::date;
 use super::matcher::Matcher;
+use super::{SILENCE, SILENCES, bad_request, date};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
 use crate::routes::accounts::with_names;
 use crate::routes::alerts::{open, person};
+use crate::schemas::json_text;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get(SILENCES, Need::Read, list, |op| {
+        op.id("alertmanagerSilences").summary("Alertmanager: list silences");
+        op.query("filter").about("Label matcher; repeatable");
+        op.query("expired").boolean().default(true).about("Include expired silences");
+        op.response(200).any_json().about("The silences").example(json_text!([{
+            "id": "dcgxa3ylmvzxiylcnrsw4zlsme", "status": { "state": "active" },
+            "updatedAt": "2026-01-31T12:00:00.000Z", "comment": "new disk", "createdBy": "anna",
+            "endsAt": "2026-01-31T14:00:00.000Z",
+            "matchers": [{ "name": "host", "value": "web1", "isRegex": false, "isEqual": true }],
+            "startsAt": "2026-01-31T12:00:00.000Z"
+        }]));
+        op.with(bad_request);
+    });
+    api.post(SILENCES, Need::Operate, save, |op| {
+        op.id("alertmanagerSilence");
+        op.summary("Alertmanager: create a silence, or replace the one with the given `id`");
+        op.required_body().any_json().example(json_text!({
+            "comment": "new disk", "createdBy": "anna", "endsAt": "2026-01-31T14:00:00.000Z",
+            "matchers": [{ "name": "host", "value": "web1", "isRegex": false, "isEqual": true }],
+            "startsAt": "2026-01-31T12:00:00.000Z"
+        }));
+        op.response(200)
+            .any_json()
+            .about("The silence id")
+            .example(json_text!({ "silenceID": "dcgxa3ylmvzxiylcnrsw4zlsme" }));
+        op.with(bad_request);
+    });
+    api.get(SILENCE, Need::Read, show, |op| {
+        op.id("alertmanagerOneSilence").summary("Alertmanager: get a silence");
+        op.response(200).any_json().about("The silence").example(json_text!({
+            "id": "dcgxa3ylmvzxiylcnrsw4zlsme", "status": { "state": "active" },
+            "updatedAt": "2026-01-31T12:00:00.000Z", "comment": "new disk", "createdBy": "anna",
+            "endsAt": "2026-01-31T14:00:00.000Z",
+            "matchers": [{ "name": "host", "value": "web1", "isRegex": false, "isEqual": true }],
+            "startsAt": "2026-01-31T12:00:00.000Z"
+        }));
+        op.with(bad_request);
+    });
+    api.delete(SILENCE, Need::Operate, expire, |op| {
+        op.id("alertmanagerExpire").summary("Alertmanager: expire a silence");
+        op.response(200).about("The silence has expired");
+        op.with(bad_request);
+    });
+}
 
 /// A silence in a response.
 #[derive(Serialize)]
@@ -63,7 +112,7 @@ struct Saved {
 }
 
 /// `GET /api/v2/silences`
-pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let mut params = Params::of_uri(request.uri());
     let tests = params.take_all("filter");
@@ -75,11 +124,7 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
 }
 
 /// `GET /api/v2/silence/{id}`
-pub(super) async fn show(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn show(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let silence = known(&*open(&app, &request)?, &id).await.map_err(Failure::Cluster)?;
     Ok(with_names(&app, &Silence::of(silence)))
 }
@@ -90,7 +135,7 @@ async fn known(alerts: &dyn AlertBackend, id: &str) -> Result<SilenceStatus, Clu
 }
 
 /// `POST /api/v2/silences`
-pub(super) async fn save(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn save(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let act = AuditedAction::of("silence.create", &request);
     let access = access::of(&request).clone();
@@ -120,11 +165,7 @@ async fn replace(
 }
 
 /// `DELETE /api/v2/silence/{id}`
-pub(super) async fn expire(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn expire(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let act = AuditedAction::of("silence.expire", &request);
     let by = person(access::of(&request), None);

@@ -13,10 +13,10 @@ use vigil_backend::run_blocking;
 
 use super::gaps;
 use crate::http::failure::Failure;
-use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::reply;
-use crate::router::{READ, Route};
+use crate::http::routes::{Erased, Routes};
+use crate::schemas::Content;
 use crate::trace_search::SpanReader;
 
 /// A request.
@@ -27,23 +27,17 @@ struct Call {
     subject: String,
 }
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        route("/jaeger/api/services", classic::services, classic::error),
-        route("/jaeger/api/services/{service}/operations", classic::operation_names, classic::error),
-        route("/jaeger/api/operations", classic::operations, classic::error),
-        route("/jaeger/api/traces", classic::traces, classic::error),
-        route("/jaeger/api/traces/{id}", classic::trace, classic::error),
-        route("/jaeger/api/dependencies", classic::dependencies, classic::error),
-        route("/jaeger/api/v3/services", v3::services, v3::error),
-        route("/jaeger/api/v3/operations", v3::operations, v3::error),
-        route("/jaeger/api/v3/traces", v3::traces, v3::error),
-        route("/jaeger/api/v3/traces/{id}", v3::trace, v3::error),
-        route("/jaeger/api/v3/trace-summaries", v3::summaries, v3::error),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    let all = Routes::of(&[classic::routes, v3::routes]);
+    api.merge(all.layer(from_fn(gaps::report)));
 }
 
-fn route<B, F>(path: &'static str, answer: fn(Call) -> F, error: fn(&Failure) -> serde_json::Value) -> Route
+fn jaeger_error(response: &mut Content) {
+    response.any_json().about("An error in Jaeger's format");
+}
+
+/// Makes a handler of a function that answers a call, and one that formats its failure.
+fn handler<B, F>(answer: fn(Call) -> F, error: fn(&Failure) -> serde_json::Value) -> Erased
 where
     B: Serialize + Send + 'static,
     F: Future<Output = Result<B, Failure>> + Send + 'static,
@@ -57,5 +51,5 @@ where
         };
         async move { response.await.unwrap_or_else(|failure| failure.respond(error(&failure))) }
     };
-    (path, READ, get(handler).layer(from_fn(gaps::report)))
+    Erased::new(handler)
 }

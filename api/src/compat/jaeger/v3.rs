@@ -6,10 +6,57 @@ use vigil_backend::{FailureKind, run_blocking};
 use vigil_traceql::Summary;
 use vigil_traces::Trace;
 
-use super::Call;
 use super::search::Search;
+use super::{Call, handler, jaeger_error};
+use crate::auth::need::Need;
 use crate::compat::otlp_messages::TracesData;
 use crate::http::failure::{Failure, refusal};
+use crate::http::routes::Routes;
+use crate::schemas::Operation;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/jaeger/api/v3/services", Need::Read, handler(services, error), |op| {
+        op.id("jaegerServicesV3").summary("Jaeger v3: list services");
+        op.response(200).any_json().about("The result");
+        op.default_response().with(jaeger_error);
+    });
+    api.get("/jaeger/api/v3/operations", Need::Read, handler(operations, error), |op| {
+        op.id("jaegerOperationsV3").summary("Jaeger v3: list operations with their kinds");
+        op.query("service").about("Required: service name");
+        op.query("spanKind").about("Only this kind");
+        op.response(200).any_json().about("The result");
+        op.default_response().with(jaeger_error);
+    });
+    api.get("/jaeger/api/v3/traces", Need::Read, handler(traces, error), |op| {
+        op.id("jaegerSearchV3").summary("Jaeger v3: find traces");
+        op.with(search_parameters);
+        op.response(200).any_json().about("The result");
+        op.default_response().with(jaeger_error);
+    });
+    api.get("/jaeger/api/v3/traces/{id}", Need::Read, handler(trace, error), |op| {
+        op.id("jaegerTraceV3").summary("Jaeger v3: get a trace");
+        op.path("id").about("Trace id, in hexadecimal");
+        op.response(200).any_json().about("The result");
+        op.default_response().with(jaeger_error);
+    });
+    api.get("/jaeger/api/v3/trace-summaries", Need::Read, handler(summaries, error), |op| {
+        op.id("jaegerSummariesV3").summary("Jaeger v3: find traces, without their spans");
+        op.with(search_parameters);
+        op.response(200).any_json().about("The result");
+        op.default_response().with(jaeger_error);
+    });
+}
+
+fn search_parameters(op: &mut Operation) {
+    op.query("query.serviceName").about("Service of the span");
+    op.query("query.operationName").about("Name of the span");
+    op.query("query.attributes").about("Tags of the span, as a JSON object");
+    op.query("query.durationMin").about("Least duration of the span");
+    op.query("query.durationMax").about("Greatest duration of the span");
+    op.query("query.startTimeMin").about("Earliest start: microseconds or RFC 3339");
+    op.query("query.startTimeMax").about("Latest start");
+    op.query("query.searchDepth").about("Maximum number of traces; defaults to 100");
+}
 
 #[derive(Serialize)]
 pub(super) struct Spans {
@@ -20,22 +67,22 @@ pub(super) fn error(failure: &Failure) -> Value {
     json!({ "error": { "httpCode": failure.status().as_u16(), "message": failure.message() } })
 }
 
-pub(super) async fn services(call: Call) -> Result<Value, Failure> {
+async fn services(call: Call) -> Result<Value, Failure> {
     let services = call.services().await?;
     Ok(json!({ "services": services }))
 }
 
-pub(super) async fn operations(mut call: Call) -> Result<Value, Failure> {
+async fn operations(mut call: Call) -> Result<Value, Failure> {
     let operations = call.operations().await?;
     Ok(json!({ "operations": operations }))
 }
 
-pub(super) async fn trace(call: Call) -> Result<Spans, Failure> {
+async fn trace(call: Call) -> Result<Spans, Failure> {
     let loaded = call.reader.existing_trace(&call.subject).await?;
     Ok(run_blocking(move || Spans { result: TracesData::new(loaded.trace.spans()) }).await?)
 }
 
-pub(super) async fn traces(mut call: Call) -> Result<Spans, Failure> {
+async fn traces(mut call: Call) -> Result<Spans, Failure> {
     let search = Search::read(&mut call.params)?;
     let traces = call.reader.whole_traces(&search.pipeline, search.time, search.limit).await?;
     if traces.is_empty() {
@@ -46,7 +93,7 @@ pub(super) async fn traces(mut call: Call) -> Result<Spans, Failure> {
     Ok(run_blocking(move || Spans { result: TracesData::new(traces.iter().flat_map(Trace::spans)) }).await?)
 }
 
-pub(super) async fn summaries(mut call: Call) -> Result<Value, Failure> {
+async fn summaries(mut call: Call) -> Result<Value, Failure> {
     let search = Search::read(&mut call.params)?;
     let found = call.reader.search(&search.pipeline, search.time, search.limit, 0).await?;
     Ok(json!({ "summaries": found.traces.into_iter().map(summary).collect::<Value>() }))

@@ -5,7 +5,20 @@ use axum::response::Response;
 use serde::Serialize;
 
 use super::VERSION;
+use crate::auth::need::Need;
 use crate::http::reply;
+use crate::http::routes::Routes;
+use crate::schemas::{AnyObject, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/loki/api/v1/status/buildinfo", Need::Read, buildinfo, |op| {
+        op.id("lokiBuildInfo").summary("Loki: get the emulated Loki version");
+        op.response(200).json::<AnyObject>().about("The version").example(json_text!({
+            "version": "3.5.0", "revision": "vigil-0.1.0", "branch": "vigil", "buildDate": "", "buildUser": "",
+            "goVersion": ""
+        }));
+    });
+}
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -20,7 +33,7 @@ struct BuildInfo {
 }
 
 /// Responds without an envelope.
-pub(super) async fn buildinfo() -> Response {
+async fn buildinfo() -> Response {
     let info = BuildInfo {
         version: VERSION,
         revision: concat!("vigil-", env!("CARGO_PKG_VERSION")),

@@ -6,8 +6,20 @@ use serde::Serialize;
 use vigil_model::roles;
 
 use super::VERSION;
+use crate::auth::need::Need;
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::limits::LOKI_ENTRIES_MAX;
+use crate::schemas::{AnyObject, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_form("/loki/api/v1/drilldown-limits", Need::Read, drilldown_limits, |op| {
+        op.id("lokiDrilldownLimits").summary("Loki: get the limits for Logs Drilldown");
+        op.response(200).json::<AnyObject>().about("The limits").example(json_text!({
+            "limits": { "volume_enabled": true }, "pattern_ingester_enabled": true, "version": "3.5.0"
+        }));
+    });
+}
 
 #[derive(Serialize)]
 struct Drilldown {
@@ -29,7 +41,7 @@ struct Limits {
 }
 
 /// Responds without an envelope.
-pub(super) async fn drilldown_limits() -> Response {
+async fn drilldown_limits() -> Response {
     let limits = Limits {
         volume_enabled: true,
         discover_log_levels: true,

@@ -9,11 +9,28 @@ use axum::response::Response;
 use super::args::Args;
 use super::cells::key;
 use super::refused::Refused;
-use super::{envelope, groups};
+use super::{envelope, groups, optional_query, range_parameters};
 use crate::app::App;
+use crate::auth::need::Need;
+use crate::http::routes::Routes;
+use crate::schemas::common::plain_error;
+use crate::schemas::{AnyObject, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_form("/loki/api/v1/label/{name}/values", Need::Read, label_values, |op| {
+        op.id("lokiLabelValues").summary("Loki: list the values of a label");
+        op.path("name").about("Label name");
+        op.with(optional_query).with(range_parameters);
+        op.response(200)
+            .json::<AnyObject>()
+            .about("The values")
+            .example(json_text!({ "status": "success", "data": ["web-1"] }));
+        op.responses(&[400, 429, 504], plain_error);
+    });
+}
 
 /// Returns the values that a selector can match.
-pub(super) async fn label_values(
+async fn label_values(
     State(app): State<Arc<App>>,
     Path(name): Path<String>,
     request: Request,

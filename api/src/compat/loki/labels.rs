@@ -9,11 +9,35 @@ use axum::response::Response;
 use super::args::Args;
 use super::envelope::LabelSet;
 use super::refused::Refused;
-use super::{envelope, groups};
+use super::{envelope, groups, optional_query, range_parameters};
 use crate::app::App;
+use crate::auth::need::Need;
+use crate::http::routes::Routes;
+use crate::schemas::common::plain_error;
+use crate::schemas::{AnyObject, Operation, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_form("/loki/api/v1/labels", Need::Read, labels, |op| {
+        op.id("lokiLabels").summary("Loki: list label names");
+        op.with(describe_labels);
+    });
+    api.get_or_form("/loki/api/v1/label", Need::Read, labels, |op| {
+        op.id("lokiLabel").summary("Loki: list label names (alias of `labels`)");
+        op.with(describe_labels);
+    });
+}
+
+fn describe_labels(op: &mut Operation) {
+    op.with(optional_query).with(range_parameters);
+    op.response(200)
+        .json::<AnyObject>()
+        .about("The names")
+        .example(json_text!({ "status": "success", "data": ["host", "service_name"] }));
+    op.responses(&[400, 429, 504], plain_error);
+}
 
 /// Returns the label names.
-pub(super) async fn labels(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn labels(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let mut args = Args::read(app, request).await?;
     let range = args.range()?;
     let selection = args.selection(range).await?;

@@ -35,42 +35,72 @@ mod volume_range;
 use axum::middleware::from_fn;
 
 use super::gzip;
-use crate::http::methods::{Methods, get};
-use crate::router::{READ, READ_GET_OR_POST, Route};
+use crate::compat::gaps;
+use crate::http::routes::Routes;
+use crate::schemas::Operation;
 
 pub(crate) use page::{dropped, write_frame};
 
 /// The Loki version that this API emulates; clients use it to detect features.
 const VERSION: &str = "3.5.0";
 
-pub(crate) fn routes() -> Vec<Route> {
-    let by_get_or_post: [(&'static str, Methods); 15] = [
-        ("/loki/api/v1/query", get(query::query).post(query::query)),
-        ("/loki/api/v1/query_range", get(query_range::query_range).post(query_range::query_range)),
-        ("/loki/api/v1/labels", get(labels::labels).post(labels::labels)),
-        ("/loki/api/v1/label", get(labels::labels).post(labels::labels)),
-        ("/loki/api/v1/label/{name}/values", get(label_values::label_values).post(label_values::label_values)),
-        ("/loki/api/v1/series", get(series::series).post(series::series)),
-        ("/loki/api/v1/index/stats", get(index_stats::index_stats).post(index_stats::index_stats)),
-        ("/loki/api/v1/index/volume", get(volume::volume).post(volume::volume)),
-        ("/loki/api/v1/index/volume_range", get(volume_range::volume_range).post(volume_range::volume_range)),
-        ("/loki/api/v1/detected_labels", get(detected_labels::detected_labels).post(detected_labels::detected_labels)),
-        ("/loki/api/v1/detected_fields", get(detected_fields::detected_fields).post(detected_fields::detected_fields)),
-        (
-            "/loki/api/v1/detected_field/{name}/values",
-            get(detected_field_values::detected_field_values).post(detected_field_values::detected_field_values),
-        ),
-        ("/loki/api/v1/patterns", get(patterns::patterns).post(patterns::patterns)),
-        ("/loki/api/v1/format_query", get(format_query::format_query).post(format_query::format_query)),
-        (
-            "/loki/api/v1/drilldown-limits",
-            get(drilldown_limits::drilldown_limits).post(drilldown_limits::drilldown_limits),
-        ),
-    ];
-    let by_get: [(&'static str, Methods); 2] =
-        [("/loki/api/v1/status/buildinfo", get(buildinfo::buildinfo)), ("/loki/api/v1/tail", get(tail::tail))];
-    let by_get_or_post = by_get_or_post.into_iter().map(|(path, answers)| {
-        (path, READ_GET_OR_POST, answers.layer(from_fn(super::gaps::report)).layer(from_fn(gzip::compress)))
-    });
-    by_get_or_post.chain(by_get.into_iter().map(|(path, answers)| (path, READ, answers))).collect()
+pub(super) fn routes(api: &mut Routes) {
+    let queries = Routes::of(&[
+        query::routes,
+        query_range::routes,
+        labels::routes,
+        label_values::routes,
+        series::routes,
+        index_stats::routes,
+        volume::routes,
+        volume_range::routes,
+        detected_labels::routes,
+        detected_fields::routes,
+        detected_field_values::routes,
+        patterns::routes,
+        format_query::routes,
+        drilldown_limits::routes,
+    ]);
+    api.merge(queries.layer(from_fn(gaps::report)).layer(from_fn(gzip::compress)));
+    buildinfo::routes(api);
+    tail::routes(api);
+}
+
+fn range_parameters(op: &mut Operation) {
+    op.query("start").about(
+        "Start of the time range, inclusive: Unix seconds, nanoseconds (more than ten digits) or RFC 3339; defaults \
+         to an hour before `end`",
+    );
+    op.query("end").about("End of the time range, exclusive; defaults to now");
+    op.query("since").default("1h").about("Length of the time range if `start` is omitted");
+}
+
+fn step_parameter(op: &mut Operation) {
+    op.query("step").about("Step, such as `300000ms`, `5m` or seconds; defaults to 1/250 of the range");
+}
+
+fn limit_parameter(op: &mut Operation) {
+    op.query("limit").integer().min(1).max(5_000).default(100).about("Maximum number of results");
+}
+
+fn encoding_flags(op: &mut Operation) {
+    op.header("X-Loki-Response-Encoding-Flags")
+        .about("`categorize-labels` separates structured metadata and parsed labels from stream labels");
+}
+
+fn optional_query(op: &mut Operation) {
+    op.query("query").about("LogQL log query; defaults to all lines");
+}
+
+fn volume_parameters(op: &mut Operation) {
+    op.query("targetLabels").about("Comma-separated labels");
+    op.query("aggregateBy")
+        .one_of(&["series", "labels"])
+        .default("series")
+        .about("Whether to aggregate by series or by label name");
+}
+
+fn sample_limits(op: &mut Operation) {
+    op.query("line_limit").integer().max(5_000).default(100).about("Number of newest lines to sample");
+    op.query("limit").integer().min(1).max(5_000).default(1_000).about("Maximum number of results");
 }

@@ -20,16 +20,35 @@ use super::args::Args;
 use super::cells::{self, key};
 use super::groups::{Size, counted};
 use super::refused::Refused;
-use super::{envelope, time};
+use super::{envelope, optional_query, range_parameters, step_parameter, time};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::limits::{HISTOGRAM_BUCKETS_MAX, LOKI_PATTERNS_MAX};
+use crate::schemas::common::plain_error;
+use crate::schemas::{AnyObject, json_text};
 
 /// Placeholders that the collapse pipe writes; Loki clients expect `ANY` for all of them.
 const SIGNS: [&str; 4] = ["<TIME>", "<IP>", "<ID>", "<N>"];
 const ANY: &str = "<_>";
 /// The values of one word up to which the variants of a template are listed.
 const WORD_VALUES_MAX: usize = 15;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_form("/loki/api/v1/patterns", Need::Read, patterns, |op| {
+        op.id("lokiPatterns").summary("Loki: list log patterns");
+        op.with(optional_query).with(range_parameters).with(step_parameter);
+        op.response(200)
+            .json::<AnyObject>()
+            .about("Patterns, most frequent first; each sample is a time in seconds and a line count")
+            .example(json_text!({
+                "status": "success",
+                "data": [{ "pattern": "took <_> ms", "level": "info", "samples": [[1769860800, 12]] }]
+            }));
+        op.responses(&[400, 429, 504], plain_error);
+    });
+}
 
 #[derive(Serialize)]
 struct Pattern {
@@ -43,7 +62,7 @@ struct Pattern {
 type Counts = BTreeMap<i64, u64>;
 
 /// Returns the most frequent patterns, with each level counted separately.
-pub(super) async fn patterns(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn patterns(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let mut args = Args::read(app, request).await?;
     let range = args.range()?;
     let width = time::step(&mut args.params, &range)?;

@@ -12,10 +12,30 @@ use super::envelope::{Sample, number, result};
 use super::refused::Refused;
 use super::{metric, time};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
+use crate::schemas::common::plain_error;
+use crate::schemas::{AnyObject, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_form("/loki/api/v1/query", Need::Read, query, |op| {
+        op.id("lokiQuery").summary("Loki: run an instant query");
+        op.query("query").required().about("LogQL query");
+        op.query("time").about("Evaluation time; defaults to now");
+        op.response(200).json::<AnyObject>().about("A vector or a scalar").example(json_text!({
+            "status": "success",
+            "data": {
+                "resultType": "vector",
+                "result": [{ "metric": { "service_name": "cart" }, "value": [1769860800, "12"] }], "stats": {}
+            }
+        }));
+        op.responses(&[400, 429, 504], plain_error);
+    });
+}
 
 /// Returns a vector or a scalar. Log queries are rejected.
-pub(super) async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let mut args = Args::read(app, request).await?;
     let at = time::moment(&mut args.params, "time")?.unwrap_or(args.now);
     let (text, expression) = args.expression()?;

@@ -15,16 +15,55 @@ use super::args::{Args, Selection, metric_failure};
 use super::envelope::{CATEGORIZED, Series, flagged, number, result};
 use super::refused::Refused;
 use super::streams::Wanted;
-use super::{metric, page, streams, time};
+use super::{encoding_flags, limit_parameter, metric, page, range_parameters, step_parameter, streams, time};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::limits::LOKI_ENTRIES_MAX;
+use crate::schemas::common::plain_error;
+use crate::schemas::{AnyObject, Operation, json_text};
 
 /// Default number of lines.
 const LIMIT: u64 = 100;
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/loki/api/v1/query_range", Need::Read, query_range, |op| {
+        op.id("lokiQueryRange").summary("Loki: run a range query");
+        op.query("query").required().about("LogQL query");
+        op.with(range_parameters).with(step_parameter);
+        op.query("interval").about(
+            "For log queries: skip lines that are closer than this to the previous returned line, such as `10s` or \
+             seconds",
+        );
+        op.with(limit_parameter);
+        op.query("direction")
+            .one_of(&["backward", "forward"])
+            .default("backward")
+            .about("Sort direction, case-insensitive");
+        op.with(encoding_flags).with(range_response);
+        op.responses(&[400, 429, 504], plain_error);
+    });
+    api.post("/loki/api/v1/query_range", Need::Read, query_range, |op| {
+        op.id("lokiQueryRangeByPost").summary("Loki: run a range query (form parameters)");
+        op.with(encoding_flags).with(range_response);
+        op.responses(&[400, 429, 504], plain_error);
+    });
+}
+
+fn range_response(op: &mut Operation) {
+    op.response(200).json::<AnyObject>().about("Streams or a matrix").example(json_text!({
+        "status": "success",
+        "data": {
+            "resultType": "streams",
+            "result": [{ "stream": { "service_name": "cart" }, "values": [["1769860800000000000", "disk full"]] }],
+            "stats": {}
+        }
+    }));
+}
+
 /// Returns streams or a matrix.
-pub(super) async fn query_range(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn query_range(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let categorize = streams::categorize(request.headers());
     let mut args = Args::read(app, request).await?;
     let range = args.range()?;

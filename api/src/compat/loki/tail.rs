@@ -17,23 +17,39 @@ use vigil_query::{Pipe, Query, TimeRange};
 
 use super::args::Args;
 use super::refused::Refused;
-use super::{query_range, streams, time};
+use super::{encoding_flags, query_range, streams, time};
 use crate::app::App;
 use crate::auth::access;
 use crate::auth::authenticate::AccessRecheck;
+use crate::auth::need::Need;
 use crate::auth::origin::check_page;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::limits::CLUSTER_REQUEST_BYTES_MAX;
 use crate::routes::tail::{Format, Start, Tail, pieces};
+use crate::schemas::common::plain_error;
 
 /// Interval between pings.
 const PING: Duration = Duration::from_secs(1);
 /// Maximum value of `delay_for`.
 const DELAY_MAX_SECONDS: u64 = 5;
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/loki/api/v1/tail", Need::Read, tail, |op| {
+        op.id("lokiTail").summary("Loki: follow new lines over a WebSocket");
+        op.query("query").about("LogQL query");
+        op.query("start").about("Also send stored lines since this time; defaults to an hour ago");
+        op.query("limit").integer().min(1).max(5_000).default(100).about("Maximum number of stored lines to send");
+        op.query("delay_for").integer().max(5).about("Accepted and ignored");
+        op.with(encoding_flags);
+        op.response(101).about("Text messages `{\"streams\":[…]}`, with `dropped_entries` if lines were skipped");
+        op.responses(&[400, 429], plain_error);
+    });
+}
+
 /// Starts a tail. Invalid requests are rejected before the WebSocket upgrade.
-pub(super) async fn tail(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn tail(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     check_page(&app, &request)?;
     let permission = access::permission(access::of(&request), app.backend.now())?;
     let recheck = AccessRecheck::of(&app, &request);

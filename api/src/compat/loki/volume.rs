@@ -14,13 +14,32 @@ use super::cells::key;
 use super::envelope::{LabelSet, Sample, result};
 use super::groups::{self, Size};
 use super::refused::Refused;
-use super::time;
+use super::{limit_parameter, optional_query, range_parameters, time, volume_parameters};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::limits::LOKI_ENTRIES_MAX;
+use crate::schemas::common::plain_error;
+use crate::schemas::{AnyObject, json_text};
 
 /// Default number of series.
 const LIMIT: usize = 100;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_form("/loki/api/v1/index/volume", Need::Read, volume, |op| {
+        op.id("lokiVolume").summary("Loki: get the log volume per stream or label value");
+        op.with(optional_query).with(range_parameters).with(limit_parameter).with(volume_parameters);
+        op.response(200).json::<AnyObject>().about("A vector, largest first").example(json_text!({
+            "status": "success",
+            "data": {
+                "resultType": "vector",
+                "result": [{ "metric": { "service_name": "cart" }, "value": [1769860800, "12"] }], "stats": {}
+            }
+        }));
+        op.responses(&[400, 429, 504], plain_error);
+    });
+}
 
 /// The parameters of a volume request.
 pub(super) struct VolumeRequest {
@@ -33,7 +52,7 @@ pub(super) struct VolumeRequest {
 }
 
 /// Returns a vector, largest first.
-pub(super) async fn volume(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn volume(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let mut args = Args::read(app, request).await?;
     let requested = VolumeRequest::read(&mut args).await?;
     let answered = requested.answer(&args, None).await?;

@@ -8,18 +8,38 @@ use axum::response::Response;
 use vigil_query::{Bucket, GroupKey, TIME_FIELD};
 
 use super::args::Args;
-use super::cells;
 use super::envelope::{LabelSet, Series, result};
 use super::groups::Size;
 use super::refused::Refused;
 use super::time;
 use super::volume::VolumeRequest;
+use super::{cells, limit_parameter, optional_query, range_parameters, step_parameter, volume_parameters};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::limits::HISTOGRAM_BUCKETS_MAX;
+use crate::schemas::common::plain_error;
+use crate::schemas::{AnyObject, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_form("/loki/api/v1/index/volume_range", Need::Read, volume_range, |op| {
+        op.id("lokiVolumeRange").summary("Loki: get the log volume over time");
+        op.with(optional_query).with(range_parameters).with(step_parameter).with(limit_parameter);
+        op.with(volume_parameters);
+        op.response(200).json::<AnyObject>().about("A matrix, largest series first").example(json_text!({
+            "status": "success",
+            "data": {
+                "resultType": "matrix",
+                "result": [{ "metric": { "level": "error" }, "values": [[1769860800, "12"]] }], "stats": {}
+            }
+        }));
+        op.responses(&[400, 429, 504], plain_error);
+    });
+}
 
 /// Returns a matrix, largest series first. Each bucket is stamped with its end time.
-pub(super) async fn volume_range(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn volume_range(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let mut args = Args::read(app, request).await?;
     let requested = VolumeRequest::read(&mut args).await?;
     let width = time::step(&mut args.params, &requested.range)?;

@@ -13,17 +13,90 @@ use vigil_metrics::query::SeriesSearch;
 use vigil_promql::LabelSet;
 
 use super::args::Args;
-use super::envelope;
 use super::values::{Float, Seconds};
+use super::{LABEL_VALUES, LABELS, METADATA, QUERY_EXEMPLARS, SERIES, envelope, prometheus_error};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::limits::{LISTED_SERIES_MAX, SERIES_SELECTORS_MAX};
+use crate::schemas::{AnyObject, Operation, json_text};
 
 /// How far back `metadata` looks. Prometheus describes only the metrics of its current targets.
 const METADATA_MS: i64 = 24 * 3_600_000;
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_form(QUERY_EXEMPLARS, Need::Read, exemplars, |op| {
+        op.id("promExemplars").summary("Prometheus: list the exemplars of the series that a query selects");
+        op.query("query").required().about("PromQL");
+        op.with(range_parameters);
+        op.response(200).json::<AnyObject>().about("The result, with `warnings` if data may be missing").example(
+            json_text!({
+                "status": "success",
+                "data": [{
+                    "seriesLabels": { "__name__": "up", "job": "node" },
+                    "exemplars": [{ "labels": { "trace_id": "4bf92f35" }, "value": "0.2", "timestamp": 1769860800 }]
+                }]
+            }),
+        );
+        op.default_response().with(prometheus_error);
+    });
+    api.get_or_form(SERIES, Need::Read, series, |op| {
+        op.id("promSeries").summary("Prometheus: list series");
+        op.query("match[]").required().about("Series selector; repeatable");
+        op.with(range_parameters);
+        op.query("limit").about("Maximum number of items");
+        op.response(200)
+            .json::<AnyObject>()
+            .about("The result, with `warnings` if data may be missing")
+            .example(json_text!({ "status": "success", "data": [{ "__name__": "up", "job": "node" }] }));
+        op.default_response().with(prometheus_error);
+    });
+    api.get_or_form(LABELS, Need::Read, labels, |op| {
+        op.id("promLabels").summary("Prometheus: list label names");
+        op.query("match[]").about("Series selector; repeatable");
+        op.with(range_parameters);
+        op.query("limit").about("Maximum number of items");
+        op.response(200)
+            .json::<AnyObject>()
+            .about("The result, with `warnings` if data may be missing")
+            .example(json_text!({ "status": "success", "data": ["__name__", "job"] }));
+        op.default_response().with(prometheus_error);
+    });
+    api.get_or_form(LABEL_VALUES, Need::Read, label_values, |op| {
+        op.id("promLabelValues").summary("Prometheus: list the values of a label");
+        op.path("name").about("Label name");
+        op.query("match[]").about("Series selector; repeatable");
+        op.with(range_parameters);
+        op.query("limit").about("Maximum number of items");
+        op.response(200)
+            .json::<AnyObject>()
+            .about("The result, with `warnings` if data may be missing")
+            .example(json_text!({ "status": "success", "data": ["node"] }));
+        op.default_response().with(prometheus_error);
+    });
+    api.get(METADATA, Need::Read, metadata, |op| {
+        op.id("promMetadata").summary("Prometheus: describe the metrics of the last 24 hours");
+        op.query("metric").about("Name of one family");
+        op.query("limit").about("Maximum number of items");
+        op.query("limit_per_metric").about("Maximum number of descriptions of one family");
+        op.response(200).json::<AnyObject>().about("The result, with `warnings` if data may be missing").example(
+            json_text!({
+                "status": "success",
+                "data": { "node_load1": [{ "type": "gauge", "help": "1m load average.", "unit": "" }] }
+            }),
+        );
+        op.default_response().with(prometheus_error);
+    });
+}
+
+fn range_parameters(op: &mut Operation) {
+    op.query("start").about("First time, inclusive: Unix seconds or RFC 3339");
+    op.query("end").about("Last time, inclusive");
+}
+
 /// Lists the labels of the selected series.
-pub(super) async fn series(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn series(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut args = Args::read(app, request).await?;
     if !args.has_selector() {
         return Err(Failure::parameter("match[]", "is missing; give a selector such as `up`"));
@@ -36,7 +109,7 @@ pub(super) async fn series(State(app): State<Arc<App>>, request: Request) -> Res
 }
 
 /// Lists the label names of the selected series.
-pub(super) async fn labels(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn labels(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut args = Args::read(app, request).await?;
     let search = args.search(None)?;
     let limit = args.limit("limit")?;
@@ -44,7 +117,7 @@ pub(super) async fn labels(State(app): State<Arc<App>>, request: Request) -> Res
 }
 
 /// Lists the values of one label in the selected series.
-pub(super) async fn label_values(
+async fn label_values(
     State(app): State<Arc<App>>,
     name: Result<Path<String>, PathRejection>,
     request: Request,
@@ -85,7 +158,7 @@ struct Description {
 }
 
 /// Describes the families of metrics, or the one named by `metric`.
-pub(super) async fn metadata(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn metadata(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut args = Args::read(app, request).await?;
     let search = args.search(Some(METADATA_MS))?;
     let wanted = args.text("metric");
@@ -134,7 +207,7 @@ impl ExemplarList<'_> {
 }
 
 /// Lists the exemplars of all series that the selectors of a query select.
-pub(super) async fn exemplars(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn exemplars(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut args = Args::read(app, request).await?;
     let selectors: Vec<_> = args.query()?.selectors().into_iter().map(<[_]>::to_vec).collect();
     if selectors.len() > SERIES_SELECTORS_MAX {

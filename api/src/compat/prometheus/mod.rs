@@ -15,8 +15,8 @@ mod values;
 use axum::middleware::from_fn;
 
 use super::gzip;
-use crate::http::methods::get;
-use crate::router::{READ, READ_GET_OR_POST, Route};
+use crate::http::routes::Routes;
+use crate::schemas::{AnyObject, Content, json_text};
 
 const QUERY: &str = "/api/v1/query";
 const QUERY_RANGE: &str = "/api/v1/query_range";
@@ -37,23 +37,20 @@ const SEARCHES: &[&str] = &[QUERY, QUERY_RANGE, QUERY_EXEMPLARS, SERIES, LABELS,
 /// The other routes whose failures have Prometheus's format.
 const PATHS: &[&str] = &[FORMAT_QUERY, TARGETS, RULES, ALERTS, BUILD_INFO];
 
-pub(crate) fn routes() -> Vec<Route> {
-    let routes: Vec<Route> = vec![
-        (QUERY, READ_GET_OR_POST, get(query::instant).post(query::instant)),
-        (QUERY_RANGE, READ_GET_OR_POST, get(query::range).post(query::range)),
-        (QUERY_EXEMPLARS, READ_GET_OR_POST, get(listings::exemplars).post(listings::exemplars)),
-        (FORMAT_QUERY, READ_GET_OR_POST, get(query::format).post(query::format)),
-        (SERIES, READ_GET_OR_POST, get(listings::series).post(listings::series)),
-        (LABELS, READ_GET_OR_POST, get(listings::labels).post(listings::labels)),
-        (LABEL_VALUES, READ_GET_OR_POST, get(listings::label_values).post(listings::label_values)),
-        (METADATA, READ, get(listings::metadata)),
-        (TARGETS, READ, get(targets::list)),
-        (RULES, READ, get(rules::rules)),
-        (ALERTS, READ, get(rules::alerts)),
-        (BUILD_INFO, READ, get(status::build_info)),
-        (TSDB, READ, get(status::tsdb)),
-    ];
-    routes.into_iter().map(|(path, needs, handlers)| (path, needs, handlers.layer(from_fn(gzip::compress)))).collect()
+pub(super) fn routes(api: &mut Routes) {
+    let all = Routes::of(&[query::routes, listings::routes, targets::routes, rules::routes, status::routes]);
+    api.merge(all.layer(from_fn(gzip::compress)));
+}
+
+fn prometheus_error(response: &mut Content) {
+    response
+        .named("PrometheusError")
+        .json::<AnyObject>()
+        .about("An error in Prometheus's format, with Vigil's `code`, and with the `span` of a syntax error in bytes")
+        .example(json_text!({
+            "status": "error", "errorType": "bad_data", "error": "parameter `query`: is missing",
+            "code": "bad_parameter"
+        }));
 }
 
 /// Returns whether the route belongs to this API.

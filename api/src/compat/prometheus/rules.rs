@@ -8,14 +8,65 @@ use serde_json::json;
 use vigil_backend::{MetricRule, MetricRuleGroup, MetricRuleKind};
 use vigil_model::Class;
 
-use super::envelope;
+use super::{ALERTS, RULES, envelope, prometheus_error};
 use crate::app::App;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
+use crate::schemas::{AnyObject, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get(RULES, Need::Read, rules, |op| {
+        op.id("promRules").summary("Prometheus: list the enabled metric rules");
+        op.query("type").about("`alert` or `record`");
+        op.query("rule_name[]").about("Only rules of this name; repeatable");
+        op.query("rule_group[]").about("Only groups of this name; repeatable");
+        op.query("file[]").about("Only the stored text with this id; repeatable");
+        op.query("exclude_alerts").about("`true` leaves the lists of alerts empty");
+        op.response(200)
+            .json::<AnyObject>()
+            .about(
+                "The groups as of this node's last evaluation. A rule whose `health` is `unknown` names the missing \
+                 member in `lastError`",
+            )
+            .example(json_text!({
+                "status": "success",
+                "data": {
+                    "groups": [{
+                        "name": "node", "file": "metrics.node", "interval": 60,
+                        "rules": [{
+                            "type": "recording", "name": "job:up:sum", "query": "sum by (job) (up)", "health": "ok"
+                        }]
+                    }]
+                }
+            }));
+        op.default_response().with(prometheus_error);
+    });
+    api.get(ALERTS, Need::Read, alerts, |op| {
+        op.id("promAlerts").summary("Prometheus: list the pending and firing alerts of metric rules");
+        op.response(200)
+            .json::<AnyObject>()
+            .about(
+                "The alerts as of this node's last evaluation. One with `unknown` keeps its state because samples \
+                 are missing",
+            )
+            .example(json_text!({
+                "status": "success",
+                "data": {
+                    "alerts": [{
+                        "labels": { "alertname": "Down" }, "annotations": {}, "state": "firing",
+                        "activeAt": "2026-01-31T12:00:00Z", "value": "0"
+                    }]
+                }
+            }));
+        op.default_response().with(prometheus_error);
+    });
+}
 
 /// Lists the groups. A group of which a filter leaves no rule is left out.
-pub(super) async fn rules(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn rules(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut groups = groups(&app, &request)?;
     let mut params = Params::of_uri(request.uri());
     let wants_alerting = match params.take("type")?.unwrap_or_default().to_ascii_lowercase().as_str() {
@@ -46,7 +97,7 @@ pub(super) async fn rules(State(app): State<Arc<App>>, request: Request) -> Resu
 }
 
 /// Lists the pending and firing alerts of all rules.
-pub(super) async fn alerts(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn alerts(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut all = Vec::new();
     for rule in groups(&app, &request)?.into_iter().flat_map(|group| group.rules) {
         if let MetricRuleKind::Alerting { alerts, .. } = rule.kind {

@@ -9,16 +9,43 @@ use vigil_backend::SeriesLimits;
 use vigil_metrics::NameCount;
 
 use super::args::Args;
-use super::envelope;
+use super::{BUILD_INFO, TSDB, envelope, prometheus_error};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::limits::CARDINALITY_ENTRIES_MAX;
+use crate::schemas::{AnyObject, json_text};
 
 /// The Prometheus version whose query language this API has. Clients use it to detect features.
 const VERSION: &str = "3.14.0";
 /// How far back the report looks by default, which is about what Prometheus keeps in memory.
 const REPORT_MS: i64 = 2 * 3_600_000;
 const REPORT_ENTRIES: usize = 10;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get(BUILD_INFO, Need::Read, build_info, |op| {
+        op.id("promBuildInfo").summary("Prometheus: report the emulated version");
+        op.response(200)
+            .json::<AnyObject>()
+            .about("The result, with `warnings` if data may be missing")
+            .example(json_text!({ "status": "success", "data": { "version": "3.14.0", "branch": "vigil" } }));
+        op.default_response().with(prometheus_error);
+    });
+    api.get(TSDB, Need::Read, tsdb, |op| {
+        op.id("promCardinality").summary("Prometheus: count series by metric and label");
+        op.query("start").about("First time; defaults to two hours before `end`");
+        op.query("end").about("Last time; defaults to now");
+        op.query("limit").about("Entries of each list; defaults to 10");
+        op.response(200).json::<AnyObject>().about("The result, with `warnings` if data may be missing").example(
+            json_text!({
+                "status": "success",
+                "data": { "headStats": { "numSeries": 1 }, "seriesCountByMetricName": [{ "name": "up", "value": 1 }] }
+            }),
+        );
+        op.default_response().with(prometheus_error);
+    });
+}
 
 /// It has no `features`, by which Grafana would take this node for Mimir.
 #[derive(Serialize)]
@@ -33,7 +60,7 @@ struct BuildInfo {
     go_version: &'static str,
 }
 
-pub(super) async fn build_info() -> Response {
+async fn build_info() -> Response {
     let info = BuildInfo {
         version: VERSION,
         revision: concat!("vigil-", env!("CARGO_PKG_VERSION")),
@@ -75,7 +102,7 @@ struct Entry {
 }
 
 /// Counts the caller's series, and lists the metrics and labels that have the most.
-pub(super) async fn tsdb(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn tsdb(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut args = Args::read(app, request).await?;
     let mut times = args.times(Some(REPORT_MS))?;
     times.end = times.end.min(args.now.max(times.start));

@@ -7,9 +7,34 @@ use axum::response::Response;
 use vigil_backend::TargetList;
 
 use super::args::Args;
-use super::envelope;
+use super::{TARGETS, envelope, prometheus_error};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
+use crate::schemas::{AnyObject, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get(TARGETS, Need::Read, list, |op| {
+        op.id("promTargets").summary("Prometheus: list the targets that this node scrapes or stands by for");
+        op.query("state").about("`active`, `dropped` or `any`, which is the default");
+        op.query("scrapePool").about("Only the targets of this job");
+        op.response(200)
+            .json::<AnyObject>()
+            .about("The targets, with `warnings` about files and addresses that yield none")
+            .example(json_text!({
+                "status": "success",
+                "data": {
+                    "activeTargets": [{
+                        "scrapePool": "node", "scrapeUrl": "http://db:9100/metrics", "health": "up",
+                        "scrapedBy": "site-a", "standby": false
+                    }],
+                    "droppedTargets": []
+                }
+            }));
+        op.default_response().with(prometheus_error);
+    });
+}
 
 /// The parameter `state`.
 #[derive(Clone, Copy)]
@@ -30,7 +55,7 @@ impl Wanted {
     }
 }
 
-pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut args = Args::read(app.clone(), request).await?;
     let wanted = args.parsed("state", "active, dropped or any", Wanted::parse)?.unwrap_or(Wanted::Any);
     let scope = args.scope()?;

@@ -15,10 +15,10 @@ use crate::audit::searches::SearchAudit;
 use crate::auth::need::Need;
 use crate::grpc::framing;
 use crate::http::failure::Failure;
-use crate::http::methods::post;
 use crate::http::params::Params;
-use crate::router::Route;
+use crate::http::routes::{Erased, Routes};
 use crate::routes::query::FORM_BYTES_MAX;
+use crate::schemas::Operation;
 use crate::trace_search::SpanReader;
 
 /// Parameters by name. As in protobuf, zero and empty text mean absent.
@@ -87,19 +87,64 @@ struct MetricsRequest {
     exemplars: u32,
 }
 
-pub(super) fn routes() -> [Route; 7] {
-    [
-        method("/tempopb.StreamingQuerier/Search", of_search, search::search),
-        method("/tempopb.StreamingQuerier/SearchTags", of_names, tags::names),
-        method("/tempopb.StreamingQuerier/SearchTagsV2", of_names, tags::scoped_names),
-        method("/tempopb.StreamingQuerier/SearchTagValues", of_values, tags::values),
-        method("/tempopb.StreamingQuerier/SearchTagValuesV2", of_values, tags::typed_values),
-        method("/tempopb.StreamingQuerier/MetricsQueryRange", of_metrics, metrics::range),
-        method("/tempopb.StreamingQuerier/MetricsQueryInstant", of_metrics, metrics::instant),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/tempopb.StreamingQuerier/Search", Need::Read, handler(of_search, search::search), |op| {
+        op.id("tempoGrpcSearch").summary("Tempo gRPC: Search");
+        op.required_body().media("application/grpc");
+        op.with(final_message);
+        op.default_error();
+    });
+    api.post("/tempopb.StreamingQuerier/SearchTags", Need::Read, handler(of_names, tags::names), |op| {
+        op.id("tempoGrpcSearchTags").summary("Tempo gRPC: SearchTags");
+        op.required_body().media("application/grpc");
+        op.with(final_message);
+        op.default_error();
+    });
+    api.post("/tempopb.StreamingQuerier/SearchTagsV2", Need::Read, handler(of_names, tags::scoped_names), |op| {
+        op.id("tempoGrpcSearchTagsV2").summary("Tempo gRPC: SearchTagsV2");
+        op.required_body().media("application/grpc");
+        op.with(final_message);
+        op.default_error();
+    });
+    api.post("/tempopb.StreamingQuerier/SearchTagValues", Need::Read, handler(of_values, tags::values), |op| {
+        op.id("tempoGrpcSearchTagValues").summary("Tempo gRPC: SearchTagValues");
+        op.required_body().media("application/grpc");
+        op.with(final_message);
+        op.default_error();
+    });
+    api.post("/tempopb.StreamingQuerier/SearchTagValuesV2", Need::Read, handler(of_values, tags::typed_values), |op| {
+        op.id("tempoGrpcSearchTagValuesV2").summary("Tempo gRPC: SearchTagValuesV2");
+        op.required_body().media("application/grpc");
+        op.with(final_message);
+        op.default_error();
+    });
+    api.post("/tempopb.StreamingQuerier/MetricsQueryRange", Need::Read, handler(of_metrics, metrics::range), |op| {
+        op.id("tempoGrpcMetricsQueryRange").summary("Tempo gRPC: MetricsQueryRange");
+        op.required_body().media("application/grpc");
+        op.with(final_message);
+        op.default_error();
+    });
+    api.post(
+        "/tempopb.StreamingQuerier/MetricsQueryInstant",
+        Need::Read,
+        handler(of_metrics, metrics::instant),
+        |op| {
+            op.id("tempoGrpcMetricsQueryInstant").summary("Tempo gRPC: MetricsQueryInstant");
+            op.required_body().media("application/grpc");
+            op.with(final_message);
+            op.default_error();
+        },
+    );
 }
 
-fn method<R, M, F>(path: &'static str, parameters: fn(R) -> Pairs, answer: fn(Call) -> F) -> Route
+fn final_message(op: &mut Operation) {
+    op.response(200)
+        .about("One message with the final result; the outcome is in `grpc-status`")
+        .media("application/grpc");
+}
+
+/// Makes the handler of a gRPC method from the function that answers the same call over HTTP.
+fn handler<R, M, F>(parameters: fn(R) -> Pairs, answer: fn(Call) -> F) -> Erased
 where
     R: Message + Default + 'static,
     M: Message + 'static,
@@ -113,7 +158,7 @@ where
         let message = async { answer(read_call(reader, request, parameters).await?).await };
         respond(message.await)
     };
-    (path, &[("post", Need::Read)], post(handler))
+    Erased::new(handler)
 }
 
 fn respond(result: Result<impl Message, Failure>) -> Response {

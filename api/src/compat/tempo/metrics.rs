@@ -4,14 +4,39 @@ use prost::Message;
 use serde::Serialize;
 use vigil_traceql::{Intervals, MetricsQuery, Query, Series, Value};
 
-use super::{Call, Progress, as_status};
+use super::{Call, Progress, as_status, handler, message_response, range_parameters};
+use crate::auth::need::Need;
 use crate::compat::loki::time;
 use crate::compat::otlp_messages::{KeyValue, as_text};
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::routes::query::fault;
+use crate::schemas::Operation;
+use crate::schemas::common::plain_error;
 use crate::trace_search::ordered;
 
 const EXEMPLARS_DEFAULT: usize = 100;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/api/metrics/query_range", Need::Read, handler(range), |op| {
+        op.id("tempoMetricsRange").summary("Tempo: compute series from spans");
+        op.with(metrics_parameters).with(range_parameters);
+        op.query("step").about("Distance between samples");
+        op.query("exemplars").about("Maximum number of exemplars; defaults to 100");
+        op.with(message_response);
+        op.default_response().with(plain_error);
+    });
+    api.get("/api/metrics/query", Need::Read, handler(instant), |op| {
+        op.id("tempoMetricsInstant").summary("Tempo: compute one value for each series");
+        op.with(metrics_parameters).with(range_parameters).with(message_response);
+        op.default_response().with(plain_error);
+    });
+}
+
+fn metrics_parameters(op: &mut Operation) {
+    op.query("q").about("TraceQL with a metrics function");
+    op.query("since").about("Length of the range without `start`; defaults to 1h");
+}
 
 #[derive(Clone, Message, Serialize)]
 pub(super) struct RangeResponse {

@@ -21,12 +21,14 @@ use vigil_query::TimeRange;
 
 use super::gaps;
 use super::loki::time::moment;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::reply;
-use crate::router::{READ, Route};
+use crate::http::routes::{Erased, Routes};
 use crate::routes::query::accept;
+use crate::schemas::Operation;
+use crate::schemas::common::plain_error;
 use crate::trace_search::{SpanReader, ordered};
 
 /// The Tempo version that this API emulates; clients use it to detect features.
@@ -41,22 +43,39 @@ struct Call {
     subject: String,
 }
 
-pub(crate) fn routes() -> Vec<Route> {
-    let over_http = [
-        ("/api/echo", READ, get(async || "echo")),
-        ("/api/status/buildinfo", READ, get(buildinfo)),
-        route("/api/traces/{id}", trace::bare),
-        route("/api/v2/traces/{id}", trace::with_status),
-        route("/api/search", search::search),
-        route("/api/search/tags", tags::names),
-        route("/api/v2/search/tags", tags::scoped_names),
-        route("/api/search/tag/{tag}/values", tags::values),
-        route("/api/v2/search/tag/{tag}/values", tags::typed_values),
-        route("/api/metrics/query_range", metrics::range),
-        route("/api/metrics/query", metrics::instant),
-    ];
-    let all = over_http.into_iter().chain(grpc::routes());
-    all.map(|(path, needs, handler)| (path, needs, handler.layer(from_fn(gaps::report)))).collect()
+pub(super) fn routes(api: &mut Routes) {
+    let all = Routes::of(&[status_routes, trace::routes, search::routes, tags::routes, metrics::routes, grpc::routes]);
+    api.merge(all.layer(from_fn(gaps::report)));
+}
+
+fn status_routes(api: &mut Routes) {
+    api.get(
+        "/api/echo",
+        Need::Read,
+        async || "echo",
+        |op| {
+            op.id("tempoEcho").summary("Tempo: test the connection");
+            op.response(200).about("`echo`").media("text/plain");
+            op.default_response().with(plain_error);
+        },
+    );
+    api.get("/api/status/buildinfo", Need::Read, buildinfo, |op| {
+        op.id("tempoBuildInfo").summary("Tempo: the emulated version");
+        op.response(200).any_json().about("The result");
+        op.default_response().with(plain_error);
+    });
+}
+
+fn message_response(op: &mut Operation) {
+    op.response(200)
+        .about("Tempo's message, in the form that `Accept` asks for")
+        .any_json()
+        .media("application/protobuf");
+}
+
+fn range_parameters(op: &mut Operation) {
+    op.query("start").about("Unix seconds, nanoseconds or RFC 3339");
+    op.query("end").about("End of the time range");
 }
 
 /// Whether a route of this API reads spans.
@@ -73,7 +92,8 @@ pub(crate) fn with_escaped_tag(path: &str) -> Option<String> {
     })
 }
 
-fn route<M, F>(path: &'static str, answer: fn(Call) -> F) -> Route
+/// Makes a handler of a function that answers a call.
+fn handler<M, F>(answer: fn(Call) -> F) -> Erased
 where
     M: Message + Serialize + 'static,
     F: Future<Output = Result<M, Failure>> + Send + 'static,
@@ -89,7 +109,7 @@ where
         };
         async { response.await.unwrap_or_else(Failure::into_plain) }
     };
-    (path, READ, get(handler))
+    Erased::new(handler)
 }
 
 fn encoded(message: &(impl Message + Serialize), wants_protobuf: bool) -> Response {

@@ -8,15 +8,32 @@ use vigil_query::template::unquote_start;
 use vigil_traceql::{Comparison, Expression, Intrinsic, ListedSet, ListedSpan, Summary, Value};
 
 use super::tags::attribute_named;
-use super::{Call, Progress};
+use super::{Call, Progress, handler, message_response, range_parameters};
+use crate::auth::need::Need;
 use crate::compat::otlp_messages::{KeyValue, as_text, unix_nanos};
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
+use crate::schemas::common::{plain_error, traceql_parameter};
 use crate::trace_search::{LISTED_SPANS_DEFAULT, TRACES_DEFAULT, parse_search, read_duration, read_limit};
 
 /// Grafana recognizes this text.
 const NO_ROOT: &str = "<root span not yet received>";
 /// The attribute of span sets that says what a result may lack. Grafana makes a column of it.
 const WARNING: &str = "vigil.warning";
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/api/search", Need::Read, handler(search), |op| {
+        op.id("tempoSearch").summary("Tempo: find traces");
+        op.with(traceql_parameter).with(range_parameters);
+        op.query("limit").about("Maximum number of traces, up to 10,000; defaults to 20");
+        op.query("spss").about("Spans to list for each set; defaults to 3, and 0 lists all");
+        op.query("tags").about("Attributes of one span, as logfmt");
+        op.query("minDuration").about("Least duration of the trace");
+        op.query("maxDuration").about("Greatest duration of the trace");
+        op.with(message_response);
+        op.default_response().with(plain_error);
+    });
+}
 
 #[derive(Clone, Message, Serialize)]
 pub(super) struct SearchResponse {

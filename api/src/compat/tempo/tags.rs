@@ -7,11 +7,49 @@ use serde::Serialize;
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_traceql::{Attribute, Intrinsic, Pipeline, Scope, Value, parse_attribute};
 
-use super::Call;
+use super::{Call, handler, message_response, range_parameters};
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
+use crate::schemas::common::{plain_error, traceql_parameter};
 use crate::trace_search::parse_search;
 
 const INTRINSIC: &str = "intrinsic";
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/api/search/tags", Need::Read, handler(names), |op| {
+        op.id("tempoTags").summary("Tempo: list attributes");
+        op.with(traceql_parameter).with(range_parameters);
+        op.query("limit").about("Maximum number of items, up to 10,000");
+        op.query("scope").about("Only this scope, such as `span`");
+        op.with(message_response);
+        op.default_response().with(plain_error);
+    });
+    api.get("/api/v2/search/tags", Need::Read, handler(scoped_names), |op| {
+        op.id("tempoTagsV2").summary("Tempo: list attributes by scope");
+        op.with(traceql_parameter).with(range_parameters);
+        op.query("limit").about("Maximum number of items, up to 10,000");
+        op.query("scope").about("Only this scope, such as `span`");
+        op.with(message_response);
+        op.default_response().with(plain_error);
+    });
+    api.get("/api/search/tag/{tag}/values", Need::Read, handler(values), |op| {
+        op.id("tempoTagValues").summary("Tempo: list the values of an attribute");
+        op.path("tag").about("Attribute or intrinsic");
+        op.with(traceql_parameter).with(range_parameters);
+        op.query("limit").about("Maximum number of items, up to 10,000");
+        op.with(message_response);
+        op.default_response().with(plain_error);
+    });
+    api.get("/api/v2/search/tag/{tag}/values", Need::Read, handler(typed_values), |op| {
+        op.id("tempoTagValuesV2").summary("Tempo: list the values of an attribute, with types");
+        op.path("tag").about("Attribute or intrinsic");
+        op.with(traceql_parameter).with(range_parameters);
+        op.query("limit").about("Maximum number of items, up to 10,000");
+        op.with(message_response);
+        op.default_response().with(plain_error);
+    });
+}
 
 #[derive(Clone, Message, Serialize)]
 #[serde(rename_all = "camelCase")]

@@ -7,9 +7,27 @@ use serde::{Serialize, Serializer};
 use serde_json::Value;
 use vigil_traces::{Kind, Status};
 
-use super::{Call, as_status};
+use super::{Call, as_status, handler, message_response};
+use crate::auth::need::Need;
 use crate::compat::otlp_messages::{ResourceSpans, TracesData};
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
+use crate::schemas::common::plain_error;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/api/traces/{id}", Need::Read, handler(bare), |op| {
+        op.id("tempoTrace").summary("Tempo: get a trace");
+        op.path("id").about("Trace id, in hexadecimal");
+        op.with(message_response);
+        op.default_response().with(plain_error);
+    });
+    api.get("/api/v2/traces/{id}", Need::Read, handler(with_status), |op| {
+        op.id("tempoTraceV2").summary("Tempo: get a trace, and whether it is partial");
+        op.path("id").about("Trace id, in hexadecimal");
+        op.with(message_response);
+        op.default_response().with(plain_error);
+    });
+}
 
 #[derive(Message, Serialize)]
 pub(super) struct BareTrace {
@@ -31,13 +49,13 @@ pub(super) struct TraceResponse {
     message: String,
 }
 
-pub(super) async fn bare(call: Call) -> Result<BareTrace, Failure> {
+async fn bare(call: Call) -> Result<BareTrace, Failure> {
     let loaded = call.reader.existing_trace(&call.subject).await?;
     Ok(BareTrace { batches: TracesData::new(loaded.trace.spans()).resource_spans })
 }
 
 /// An unknown id gives an empty trace. Grafana would take 404 to mean that this route does not exist.
-pub(super) async fn with_status(call: Call) -> Result<TraceResponse, Failure> {
+async fn with_status(call: Call) -> Result<TraceResponse, Failure> {
     let loaded = call.reader.trace(&call.subject).await?;
     let trace = TracesData::new(loaded.trace.spans());
     Ok(TraceResponse { trace, is_partial: call.is_partial(), message: call.warning() })

@@ -11,15 +11,35 @@ use vigil_query::Pipe;
 
 use super::args::Args;
 use super::refused::Refused;
+use super::{limit_parameter, query_parameters, range_parameters};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::routes::discover::{HITS, count, text};
+use crate::schemas::common::{extra_filters_parameter, plain_error, timeout_parameter};
+use crate::schemas::{AnyObject, json_text};
 
 /// The defaults of VictoriaLogs.
 const LIMIT: u64 = 10;
 const MAX_VALUES: u64 = 1_000;
 const MAX_VALUE_LEN: u64 = 128;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_post("/select/logsql/facets", Need::Read, facets, |op| {
+        op.id("logsqlFacets").summary("VictoriaLogs: list the most frequent values of each field");
+        op.with(query_parameters).with(range_parameters).with(extra_filters_parameter).with(timeout_parameter);
+        op.with(limit_parameter);
+        op.query("max_values_per_field").integer().default(1_000);
+        op.query("max_value_len").integer().default(128);
+        op.query("keep_const_fields").one_of(&["1", "true"]);
+        op.response(200).json::<AnyObject>().about("Most frequent values per field").example(json_text!({
+            "facets": [{ "field_name": "host", "values": [{ "field_value": "web-1", "hits": 12 }] }]
+        }));
+        op.responses(&[400, 429, 503], plain_error);
+    });
+}
 
 #[derive(Serialize)]
 struct Facets {
@@ -39,7 +59,7 @@ struct Value {
 }
 
 /// Returns the top values of each field, omitting fields with too many or too long values.
-pub(super) async fn facets(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn facets(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let mut args = Args::read_filter(app, request).await?;
     let pipe = Pipe::Facets(shape(&mut args)?);
     let answer = args.answer([pipe]).await?;

@@ -11,11 +11,31 @@ use vigil_model::Timestamp;
 
 use super::args::Args;
 use super::refused::Refused;
+use super::{query_parameters, range_parameters};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::limits::HISTOGRAM_FIELDS_MAX;
 use crate::routes::discover::{Histogram, Series, pipe, read_distance, read_step};
+use crate::schemas::common::{extra_filters_parameter, plain_error, timeout_parameter};
+use crate::schemas::{AnyObject, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_post("/select/logsql/hits", Need::Read, hits, |op| {
+        op.id("logsqlHits").summary("VictoriaLogs: count events over time");
+        op.with(query_parameters).with(range_parameters).with(extra_filters_parameter).with(timeout_parameter);
+        op.query("step").default("1d");
+        op.query("offset");
+        op.query("field").about("Field to split the counts by; repeatable");
+        op.query("fields_limit").integer().min(0);
+        op.response(200).json::<AnyObject>().about("Counts per time bucket").example(json_text!({
+            "hits": [{ "fields": {}, "timestamps": ["2026-01-31T00:00:00Z"], "values": [12], "total": 12 }]
+        }));
+        op.responses(&[400, 429, 503], plain_error);
+    });
+}
 
 #[derive(Serialize)]
 struct Hits {
@@ -32,7 +52,7 @@ struct Group {
 }
 
 /// Returns counts per `step`, by default per day.
-pub(super) async fn hits(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn hits(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let mut args = Args::read_filter(app, request).await?;
     let step = read_step(&mut args.params, "step")?.unwrap_or(Timestamp::DAY);
     let offset = read_distance(&mut args.params, "offset")?.unwrap_or(0);

@@ -24,42 +24,57 @@ mod time;
 
 use axum::middleware::from_fn;
 
-use crate::http::methods::{Methods, get};
-use crate::router::{READ_GET_OR_POST, Route};
+use crate::compat::gaps;
+use crate::http::routes::Routes;
+use crate::schemas::{AnyObject, Operation, json_text};
 
-pub(crate) fn routes() -> Vec<Route> {
-    let routes: [(&'static str, Methods); 13] = [
-        ("/select/logsql/query", get(query::query).post(query::query)),
-        ("/select/logsql/tail", get(tail::tail).post(tail::tail)),
-        ("/select/logsql/hits", get(hits::hits).post(hits::hits)),
-        ("/select/logsql/facets", get(facets::facets).post(facets::facets)),
-        ("/select/logsql/stats_query", get(stats_query::stats_query).post(stats_query::stats_query)),
-        (
-            "/select/logsql/stats_query_range",
-            get(stats_query_range::stats_query_range).post(stats_query_range::stats_query_range),
-        ),
-        ("/select/logsql/field_names", get(field_names::field_names).post(field_names::field_names)),
-        ("/select/logsql/field_values", get(field_values::field_values).post(field_values::field_values)),
-        ("/select/logsql/streams", get(streams::streams).post(streams::streams)),
-        ("/select/logsql/stream_ids", get(stream_ids::stream_ids).post(stream_ids::stream_ids)),
-        (
-            "/select/logsql/stream_field_names",
-            get(stream_field_names::stream_field_names).post(stream_field_names::stream_field_names),
-        ),
-        (
-            "/select/logsql/stream_field_values",
-            get(stream_field_values::stream_field_values).post(stream_field_values::stream_field_values),
-        ),
-        ("/select/tenant_ids", get(tenant_ids::tenant_ids).post(tenant_ids::tenant_ids)),
-    ];
-    routes
-        .into_iter()
-        .map(|(path, answers)| {
-            (
-                path,
-                READ_GET_OR_POST,
-                answers.layer(from_fn(super::gaps::report)).options(cors::preflight).layer(from_fn(cors::allow)),
-            )
-        })
-        .collect()
+pub(super) fn routes(api: &mut Routes) {
+    let all = Routes::of(&[
+        query::routes,
+        tail::routes,
+        hits::routes,
+        facets::routes,
+        stats_query::routes,
+        stats_query_range::routes,
+        field_names::routes,
+        field_values::routes,
+        streams::routes,
+        stream_ids::routes,
+        stream_field_names::routes,
+        stream_field_values::routes,
+        tenant_ids::routes,
+    ]);
+    api.merge(all.layer(from_fn(gaps::report)).preflight(cors::preflight).layer(from_fn(cors::allow)));
+}
+
+fn query_parameters(op: &mut Operation) {
+    op.query("query").required().about("LogsQL query; words are case-sensitive");
+    op.query("extra_stream_filters")
+        .about("Stream filter: `{label=\"value\"}` or `{\"label\":[\"value\"]}`; repeatable");
+}
+
+fn range_parameters(op: &mut Operation) {
+    op.query("start").about(
+        "Start of the time range, inclusive: Unix time in s, ms, µs or ns, RFC 3339 (may be truncated), `5m` or `-5m`",
+    );
+    op.query("end").about("End of the time range, inclusive; a time without a fraction includes its whole second");
+}
+
+fn limit_parameter(op: &mut Operation) {
+    op.query("limit").integer().min(0).default(0).about("Maximum number of results; 0 is the same as omitting it");
+}
+
+fn names_response(op: &mut Operation) {
+    op.response(200)
+        .json::<AnyObject>()
+        .about("Names; `hits` is 0 if the list was truncated")
+        .example(json_text!({ "values": [{ "value": "web-1", "hits": 12 }] }));
+}
+
+fn values_of_field(op: &mut Operation) {
+    op.query("field").required();
+    op.response(200)
+        .json::<AnyObject>()
+        .about("Values; `hits` is 0 if the list was truncated")
+        .example(json_text!({ "values": [{ "value": "web-1", "hits": 12 }] }));
 }

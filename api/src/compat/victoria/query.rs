@@ -14,16 +14,46 @@ use vigil_query::Pipe;
 
 use super::args::Args;
 use super::refused::Refused;
+use super::{query_parameters, range_parameters};
 use crate::app::App;
 use crate::audit::searches::Exported;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::routes::query::Pager;
+use crate::schemas::Operation;
+use crate::schemas::common::{extra_filters_parameter, plain_error, timeout_parameter};
 
 /// Approximate size of each response chunk.
 const CHUNK_BYTES: usize = 64 * 1024;
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/select/logsql/query", Need::Read, query, |op| {
+        op.id("logsqlQuery").summary("VictoriaLogs: search");
+        op.details(
+            "The response is streamed, and closing the connection cancels the query. An error after the first bytes \
+             aborts the response.",
+        );
+        op.with(query_parameters).with(range_parameters).with(extra_filters_parameter).with(timeout_parameter);
+        op.query("limit").integer().min(0).about("Return only this many of the newest rows; unlimited by default");
+        op.with(lines_response);
+        op.responses(&[400, 429, 503], plain_error);
+    });
+    api.post("/select/logsql/query", Need::Read, query, |op| {
+        op.id("logsqlQueryByPost").summary("VictoriaLogs: search (parameters in the body)");
+        op.with(lines_response);
+        op.responses(&[400, 429, 503], plain_error);
+    });
+}
+
+fn lines_response(op: &mut Operation) {
+    op.response(200)
+        .about("One flat object per line, newest first; all values are strings")
+        .media("application/stream+json");
+}
+
 /// Streams the result. Nothing is prefetched, so a client disconnect ends the query.
-pub(super) async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let mut args = Args::read(app, request).await?;
     let limit = args.limit()?;
     let permitted = args.lowered([]).permitted([])?;

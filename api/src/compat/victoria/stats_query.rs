@@ -12,9 +12,30 @@ use vigil_query::{Pipe, Query, Stats};
 
 use super::args::Args;
 use super::refused::Refused;
+use super::{query_parameters, range_parameters};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::reply;
+use crate::http::routes::Routes;
+use crate::schemas::common::{extra_filters_parameter, plain_error, timeout_parameter};
+use crate::schemas::{AnyObject, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_post("/select/logsql/stats_query", Need::Read, stats_query, |op| {
+        op.id("logsqlStatsQuery").summary("VictoriaLogs: run a `stats` query");
+        op.with(query_parameters).with(range_parameters).with(extra_filters_parameter).with(timeout_parameter);
+        op.query("time").about("Evaluation time; defaults to now");
+        op.response(200).json::<AnyObject>().about("A Prometheus vector").example(json_text!({
+            "status": "success",
+            "data": {
+                "resultType": "vector",
+                "result": [{ "metric": { "__name__": "n", "host": "web-1" }, "value": [1769860800.0, "12"] }]
+            }
+        }));
+        op.responses(&[400, 429, 503], plain_error);
+    });
+}
 
 /// The Prometheus response envelope.
 #[derive(Serialize)]
@@ -49,7 +70,7 @@ struct Sample {
 }
 
 /// Returns one sample per group and aggregate.
-pub(super) async fn stats_query(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn stats_query(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let args = Args::read(app, request).await?;
     let by = group_names(last_stats(&mut args.parsed.query.clone())?);
     let answer = args.answer([]).await?;

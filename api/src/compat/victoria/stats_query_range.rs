@@ -14,9 +14,31 @@ use vigil_query::{Bucket, GroupKey, TIME_FIELD};
 use super::args::Args;
 use super::refused::Refused;
 use super::stats_query::{Answer, Metric, group_names, last_stats, metrics, seconds};
+use super::{query_parameters, range_parameters};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::routes::discover::{read_distance, read_step};
+use crate::schemas::common::{extra_filters_parameter, plain_error, timeout_parameter};
+use crate::schemas::{AnyObject, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_post("/select/logsql/stats_query_range", Need::Read, stats_query_range, |op| {
+        op.id("logsqlStatsQueryRange").summary("VictoriaLogs: run a `stats` query over a time range");
+        op.with(query_parameters).with(range_parameters).with(extra_filters_parameter).with(timeout_parameter);
+        op.query("step").default("1d");
+        op.query("offset");
+        op.response(200).json::<AnyObject>().about("A Prometheus matrix").example(json_text!({
+            "status": "success",
+            "data": {
+                "resultType": "matrix",
+                "result": [{ "metric": { "__name__": "n", "host": "web-1" }, "values": [[1769860800.0, "12"]] }]
+            }
+        }));
+        op.responses(&[400, 429, 503], plain_error);
+    });
+}
 
 #[derive(Serialize)]
 struct Series {
@@ -25,7 +47,7 @@ struct Series {
 }
 
 /// Returns one series per group and aggregate, bucketed by `step`, by default per day.
-pub(super) async fn stats_query_range(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn stats_query_range(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let mut args = Args::read(app, request).await?;
     let width = read_step(&mut args.params, "step")?.unwrap_or(Timestamp::DAY);
     let offset = read_distance(&mut args.params, "offset")?.unwrap_or(0);

@@ -7,17 +7,31 @@ use axum::response::Response;
 use vigil_model::Timestamp;
 
 use super::args::Args;
+use super::query_parameters;
 use super::refused::Refused;
 use crate::app::App;
 use crate::auth::authenticate::AccessRecheck;
+use crate::auth::need::Need;
+use crate::http::routes::Routes;
 use crate::routes::discover::read_distance;
 use crate::routes::tail::{Format, Start, Tail, follow, lens};
+use crate::schemas::common::{extra_filters_parameter, plain_error};
 
 /// Default `start_offset`, in nanoseconds.
 const START_OFFSET: i64 = 5_000_000_000;
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_post("/select/logsql/tail", Need::Read, tail, |op| {
+        op.id("logsqlTail").summary("VictoriaLogs: follow new events");
+        op.with(query_parameters).with(extra_filters_parameter);
+        op.query("start_offset").default("5s").about("How far in the past to start");
+        op.response(200).about("An unbounded stream with one flat object per line").media("application/x-ndjson");
+        op.responses(&[400, 429, 503], plain_error);
+    });
+}
+
 /// Starts a tail. `refresh_interval` and `offset` are ignored, since events are sent immediately.
-pub(super) async fn tail(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn tail(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let recheck = AccessRecheck::of(&app, &request);
     let mut args = Args::read(app, request).await?;
     let parsed = args.lowered([]);

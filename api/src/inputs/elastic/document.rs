@@ -11,11 +11,52 @@ use vigil_ingest::InputKind;
 use vigil_ingest::protocols::bulk::{self, Outcome};
 
 use super::errors::error;
-use super::{index_of, usual};
+use super::{elastic_error, index_of, usual};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::reply;
+use crate::http::routes::Routes;
+use crate::inputs::encoding_header;
 use crate::inputs::intake::Intake;
+use crate::inputs::options::{field_parameters, source_parameter};
+use crate::schemas::{AnyObject, Operation, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/{index}/_doc", Need::Write, document, |op| {
+        op.id("elasticDocument").summary("Elasticsearch: ingest one event");
+        op.with(describe_document);
+    });
+    api.post("/{index}/_doc/{id}", Need::Write, document_of_id, |op| {
+        op.id("elasticDocumentOfIdPost").summary("Elasticsearch: ingest one event with an id");
+        op.with(describe_document);
+    });
+    api.put("/{index}/_doc/{id}", Need::Write, document_of_id, |op| {
+        op.id("elasticDocumentOfIdPut").summary("Elasticsearch: ingest one event with an id");
+        op.with(describe_document);
+    });
+    api.post("/{index}/_create/{id}", Need::Write, document_of_id, |op| {
+        op.id("elasticCreatePost").summary("Elasticsearch: ingest one event with an id");
+        op.with(describe_document);
+    });
+    api.put("/{index}/_create/{id}", Need::Write, document_of_id, |op| {
+        op.id("elasticCreatePut").summary("Elasticsearch: ingest one event with an id");
+        op.with(describe_document);
+    });
+    // The mapping type that rsyslog uses unless it is told to send in bulk.
+    api.post("/{index}/events", Need::Write, document, |op| {
+        op.id("elasticEvent").summary("Elasticsearch: ingest one event at rsyslog's default path");
+        op.with(describe_document);
+    });
+    api.hide_from_other_methods("/{index}/events");
+}
+
+fn describe_document(op: &mut Operation) {
+    op.with(encoding_header).with(field_parameters).with(source_parameter);
+    op.required_body().any_json().example(json_text!({ "message": "disk full" }));
+    op.response(201).json::<AnyObject>().about("Accepted");
+    op.responses(&[400, 429, 503], elastic_error);
+}
 
 #[derive(Serialize)]
 struct Created<'a> {
@@ -35,7 +76,7 @@ struct Shards {
     failed: u8,
 }
 
-pub(super) async fn document(
+async fn document(
     State(app): State<Arc<App>>,
     Path(index): Path<String>,
     request: Request,
@@ -43,7 +84,7 @@ pub(super) async fn document(
     take(&app, index, None, request).await
 }
 
-pub(super) async fn document_of_id(
+async fn document_of_id(
     State(app): State<Arc<App>>,
     Path((index, id)): Path<(String, String)>,
     request: Request,

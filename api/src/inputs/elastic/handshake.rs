@@ -13,14 +13,84 @@ use serde::Serialize;
 use serde_json::json;
 use vigil_backend::mask_secrets;
 
-use super::{index_of, sign};
+use super::{elastic_error, index_of, sign};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::reply;
+use crate::http::routes::Routes;
+use crate::schemas::{AnyObject, Operation};
 
 /// The Elasticsearch version that is reported. Older Beats refuse a server that is older than they are.
 const VERSION: &str = "8.19.0";
 const NAME: &str = "vigil";
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/_cat/templates/{name}", Need::Nothing, template, |op| {
+        op.id("elasticCatTemplates").summary("Elasticsearch: report to old clients that a template exists");
+        op.response(200).about("One line that starts with the template name").media("text/plain").of::<String>();
+    });
+    api.get("/_license", Need::Nothing, license, |op| {
+        op.id("elasticLicense").summary("Elasticsearch: get the license");
+        op.with(fixed_response);
+    });
+    api.get("/_xpack", Need::Nothing, license, |op| {
+        op.id("elasticXpack").summary("Elasticsearch: get the license (for old clients)");
+        op.with(fixed_response);
+    });
+    api.get("/_cluster/health", Need::Nothing, health, |op| {
+        op.id("elasticHealth").summary("Elasticsearch: get the cluster health");
+        op.with(fixed_response);
+    });
+    api.get("/_nodes/{*what}", Need::Nothing, nodes, |op| {
+        op.id("elasticNodes").summary("Elasticsearch: list no nodes, so that sniffing clients keep their address");
+        op.with(fixed_response);
+    });
+    // GET is public, so that clients can probe the server.
+    api.get("/_ilm/policy/{name}", Need::Nothing, nothing, |op| describe_lookup(op.id("elasticPolicyLook")));
+    api.put("/_ilm/policy/{name}", Need::Write, acknowledged, |op| describe_setup(op.id("elasticPolicySet")));
+    api.get("/_index_template/{name}", Need::Nothing, nothing, |op| describe_lookup(op.id("elasticIndexTemplateLook")));
+    api.put("/_index_template/{name}", Need::Write, acknowledged, |op| {
+        describe_setup(op.id("elasticIndexTemplateSet"))
+    });
+    api.get("/_template/{name}", Need::Nothing, nothing, |op| describe_lookup(op.id("elasticTemplateLook")));
+    api.put("/_template/{name}", Need::Write, acknowledged, |op| describe_setup(op.id("elasticTemplateSet")));
+    api.get("/_component_template/{name}", Need::Nothing, nothing, |op| {
+        describe_lookup(op.id("elasticComponentTemplateLook"))
+    });
+    api.put("/_component_template/{name}", Need::Write, acknowledged, |op| {
+        describe_setup(op.id("elasticComponentTemplateSet"))
+    });
+    api.get("/_data_stream/{name}", Need::Nothing, nothing, |op| describe_lookup(op.id("elasticDataStreamLook")));
+    api.put("/_data_stream/{name}", Need::Write, acknowledged, |op| describe_setup(op.id("elasticDataStreamSet")));
+    api.get("/_ingest/{*what}", Need::Nothing, nothing, |op| describe_lookup(op.id("elasticIngestLook")));
+    api.put("/_ingest/{*what}", Need::Write, acknowledged, |op| describe_setup(op.id("elasticIngestSet")));
+    api.get("/_logstash/{*what}", Need::Nothing, nothing, |op| {
+        op.id("elasticLogstash").summary("Elasticsearch: report no centrally managed Logstash pipelines");
+        op.with(fixed_response);
+    });
+    api.put("/{index}", Need::Write, create, |op| {
+        op.id("elasticIndex").summary("Elasticsearch: acknowledge and ignore the creation of an index");
+        op.with(fixed_response);
+        op.responses(&[404], elastic_error);
+    });
+    api.head("/{index}", Need::Nothing, exists);
+    api.hide_from_other_methods("/{index}");
+}
+
+fn fixed_response(op: &mut Operation) {
+    op.response(200).json::<AnyObject>().about("A fixed response for clients that check the server before sending");
+}
+
+fn describe_lookup(op: &mut Operation) {
+    op.summary("Elasticsearch: report that the resource exists");
+    op.with(fixed_response);
+}
+
+fn describe_setup(op: &mut Operation) {
+    op.summary("Elasticsearch: acknowledge and ignore a setup request");
+    op.with(fixed_response);
+}
 
 #[derive(Serialize)]
 struct Root {
@@ -66,7 +136,7 @@ pub(crate) fn root() -> Response {
 }
 
 /// Reports a basic license, because Beats reject any that is not Elastic's.
-pub(super) async fn license() -> Response {
+async fn license() -> Response {
     let license = json!({
         "uid": "00000000-0000-0000-0000-000000000000",
         "type": "basic",
@@ -77,7 +147,7 @@ pub(super) async fn license() -> Response {
     reply::json(StatusCode::OK, &json!({ "license": license }))
 }
 
-pub(super) async fn health() -> Response {
+async fn health() -> Response {
     let health = json!({
         "cluster_name": NAME,
         "status": "green",
@@ -100,33 +170,33 @@ pub(super) async fn health() -> Response {
 
 /// Reports no nodes, because a sniffing client would switch to a listed address instead of the one that reached this
 /// node.
-pub(super) async fn nodes() -> Response {
+async fn nodes() -> Response {
     let total = json!({ "total": 0, "successful": 0, "failed": 0 });
     reply::json(StatusCode::OK, &json!({ "_nodes": total, "cluster_name": NAME, "nodes": {} }))
 }
 
 /// `GET /_cat/templates/{name}`: Beats up to 7.17 look here for the name of their template before they send.
-pub(super) async fn template(Path(name): Path<String>) -> String {
+async fn template(Path(name): Path<String>) -> String {
     let name = mask_secrets(&name);
     format!("{name} [{name}-*] 0\n")
 }
 
-pub(super) async fn nothing() -> Response {
+async fn nothing() -> Response {
     reply::json(StatusCode::OK, &json!({}))
 }
 
-pub(super) async fn acknowledged() -> Response {
+async fn acknowledged() -> Response {
     reply::json(StatusCode::OK, &json!({ "acknowledged": true }))
 }
 
 /// `HEAD /{index}`: every index exists.
-pub(super) async fn exists(State(app): State<Arc<App>>, Path(index): Path<String>) -> Result<Response, Failure> {
+async fn exists(State(app): State<Arc<App>>, Path(index): Path<String>) -> Result<Response, Failure> {
     index_of(&app, &index)?;
     Ok(StatusCode::OK.into_response())
 }
 
 /// `PUT /{index}`.
-pub(super) async fn create(State(app): State<Arc<App>>, Path(index): Path<String>) -> Result<Response, Failure> {
+async fn create(State(app): State<Arc<App>>, Path(index): Path<String>) -> Result<Response, Failure> {
     index_of(&app, &index)?;
     let answer = json!({ "acknowledged": true, "shards_acknowledged": true, "index": mask_secrets(&index) });
     Ok(reply::json(StatusCode::OK, &answer))

@@ -15,49 +15,31 @@ use axum::response::Response;
 use vigil_ingest::Asked;
 
 use crate::app::App;
-use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{Methods, get, post, put};
-use crate::router::{Needs, Route, unknown_path};
+use crate::http::routes::Routes;
+use crate::schemas::{AnyObject, Content, json_text};
 
 pub(super) use errors::error_content;
 pub(crate) use handshake::root;
 
-/// GET is public, so that clients can probe the server. PUT requires write permission.
-const SET_UP: Needs = &[("get", Need::Nothing), ("put", Need::Write)];
-const PUBLIC_GET: Needs = &[("get", Need::Nothing)];
-const WRITE: Needs = &[("post", Need::Write), ("put", Need::Write)];
+pub(super) fn routes(api: &mut Routes) {
+    handshake::routes(api);
+    bulk::routes(api);
+    document::routes(api);
+}
 
-pub(super) fn routes() -> Vec<Route> {
-    let set_up = || get(handshake::nothing).put(handshake::acknowledged);
-    let bulks: Methods = post(bulk::bulk).put(bulk::bulk);
-    vec![
-        ("/_cat/templates/{name}", PUBLIC_GET, get(handshake::template)),
-        ("/_license", PUBLIC_GET, get(handshake::license)),
-        ("/_xpack", PUBLIC_GET, get(handshake::license)),
-        ("/_cluster/health", PUBLIC_GET, get(handshake::health)),
-        ("/_nodes/{*what}", PUBLIC_GET, get(handshake::nodes)),
-        ("/_ilm/policy/{name}", SET_UP, set_up()),
-        ("/_index_template/{name}", SET_UP, set_up()),
-        ("/_template/{name}", SET_UP, set_up()),
-        ("/_component_template/{name}", SET_UP, set_up()),
-        ("/_data_stream/{name}", SET_UP, set_up()),
-        ("/_ingest/{*what}", SET_UP, set_up()),
-        ("/_logstash/{*what}", PUBLIC_GET, get(handshake::nothing)),
-        ("/_bulk", WRITE, bulks),
-        ("/{index}/_bulk", WRITE, post(bulk::bulk_of_index).put(bulk::bulk_of_index)),
-        ("/{index}/_doc", &[("post", Need::Write)], post(document::document)),
-        ("/{index}/_doc/{id}", WRITE, post(document::document_of_id).put(document::document_of_id)),
-        ("/{index}/_create/{id}", WRITE, post(document::document_of_id).put(document::document_of_id)),
-        // The mapping type that rsyslog uses unless it is told to send in bulk.
-        ("/{index}/events", &[("post", Need::Write)], post(document::document).fallback(unknown_path)),
-        // Any other single-segment path is unknown, whatever the method.
-        (
-            "/{index}",
-            &[("put", Need::Write), ("head", Need::Nothing)],
-            put(handshake::create).head(handshake::exists).fallback(unknown_path),
-        ),
-    ]
+fn elastic_error(response: &mut Content) {
+    response
+        .named("Elastic")
+        .json::<AnyObject>()
+        .about("Error in Elasticsearch format. 429 and 503 include Retry-After if a retry can succeed")
+        .example(json_text!({
+            "error": {
+                "root_cause": [{ "type": "illegal_argument_exception", "reason": "request body is required" }],
+                "type": "illegal_argument_exception", "reason": "request body is required"
+            },
+            "status": 400
+        }));
 }
 
 /// Returns whether the route belongs to this API.

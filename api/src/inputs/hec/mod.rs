@@ -22,37 +22,111 @@ use vigil_ingest::protocols::hec::{Events, Fault};
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Writer};
 use vigil_model::Class;
 
-use crate::http::methods::{Methods, get, post};
+use crate::http::routes::Routes;
 use crate::limits::HEC_ACKS_BYTES_MAX;
+use crate::schemas::{Operation, json_text};
 
 pub(crate) use self::response::refusal;
 use self::response::{HecResponse, respond};
 use super::intake::rejected;
-use super::{WRITE, deliver, whole_body};
+use super::{deliver, whole_body};
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::http::body;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::inputs;
-use crate::router::{Needs, Route};
 
-const NOTHING: Needs = &[("get", Need::Nothing)];
-
-pub(crate) fn routes() -> Vec<Route> {
+pub(super) fn routes(api: &mut Routes) {
     // Docker's driver probes with OPTIONS and no token, and does not start the container unless that succeeds.
-    let there = async || StatusCode::OK;
-    let event = || -> Methods { post(events).options(there) };
-    vec![
-        ("/services/collector", WRITE, event()),
-        ("/services/collector/event", WRITE, event()),
-        ("/services/collector/event/1.0", WRITE, event()),
-        ("/services/collector/raw", WRITE, post(raw::raw).options(there)),
-        ("/services/collector/raw/1.0", WRITE, post(raw::raw).options(there)),
-        ("/services/collector/ack", WRITE, post(acks)),
-        ("/services/collector/health", NOTHING, get(health)),
-        ("/services/collector/health/1.0", NOTHING, get(health)),
-    ]
+    let ingesting = Routes::of(&[event_routes, raw::routes]);
+    api.merge(ingesting.preflight(async || StatusCode::OK));
+    api.post("/services/collector/ack", Need::Write, acks, |op| {
+        op.id("hecAck").summary("Splunk HEC: query acknowledgements");
+        op.with(channel_parameters);
+        op.required_body().any_json().example(json_text!({ "acks": [1769860800001] }));
+        op.response(200)
+            .any_json()
+            .about("An issued `ackId` is valid at once, because its events are already on disk")
+            .example(json_text!({ "acks": { "1769860800001": true } }));
+        op.response(400)
+            .any_json()
+            .about("Code 6: invalid JSON; 10: no channel")
+            .example(json_text!({ "text": "Data channel is missing", "code": 10 }));
+    });
+    api.get("/services/collector/health", Need::Nothing, health, |op| describe_health(op.id("hecHealth")));
+    api.get("/services/collector/health/1.0", Need::Nothing, health, |op| describe_health(op.id("hecHealth1")));
+}
+
+fn event_routes(api: &mut Routes) {
+    api.post("/services/collector", Need::Write, events, |op| describe_events(op.id("hec")));
+    api.post("/services/collector/event", Need::Write, events, |op| describe_events(op.id("hecEvent")));
+    api.post("/services/collector/event/1.0", Need::Write, events, |op| describe_events(op.id("hecEvent1")));
+}
+
+fn channel_parameters(op: &mut Operation) {
+    op.header("X-Splunk-Request-Channel");
+    op.query("channel");
+}
+
+fn ingest_responses(op: &mut Operation) {
+    op.response(200)
+        .any_json()
+        .about("Code 0: all events are stored. Includes an `ackId` if the request names a channel")
+        .example(json_text!({ "text": "Success", "code": 0 }));
+    op.response(401)
+        .any_json()
+        .about(
+            "Code 2: no token; 3: unsupported authorization scheme; 4: invalid token. A disabled source (code 1) or \
+             a wrong role (code 4) gets 403",
+        )
+        .example(json_text!({ "text": "Token is required", "code": 2 }));
+    op.response(413)
+        .any_json()
+        .about("Code 27: the body exceeds 64 MiB, or 1 GiB for `raw`")
+        .example(json_text!({ "text": "Request entity too large: …", "code": 27 }));
+    op.response(503)
+        .any_json()
+        .about("Code 9: the node is busy or full; see Retry-After")
+        .example(json_text!({ "text": "Server is busy: …", "code": 9 }));
+}
+
+fn describe_events(op: &mut Operation) {
+    op.summary("Splunk HEC: ingest events");
+    op.details(
+        "Authenticate with `Authorization: Splunk SECRET`. The body is a sequence of JSON objects, with or without \
+         separators, or an array; unknown keys are ignored. An invalid event is stored as text with `parse_error`, \
+         and the status is 200. After malformed JSON, parsing resumes at the next `{` that starts a line or follows a \
+         `}`. A request without a valid event is refused, and `invalid-event-number` (from 0) names the first invalid \
+         one.\n\n\
+         `time` is Unix seconds, as a number or text, or milliseconds from 10¹² upwards. Other text is parsed as a \
+         date, or else stays the field `time`. If it is missing or 0, the event gets its arrival time, or with \
+         `?auto_extract_timestamp=true` the timestamp at the start of its text.",
+    );
+    op.with(channel_parameters);
+    op.required_body()
+        .any_json()
+        .example(json_text!({ "time": 1769860800.5, "host": "web-1", "sourcetype": "app", "event": "disk full" }));
+    op.with(ingest_responses);
+    op.response(400)
+        .any_json()
+        .about(
+            "Nothing was stored. Code 5: no data; 6: invalid JSON; 10: no channel; 12: `event` is missing; 13: \
+             `event` is blank",
+        )
+        .example(json_text!({ "text": "Event field is required", "code": 12, "invalid-event-number": 3 }));
+}
+
+fn describe_health(op: &mut Operation) {
+    op.summary("Splunk HEC: check health");
+    op.response(200)
+        .any_json()
+        .about("The node accepts events")
+        .example(json_text!({ "text": "HEC is healthy", "code": 17 }));
+    op.response(503)
+        .any_json()
+        .about("The node does not accept events at the moment")
+        .example(json_text!({ "text": "HEC is unhealthy, queues are full", "code": 18 }));
 }
 
 /// Acquires an ingest slot and returns the decoder config of the socket's source, or else of the source named like the

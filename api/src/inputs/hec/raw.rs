@@ -10,15 +10,39 @@ use vigil_ingest::DecoderConfig;
 use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 
 use super::super::stream;
-use super::{channel, place, refusal, success};
+use super::{channel, channel_parameters, ingest_responses, place, refusal, success};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::body;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::limits::REQUEST_BYTES_MAX;
+use crate::schemas::{Operation, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/services/collector/raw", Need::Write, raw, |op| describe_raw(op.id("hecRaw")));
+    api.post("/services/collector/raw/1.0", Need::Write, raw, |op| describe_raw(op.id("hecRaw1")));
+}
+
+fn describe_raw(op: &mut Operation) {
+    op.summary("Splunk HEC: ingest raw lines");
+    op.with(channel_parameters);
+    op.query("host");
+    op.query("source");
+    op.query("sourcetype");
+    op.query("index");
+    op.query("time");
+    op.required_body().media("text/plain").text_example("disk full\n");
+    op.with(ingest_responses);
+    op.response(400)
+        .any_json()
+        .about("The request is invalid. Lines before the failure are stored")
+        .example(json_text!({ "text": "Event field is required", "code": 12, "invalid-event-number": 3 }));
+}
 
 /// Ingests the lines of a request.
-pub(super) async fn raw(State(app): State<Arc<App>>, request: Request) -> Response {
+async fn raw(State(app): State<Arc<App>>, request: Request) -> Response {
     let (parts, body) = request.into_parts();
     match taken(&app, &parts, body).await {
         Ok(()) => success(&app, channel(&parts)),

@@ -8,22 +8,51 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use vigil_ingest::protocols::otlp::{Encoding, Signal};
 
-use super::super::WRITE;
 use super::Admitted;
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::grpc::framing::{is_grpc, message, not_grpc, refusal, response};
 use crate::http::body;
 use crate::http::failure::Failure;
-use crate::http::methods::post;
-use crate::router::Route;
+use crate::http::routes::Routes;
+use crate::schemas::Operation;
 
 const LOGS: &str = "/opentelemetry.proto.collector.logs.v1.LogsService/Export";
 const METRICS: &str = "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export";
 const TRACES: &str = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
 
-/// Returns the routes of the gRPC methods.
-pub(super) fn routes() -> [Route; 3] {
-    [(LOGS, WRITE, post(logs)), (METRICS, WRITE, post(metrics)), (TRACES, WRITE, post(traces))]
+pub(super) fn routes(api: &mut Routes) {
+    api.post(LOGS, Need::Write, logs, |op| {
+        op.id("grpcLogs").summary("OpenTelemetry gRPC: ingest logs (ExportLogsServiceRequest)");
+        op.with(describe_export);
+        op.response(200)
+            .about(
+                "The outcome is in `grpc-status`: OK, possibly with a partial success; INVALID_ARGUMENT (malformed \
+                 request, or no valid record); UNAUTHENTICATED (missing or invalid token); PERMISSION_DENIED (wrong \
+                 role or disabled source); RESOURCE_EXHAUSTED (larger than 100 MiB); or UNAVAILABLE with RetryInfo \
+                 (busy, disk full, stopping or internal error)",
+            )
+            .media("application/grpc");
+    });
+    api.post(METRICS, Need::Write, metrics, |op| {
+        op.id("grpcMetrics").summary("OpenTelemetry gRPC: ingest metrics (ExportMetricsServiceRequest)");
+        op.with(describe_export);
+        op.response(200).about("The outcome is in `grpc-status`").media("application/grpc");
+    });
+    api.post(TRACES, Need::Write, traces, |op| {
+        op.id("grpcTraces").summary("OpenTelemetry gRPC: ingest spans (ExportTraceServiceRequest)");
+        op.with(describe_export);
+        op.response(200).about("The outcome is in `grpc-status`").media("application/grpc");
+    });
+}
+
+fn describe_export(op: &mut Operation) {
+    op.details(
+        "Uses HTTP/2, with prior knowledge on a plain port and ALPN over TLS. Messages may be compressed with gzip, \
+         zstd, deflate or snappy.",
+    );
+    op.required_body().media("application/grpc");
+    op.response(415).any_json().about("The request is not gRPC");
 }
 
 /// `LogsService/Export`

@@ -17,22 +17,125 @@ use vigil_ingest::{Format, InputKind};
 use vigil_model::Class;
 
 use super::samples::SampleIntake;
-use super::{WRITE, whole_body};
+use super::whole_body;
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::body;
 use crate::http::failure::Failure;
-use crate::http::methods::{Methods, post};
-use crate::router::Route;
+use crate::http::routes::Routes;
+use crate::schemas::{Content, Operation, json_text};
 
+// Each signal has the standard path, one with a prefix, and the one that VictoriaLogs uses.
 const LOGS: [&str; 3] = ["/v1/logs", "/otlp/v1/logs", "/insert/opentelemetry/v1/logs"];
 const METRICS: [&str; 3] = ["/v1/metrics", "/otlp/v1/metrics", "/insert/opentelemetry/v1/metrics"];
 const TRACES: [&str; 3] = ["/v1/traces", "/otlp/v1/traces", "/insert/opentelemetry/v1/traces"];
 
-/// Returns the OTLP routes, including those of gRPC.
-pub(crate) fn routes() -> Vec<Route> {
-    let of = |paths: [&'static str; 3], answers: Methods| paths.map(|path| (path, WRITE, answers.clone()));
-    let http = [of(LOGS, post(logs)), of(METRICS, post(metrics)), of(TRACES, post(traces))];
-    http.into_iter().flatten().chain(grpc::routes()).collect()
+pub(super) fn routes(api: &mut Routes) {
+    grpc::routes(api);
+    api.post(LOGS[0], Need::Write, logs, |op| describe_logs(op.id("otlpLogs")));
+    api.post(LOGS[1], Need::Write, logs, |op| describe_logs(op.id("otlpLogsPrefixed")));
+    api.post(LOGS[2], Need::Write, logs, |op| describe_logs(op.id("otlpLogsVictoria")));
+    api.post(METRICS[0], Need::Write, metrics, |op| {
+        op.id("otlpMetrics").with(describe_metrics);
+        op.details(
+            "Also served at /api/v1/otlp/v1/metrics. Names are translated as Prometheus does by default. Sums and \
+             histograms must be cumulative.",
+        );
+    });
+    api.post(METRICS[1], Need::Write, metrics, |op| {
+        op.id("otlpMetricsPrefixed").with(describe_metrics);
+        op.details("The same as /v1/metrics.");
+    });
+    api.post(METRICS[2], Need::Write, metrics, |op| {
+        op.id("otlpMetricsVictoria").with(describe_metrics);
+        op.details("The same as /v1/metrics.");
+    });
+    api.post(TRACES[0], Need::Write, traces, |op| describe_traces(op.id("otlpTraces")));
+    api.post(TRACES[1], Need::Write, traces, |op| describe_traces(op.id("otlpTracesPrefixed")));
+    api.post(TRACES[2], Need::Write, traces, |op| describe_traces(op.id("otlpTracesVictoria")));
+}
+
+fn describe_logs(op: &mut Operation) {
+    op.summary("OpenTelemetry: ingest logs (ExportLogsServiceRequest)");
+    op.details(
+        "The response uses the encoding of the request. The body may use gzip, zstd, deflate, snappy or LZ4. A \
+         missing or invalid token gets 401; a wrong role or a disabled source gets 403.",
+    );
+    op.header("Content-Encoding").one_of(&["identity", "gzip", "zstd", "deflate", "snappy", "lz4"]);
+    op.required_body().media("application/x-protobuf").any_json().example(json_text!({
+        "resourceLogs": [{
+            "resource": { "attributes": [{ "key": "service.name", "value": { "stringValue": "shop" } }] },
+            "scopeLogs": [{
+                "logRecords": [{
+                    "timeUnixNano": "1769860800000000000", "severityNumber": 17,
+                    "body": { "stringValue": "disk full" }
+                }]
+            }]
+        }]
+    }));
+    op.response(200)
+        .about("All records are stored, or `partialSuccess` gives the number of rejected records and the reason")
+        .media("application/x-protobuf")
+        .any_json()
+        .example(json_text!({ "partialSuccess": { "rejectedLogRecords": "1", "errorMessage": "record 2: …" } }));
+    op.response(400)
+        .about(
+            "`google.rpc.Status`: the request is malformed (including a misspelt `resourceLogs`, `scopeLogs` or \
+             `logRecords`) or has no valid record",
+        )
+        .with(rpc_status);
+    op.response(413)
+        .about("`google.rpc.Status`: the body exceeds 100 MiB, before or after decompression")
+        .with(rpc_status);
+    op.response(415).about("`google.rpc.Status`: the body is neither protobuf nor JSON").with(rpc_status);
+    op.response(429).about("`google.rpc.Status`: the node is busy; see Retry-After").with(rpc_status);
+    op.response(503)
+        .about(
+            "`google.rpc.Status`: the disk is full, the node is stopping, or an internal error occurred; see \
+             Retry-After. Internal errors use this status because collectors retry 429 and 503 and drop the data on \
+             other errors",
+        )
+        .with(rpc_status);
+}
+
+fn rpc_status(response: &mut Content) {
+    let example = json_text!({ "code": 3, "message": "the body cannot be read: …" });
+    response.media("application/x-protobuf").any_json().example(example);
+}
+
+fn describe_metrics(op: &mut Operation) {
+    op.summary("OpenTelemetry: ingest metrics (ExportMetricsServiceRequest)");
+    op.required_body().media("application/x-protobuf").any_json();
+    op.response(200)
+        .about("All data points are stored, or `partialSuccess` gives the number of rejected ones and names the first")
+        .media("application/x-protobuf")
+        .any_json()
+        .example(json_text!({
+            "partialSuccess": {
+                "rejectedDataPoints": "1", "errorMessage": "metric \"jobs\": deltas are not accepted; …"
+            }
+        }));
+    op.response(400)
+        .about("`google.rpc.Status`: the request is malformed, or none of its data points is accepted")
+        .media("application/x-protobuf")
+        .any_json();
+    op.default_response()
+        .about("`google.rpc.Status`: as for /v1/logs; a body may have 30 MiB")
+        .media("application/x-protobuf")
+        .any_json();
+}
+
+fn describe_traces(op: &mut Operation) {
+    op.summary("OpenTelemetry: ingest spans (ExportTraceServiceRequest)");
+    op.required_body().media("application/x-protobuf").any_json();
+    op.response(200)
+        .about("All spans are stored, or `partialSuccess` gives the number of rejected ones and names the first")
+        .media("application/x-protobuf")
+        .any_json()
+        .example(json_text!({
+            "partialSuccess": { "rejectedSpans": "1", "errorMessage": "record 2: the span id is missing or zero" }
+        }));
+    op.default_response().about("`google.rpc.Status`: as for /v1/logs").media("application/x-protobuf").any_json();
 }
 
 /// Returns whether a path belongs to OTLP over HTTP.

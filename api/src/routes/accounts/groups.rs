@@ -8,7 +8,7 @@ use axum::response::Response;
 use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_accounts::{Directory, Edit, Group, GroupId, GroupSettings};
-use vigil_backend::{Credentials, FailureKind, GrantStatus, GroupRequest, GroupStatus};
+use vigil_backend::{Credentials, FailureKind, GrantStatus, GroupRequest, GroupStatus, UserStatus};
 use vigil_crdt::limits::NAME_BYTES_MAX;
 use vigil_model::Timestamp;
 
@@ -16,14 +16,54 @@ use super::grant::grant;
 use super::users;
 use crate::app::App;
 use crate::audit::AuditedAction;
+use crate::auth::need::Need;
 use crate::auth::random::random;
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
+use crate::schemas::common::user_parameter;
+use crate::schemas::json_text;
 
 /// Maximum number of provider groups mapped to one group, and maximum length of their names.
 const EXTERNAL_MAX: usize = 32;
 const EXTERNAL_BYTES_MAX: usize = 512;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/groups", Need::Administer, list, |op| {
+        op.id("groups").summary("List groups");
+        op.response(200).json::<Groups>().about("The groups");
+    });
+    api.put("/v1/groups/{group}", Need::Administer, set, |op| {
+        op.id("setGroup").summary("Create a group, or replace everything except its members");
+        op.path("group").about("Group name or id");
+        op.body()
+            .json::<GroupRequest>()
+            .example(json_text!({ "role": "reader", "filter": "team:=blue", "external": ["team-blue"] }));
+        op.response(200).json::<GroupStatus>().about("The group");
+        op.errors(&[400, 409]);
+    });
+    api.delete("/v1/groups/{group}", Need::Administer, delete, |op| {
+        op.id("deleteGroup").summary("Delete a group");
+        op.path("group").about("Group name or id");
+        op.response(200).json::<GroupStatus>().about("The deleted group");
+        op.errors(&[404, 409]);
+    });
+    api.put("/v1/groups/{group}/members/{user}", Need::Administer, member, |op| {
+        op.id("addMember").summary("Add a user to a group");
+        op.path("group").about("Group name or id");
+        op.with(user_parameter);
+        op.response(200).json::<UserStatus>().about("The user");
+        op.errors(&[404, 409]);
+    });
+    api.delete("/v1/groups/{group}/members/{user}", Need::Administer, member, |op| {
+        op.id("removeMember").summary("Remove a user from a group");
+        op.path("group").about("Group name or id");
+        op.with(user_parameter);
+        op.response(200).json::<UserStatus>().about("The user");
+        op.errors(&[404, 409]);
+    });
+}
 
 type Answer = Result<Response, Failure>;
 
@@ -65,7 +105,7 @@ pub(crate) struct Groups {
 }
 
 /// `GET /v1/groups`
-pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Answer {
+async fn list(State(app): State<Arc<App>>, request: Request) -> Answer {
     Params::of_uri(request.uri()).finish(&[])?;
     let directory = app.accounts()?.directory();
     let mut groups: Vec<_> = directory.groups().map(|group| status(group, &directory, app.backend.now())).collect();
@@ -74,7 +114,7 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Answe
 }
 
 /// `PUT /v1/groups/{group}`
-pub(super) async fn set(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
+async fn set(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
     let act = AuditedAction::of("group.set", &request);
     let accounts = app.accounts()?;
     let GroupRequest { role, classes, filter, external } = json_body::read(&app, request).await?;
@@ -113,7 +153,7 @@ fn check(name: &str, external: &[String]) -> Result<(), Failure> {
 }
 
 /// `DELETE /v1/groups/{group}`
-pub(super) async fn delete(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
+async fn delete(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
     let act = AuditedAction::of("group.delete", &request);
     let accounts = app.accounts()?;
     let directory = accounts.directory();
@@ -124,11 +164,7 @@ pub(super) async fn delete(State(app): State<Arc<App>>, Path(name): Path<String>
 }
 
 /// `PUT` and `DELETE /v1/groups/{group}/members/{user}`
-pub(super) async fn member(
-    State(app): State<Arc<App>>,
-    Path((name, user)): Path<(String, String)>,
-    request: Request,
-) -> Answer {
+async fn member(State(app): State<Arc<App>>, Path((name, user)): Path<(String, String)>, request: Request) -> Answer {
     let directory = app.accounts()?.directory();
     let is_member = request.method() == Method::PUT;
     let group = find(&directory, &name)?;

@@ -18,21 +18,51 @@ use super::session_of;
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::limits::LISTED_SESSIONS_MAX;
+use crate::schemas::common::user_parameter;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/account/sessions", Need::Person, list_own, |op| {
+        op.id("listOwnSessions").summary("List your sessions");
+        op.response(200).json::<SessionList>().about("The sessions that have not been ended");
+        op.errors(&[401]);
+    });
+    api.delete("/v1/account/sessions/{session}", Need::Person, end_own, |op| {
+        op.id("endOwnSession").summary("End one of your sessions on every node");
+        op.path("session").about("The id of a listed session");
+        op.response(200).json::<SessionList>().about("The remaining sessions");
+        op.errors(&[401, 404]);
+    });
+    api.get("/v1/users/{user}/sessions", Need::Administer, list, |op| {
+        op.id("listSessions").summary("List the sessions of a user");
+        op.with(user_parameter);
+        op.response(200).json::<SessionList>().about("The sessions that have not been ended");
+        op.errors(&[404, 409]);
+    });
+    api.delete("/v1/users/{user}/sessions/{session}", Need::Administer, end, |op| {
+        op.id("endSession").summary("End one session of a user on every node");
+        op.with(user_parameter);
+        op.path("session").about("The id of a listed session");
+        op.response(200).json::<SessionList>().about("The remaining sessions");
+        op.errors(&[404, 409]);
+    });
+}
 
 type Answer = Result<Response, Failure>;
 
 /// `GET /v1/account/sessions`
-pub(super) async fn list_own(State(app): State<Arc<App>>, request: Request) -> Answer {
+async fn list_own(State(app): State<Arc<App>>, request: Request) -> Answer {
     let own = session_of(&request).clone();
     let open = OpenSessions::of(&app, own.person, Some(&own)).await?;
     Ok(reply::json(StatusCode::OK, &open.into_list()))
 }
 
 /// `GET /v1/users/{user}/sessions`
-pub(super) async fn list(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
+async fn list(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
     let own = access::of(&request).session.clone();
     let person = app.accounts()?.find(&user)?.id;
     let open = OpenSessions::of(&app, person, own.as_ref()).await?;
@@ -40,18 +70,14 @@ pub(super) async fn list(State(app): State<Arc<App>>, Path(user): Path<String>, 
 }
 
 /// `DELETE /v1/account/sessions/{session}`
-pub(super) async fn end_own(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Answer {
+async fn end_own(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Answer {
     let act = AuditedAction::of("user.end_session", &request);
     let own = session_of(&request).clone();
     end_one(&app, act, own.person, &id, Some(&own)).await
 }
 
 /// `DELETE /v1/users/{user}/sessions/{session}`
-pub(super) async fn end(
-    State(app): State<Arc<App>>,
-    Path((user, id)): Path<(String, String)>,
-    request: Request,
-) -> Answer {
+async fn end(State(app): State<Arc<App>>, Path((user, id)): Path<(String, String)>, request: Request) -> Answer {
     let act = AuditedAction::of("user.end_session", &request);
     let own = access::of(&request).session.clone();
     let person = app.accounts()?.find(&user)?.id;

@@ -23,6 +23,21 @@ use crate::auth::{access, session};
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::http::routes::Routes;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/auth/renew", Need::Person, renew, |op| {
+        op.id("renewSession").summary("Extend the session by an hour, up to its maximum lifetime");
+        op.response(200).json::<SignInAnswer>().about("The renewed session; a cookie session is returned as a cookie");
+        op.errors(&[401, 403]);
+    });
+    api.post("/v1/auth/logout", Need::Person, logout, |op| {
+        op.id("logout").summary("End the session on every node");
+        op.query("all").boolean().default(false).about("End all of the user's sessions");
+        op.response(200).json::<SignedOut>().about("The session has ended");
+        op.errors(&[401, 403]);
+    });
+}
 
 /// The result of a successful authentication.
 pub(crate) struct Proof {
@@ -126,7 +141,7 @@ pub(crate) fn session_of(request: &Request) -> &Session {
 }
 
 /// `POST /v1/auth/renew`
-pub(super) async fn renew(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn renew(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let accounts = app.accounts()?;
     let session = session_of(&request);
     let renewed = accounts.issue(&session.renewed(&accounts.find(&session.person.to_string())?, app.backend.now()));
@@ -142,7 +157,7 @@ pub(crate) struct SignedOut {
 }
 
 /// `POST /v1/auth/logout`
-pub(super) async fn logout(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn logout(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("user.logout", &request);
     let jar = Jar::of(&app, &request);
     let session = session_of(&request).clone();

@@ -8,16 +8,85 @@ use axum::response::Response;
 use schemars::JsonSchema;
 use serde::Serialize;
 use vigil_accounts::{Edit, Grant, PersonId, Profile};
-use vigil_backend::{FailureKind, GrantStatus, ProfileRequest, RoleRequest, UserRequest, UserStatus};
+use vigil_backend::{AccountReport, FailureKind, GrantStatus, ProfileRequest, RoleRequest, UserRequest, UserStatus};
 
 use super::grant::grant;
 use super::{groups, session_of};
 use crate::app::App;
 use crate::audit::AuditedAction;
+use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
 use crate::routes::documents::mentions;
+use crate::schemas::common::user_parameter;
+use crate::schemas::json_text;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/me", Need::Person, me, |op| {
+        op.id("me").summary("Get the signed-in user with their groups and roles");
+        op.response(200).json::<Me>().about("The user and the session");
+        op.errors(&[401, 403]);
+    });
+    api.get("/v1/users", Need::Administer, list, |op| {
+        op.id("users").summary("List users");
+        op.response(200).json::<Users>().about("The users");
+    });
+    api.post("/v1/users", Need::Administer, create, |op| {
+        op.id("createUser").summary("Create a local account, which is usable after an invitation");
+        op.body().json::<UserRequest>().example(json_text!({
+            "name": "ben", "email": "ben@x.example", "role": "reader", "filter": "team:=blue"
+        }));
+        op.response(200).json::<UserStatus>().about("The user");
+        op.errors(&[400, 404, 409]);
+    });
+    api.get("/v1/users/{user}", Need::Administer, show, |op| {
+        op.id("user").summary("Get all stored data about a user, without secrets");
+        op.with(user_parameter);
+        op.response(200).json::<AccountReport>().about("The account");
+        op.errors(&[404, 409]);
+    });
+    api.delete("/v1/users/{user}", Need::Administer, erase, |op| {
+        op.id("eraseUser").summary("Erase a user's personal data on every node");
+        op.with(user_parameter);
+        op.response(200).json::<ErasedUser>().about("The erasure requests, as listed by /v1/privacy/erasures");
+        op.errors(&[404, 409]);
+    });
+    api.post("/v1/users/{user}/disable", Need::Administer, disable, |op| {
+        op.id("disableUser").summary("Disable a user and end their sessions");
+        op.with(user_parameter);
+        op.response(200).json::<UserStatus>().about("The user");
+        op.errors(&[404, 409]);
+    });
+    api.post("/v1/users/{user}/enable", Need::Administer, enable, |op| {
+        op.id("enableUser").summary("Enable a disabled user");
+        op.with(user_parameter);
+        op.response(200).json::<UserStatus>().about("The user");
+        op.errors(&[404, 409]);
+    });
+    api.post("/v1/users/{user}/logout", Need::Administer, logout, |op| {
+        op.id("endSessions").summary("End all sessions of a user");
+        op.with(user_parameter);
+        op.response(200).json::<UserStatus>().about("The user");
+        op.errors(&[404, 409]);
+    });
+    api.post("/v1/users/{user}/role", Need::Administer, role, |op| {
+        op.id("setUserRole").summary("Set a user's own role");
+        op.with(user_parameter);
+        op.body().json::<RoleRequest>().example(json_text!({ "role": "operator" }));
+        op.response(200).json::<UserStatus>().about("The user");
+        op.errors(&[400, 404, 409]);
+    });
+    api.post("/v1/users/{user}/profile", Need::Administer, profile, |op| {
+        op.id("setUserProfile");
+        op.summary("Update the names or e-mail address of a local account; omitted fields are unchanged");
+        op.with(user_parameter);
+        op.body().json::<ProfileRequest>().example(json_text!({ "full_name": "Ben Example" }));
+        op.response(200).json::<UserStatus>().about("The user");
+        op.errors(&[400, 404, 409]);
+    });
+}
 
 type Answer = Result<Response, Failure>;
 
@@ -40,7 +109,7 @@ pub(crate) struct Me {
 }
 
 /// `GET /v1/me`
-pub(super) async fn me(State(app): State<Arc<App>>, request: Request) -> Answer {
+async fn me(State(app): State<Arc<App>>, request: Request) -> Answer {
     let accounts = app.accounts()?;
     let session = session_of(&request);
     let now = app.backend.now();
@@ -66,7 +135,7 @@ pub(crate) struct Users {
 }
 
 /// `GET /v1/users`
-pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Answer {
+async fn list(State(app): State<Arc<App>>, request: Request) -> Answer {
     Params::of_uri(request.uri()).finish(&[])?;
     let directory = app.accounts()?.directory();
     let now = app.backend.now();
@@ -77,13 +146,13 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Answe
 }
 
 /// `GET /v1/users/{user}`
-pub(super) async fn show(State(app): State<Arc<App>>, Path(user): Path<String>) -> Answer {
+async fn show(State(app): State<Arc<App>>, Path(user): Path<String>) -> Answer {
     let accounts = app.accounts()?;
     Ok(reply::json(StatusCode::OK, &accounts.report(&accounts.find(&user)?)))
 }
 
 /// `POST /v1/users`
-pub(super) async fn create(State(app): State<Arc<App>>, request: Request) -> Answer {
+async fn create(State(app): State<Arc<App>>, request: Request) -> Answer {
     let act = AuditedAction::of("user.create", &request);
     let accounts = app.accounts()?;
     let UserRequest { name, full_name, email, role, classes, filter, groups } = json_body::read(&app, request).await?;
@@ -97,7 +166,7 @@ pub(super) async fn create(State(app): State<Arc<App>>, request: Request) -> Ans
 }
 
 /// `POST /v1/users/{user}/disable`
-pub(super) async fn disable(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
+async fn disable(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
     // The sessions end permanently: enabling the user does not restore them.
     edit(&app, AuditedAction::of("user.disable", &request), &user, |id| {
         vec![Edit::Disabled(id, true), Edit::EndSessions(id)]
@@ -106,7 +175,7 @@ pub(super) async fn disable(State(app): State<Arc<App>>, Path(user): Path<String
 }
 
 /// `POST /v1/users/{user}/enable`
-pub(super) async fn enable(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
+async fn enable(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
     // Also end any sessions started by a node that had not yet learned that the user was disabled.
     let was_disabled = app.accounts()?.find(&user)?.disabled;
     let edits =
@@ -115,12 +184,12 @@ pub(super) async fn enable(State(app): State<Arc<App>>, Path(user): Path<String>
 }
 
 /// `POST /v1/users/{user}/logout`
-pub(super) async fn logout(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
+async fn logout(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
     edit(&app, AuditedAction::of("user.end_sessions", &request), &user, |id| vec![Edit::EndSessions(id)]).await
 }
 
 /// `POST /v1/users/{user}/role`
-pub(super) async fn role(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
+async fn role(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
     let act = AuditedAction::of("user.role", &request);
     let RoleRequest { role, classes, filter } = json_body::read(&app, request).await?;
     let grant = grant(Some(&role), classes, filter, app.backend.now())?;
@@ -137,7 +206,7 @@ pub(super) async fn edit(app: &App, act: AuditedAction, user: &str, edits: impl 
 }
 
 /// `POST /v1/users/{user}/profile`
-pub(super) async fn profile(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
+async fn profile(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
     let act = AuditedAction::of("user.profile", &request);
     let accounts = app.accounts()?;
     let wanted: ProfileRequest = json_body::read(&app, request).await?;
@@ -167,7 +236,7 @@ pub(crate) struct ErasedUser {
 }
 
 /// `DELETE /v1/users/{user}`
-pub(super) async fn erase(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
+async fn erase(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
     let act = AuditedAction::of("user.erase", &request);
     let accounts = app.accounts()?;
     let person = accounts.find(&user)?;

@@ -19,9 +19,31 @@ use super::open;
 use crate::Stop;
 use crate::app::App;
 use crate::auth::authenticate::AccessRecheck;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::routes::{accounts, query};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/incidents/changes", Need::Read, follow, |op| {
+        op.id("incidentChanges").summary("Follow changes to incidents and silences");
+        op.details(
+            "Each message is `{\"incident\": …}` or `{\"silence\": …}` with the current state. A slow client misses \
+             changes and receives `{\"_skipped\": n}`. After 15 idle seconds the node sends an empty line or a \
+             comment.",
+        );
+        op.query("format")
+            .one_of(&["ndjson", "sse"])
+            .default("ndjson")
+            .about("Response format; defaults to the Accept header");
+        op.response(200)
+            .about("An unbounded stream of changes")
+            .media("application/x-ndjson")
+            .media("text/event-stream");
+        op.errors(&[400, 429, 503]);
+    });
+}
 
 /// The output format of the stream.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -52,7 +74,7 @@ struct Follower {
 }
 
 /// `GET /v1/incidents/changes`
-pub(super) async fn follow(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn follow(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let mut params = Params::of_uri(request.uri());
     let format = format(params.take("format")?.as_deref(), &query::accept(request.headers()))?;

@@ -16,10 +16,8 @@ use vigil_index::limits::ANSWER_ROWS_MAX;
 
 use crate::app::App;
 use crate::auth::access;
-use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{delete, get, post};
-use crate::router::{READ, Route};
+use crate::http::routes::Routes;
 
 /// Default number of items in a list.
 pub(super) const LIMIT: usize = 100;
@@ -29,34 +27,14 @@ pub(super) fn check_limit(limit: usize) -> Result<(), Failure> {
     is_good.then_some(()).ok_or_else(|| Failure::parameter("limit", format!("must be 1 to {ANSWER_ROWS_MAX}")))
 }
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/incidents", READ, get(incidents::list)),
-        ("/v1/incidents/changes", READ, get(changes::follow)),
-        (
-            "/v1/incidents/{id}",
-            &[("get", Need::Read), ("post", Need::Operate)],
-            get(incidents::show).post(incidents::decide),
-        ),
-        ("/v1/silences", &[("get", Need::Read), ("post", Need::Operate)], get(silences::list).post(silences::create)),
-        ("/v1/silences/{id}", &[("delete", Need::Operate)], delete(silences::expire)),
-        ("/v1/oncall/preview", &[("post", Need::Read)], post(escalation::preview)),
-        // The signature in the link is the credential.
-        (
-            "/ack/{link}",
-            &[("get", Need::Nothing), ("post", Need::Nothing)],
-            get(escalation::show).post(escalation::acknowledge),
-        ),
-        ("/v1/risks", READ, get(risks::list)),
-        ("/v1/callbacks/twilio", &[("post", Need::Nothing)], post(callbacks::twilio)),
-        ("/v1/callbacks/pagerduty", &[("post", Need::Nothing)], post(callbacks::pagerduty)),
-        ("/v1/receivers", READ, get(receivers::list)),
-        (
-            "/v1/receivers/test",
-            &[("get", Need::Read), ("post", Need::Operate)],
-            get(receivers::test).post(receivers::send),
-        ),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    incidents::routes(api);
+    changes::routes(api);
+    silences::routes(api);
+    escalation::routes(api);
+    risks::routes(api);
+    callbacks::routes(api);
+    receivers::routes(api);
 }
 
 /// Returns the error for a node that does not run alerts.

@@ -13,9 +13,42 @@ use vigil_backend::{DeliveryStatus, DestinationStatus};
 use super::open;
 use crate::app::App;
 use crate::audit::AuditedAction;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::http::routes::Routes;
+use crate::schemas::json_text;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/receivers", Need::Read, list, |op| {
+        op.id("receivers").summary("List receivers");
+        op.response(200)
+            .json::<Receivers>()
+            .about("Each receiver's name and channel types")
+            .example(json_text!({ "receivers": ["oncall"], "channels": { "oncall": ["slack"] } }));
+        op.errors(&[503]);
+    });
+    api.get("/v1/receivers/test", Need::Read, test, |op| {
+        op.id("testRoute").summary("Show how an incident with these labels would be routed, without notifying");
+        op.query("label").about("Label, such as `severity=critical`; repeatable");
+        op.response(200).json::<Destinations>().about("The routing result").example(json_text!({
+            "destinations": [{ "receiver": "oncall", "route": ["severity=~\"high|critical\""], "muted_by": null }]
+        }));
+        op.errors(&[400, 503]);
+    });
+    api.post("/v1/receivers/test", Need::Operate, send, |op| {
+        op.id("sendTestNotification");
+        op.summary("Send a test notification to the channels that these labels are routed to");
+        op.query("label").about("Label, such as `severity=critical`; repeatable");
+        op.query("receiver").about("Send to this receiver's channels, ignoring routes");
+        op.response(200)
+            .json::<Deliveries>()
+            .about("The result per channel; `error` is null on delivery")
+            .example(json_text!({ "deliveries": [{ "channel": "oncall", "error": null }] }));
+        op.errors(&[400, 503]);
+    });
+}
 
 /// Response of `GET /v1/receivers`.
 #[derive(Serialize, JsonSchema)]
@@ -38,7 +71,7 @@ pub(crate) struct Deliveries {
 }
 
 /// `GET /v1/receivers`
-pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     Params::of_uri(request.uri()).finish(&[])?;
     let channels = alerts.receivers().await.map_err(Failure::Cluster)?;
@@ -46,7 +79,7 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
 }
 
 /// `GET /v1/receivers/test`
-pub(super) async fn test(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn test(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let labels = labels(Params::of_uri(request.uri()), &["label"])?;
     let destinations = alerts.route(labels).await.map_err(Failure::Cluster)?;
@@ -54,7 +87,7 @@ pub(super) async fn test(State(app): State<Arc<App>>, request: Request) -> Resul
 }
 
 /// `POST /v1/receivers/test`
-pub(super) async fn send(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn send(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let mut params = Params::of_uri(request.uri());
     let receiver = params.take("receiver")?;

@@ -12,10 +12,51 @@ use super::{open, person};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::json_body;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::routes::accounts;
+use crate::schemas::json_text;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/silences", Need::Read, list, |op| {
+        op.id("silences").summary("List silences, including expired ones");
+        op.query("label").about("Only silences whose matchers, read as labels, satisfy this matcher; repeatable");
+        op.response(200).json::<Silences>().about("The silences, newest first").example(json_text!({
+            "silences": [{
+                "id": "dcgxa3ylmvzxiylcnrsw4zlsme", "state": "active", "tests": ["host=\"web1\""],
+                "from": "2026-01-31T12:00:00Z", "until": "2026-01-31T14:00:00Z", "by": "anna",
+                "comment": "new disk", "changed": "2026-01-31T12:00:00Z", "expired_by": null
+            }]
+        }));
+        op.errors(&[400, 503]);
+    });
+    api.post("/v1/silences", Need::Operate, create, |op| {
+        op.id("silence").summary("Create a silence");
+        op.required_body().json::<SilenceRequest>().example(json_text!({
+            "tests": ["host=\"web1\""], "until": "now+2h", "comment": "new disk", "by": "anna"
+        }));
+        op.response(200).json::<SilenceStatus>().about("The silence, durable on this node").example(json_text!({
+            "id": "dcgxa3ylmvzxiylcnrsw4zlsme", "state": "active", "tests": ["host=\"web1\""],
+            "from": "2026-01-31T12:00:00Z", "until": "2026-01-31T14:00:00Z", "by": "anna", "comment": "new disk",
+            "changed": "2026-01-31T12:00:00Z", "expired_by": null
+        }));
+        op.errors(&[400, 503]);
+    });
+    api.delete("/v1/silences/{id}", Need::Operate, expire, |op| {
+        op.id("expireSilence").summary("End a silence permanently");
+        op.path("id").about("Silence id, or a prefix of it");
+        op.query("by").about("Name of the person acting, if the token is not their own");
+        op.response(200).json::<SilenceStatus>().about("The silence").example(json_text!({
+            "id": "dcgxa3ylmvzxiylcnrsw4zlsme", "state": "expired", "tests": ["host=\"web1\""],
+            "from": "2026-01-31T12:00:00Z", "until": "2026-01-31T14:00:00Z", "by": "anna", "comment": "new disk",
+            "changed": "2026-01-31T12:00:00Z", "expired_by": "anna"
+        }));
+        op.errors(&[404, 409, 503]);
+    });
+}
 
 /// Response of `GET /v1/silences`.
 #[derive(Serialize, JsonSchema)]
@@ -24,7 +65,7 @@ pub(crate) struct Silences {
 }
 
 /// `GET /v1/silences`
-pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let mut params = Params::of_uri(request.uri());
     let tests = params.take_all("label");
@@ -34,7 +75,7 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
 }
 
 /// `POST /v1/silences`
-pub(super) async fn create(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn create(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let act = AuditedAction::of("silence.create", &request);
     let access = access::of(&request).clone();
@@ -50,11 +91,7 @@ pub(super) async fn create(State(app): State<Arc<App>>, request: Request) -> Res
 }
 
 /// `DELETE /v1/silences/{id}`
-pub(super) async fn expire(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn expire(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let alerts = open(&app, &request)?;
     let mut params = Params::of_uri(request.uri());
     let by = person(access::of(&request), params.take("by")?.as_deref());

@@ -14,19 +14,63 @@ use vigil_query::{Function, Pipe, Stat, StatFunction, Stats, TIME_FIELD, TimeRan
 
 use super::histogram::{self, Histogram};
 use super::step::{read_distance, read_step, round_step};
-use super::{Overview, histogram::Series as Counts};
+use super::{Overview, histogram::Series as Counts, selection_parameters};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::limits::{HISTOGRAM_BUCKETS_MAX, HISTOGRAM_FIELDS_MAX};
 use crate::routes::query::{Envelope, run_whole};
+use crate::schemas::json_text;
 
 const PARAMETERS: &[&str] =
     &["q", "lang", "from", "to", "step", "offset", "by", "fields_limit", "class", "extra_filters", "timeout"];
 /// Default number of separate series.
 const FIELDS_LIMIT: usize = 10;
 const FIELDS_LIMIT_MAX: usize = 1_000;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get_or_post("/v1/hits", Need::Read, hits, |op| {
+        op.id("hits").summary("Count events over time");
+        op.with(selection_parameters);
+        op.query("step")
+            .about("Bucket width, such as `1m` or seconds; defaults to a round width that gives about 60 buckets");
+        op.query("offset").about("Shifts the buckets by up to a day; with `-1h`, days begin at midnight in UTC+1");
+        op.query("by").about("Field to split the counts by; repeatable");
+        op.query("fields_limit")
+            .integer()
+            .min(0)
+            .max(1_000)
+            .default(10)
+            .about("Number of series to return separately; the rest are merged into a last series with empty `fields`");
+        op.response(200)
+            .json::<Hits>()
+            .about(
+                "Series, largest first. Each has one bucket per step, including empty ones, up to 11,000. Without \
+                 `from` and `to`, the histogram spans its events",
+            )
+            .example(json_text!({
+                "step_s": 60.0,
+                "series": [{
+                    "fields": { "level": "error" }, "timestamps": ["2026-01-31T11:59:00Z"], "values": [12],
+                    "total": 12
+                }],
+                "total": 12,
+                "as_of": {
+                    "frontier": "5f0c7a6a2d4ef3d8b21b6f1f1a1ab5cb3ec8cbd2a6a44d5be86ad2ee6a3b0f11", "arrival": 90,
+                    "time": "2026-01-31T12:00:05Z"
+                },
+                "complete": true, "missing": [],
+                "stats": {
+                    "candidates": 3, "frames_read": 3, "rows_read": 192, "rows_matched": 12, "rows_by_columns": 0,
+                    "bytes_read": 48112, "shelves": 0, "shelves_pruned": 0, "cpu_us": 0, "elapsed_ms": 1.4
+                }
+            }));
+        op.errors(&[400, 403, 429, 504]);
+    });
+}
 
 /// Response of `/v1/hits`.
 #[derive(Serialize, JsonSchema)]
@@ -59,7 +103,7 @@ struct Shape {
 }
 
 /// Returns a histogram of the matching events.
-pub(crate) async fn hits(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn hits(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let mut overview = Overview::read(app, request).await?;
     let shape = Shape::read(std::mem::take(&mut overview.params))?;
     let range = range(&overview).await?;

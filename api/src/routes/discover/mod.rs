@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use axum::extract::Request;
-use vigil_backend::{Access, QueryRequest};
+use vigil_backend::{Access, ClassName, QueryRequest};
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_index::{OwnedValue, Row};
 use vigil_query::{Pipe, SortKey};
@@ -19,13 +19,29 @@ use crate::app::App;
 use crate::auth::access;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::routes::query::{self, Deadline, Envelope, ParsedQuery, run};
+use crate::schemas::Operation;
+use crate::schemas::common::{extra_filters_parameter, language_parameter, timeout_parameter};
 
-pub(crate) use fields::fields;
 pub(crate) use histogram::{HITS, Histogram, Series, pipe};
-pub(crate) use hits::hits;
 pub(crate) use step::{read_distance, read_step};
-pub(crate) use values::values;
+
+pub(super) fn routes(api: &mut Routes) {
+    fields::routes(api);
+    values::routes(api);
+    hits::routes(api);
+}
+
+fn selection_parameters(op: &mut Operation) {
+    op.query("q").default("*").about("VQL query; defaults to all events");
+    op.with(language_parameter);
+    op.query("from")
+        .about("Start of the time range, inclusive: RFC 3339, a UTC date, Unix time, `now`, `-15m` or `now-1h`");
+    op.query("to").about("End of the time range, exclusive");
+    op.query("class").of::<ClassName>();
+    op.with(extra_filters_parameter).with(timeout_parameter);
+}
 
 /// A discovery request: the query and the remaining parameters.
 struct Overview {

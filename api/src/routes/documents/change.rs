@@ -14,12 +14,74 @@ use vigil_backend::{
 use vigil_documents::kinds::schedules;
 use vigil_documents::{Entry, Problem, Storage};
 
-use super::{Intent, kind_named, open};
+use super::{Intent, document_response, kind_named, kind_parameter, open};
 use crate::app::App;
 use crate::audit::AuditedAction;
+use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
+use crate::schemas::json_text;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/documents/{kind}", Need::Read, import, |op| {
+        op.id("importDocuments").summary("Import documents; all or none");
+        op.with(kind_parameter);
+        op.body()
+            .json::<DocumentImportRequest>()
+            .example(json_text!({ "text": "id: errors\ncontent: {title: Errors}\n", "activate": false }));
+        op.response(200)
+            .json::<DocumentsSaved>()
+            .about("The saved versions")
+            .example(json_text!({ "saved": [{ "id": "errors", "version": "9f86d081", "changed": true }] }));
+        op.default_error();
+    });
+    api.put("/v1/documents/{kind}/{id}", Need::Read, save, |op| {
+        op.id("saveDocument").summary("Save a document");
+        op.with(kind_parameter);
+        op.path("id").about("Document id");
+        op.body()
+            .json::<DocumentSaveRequest>()
+            .example(json_text!({ "text": "title: Errors\n", "base": ["9f86d081"], "activate": false }));
+        op.response(200)
+            .json::<DocumentsSaved>()
+            .about("The saved version")
+            .example(json_text!({ "saved": [{ "id": "errors", "version": "9f86d081", "changed": true }] }));
+        op.default_error();
+    });
+    api.delete("/v1/documents/{kind}/{id}", Need::Read, delete, |op| {
+        op.id("deleteDocument").summary("Delete a document");
+        op.with(kind_parameter);
+        op.path("id").about("Document id");
+        op.query("base").about("A latest version that the caller has seen; repeatable");
+        op.with(document_response);
+        op.default_error();
+    });
+    api.post("/v1/documents/{kind}/{id}/activate", Need::Read, activate, |op| {
+        op.id("activateDocument").summary("Put a version in force");
+        op.with(kind_parameter);
+        op.path("id").about("Document id");
+        op.body().json::<DocumentVersionRequest>().example(json_text!({ "version": "9f86d081" }));
+        op.with(document_response);
+        op.default_error();
+    });
+    api.post("/v1/documents/{kind}/{id}/deactivate", Need::Read, deactivate, |op| {
+        op.id("deactivateDocument").summary("Leave no version in force");
+        op.with(kind_parameter);
+        op.path("id").about("Document id");
+        op.with(document_response);
+        op.default_error();
+    });
+    api.post("/v1/documents/{kind}/{id}/rollback", Need::Read, roll_back, |op| {
+        op.id("rollBackDocument").summary("Save an earlier version again");
+        op.with(kind_parameter);
+        op.path("id").about("Document id");
+        op.body().json::<DocumentVersionRequest>().example(json_text!({ "version": "9f86d081" }));
+        op.with(document_response);
+        op.default_error();
+    });
+}
 
 /// A permitted request to change documents.
 struct Change {
@@ -109,7 +171,7 @@ impl Change {
 }
 
 /// `PUT /v1/documents/{kind}/{id}`
-pub(super) async fn save(
+async fn save(
     State(app): State<Arc<App>>,
     Path((kind, id)): Path<(String, String)>,
     request: Request,
@@ -122,11 +184,7 @@ pub(super) async fn save(
 }
 
 /// `POST /v1/documents/{kind}`
-pub(super) async fn import(
-    State(app): State<Arc<App>>,
-    Path(kind): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn import(State(app): State<Arc<App>>, Path(kind): Path<String>, request: Request) -> Result<Response, Failure> {
     let (change, request) = Change::begin(app, request, &kind, "document.import").await?;
     let DocumentImportRequest { text, activate } =
         json_body::read_within(&change.app, request, RULES_REQUEST_BYTES_MAX).await?;
@@ -136,7 +194,7 @@ pub(super) async fn import(
 }
 
 /// `DELETE /v1/documents/{kind}/{id}`
-pub(super) async fn delete(
+async fn delete(
     State(app): State<Arc<App>>,
     Path((kind, id)): Path<(String, String)>,
     request: Request,
@@ -149,7 +207,7 @@ pub(super) async fn delete(
 }
 
 /// `POST /v1/documents/{kind}/{id}/activate`
-pub(super) async fn activate(
+async fn activate(
     State(app): State<Arc<App>>,
     Path((kind, id)): Path<(String, String)>,
     request: Request,
@@ -160,7 +218,7 @@ pub(super) async fn activate(
 }
 
 /// `POST /v1/documents/{kind}/{id}/deactivate`
-pub(super) async fn deactivate(
+async fn deactivate(
     State(app): State<Arc<App>>,
     Path((kind, id)): Path<(String, String)>,
     request: Request,
@@ -170,7 +228,7 @@ pub(super) async fn deactivate(
 }
 
 /// `POST /v1/documents/{kind}/{id}/rollback`
-pub(super) async fn roll_back(
+async fn roll_back(
     State(app): State<Arc<App>>,
     Path((kind, id)): Path<(String, String)>,
     request: Request,

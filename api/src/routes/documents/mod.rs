@@ -7,7 +7,7 @@ pub(crate) mod mentions;
 use std::sync::Arc;
 
 use axum::extract::Request;
-use vigil_backend::{Collection, DocumentBackend, FailureKind, restricted_member};
+use vigil_backend::{Collection, DocumentBackend, DocumentDetails, FailureKind, restricted_member};
 use vigil_crdt::control::Role;
 use vigil_documents::{Kind, Storage, kinds};
 
@@ -15,28 +15,25 @@ use crate::app::App;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
-use crate::http::methods::{get, post};
-use crate::router::{Needs, READ, Route};
+use crate::http::routes::Routes;
+use crate::schemas::{Operation, json_text};
 
-const POST: Needs = &[("post", Need::Read)];
+pub(super) fn routes(api: &mut Routes) {
+    inspect::routes(api);
+    change::routes(api);
+}
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/documents", READ, get(inspect::kinds)),
-        ("/v1/documents/{kind}", &[("get", Need::Read), ("post", Need::Read)], get(inspect::list).post(change::import)),
-        (
-            "/v1/documents/{kind}/{id}",
-            &[("get", Need::Read), ("put", Need::Read), ("delete", Need::Read)],
-            get(inspect::show).put(change::save).delete(change::delete),
-        ),
-        ("/v1/documents/{kind}/{id}/history", READ, get(inspect::history)),
-        ("/v1/documents/{kind}/{id}/diff", READ, get(inspect::diff)),
-        ("/v1/documents/{kind}/{id}/activate", POST, post(change::activate)),
-        ("/v1/documents/{kind}/{id}/deactivate", POST, post(change::deactivate)),
-        ("/v1/documents/{kind}/{id}/rollback", POST, post(change::roll_back)),
-        ("/v1/export/documents/{kind}", READ, get(inspect::export)),
-        ("/v1/lint/documents/{kind}", POST, post(inspect::validate)),
-    ]
+fn kind_parameter(op: &mut Operation) {
+    op.details("The kind decides which role is needed.");
+    op.path("kind").about("A name from `/v1/documents`");
+}
+
+fn document_response(op: &mut Operation) {
+    op.response(200).json::<DocumentDetails>().about("The document").example(json_text!({
+        "id": "errors", "title": "Errors", "state": "saved", "base": ["9f86d081"], "active_version": null,
+        "conflicts": [], "edited": "2026-01-31T12:00:00Z", "by": "site-a", "content": { "title": "Errors" },
+        "text": "title: Errors\n", "alternatives": []
+    }));
 }
 
 /// What a request does with documents.

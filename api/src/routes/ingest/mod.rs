@@ -20,22 +20,143 @@ use vigil_model::limits::FIELD_NAME_BYTES_MAX;
 use vigil_model::{Class, Hash, Records};
 use vigil_query::stream::SOURCE;
 
-use self::response::{Outcome, Rejected};
+use self::response::{IngestAnswer, Outcome, Rejected};
 use self::submit::Submitter;
 use crate::app::App;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::body::{self, BodyReader, PIECE_BYTES};
-use crate::http::failure::Failure;
+use crate::http::failure::{Envelope, Failure};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::inputs;
 use crate::limits::REQUEST_BYTES_MAX;
 use crate::routes::sync;
+use crate::schemas::{Content, Either, json_text};
 
 /// The parameters that hints list. The deprecated `seal` and `durable` are accepted too.
 const PARAMETERS: &[&str] =
     &["source", "format", "time_field", "message_field", "flush", "class", "replicas", "timeout"];
 /// Default timeout for waiting on peer copies.
 const COPIES_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/ingest", Need::Write, ingest, |op| {
+        op.id("ingest").summary("Ingest events");
+        op.details(
+            "Responds once the accepted events are on disk. An invalid line does not affect the others.\n\n\
+             **Body.** The Content-Type selects the format: `application/x-ndjson` (one object per line), \
+             `application/json` (an array or a sequence of objects, detected from the first line), `text/plain` (each \
+             line is a `message`; no time is extracted) or `text/csv`. Without one, or with \
+             `application/octet-stream` or `application/x-www-form-urlencoded`, the format is detected from the first \
+             bytes. A charset other than UTF-8 gets 415. gzip and zstd are also detected without a Content-Encoding. \
+             The body may have 1 GiB, before and after decompression.\n\n\
+             **Event time.** The time comes from `time_field`, or else from the first of these fields that parses as \
+             a time: `_time`, `time`, `timestamp`, `@timestamp`, `ts`, `eventTime`, `EventTime`, `datetime`, `date`, \
+             `Timestamp`, `TimeCreated`, `__REALTIME_TIMESTAMP`. That field becomes `_time`; a field that does not \
+             parse stays as it is. An event without a time gets its arrival time and `_time_assumed`.\n\n\
+             **Fields.**\n\n\
+             - Nested objects become dotted names, and an empty object becomes the text `{}`. Lists stay lists, and \
+             an object inside a list becomes JSON text. A duplicate key keeps its last value.\n\
+             - Integers beyond 64 bits and numbers beyond a double are stored exactly, as text.\n\
+             - The reserved names `_time` (if it is not a time), `_id`, `_log`, `_class` and `_time_assumed` get a \
+             trailing underscore.\n\
+             - In a systemd journal event (one with `__REALTIME_TIMESTAMP`), `MESSAGE` becomes `message` unless that \
+             exists.\n\
+             - An event gets `parse_error` if it is a plain line whose invalid UTF-8 became U+FFFD, or if the given \
+             `time_field` is missing or is not a time.",
+        );
+        op.query("source").max_length(512).about("Sets `source` on events that lack it");
+        op.query("time_field")
+            .max_length(512)
+            .about("Field that holds the event time; use a dotted name for a nested field");
+        op.query("message_field")
+            .max_length(512)
+            .about("Field that becomes `message`; the event's own `message` then becomes `message_`");
+        op.query("format").about("Name of the log format to parse the body as; overrides the Content-Type");
+        op.query("flush").boolean().default(true).about(
+            "Write the events as soon as the disk is idle. With `false` they wait about 20 ms for others, which \
+             saves space",
+        );
+        op.query("seal").deprecated().one_of(&["now"]).about("Deprecated alias: `seal=now` means `flush=true`");
+        op.query("class").one_of(&["logs"]).default("logs").about("Clients may send only `logs`");
+        op.query("replicas").integer().min(0).default(0).about(
+            "Respond once this many peers, not counting this node, also have the events on disk. More than the \
+             cluster has gets 400",
+        );
+        op.query("durable").deprecated().integer().min(0).default(0).about("Deprecated alias of `replicas`");
+        op.query("timeout")
+            .default("10")
+            .about("How long to wait for the `replicas`, in seconds or with a unit; at most 600 s");
+        op.header("Content-Encoding").one_of(&["identity", "gzip", "zstd", "deflate"]).about(
+            "The body is decompressed as it streams in. An unsupported encoding gets 415 `content_encoding`, and an \
+             unsupported Content-Type 415 `content_type`",
+        );
+        op.header("Idempotency-Key").min_length(1).max_length(255).about(
+            "1 to 255 visible characters. A request with this key is applied once within 24 hours: a repeat returns \
+             the same receipt, resumes an interrupted attempt, or gets 429 while the first attempt is running. The \
+             same key with another body or other parameters gets 422 `key_reused`. The body is buffered, so it may \
+             have at most 32 MiB",
+        );
+        op.required_body()
+            .media("application/x-ndjson")
+            .text_example("{\"level\":\"error\",\"message\":\"disk full\"}\n")
+            .any_json()
+            .example(json_text!([{ "level": "error", "message": "disk full" }]))
+            .media("text/plain")
+            .text_example("disk full on /dev/sda1\n")
+            .media("application/octet-stream");
+        op.response(200)
+            .json::<IngestAnswer>()
+            .about(
+                "All valid events are durable, and `rejected` lists the invalid lines. A repeat of a completed \
+                 request with the same Idempotency-Key has the header `X-Vigil-Replayed: true`",
+            )
+            .example(json_text!({
+                "accepted": 2,
+                "rejected": [{ "line": 2, "reason": "not a JSON object: expected value at line 1 column 1" }],
+                "rejected_total": 1, "time_assumed": 2,
+                "receipt": {
+                    "log": "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq.aaaqeayeaudaocajbifqydiob4",
+                    "blocks": [{
+                        "seq": 7, "hash": "5f0c7a6a2d4ef3d8b21b6f1f1a1ab5cb3ec8cbd2a6a44d5be86ad2ee6a3b0f11",
+                        "class": "logs", "first": 0, "count": 2
+                    }],
+                    "durable": { "asked": 1, "reached": 1 }
+                }
+            }));
+        op.response(202).json::<IngestAnswer>().about(
+            "As 200, but fewer peers than `replicas` had the events at the timeout; see `peers_reached` in the \
+             receipt. The events keep replicating, and a retry with the same Idempotency-Key waits again",
+        );
+        op.responses(&[400, 408, 413, 429, 503, 507], failed_response);
+        op.errors(&[403, 415, 422]);
+    });
+}
+
+fn failed_response(response: &mut Content) {
+    response
+        .named("Ingest")
+        .json::<Either<IngestAnswer, Envelope>>()
+        .about(
+            "The request failed or was cut short. `accepted` and `receipt` report the events that are durable \
+             anyway; resending duplicates them unless the request has an Idempotency-Key. If the node cannot accept \
+             the rest of a request, it pauses reading and retries for up to 30 seconds before it fails. 429 and 503 \
+             include Retry-After if a retry can succeed.\n\n\
+             - 400 `no_events`, `all_rejected`: nothing was stored.\n\
+             - 400 `broken_body`: the body is truncated or its compression is corrupt.\n\
+             - 408 `slow_body`: no data arrived for 60 s.\n\
+             - 413 `too_large`: the body exceeds its limit.\n\
+             - 429 `busy`: the queues are full, or 256 ingest requests are running.\n\
+             - 503 `store`, `stopping`, `fenced`: the store is failing, or the node is stopping or fenced.\n\
+             - 507 `no_space`: the disk is full or `storage.max_disk` is reached. Reads continue, and ingest resumes \
+             automatically.",
+        )
+        .example(json_text!({
+            "error": { "code": "no_events", "message": "no events in the body", "hint": "send one event a line" },
+            "accepted": 0, "rejected": [], "rejected_total": 0, "time_assumed": 0, "receipt": null
+        }));
+}
 
 /// Options of an ingest request.
 struct IngestOptions {
@@ -47,7 +168,7 @@ struct IngestOptions {
 }
 
 /// Handles `POST /v1/ingest`.
-pub(crate) async fn ingest(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn ingest(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let (parts, body) = request.into_parts();
     let (order, key, _place) = match prepare(&app, &parts) {
         Ok(prepared) => prepared,

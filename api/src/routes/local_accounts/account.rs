@@ -17,14 +17,108 @@ use super::invitation::check_password;
 use super::login::start_session;
 use super::proof::{Caller, Claim, Device, GivenCredentials, Proved, Refused, ceremony, check_totp, wrong_factor};
 use super::stored::{Account, PASSWORD, Recovery, Totp, new_id};
-use super::{Pending, body, refusal, totp};
+use super::{Pending, body, refusal, refused_response, totp};
 use crate::app::App;
+use crate::auth::need::Need;
+use crate::auth::sign_in_answer::SignInAnswer;
 use crate::http::failure::Failure;
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::routes::accounts::session_of;
+use crate::schemas::{Operation, json_text};
 
 const PASSKEYS_MAX: usize = 8;
 const LABEL_CHARS_MAX: usize = 64;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/account/factors", Need::Person, factors, |op| {
+        op.id("listFactors").summary("List your second factors");
+        op.response(200).json::<FactorsStatus>().about("The second factors, without secrets").example(json_text!({
+            "totp": true, "passkeys": [{ "id": "a2V5", "label": "laptop", "host": "logs.example.com" }],
+            "recovery_codes_left": 10
+        }));
+        op.errors(&[409]);
+    });
+    api.post("/v1/account/factors/remove", Need::Person, remove_factor, |op| {
+        op.id("removeFactor").summary("Remove a second factor");
+        op.body().json::<Removal>();
+        op.response(200)
+            .json::<RecoveryCodes>()
+            .about("The factor is removed")
+            .example(json_text!({ "recovery_codes": [] }));
+        op.responses(&[401], refused_response);
+        op.errors(&[404, 409]);
+    });
+    api.post("/v1/account/password", Need::Person, change_password, |op| {
+        op.id("changePassword").summary("Change your password and end all your sessions");
+        op.body().json::<NewPassword>();
+        op.response(200)
+            .json::<SignInAnswer>()
+            .about("A new session; a cookie session is returned as a cookie")
+            .example(json_text!({
+                "session": "vigil_session_…", "user": "aeaqcaibaeaqcaibaeaqcaibae", "expires": "2026-01-31T13:00:00Z",
+                "ends": "2026-02-01T00:00:00Z", "device": "mfrg….5f0c…"
+            }));
+        op.errors(&[400]);
+        op.responses(&[401], refused_response);
+    });
+    api.post("/v1/account/totp", Need::Person, begin_totp, |op| {
+        op.id("beginTotp").summary("Start setting up one-time codes");
+        op.body().json::<GivenCredentials>();
+        op.response(200)
+            .json::<TotpOffer>()
+            .about("The secret for an authenticator app; confirm it on this node within ten minutes")
+            .example(json_text!({ "secret": "MFRG…", "uri": "otpauth://totp/Vigil:ada?secret=MFRG…&issuer=Vigil" }));
+        op.responses(&[401], refused_response);
+    });
+    api.post("/v1/account/totp/confirm", Need::Person, confirm_totp, |op| {
+        op.id("confirmTotp").summary("Finish setting up one-time codes");
+        op.body().json::<Confirmation>();
+        op.with(activated_response);
+        op.errors(&[401, 409]);
+    });
+    api.post("/v1/account/passkeys/options", Need::Person, begin_passkey, |op| {
+        op.id("beginPasskey").summary("Start adding a passkey");
+        op.body().json::<GivenCredentials>();
+        op.response(200)
+            .about(
+                "Options for PublicKeyCredential.parseCreationOptionsFromJSON; send the credential to this node \
+                 within ten minutes",
+            )
+            .any_json()
+            .schema(json_text!({ "type": "object", "required": ["challenge", "rp", "user", "pubKeyCredParams"] }))
+            .example(json_text!({
+                "challenge": "mfrg…", "rp": { "id": "logs.example.com", "name": "Vigil" },
+                "user": { "id": "YWRh", "name": "ada", "displayName": "ada" },
+                "pubKeyCredParams": [{ "type": "public-key", "alg": -7 }]
+            }));
+        op.responses(&[401], refused_response);
+        op.errors(&[409]);
+    });
+    api.post("/v1/account/passkeys", Need::Person, add_passkey, |op| {
+        op.id("addPasskey").summary("Finish adding a passkey");
+        op.body().json::<NewPasskey>();
+        op.with(activated_response);
+        op.errors(&[401, 409]);
+    });
+    api.post("/v1/account/recovery-codes", Need::Person, renew_recovery_codes, |op| {
+        op.id("renewRecoveryCodes").summary("Replace your recovery codes");
+        op.body().json::<GivenCredentials>();
+        op.response(200)
+            .json::<RecoveryCodes>()
+            .about("Ten new codes, which are returned only once")
+            .example(json_text!({ "recovery_codes": ["mfrg-gzdf-mztw-q2lk-nnwg-23tp"] }));
+        op.responses(&[401], refused_response);
+        op.errors(&[404]);
+    });
+}
+
+fn activated_response(op: &mut Operation) {
+    op.response(200)
+        .json::<RecoveryCodes>()
+        .about("The factor is active. Includes recovery codes unless the account already has some")
+        .example(json_text!({ "recovery_codes": [] }));
+}
 
 /// A signed-in user's request about their own local account.
 struct OwnAccountRequest {
@@ -89,7 +183,7 @@ struct PasskeyStatus {
 }
 
 /// `GET /v1/account/factors`
-pub(super) async fn factors(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn factors(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let account = load(&app, session_of(&request).person)?;
     let passkeys = account.factors.passkeys.iter().map(|key| PasskeyStatus {
         id: key.id.clone(),
@@ -112,7 +206,7 @@ pub(crate) struct NewPassword {
 }
 
 /// `POST /v1/account/password`: ends all sessions and returns a new one.
-pub(super) async fn change_password(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn change_password(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let cookie = !request.headers().contains_key(header::AUTHORIZATION);
     let (mut own, order): (_, NewPassword) = OwnAccountRequest::read(&app, "user.password.change", request).await?;
     check_password(&order.new_password, &own.name)?;
@@ -137,7 +231,7 @@ pub(crate) struct TotpOffer {
 }
 
 /// `POST /v1/account/totp`: nothing changes until it is confirmed.
-pub(super) async fn begin_totp(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn begin_totp(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let (own, given) = OwnAccountRequest::read(&app, "user.totp.add", request).await?;
     let proved = own.prove(&app, &given).await?;
     Ok(reply::json(StatusCode::OK, &offer_totp(&app, &proved.account)?))
@@ -158,7 +252,7 @@ pub(crate) struct Confirmation {
 }
 
 /// `POST /v1/account/totp/confirm`
-pub(super) async fn confirm_totp(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn confirm_totp(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let (own, order): (_, Confirmation) = OwnAccountRequest::read(&app, "user.totp.add", request).await?;
     let _changing = app.local.changing.lock().await;
     let code: String = order.code.split_whitespace().collect();
@@ -185,7 +279,7 @@ fn not_begun() -> Failure {
 }
 
 /// `POST /v1/account/passkeys/options`
-pub(super) async fn begin_passkey(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn begin_passkey(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let (own, given) = OwnAccountRequest::read(&app, "user.passkey.add", request).await?;
     let challenge = new_id()?;
     let ceremony = ceremony(&app, &challenge).ok_or_else(|| {
@@ -212,7 +306,7 @@ pub(crate) struct NewPasskey {
 }
 
 /// `POST /v1/account/passkeys`
-pub(super) async fn add_passkey(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn add_passkey(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let (own, order): (_, NewPasskey) = OwnAccountRequest::read(&app, "user.passkey.add", request).await?;
     if order.label.chars().count() > LABEL_CHARS_MAX || order.label.contains(char::is_control) {
         return Err(Failure::Request(format!("a label must be one line of at most {LABEL_CHARS_MAX} characters")));
@@ -240,7 +334,7 @@ pub(super) async fn add_passkey(State(app): State<Arc<App>>, request: Request) -
 }
 
 /// `POST /v1/account/recovery-codes`: the old ones stop working.
-pub(super) async fn renew_recovery_codes(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn renew_recovery_codes(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let (own, given) = OwnAccountRequest::read(&app, "user.recovery_codes.renew", request).await?;
     let Proved { account, .. } = &mut own.prove(&app, &given).await?;
     if account.factors.is_empty() {
@@ -260,7 +354,7 @@ pub(crate) struct Removal {
 }
 
 /// `POST /v1/account/factors/remove`
-pub(super) async fn remove_factor(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn remove_factor(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let (own, order): (_, Removal) = OwnAccountRequest::read(&app, "user.factor.remove", request).await?;
     let Proved { account, .. } = &mut own.prove(&app, &order.given).await?;
     let factors = &mut account.factors;

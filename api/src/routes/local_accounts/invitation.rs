@@ -19,14 +19,57 @@ use super::{body, is_same, password, refusal};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::http::{public_url, reply};
 use crate::routes::accounts::Accounts;
+use crate::schemas::common::user_parameter;
+use crate::schemas::json_text;
 
 /// Length of an invitation's random part, which follows the prefix and the user id.
 const SECRET_CHARS: usize = 32;
 const VALID_USUAL_S: u32 = 3 * 86_400;
 const VALID_MAX_S: u32 = 14 * 86_400;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/auth/setup", Need::Administer, setup, |op| {
+        op.id("setUp").summary("Create the first user, an administrator");
+        op.details(
+            "From another machine, send the setup code that `vigil up` printed as a bearer token. The code allows \
+             only this operation and `POST /v1/join`. It expires with the first user or token, or after an hour.",
+        );
+        op.body().json::<Setup>();
+        op.response(200)
+            .json::<FirstAdmin>()
+            .about("The user is created and can now sign in")
+            .example(json_text!({ "user": "aeaqcaibaeaqcaibaeaqcaibae" }));
+        op.errors(&[400, 409]);
+    });
+    api.post("/v1/users/{user}/invitation", Need::Administer, invite, |op| {
+        op.id("inviteUser");
+        op.summary("Invite a local account, invalidating its password, sessions and earlier invitations");
+        op.with(user_parameter);
+        op.body().json::<Invite>();
+        op.response(200)
+            .json::<NewInvitation>()
+            .about("The invitation, which is returned only once, and the URL at which to accept it")
+            .example(json_text!({
+                "invitation": "vigil_invite_…", "user": "aeaqcaibaeaqcaibaeaqcaibae",
+                "expires": "2026-02-03T12:00:00Z", "url": "https://logs.example.com"
+            }));
+        op.errors(&[404, 409]);
+    });
+    api.post("/v1/auth/accept", Need::Nothing, accept, |op| {
+        op.id("acceptInvitation").summary("Accept an invitation and set a password");
+        op.body().json::<Accept>();
+        op.response(200)
+            .json::<AcceptedInvitation>()
+            .about("The password is set and the user can now sign in")
+            .example(json_text!({ "user": "aeaqcaibaeaqcaibaeaqcaibae", "name": "bob" }));
+        op.errors(&[400, 401, 429]);
+    });
+}
 
 pub(super) fn check_password(password: &str, name: &str) -> Result<(), Failure> {
     password::check(password, name).map_err(|why| {
@@ -53,7 +96,7 @@ pub(crate) struct FirstAdmin {
 }
 
 /// `POST /v1/auth/setup`
-pub(super) async fn setup(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn setup(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("user.setup", &request);
     let Setup { name, password, full_name, email } = body(&app, request).await?;
     let data = sign_in_data(&app.local.hasher, &name, &password).await?;
@@ -126,11 +169,7 @@ pub(crate) struct NewInvitation {
 }
 
 /// `POST /v1/users/{user}/invitation`
-pub(super) async fn invite(
-    State(app): State<Arc<App>>,
-    Path(user): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn invite(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("user.invite", &request);
     let url = public_url::link(&app, &request, "");
     let by = access::of(&request).session.as_ref().map(|session| session.person);
@@ -201,7 +240,7 @@ pub(crate) struct AcceptedInvitation {
 }
 
 /// `POST /v1/auth/accept`: sets the password. Signing in follows as usual, with the second factor.
-pub(super) async fn accept(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn accept(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let caller = Caller::of(&app, "user.invitation.accept", &request);
     let order: Accept = body(&app, request).await?;
     let accounts = app.accounts()?;

@@ -11,11 +11,35 @@ use vigil_backend::FailureKind;
 
 use super::account::{enable_totp, offer_totp};
 use super::proof::{Caller, Claim, Device, GivenCredentials, NextStep, Proved, Refused};
-use super::{body, refusal};
+use super::{body, refusal, refused_response};
 use crate::app::App;
 use crate::auth::device_tokens;
+use crate::auth::need::Need;
+use crate::auth::sign_in_answer::SignInAnswer;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::routes::accounts::{Proof, sign_in};
+use crate::schemas::json_text;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/auth/login", Need::Nothing, login, |op| {
+        op.id("login").summary("Sign in with a local account");
+        op.body().json::<Login>();
+        op.response(200)
+            .json::<SignInAnswer>()
+            .about(
+                "A session, with `recovery_codes` if new ones were generated. A 401 `second_factor_needed` includes \
+                 `second_factor: {totp, passkey}`, where `passkey` holds options for the browser. A 401 \
+                 `second_factor_setup` includes `totp: {secret, uri}`",
+            )
+            .example(json_text!({
+                "session": "vigil_session_…", "user": "aeaqcaibaeaqcaibaeaqcaibae", "expires": "2026-01-31T13:00:00Z",
+                "ends": "2026-02-01T00:00:00Z", "device": "mfrg….5f0c…"
+            }));
+        op.responses(&[401], refused_response);
+        op.errors(&[429]);
+    });
+}
 
 #[derive(Deserialize, JsonSchema)]
 pub(crate) struct Login {
@@ -29,7 +53,7 @@ pub(crate) struct Login {
     cookie: bool,
 }
 
-pub(super) async fn login(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
+async fn login(State(app): State<Arc<App>>, request: Request) -> Result<Response, Refused> {
     let caller = Caller::of(&app, "user.login", &request);
     let login: Login = body(&app, request).await?;
     let name = login.name.trim();

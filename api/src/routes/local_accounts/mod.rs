@@ -20,38 +20,33 @@ use axum::response::Response;
 use serde::de::DeserializeOwned;
 
 pub use self::invitation::{FirstAdminError, create_first_admin};
+use self::proof::CredentialsRefused;
 use crate::app::App;
 use crate::auth::constant_time::is_same;
-use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
 use crate::http::json_body;
-use crate::http::methods::{get, post};
-use crate::router::{Needs, Route};
+use crate::http::routes::Routes;
+use crate::schemas::{Content, json_text};
 
 /// Maximum request size; the largest request holds a new passkey.
 const REQUEST_BYTES_MAX: usize = 16 * 1024;
 /// Lifetime of a pending challenge or unconfirmed TOTP secret.
 const PENDING_TIME: Duration = Duration::from_secs(600);
 
-pub(crate) fn routes() -> Vec<Route> {
-    const PUBLIC: Needs = &[("post", Need::Nothing)];
-    const PERSON: Needs = &[("post", Need::Person)];
-    const ADMIN: Needs = &[("post", Need::Administer)];
-    let routes: Vec<Route> = vec![
-        ("/v1/auth/setup", ADMIN, post(invitation::setup)),
-        ("/v1/users/{user}/invitation", ADMIN, post(invitation::invite)),
-        ("/v1/auth/accept", PUBLIC, post(invitation::accept)),
-        ("/v1/auth/login", PUBLIC, post(login::login)),
-        ("/v1/account/factors", &[("get", Need::Person)], get(account::factors)),
-        ("/v1/account/factors/remove", PERSON, post(account::remove_factor)),
-        ("/v1/account/password", PERSON, post(account::change_password)),
-        ("/v1/account/totp", PERSON, post(account::begin_totp)),
-        ("/v1/account/totp/confirm", PERSON, post(account::confirm_totp)),
-        ("/v1/account/passkeys/options", PERSON, post(account::begin_passkey)),
-        ("/v1/account/passkeys", PERSON, post(account::add_passkey)),
-        ("/v1/account/recovery-codes", PERSON, post(account::renew_recovery_codes)),
-    ];
-    routes.into_iter().map(|(path, needs, handler)| (path, needs, handler.route_layer(from_fn(to_the_end)))).collect()
+pub(super) fn routes(api: &mut Routes) {
+    let all = Routes::of(&[invitation::routes, login::routes, account::routes]);
+    api.merge(all.route_layer(from_fn(to_the_end)));
+}
+
+fn refused_response(response: &mut Content) {
+    response
+        .named("CredentialsRefused")
+        .json::<CredentialsRefused>()
+        .about("The credentials are wrong, or a second factor is needed")
+        .example(json_text!({
+            "error": { "code": "second_factor_needed", "message": "this account has a second factor" },
+            "second_factor": { "totp": true, "passkey": null }
+        }));
 }
 
 /// Runs the handler to completion, so that a client disconnect cannot leave a change half done or unaudited.

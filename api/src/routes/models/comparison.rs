@@ -13,17 +13,33 @@ use vigil_query::{Permission, TimeRange};
 use super::{Answer, admit, backend};
 use crate::app::App;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::compat::gaps::Gaps;
 use crate::http::failure::Failure;
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::routes::documents::Intent;
 use crate::routes::query::{Deadline, run_whole, time_range};
 
 const THRESHOLD_DEFAULT: f64 = 0.5;
 const EXAMPLES: usize = 10;
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/models/{name}/comparison", Need::Read, compare, |op| {
+        op.id("compareModel").summary("Show where the candidate and the active version disagree");
+        op.path("name").about("The model");
+        op.query("threshold")
+            .number()
+            .about("The versions disagree if only one of their scores reaches this; 0.5 by default");
+        op.query("from").about("Start of the time range, as for a query");
+        op.query("to").about("End of the time range");
+        op.response(200).json::<ModelComparison>().about("The comparison of the events that the caller may read");
+        op.errors(&[400, 404, 409]);
+    });
+}
+
 /// `GET /v1/models/{name}/comparison`
-pub(super) async fn compare(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
+async fn compare(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Answer {
     // A caller with a scope may compare the events in it, and learns only two numbers of the document.
     let mut params = admit(&app, &request, Intent::Display)?;
     let now = app.backend.now();

@@ -7,7 +7,10 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{Credentials, FailureKind, ModelActivationRequest, ModelChange, ModelUpload, ScoringBackend, fail};
+use vigil_backend::{
+    Credentials, FailureKind, ModelActivationRequest, ModelChange, ModelList, ModelStatus, ModelUpload, ScoringBackend,
+    fail,
+};
 use vigil_documents::kinds::models::KIND;
 use vigil_models::limits::FILE_BYTES_MAX;
 
@@ -16,23 +19,67 @@ use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{delete, get, post};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
-use crate::router::Route;
+use crate::schemas::Operation;
 
 type Answer = Result<Response, Failure>;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/models", &[("get", Need::Read)], get(list)),
-        ("/v1/models/{name}", &[("get", Need::Read), ("delete", Need::Administer)], get(show).delete(remove)),
-        ("/v1/models/{name}/activate", &[("post", Need::Administer)], post(activate)),
-        ("/v1/models/{name}/comparison", &[("get", Need::Read)], get(comparison::compare)),
-        ("/v1/models/{name}/rollback", &[("post", Need::Administer)], post(roll_back)),
-        ("/v1/models/{name}/versions", &[("post", Need::Administer)], post(add)),
-        ("/v1/models/{name}/versions/{version}", &[("delete", Need::Administer)], delete(remove_version)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    comparison::routes(api);
+    api.get("/v1/models", Need::Read, list, |op| {
+        op.id("listModels").summary("List the models that score events");
+        op.response(200).json::<ModelList>().about("The models");
+    });
+    api.get("/v1/models/{name}", Need::Read, show, |op| {
+        op.id("getModel").summary("Show a model's versions and its state on each member");
+        op.path("name").about("The model");
+        op.response(200).json::<ModelStatus>().about("The model, even a deleted one");
+        op.errors(&[404]);
+    });
+    api.delete("/v1/models/{name}", Need::Administer, remove, |op| {
+        op.id("deleteModel").summary("Delete a model and its files on every member");
+        op.path("name").about("The model");
+        op.with(changed_response);
+        op.errors(&[404]);
+    });
+    api.post("/v1/models/{name}/activate", Need::Administer, activate, |op| {
+        op.id("activateModel").summary("Activate a version that the members can load");
+        op.path("name").about("The model");
+        op.body().json::<ModelActivationRequest>();
+        op.with(changed_response);
+        op.errors(&[400, 404, 409]);
+    });
+    api.post("/v1/models/{name}/rollback", Need::Administer, roll_back, |op| {
+        op.id("rollBackModel").summary("Activate the previous version again");
+        op.path("name").about("The model");
+        op.with(changed_response);
+        op.errors(&[404, 409]);
+    });
+    api.post("/v1/models/{name}/versions", Need::Administer, add, |op| {
+        op.id("addModelVersion").summary("Add an ONNX file as the candidate");
+        op.path("name").about("The model");
+        op.query("features").required().about("The fields that the model takes, in order, separated by commas");
+        op.query("output").about("The output that has the score");
+        op.query("column").integer().about("The column of that output, from 0");
+        op.required_body().about("The ONNX file, of at most 16 MiB").media("application/octet-stream");
+        op.with(changed_response);
+        op.errors(&[400, 409, 413]);
+    });
+    api.delete("/v1/models/{name}/versions/{version}", Need::Administer, remove_version, |op| {
+        op.id("deleteModelVersion").summary("Delete a version and its file on every member");
+        op.path("name").about("The model");
+        op.path("version").integer().about("Its number");
+        op.with(changed_response);
+        op.errors(&[400, 404, 409]);
+    });
+}
+
+fn changed_response(op: &mut Operation) {
+    op.response(200)
+        .json::<ModelStatus>()
+        .about("The change is durable on this node; `nodes` tells which members have applied it");
 }
 
 /// `GET /v1/models`

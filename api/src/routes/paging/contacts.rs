@@ -6,7 +6,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_accounts::{CONTACTS_TOPIC, PersonId};
-use vigil_backend::{Access, ContactMethod, Contacts, FailureKind};
+use vigil_backend::{Access, ContactList, ContactMethod, Contacts, FailureKind};
 
 use super::paging;
 use crate::app::App;
@@ -16,8 +16,58 @@ use crate::auth::need::Need;
 use crate::auth::rate_limits::{Limiter, Rate, RateKey};
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
 use crate::routes::alerts::receivers::Deliveries;
+use crate::schemas::{Operation, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/oncall/contacts", Need::Read, list, |op| {
+        op.id("listContacts").summary("List how users are reached, without addresses");
+        op.response(200).json::<ContactList>().about("All users for an operator; otherwise the caller").example(
+            json_text!({
+                "people": [{ "id": "dcgxa3ylmvzxiylcnrsw4zlsme", "name": "ana", "methods": ["sms"], "quiet": false }],
+                "providers": ["email", "sms"]
+            }),
+        );
+        op.errors(&[400, 503]);
+    });
+    api.get("/v1/oncall/contacts/{user}", Need::Read, show, |op| {
+        op.id("contacts").summary("Show a user's contacts");
+        op.with(user_parameter);
+        op.response(200)
+            .json::<Contacts>()
+            .about("The contacts")
+            .example(json_text!({ "methods": [{ "via": "sms", "address": "+15550123" }] }));
+        op.errors(&[400, 404, 503]);
+    });
+    api.put("/v1/oncall/contacts/{user}", Need::Read, save, |op| {
+        op.id("saveContacts").summary("Replace a user's contacts");
+        op.with(user_parameter);
+        op.required_body()
+            .json::<Contacts>()
+            .example(json_text!({ "methods": [{ "via": "sms", "address": "+15550123" }] }));
+        op.response(200)
+            .json::<Contacts>()
+            .about("The saved contacts")
+            .example(json_text!({ "methods": [{ "via": "sms", "address": "+15550123" }] }));
+        op.errors(&[400, 404, 503]);
+    });
+    api.post("/v1/oncall/contacts/{user}/test", Need::Read, test, |op| {
+        op.id("testContacts").summary("Send a test message to a user");
+        op.with(user_parameter);
+        op.query("via").about("Use only this contact method");
+        op.response(200)
+            .json::<Deliveries>()
+            .about("The outcome for each method")
+            .example(json_text!({ "deliveries": [{ "channel": "sms", "error": null }] }));
+        op.errors(&[400, 404, 503]);
+    });
+}
+
+fn user_parameter(op: &mut Operation) {
+    op.path("user").about("`me`, or a login name, e-mail address or id. Other users require the operator role");
+}
 
 /// Rate limits for each user. A save stays in the control log forever, and a test message may cost money.
 pub(crate) struct ContactLimits {
@@ -36,7 +86,7 @@ impl Default for ContactLimits {
 }
 
 /// `GET /v1/oncall/contacts`
-pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
     let caller = access::of(&request).clone();
     let users = if manages_everybody(&caller) {
@@ -48,22 +98,14 @@ pub(super) async fn list(State(app): State<Arc<App>>, request: Request) -> Resul
 }
 
 /// `GET /v1/oncall/contacts/{user}`
-pub(super) async fn show(
-    State(app): State<Arc<App>>,
-    Path(user): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn show(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
     let user = permitted(&app, access::of(&request), &user)?;
     Ok(reply::json(StatusCode::OK, &stored(&app, user)?))
 }
 
 /// `PUT /v1/oncall/contacts/{user}`
-pub(super) async fn save(
-    State(app): State<Arc<App>>,
-    Path(user): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn save(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("contacts.save", &request).without_message();
     let caller = access::of(&request).clone();
     let user = match permitted(&app, &caller, &user) {
@@ -93,11 +135,7 @@ async fn store(app: &App, caller: &Access, user: PersonId, contacts: &Contacts) 
 }
 
 /// `POST /v1/oncall/contacts/{user}/test`
-pub(super) async fn test(
-    State(app): State<Arc<App>>,
-    Path(user): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn test(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Result<Response, Failure> {
     let mut params = Params::of_uri(request.uri());
     let via = params.take("via")?;
     params.finish(&["via"])?;

@@ -8,33 +8,51 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::PagingBackend;
+use vigil_backend::{PageReport, PagingBackend, RoutingStatus};
 
 pub(crate) use self::contacts::ContactLimits;
 use crate::app::App;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::methods::{get, post};
 use crate::http::params::Params;
 use crate::http::reply;
-use crate::router::{READ, Route};
+use crate::http::routes::Routes;
 use crate::routes::report::period;
 use crate::routes::{accounts, alerts};
+use crate::schemas::common::period_parameters;
+use crate::schemas::json_text;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/oncall/routing", &[("get", Need::Operate)], get(routing)),
-        ("/v1/oncall/report", READ, get(report)),
-        ("/v1/oncall/contacts", READ, get(contacts::list)),
-        (
-            "/v1/oncall/contacts/{user}",
-            &[("get", Need::Read), ("put", Need::Read)],
-            get(contacts::show).put(contacts::save),
-        ),
-        ("/v1/oncall/contacts/{user}/test", &[("post", Need::Read)], post(contacts::test)),
-        ("/v1/incidents/{id}/postmortem", READ, get(postmortem::draft)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    contacts::routes(api);
+    postmortem::routes(api);
+    api.get("/v1/oncall/routing", Need::Operate, routing, |op| {
+        op.id("routingStatus");
+        op.summary("List this node's declared secrets, and what would keep it from delivering a page");
+        op.response(200).json::<RoutingStatus>().about("Names of secrets, and problems").example(json_text!({
+            "secrets": { "slack": ["hooks.slack.com"] },
+            "problems": [{ "kind": "route", "id": "db", "message": "there is no active receiver `chat`" }],
+            "complete": true
+        }));
+        op.errors(&[400, 503]);
+    });
+    api.get("/v1/oncall/report", Need::Read, report, |op| {
+        op.id("pageReport").summary("Count pages per person, with the time to acknowledge");
+        op.with(period_parameters);
+        op.response(200).json::<PageReport>().about("The report").example(json_text!({
+            "from": "2026-01-24T12:00:00Z", "to": "2026-01-31T12:00:00Z",
+            "total": {
+                "name": "all", "pages": 3, "incidents": 2, "acknowledged": 1, "median_ms": 42000,
+                "longest_ms": 42000
+            },
+            "people": [{
+                "name": "ana", "pages": 3, "incidents": 2, "acknowledged": 1, "median_ms": 42000,
+                "longest_ms": 42000
+            }],
+            "receivers": [], "warnings": []
+        }));
+        op.errors(&[400, 503]);
+    });
 }
 
 fn paging(app: &App) -> Result<Arc<dyn PagingBackend>, Failure> {

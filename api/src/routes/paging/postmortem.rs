@@ -13,22 +13,33 @@ use vigil_respond::OWN_LABELS;
 
 use crate::app::App;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::routes::{accounts, actions, alerts, workflows};
+use crate::schemas::json_text;
 
 const QUESTIONS: &str = "## Impact\n\n_Who was affected, how, and for how long?_\n\n\
     ## Causes\n\n_What made this possible, and what set it off?_\n\n\
     ## Response\n\n_What helped, and what slowed us down?_\n\n\
     ## Follow-up\n\n- [ ] _Action, owner and due date_\n";
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/incidents/{id}/postmortem", Need::Read, draft, |op| {
+        op.id("postmortem").summary("Draft a postmortem from an incident's timeline");
+        op.path("id").about("Incident id, or a prefix of it");
+        op.response(200)
+            .json::<Postmortem>()
+            .about("The draft")
+            .example(json_text!({ "markdown": "# Postmortem: Disk full\n" }));
+        op.errors(&[400, 404, 503]);
+    });
+}
+
 /// `GET /v1/incidents/{id}/postmortem`
-pub(super) async fn draft(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn draft(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let alerts = alerts::open(&app, &request)?;
     Params::of_uri(request.uri()).finish(&[])?;
     let mut story = alerts.incident(id).await?;

@@ -27,13 +27,43 @@ use super::{accounts, assets, span_copies, subscriptions};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
 use crate::limits::ERASURE_REQUEST_BYTES_MAX;
 use crate::routes::query::Deadline;
+use crate::schemas::json_text;
 
 /// Timeout for finding the events.
 const TIME_LIMIT: Duration = Duration::from_secs(600);
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/privacy/erase", Need::Administer, erase, |op| {
+        op.id("erase").summary("Erase events on every node, or count them");
+        op.details(
+            "With `dry_run`, only counts the events. Otherwise, queries on this node no longer find them once the \
+             response is sent, and each member destroys them, also on disk, when it receives the request; \
+             `/v1/privacy/erasures` shows the progress. Control records list the events and the reason. The filter \
+             stays on this node and also erases matching events that arrive late, unless `no_late` is set. Legal \
+             holds take precedence.",
+        );
+        op.body().json::<ErasureRequest>().example(json_text!({
+            "where": "user.email:\"anna@x.example\"", "from": "2026-01-01", "reason": "request 17",
+            "dry_run": true
+        }));
+        op.response(200)
+            .json::<ErasureStarted>()
+            .about("The matching events, and the erasure request if one was created")
+            .example(json_text!({
+                "request": "r1", "records": 1, "late_until": null, "members_search": false,
+                "warnings": ["no erasure reaches backups, exports, …"], "events": 1,
+                "classes": { "logs": { "events": 1 } }, "nodes": { "site-a": 1 }, "oldest": "2026-01-31T12:00:00Z",
+                "newest": "2026-01-31T12:00:00Z", "samples": ["an event"], "held": 0, "unknown": 0, "missing": []
+            }));
+        op.errors(&[400, 503]);
+    });
+}
 
 /// The people that a filter names.
 #[derive(Default)]
@@ -45,7 +75,7 @@ struct Subjects {
 }
 
 /// Erases the events, or only counts them in a dry run.
-pub(super) async fn erase(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn erase(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("privacy.erase", &request);
     let by = access::of(&request).clone();
     let permission = access::permission(&by, app.backend.now())?;

@@ -11,14 +11,10 @@ mod span_copies;
 pub(crate) mod status;
 mod subscriptions;
 
-use crate::auth::need::Need;
-use crate::http::methods::{get, post};
-use crate::router::{READ, Route};
+use crate::http::routes::Routes;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/privacy/erase", &[("post", Need::Administer)], post(erase::erase)),
-        ("/v1/privacy/erasures", READ, get(status::erasures)),
-        ("/v1/privacy/report", READ, get(report::report)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    erase::routes(api);
+    status::routes(api);
+    report::routes(api);
 }

@@ -18,9 +18,11 @@ use super::{accounts, assets, subscriptions};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
 use crate::http::reply;
+use crate::http::routes::Routes;
 use crate::routes::query::{Deadline, Pager};
 
 /// Timeout of a report.
@@ -28,8 +30,29 @@ const TIME_LIMIT: Duration = Duration::from_secs(600);
 /// Approximate size of each response chunk.
 const CHUNK_BYTES: usize = 64 * 1024;
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/privacy/report", Need::Read, report, |op| {
+        op.id("subjectReport").summary("Report the data held about a subject");
+        op.details(
+            "Returns counts by class, node, source and field, or with `export` the events as NDJSON. The subject is \
+             not recorded in the audit log or the slow query log.",
+        );
+        op.query("subject").required().about("VQL filter, such as `user.email:\"anna@x.example\"`");
+        op.query("from").about("Start of the time range, inclusive");
+        op.query("to").about("End of the time range, exclusive");
+        op.query("class").about("Comma-separated classes; defaults to all except `control`");
+        op.query("export").boolean().default(false).about("Return the events, one per line");
+        op.response(200)
+            .about("The counts, or the exported events")
+            .json::<Found>()
+            .media("application/x-ndjson")
+            .of::<crate::schemas::rows::Row>();
+        op.errors(&[400]);
+    });
+}
+
 /// Returns the counts, or streams the events.
-pub(super) async fn report(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn report(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let act = AuditedAction::of("privacy.report", &request);
     let access = access::of(&request).clone();
     let permission = access::permission(&access, app.backend.now())?;

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, Method, header};
 use axum::response::Response;
-use vigil_backend::{QueryFailure, QueryRequest};
+use vigil_backend::{ClassName, QueryFailure, QueryRequest};
 use vigil_index::limits::{ANSWER_ROWS_DEFAULT, ANSWER_ROWS_MAX};
 use vigil_index::{Cursor, QueryError};
 use vigil_model::Class;
@@ -24,10 +24,16 @@ use self::explanation::Explanation;
 use crate::app::App;
 use crate::audit::searches::SearchAudit;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::body::BodyReader;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::routes::accounts;
+use crate::schemas::common::{extra_filters_parameter, language_parameter, timeout_parameter};
+use crate::schemas::query_parameters::QueryParameters;
+use crate::schemas::rows::QueryAnswer;
+use crate::schemas::{Content, json_text};
 
 pub(crate) use envelope::Envelope;
 pub(crate) use language::fault;
@@ -52,8 +58,85 @@ const PARAMETERS: &[&str] = &[
 /// Form encoding takes up to three characters per byte, plus the other parameters.
 pub(crate) const FORM_BYTES_MAX: usize = 4 * QUERY_BYTES_MAX;
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/query", Need::Read, query, |op| {
+        op.id("query").summary("Search and aggregate events");
+        op.details(
+            "Closing the connection cancels the query. A syntax error gets 400 `query_parse` with its position and, \
+             where possible, a hint.",
+        );
+        op.query("q")
+            .required()
+            .about("VQL query, such as `level:error | stats count() as n by host`; `*` matches everything");
+        op.query("from").about(
+            "Start of the time range, inclusive: RFC 3339, a UTC date, Unix time in s, ms, µs or ns, `now`, `-15m`, \
+             `15m` (ago), `now-1h` or `now+1h`",
+        );
+        op.query("to").about("End of the time range, exclusive; same formats as `from`");
+        op.query("limit")
+            .integer()
+            .min(1)
+            .max(10_000)
+            .default(100)
+            .about("Maximum number of rows; defaults to the query's own `limit`, else 100");
+        op.query("cursor").about(
+            "Cursor from the previous response; returns the next page. Events that arrived since are excluded, and \
+             relative times refer to the first page. A cursor from another node, or into a log that no longer exists, \
+             gets 410",
+        );
+        op.query("class").of::<ClassName>().about("Class of events to search; defaults to `logs`");
+        op.with(language_parameter).with(extra_filters_parameter).with(timeout_parameter);
+        op.query("format")
+            .one_of(&["json", "ndjson", "csv"])
+            .default("json")
+            .about("Response format; defaults to the Accept header");
+        op.query("explain").boolean().default(false).about("Include the query plan as `explain` in a JSON response");
+        op.query("archive").boolean().default(false).about(
+            "Also fetch events that are only in cold storage, as far as they fit into `archive.cache`. With \
+             `archive.query: always`, other queries do so too, within `archive.query_budget`",
+        );
+        op.responses(&[200], rows_response);
+        op.errors(&[400, 410, 422, 429, 504]);
+    });
+    api.post("/v1/query", Need::Read, query, |op| {
+        op.id("queryByPost").summary("Search and aggregate events (parameters in the body)");
+        op.body()
+            .json::<QueryParameters>()
+            .example(json_text!({ "q": "level:error", "from": "-1h", "limit": 10 }))
+            .media("application/x-www-form-urlencoded")
+            .of::<QueryParameters>();
+        op.responses(&[200], rows_response);
+        op.errors(&[400, 403, 410, 413, 415, 422, 429]);
+    });
+}
+
+fn rows_response(response: &mut Content) {
+    response
+        .named("Query")
+        .about(
+            "The result rows; the group keys of `stats … by` are always text. NDJSON and CSV bodies hold only rows, \
+             and the rest is in the headers X-Vigil-Complete, X-Vigil-As-Of, X-Vigil-As-Of-Time, X-Vigil-Cursor, \
+             X-Vigil-Partial-Reason, X-Vigil-Missing and X-Vigil-Problems",
+        )
+        .json::<QueryAnswer>()
+        .example(json_text!({
+            "rows": [{ "host": "web-1", "n": 12 }], "cursor": null,
+            "as_of": {
+                "frontier": "5f0c7a6a2d4ef3d8b21b6f1f1a1ab5cb3ec8cbd2a6a44d5be86ad2ee6a3b0f11", "arrival": 90,
+                "time": "2026-01-31T12:00:05Z"
+            },
+            "complete": true, "missing": [],
+            "stats": {
+                "candidates": 3, "frames_read": 3, "rows_read": 192, "rows_matched": 12, "rows_by_columns": 0,
+                "bytes_read": 48112, "shelves": 0, "shelves_pruned": 0, "cpu_us": 0, "elapsed_ms": 1.4
+            }
+        }))
+        .media("application/x-ndjson")
+        .media("text/csv");
+}
+
 /// Handles `/v1/query`.
-pub(crate) async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn query(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let began = Instant::now();
     let accept = accept(request.headers());
     let access = access::of(&request).clone();

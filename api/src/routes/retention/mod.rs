@@ -3,14 +3,9 @@
 pub(crate) mod holds;
 mod status;
 
-use crate::auth::need::Need;
-use crate::http::methods::{delete, get};
-use crate::router::{READ, Route};
+use crate::http::routes::Routes;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/privacy/holds", &[("get", Need::Read), ("post", Need::Administer)], get(holds::list).post(holds::place)),
-        ("/v1/privacy/holds/{hold}", &[("delete", Need::Administer)], delete(holds::release)),
-        ("/v1/privacy/retention", READ, get(status::show)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    holds::routes(api);
+    status::routes(api);
 }

@@ -9,18 +9,108 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_backend::limits::RULES_REQUEST_BYTES_MAX;
 use vigil_backend::{
-    ClusterFailure, Credentials, FailureKind, RuleEdit, RuleEnable, RuleOutcome, RuleSwitch, RuleText, RulesRequest,
-    RulesStored, RulesSwitch,
+    ClusterFailure, Credentials, FailureKind, RuleEdit, RuleEnable, RuleList, RuleOutcome, RuleStatus, RuleSwitch,
+    RuleText, RulesRequest, RulesStored, RulesSwitch,
 };
 
 use crate::app::App;
 use crate::audit::{self, AuditedAction};
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
+use crate::schemas::{Operation, json_text};
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/rules", Need::Operate, store, |op| {
+        op.id("storeRules");
+        op.summary("Create or update rules by id; invalid rules are reported and the rest are stored");
+        op.body().json::<RulesRequest>().example(json_text!({
+            "rules": [{ "name": "rules/tries.yml", "text": "id: tries\n" }], "activate": true
+        }));
+        op.response(200).json::<RulesStored>().about("The stored and the refused rules").example(json_text!({
+            "stored": [{ "id": "tries", "name": "rules/tries.yml", "version": "9f86d081", "outcome": "new" }],
+            "refused": [{
+                "name": "rules/b.yml", "line": 7, "column": 5, "field": "detection.selection",
+                "message": "nothing stands here"
+            }],
+            "warnings": [{
+                "name": "rules/c.yml", "line": 3, "column": 1, "field": "window",
+                "message": "a window of 1m or more writes fewer records"
+            }]
+        }));
+        op.errors(&[400, 413]);
+    });
+    api.post("/v1/switch/rules", Need::Operate, switch_many, |op| {
+        op.id("switchRules").summary("Enable and disable many rules; nothing changes if one of them is refused");
+        op.body().json::<RulesSwitch>().example(json_text!({ "enable": ["tries"], "disable": [] }));
+        op.response(200).json::<RuleList>().about("The rules that the request names");
+        op.errors(&[400, 404, 409]);
+    });
+    api.put("/v1/rules/{rule}", Need::Operate, edit, |op| {
+        op.id("editRule").summary("Save a new version of a rule, based on the versions that the editor read");
+        op.path("rule").about("Rule id");
+        op.body().json::<RuleEdit>().example(json_text!({
+            "text": "id: tries\n", "base": ["60303ae22b998861bce3b28f33eec1be758a213c86c93c076dbe9f558c11c752"],
+            "activate": true
+        }));
+        op.response(200).json::<RulesStored>().about("The new version").example(json_text!({
+            "stored": [{ "id": "tries", "name": "rules/tries.yml", "version": "9f86d081", "outcome": "new" }],
+            "refused": [{
+                "name": "rules/b.yml", "line": 7, "column": 5, "field": "detection.selection",
+                "message": "nothing stands here"
+            }],
+            "warnings": [{
+                "name": "rules/c.yml", "line": 3, "column": 1, "field": "window",
+                "message": "a window of 1m or more writes fewer records"
+            }]
+        }));
+        op.errors(&[400, 413]);
+    });
+    api.delete("/v1/rules/{rule}", Need::Operate, delete, |op| {
+        op.id("deleteRule").summary("Disable a rule and mark it as deleted; its history is kept");
+        op.path("rule").about("Rule id");
+        op.response(200).json::<RuleStatus>().about("The disabled rule").example(json_text!({
+            "id": "tries", "title": "Somebody tries passwords", "level": "high", "tags": ["attack.t1110"],
+            "state": "active", "version": "9f86d081", "active_version": "9f86d081", "latest": 1,
+            "problems": [{
+                "name": "tries", "line": 7, "column": 5, "field": "detection.selection",
+                "message": "nothing stands here"
+            }],
+            "edited": "2026-01-31T12:00:00Z", "by": "site-a"
+        }));
+        op.errors(&[404]);
+    });
+    api.post("/v1/rules/{rule}/enable", Need::Operate, enable, |op| {
+        op.id("enableRule").summary("Enable a version of a rule on every node");
+        op.path("rule").about("Rule id");
+        op.body().json::<RuleEnable>().example(json_text!({ "version": "9f86d081" }));
+        op.with(rule_response);
+        op.errors(&[404, 409]);
+    });
+    api.post("/v1/rules/{rule}/disable", Need::Operate, disable, |op| {
+        op.id("disableRule").summary("Disable a rule");
+        op.path("rule").about("Rule id");
+        op.with(rule_response);
+        op.errors(&[404]);
+    });
+}
+
+fn rule_response(op: &mut Operation) {
+    op.response(200).json::<RuleStatus>().about("The rule").example(json_text!({
+        "id": "tries", "title": "Somebody tries passwords", "level": "high", "tags": ["attack.t1110"],
+        "state": "active", "version": "9f86d081", "active_version": "9f86d081", "latest": 1,
+        "problems": [{
+            "name": "tries", "line": 7, "column": 5, "field": "detection.selection",
+            "message": "nothing stands here"
+        }],
+        "edited": "2026-01-31T12:00:00Z", "by": "site-a"
+    }));
+}
 
 /// `POST /v1/rules`: stores the valid rules and reports the rest.
-pub(super) async fn store(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn store(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     access::unlimited(access::of(&request))?;
     let act = AuditedAction::of("rule.import", &request);
     let wanted: RulesRequest = json_body::read_within(&app, request, RULES_REQUEST_BYTES_MAX).await?;
@@ -44,11 +134,7 @@ fn touched(stored: &RulesStored, activate: bool) -> Vec<String> {
 }
 
 /// `PUT /v1/rules/{rule}`: stores or rejects one rule text.
-pub(super) async fn edit(
-    State(app): State<Arc<App>>,
-    Path(rule): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn edit(State(app): State<Arc<App>>, Path(rule): Path<String>, request: Request) -> Result<Response, Failure> {
     access::unlimited(access::of(&request))?;
     let act = AuditedAction::of("rule.edit", &request).with("rule.id", &rule);
     let RuleEdit { text, base, activate } = json_body::read_within(&app, request, RULES_REQUEST_BYTES_MAX).await?;
@@ -82,11 +168,7 @@ fn wrong(code: &str, message: &str, hint: &str) -> ClusterFailure {
 }
 
 /// `POST /v1/rules/{rule}/enable`
-pub(super) async fn enable(
-    State(app): State<Arc<App>>,
-    Path(rule): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn enable(State(app): State<Arc<App>>, Path(rule): Path<String>, request: Request) -> Result<Response, Failure> {
     access::unlimited(access::of(&request))?;
     let act = AuditedAction::of("rule.enable", &request);
     let RuleEnable { version } = json_body::read(&app, request).await?;
@@ -96,7 +178,7 @@ pub(super) async fn enable(
 }
 
 /// `POST /v1/switch/rules`: responds with the rules that the request names.
-pub(super) async fn switch_many(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn switch_many(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     access::unlimited(access::of(&request))?;
     let enabling = AuditedAction::of("rule.enable", &request);
     let disabling = AuditedAction::of("rule.disable", &request);
@@ -123,12 +205,12 @@ pub(super) async fn switch_many(State(app): State<Arc<App>>, request: Request) -
 }
 
 /// `POST /v1/rules/{rule}/disable`
-pub(super) async fn disable(state: State<Arc<App>>, rule: Path<String>, request: Request) -> Result<Response, Failure> {
+async fn disable(state: State<Arc<App>>, rule: Path<String>, request: Request) -> Result<Response, Failure> {
     switch_off(state, rule, request, "rule.disable", RuleSwitch::Off).await
 }
 
 /// `DELETE /v1/rules/{rule}`
-pub(super) async fn delete(state: State<Arc<App>>, rule: Path<String>, request: Request) -> Result<Response, Failure> {
+async fn delete(state: State<Arc<App>>, rule: Path<String>, request: Request) -> Result<Response, Failure> {
     switch_off(state, rule, request, "rule.delete", RuleSwitch::Delete).await
 }
 

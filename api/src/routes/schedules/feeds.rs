@@ -26,8 +26,10 @@ use crate::auth::random::random;
 use crate::auth::{access, session};
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, public_url, reply};
 use crate::routes::documents::{Intent, open};
+use crate::schemas::json_text;
 
 pub(super) const CALENDAR_PATH: &str = "/v1/oncall/calendar.ics";
 /// The report on an account leaves out topics that begin with `secret-`.
@@ -36,6 +38,38 @@ const TOPIC_DOMAIN: &str = "vigil calendar feed v1";
 const TOPIC_HASH_CHARS: usize = 32;
 /// For each user or token.
 const FEEDS_MAX: usize = 1_000;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/oncall/feeds", Need::Read, create, |op| {
+        op.id("createCalendarFeed").summary("Get the URL of a person's calendar feed");
+        op.details("A caller gets the same URL until it is revoked.");
+        op.body().json::<CalendarFeedRequest>().example(json_text!({ "person": "ana" }));
+        op.response(200).json::<CalendarFeed>().about("The feed").example(json_text!({
+            "person": "ana", "url": "https://vigil.example.com/v1/oncall/calendar.ics?key=KEY"
+        }));
+        op.default_error();
+    });
+    api.delete("/v1/oncall/feeds", Need::Read, revoke, |op| {
+        op.id("revokeCalendarFeeds").summary("Revoke a person's calendar feed");
+        op.details("An admin also revokes the feeds that others have made for this person.");
+        op.query("person").about("The default is the signed-in user.");
+        op.response(200)
+            .json::<CalendarFeedsRevoked>()
+            .about("How many were revoked")
+            .example(json_text!({ "revoked": 1 }));
+        op.default_error();
+    });
+    // Calendar apps cannot sign in, so the URL has a key.
+    api.get(CALENDAR_PATH, Need::Nothing, calendar, |op| {
+        op.id("calendarFeed").summary("Read a person's shifts as iCalendar");
+        op.query("key").required().about("From `POST /v1/oncall/feeds`");
+        op.response(200)
+            .about("The calendar")
+            .media("text/calendar")
+            .text_example("BEGIN:VCALENDAR\r\nVERSION:2.0\r\nEND:VCALENDAR\r\n");
+        op.default_error();
+    });
+}
 
 #[derive(Serialize, Deserialize)]
 struct Feed {
@@ -101,7 +135,7 @@ impl Feeds {
 }
 
 /// `POST /v1/oncall/feeds`
-pub(super) async fn create(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn create(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let (service, _) = open(&app, &request, &KIND, Intent::Read)?;
     let audit = AuditedAction::of("oncall.feed.create", &request).without_message();
     let feeds = Feeds::of_caller(&app, access::of(&request))?;
@@ -137,7 +171,7 @@ pub(super) async fn create(State(app): State<Arc<App>>, request: Request) -> Res
 }
 
 /// `DELETE /v1/oncall/feeds`
-pub(super) async fn revoke(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn revoke(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let audit = AuditedAction::of("oncall.feed.revoke", &request).without_message();
     let caller = access::of(&request).clone();
     let own = Feeds::of_caller(&app, &caller)?;
@@ -169,7 +203,7 @@ pub(super) async fn revoke(State(app): State<Arc<App>>, request: Request) -> Res
 }
 
 /// `GET /v1/oncall/calendar.ics`
-pub(super) async fn calendar(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn calendar(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     // The guard leaves this out for routes without credentials, but such a node may not know of a revocation.
     app.backend.serving().map_err(Failure::NotServing)?;
     let key = Params::of_uri(request.uri()).take("key")?.unwrap_or_default();

@@ -18,20 +18,38 @@ use vigil_oncall::{Schedule, plus_days};
 use super::editor::{Editor, crowded_bytes};
 use super::{account, gap_warning, invalid, now};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
+use crate::schemas::json_text;
 
 /// Leaves room for the escapes of JSON.
 const REQUEST_BYTES_MAX: usize = 2 * IMPORT_BYTES_MAX;
 const NAMES_SHOWN: usize = 20;
 const BAD: &str = "bad_schedule";
 
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/oncall/schedules/{id}/import", Need::Operate, import, |op| {
+        op.id("importSchedule").summary("Create a schedule from YAML, iCalendar, PagerDuty or Grafana OnCall");
+        op.path("id").about("Schedule id");
+        op.body().json::<ScheduleImportRequest>().example(json_text!({
+            "files": ["zone: UTC\nlayers: [{start: 2027-01-04, people: [ana]}]\n"], "dry_run": true
+        }));
+        op.response(200).json::<ScheduleImported>().about("The schedule").example(json_text!({
+            "schedule": {
+                "id": "primary", "name": "Primary", "zone": "Europe/Berlin", "on_call": ["ana"],
+                "next": { "from": "2027-03-01T08:00:00Z", "to": "2027-03-08T08:00:00Z", "on_call": ["bo"] },
+                "gap": null, "expect_gaps": false, "conflicts": [], "error": null
+            },
+            "text": "name: Primary\nzone: Europe/Berlin\n", "warnings": []
+        }));
+        op.default_error();
+    });
+}
+
 /// `POST /v1/oncall/schedules/{id}/import`
-pub(super) async fn import(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn import(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let editor = Editor::new(app, &request, id, "oncall.import")?;
     let request: ScheduleImportRequest = json_body::read_within(&editor.app, request, REQUEST_BYTES_MAX).await?;
     if request.dry_run {

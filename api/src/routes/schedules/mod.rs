@@ -12,30 +12,14 @@ use vigil_model::Timestamp;
 use vigil_oncall::{Schedule, Shift, same_person};
 
 use crate::app::App;
-use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
-use crate::http::methods::{delete, get, post};
-use crate::router::{Needs, READ, Route};
+use crate::http::routes::Routes;
 
-const CHANGE: Needs = &[("post", Need::Operate)];
-
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/oncall/schedules", READ, get(inspect::list)),
-        ("/v1/oncall/schedules/{id}", READ, get(inspect::show)),
-        ("/v1/oncall/schedules/{id}/shifts", READ, get(inspect::shifts)),
-        ("/v1/oncall/schedules/{id}/overrides", CHANGE, post(overrides::add)),
-        ("/v1/oncall/schedules/{id}/overrides/{override}", &[("delete", Need::Operate)], delete(overrides::remove)),
-        ("/v1/oncall/schedules/{id}/swaps", CHANGE, post(overrides::swap)),
-        ("/v1/oncall/schedules/{id}/import", CHANGE, post(import::import)),
-        (
-            "/v1/oncall/feeds",
-            &[("post", Need::Read), ("delete", Need::Read)],
-            post(feeds::create).delete(feeds::revoke),
-        ),
-        // Calendar apps cannot sign in, so the URL has a key.
-        (feeds::CALENDAR_PATH, &[("get", Need::Nothing)], get(feeds::calendar)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    inspect::routes(api);
+    overrides::routes(api);
+    import::routes(api);
+    feeds::routes(api);
 }
 
 /// Returns the time in whole seconds, which is how overrides and shifts are written.

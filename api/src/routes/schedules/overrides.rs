@@ -14,11 +14,61 @@ use vigil_oncall::{Effect, Invalid, Override, Schedule, SwapError, SwapSide, plu
 use super::editor::{Editor, crowded_bytes};
 use super::{account, gap_warning, invalid, now, schedule_of};
 use crate::app::App;
+use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
 use crate::http::json_body;
+use crate::http::routes::Routes;
+use crate::schemas::json_text;
 
 /// How often a change is applied again because another was saved first.
 const RETRIES_MAX: usize = 100;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/oncall/schedules/{id}/overrides", Need::Operate, add, |op| {
+        op.id("addOverride").summary("Put somebody on call for a while");
+        op.path("id").about("Schedule id");
+        op.body()
+            .json::<OverrideRequest>()
+            .example(json_text!({ "person": "ana", "from": "2027-03-01T09:00", "to": "+7d", "replaces": "bo" }));
+        op.response(200).json::<OverridesChanged>().about("The new override").example(json_text!({
+            "zone": "Europe/Berlin",
+            "overrides": [{
+                "id": "9f86d081", "from": "2027-03-01T08:00:00Z", "to": "2027-03-08T08:00:00Z", "person": "ana",
+                "add": false, "replaces": "bo"
+            }],
+            "warnings": []
+        }));
+        op.default_error();
+    });
+    api.delete("/v1/oncall/schedules/{id}/overrides/{override}", Need::Operate, remove, |op| {
+        op.id("removeOverride").summary("Remove an override");
+        op.path("id").about("Schedule id");
+        op.path("override").about("Override id");
+        op.response(200).json::<OverridesChanged>().about("The removed override").example(json_text!({
+            "zone": "Europe/Berlin",
+            "overrides": [{
+                "id": "9f86d081", "from": "2027-03-01T08:00:00Z", "to": "2027-03-08T08:00:00Z", "person": "ana",
+                "add": false, "replaces": "bo"
+            }],
+            "warnings": []
+        }));
+        op.default_error();
+    });
+    api.post("/v1/oncall/schedules/{id}/swaps", Need::Operate, swap, |op| {
+        op.id("swapShifts").summary("Let two people each take one shift of the other");
+        op.path("id").about("Schedule id");
+        op.body().json::<SwapRequest>().example(json_text!({ "person": "ana", "other": "bo" }));
+        op.response(200).json::<OverridesChanged>().about("The two new overrides").example(json_text!({
+            "zone": "Europe/Berlin",
+            "overrides": [{
+                "id": "9f86d081", "from": "2027-03-01T08:00:00Z", "to": "2027-03-08T08:00:00Z", "person": "ana",
+                "add": false, "replaces": "bo"
+            }],
+            "warnings": []
+        }));
+        op.default_error();
+    });
+}
 
 #[derive(Clone)]
 enum Change {
@@ -28,29 +78,21 @@ enum Change {
 }
 
 /// `POST /v1/oncall/schedules/{id}/overrides`
-pub(super) async fn add(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn add(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let editor = Editor::new(app, &request, id, "oncall.override")?;
     let change = Change::Add(json_body::read(&editor.app, request).await?);
     editor.finish(store(&editor, change).await).await
 }
 
 /// `POST /v1/oncall/schedules/{id}/swaps`
-pub(super) async fn swap(
-    State(app): State<Arc<App>>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn swap(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
     let editor = Editor::new(app, &request, id, "oncall.swap")?;
     let change = Change::Swap(json_body::read(&editor.app, request).await?);
     editor.finish(store(&editor, change).await).await
 }
 
 /// `DELETE /v1/oncall/schedules/{id}/overrides/{override}`
-pub(super) async fn remove(
+async fn remove(
     State(app): State<Arc<App>>,
     Path((schedule, id)): Path<(String, String)>,
     request: Request,

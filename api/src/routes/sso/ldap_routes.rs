@@ -17,16 +17,19 @@ use vigil_model::Timestamp;
 
 use super::identity::{Identity, SsoError};
 use super::ldap::{Directory, Ldap, PROVIDER};
-use super::{NANOS, SignIn, account, mapped_groups, not_set_up, now_s};
+use super::{NANOS, SignIn, account, mapped_groups, not_set_up, now_s, session_response};
 use crate::app::App;
 use crate::auth::cookies::Jar;
 use crate::auth::device_tokens;
 use crate::auth::login_limits::Attempt;
+use crate::auth::need::Need;
 use crate::auth::random::random;
 use crate::http::failure::Failure;
+use crate::http::routes::Routes;
 use crate::http::{json_body, public_url};
 use crate::limits::CLUSTER_REQUEST_BYTES_MAX;
 use crate::routes::accounts::sign_in_failed;
+use crate::schemas::json_text;
 
 /// Topics of the personal data store, written only with `offline_sign_in`.
 const HASH: &str = "secret-ldap";
@@ -36,6 +39,15 @@ const DEVICE: &str = "secret-device";
 /// Each write leaves a permanent control record, so unchanged groups are refreshed only this many times per `max_age`.
 const CONFIRMATIONS: i64 = 8;
 const NAME_BYTES_MAX: usize = 256;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/sso/ldap", Need::Nothing, sign_in, |op| {
+        op.id("ldapLogin").summary("Sign in with an LDAP password");
+        op.body().json::<Login>().example(json_text!({ "name": "grace", "password": "…" }));
+        op.with(session_response);
+        op.errors(&[401, 403, 404, 429, 502, 503]);
+    });
+}
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -59,7 +71,7 @@ struct LastKnown {
 }
 
 /// `POST /v1/sso/ldap`
-pub(super) async fn sign_in(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn sign_in(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let ldap = app.options.sso.ldap.as_ref().ok_or_else(|| not_set_up("ldap"))?;
     let mut sign_in = SignIn::begin(&app, &request, Method::Ldap)?;
     let jar = Jar::of(&app, &request);

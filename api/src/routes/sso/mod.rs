@@ -36,12 +36,12 @@ use crate::auth::need::Need;
 use crate::auth::rate_limits::{Limiter, Rate, RateKey};
 use crate::auth::sign_in_answer::SignInAnswer;
 use crate::http::failure::{Failure, refusal};
-use crate::http::methods::{get, post};
+use crate::http::routes::Routes;
 use crate::http::{json_body, public_url, reply};
 use crate::middleware::guard;
-use crate::router::{Needs, Route};
 use crate::routes::accounts::{self, Accounts, Proof, SignInClient};
 use crate::routes::local_accounts::to_the_end;
+use crate::schemas::{Operation, json_text};
 pub use certificate::AuthorityError;
 use certificate::Certificates;
 use identity::{Identity, SsoError, Tested};
@@ -110,21 +110,52 @@ impl Calls {
     }
 }
 
-pub(crate) fn routes() -> Vec<Route> {
-    const GET: Needs = &[("get", Need::Nothing)];
-    const POST: Needs = &[("post", Need::Nothing)];
-    let routes: Vec<Route> = vec![
-        ("/v1/sso", GET, get(methods)),
-        ("/v1/sso/oidc/start", GET, get(oidc_routes::start)),
-        (oidc_routes::CALLBACK, GET, get(oidc_routes::callback)),
-        ("/v1/sso/oidc/device", POST, post(oidc_routes::begin_device)),
-        ("/v1/sso/oidc/device/token", POST, post(oidc_routes::poll_device)),
-        ("/v1/sso/ldap", POST, post(ldap_routes::sign_in)),
-        ("/v1/sso/certificate", POST, post(by_certificate)),
-        ("/v1/sso/settings", &[("get", Need::Administer)], get(shown_settings::show)),
-        ("/v1/sso/test", &[("post", Need::Administer)], post(test)),
-    ];
-    routes.into_iter().map(|(path, needs, handler)| (path, needs, handler.route_layer(from_fn(to_the_end)))).collect()
+pub(super) fn routes(api: &mut Routes) {
+    let all = Routes::of(&[own_routes, oidc_routes::routes, ldap_routes::routes, shown_settings::routes]);
+    api.merge(all.route_layer(from_fn(to_the_end)));
+}
+
+fn own_routes(api: &mut Routes) {
+    api.get("/v1/sso", Need::Nothing, methods, |op| {
+        op.id("ssoMethods").summary("List the available single sign-on methods");
+        op.details(
+            "The sign-in routes below `/v1/sso` fail with these codes:\n\n\
+             | status | code | cause |\n\
+             |---|---|---|\n\
+             | 401 | `sso_refused` | the provider or the certificate check refused, or the browser did not start this \
+             sign-in at `web.public_url` |\n\
+             | 401 | `sign_in_failed` | wrong name or password, or a disabled account |\n\
+             | 403 | `sso_no_group` | none of the user's groups is mapped |\n\
+             | 404 | `sso_not_set_up` | this node does not offer the method |\n\
+             | 502 | `sso_provider` | the provider's response cannot be used; see the node's log and `POST \
+             /v1/sso/test` |\n\
+             | 503 | `sso_unreachable` | the provider cannot be reached |",
+        );
+        op.response(200)
+            .json::<SsoMethods>()
+            .about("The methods")
+            .example(json_text!({ "oidc": true, "ldap": false, "certificate": false }));
+    });
+    api.post("/v1/sso/certificate", Need::Nothing, by_certificate, |op| {
+        op.id("certificateLogin").summary("Sign in with the connection's client certificate");
+        op.body().json::<CertificateRequest>().example(json_text!({}));
+        op.with(session_response);
+        op.errors(&[401, 403, 404]);
+    });
+    api.post("/v1/sso/test", Need::Administer, test, |op| {
+        op.id("ssoTest").summary("Test the identity providers");
+        op.body().json::<TestRequest>().example(json_text!({ "ldap_user": "grace" }));
+        op.response(200).json::<SsoReport>().about("One result per configured method").example(json_text!({
+            "checks": [{ "method": "ldap", "ok": true, "detail": "ldap://ldap.example answers over TLS" }]
+        }));
+    });
+}
+
+fn session_response(op: &mut Operation) {
+    op.response(200).json::<SignInAnswer>().about("A session").example(json_text!({
+        "session": "vigil_session_…", "user": "…", "expires": "2026-01-31T13:00:00Z",
+        "ends": "2026-02-01T00:00:00Z"
+    }));
 }
 
 /// The methods of single sign-on that are set up.

@@ -13,14 +13,17 @@ use vigil_accounts::Method;
 use vigil_backend::{FailureKind, run_blocking};
 
 use super::identity::SsoError;
-use super::oidc::{Flow, Oidc, Polled, rejected};
-use super::{SignIn, not_set_up, now_s};
+use super::oidc::{Device, Flow, Oidc, Polled, rejected};
+use super::{SignIn, not_set_up, now_s, session_response};
 use crate::app::App;
 use crate::auth::cookies::{self, COOKIE_TIME, Jar};
+use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, public_url, reply};
 use crate::limits::CLUSTER_REQUEST_BYTES_MAX;
+use crate::schemas::json_text;
 
 /// The path of the redirect URI.
 pub(super) const CALLBACK: &str = "/v1/sso/oidc/callback";
@@ -31,14 +34,53 @@ const FLOW_TIME: Duration = Duration::from_secs(900);
 /// Maximum length of the return path, which must fit into a cookie.
 const RETURN_BYTES_MAX: usize = 2_048;
 
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/sso/oidc/start", Need::Nothing, start, |op| {
+        op.id("oidcStart").summary("Redirect a browser to the OpenID provider");
+        op.query("return_to").about("Path on this node to open after sign-in; defaults to `/`");
+        op.response(303).about("Redirect to the provider; a cookie binds the sign-in to this browser");
+        op.errors(&[400, 404, 502, 503]);
+    });
+    api.get(CALLBACK, Need::Nothing, callback, |op| {
+        op.id("oidcCallback").summary("Complete a browser sign-in (redirect URI)");
+        op.query("code").about("Set by the provider");
+        op.query("state").about("Set by the provider");
+        op.query("iss").about("Set by the provider");
+        op.query("error").about("Set by the provider");
+        op.response(303).about("Redirect to `return_to`, with the session cookies");
+        op.errors(&[401, 403, 404, 502, 503]);
+    });
+    api.post("/v1/sso/oidc/device", Need::Nothing, begin_device, |op| {
+        op.id("oidcDevice").summary("Start the device flow");
+        op.response(200)
+            .json::<Device>()
+            .about("The instructions to show the user, and the secret for polling")
+            .example(json_text!({
+                "device_code": "…", "user_code": "BCDF-GHJK", "verification_uri": "https://id.example/device",
+                "verification_uri_complete": null, "expires_in": 600, "interval": 5
+            }));
+        op.errors(&[401, 404, 502, 503]);
+    });
+    api.post("/v1/sso/oidc/device/token", Need::Nothing, poll_device, |op| {
+        op.id("oidcDeviceToken").summary("Poll for the user's confirmation of the code");
+        op.body().json::<Poll>().example(json_text!({ "device_code": "…" }));
+        op.with(session_response);
+        op.response(202)
+            .json::<DevicePending>()
+            .about("Not confirmed yet; with `slow_down`, increase the polling interval by 5 s")
+            .example(json_text!({ "slow_down": false }));
+        op.errors(&[401, 403, 404, 502, 503]);
+    });
+}
+
 /// `GET /v1/sso/oidc/start`
-pub(super) async fn start(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn start(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let login = login_page(&app, &request);
     begin(app, request).await.or_else(|failure| show_failure(login, failure))
 }
 
 /// `GET /v1/sso/oidc/callback`
-pub(super) async fn callback(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn callback(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let login = login_page(&app, &request);
     finish(app, request).await.or_else(|failure| show_failure(login, failure))
 }
@@ -117,7 +159,7 @@ async fn finish(app: Arc<App>, request: Request) -> Result<Response, Failure> {
 }
 
 /// `POST /v1/sso/oidc/device`
-pub(super) async fn begin_device(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn begin_device(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     check_device_flow(&app)?;
     SignIn::begin(&app, &request, Method::Oidc)?;
     Ok(reply::json(StatusCode::OK, &call(&app, |oidc| oidc.begin_device(&Flow::new())).await?))
@@ -138,7 +180,7 @@ pub(crate) struct DevicePending {
 }
 
 /// `POST /v1/sso/oidc/device/token`
-pub(super) async fn poll_device(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn poll_device(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     check_device_flow(&app)?;
     let sign_in = SignIn::begin(&app, &request, Method::Oidc)?;
     let poll: Poll = json_body::read_within(&app, request, CLUSTER_REQUEST_BYTES_MAX).await?;

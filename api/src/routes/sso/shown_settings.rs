@@ -10,7 +10,27 @@ use serde::Serialize;
 
 use super::{Sso, oidc_routes};
 use crate::app::App;
+use crate::auth::need::Need;
+use crate::http::routes::Routes;
 use crate::http::{public_url, reply};
+use crate::schemas::json_text;
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/sso/settings", Need::Administer, show, |op| {
+        op.id("ssoSettings").summary("Get the active single sign-on settings, without secrets");
+        op.response(200).json::<SsoSettings>().about("The settings; null for a method that is not configured").example(
+            json_text!({
+                "oidc": {
+                    "issuer": "https://login.example.com", "client_id": "vigil", "token_endpoint_auth_method": null,
+                    "scopes": ["openid", "profile", "email"], "groups_claim": "groups", "device_flow": true,
+                    "redirect_uri": "https://logs.example.com/v1/sso/oidc/callback"
+                },
+                "ldap": null, "certificate": null
+            }),
+        );
+        op.errors(&[401, 403]);
+    });
+}
 
 /// The settings of single sign-on, without secrets. A method that is not set up is null.
 #[derive(Serialize, JsonSchema)]
@@ -52,7 +72,7 @@ struct CertificateSettings {
     crl: Option<String>,
 }
 
-pub(super) async fn show(State(app): State<Arc<App>>, request: Request) -> Response {
+async fn show(State(app): State<Arc<App>>, request: Request) -> Response {
     let Sso { oidc, ldap, certificates, .. } = &*app.options.sso;
     let oidc = oidc.as_ref().map(|oidc| OidcSettings {
         issuer: oidc.issuer.clone(),

@@ -9,9 +9,11 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::status_pages::{StatusPageBackend, StatusPageErasure, StatusUpdateRequest};
+use vigil_backend::status_pages::{
+    StatusPageBackend, StatusPageErasure, StatusPageList, StatusUpdateRequest, SubscriberList,
+};
 use vigil_backend::{FailureKind, read_time};
-use vigil_status_page::Draft;
+use vigil_status_page::{Draft, NoticeView};
 
 pub(crate) use self::forms::SubscriptionLimits;
 pub(crate) use self::listener::router;
@@ -20,20 +22,47 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
-use crate::http::methods::{delete, get, post};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
-use crate::router::{READ, Route};
+use crate::schemas::json_text;
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/status/{page}", &[("get", Need::Nothing), ("post", Need::Nothing)], get(public::named).post(public::named)),
-        ("/v1/status-pages", READ, get(list)),
-        ("/v1/status-pages/{page}/updates", &[("post", Need::Operate)], post(update)),
-        ("/v1/status-pages/{page}/notices/{notice}", &[("delete", Need::Operate)], delete(retract)),
-        ("/v1/status-pages/{page}/subscribers", &[("get", Need::Administer)], get(subscribers)),
-        ("/v1/status-pages/{page}/subscribers/{subscriber}", &[("delete", Need::Administer)], delete(unsubscribe)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    public::routes(api);
+    api.get("/v1/status-pages", Need::Read, list, |op| {
+        op.id("listStatusPages").summary("List the published status pages and their problems");
+        op.response(200).json::<StatusPageList>().about("The pages");
+        op.errors(&[403]);
+    });
+    api.post("/v1/status-pages/{page}/updates", Need::Operate, update, |op| {
+        op.id("postStatusUpdate").summary("Announce an incident or maintenance, or update one");
+        op.path("page").about("Id of the page");
+        op.body().json::<StatusUpdateRequest>().example(json_text!({
+            "title": "Payments fail", "text": "We are looking into it.", "components": ["Checkout"]
+        }));
+        op.response(200).json::<NoticeView>().about("The notice");
+        op.errors(&[400, 404, 409]);
+    });
+    api.delete("/v1/status-pages/{page}/notices/{notice}", Need::Operate, retract, |op| {
+        op.id("retractStatusNotice").summary("Erase a notice with all its updates");
+        op.path("page").about("Id of the page");
+        op.path("notice").about("Id of the notice, or a prefix of it");
+        op.response(200).json::<StatusPageErasure>().about("The erasure");
+        op.errors(&[404]);
+    });
+    api.get("/v1/status-pages/{page}/subscribers", Need::Administer, subscribers, |op| {
+        op.id("listSubscribers").summary("List the e-mail addresses of a status page");
+        op.path("page").about("Id of the page");
+        op.response(200).json::<SubscriberList>().about("The subscribers");
+        op.errors(&[404]);
+    });
+    api.delete("/v1/status-pages/{page}/subscribers/{subscriber}", Need::Administer, unsubscribe, |op| {
+        op.id("removeSubscriber").summary("End a subscription, and erase its address");
+        op.path("page").about("Id of the page");
+        op.path("subscriber").about("Id of the subscriber");
+        op.response(200).json::<StatusPageErasure>().about("The erasure");
+        op.errors(&[404]);
+    });
 }
 
 fn backend(app: &App) -> Result<&dyn StatusPageBackend, Failure> {

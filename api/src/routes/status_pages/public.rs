@@ -16,20 +16,63 @@ use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64;
 use flate2::Compression;
 use vigil_backend::status_pages::{PublishedPage, Rendition};
-use vigil_status_page::Page;
 use vigil_status_page::render::{self, Message, STYLE};
+use vigil_status_page::{Page, View};
 
 use super::forms;
 use crate::app::App;
 use crate::auth::host::{host, host_name, is_loopback};
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::middleware::guard::check_rate;
+use crate::schemas::{Operation, json_text};
 use crate::web::gzip;
 
 const HTML: &str = "text/html; charset=utf-8";
 /// Lets a proxy absorb a crowd, while a browser asks again at each load.
 const CACHING: &str = "public, max-age=0, s-maxage=10";
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/status/{page}", Need::Nothing, named, |op| {
+        op.id("showStatusPage").summary("Show a published status page");
+        op.details("With `confirm` or `unsubscribe`, it shows a button and changes nothing.");
+        op.with(describe_page);
+        op.query("format").one_of(&["html", "json", "rss"]).about("The form of the page");
+        op.response(200)
+            .about("The page, in the form that was asked for")
+            .media("text/html")
+            .of::<String>()
+            .json::<View>()
+            .media("application/rss+xml")
+            .of::<String>();
+        op.response(304).about("It has the `ETag` that `If-None-Match` names");
+        op.response(404).about("No such page is published").media("text/html").of::<String>();
+    });
+    api.post("/status/{page}", Need::Nothing, named, |op| {
+        op.id("subscribeToStatusPage").summary("Subscribe to a status page, confirm that, or unsubscribe");
+        op.details(
+            "Without a token, it asks for a confirmation mail. The answer is the same whether or not the address is \
+             subscribed.",
+        );
+        op.with(describe_page);
+        op.body()
+            .media("application/x-www-form-urlencoded")
+            .schema(json_text!({ "type": "object", "properties": { "email": { "type": "string" } } }));
+        op.response(200).about("It is done").media("text/html").of::<String>();
+        op.response(400).about("That is not an e-mail address").media("text/html").of::<String>();
+        op.response(404).about("The page or the token is unknown").media("text/html").of::<String>();
+        op.response(503).about("The page takes no more subscriptions at the moment").media("text/html").of::<String>();
+    });
+}
+
+fn describe_page(op: &mut Operation) {
+    op.path("page").about("Id of the page");
+    op.query("confirm").about("The token from a confirmation mail");
+    op.query("unsubscribe").about("The token from the mail about an update");
+    op.response(429).about("Too many requests").media("text/html").of::<String>();
+}
 
 /// Allows the page's own style sheet, its icon and its forms.
 static POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {

@@ -7,7 +7,10 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::subscriptions::{Consumer, SubscriptionBackend, SubscriptionRequest};
+use vigil_backend::subscriptions::{
+    AcknowledgeRequest, Acknowledged, Consumer, Subscription, SubscriptionBackend, SubscriptionList,
+    SubscriptionRequest,
+};
 use vigil_backend::{Credentials, FailureKind};
 
 use crate::app::App;
@@ -15,21 +18,49 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::{Failure, refusal};
-use crate::http::methods::{get, post};
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
-use crate::router::{Needs, READ, Route};
 use crate::routes::query::fault;
 
-const MANAGE: Needs = &[("get", Need::Read), ("put", Need::Read), ("delete", Need::Read)];
-
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/subscriptions", READ, get(list)),
-        ("/v1/subscriptions/{name}", MANAGE, get(show).put(ensure).delete(delete)),
-        ("/v1/subscriptions/{name}/events", READ, get(stream::events)),
-        ("/v1/subscriptions/{name}/ack", &[("post", Need::Read)], post(acknowledge)),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    stream::routes(api);
+    api.get("/v1/subscriptions", Need::Read, list, |op| {
+        op.id("listSubscriptions").summary("List the subscriptions of this node");
+        op.response(200).json::<SubscriptionList>().about("Those that the caller may know of");
+        op.errors(&[403]);
+    });
+    api.get("/v1/subscriptions/{name}", Need::Read, show, |op| {
+        op.id("showSubscription").summary("Show a subscription and its lag");
+        op.path("name").about("Name of the subscription");
+        op.response(200).json::<Subscription>().about("The subscription");
+        op.errors(&[403, 404]);
+    });
+    api.put("/v1/subscriptions/{name}", Need::Read, ensure, |op| {
+        op.id("ensureSubscription").summary("Create a subscription unless it exists");
+        op.details(
+            "It exists only on this node. An existing one must have the same query and class, and have been created \
+             under the same scope.",
+        );
+        op.path("name").about("Name of the subscription");
+        op.required_body().json::<SubscriptionRequest>();
+        op.response(200).json::<Subscription>().about("The subscription");
+        op.errors(&[400, 403, 409]);
+    });
+    api.delete("/v1/subscriptions/{name}", Need::Read, delete, |op| {
+        op.id("deleteSubscription").summary("Delete a subscription and end its readers");
+        op.path("name").about("Name of the subscription");
+        op.response(200).json::<Subscription>().about("Its last state");
+        op.errors(&[403, 404]);
+    });
+    api.post("/v1/subscriptions/{name}/ack", Need::Read, acknowledge, |op| {
+        op.id("acknowledgeSubscription").summary("Acknowledge one batch of a subscription");
+        op.details("Repeating it is harmless. After `unknown_batch`, keep reading: the events are delivered again.");
+        op.path("name").about("Name of the subscription");
+        op.required_body().json::<AcknowledgeRequest>();
+        op.response(200).json::<Acknowledged>().about("The new position is durable");
+        op.errors(&[400, 403, 404, 409]);
+    });
 }
 
 fn backend(app: &App) -> Result<&dyn SubscriptionBackend, Failure> {

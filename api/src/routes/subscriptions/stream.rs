@@ -19,15 +19,39 @@ use crate::Stop;
 use crate::app::App;
 use crate::audit::searches::Exported;
 use crate::auth::authenticate::AccessRecheck;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::routes::tail::streamed;
+use crate::schemas::rows::SubscriptionBatch;
 
 const BATCH_DEFAULT: usize = 1_000;
 const LEASE_DEFAULT: Duration = Duration::from_secs(30);
 const LEASES: RangeInclusive<Duration> = Duration::from_secs(1)..=LEASE_MAX;
 /// The heartbeat of a reader that holds batches. Only a write reveals soon that it is gone.
 const HOLDING_HEARTBEAT: Duration = Duration::from_millis(100);
+
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/subscriptions/{name}/events", Need::Read, events, |op| {
+        op.id("readSubscription").summary("Stream the unacknowledged events of a subscription");
+        op.details(
+            "Empty lines are heartbeats. A reader holds up to four batches, which are delivered again if it \
+             disconnects. A last line with `error` ends the stream for good; after any other end, connect again.",
+        );
+        op.path("name").about("Name of the subscription");
+        op.query("batch").integer().min(1).max(10_000).default(1_000).about("Maximum number of events in a batch");
+        op.query("lease")
+            .default("30s")
+            .about("The reader loses its batches if it acknowledges none for this long, from 1s to 1h");
+        op.query("limit")
+            .integer()
+            .min(0)
+            .about("Sends this many events, and ends once they are acknowledged or their lease is over");
+        op.response(200).about("One batch on each line").media("application/x-ndjson").of::<SubscriptionBatch>();
+        op.errors(&[400, 403, 404]);
+    });
+}
 
 struct Options {
     batch: usize,
@@ -50,11 +74,7 @@ impl Options {
     }
 }
 
-pub(super) async fn events(
-    State(app): State<Arc<App>>,
-    Path(name): Path<String>,
-    request: Request,
-) -> Result<Response, Failure> {
+async fn events(State(app): State<Arc<App>>, Path(name): Path<String>, request: Request) -> Result<Response, Failure> {
     let Options { batch, lease, limit } = Options::read(Params::of_uri(request.uri()))?;
     let consumer = super::consumer(&app, &request)?;
     let recheck = AccessRecheck::of(&app, &request);

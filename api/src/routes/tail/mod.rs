@@ -15,7 +15,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::response::Response;
 use futures::{Stream, StreamExt, stream};
-use vigil_backend::Access;
+use vigil_backend::{Access, ClassName};
 use vigil_model::{Class, Timestamp};
 use vigil_query::PermittedQuery;
 
@@ -23,19 +23,59 @@ use self::follower::Follower;
 use crate::app::App;
 use crate::auth::access;
 use crate::auth::authenticate::AccessRecheck;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::routes::query::{self, ParsedQuery, moment};
+use crate::schemas::common::extra_filters_parameter;
 
 pub(crate) use cursor::TailCursor;
 pub(crate) use format::Format;
 pub(crate) use pipes::lens;
-pub(crate) use several::tails;
 
 const PARAMETERS: &[&str] = &["q", "lang", "class", "extra_filters", "format", "since", "cursor", "cursors"];
 
 /// Keeps nginx from holding a stream back until its buffer is full.
 pub(crate) const UNBUFFERED: (HeaderName, &str) = (HeaderName::from_static("x-accel-buffering"), "no");
+
+pub(super) fn routes(api: &mut Routes) {
+    several::routes(api);
+    api.get("/v1/tail", Need::Read, tail, |op| {
+        op.id("tail").summary("Follow new events");
+        op.details(
+            "Streams matching events as they become durable, as NDJSON or as server-sent events (SSE). After 15 idle \
+             seconds the node sends an empty line (NDJSON) or a comment (SSE).\n\n\
+             Cursors let a client resume without gaps or duplicates. They are `{\"_cursor\": …}` lines in NDJSON and \
+             event ids in SSE.\n\n\
+             A slow client misses events and receives `{\"_skipped\": n}` (in SSE, an event named `skipped`). The \
+             number includes events that do not match the filter. With cursors, the message has a `_cursor` from \
+             which the skipped events can be fetched.\n\n\
+             The stream ends when its token expires or is revoked. A stream without a token ends when the first token \
+             is created. A node serves at most 64 tails at once.",
+        );
+        op.query("q").default("*").about(
+            "VQL query with filters and per-event pipes (`where`, `fields`, `rename`, `extract`, `unpack_json`, \
+             `format`, `math`, …); pipes that need all rows, such as `stats`, are refused",
+        );
+        op.query("lang").one_of(&["vql", "logsql"]).default("vql");
+        op.query("class").of::<ClassName>();
+        op.with(extra_filters_parameter);
+        op.query("since")
+            .about("First send up to 10,000 past events since this time, in time order: `5m` or a timestamp");
+        op.query("cursor").about("Resume after this cursor. A cursor from another node gets 410");
+        op.header("Last-Event-ID").about("Same as `cursor`; sent by a reconnecting browser");
+        op.query("cursors").boolean().default(false).about(
+            "NDJSON only: send a cursor at the start, after each block's rows and when idle; implied by `cursor`",
+        );
+        op.query("format")
+            .one_of(&["ndjson", "sse"])
+            .default("ndjson")
+            .about("Response format; defaults to the Accept header");
+        op.response(200).about("An unbounded stream of rows").media("application/x-ndjson").media("text/event-stream");
+        op.errors(&[400, 410, 429]);
+    });
+}
 
 /// A tail request: the events to follow and their output format.
 pub(crate) struct Tail {
@@ -80,7 +120,7 @@ pub(crate) enum Start {
 }
 
 /// Streams the events that match a filter.
-pub(crate) async fn tail(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn tail(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let tail = Tail::read(&app, Params::of_uri(request.uri()), access::of(&request), request.headers())?;
     follow(&app, tail, AccessRecheck::of(&app, &request)).await
 }

@@ -17,15 +17,34 @@ use crate::app::App;
 use crate::audit::searches::SearchAudit;
 use crate::auth::access;
 use crate::auth::authenticate::AccessRecheck;
+use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
+use crate::http::routes::Routes;
 use crate::limits::TAILS_MAX;
 use crate::routes::query;
 
 const FORMAT: Format = Format::Ndjson { cursors: true };
 
+pub(super) fn routes(api: &mut Routes) {
+    api.post("/v1/tails", Need::Read, tails, |op| {
+        op.id("tails").summary("Follow several queries over one connection");
+        op.details(
+            "Each line is `[index, line]`: the position of a tail in the request, and a line of `/v1/tail` with \
+             cursors. A tail that is refused has one line with `_error` and `_status`, and the others continue. The \
+             response ends when any open tail ends.",
+        );
+        op.query("tail").about(
+            "The query string of one `/v1/tail`, without `format` and `cursors`. Given 1 to 64 times, here or in a \
+             form or JSON body",
+        );
+        op.response(200).about("An unbounded stream of numbered lines").media("application/x-ndjson");
+        op.errors(&[400]);
+    });
+}
+
 /// Streams each tail's lines as `[index, line]`. A tail that is refused does not affect the others.
-pub(crate) async fn tails(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+async fn tails(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let access = access::of(&request).clone();
     let recheck = AccessRecheck::of(&app, &request);
     let audit = request.extensions().get::<Arc<SearchAudit>>().cloned();

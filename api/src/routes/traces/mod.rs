@@ -11,7 +11,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::middleware::from_fn;
 use axum::response::Response;
-use vigil_backend::{FailureKind, Missing, MissingKind, ServiceMap, fail};
+use vigil_backend::{FailureKind, Missing, MissingKind, ServiceMap, TraceResponse, fail};
 use vigil_index::limits::ANSWER_ROWS_MAX;
 use vigil_model::Class;
 use vigil_query::{Filter, Permission, Query, TimeRange};
@@ -21,21 +21,57 @@ use self::cursor::TraceCursor;
 pub(crate) use self::load::{LoadedTrace, load_trace, span_of};
 use crate::app::App;
 use crate::auth::access;
+use crate::auth::need::Need;
 use crate::compat::gaps::{self, Gaps};
 use crate::http::failure::Failure;
-use crate::http::methods::get;
 use crate::http::params::Params;
 use crate::http::reply;
-use crate::router::{READ, Route};
+use crate::http::routes::Routes;
 use crate::routes::query::{self, Deadline};
+use crate::schemas::json_text;
 
 const MAP_RANGE_DEFAULT: Duration = Duration::from_secs(3_600);
 
-pub(crate) fn routes() -> Vec<Route> {
-    vec![
-        ("/v1/traces/services", READ, get(services)),
-        ("/v1/traces/{id}", READ, get(trace).layer(from_fn(gaps::report))),
-    ]
+pub(super) fn routes(api: &mut Routes) {
+    api.get("/v1/traces/services", Need::Read, services, |op| {
+        op.id("serviceMap");
+        op.summary("Get the service map, with rate, errors and duration of services, operations and edges");
+        op.query("from").about("As in /v1/query; one hour before `to` by default");
+        op.query("to").about("As in /v1/query; now by default");
+        op.response(200).json::<ServiceMap>().about("The statistics of the spans that the caller may see").example(
+            json_text!({
+                "from": "2026-01-31T11:00:00Z", "to": "2026-01-31T12:00:00Z", "complete": true, "missing": [],
+                "warnings": [], "services": [], "operations": [], "edges": []
+            }),
+        );
+        op.errors(&[400]);
+    });
+    api.merge(Routes::of(&[trace_route]).layer(from_fn(gaps::report)));
+}
+
+fn trace_route(api: &mut Routes) {
+    api.get("/v1/traces/{id}", Need::Read, trace, |op| {
+        op.id("trace").summary("Get a trace of any age by its id");
+        op.path("id").about("Up to 32 hexadecimal digits");
+        op.query("limit").integer().min(1).max(10_000).default(10_000).about("Spans on one page");
+        op.query("cursor").about("The `cursor` of the previous page");
+        op.query("archive").boolean().default(false).about("Also search cold storage");
+        op.response(200).json::<TraceResponse>().about("One page of the spans that the caller may see").example(
+            json_text!({
+                "trace_id": "5b8efff798038103d269b633813fc60c", "start": "2026-01-31T12:00:00Z",
+                "duration_ns": 80000000, "span_count": 1, "error_count": 0, "services": ["shop"], "missing_parents": 0,
+                "complete": true, "missing": [], "warnings": [], "cursor": null,
+                "spans": [{
+                    "span_id": "00000000000000a1", "parent_span_id": null, "depth": 0, "parent_missing": false,
+                    "service": "shop", "name": "GET /", "kind": "server", "status": "unset", "status_message": "",
+                    "start": "2026-01-31T12:00:00Z", "offset_ns": 0, "duration_ns": 80000000, "attributes": {},
+                    "resource": { "service.name": "shop" }, "scope": { "name": "", "version": "", "attributes": {} },
+                    "events": [], "links": []
+                }]
+            }),
+        );
+        op.errors(&[400, 404, 410]);
+    });
 }
 
 async fn trace(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
