@@ -41,7 +41,7 @@ impl Generator {
     pub(super) fn schema(&mut self, shape: &Shape, direction: Direction) -> Value {
         let mut schema = match (shape, direction) {
             (Shape::Schema(written), _) => return written.clone(),
-            (Shape::Type(derive), Direction::Request) => derive(&mut self.requests),
+            (Shape::Type(derive), Direction::Request) | (Shape::RequestType(derive), _) => derive(&mut self.requests),
             (Shape::Type(derive), Direction::Response) => derive(&mut self.responses),
         };
         tidy(&mut schema);

@@ -250,6 +250,12 @@ impl Content {
         self.media(JSON).of::<T>()
     }
 
+    /// Adds JSON that a client may send back. A name has only one schema, and that of requests is the more lenient.
+    pub(crate) fn json_as_in_requests<T: JsonSchema>(&mut self) -> &mut Self {
+        self.media(JSON).last_media().shape = Some(Shape::RequestType(SchemaGenerator::subschema_for::<T>));
+        self
+    }
+
     /// Adds JSON without a schema, as for a format that another product defines.
     pub(crate) fn any_json(&mut self) -> &mut Self {
         self.media(JSON)
@@ -294,6 +300,7 @@ fn parse(json: &str) -> Value {
 #[derive(Clone)]
 pub(super) enum Shape {
     Type(fn(&mut SchemaGenerator) -> Schema),
+    RequestType(fn(&mut SchemaGenerator) -> Schema),
     Schema(Value),
 }
 
