@@ -26,15 +26,12 @@ mod web;
 
 pub use app::{Clock, HttpOptions, Stop, Stopper};
 pub use assistant::mcp::serve_mcp_on_stdio;
-pub use audit::searches::AuditedQueries;
 pub use auth::access::Connection;
-pub use auth::rate_limits::{Rate, Rates};
+pub use auth::rates::Rates;
 pub use compat::otlp_messages::span_as_otlp;
-pub use http::public_url::{InvalidNetwork, InvalidPublicUrl, Network, PublicUrl};
 pub use router::router;
 pub use routes::local_accounts::recovery::{Recovered, RecoveryOrder, RecoveryRefused};
 pub use routes::local_accounts::{FirstAdminError, create_first_admin};
-pub use routes::sso::{AuthorityError, Sso, SsoEnvironment};
-pub use server::tls::{GENERATED_CERTIFICATE, GENERATED_KEY, Tls, TlsError, TlsOptions, expiry, fingerprint};
+pub use server::tls::{GENERATED_CERTIFICATE, GENERATED_KEY, Tls, TlsError, TlsOptions, expiry};
 pub use server::{ListenerOptions, Server, serve};
 pub use web::Assets;

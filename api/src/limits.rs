@@ -10,22 +10,14 @@ pub const IDEMPOTENCY_KEY_BYTES_MAX: usize = 255;
 pub const INGEST_REQUESTS_MAX: usize = 256;
 /// Default limit of open connections; beyond it, the longest idle one is closed for a new one.
 pub const CONNECTIONS_USUAL: usize = 1_024;
-/// Highest configurable limit of open connections.
-pub const CONNECTIONS_MAX: usize = 65_536;
 /// Connections that are being refused at once; further ones are closed without a response.
 pub const CONNECTIONS_REFUSED_MAX: usize = 256;
 /// Bytes of buffered responses that clients have not read yet; beyond this, large responses are refused as busy.
 pub const ANSWERS_UNREAD_BYTES_MAX: usize = 512 * 1024 * 1024;
 /// Live tails open at once; each evaluates every event that comes in.
 pub const TAILS_MAX: usize = 64;
-/// Rate-limit keys (tokens, addresses) tracked at once; beyond this, the least active are evicted.
-pub const RATE_KEYS_MAX: usize = 4_096;
 /// Bytes of a request about members or tokens: a few names and a filter.
 pub const CLUSTER_REQUEST_BYTES_MAX: usize = 16 * 1024;
-/// Bytes of one response of an OpenID provider.
-pub const PROVIDER_ANSWER_BYTES_MAX: u64 = 1 << 20;
-/// Groups of one user that are listed from an LDAP directory; beyond this, only the mapped groups are looked up.
-pub const LDAP_GROUPS_MAX: usize = 5_000;
 /// Recent sign-ins of one user that are searched for open sessions.
 pub const LISTED_SESSIONS_MAX: usize = 1_000;
 /// Seconds that a request may wait for other nodes, for copies of events or until in sync.

@@ -11,6 +11,8 @@ pub mod limits;
 mod notice;
 mod notifier;
 pub mod people;
+pub mod postmortem;
+pub mod report;
 pub mod routing;
 mod settings;
 mod silence;

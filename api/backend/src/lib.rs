@@ -10,6 +10,7 @@ mod alert_requests;
 mod alerts;
 mod assets;
 mod assistant;
+mod audited_queries;
 mod backup;
 mod checks;
 mod class_name;
@@ -21,6 +22,7 @@ mod escalation;
 mod evidence;
 mod explain;
 mod failure;
+mod fingerprint;
 mod fleet;
 mod forwarding;
 mod health;
@@ -45,6 +47,7 @@ mod paging;
 mod placement;
 mod plugins;
 mod promql;
+mod public_url;
 mod query;
 mod rebuild;
 mod replication;
@@ -97,6 +100,7 @@ pub use assets::{
 pub use assistant::{
     AskRequest, AssistantAnswer, AssistantQuery, AssistantStatus, ModelBackend, ModelPreview, ModelResponse,
 };
+pub use audited_queries::AuditedQueries;
 pub use backup::{
     ArchiveImport, ArchiveSelection, BackupBackend, BackupDone, BackupProgress, BackupRequest, Imported, KnownErasure,
     Pieces, Redundancy,
@@ -127,6 +131,7 @@ pub use escalation::{
 pub use evidence::{CheckpointLog, CheckpointStatus, Evidence, WitnessStatus};
 pub use explain::{ExplainRequest, ExplainedIncident, ExplanationQueue};
 pub use failure::{ClusterFailure, FailureKind, fail};
+pub use fingerprint::fingerprint;
 pub use fleet::{
     FleetBackend, FleetChange, FleetHealth, FleetNode, FleetNodeSettings, FleetPreview, FleetPreviewEvent,
     FleetPreviewReject, FleetPreviewRequest, FleetRetentionRequest, FleetRollout, FleetRolloutState,
@@ -171,6 +176,7 @@ pub use placement::{
 };
 pub use plugins::{PluginList, PluginState, PluginStatus};
 pub use promql::{Covered, PromqlBackend, PromqlFailure, SampleRefusal, SeriesLimits, SeriesRead};
+pub use public_url::{InvalidPublicUrl, PublicUrl};
 pub use query::{Neighbours, QueryAnswer, QueryFailure, QueryRequest, TailBatch, TailOrder, TailReceiver, TailStep};
 pub use rebuild::{RebuildRequest, RebuildStage, RebuildStatus};
 pub use replication::ReplicationBackend;
@@ -186,8 +192,8 @@ pub use rules::{
 pub use scraping::{ActiveTarget, DroppedTarget, ScrapeBackend, ScrapeStatus, TargetHealth, TargetList};
 pub use search::{HolderCheck, SearchBackend};
 pub use secrets::{
-    ContainsSecret, Credentials, INVITATION_PREFIX, TOKEN_PREFIX, mask_secrets, names_a_secret, scrub_secrets,
-    token_candidates, token_hash,
+    ContainsSecret, Credentials, INVITATION_PREFIX, TOKEN_PREFIX, mask_secrets, scrub_secrets, token_candidates,
+    token_hash,
 };
 pub use series::{SeriesBackend, SeriesStatus};
 pub use sought_names::SoughtNames;

@@ -7,12 +7,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_model::Timestamp;
 use vigil_query::Permission;
+use vigil_respond::report::{self, Amount, RankedItem};
 
 use crate::open_enum::open_enum;
 use crate::{Boxed, ClusterFailure, DeliveryStatus, latency, sparkline};
-
-/// Characters of a name or an example in the text of a report, so that a full one fits into a notification.
-const SHOWN_CHARACTERS_MAX: usize = 90;
 
 /// Compiles and sends reports.
 pub trait ReportBackend: Send + Sync {
@@ -74,27 +72,17 @@ impl Report {
 
     /// Returns a heading with the first and last day.
     pub fn title(&self) -> String {
-        let [from, to] = [&self.from, &self.to].map(|time| time.split('T').next().unwrap_or_default());
-        format!("Vigil report, {from} to {to}")
+        report::title(&self.from, &self.to)
     }
 }
 
 impl fmt::Display for Report {
     /// Writes the text that the command prints and a receiver gets.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for warning in &self.warnings {
-            writeln!(f, "Incomplete: {warning}")?;
-        }
+        report::write_warnings(f, &self.warnings)?;
         for section in &self.sections {
-            writeln!(f, "\n{}", section.title)?;
-            if section.items.is_empty() {
-                writeln!(f, "  None in this period.")?;
-            }
-            for item in &section.items {
-                writeln!(f, "- {}", shown(&item.name))?;
-                writeln!(f, "  {} {}, {}", item.bars(), item.amount(&section.measure), item.change())?;
-                writeln!(f, "  Example: {}", shown(&item.example))?;
-            }
+            let items: Vec<RankedItem> = section.items.iter().map(|item| item.ranked(&section.measure)).collect();
+            report::write_section(f, &section.title, &items)?;
         }
         Ok(())
     }
@@ -106,29 +94,18 @@ impl ReportItem {
         self.trend.iter().map(|value| sparkline::bar(value / peak)).collect()
     }
 
-    fn amount(&self, measure: &ReportMeasure) -> String {
-        match measure {
-            ReportMeasure::Latency => format!("p95 {}", latency(self.value as u64)),
-            unit if self.value == 1.0 => format!("1 {}", unit.to_string().trim_end_matches('s')),
-            unit => format!("{} {unit}", self.value),
+    fn ranked<'a>(&'a self, measure: &'a ReportMeasure) -> RankedItem<'a> {
+        let amount = match measure {
+            ReportMeasure::Latency => Amount::Latency(latency(self.value as u64)),
+            things => Amount::CountOf(things.as_str()),
+        };
+        RankedItem {
+            name: &self.name,
+            value: self.value,
+            previous: self.previous,
+            amount,
+            bars: self.bars(),
+            example: &self.example,
         }
     }
-
-    fn change(&self) -> String {
-        if self.previous == 0.0 {
-            return "new".to_owned();
-        }
-        match ((self.value / self.previous - 1.0) * 100.0).round() as i64 {
-            0 => "unchanged".to_owned(),
-            percent @ 1.. => format!("up {percent}%"),
-            percent => format!("down {}%", -percent),
-        }
-    }
-}
-
-/// Returns the start of a text on one line, so that an event cannot pose as an item.
-fn shown(text: &str) -> String {
-    let mut characters = text.chars().map(|sign| if sign.is_whitespace() { ' ' } else { sign });
-    let start: String = characters.by_ref().take(SHOWN_CHARACTERS_MAX).collect();
-    if characters.next().is_some() { start + "…" } else { start }
 }

@@ -51,12 +51,6 @@ pub fn scrub_secrets(text: &str) -> String {
     SCRUBBER.text(&mask_secrets(text)).to_string()
 }
 
-/// Returns whether the name of a setting or parameter suggests that its value is a secret.
-pub fn names_a_secret(name: &str) -> bool {
-    let name = name.to_lowercase();
-    ["secret", "password", "token", "key", "authorization", "credentials"].iter().any(|word| name.contains(word))
-}
-
 fn and_then<'a>(text: Cow<'a, str>, mask: impl Fn(&str) -> Cow<'_, str>) -> Cow<'a, str> {
     match mask(&text) {
         Cow::Owned(masked) => Cow::Owned(masked),

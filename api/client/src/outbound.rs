@@ -1,6 +1,5 @@
 //! How a node connects to outside services: through which proxy, and trusting which certificate authorities.
 
-use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +10,8 @@ use ureq::middleware::MiddlewareNext;
 use ureq::unversioned::resolver::DefaultResolver;
 use ureq::unversioned::transport::{ConnectProxyConnector, Connector, TcpConnector};
 use ureq::{Agent, Proxy, ProxyProtocol, SendBody};
-use vigil_api::Network;
+use vigil_net::Network;
+use vigil_net::host::{self, is_loopback_or_link_local};
 
 use crate::trust::TlsConnector;
 use crate::{Failure, Trust, agent_config, agent_with};
@@ -95,28 +95,16 @@ impl Outbound {
         let host = uri.host()?.trim_end_matches('.').to_ascii_lowercase();
         let port = uri.port_u16().unwrap_or(if is_https { 443 } else { 80 });
         // To a proxy on another machine, these addresses mean something else.
-        let is_unreachable = is_local(&host) && !is_local(proxy.host());
+        let is_unreachable = is_loopback_or_link_local(&host) && !is_loopback_or_link_local(proxy.host());
         let is_exempt = self.no_proxy.iter().any(|entry| covers(&entry.to_ascii_lowercase(), &host, port));
         ((is_https || self.proxies_plain_http) && !is_unreachable && !is_exempt).then_some(proxy)
     }
 }
 
-fn address_of(host: &str) -> Option<IpAddr> {
-    host.trim_matches(['[', ']']).parse().ok()
-}
-
-fn is_local(host: &str) -> bool {
-    match address_of(host) {
-        Some(IpAddr::V4(address)) => address.is_loopback() || address.is_link_local(),
-        Some(IpAddr::V6(address)) => address.is_loopback() || address.is_unicast_link_local(),
-        None => host == "localhost",
-    }
-}
-
 /// Whether an entry of `no_proxy` covers a destination. A domain includes its subdomains.
 fn covers(entry: &str, host: &str, port: u16) -> bool {
-    if let Ok(network) = entry.parse::<Network>() {
-        return address_of(host).is_some_and(|address| network.contains(address));
+    if let Ok(network) = Network::parse_exception(entry) {
+        return host::address(host).is_some_and(|address| network.contains(address));
     }
     let name = entry.strip_suffix(&format!(":{port}")).unwrap_or(entry);
     let domain = name.trim_start_matches('*').trim_matches('.');

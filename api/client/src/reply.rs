@@ -1,9 +1,10 @@
 //! Reads a node's responses and maps its errors to failures.
 
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use serde::Deserialize;
 use ureq::http::Response;
+use vigil_net::retry_after;
 
 use super::NoAnswer;
 use crate::exit::{Exit, Failure};
@@ -34,10 +35,11 @@ pub struct Refusal {
 impl Reply {
     pub(super) fn read(answer: Response<ureq::Body>) -> Result<Reply, NoAnswer> {
         let status = answer.status().as_u16();
-        let seconds = answer.headers().get("retry-after").and_then(|value| value.to_str().ok()?.parse().ok());
+        let now = UNIX_EPOCH.elapsed().unwrap_or_default();
+        let retry_after = retry_after::read(|name| answer.headers().get(name)?.to_str().ok(), now);
         let body = answer.into_body().into_with_config().limit(CLIENT_ANSWER_BYTES_MAX as u64).read_to_vec();
         let body = body.map_err(|error| NoAnswer::of(&error))?;
-        Ok(Reply { status, retry_after: seconds.map(Duration::from_secs), body })
+        Ok(Reply { status, retry_after, body })
     }
 
     /// Parses the error in the body, falling back to the status and the raw text.

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use rustls::ClientConfig;
 use ureq::Agent;
-use vigil_api::SsoEnvironment;
+use vigil_signin::sso::SsoEnvironment;
 
 use super::{CONNECT_TIMEOUT, Client, ClientCertificate, Outbound, Trust, agent_with};
 use crate::exit::{Exit, Failure};
@@ -17,7 +17,7 @@ pub struct SsoContext<'a> {
 }
 
 impl SsoEnvironment for SsoContext<'_> {
-    fn path(&self, path: &str) -> PathBuf {
+    fn path(&self, path: &Path) -> PathBuf {
         self.dir.join(path)
     }
 

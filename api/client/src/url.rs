@@ -1,10 +1,10 @@
 //! Parses a node's address in its common spellings and builds endpoint URLs.
 
 use std::borrow::Cow;
-use std::net::IpAddr;
 
 use ureq::http::Uri;
 use vigil_backend::mask_secrets;
+use vigil_net::host::is_loopback;
 
 use crate::exit::{Exit, Failure};
 
@@ -57,7 +57,7 @@ impl Url {
     /// Returns whether the host is this machine.
     pub(crate) fn is_local(&self) -> bool {
         let host = self.0.parse::<Uri>().ok().and_then(|uri| uri.host().map(str::to_owned)).unwrap_or_default();
-        host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+        is_loopback(&host)
     }
 
     /// Builds the URL of `path`, whose segments are already escaped, with query parameters.

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use axum::extract::Request;
 use axum::response::Response;
+use vigil_backend::AuditedQueries;
 use vigil_ingest::Pipeline;
 use vigil_model::Timestamp;
 
@@ -56,18 +57,6 @@ const FIELDS: [(&str, &[&str]); 8] = [
     ("query.format", &["format"]),
     ("query.cursor", &["cursor"]),
 ];
-
-/// `audit.queries`: which requests for events are recorded in the audit log.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum AuditedQueries {
-    /// None.
-    Off,
-    /// Those that fetch events in bulk.
-    #[default]
-    Exports,
-    /// Every search and export.
-    All,
-}
 
 /// Marks a response that hands out events in bulk.
 #[derive(Clone, Copy, Debug)]

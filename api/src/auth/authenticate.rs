@@ -9,10 +9,11 @@ use data_encoding::{BASE64, BASE64_NOPAD};
 use vigil_accounts::SESSION_PREFIX;
 use vigil_backend::{Access, Backend};
 use vigil_crdt::control::Role;
+use vigil_net::host::{is_loopback_for_browsers, without_port};
 
 use crate::app::App;
 use crate::auth::access::{self, Connection};
-use crate::auth::host::{host, host_name, is_loopback};
+use crate::auth::host::host;
 use crate::auth::need::Need;
 use crate::auth::setup_code::is_setup_code;
 use crate::auth::{cookies, datadog_key, hec_secret, session};
@@ -113,8 +114,8 @@ impl AccessRecheck {
 fn is_of_this_machine(request: &Request, loopback: bool) -> bool {
     let Some(connection) = request.extensions().get::<Connection>() else { return loopback };
     let named = host(request.uri(), request.headers()).is_none_or(|host| {
-        let name = host_name(&host);
-        is_loopback(name) || name.parse() == Ok(connection.local.to_canonical())
+        let name = without_port(&host);
+        is_loopback_for_browsers(name) || name.parse() == Ok(connection.local.to_canonical())
     });
     connection.is_of_this_machine() && named && !FORWARDED.iter().any(|name| request.headers().contains_key(*name))
 }

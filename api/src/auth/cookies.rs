@@ -9,10 +9,11 @@ use std::time::Duration;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::Response;
+use vigil_backend::PublicUrl;
 use vigil_model::Hash;
+use vigil_signin::is_same;
 
 use crate::app::App;
-use crate::auth::constant_time::is_same;
 use crate::auth::origin::check_page;
 use crate::auth::sign_in_answer::SignInAnswer;
 use crate::http::failure::Failure;
@@ -148,7 +149,7 @@ pub(crate) fn protect(app: &App, from_script: bool, response: &mut Response) {
     default(header::CACHE_CONTROL, "no-store");
     default(header::REFERRER_POLICY, "same-origin");
     default(header::CONTENT_SECURITY_POLICY, "default-src 'none'; base-uri 'none'; frame-ancestors 'none'");
-    if app.options.public.as_ref().is_some_and(public_url::PublicUrl::is_https) {
+    if app.options.public.as_ref().is_some_and(PublicUrl::is_https) {
         default(header::STRICT_TRANSPORT_SECURITY, "max-age=31536000");
     }
     if from_script && headers.contains_key(header::WWW_AUTHENTICATE) {

@@ -5,10 +5,11 @@
 
 use axum::extract::Request;
 use axum::http::{HeaderMap, Method, header};
+use vigil_net::host::{is_loopback_for_browsers, without_port};
 
 use crate::app::App;
 use crate::auth::access::Socket;
-use crate::auth::host::{host, host_name, is_loopback};
+use crate::auth::host::host;
 use crate::http::failure::Failure;
 
 /// Maximum number of characters of a `Host` or `Origin` that an error message quotes.
@@ -20,8 +21,12 @@ pub(crate) fn check_origin_and_host(app: &App, request: &Request) -> Result<(), 
     let loopback = request.extensions().get::<Socket>().map_or(app.options.loopback, |socket| socket.loopback);
     if loopback
         && let Some(host) = &host
-        && !is_loopback(host_name(host))
-        && !app.options.public.as_ref().is_some_and(|public| public.host_name().eq_ignore_ascii_case(host_name(host)))
+        && !is_loopback_for_browsers(without_port(host))
+        && !app
+            .options
+            .public
+            .as_ref()
+            .is_some_and(|public| public.host_name().eq_ignore_ascii_case(without_port(host)))
     {
         return Err(Failure::Host(host.chars().take(NAMED_CHARS_MAX).collect()));
     }
@@ -57,7 +62,7 @@ fn check_origin(headers: &HeaderMap, host: Option<&str>, is_https: bool, has_tok
     let is_port_80 =
         |authority: &str| origin.starts_with("http:") && (authority.ends_with(']') || !authority.contains(':'));
     let is_own = |authority: &str| host == Some(authority) && !(is_https && is_port_80(authority));
-    let may = |authority: &str| is_own(authority) || (!has_tokens && is_loopback(host_name(authority)));
+    let may = |authority: &str| is_own(authority) || (!has_tokens && is_loopback_for_browsers(without_port(authority)));
     if authority.is_some_and(may) {
         Ok(())
     } else {

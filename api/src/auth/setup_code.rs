@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
+use vigil_signin::is_same;
+
 use crate::app::App;
-use crate::auth::constant_time::is_same;
 
 /// The start-up message may end up in a log that others read.
 const CODE_LIFETIME: Duration = Duration::from_secs(3_600);

@@ -15,6 +15,7 @@ use vigil_index::MemoryExceeded;
 use vigil_ingest::limits::KEYED_REQUEST_BYTES_MAX;
 use vigil_metrics::SampleCounts;
 use vigil_node::Refusal;
+use vigil_signin::SignInError;
 
 use crate::auth::need::Need;
 use crate::http::reply;
@@ -400,6 +401,16 @@ impl IntoResponse for Failure {
 impl From<JoinError> for Failure {
     fn from(error: JoinError) -> Failure {
         Failure::Internal(error.to_string())
+    }
+}
+
+impl From<SignInError> for Failure {
+    fn from(error: SignInError) -> Failure {
+        match error {
+            SignInError::Attempts(wait) => Failure::Attempts(wait),
+            SignInError::Busy => Failure::QueryBusy(error.to_string()),
+            SignInError::NoRandomness | SignInError::Hashing => Failure::Internal(error.to_string()),
+        }
     }
 }
 

@@ -1,135 +1,15 @@
 //! The node's public URL and trusted reverse proxies.
 
-use std::fmt;
 use std::net::{IpAddr, SocketAddr};
-use std::str::FromStr;
 
 use axum::extract::Request;
-use axum::http::{HeaderMap, Uri};
+use axum::http::HeaderMap;
+use vigil_net::Network;
 
 use crate::app::App;
 use crate::auth::access::Connection;
-use crate::auth::host::{host, host_name};
+use crate::auth::host::host;
 use crate::middleware::slashes::with_path;
-
-/// `web.public_url`, such as `https://logs.example.com/vigil`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PublicUrl {
-    /// Normalized as browsers do: lower case, without the default port.
-    origin: String,
-    /// Empty, or a path without a trailing slash.
-    prefix: String,
-}
-
-impl PublicUrl {
-    /// Scheme, host and port, as in the `Origin` header.
-    pub(crate) fn origin(&self) -> &str {
-        &self.origin
-    }
-
-    /// The host without a port.
-    pub fn host_name(&self) -> &str {
-        host_name(self.origin.split_once("://").map_or("", |(_, authority)| authority))
-    }
-
-    /// Empty, or a path without a trailing slash.
-    pub(crate) fn prefix(&self) -> &str {
-        &self.prefix
-    }
-
-    /// Whether the scheme is `https`.
-    pub fn is_https(&self) -> bool {
-        self.origin.starts_with("https:")
-    }
-
-    /// Strips the prefix from `path`, if present.
-    fn strip<'a>(&self, path: &'a str) -> Option<&'a str> {
-        if self.prefix.is_empty() {
-            return None;
-        }
-        match path.strip_prefix(&self.prefix)? {
-            "" => Some("/"),
-            rest => rest.starts_with('/').then_some(rest),
-        }
-    }
-}
-
-/// A text that is not a [`PublicUrl`]. The error does not quote it, since it may contain credentials.
-#[derive(Debug, thiserror::Error)]
-#[error("expected an address such as https://logs.example.com/vigil, without login or query")]
-pub struct InvalidPublicUrl;
-
-impl FromStr for PublicUrl {
-    type Err = InvalidPublicUrl;
-
-    fn from_str(text: &str) -> Result<PublicUrl, InvalidPublicUrl> {
-        let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-._~:/[]".contains(c));
-        if !is_plain {
-            return Err(InvalidPublicUrl);
-        }
-        let uri: Uri = text.parse().map_err(|_| InvalidPublicUrl)?;
-        let (scheme, default_port) = match uri.scheme_str() {
-            Some("https") => ("https", 443),
-            Some("http") => ("http", 80),
-            _ => return Err(InvalidPublicUrl),
-        };
-        let authority = uri.authority().filter(|it| !it.host().is_empty()).ok_or(InvalidPublicUrl)?;
-        let port = match authority.port_u16() {
-            Some(port) if port != default_port => format!(":{port}"),
-            None if authority.as_str() != authority.host() => return Err(InvalidPublicUrl),
-            _ => String::new(),
-        };
-        let prefix = uri.path().trim_end_matches('/').to_owned();
-        if prefix.split('/').skip(1).any(|segment| ["", ".", ".."].contains(&segment)) {
-            return Err(InvalidPublicUrl);
-        }
-        Ok(PublicUrl { origin: format!("{scheme}://{}{port}", authority.host().to_ascii_lowercase()), prefix })
-    }
-}
-
-impl fmt::Display for PublicUrl {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.origin, self.prefix)
-    }
-}
-
-/// An item of `web.trusted_proxies`: an address, or a network such as `10.0.0.0/8`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Network {
-    address: IpAddr,
-    prefix_bits: u32,
-}
-
-impl Network {
-    /// Whether the address is in this network.
-    pub fn contains(&self, address: IpAddr) -> bool {
-        let common_bits = match (self.address, address.to_canonical()) {
-            (IpAddr::V4(a), IpAddr::V4(b)) => (a.to_bits() ^ b.to_bits()).leading_zeros(),
-            (IpAddr::V6(a), IpAddr::V6(b)) => (a.to_bits() ^ b.to_bits()).leading_zeros(),
-            _ => return false,
-        };
-        common_bits >= self.prefix_bits
-    }
-}
-
-/// A text that is not a [`Network`].
-#[derive(Debug, thiserror::Error)]
-#[error("`{0}` is not an address or a network such as 10.0.0.0/8")]
-pub struct InvalidNetwork(String);
-
-impl FromStr for Network {
-    type Err = InvalidNetwork;
-
-    fn from_str(text: &str) -> Result<Network, InvalidNetwork> {
-        let wrong = || InvalidNetwork(text.to_owned());
-        let (address, bits) = text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
-        let address = address.parse::<IpAddr>().map_err(|_| wrong())?.to_canonical();
-        let most = if address.is_ipv4() { 32 } else { 128 };
-        let prefix_bits = bits.map_or(Ok(most), str::parse).map_err(|_| wrong())?;
-        // With `/0` every client could choose its own address.
-        (1..=most).contains(&prefix_bits).then_some(Network { address, prefix_bits }).ok_or_else(wrong)
-    }
-}
 
 /// The client address behind the trusted proxies, stored as a request extension.
 #[derive(Clone, Copy)]
@@ -201,32 +81,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_public_address_is_written_as_browsers_write_it() {
-        let read = |text: &str| text.parse::<PublicUrl>().map(|url| (url.to_string(), url.host_name().to_owned())).ok();
-        for (text, url, host) in [
-            ("https://Logs.Example:443/", "https://logs.example", "logs.example"),
-            ("https://logs.example:8443/Ops/vigil/", "https://logs.example:8443/Ops/vigil", "logs.example"),
-            ("http://[::1]:80", "http://[::1]", "::1"),
-        ] {
-            assert_eq!(read(text), Some((url.to_owned(), host.to_owned())));
-        }
-        for wrong in
-            ["logs.example", "ftp://a", "https://", "https://u:p@a", "https://a/?b", "https://a:x", "https://a/../b"]
-        {
-            assert_eq!(read(wrong), None, "{wrong}");
-        }
-    }
-
-    #[test]
-    fn the_prefix_ends_at_a_slash() {
-        let url: PublicUrl = "https://a/vigil".parse().expect("an address");
-        let stripped = ["/vigil", "/vigil/v1/query", "/vigilant", "/v1/query"].map(|path| url.strip(path));
-        assert_eq!(stripped, [Some("/"), Some("/v1/query"), None, None]);
-    }
-
-    #[test]
     fn only_trusted_proxies_may_name_the_client() {
-        let proxies = ["10.0.0.0/8", "::1"].map(|text| text.parse::<Network>().expect("a network"));
+        let proxies = ["10.0.0.0/8", "::1"].map(|text| Network::parse_exception(text).expect("a network"));
         let client = |peer: &str, lines: &[&str]| {
             let mut headers = HeaderMap::new();
             for line in lines {
@@ -240,7 +96,7 @@ mod tests {
         assert_eq!(client("10.1.1.1", &["192.0.2.7, unknown"]), "10.1.1.1");
         assert_eq!(client("10.1.1.1", &[]), "10.1.1.1");
         for wrong in ["0.0.0.0/0", "10.0.0.0/33", "proxy.example", "10.0.0.0/"] {
-            assert!(wrong.parse::<Network>().is_err(), "{wrong}");
+            assert!(Network::parse_exception(wrong).is_err(), "{wrong}");
         }
     }
 }

@@ -14,6 +14,7 @@ use axum::response::Response;
 use futures::FutureExt;
 use tracing::Instrument;
 use vigil_backend::Access;
+use vigil_signin::rate_limits::RateKey;
 
 use super::{restricted, trace};
 use crate::app::App;
@@ -23,7 +24,6 @@ use crate::auth::authenticate::authenticate;
 use crate::auth::cookies;
 use crate::auth::need::Need;
 use crate::auth::origin::check_origin_and_host;
-use crate::auth::rate_limits::RateKey;
 use crate::http::failure::Failure;
 use crate::http::{body, public_url};
 use crate::inputs::{self, Dialect};

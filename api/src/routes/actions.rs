@@ -90,14 +90,14 @@ pub(super) fn routes(api: &mut Routes) {
 /// Request of `POST /v1/actions`.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct ActionRequests {
+struct ActionRequests {
     /// 1 to 1,000 actions.
     actions: Vec<ActionRequest>,
 }
 
 /// Response of `POST /v1/actions`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct QueuedActions {
+struct QueuedActions {
     /// In the order of the request.
     actions: Vec<ActionView>,
 }
@@ -105,7 +105,7 @@ pub(crate) struct QueuedActions {
 /// Request of `POST /v1/actions/{id}`.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct ActionDecisionRequest {
+struct ActionDecisionRequest {
     decision: ActionDecisionKind,
     /// Required for `approve`.
     signature: Option<Approval>,

@@ -56,7 +56,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Checkpoints")]
-pub(crate) struct Listed {
+struct Listed {
     checkpoints: Vec<CheckpointStatus>,
 }
 

@@ -142,7 +142,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 /// Response of `POST /v1/leave`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Left {
+struct Left {
     left: bool,
     #[serde(flatten)]
     handover: Handover,
@@ -150,7 +150,7 @@ pub(crate) struct Left {
 
 /// Response of `GET /v1/invites`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Invites {
+struct Invites {
     invites: Vec<InviteStatus>,
 }
 

@@ -138,14 +138,14 @@ pub(crate) struct Peers {
 
 /// Response of `GET /v1/peers/{peer}/lag`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Lag {
+struct Lag {
     logs: Vec<LogLag>,
 }
 
 /// Request body of `POST /v1/peers/{peer}/rename`.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Rename {
+struct Rename {
     name: String,
 }
 

@@ -46,7 +46,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 /// The response body.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Synced {
+struct Synced {
     in_step: bool,
     /// Number of members currently connected.
     connected: usize,

@@ -78,7 +78,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 /// Response of `GET /v1/tokens`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Tokens {
+struct Tokens {
     tokens: Vec<TokenStatus>,
 }
 

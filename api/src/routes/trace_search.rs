@@ -20,7 +20,7 @@ use crate::trace_search::{LISTED_SPANS_DEFAULT, SpanReader, TRACES_DEFAULT, pars
 
 /// The attributes of spans, as TraceQL writes them.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct TraceAttributes {
+struct TraceAttributes {
     attributes: Vec<String>,
     /// Why the list may be incomplete.
     warnings: Vec<String>,
@@ -28,7 +28,7 @@ pub(crate) struct TraceAttributes {
 
 /// The sorted values of an attribute of spans.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct TraceValues {
+struct TraceValues {
     values: Vec<String>,
     /// Why the list may be incomplete.
     warnings: Vec<String>,

@@ -18,13 +18,13 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use vigil_backend::{Backend, ExplanationQueue};
+use vigil_signin::sso::ClientChain;
 
 use crate::app::App;
 use crate::auth::access::{Connection, Socket};
 use crate::limits::CONNECTIONS_REFUSED_MAX;
 use crate::router::{app, routed};
 use crate::routes::local_accounts::recovery::{self, Recovered, RecoveryOrder, RecoveryRefused};
-use crate::routes::sso::ClientChain;
 use crate::server::activity::Busy;
 use crate::server::connection_slots::ConnectionSlots;
 use crate::server::protocol::{ConnectionServer, Version};

@@ -15,11 +15,11 @@ use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
+use vigil_signin::sso::ClientChain;
 
 use crate::Stop;
 use crate::auth::access::{Connection, Socket};
 use crate::limits::{HTTP2_CONNECTION_BYTES_MAX, HTTP2_HEADERS_BYTES_MAX, HTTP2_STREAM_BYTES_MAX, HTTP2_STREAMS_MAX};
-use crate::routes::sso::ClientChain;
 use crate::server::activity::{self, Busy};
 use crate::server::write_timeout::WriteTimeout;
 

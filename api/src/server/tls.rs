@@ -1,8 +1,5 @@
 //! TLS configuration of the HTTP server, with a provided or a self-signed certificate.
 
-use std::fs::{self, OpenOptions};
-use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -14,9 +11,10 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::version::TLS13;
+use vigil_backend::fingerprint;
+use vigil_os::Durability;
+use vigil_signin::sso::{AuthorityError, Sso};
 use x509_parser::prelude::{FromDer, X509Certificate};
-
-use crate::routes::sso::Sso;
 
 /// File name of a generated certificate within the directory of [`TlsOptions::Generated`].
 pub const GENERATED_CERTIFICATE: &str = "tls.crt";
@@ -74,7 +72,7 @@ pub enum TlsError {
     Names { names: String, why: String },
     /// The certificate authorities for client certificates cannot be read.
     #[error("sso.certificates: {0}")]
-    ClientAuthorities(crate::AuthorityError),
+    ClientAuthorities(AuthorityError),
     /// The generated certificate cannot be stored.
     #[error("{path} cannot be written: {why}")]
     Write { path: PathBuf, why: String },
@@ -174,16 +172,6 @@ pub fn expiry(chain: &[impl AsRef<[u8]>]) -> Option<i64> {
     parsed.map(|(_, certificate)| certificate.validity().not_after.timestamp()).min()
 }
 
-/// SHA-256 of a certificate in DER, as `openssl x509 -fingerprint -sha256` and browsers show it:
-/// `AB:CD:…`.
-pub fn fingerprint(certificate: &[u8]) -> String {
-    let suite = aws_lc_rs::cipher_suite::TLS13_AES_128_GCM_SHA256;
-    let rustls::SupportedCipherSuite::Tls13(suite) = suite else { unreachable!("its name says TLS 1.3") };
-    let hash = suite.common.hash_provider.hash(certificate);
-    let pairs: Vec<String> = hash.as_ref().iter().map(|byte| format!("{byte:02X}")).collect();
-    pairs.join(":")
-}
-
 fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let read = CertificateDer::pem_file_iter(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
     let chain = read.map_err(|error| unreadable(path, &error.to_string()))?;
@@ -208,23 +196,12 @@ fn generate(cert: &Path, key: &Path, names: &[String]) -> Result<(), TlsError> {
     all.extend(names.iter().filter(|name| !name.is_empty() && !all.contains(name)).cloned().collect::<Vec<_>>());
     let fault = |error: rcgen::Error| TlsError::Names { names: all.join(", "), why: error.to_string() };
     let made = rcgen::generate_simple_self_signed(all.clone()).map_err(fault)?;
-    write(key, made.signing_key.serialize_pem().as_bytes(), 0o600)?;
+    write(key, made.signing_key.serialize_pem().as_bytes(), vigil_os::PRIVATE)?;
     write(cert, made.cert.pem().as_bytes(), 0o644)
 }
 
 /// Writes a file atomically.
 fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), TlsError> {
-    let partial = path.with_extension("new");
-    let written = || {
-        // The mode only applies to a newly created file.
-        match fs::remove_file(&partial) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error),
-            _ => {}
-        }
-        let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&partial)?;
-        file.write_all(bytes)?;
-        file.sync_all()?;
-        fs::rename(&partial, path)
-    };
-    written().map_err(|error| TlsError::Write { path: path.into(), why: error.to_string() })
+    vigil_os::replace(path, bytes, mode, Durability::Intact)
+        .map_err(|error| TlsError::Write { path: path.into(), why: error.to_string() })
 }

@@ -10,13 +10,12 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header}
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use flate2::Compression;
-use vigil_backend::run_blocking;
+use vigil_backend::{PublicUrl, run_blocking};
 use vigil_model::Hash;
 
 use super::{gzip, page};
 use crate::app::App;
 use crate::auth::cookies;
-use crate::http::public_url::PublicUrl;
 
 /// The single page that shows every route of the interface.
 const INDEX: &str = "index.html";

@@ -97,7 +97,7 @@ fn id_parameter(op: &mut Operation) {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct DashboardSaveRequest {
+struct DashboardSaveRequest {
     /// The content, at most 256 KiB, with a `title` of at most 200 bytes.
     #[schemars(with = "Map<String, Value>", extend("required" = ["title"]))]
     dashboard: Value,
@@ -127,7 +127,7 @@ struct DashboardSummary {
 
 /// A dashboard with its content.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct DashboardDetails {
+struct DashboardDetails {
     #[serde(flatten)]
     summary: DashboardSummary,
     dashboard: Value,
@@ -147,7 +147,7 @@ struct DashboardConflict {
 }
 
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct DeletedDashboard {
+struct DeletedDashboard {
     deleted: bool,
 }
 

@@ -78,7 +78,7 @@ struct Subscription {
 
 /// The data of one server-sent event.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct LiveUpdate {
+struct LiveUpdate {
     changed: BTreeSet<Topic>,
 }
 

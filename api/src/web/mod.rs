@@ -1,12 +1,12 @@
 //! The web interface: its files, and the routes that exist for its pages.
 
 mod assets;
-pub(crate) mod dashboards;
+mod dashboards;
 pub(crate) mod gzip;
-pub(crate) mod live;
+mod live;
 mod page;
-pub(crate) mod setup;
-pub(crate) mod tools;
+mod setup;
+mod tools;
 
 use std::sync::Arc;
 

@@ -34,7 +34,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 /// What a browser needs to know before it signs in.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct AuthState {
+struct AuthState {
     /// The node's name.
     node: String,
     has_users: bool,

@@ -88,7 +88,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct BacktestRequest {
+struct BacktestRequest {
     /// Rules in YAML, in Sigma or Vigil format; at most 16.
     text: String,
     /// Start of the time range; defaults to `-7d`.
@@ -99,7 +99,7 @@ pub(crate) struct BacktestRequest {
 }
 
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct BacktestResults {
+struct BacktestResults {
     /// One result for each rule that matches on events.
     results: Vec<BacktestResult>,
 }

@@ -8,9 +8,10 @@ use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use serde_json::Value;
 use tower::ServiceExt;
-use vigil_api::{Clock, Connection, HttpOptions, Rate, Rates};
+use vigil_api::{Clock, Connection, HttpOptions, Rates};
 use vigil_crdt::control::{Role, Scope};
 use vigil_model::{Class, ClassSet};
+use vigil_signin::rate_limits::Rate;
 
 use crate::client::{Answer, Node, options};
 use crate::fake::Script;

@@ -8,10 +8,11 @@ use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use serde_json::Value as Json;
 use tower::ServiceExt;
-use vigil_api::{HttpOptions, Rate, Rates};
+use vigil_api::{HttpOptions, Rates};
 use vigil_crdt::control::{Role, Scope};
 use vigil_model::{Class, ClassSet, EventId, RecordBuilder, Records, Timestamp, Value};
 use vigil_query::Permission;
+use vigil_signin::rate_limits::Rate;
 
 use crate::client::{Answer, Node, options};
 use crate::fake::cluster::classes;

@@ -176,7 +176,7 @@ async fn a_stalled_handshake_times_out_and_blocks_no_other_client() {
 fn a_certificate_is_made_once_and_its_key_is_nobodys() {
     let directory = Directory::new("once");
     let first = directory.generated(&["node.lan"]).expect("made");
-    assert_eq!(first.fingerprint(), vigil_api::fingerprint(&directory.certificate()));
+    assert_eq!(first.fingerprint(), vigil_backend::fingerprint(&directory.certificate()));
     assert_eq!(first.fingerprint().len(), 32 * 3 - 1);
     let mode = |name: &str| std::fs::metadata(directory.0.join(name)).expect("a file").permissions().mode() & 0o777;
     assert_eq!(mode(GENERATED_KEY), 0o600);
@@ -187,7 +187,7 @@ fn a_certificate_is_made_once_and_its_key_is_nobodys() {
 #[test]
 fn a_fingerprint_is_sha_256_in_pairs() {
     let empty = "E3:B0:C4:42:98:FC:1C:14:9A:FB:F4:C8:99:6F:B9:24:27:AE:41:E4:64:9B:93:4C:A4:95:99:1B:78:52:B8:55";
-    assert_eq!(vigil_api::fingerprint(b""), empty);
+    assert_eq!(vigil_backend::fingerprint(b""), empty);
 }
 
 #[test]

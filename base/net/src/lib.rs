@@ -7,4 +7,4 @@ pub mod host;
 pub mod retry_after;
 
 pub use network::{InvalidNetwork, Network, as_ipv6, parse_cidr};
-pub use secret::{BothSet, Secret, SecretSource};
+pub use secret::{BothSet, Secret, SecretSource, names_a_secret};

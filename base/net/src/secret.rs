@@ -27,6 +27,12 @@ impl fmt::Debug for Secret {
     }
 }
 
+/// Returns whether the name of a setting or parameter suggests that its value is a secret.
+pub fn names_a_secret(name: &str) -> bool {
+    let name = name.to_lowercase();
+    ["secret", "password", "token", "key", "authorization", "credentials"].iter().any(|word| name.contains(word))
+}
+
 /// Where a pair of settings such as `password` and `password_file` says that a secret is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SecretSource {

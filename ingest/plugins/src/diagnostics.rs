@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use serde_json::Value;
-use vigil_backend::names_a_secret;
 use vigil_ingest::Pipeline;
 use vigil_ingest::scrub::REDACTED;
 use vigil_model::Timestamp;
+use vigil_net::names_a_secret;
 
 use crate::Definition;
 use crate::limits::{DIAGNOSTIC_BYTES_MAX, DIAGNOSTIC_LINES_MAX};

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use serde_json::Value;
-use vigil_backend::PluginStatus;
 use vigil_ingest::{Sources, Transformed, Transforms};
 use vigil_model::limits::BODY_BYTES_MAX;
 use vigil_model::{Records, Timestamp};
@@ -15,6 +14,7 @@ use crate::events::Events;
 use crate::files::Quarantines;
 use crate::process::Process;
 use crate::protocol::Request;
+use crate::status::PluginStatus;
 use crate::supervisor::Shared;
 use crate::transform::Pass;
 use crate::worker::{Pending, State, Worker, stop_all};

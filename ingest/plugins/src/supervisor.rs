@@ -5,12 +5,12 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
-use vigil_backend::{PluginState, PluginStatus};
 use vigil_model::Backoff;
 
 use crate::files::Files;
 use crate::process::{Process, Program};
 use crate::protocol::{Answer, Request};
+use crate::status::{PluginState, PluginStatus};
 use crate::{Definition, PluginError};
 
 const PAUSE_MIN: Duration = Duration::from_millis(100);

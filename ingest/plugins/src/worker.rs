@@ -8,12 +8,12 @@ use crossbeam_channel::{Receiver, Sender, TrySendError, bounded};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::oneshot;
-use vigil_backend::{PluginState, PluginStatus};
 
 use crate::files::Files;
 use crate::input::Progress;
 use crate::limits::QUEUE_MAX;
 use crate::process::{Program, WATCH_INTERVAL};
+use crate::status::{PluginState, PluginStatus};
 use crate::supervisor::{Shared, Supervisor};
 use crate::transform::History;
 use crate::{Definition, PluginError, Storage};
@@ -134,7 +134,7 @@ fn work(supervisor: Supervisor, queue: &Receiver<Job>) {
 fn first_status(definition: &Definition) -> PluginStatus {
     PluginStatus {
         name: definition.name.clone(),
-        kind: definition.kind.to_string(),
+        kind: definition.kind,
         state: PluginState::Starting,
         events: 0,
         dropped: 0,

@@ -1,7 +1,7 @@
 //! The table of all settings: path, kind, default and help. Validation, environment variables, `config show`,
 //! `config init` and docs/settings.md all use it.
 
-use vigil_api::limits::CONNECTIONS_MAX;
+use vigil_backend::limits::CONNECTIONS_MAX;
 
 use super::kind::Kind;
 

@@ -7,6 +7,7 @@ use vigil_crdt_object_store::{S3, StoreLocation};
 use vigil_gossip_libp2p::{Discovery, LaneChoice};
 use vigil_metrics::writer::WriterSettings;
 use vigil_model::{Class, ClassSet};
+use vigil_net::Network;
 
 use super::{Loaded, Value};
 use crate::ambiguous_age::NEVER;
@@ -41,7 +42,7 @@ impl Loaded {
             trusted_proxies: list_of(at("web.trusted_proxies"))
                 .iter()
                 .flatten()
-                .flat_map(|item| item.parse())
+                .flat_map(|item| Network::parse_exception(item))
                 .collect(),
             status_page: crate::status_page::listener(&self.values),
             second_factor_required: at("accounts.second_factor").to_string() == "required",
@@ -106,9 +107,9 @@ impl Loaded {
                 checkpoint_ms: number_of(at("audit.checkpoint_every")),
                 scrub_every_ms: number_of(at("audit.scrub_every")),
                 queries: match at("audit.queries").to_string().as_str() {
-                    "off" => vigil_api::AuditedQueries::Off,
-                    "all" => vigil_api::AuditedQueries::All,
-                    _ => vigil_api::AuditedQueries::Exports,
+                    "off" => vigil_backend::AuditedQueries::Off,
+                    "all" => vigil_backend::AuditedQueries::All,
+                    _ => vigil_backend::AuditedQueries::Exports,
                 },
             },
             privacy: PrivacySettings {

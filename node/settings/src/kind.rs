@@ -4,9 +4,14 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use vigil_api::{Network, PublicUrl};
+use vigil_backend::PublicUrl;
 use vigil_model::tree::parse_flag;
-use vigil_model::units::{duration_text, is_ambiguous_duration, parse_duration, parse_size, size_text};
+use vigil_model::units::duration_text;
+use vigil_model::units::is_ambiguous_duration;
+use vigil_model::units::parse_duration;
+use vigil_model::units::parse_size;
+use vigil_model::units::size_text;
+use vigil_net::Network;
 
 use super::list_value;
 use super::value_error::ValueError;
@@ -130,7 +135,7 @@ impl Kind {
                 text.parse::<PublicUrl>().map(|url| Value::Text(url.to_string())).map_err(ValueError::unparsable)
             }
             Kind::Networks(most) => list_value::read(text, &["none"], most, |item| {
-                item.parse::<Network>().map(|_| item.into()).map_err(ValueError::unparsable)
+                Network::parse_exception(item).map(|_| item.into()).map_err(ValueError::unparsable)
             }),
             Kind::Ranges(most) => list_value::read(text, &["none"], most, |item| {
                 vigil_uptime::parse_network(item).map(|_| item.into()).map_err(ValueError::unparsable)

@@ -85,7 +85,7 @@ pub struct Loaded {
     /// The section `outbound`.
     pub outbound: vigil_client::Outbound,
     /// The section `sso`.
-    pub sso: Arc<vigil_api::Sso>,
+    pub sso: Arc<vigil_signin::sso::Sso>,
     /// All problems, ordered by file and line.
     pub problems: Vec<Problem>,
     /// The files that were read.

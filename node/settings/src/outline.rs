@@ -4,8 +4,8 @@
 //! are shown, and a key that a later release adds is hidden until it is listed here.
 
 use serde_json::Value;
-use vigil_backend::names_a_secret;
 use vigil_model::tree::{Content, Node};
+use vigil_net::names_a_secret;
 
 use crate::Sections;
 

@@ -1,18 +1,18 @@
 //! The sections that are not in the settings table: `formats`, `sources`, `pipeline`, `scrape`, `retention`, `alerts`,
 //! `outbound`, `sso` and `fleet`. They are stored as YAML trees. The first three are parsed by `vigil_ingest`, `scrape`
-//! by `vigil_metrics`, `alerts` by `vigil_respond`, and `sso` by `vigil_api`.
+//! by `vigil_metrics`, `alerts` by `vigil_respond`, and `sso` by `vigil_signin`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use vigil_api::Sso;
 use vigil_client::{Outbound, SsoContext};
 use vigil_ingest::{Files, Resolver, Sources, StageContext};
 use vigil_model::Cause;
 use vigil_model::tree::{Content, Node};
 use vigil_respond::channel::Receivers;
 use vigil_respond::routing::Secrets;
+use vigil_signin::sso::Sso;
 
 use super::check::Variables;
 use super::problem::{Origin, Place, Problem};

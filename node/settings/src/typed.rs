@@ -4,10 +4,11 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use vigil_api::{Network, PublicUrl};
+use vigil_backend::PublicUrl;
 use vigil_crdt_object_store::StoreLocation;
 use vigil_gossip_libp2p::{Discovery, LaneChoice};
 use vigil_model::ClassSet;
+use vigil_net::Network;
 
 use crate::retention_rules::Rules;
 
@@ -285,7 +286,7 @@ pub struct Audit {
     /// `audit.scrub_every`: duration in milliseconds of one background scan of the whole log; 0 disables it.
     pub scrub_every_ms: u64,
     /// `audit.queries`: which requests for events are audited.
-    pub queries: vigil_api::AuditedQueries,
+    pub queries: vigil_backend::AuditedQueries,
 }
 
 /// `query.*`

@@ -15,7 +15,7 @@ pub struct Fingerprint(String);
 
 impl Fingerprint {
     pub(super) fn of(certificate: &CertificateDer<'_>) -> Fingerprint {
-        Fingerprint(vigil_api::fingerprint(certificate))
+        Fingerprint(vigil_backend::fingerprint(certificate))
     }
 
     fn written(bytes: &[u8]) -> Fingerprint {

@@ -8,8 +8,7 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use vigil_backend::Access;
-
-use crate::auth::host::{host_name, is_loopback};
+use vigil_net::host::{is_loopback_for_browsers, without_port};
 
 /// Adds the CORS headers to the response.
 pub(super) async fn allow(request: Request, next: Next) -> Response {
@@ -38,5 +37,5 @@ pub(super) async fn preflight() -> Response {
 fn own(headers: &HeaderMap) -> Option<HeaderValue> {
     let origin = headers.get(header::ORIGIN)?;
     let (_, authority) = origin.to_str().ok()?.split_once("://")?;
-    is_loopback(host_name(authority)).then(|| origin.clone())
+    is_loopback_for_browsers(without_port(authority)).then(|| origin.clone())
 }

@@ -11,13 +11,13 @@ use vigil_accounts::{Directory, Edit, Group, GroupId, GroupSettings};
 use vigil_backend::{Credentials, FailureKind, GrantStatus, GroupRequest, GroupStatus, UserStatus};
 use vigil_crdt::limits::NAME_BYTES_MAX;
 use vigil_model::Timestamp;
+use vigil_signin::random;
 
 use super::grant::grant;
 use super::users;
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
-use crate::auth::random::random;
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
 use crate::http::routes::Routes;
@@ -100,7 +100,7 @@ fn status(group: &Group, directory: &Directory, now: Timestamp) -> GroupStatus {
 
 /// Response of `GET /v1/groups`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Groups {
+struct Groups {
     groups: Vec<GroupStatus>,
 }
 

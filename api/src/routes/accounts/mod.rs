@@ -1,12 +1,12 @@
 //! User accounts: people, groups and roles, their personal data, and their sessions.
 
 mod grant;
-pub(crate) mod groups;
+mod groups;
 mod names;
 mod service;
 mod session_list;
-pub(crate) mod sessions;
-pub(crate) mod users;
+mod sessions;
+mod users;
 
 pub(crate) use self::names::{add_names, json_with_names, with_names};
 pub(crate) use self::service::Accounts;

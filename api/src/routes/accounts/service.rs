@@ -16,10 +16,10 @@ use vigil_backend::{
 };
 use vigil_crdt::control::Role;
 use vigil_model::RequestId;
+use vigil_signin::random;
+use vigil_signin::rate_limits::{Limiter, Rate};
 
 use crate::auth::access;
-use crate::auth::random::random;
-use crate::auth::rate_limits::{Limiter, Rate};
 use crate::http::failure::{Failure, refusal};
 use crate::routes::paging::ContactLimits;
 

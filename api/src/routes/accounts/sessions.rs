@@ -10,14 +10,14 @@ use serde::Serialize;
 use vigil_accounts::{Method, PersonId, Session, SessionId};
 use vigil_backend::FailureKind;
 use vigil_model::Timestamp;
+use vigil_signin::random;
+use vigil_signin::rate_limits::RateKey;
 
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::authenticate::presented_secret;
 use crate::auth::cookies::Jar;
 use crate::auth::need::Need;
-use crate::auth::random::random;
-use crate::auth::rate_limits::RateKey;
 use crate::auth::sign_in_answer::SignInAnswer;
 use crate::auth::{access, session};
 use crate::http::failure::{Failure, refusal};
@@ -152,7 +152,7 @@ async fn renew(State(app): State<Arc<App>>, request: Request) -> Result<Response
 
 /// Response of `POST /v1/auth/logout`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct SignedOut {
+struct SignedOut {
     signed_out: bool,
 }
 

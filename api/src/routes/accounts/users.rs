@@ -92,7 +92,7 @@ type Answer = Result<Response, Failure>;
 
 /// The signed-in user and their session.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Me {
+struct Me {
     user: UserStatus,
     /// The user's groups, including those from the identity provider.
     groups: Vec<String>,
@@ -130,7 +130,7 @@ async fn me(State(app): State<Arc<App>>, request: Request) -> Answer {
 
 /// Response of `GET /v1/users`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Users {
+struct Users {
     users: Vec<UserStatus>,
 }
 
@@ -227,7 +227,7 @@ async fn profile(State(app): State<Arc<App>>, Path(user): Path<String>, request:
 
 /// Response of `DELETE /v1/users/{user}`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct ErasedUser {
+struct ErasedUser {
     id: String,
     /// The ids of the erasure requests.
     requests: Vec<String>,

@@ -3,10 +3,10 @@
 mod callbacks;
 mod changes;
 mod escalation;
-pub(crate) mod incidents;
+mod incidents;
 pub(crate) mod receivers;
-pub(crate) mod risks;
-pub(crate) mod silences;
+mod risks;
+mod silences;
 
 use std::sync::Arc;
 

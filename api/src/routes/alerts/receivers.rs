@@ -52,7 +52,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 /// Response of `GET /v1/receivers`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Receivers {
+struct Receivers {
     receivers: Vec<String>,
     /// The kinds of the channels of each.
     channels: BTreeMap<String, Vec<String>>,
@@ -60,7 +60,7 @@ pub(crate) struct Receivers {
 
 /// Response of `GET /v1/receivers/test`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Destinations {
+struct Destinations {
     destinations: Vec<DestinationStatus>,
 }
 

@@ -39,7 +39,7 @@ pub(super) fn routes(api: &mut Routes) {
 }
 
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Risks {
+struct Risks {
     risks: Vec<RiskStatus>,
 }
 

@@ -74,7 +74,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 /// Response of `/v1/hits`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Hits {
+struct Hits {
     step_s: f64,
     series: Vec<Series>,
     total: u64,

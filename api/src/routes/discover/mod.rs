@@ -1,10 +1,10 @@
 //! Discovery endpoints: field names, field values, and event counts over time.
 
-pub(crate) mod fields;
+mod fields;
 mod histogram;
-pub(crate) mod hits;
+mod hits;
 mod step;
-pub(crate) mod values;
+mod values;
 
 use std::sync::Arc;
 use std::time::Instant;

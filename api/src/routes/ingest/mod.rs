@@ -1,7 +1,7 @@
 //! `POST /v1/ingest`: stores a request body as durable events and responds with their location.
 
 mod idempotent;
-pub(crate) mod response;
+mod response;
 pub(crate) mod submit;
 
 use std::sync::Arc;

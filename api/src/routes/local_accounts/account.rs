@@ -12,12 +12,16 @@ use serde::{Deserialize, Serialize};
 use vigil_accounts::PersonId;
 use vigil_backend::FailureKind;
 use vigil_passkeys::Credential;
+use vigil_signin::pending::Pending;
+use vigil_signin::recovery_codes::Recovery;
+use vigil_signin::totp::Totp;
+use vigil_signin::{new_id, totp};
 
 use super::invitation::check_password;
 use super::login::start_session;
 use super::proof::{Caller, Claim, Device, GivenCredentials, Proved, Refused, ceremony, check_totp, wrong_factor};
-use super::stored::{Account, PASSWORD, Recovery, Totp, new_id};
-use super::{Pending, body, refusal, refused_response, totp};
+use super::stored::{Account, PASSWORD};
+use super::{body, refusal, refused_response};
 use crate::app::App;
 use crate::auth::need::Need;
 use crate::auth::sign_in_answer::SignInAnswer;
@@ -152,7 +156,7 @@ impl OwnAccountRequest {
 
 /// Response to a change of second factors.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct RecoveryCodes {
+struct RecoveryCodes {
     /// New recovery codes, which are shown only once; empty if there are no new ones.
     recovery_codes: Vec<String>,
 }
@@ -165,7 +169,7 @@ fn load(app: &App, id: PersonId) -> Result<Account, Failure> {
 
 /// The second factors of an account.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct FactorsStatus {
+struct FactorsStatus {
     /// Whether an authenticator app is set up.
     totp: bool,
     passkeys: Vec<PasskeyStatus>,
@@ -199,7 +203,7 @@ async fn factors(State(app): State<Arc<App>>, request: Request) -> Result<Respon
 }
 
 #[derive(Deserialize, JsonSchema)]
-pub(crate) struct NewPassword {
+struct NewPassword {
     #[serde(flatten)]
     given: GivenCredentials,
     new_password: String,
@@ -240,14 +244,14 @@ async fn begin_totp(State(app): State<Arc<App>>, request: Request) -> Result<Res
 /// Generates a pending secret for an authenticator app.
 pub(super) fn offer_totp(app: &App, account: &Account) -> Result<TotpOffer, Failure> {
     let secret = totp::new_secret()?;
-    Pending::TotpSecret.put(app, account.generation(), &secret);
+    app.local.pending.put(app.options.clock.now(), Pending::TotpSecret, account.generation(), &secret);
     let uri = totp::uri(&secret, &account.name);
     Ok(TotpOffer { secret, uri })
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "TotpConfirmation")]
-pub(crate) struct Confirmation {
+struct Confirmation {
     code: String,
 }
 
@@ -261,10 +265,11 @@ async fn confirm_totp(State(app): State<Arc<App>>, request: Request) -> Result<R
 
 /// Activates the pending secret if `code` is valid for it.
 pub(super) async fn enable_totp(app: &App, account: &mut Account, code: &str) -> Result<Vec<String>, Failure> {
-    let secret = Pending::TotpSecret.get(app, account.generation()).ok_or_else(not_begun)?;
+    let pending = app.local.pending.get(app.options.clock.now(), Pending::TotpSecret, account.generation());
+    let secret = pending.ok_or_else(not_begun)?;
     let totp = Totp { id: new_id()?, secret };
     check_totp(app, account, Some(&totp), code).await?;
-    Pending::TotpSecret.take(app, account.generation());
+    app.local.pending.take(app.options.clock.now(), Pending::TotpSecret, account.generation());
     account.factors.totp = Some(totp);
     account.save_factors(app.accounts()?).await
 }
@@ -291,13 +296,13 @@ async fn begin_passkey(State(app): State<Arc<App>>, request: Request) -> Result<
         )
     })?;
     let Proved { account, .. } = &own.prove(&app, &given).await?;
-    Pending::CreationChallenge.put(&app, account.generation(), &challenge);
+    app.local.pending.put(app.options.clock.now(), Pending::CreationChallenge, account.generation(), &challenge);
     let options = ceremony.creation_options(&own.id.to_string(), &own.name, &account.factors.passkeys);
     Ok(reply::json(StatusCode::OK, &options))
 }
 
 #[derive(Deserialize, JsonSchema)]
-pub(crate) struct NewPasskey {
+struct NewPasskey {
     /// The result of PublicKeyCredential.toJSON().
     credential: Credential,
     #[serde(default)]
@@ -314,7 +319,8 @@ async fn add_passkey(State(app): State<Arc<App>>, request: Request) -> Result<Re
     let _changing = app.local.changing.lock().await;
     let added = async {
         let mut account = load(&app, own.id)?;
-        let challenge = Pending::CreationChallenge.take(&app, account.generation()).ok_or_else(not_begun)?;
+        let pending = app.local.pending.take(app.options.clock.now(), Pending::CreationChallenge, account.generation());
+        let challenge = pending.ok_or_else(not_begun)?;
         let passkey =
             ceremony(&app, &challenge).and_then(|ceremony| ceremony.register(&order.credential, &order.label));
         let passkeys = &mut account.factors.passkeys;
@@ -346,7 +352,7 @@ async fn renew_recovery_codes(State(app): State<Arc<App>>, request: Request) -> 
 
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "FactorRemoval")]
-pub(crate) struct Removal {
+struct Removal {
     #[serde(flatten)]
     given: GivenCredentials,
     /// `totp`, or the id of a passkey.

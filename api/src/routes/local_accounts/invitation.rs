@@ -12,10 +12,11 @@ use serde_json::json;
 use vigil_accounts::{Method, PersonId, Profile};
 use vigil_backend::{Backend, FailureKind, INVITATION_PREFIX as PREFIX};
 use vigil_model::{Hash, Timestamp};
+use vigil_signin::{is_same, new_id, password};
 
 use super::proof::Caller;
-use super::stored::{FACTORS, Factors, INVITATION, Invitation, PASSWORD, Password, local_name, new_id, reset_mark};
-use super::{body, is_same, password, refusal};
+use super::stored::{FACTORS, Factors, INVITATION, Invitation, PASSWORD, Password, local_name, reset_mark};
+use super::{body, refusal};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
@@ -79,7 +80,7 @@ pub(super) fn check_password(password: &str, name: &str) -> Result<(), Failure> 
 
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "SetupRequest")]
-pub(crate) struct Setup {
+struct Setup {
     name: String,
     password: String,
     #[serde(default)]
@@ -90,7 +91,7 @@ pub(crate) struct Setup {
 
 /// Response of `POST /v1/auth/setup`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct FirstAdmin {
+struct FirstAdmin {
     /// The id of the new user.
     user: String,
 }
@@ -157,7 +158,7 @@ pub(crate) struct Invite {
 
 /// An invitation to set a password.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct NewInvitation {
+struct NewInvitation {
     /// The secret, which is shown only once.
     invitation: String,
     /// The id of the invited user.
@@ -225,14 +226,14 @@ pub(super) async fn reset(
 
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "AcceptRequest")]
-pub(crate) struct Accept {
+struct Accept {
     invitation: String,
     password: String,
 }
 
 /// Response of `POST /v1/auth/accept`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct AcceptedInvitation {
+struct AcceptedInvitation {
     /// The user's id.
     user: String,
     /// The name to sign in with.
@@ -249,7 +250,7 @@ async fn accept(State(app): State<Arc<App>>, request: Request) -> Result<Respons
     // invalid ones.
     let Some((id, name, invitation)) = valid(accounts, text, app.backend.now())? else {
         let limited = app.attempts.begin(app.options.clock.now(), caller.address, PREFIX, None).err();
-        return Err(caller.failed(&app, None, Method::Invitation, limited.unwrap_or_else(invalid)).await);
+        return Err(caller.failed(&app, None, Method::Invitation, limited.map_or_else(invalid, Failure::from)).await);
     };
     check_password(&order.password, &name)?;
     let _changing = app.local.changing.lock().await;

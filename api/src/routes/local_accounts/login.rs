@@ -42,7 +42,7 @@ pub(super) fn routes(api: &mut Routes) {
 }
 
 #[derive(Deserialize, JsonSchema)]
-pub(crate) struct Login {
+struct Login {
     name: String,
     #[serde(flatten)]
     given: GivenCredentials,

@@ -1,28 +1,23 @@
 //! Local accounts: the first administrator, invitations, signing in with a password and a second factor, and changing
 //! both.
 
-pub(crate) mod account;
-pub(crate) mod invitation;
-pub(crate) mod login;
-mod password;
-pub(crate) mod proof;
+mod account;
+mod invitation;
+mod login;
+mod proof;
 pub(crate) mod recovery;
 mod stored;
-mod totp;
-
-use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
 use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
 use axum::response::Response;
 use serde::de::DeserializeOwned;
+use vigil_signin::password;
+use vigil_signin::pending::PendingValues;
 
 pub use self::invitation::{FirstAdminError, create_first_admin};
 use self::proof::CredentialsRefused;
 use crate::app::App;
-use crate::auth::constant_time::is_same;
 use crate::http::failure::{Failure, refusal};
 use crate::http::json_body;
 use crate::http::routes::Routes;
@@ -30,8 +25,6 @@ use crate::schemas::{Content, json_text};
 
 /// Maximum request size; the largest request holds a new passkey.
 const REQUEST_BYTES_MAX: usize = 16 * 1024;
-/// Lifetime of a pending challenge or unconfirmed TOTP secret.
-const PENDING_TIME: Duration = Duration::from_secs(600);
 
 pub(super) fn routes(api: &mut Routes) {
     let all = Routes::of(&[invitation::routes, login::routes, account::routes]);
@@ -60,41 +53,7 @@ pub(crate) struct Local {
     pub(crate) hasher: password::Hasher,
     /// Held from reading credentials until the resulting changes are written.
     changing: tokio::sync::Mutex<()>,
-    /// At most one of each kind per account, and only after its password was verified.
-    pending: Mutex<PendingValues>,
-}
-
-/// Value and expiry time, keyed by credential generation and kind.
-type PendingValues = BTreeMap<(String, Pending), (String, Duration)>;
-
-/// Kinds of values that were issued and await a response.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Pending {
-    TotpSecret,
-    CreationChallenge,
-    LoginChallenge,
-}
-
-impl Pending {
-    fn put(self, app: &App, generation: &str, value: &str) {
-        let expires = app.options.clock.now() + PENDING_TIME;
-        Pending::all(app).insert((generation.to_owned(), self), (value.to_owned(), expires));
-    }
-
-    fn get(self, app: &App, generation: &str) -> Option<String> {
-        Pending::all(app).get(&(generation.to_owned(), self)).map(|(value, _)| value.clone())
-    }
-
-    fn take(self, app: &App, generation: &str) -> Option<String> {
-        Pending::all(app).remove(&(generation.to_owned(), self)).map(|(value, _)| value)
-    }
-
-    fn all(app: &App) -> MutexGuard<'_, PendingValues> {
-        let now = app.options.clock.now();
-        let mut all = app.local.pending.lock().unwrap_or_else(PoisonError::into_inner);
-        all.retain(|_, (_, expires)| *expires > now);
-        all
-    }
+    pending: PendingValues,
 }
 
 /// The JSON body. The parser's message is not passed on, since it may quote a password.

@@ -11,15 +11,17 @@ use tokio::sync::MutexGuard;
 use vigil_accounts::{Method, PersonId};
 use vigil_backend::FailureKind;
 use vigil_passkeys::{Ceremony, Credential};
+use vigil_signin::pending::Pending;
+use vigil_signin::rate_limits::RateKey;
+use vigil_signin::totp::Totp;
+use vigil_signin::{SignInError, device_token, new_id, totp};
 
 use super::account::TotpOffer;
-use super::stored::{Account, Totp, new_id};
-use super::{Pending, refusal, totp};
+use super::refusal;
+use super::stored::Account;
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::cookies::Jar;
-use crate::auth::device_tokens;
-use crate::auth::rate_limits::RateKey;
 use crate::http::failure::{ErrorBody, Failure};
 use crate::http::public_url;
 use crate::routes::accounts::{SignInClient, sign_in_failed};
@@ -113,6 +115,12 @@ impl From<Failure> for Refused {
     }
 }
 
+impl From<SignInError> for Refused {
+    fn from(error: SignInError) -> Refused {
+        Failure::from(error).into()
+    }
+}
+
 impl IntoResponse for Refused {
     fn into_response(self) -> Response {
         let mut body = CredentialsRefused { error: self.failure.body(), second_factor: None, totp: None };
@@ -175,15 +183,14 @@ impl Caller {
         let device = match claim.device {
             // A device token becomes invalid when the password changes.
             Device::Token(token) => token.filter(|token| {
-                let is_valid =
-                    || load().ok().flatten().is_some_and(|it| device_tokens::is_of(token, &it.password.hash));
+                let is_valid = || load().ok().flatten().is_some_and(|it| device_token::is_of(token, &it.password.hash));
                 app.attempts.is_known(now, self.address, is_valid)
             }),
             Device::Session => claim.person.map(|person| person.to_string()),
         };
         let attempt = match app.attempts.begin(now, self.address, claim.name, device.as_deref()) {
             Ok(attempt) => attempt,
-            Err(failure) => return Err(self.failed(app, claim.person, Method::Password, failure).await.into()),
+            Err(limited) => return Err(self.failed(app, claim.person, Method::Password, limited.into()).await.into()),
         };
         let password = load()?.map(|account| account.password);
         let hash = password.as_ref().map(|password| password.hash.as_str());
@@ -226,7 +233,7 @@ impl Caller {
 fn second_factor_needed(app: &App, account: &Account) -> Result<Refused, Failure> {
     let challenge = new_id()?;
     let options = ceremony(app, &challenge).and_then(|ceremony| ceremony.request_options(&account.factors.passkeys));
-    Pending::LoginChallenge.put(app, account.generation(), &challenge);
+    app.local.pending.put(app.options.clock.now(), Pending::LoginChallenge, account.generation(), &challenge);
     let hint = "send the request again with `code` (a one-time code or a recovery code) or `passkey`";
     let failure =
         refusal(FailureKind::Unauthenticated, "second_factor_needed", "this account has a second factor", hint);
@@ -241,7 +248,7 @@ pub(super) fn ceremony<'a>(app: &'a App, challenge: &'a str) -> Option<Ceremony<
 }
 
 fn check_passkey(app: &App, account: &Account, credential: &Credential) -> Result<(), Failure> {
-    let challenge = Pending::LoginChallenge.take(app, account.generation());
+    let challenge = app.local.pending.take(app.options.clock.now(), Pending::LoginChallenge, account.generation());
     let verified =
         challenge.and_then(|challenge| ceremony(app, &challenge)?.verify(credential, &account.factors.passkeys));
     verified.ok_or_else(wrong_factor)

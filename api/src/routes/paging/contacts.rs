@@ -7,13 +7,13 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_accounts::{CONTACTS_TOPIC, PersonId};
 use vigil_backend::{Access, ContactList, ContactMethod, Contacts, FailureKind};
+use vigil_signin::rate_limits::{Limiter, Rate, RateKey};
 
 use super::paging;
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
-use crate::auth::rate_limits::{Limiter, Rate, RateKey};
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
 use crate::http::routes::Routes;
@@ -36,7 +36,7 @@ pub(super) fn routes(api: &mut Routes) {
         op.id("contacts").summary("Show a user's contacts");
         op.with(user_parameter);
         op.response(200)
-            .json::<Contacts>()
+            .json_as_in_requests::<Contacts>()
             .about("The contacts")
             .example(json_text!({ "methods": [{ "via": "sms", "address": "+15550123" }] }));
         op.errors(&[400, 404, 503]);
@@ -48,7 +48,7 @@ pub(super) fn routes(api: &mut Routes) {
             .json::<Contacts>()
             .example(json_text!({ "methods": [{ "via": "sms", "address": "+15550123" }] }));
         op.response(200)
-            .json::<Contacts>()
+            .json_as_in_requests::<Contacts>()
             .about("The saved contacts")
             .example(json_text!({ "methods": [{ "via": "sms", "address": "+15550123" }] }));
         op.errors(&[400, 404, 503]);

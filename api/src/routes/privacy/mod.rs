@@ -8,7 +8,7 @@ mod report;
 mod search;
 mod search_terms;
 mod span_copies;
-pub(crate) mod status;
+mod status;
 mod subscriptions;
 
 use crate::http::routes::Routes;

@@ -27,7 +27,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 /// The response body.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Erasures {
+struct Erasures {
     erasures: Vec<ErasureStatus>,
 }
 

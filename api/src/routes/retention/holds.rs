@@ -60,7 +60,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 /// Response of `GET /v1/privacy/holds`.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct Holds {
+struct Holds {
     holds: Vec<HoldStatus>,
 }
 

@@ -1,6 +1,6 @@
 //! `/v1/privacy/holds`, `/v1/privacy/retention`: legal holds and retention status.
 
-pub(crate) mod holds;
+mod holds;
 mod status;
 
 use crate::http::routes::Routes;

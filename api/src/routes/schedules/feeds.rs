@@ -17,12 +17,12 @@ use vigil_crdt::control::Role;
 use vigil_documents::kinds::schedules::KIND;
 use vigil_model::Hash;
 use vigil_oncall::{Schedule, feed, same_person};
+use vigil_signin::random;
 
 use super::{account, invalid, now, schedule_of};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
-use crate::auth::random::random;
 use crate::auth::{access, session};
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;

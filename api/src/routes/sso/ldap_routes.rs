@@ -13,17 +13,17 @@ use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_accounts::{Method, PersonId};
-use vigil_model::Timestamp;
+use vigil_signin::login_limits::Attempt;
+use vigil_signin::sso::admission::mapped_groups;
+use vigil_signin::sso::ldap::{Directory, Ldap, PROVIDER};
+use vigil_signin::sso::{Identity, SsoError};
+use vigil_signin::{SignInError, device_token, random};
 
-use super::identity::{Identity, SsoError};
-use super::ldap::{Directory, Ldap, PROVIDER};
-use super::{NANOS, SignIn, account, mapped_groups, not_set_up, now_s, session_response};
+use super::{SignIn, account, not_set_up, now_s, session_response};
 use crate::app::App;
 use crate::auth::cookies::Jar;
 use crate::auth::device_tokens;
-use crate::auth::login_limits::Attempt;
 use crate::auth::need::Need;
-use crate::auth::random::random;
 use crate::http::failure::Failure;
 use crate::http::routes::Routes;
 use crate::http::{json_body, public_url};
@@ -36,8 +36,6 @@ const HASH: &str = "secret-ldap";
 const GROUPS: &str = "ldap-groups";
 /// The topic of the secret from which a user's device tokens are derived.
 const DEVICE: &str = "secret-device";
-/// Each write leaves a permanent control record, so unchanged groups are refreshed only this many times per `max_age`.
-const CONFIRMATIONS: i64 = 8;
 const NAME_BYTES_MAX: usize = 256;
 
 pub(super) fn routes(api: &mut Routes) {
@@ -52,7 +50,7 @@ pub(super) fn routes(api: &mut Routes) {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "LdapLogin")]
-pub(crate) struct Login {
+struct Login {
     name: String,
     password: String,
     /// Device token from an earlier sign-in; with it, failed attempts by others do not rate-limit this client.
@@ -87,7 +85,7 @@ async fn sign_in(State(app): State<Arc<App>>, request: Request) -> Result<Respon
     let accounts = app.accounts()?;
     let secret = |person| accounts.read::<String>(person, DEVICE).ok().flatten();
     if let (Some(person), Some(token)) = (sign_in.claimed, login.device.or_else(|| jar.get(device_tokens::NAME))) {
-        let is_valid = || secret(person).is_some_and(|secret| device_tokens::is_of(&token, &secret));
+        let is_valid = || secret(person).is_some_and(|secret| device_token::is_of(&token, &secret));
         // These tokens outlive a password, so all tokens of one user share one limit.
         check.device = app.attempts.is_known(app.options.clock.now(), address, is_valid).then(|| person.to_string());
     }
@@ -129,7 +127,7 @@ impl Check<'_> {
         Ok(account)
     }
 
-    fn attempt(&self, name: &str) -> Result<Attempt<'_>, Failure> {
+    fn attempt(&self, name: &str) -> Result<Attempt<'_>, SignInError> {
         self.app.attempts.begin(
             self.app.options.clock.now(),
             self.address,
@@ -139,7 +137,7 @@ impl Check<'_> {
     }
 
     async fn online(&self, mut directory: Directory<'_>) -> Result<(PersonId, Identity), Failure> {
-        let entry = directory.find(self.name, &mapped_groups(self.app.accounts()?)).await?;
+        let entry = directory.find(self.name, &mapped_groups(&self.app.accounts()?.directory())).await?;
         // A directory matches many spellings of a name; they all share one attempt limit.
         let proper = entry.as_ref().and_then(|entry| entry.identity.name.as_deref());
         let proper = proper.filter(|proper| proper.to_lowercase() != self.name.to_lowercase());
@@ -161,7 +159,7 @@ impl Check<'_> {
             true => self.remember(person, &identity, now_s).await?,
             false => self.forget(person).await?,
         }
-        Ok((person, Identity { not_after: Some(self.expiry(now_s)), ..identity }))
+        Ok((person, Identity { not_after: Some(self.ldap.expiry(now_s)), ..identity }))
     }
 
     /// Returns the user last seen under this name, if the password matches and the cached data has not expired.
@@ -172,14 +170,14 @@ impl Check<'_> {
             known.extend(accounts.read::<LastKnown>(person, GROUPS)?.map(|last| (person, last)));
         }
         let latest = known.into_iter().max_by_key(|(_, last)| last.checked);
-        let latest = latest.filter(|(_, last)| self.app.backend.now() < self.expiry(last.checked));
+        let latest = latest.filter(|(_, last)| self.app.backend.now() < self.ldap.expiry(last.checked));
         let hash = latest.as_ref().map_or(Ok(None), |(person, _)| accounts.read::<String>(*person, HASH))?;
         let is_right = self.app.local.hasher.verify(self.password, hash.as_deref(), false).await?;
         if !is_right {
             return Ok(None);
         }
         let Some((person, last)) = latest else { return Ok(None) };
-        let not_after = Some(self.expiry(last.checked));
+        let not_after = Some(self.ldap.expiry(last.checked));
         Ok(Some((person, Identity { groups: last.groups, not_after, ..Identity::default() })))
     }
 
@@ -198,7 +196,6 @@ impl Check<'_> {
     async fn remember(&self, person: PersonId, identity: &Identity, now_s: i64) -> Result<(), Failure> {
         let accounts = self.app.accounts()?;
         let hasher = &self.app.local.hasher;
-        let step = (self.max_age_s() / CONFIRMATIONS).max(1);
         // Store only groups that grant something: a user may be in thousands.
         let directory = accounts.directory();
         let mut groups = identity.groups.clone();
@@ -208,21 +205,12 @@ impl Check<'_> {
         if hash.is_none() || !hasher.verify(self.password, hash.as_deref(), true).await? {
             accounts.write(person, HASH, &hasher.hash(self.password).await?).await?;
         }
-        accounts.write(person, GROUPS, &LastKnown { groups, checked: now_s - now_s % step }).await
+        accounts.write(person, GROUPS, &LastKnown { groups, checked: self.ldap.confirmed_at(now_s) }).await
     }
 
     async fn forget(&self, person: PersonId) -> Result<(), Failure> {
         let accounts = self.app.accounts()?;
         accounts.remove(person, HASH).await?;
         accounts.remove(person, GROUPS).await
-    }
-
-    fn max_age_s(&self) -> i64 {
-        self.ldap.max_age.as_secs().try_into().unwrap_or_default()
-    }
-
-    /// Returns when the result of a directory lookup expires.
-    fn expiry(&self, checked_s: i64) -> Timestamp {
-        Timestamp(checked_s.saturating_add(self.max_age_s()).saturating_mul(NANOS))
     }
 }

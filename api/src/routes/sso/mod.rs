@@ -1,117 +1,37 @@
 //! `/v1/sso`: signing in with a company account, by OpenID Connect, LDAP or a client certificate.
-//!
-//! The provider is contacted once, at sign-in. Its response becomes an [`Identity`], which is exchanged for an ordinary
-//! session.
 
-mod certificate;
-mod identity;
-mod jwt;
-mod ldap;
-pub(crate) mod ldap_routes;
-pub(crate) mod oidc;
-pub(crate) mod oidc_routes;
-mod settings;
-pub(crate) mod shown_settings;
+mod ldap_routes;
+mod oidc_routes;
 
-use std::collections::BTreeSet;
-use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::middleware::from_fn;
 use axum::response::Response;
-use rustls::server::danger::ClientCertVerifier;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tokio::sync::{Semaphore, SemaphorePermit};
-use vigil_accounts::{External, Method, PersonId, Profile};
+use vigil_accounts::{Method, PersonId};
 use vigil_backend::{FailureKind, SsoCheck, SsoMethod, SsoReport};
+use vigil_signin::rate_limits::RateKey;
+use vigil_signin::sso::admission::{Admission, admit, groups, mapped_groups};
+use vigil_signin::sso::{Identity, Sso, SsoError, SsoSettings, Tested};
 
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::cookies::Jar;
 use crate::auth::need::Need;
-use crate::auth::rate_limits::{Limiter, Rate, RateKey};
 use crate::auth::sign_in_answer::SignInAnswer;
 use crate::http::failure::{Failure, refusal};
 use crate::http::routes::Routes;
 use crate::http::{json_body, public_url, reply};
 use crate::middleware::guard;
-use crate::routes::accounts::{self, Accounts, Proof, SignInClient};
+use crate::routes::accounts::{self, Proof, SignInClient};
 use crate::routes::local_accounts::to_the_end;
 use crate::schemas::{Operation, json_text};
-pub use certificate::AuthorityError;
-use certificate::Certificates;
-use identity::{Identity, SsoError, Tested};
-use ldap::Ldap;
-use oidc::Oidc;
-
-pub(crate) use certificate::ClientChain;
-pub use settings::SsoEnvironment;
-
-/// Timeout of one request to a provider.
-const TIME_LIMIT: Duration = Duration::from_secs(10);
-/// Maximum number of concurrent sign-ins waiting on one provider.
-const CALLS_MAX: usize = 32;
-/// Rate limit per address; most requests cause a request to a provider.
-const RATE: Rate = Rate { per_second: 5.0, burst: 100.0 };
-/// The group that contains every user whom a provider accepts.
-const ALL_USERS: &str = "*";
-const NANOS: i64 = 1_000_000_000;
-
-/// The single sign-on methods configured on this node; none by default.
-pub struct Sso {
-    oidc: Option<Arc<Oidc>>,
-    ldap: Option<Ldap>,
-    certificates: Option<Certificates>,
-    oidc_calls: Calls,
-    ldap_calls: Calls,
-    addresses: Limiter,
-}
-
-impl Default for Sso {
-    fn default() -> Sso {
-        let [oidc_calls, ldap_calls] = [(); 2].map(|()| Calls(Semaphore::new(CALLS_MAX)));
-        Sso { oidc: None, ldap: None, certificates: None, oidc_calls, ldap_calls, addresses: Limiter::new(RATE) }
-    }
-}
-
-impl Sso {
-    /// Whether clients should be asked for a certificate.
-    pub fn takes_certificates(&self) -> bool {
-        self.certificates.is_some()
-    }
-
-    /// Returns the verifier of client certificates for the TLS handshake.
-    pub(crate) fn handshake_verifier(&self) -> Result<Option<Arc<dyn ClientCertVerifier>>, AuthorityError> {
-        self.certificates.as_ref().map(Certificates::handshake_verifier).transpose()
-    }
-}
-
-/// Prints no fields, because the settings contain secrets.
-impl fmt::Debug for Sso {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Sso").finish_non_exhaustive()
-    }
-}
-
-/// Bounds the threads and sockets that unauthenticated clients can make a node hold open to a provider.
-struct Calls(Semaphore);
-
-impl Calls {
-    async fn place(&self) -> Result<SemaphorePermit<'_>, Failure> {
-        let place = tokio::time::timeout(TIME_LIMIT, self.0.acquire()).await;
-        place
-            .ok()
-            .and_then(Result::ok)
-            .ok_or_else(|| Failure::QueryBusy("too many people are signing in at once".into()))
-    }
-}
 
 pub(super) fn routes(api: &mut Routes) {
-    let all = Routes::of(&[own_routes, oidc_routes::routes, ldap_routes::routes, shown_settings::routes]);
+    let all = Routes::of(&[own_routes, oidc_routes::routes, ldap_routes::routes]);
     api.merge(all.route_layer(from_fn(to_the_end)));
 }
 
@@ -142,6 +62,20 @@ fn own_routes(api: &mut Routes) {
         op.with(session_response);
         op.errors(&[401, 403, 404]);
     });
+    api.get("/v1/sso/settings", Need::Administer, settings, |op| {
+        op.id("ssoSettings").summary("Get the active single sign-on settings, without secrets");
+        op.response(200).json::<SsoSettings>().about("The settings; null for a method that is not configured").example(
+            json_text!({
+                "oidc": {
+                    "issuer": "https://login.example.com", "client_id": "vigil", "token_endpoint_auth_method": null,
+                    "scopes": ["openid", "profile", "email"], "groups_claim": "groups", "device_flow": true,
+                    "redirect_uri": "https://logs.example.com/v1/sso/oidc/callback"
+                },
+                "ldap": null, "certificate": null
+            }),
+        );
+        op.errors(&[401, 403]);
+    });
     api.post("/v1/sso/test", Need::Administer, test, |op| {
         op.id("ssoTest").summary("Test the identity providers");
         op.body().json::<TestRequest>().example(json_text!({ "ldap_user": "grace" }));
@@ -160,7 +94,7 @@ fn session_response(op: &mut Operation) {
 
 /// The methods of single sign-on that are set up.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct SsoMethods {
+struct SsoMethods {
     oidc: bool,
     ldap: bool,
     certificate: bool,
@@ -176,7 +110,7 @@ async fn methods(State(app): State<Arc<App>>) -> Response {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "CertificateLogin")]
-pub(crate) struct CertificateRequest {
+struct CertificateRequest {
     /// Set session cookies instead of returning the secret.
     #[serde(default)]
     cookie: bool,
@@ -190,6 +124,12 @@ async fn by_certificate(State(app): State<Arc<App>>, request: Request) -> Result
     let identity = certificates.identity(request.extensions().get(), now_s(&app));
     let wanted: CertificateRequest = json_body::read(&app, request).await?;
     Ok(jar.answer(sign_in.finish(identity.map_err(Failure::from)).await?, wanted.cookie))
+}
+
+/// `GET /v1/sso/settings`
+async fn settings(State(app): State<Arc<App>>, request: Request) -> Response {
+    let redirect_uri = public_url::link(&app, &request, oidc_routes::CALLBACK);
+    reply::json(StatusCode::OK, &app.options.sso.shown_settings(redirect_uri))
 }
 
 /// One attempt to sign in.
@@ -228,7 +168,7 @@ impl<'a> SignIn<'a> {
         let SignIn { app, act, method, address, client, claimed } = self;
         match account {
             Ok((person, identity)) => {
-                let lacks_groups = identity.is_incomplete && !mapped_groups(app.accounts()?).is_empty();
+                let lacks_groups = identity.is_incomplete && !mapped_groups(&app.accounts()?.directory()).is_empty();
                 let groups = groups(&identity);
                 let proof = Proof { person, method, groups, lacks_groups, not_after: identity.not_after };
                 accounts::sign_in(app, act, &client, proof).await
@@ -244,51 +184,45 @@ impl<'a> SignIn<'a> {
     }
 }
 
-fn groups(identity: &Identity) -> Vec<String> {
-    identity.groups.iter().cloned().chain([ALL_USERS.to_owned()]).collect()
-}
-
-/// Returns the names of the provider's groups that give access.
-fn mapped_groups(accounts: &Accounts) -> BTreeSet<String> {
-    let directory = accounts.directory();
-    let names = directory.groups().flat_map(|group| &group.settings.external);
-    names.filter(|name| *name != ALL_USERS).cloned().collect()
-}
-
-/// Returns the user's account. One is created only for members of a mapped group, since a provider may accept anyone.
+/// Returns the account of a user who is admitted.
 async fn account(app: &App, identity: &Identity) -> Result<PersonId, Failure> {
     let accounts = app.accounts()?;
-    let external = External { provider: identity.provider.clone(), subject: identity.subject.clone() };
-    let directory = accounts.directory();
-    let known = directory.external(&external);
-    let is_mapped = !directory.known_groups(&groups(identity)).is_empty();
-    if identity.is_incomplete {
-        let has_own_role = known.is_some_and(|person| !directory.grants(person, &BTreeSet::new()).is_empty());
-        if !is_mapped && !has_own_role {
+    match admit(&accounts.directory(), identity) {
+        Admission::Unchanged(person) => Ok(person),
+        Admission::Provision(profile) => accounts.provision(profile).await,
+        Admission::GroupsUnknown => {
             let message = "the identity provider has confirmed who you are, but did not send your groups";
             let hint = "try again; an administrator finds the cause in the node's log";
-            return Err(refusal(FailureKind::Upstream, "sso_groups_unknown", message, hint));
+            Err(refusal(FailureKind::Upstream, "sso_groups_unknown", message, hint))
         }
-        // The stored profile may have a name and an address that are missing now.
-        if let Some(person) = known {
-            return Ok(person.id);
+        Admission::NoGroup => {
+            let message = "none of your groups has access to this cluster";
+            let count = identity.groups.len();
+            let hint = format!(
+                "groups that the provider reports: {count}; an administrator maps one with `vigil group set --external`"
+            );
+            Err(refusal(FailureKind::Forbidden, "sso_no_group", message, &hint))
         }
     }
-    if known.is_none() && !is_mapped {
-        let count = identity.groups.len();
-        let hint = format!(
-            "groups that the provider reports: {count}; an administrator maps one with `vigil group set --external`"
-        );
-        return Err(refusal(
-            FailureKind::Forbidden,
-            "sso_no_group",
-            "none of your groups has access to this cluster",
-            &hint,
-        ));
+}
+
+/// Details about the company's servers go to the node's log, not to the unauthenticated client.
+impl From<SsoError> for Failure {
+    fn from(error: SsoError) -> Failure {
+        let (kind, code, message) = match &error {
+            SsoError::Refused(why) => {
+                return refusal(FailureKind::Unauthenticated, "sso_refused", why, "try again, or ask an administrator");
+            }
+            SsoError::Unreachable(_) => {
+                (FailureKind::Unavailable, "sso_unreachable", "the identity provider cannot be reached")
+            }
+            SsoError::Provider(_) => {
+                (FailureKind::Upstream, "sso_provider", "the identity provider's answer cannot be used")
+            }
+        };
+        tracing::warn!(%error, "single sign-on failed");
+        refusal(kind, code, message, "local accounts still work; an administrator sees why with `vigil sso test`")
     }
-    let name = identity.name.as_ref().or(identity.email.as_ref()).unwrap_or(&identity.subject).clone();
-    let email = identity.email.clone().unwrap_or_default();
-    accounts.provision(Profile { name, email, external: Some(external), ..Profile::default() }).await
 }
 
 fn not_set_up(section: &str) -> Failure {
@@ -297,13 +231,13 @@ fn not_set_up(section: &str) -> Failure {
 }
 
 fn now_s(app: &App) -> i64 {
-    app.backend.now().0 / NANOS
+    app.backend.now().millis() / 1_000
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "SsoTestRequest")]
-pub(crate) struct TestRequest {
+struct TestRequest {
     /// Look up this user and return their groups.
     ldap_user: Option<String>,
 }
@@ -319,13 +253,11 @@ async fn test(State(app): State<Arc<App>>, request: Request) -> Result<Response,
         results.push((SsoMethod::Oidc, oidc_routes::call(&app, move |oidc| Ok(oidc.test(&redirect_uri))).await?));
     }
     if let Some(ldap) = &sso.ldap {
-        let mapped = mapped_groups(app.accounts()?);
+        let mapped = mapped_groups(&app.accounts()?.directory());
         results.push((SsoMethod::Ldap, ldap.test(wanted.ldap_user.as_deref(), &mapped).await));
     }
     if let Some(certificates) = &sso.certificates {
-        let read =
-            certificates.verifier().map(|verifier| format!("authorities: {}", verifier.root_hint_subjects().len()));
-        results.push((SsoMethod::Certificate, read.map(Tested::from).map_err(SsoError::from)));
+        results.push((SsoMethod::Certificate, certificates.test()));
     }
     let check = |(method, result): (SsoMethod, Result<Tested, SsoError>)| match result {
         Ok(Tested { detail, warnings }) => SsoCheck { method, ok: true, detail, warnings },

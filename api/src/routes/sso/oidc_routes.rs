@@ -11,9 +11,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vigil_accounts::Method;
 use vigil_backend::{FailureKind, run_blocking};
+use vigil_signin::sso::SsoError;
+use vigil_signin::sso::oidc::{Device, Flow, Oidc, Polled, rejected};
 
-use super::identity::SsoError;
-use super::oidc::{Device, Flow, Oidc, Polled, rejected};
 use super::{SignIn, not_set_up, now_s, session_response};
 use crate::app::App;
 use crate::auth::cookies::{self, COOKIE_TIME, Jar};
@@ -108,7 +108,7 @@ async fn begin(app: Arc<App>, request: Request) -> Result<Response, Failure> {
     }
     let jar = Jar::of(&app, &request);
     let redirect_uri = public_url::link(&app, &request, CALLBACK);
-    let flow = Flow::new();
+    let flow = Flow::random();
     let cookie = format!("{}.{}", flow.0, BASE64URL_NOPAD.encode(return_to.as_bytes()));
     let mut response = redirect(&call(&app, move |oidc| oidc.authorization_url(&flow, &redirect_uri)).await?)?;
     jar.set(&mut response, COOKIE, &cookie, FLOW_TIME);
@@ -162,7 +162,7 @@ async fn finish(app: Arc<App>, request: Request) -> Result<Response, Failure> {
 async fn begin_device(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     check_device_flow(&app)?;
     SignIn::begin(&app, &request, Method::Oidc)?;
-    Ok(reply::json(StatusCode::OK, &call(&app, |oidc| oidc.begin_device(&Flow::new())).await?))
+    Ok(reply::json(StatusCode::OK, &call(&app, |oidc| oidc.begin_device(&Flow::random())).await?))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -174,7 +174,7 @@ pub(crate) struct Poll {
 
 /// The user has not approved the device yet.
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct DevicePending {
+struct DevicePending {
     /// Whether the identity provider asks for longer pauses between requests.
     slow_down: bool,
 }

@@ -9,12 +9,12 @@ use axum::response::Response;
 use vigil_backend::status_pages::StatusPageBackend;
 use vigil_backend::{ClusterFailure, FailureKind};
 use vigil_model::Hash;
+use vigil_signin::rate_limits::{Limiter, Rate, RateKey};
 use vigil_status_page::Page;
 use vigil_status_page::render::Message;
 
 use super::public::{ask, failed, not_found, say};
 use crate::app::App;
-use crate::auth::rate_limits::{Limiter, Rate, RateKey};
 use crate::http::failure::Failure;
 use crate::http::json_body;
 use crate::http::params::Params;

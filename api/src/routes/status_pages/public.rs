@@ -16,12 +16,13 @@ use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64;
 use flate2::Compression;
 use vigil_backend::status_pages::{PublishedPage, Rendition};
+use vigil_net::host::{is_loopback_for_browsers, without_port};
 use vigil_status_page::render::{self, Message, STYLE};
 use vigil_status_page::{Page, View};
 
 use super::forms;
 use crate::app::App;
-use crate::auth::host::{host, host_name, is_loopback};
+use crate::auth::host::host;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
 use crate::http::params::Params;
@@ -142,9 +143,9 @@ fn of_host<'a>(
     request: &Request,
 ) -> Option<(&'a String, &'a PublishedPage)> {
     let host = host(request.uri(), request.headers()).unwrap_or_default();
-    let name = host_name(&host);
-    let is_nameless = is_loopback(name) || name.parse::<IpAddr>().is_ok();
-    let is_asked_for = |page: &Page| host_name(page.authority()).eq_ignore_ascii_case(name);
+    let name = without_port(&host);
+    let is_nameless = is_loopback_for_browsers(name) || name.parse::<IpAddr>().is_ok();
+    let is_asked_for = |page: &Page| without_port(page.authority()).eq_ignore_ascii_case(name);
     pages.iter().find(|(_, published)| (is_nameless && pages.len() == 1) || is_asked_for(&published.page))
 }
 

@@ -1,8 +1,9 @@
 //! Tests that failures of remote write have the statuses on which Prometheus sends again, falls back or gives up.
 
-use vigil_api::{HttpOptions, Rate};
+use vigil_api::HttpOptions;
 use vigil_crdt::control::{Role, Scope};
 use vigil_node::Refusal;
+use vigil_signin::rate_limits::Rate;
 
 use super::field;
 use crate::client::{Node, options};

@@ -190,7 +190,7 @@ impl Backend for LiveNode {
     }
 
     fn plugins(&self) -> Vec<vigil_backend::PluginStatus> {
-        self.shared.plugins.statuses()
+        self.shared.plugins.statuses().into_iter().map(crate::ingest::plugins::describe).collect()
     }
 
     fn forwarding(&self) -> Option<&dyn vigil_backend::ForwardingBackend> {

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use vigil_backend::{Metrics, PluginState, PluginStatus};
-use vigil_plugins::{Plugins, Storage};
+use vigil_backend::Metrics;
+use vigil_plugins::{PluginState, PluginStatus, Plugins, Storage};
 use vigil_respond::MemberProblem;
 use vigil_settings::Settings;
 
@@ -95,6 +95,29 @@ impl Subsystem for PluginMonitor {
             let help = "Starts of the plugin's program.";
             metrics.labelled_counter("vigil_plugin_starts_total", help, labels, plugin.starts);
         }
+    }
+}
+
+/// Returns a status in the form of the API.
+pub(crate) fn describe(plugin: PluginStatus) -> vigil_backend::PluginStatus {
+    let state = match plugin.state {
+        PluginState::Starting => vigil_backend::PluginState::Starting,
+        PluginState::Running => vigil_backend::PluginState::Running,
+        PluginState::Failing => vigil_backend::PluginState::Failing,
+    };
+    vigil_backend::PluginStatus {
+        name: plugin.name,
+        kind: plugin.kind.to_string(),
+        state,
+        events: plugin.events,
+        dropped: plugin.dropped,
+        untransformed: plugin.untransformed,
+        quarantined: plugin.quarantined,
+        failures: plugin.failures,
+        starts: plugin.starts,
+        memory_bytes: plugin.memory_bytes,
+        problem: plugin.problem,
+        quarantine: plugin.quarantine,
     }
 }
 

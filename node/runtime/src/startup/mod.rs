@@ -11,9 +11,10 @@ use std::time::Duration;
 
 use tokio::net::TcpListener;
 use tokio::sync::watch;
-use vigil_api::{HttpOptions, Rate, Rates, Server, Stopper, TlsOptions};
+use vigil_api::{HttpOptions, Rates, Server, Stopper, TlsOptions};
 use vigil_backend::Backend;
 use vigil_settings::{Layers, Loaded, Settings, Tls};
+use vigil_signin::rate_limits::Rate;
 
 use crate::api::web;
 use crate::base::error::RunError;
@@ -196,7 +197,7 @@ fn check_exposure(settings: &Settings) -> Result<(), RunError> {
 }
 
 /// Loads or generates the TLS certificate.
-fn tls(settings: &Settings, opened: &Opened, sso: &vigil_api::Sso) -> Result<Option<vigil_api::Tls>, RunError> {
+fn tls(settings: &Settings, opened: &Opened, sso: &vigil_signin::sso::Sso) -> Result<Option<vigil_api::Tls>, RunError> {
     let options = match &settings.tls {
         Tls::Off => return Ok(None),
         Tls::Generated => {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use vigil_backend::{EscalationBackend, LinkedIncidents, PolicyPreview, PolicyPreviewRequest};
+use vigil_backend::{EscalationBackend, LinkedIncidents, PolicyPreview, PolicyPreviewRequest, PublicUrl};
 
 use super::not_running;
 use crate::app::App;
@@ -15,7 +15,6 @@ use crate::audit::AuditedAction;
 use crate::auth::access;
 use crate::auth::need::Need;
 use crate::http::failure::Failure;
-use crate::http::public_url::PublicUrl;
 use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
 use crate::middleware::guard;

@@ -12,7 +12,7 @@ use vigil_backend::{
 };
 use vigil_model::Timestamp;
 use vigil_query::Permission;
-use vigil_respond::Notice;
+use vigil_respond::{Notice, report};
 
 use self::events::Reader;
 pub(crate) use self::incidents::{History, PastIncident};
@@ -62,12 +62,12 @@ impl Reports {
         let mut sections = Vec::new();
         let mut add = |title: &str, measure, items: Result<Vec<ReportItem>, String>| match items {
             Ok(items) => sections.push(ReportSection { title: title.to_owned(), measure, items }),
-            Err(why) => warnings.push(format!("the {} are left out: {why}", title.to_lowercase())),
+            Err(why) => warnings.push(report::left_out(title, &why)),
         };
-        add("Recurring errors", ReportMeasure::Events, errors);
-        add("Noisiest rules", ReportMeasure::Incidents, history.clone().map(|it| it.noisiest_rules(&period)));
-        add("Slowest services", ReportMeasure::Latency, services);
-        add("Most frequent pages", ReportMeasure::Pages, history.map(|it| it.frequent_pages(&period)));
+        add(report::ERRORS, ReportMeasure::Events, errors);
+        add(report::RULES, ReportMeasure::Incidents, history.clone().map(|it| it.noisiest_rules(&period)));
+        add(report::SERVICES, ReportMeasure::Latency, services);
+        add(report::PAGES, ReportMeasure::Pages, history.map(|it| it.frequent_pages(&period)));
         warnings.sort();
         warnings.dedup();
         Report { from: period.0.start.to_string(), to: period.0.end.to_string(), sections, warnings }

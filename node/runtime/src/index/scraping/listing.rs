@@ -1,11 +1,12 @@
 //! Lists the targets that a caller may see, without credentials.
 
-use vigil_backend::{ActiveTarget, Covered, DroppedTarget, TargetHealth, TargetList, names_a_secret, scrub_secrets};
+use vigil_backend::{ActiveTarget, Covered, DroppedTarget, TargetHealth, TargetList, scrub_secrets};
 use vigil_ingest::{Event, Pipeline};
 use vigil_metrics::query::SeriesScope;
 use vigil_metrics::scrape::turns::Health;
 use vigil_model::units::duration_text;
 use vigil_model::{RecordBuilder, Timestamp, Value};
+use vigil_net::names_a_secret;
 use vigil_promql::{LabelSet, METRIC_NAME};
 
 use super::state::{Overview, TrackedTarget};

@@ -4,27 +4,43 @@
 use aws_lc_rs::hmac;
 use data_encoding::BASE32_NOPAD;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::{Deserialize, Serialize};
 use vigil_model::Timestamp;
 
-use super::is_same;
-use crate::auth::random::random;
-use crate::http::failure::Failure;
+use crate::SignInError;
+use crate::constant_time::is_same;
+use crate::random::random;
 
 const STEP_MS: i64 = 30_000;
-pub(super) const DIGITS: usize = 6;
+pub const DIGITS: usize = 6;
+
+/// The authenticator app of an account, as it is stored.
+#[derive(Serialize, Deserialize)]
+pub struct Totp {
+    /// Identifies the secret in the marks of used codes.
+    pub id: String,
+    pub secret: String,
+}
+
+impl Totp {
+    /// Returns the mark that records the code of this time step as used.
+    pub fn mark(&self, step: i64) -> String {
+        format!("totp:{}:{step}", self.id)
+    }
+}
 
 /// 160 random bits in base32.
-pub(super) fn new_secret() -> Result<String, Failure> {
+pub fn new_secret() -> Result<String, SignInError> {
     Ok(BASE32_NOPAD.encode(&random::<20>()?))
 }
 
 /// Returns the URI that an authenticator app reads from a QR code.
-pub(super) fn uri(secret: &str, name: &str) -> String {
+pub fn uri(secret: &str, name: &str) -> String {
     format!("otpauth://totp/Vigil:{}?secret={secret}&issuer=Vigil", utf8_percent_encode(name, NON_ALPHANUMERIC))
 }
 
 /// Returns the time step for which `given` is valid. Allows one step either way for clock skew and typing.
-pub(super) fn verify(secret: &str, given: &str, now: Timestamp) -> Option<i64> {
+pub fn verify(secret: &str, given: &str, now: Timestamp) -> Option<i64> {
     let key = BASE32_NOPAD.decode(secret.as_bytes()).ok().filter(|key| !key.is_empty())?;
     let current = now.millis().div_euclid(STEP_MS);
     (current - 1..=current + 1).filter(|step| is_same(&code(&key, *step), given)).max()

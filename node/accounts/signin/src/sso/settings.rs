@@ -8,12 +8,13 @@ use rustls::ClientConfig;
 use ureq::Agent;
 use ureq::http::Uri;
 use vigil_model::tree::{Fault, Node, Options};
+use vigil_net::host::{is_loopback_for_browsers, without_port};
+use vigil_net::{Secret, SecretSource};
 
 use super::Sso;
 use super::certificate::Certificates;
 use super::ldap::{Ldap, fill};
 use super::oidc::{AuthMethod, Oidc, is_private};
-use crate::auth::host::{host_name, is_loopback};
 
 const MAX_AGE_USUAL: Duration = Duration::from_secs(24 * 3_600);
 const MAX_AGE_LEAST: Duration = Duration::from_secs(1);
@@ -23,7 +24,7 @@ const MAX_AGE_MOST: Duration = Duration::from_secs(30 * 86_400);
 /// the system's are trusted.
 pub trait SsoEnvironment {
     /// Resolves a path from the settings.
-    fn path(&self, path: &str) -> PathBuf;
+    fn path(&self, path: &Path) -> PathBuf;
     /// Builds a TLS client configuration.
     fn tls(&self, ca: Option<&Path>) -> Result<ClientConfig, Box<dyn std::error::Error>>;
     /// Builds an HTTP client that follows no redirects and returns responses of any status.
@@ -117,7 +118,7 @@ fn check_ldap_url(url: &str, starttls: bool) -> Result<(), &'static str> {
     let uri = url.parse::<Uri>().unwrap_or_default();
     let authority = uri.authority().map(|it| it.as_str()).filter(|it| !it.contains('@') && uri.path() == "/");
     match (uri.scheme_str(), authority) {
-        (Some("ldap"), Some(host)) if !starttls && !is_loopback(host_name(host)) => {
+        (Some("ldap"), Some(host)) if !starttls && !is_loopback_for_browsers(without_port(host)) => {
             Err("`starttls: false` would send passwords in clear text; it is only for this machine")
         }
         (Some("ldap" | "ldaps"), Some(_)) => Ok(()),
@@ -127,9 +128,9 @@ fn check_ldap_url(url: &str, starttls: bool) -> Result<(), &'static str> {
 
 fn certificates(options: &mut Options, environment: &dyn SsoEnvironment) -> Option<Certificates> {
     let ca = options.required("ca");
-    let crl = options.text("crl").map(|(_, path)| environment.path(path));
+    let crl = options.text("crl").map(|(_, path)| environment.path(Path::new(path)));
     let (at, ca) = ca?;
-    let certificates = Certificates { ca: environment.path(ca), crl };
+    let certificates = Certificates { ca: environment.path(Path::new(ca)), crl };
     certificates.verifier().map_err(|why| options.fault(at, why)).ok().map(|_| certificates)
 }
 
@@ -147,22 +148,33 @@ fn required(
 }
 
 /// Reads a secret, given inline under the first key or in the file named by the second.
-fn secret(options: &mut Options, keys: [&'static str; 2], environment: &dyn SsoEnvironment) -> Option<String> {
+fn secret(options: &mut Options, keys: [&'static str; 2], environment: &dyn SsoEnvironment) -> Option<Secret> {
+    let [text_key, file_key] = keys;
+    let (at, key, secret) = match SecretSource::read(keys, |key| options.text(key)) {
+        Ok(None) => return None,
+        Ok(Some((at, SecretSource::Text(secret)))) => (at, text_key, secret),
+        Ok(Some((at, SecretSource::File(path)))) => match std::fs::read_to_string(environment.path(&path)) {
+            Ok(text) => (at, file_key, Secret::new(text.trim_end_matches(['\r', '\n']))),
+            Err(error) => {
+                options.fault(at, format_args!("`{file_key}`: {}: {error}", path.display()));
+                return None;
+            }
+        },
+        Err(both) => {
+            options.fault(options.at(), both);
+            return None;
+        }
+    };
     // An empty password would make an LDAP bind anonymous.
-    let filled = |text: &str| if text.is_empty() { Err("it is empty".to_owned()) } else { Ok(text.to_owned()) };
-    let written = options.read(keys[0], filled);
-    let from_file = options.read(keys[1], |path| {
-        let text = std::fs::read_to_string(environment.path(path)).map_err(|error| format!("{path}: {error}"))?;
-        filled(text.trim_end_matches(['\r', '\n']))
-    });
-    if written.is_some() && from_file.is_some() {
-        options.fault(options.at(), format_args!("set `{}` or `{}`, not both", keys[0], keys[1]));
+    if secret.reveal().is_empty() {
+        options.fault(at, format_args!("`{key}`: it is empty"));
+        return None;
     }
-    written.or(from_file)
+    Some(secret)
 }
 
 fn tls(options: &mut Options, is_needed: bool, environment: &dyn SsoEnvironment) -> Option<ClientConfig> {
-    let ca = options.text("ca").map(|(_, path)| environment.path(path));
+    let ca = options.text("ca").map(|(_, path)| environment.path(Path::new(path)));
     is_needed.then(|| environment.tls(ca.as_deref()))?.map_err(|why| options.fault(options.at(), why)).ok()
 }
 

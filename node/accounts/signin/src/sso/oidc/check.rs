@@ -1,11 +1,12 @@
 //! The connection test of an OpenID provider. It makes the requests of a sign-in, as far as they need no user.
 
-use axum::http::StatusCode;
+use ureq::http::StatusCode;
+use vigil_net::Secret;
 
 use super::transport::{AuthMethod, OauthError, rejected, unreachable};
 use super::{Flow, Metadata, Oidc};
-use crate::routes::sso::TIME_LIMIT;
-use crate::routes::sso::identity::{SsoError, Tested};
+use crate::sso::TIME_LIMIT;
+use crate::sso::identity::{SsoError, Tested};
 
 /// Maximum number of characters quoted from an `error_description`.
 const DESCRIPTION_CHARS_MAX: usize = 500;
@@ -14,7 +15,7 @@ const SETUP_ERRORS: [&str; 4] = ["invalid_scope", "invalid_client", "unauthorize
 
 impl Oidc {
     /// Fails if the provider refuses the settings, and warns of those that it only does not confirm.
-    pub(in crate::routes::sso) fn test(&self, redirect_uri: &str) -> Result<Tested, SsoError> {
+    pub fn test(&self, redirect_uri: &str) -> Result<Tested, SsoError> {
         let provider = self.discover()?;
         let metadata = &provider.metadata;
         let keys = provider.keys.keys.len();
@@ -42,7 +43,7 @@ impl Oidc {
 
     /// Redeems a made-up code. A provider authenticates the client first, so a complaint about the code is a success.
     fn test_client(&self, metadata: &Metadata, redirect_uri: &str) -> Result<(), SsoError> {
-        let Err(error) = self.request_tokens(metadata, &Flow::new(), "vigil-connection-test", redirect_uri)? else {
+        let Err(error) = self.request_tokens(metadata, &Flow::random(), "vigil-connection-test", redirect_uri)? else {
             return Ok(());
         };
         // Zitadel has no error code of its own for this.
@@ -56,7 +57,7 @@ impl Oidc {
 
     /// Begins a device flow, whose code expires unused.
     fn test_device(&self, metadata: &Metadata, endpoint: &str) -> Result<(), SsoError> {
-        self.request_device(metadata, endpoint, &Flow::new())?.map(drop).map_err(|error| self.explain(&error))
+        self.request_device(metadata, endpoint, &Flow::random())?.map(drop).map_err(|error| self.explain(&error))
     }
 
     /// Discovery need not list every scope, so a difference is only a warning.
@@ -78,7 +79,7 @@ impl Oidc {
 
     /// Starts a sign-in that may show no page. A provider that accepts the request returns `login_required`.
     fn test_authorization(&self, metadata: &Metadata, redirect_uri: &str) -> Result<Option<String>, SsoError> {
-        let url = self.authorization_url(&Flow::new(), redirect_uri)? + "&prompt=none";
+        let url = self.authorization_url(&Flow::random(), redirect_uri)? + "&prompt=none";
         let answer = match self.agent.get(url).config().timeout_global(Some(TIME_LIMIT)).build().call() {
             Ok(answer) => answer,
             // Only browsers need to reach this endpoint.
@@ -116,7 +117,10 @@ impl Oidc {
 
     /// Makes the provider's text fit for one line. It may repeat the secret that it was sent.
     fn quote(&self, text: &str) -> String {
-        let text = self.client_secret.as_ref().map_or_else(|| text.to_owned(), |secret| text.replace(secret, "***"));
+        let text = match &self.client_secret {
+            Some(secret) => text.replace(secret.reveal(), Secret::MASK),
+            None => text.to_owned(),
+        };
         let words: Vec<&str> = text.split(|it: char| it.is_whitespace() || it.is_control()).collect();
         let line = words.into_iter().filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
         line.chars().take(DESCRIPTION_CHARS_MAX).collect()

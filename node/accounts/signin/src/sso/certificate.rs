@@ -14,11 +14,11 @@ use vigil_model::Timestamp;
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
 use super::NANOS;
-use super::identity::{Identity, SsoError};
+use super::identity::{Identity, SsoError, Tested};
 
 /// Request extension with the chain that the client presented in the TLS handshake, which proved possession of the key.
 #[derive(Clone)]
-pub(crate) struct ClientChain(pub(crate) Arc<[CertificateDer<'static>]>);
+pub struct ClientChain(pub Arc<[CertificateDer<'static>]>);
 
 /// Why the certificate authorities or their revocation lists cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -44,7 +44,7 @@ impl From<AuthorityError> for SsoError {
 }
 
 /// The certificate authorities that are trusted for sign-in.
-pub(super) struct Certificates {
+pub struct Certificates {
     pub(super) ca: PathBuf,
     pub(super) crl: Option<PathBuf>,
 }
@@ -59,6 +59,11 @@ impl Certificates {
     /// Returns a verifier with the current revocation lists, so that a new list needs no restart.
     pub(super) fn verifier(&self) -> Result<Arc<dyn ClientCertVerifier>, AuthorityError> {
         self.verifier_with(self.crl.as_deref())
+    }
+
+    /// Reads the files, and describes the result.
+    pub fn test(&self) -> Result<Tested, SsoError> {
+        Ok(format!("authorities: {}", self.verifier()?.root_hint_subjects().len()).into())
     }
 
     fn verifier_with(&self, crl: Option<&Path>) -> Result<Arc<dyn ClientCertVerifier>, AuthorityError> {
@@ -77,7 +82,7 @@ impl Certificates {
     }
 
     /// Returns the identity in the chain if it is still valid: a connection can outlast a certificate.
-    pub(super) fn identity(&self, chain: Option<&ClientChain>, now_s: i64) -> Result<Identity, SsoError> {
+    pub fn identity(&self, chain: Option<&ClientChain>, now_s: i64) -> Result<Identity, SsoError> {
         let missing = || SsoError::refused("no client certificate was presented to this node");
         let (leaf, intermediates) = chain.and_then(|chain| chain.0.split_first()).ok_or_else(missing)?;
         let now = UnixTime::since_unix_epoch(Duration::from_secs(now_s.try_into().unwrap_or_default()));

@@ -3,6 +3,6 @@
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 
 /// Compares two secrets in constant time.
-pub(crate) fn is_same(one: &str, other: &str) -> bool {
+pub fn is_same(one: &str, other: &str) -> bool {
     verify_slices_are_equal(one.as_bytes(), other.as_bytes()).is_ok()
 }

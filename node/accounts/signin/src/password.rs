@@ -6,10 +6,10 @@ use std::sync::Arc;
 use argon2::{Algorithm, Argon2, Params, PasswordHasher, PasswordVerifier, Version};
 use passwords::analyzer::is_common_password;
 use tokio::sync::Semaphore;
-use vigil_backend::run_blocking;
+use tokio::task::spawn_blocking;
 
-use crate::auth::random::random;
-use crate::http::failure::Failure;
+use crate::SignInError;
+use crate::random::random;
 
 const CHARS_MIN: usize = 12;
 const CHARS_MAX: usize = 256;
@@ -51,7 +51,7 @@ const RUNNING_MAX: usize = 2;
 const WAITING_MAX: usize = 32;
 
 /// Rejects a password that is easy to guess. There are no rules on character classes.
-pub(super) fn check(password: &str, name: &str) -> Result<(), &'static str> {
+pub fn check(password: &str, name: &str) -> Result<(), &'static str> {
     match password.chars().count() {
         ..CHARS_MIN => return Err("a password has at least 12 characters"),
         CHARS_MIN..=CHARS_MAX => {}
@@ -106,7 +106,7 @@ fn without_look_alikes(text: &str) -> String {
 }
 
 /// Hashes passwords outside of the request threads.
-pub(crate) struct Hasher {
+pub struct Hasher {
     running: Arc<Semaphore>,
     waiting: Semaphore,
 }
@@ -119,18 +119,18 @@ impl Default for Hasher {
 
 impl Hasher {
     /// Returns the hash in PHC format. Only authenticated callers get here, so the queue limit does not apply.
-    pub(crate) async fn hash(&self, password: &str) -> Result<String, Failure> {
+    pub async fn hash(&self, password: &str) -> Result<String, SignInError> {
         let password = password.to_owned();
         let salt = random::<16>()?;
-        self.run(move || hash(&password, &salt)).await?.ok_or_else(failed)
+        self.run(move || hash(&password, &salt)).await?.ok_or(SignInError::Hashing)
     }
 
     /// Verifies a password. Takes just as long without a stored hash, so that timing does not reveal which accounts
     /// exist. Known devices are exempt from the queue limit.
-    pub(crate) async fn verify(&self, password: &str, stored: Option<&str>, is_known: bool) -> Result<bool, Failure> {
+    pub async fn verify(&self, password: &str, stored: Option<&str>, is_known: bool) -> Result<bool, SignInError> {
         let place = self.waiting.try_acquire();
         if place.is_err() && !is_known {
-            return Err(Failure::QueryBusy("too many people are signing in at once".to_owned()));
+            return Err(SignInError::Busy);
         }
         let password = password.to_owned();
         let stored = stored.map(str::to_owned);
@@ -144,11 +144,11 @@ impl Hasher {
         .await
     }
 
-    async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Failure> {
-        let permit = Arc::clone(&self.running).acquire_owned().await.map_err(|_| failed())?;
+    async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, SignInError> {
+        let permit = Arc::clone(&self.running).acquire_owned().await.map_err(|_| SignInError::Hashing)?;
         // The permit moves into the task, which keeps running if the client disconnects.
-        let done = run_blocking(move || (work(), permit).0);
-        done.await.map_err(|_| failed())
+        let done = spawn_blocking(move || (work(), permit).0);
+        done.await.map_err(|_| SignInError::Hashing)
     }
 }
 
@@ -158,10 +158,6 @@ fn argon2() -> Argon2<'static> {
 
 fn hash(password: &str, salt: &[u8]) -> Option<String> {
     Some(argon2().hash_password_with_salt(password.as_bytes(), salt).ok()?.to_string())
-}
-
-fn failed() -> Failure {
-    Failure::Internal("a password could not be hashed".to_owned())
 }
 
 #[cfg(test)]

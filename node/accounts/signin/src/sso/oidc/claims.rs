@@ -4,8 +4,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{Metadata, Oidc};
-use crate::routes::sso::identity::{Identity, SsoError};
-use crate::routes::sso::jwt::{self, Claims};
+use crate::sso::identity::{Identity, SsoError};
+use crate::sso::jwt::{self, Claims};
 
 /// The path of Entra ID's user info, which is a part of Microsoft Graph.
 const GRAPH_USERINFO: &str = "/oidc/userinfo";

@@ -11,12 +11,14 @@ use data_encoding::HEXLOWER;
 use ldap3::{LdapConnAsync, LdapConnSettings, LdapError, LdapResult, Scope, SearchEntry, SearchOptions, ldap_escape};
 use rustls::ClientConfig;
 use tokio::task::JoinSet;
+use vigil_model::Timestamp;
+use vigil_net::Secret;
 
-use super::TIME_LIMIT;
 use super::identity::{Identity, SsoError, Tested};
+use super::{NANOS, TIME_LIMIT};
 
 /// The namespace of user ids. It does not include the server, since each site may have its own replica.
-pub(super) const PROVIDER: &str = "ldap";
+pub const PROVIDER: &str = "ldap";
 /// Result codes of RFC 4511.
 const SUCCESS: u32 = 0;
 const SIZE_LIMIT_EXCEEDED: u32 = 4;
@@ -27,16 +29,18 @@ const INVALID_DN_SYNTAX: u32 = 34;
 const INVALID_CREDENTIALS: u32 = 49;
 const BUSY: u32 = 51;
 const UNAVAILABLE: u32 = 52;
+/// Each write leaves a permanent control record, so unchanged groups are refreshed only this many times per `max_age`.
+const CONFIRMATIONS: i64 = 8;
 /// A name that no entry has.
 const NO_SUCH_USER: &str = "vigil-no-such-entry";
 
 /// Settings for connecting to the directory and finding users.
-pub(super) struct Ldap {
+pub struct Ldap {
     pub(super) url: String,
     /// For `ldaps` or StartTLS. Optional only for a server on this machine.
     pub(super) tls: Option<Arc<ClientConfig>>,
     /// The service account's DN and password. If absent, the search is anonymous.
-    pub(super) service: Option<(String, String)>,
+    pub(super) service: Option<(String, Secret)>,
     pub(super) user_base: String,
     pub(super) user_filter: String,
     pub(super) id_attribute: String,
@@ -45,11 +49,11 @@ pub(super) struct Ldap {
     /// How long the directory's data about a user is trusted.
     pub(super) max_age: Duration,
     /// Allow sign-in with the last known password and groups while the directory is unreachable.
-    pub(super) offline_sign_in: bool,
+    pub offline_sign_in: bool,
 }
 
 /// A connection, bound as the service account.
-pub(super) struct Directory<'a> {
+pub struct Directory<'a> {
     settings: &'a Ldap,
     ldap: ldap3::Ldap,
     /// Dropping it closes the connection.
@@ -57,16 +61,16 @@ pub(super) struct Directory<'a> {
 }
 
 /// A user's directory entry.
-pub(super) struct Entry {
+pub struct Entry {
     dn: String,
-    pub(super) identity: Identity,
+    pub identity: Identity,
     /// The user has more groups than the server lists, so the identity may have only the mapped ones.
     has_more_groups: bool,
 }
 
 impl Ldap {
     /// Connects; a server that refuses StartTLS is sent no password.
-    pub(super) async fn connect(&self) -> Result<Directory<'_>, SsoError> {
+    pub async fn connect(&self) -> Result<Directory<'_>, SsoError> {
         let mut settings = LdapConnSettings::new().set_conn_timeout(TIME_LIMIT);
         if let Some(tls) = &self.tls {
             settings = settings.set_config(Arc::clone(tls)).set_starttls(true);
@@ -80,7 +84,7 @@ impl Ldap {
         // The pending operation reports any error.
         driver.spawn(async move { drop(connection.drive().await) });
         if let Some((dn, password)) = &self.service {
-            let bound = ldap.with_timeout(TIME_LIMIT).simple_bind(dn, password).await;
+            let bound = ldap.with_timeout(TIME_LIMIT).simple_bind(dn, password.reveal()).await;
             match bound.map_err(|error| self.broken(error))?.rc {
                 SUCCESS => {}
                 code => return Err(self.unexpected("the bind as `bind_dn`", code)),
@@ -90,7 +94,7 @@ impl Ldap {
     }
 
     /// Connects, searches for `user` if given, and describes the result.
-    pub(super) async fn test(&self, user: Option<&str>, mapped: &BTreeSet<String>) -> Result<Tested, SsoError> {
+    pub async fn test(&self, user: Option<&str>, mapped: &BTreeSet<String>) -> Result<Tested, SsoError> {
         let entry = self.connect().await?.find(user.unwrap_or(NO_SUCH_USER), mapped).await?;
         match (user, entry) {
             (None, _) => {
@@ -103,6 +107,21 @@ impl Ldap {
             }
             (Some(_), None) => Err(SsoError::refused("`user_filter` finds no entry for this name, or more than one")),
         }
+    }
+
+    fn max_age_s(&self) -> i64 {
+        self.max_age.as_secs().try_into().unwrap_or_default()
+    }
+
+    /// Returns when the result of a directory lookup expires.
+    pub fn expiry(&self, checked_s: i64) -> Timestamp {
+        Timestamp(checked_s.saturating_add(self.max_age_s()).saturating_mul(NANOS))
+    }
+
+    /// Returns the time to store for a lookup at `now_s`, which is rounded down.
+    pub fn confirmed_at(&self, now_s: i64) -> i64 {
+        let step = (self.max_age_s() / CONFIRMATIONS).max(1);
+        now_s - now_s % step
     }
 
     /// Converts an LDAP error. Errors other than socket errors may quote entries, so their text is omitted.
@@ -128,7 +147,7 @@ impl Ldap {
 impl Directory<'_> {
     /// Returns the entry and its groups if `user_filter` matches exactly one for this name. `mapped` are the groups that
     /// give access; the result never lacks one of those.
-    pub(super) async fn find(&mut self, name: &str, mapped: &BTreeSet<String>) -> Result<Option<Entry>, SsoError> {
+    pub async fn find(&mut self, name: &str, mapped: &BTreeSet<String>) -> Result<Option<Entry>, SsoError> {
         let settings = self.settings;
         let attributes =
             [&*settings.id_attribute, "uid", "sAMAccountName", "mail", "memberOf", "objectSid", "primaryGroupID"];
@@ -161,7 +180,7 @@ impl Directory<'_> {
     }
 
     /// Returns the identity if the password is correct. An unknown name costs the same round trip as a wrong password.
-    pub(super) async fn bind(mut self, entry: Option<Entry>, password: &str) -> Result<Option<Identity>, SsoError> {
+    pub async fn bind(mut self, entry: Option<Entry>, password: &str) -> Result<Option<Identity>, SsoError> {
         // Servers treat an empty password or DN as an anonymous bind and report success.
         let entry = entry.filter(|entry| !password.is_empty() && !entry.dn.is_empty());
         let missing_dn = format!("cn={NO_SUCH_USER},{}", self.settings.user_base);

@@ -4,16 +4,17 @@ use data_encoding::BASE64;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use ureq::http::Response;
+use vigil_net::Secret;
 
 use super::{Metadata, Oidc};
 use crate::limits::PROVIDER_ANSWER_BYTES_MAX;
-use crate::routes::sso::TIME_LIMIT;
-use crate::routes::sso::identity::SsoError;
-use crate::routes::sso::jwt::parse_json;
+use crate::sso::TIME_LIMIT;
+use crate::sso::identity::SsoError;
+use crate::sso::jwt::parse_json;
 
 /// How the client authenticates at the token endpoint. A request must use only one method (RFC 6749, section 2.3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::routes::sso) enum AuthMethod {
+pub(crate) enum AuthMethod {
     /// Id and secret in the `Authorization` header.
     Basic,
     /// Id and secret in the form.
@@ -23,10 +24,10 @@ pub(in crate::routes::sso) enum AuthMethod {
 }
 
 impl AuthMethod {
-    pub(in crate::routes::sso) const ALL: [AuthMethod; 3] = [AuthMethod::Basic, AuthMethod::Post, AuthMethod::None];
+    pub(crate) const ALL: [AuthMethod; 3] = [AuthMethod::Basic, AuthMethod::Post, AuthMethod::None];
 
     /// Returns the name that OpenID Connect registers.
-    pub(in crate::routes::sso) fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             AuthMethod::Basic => "client_secret_basic",
             AuthMethod::Post => "client_secret_post",
@@ -76,7 +77,7 @@ impl Oidc {
     pub(super) fn post<T: DeserializeOwned>(&self, metadata: &Metadata, url: &str, form: &[(&str, &str)]) -> Reply<T> {
         let mut request = self.agent.post(url).config().timeout_global(Some(TIME_LIMIT)).build();
         let mut form = form.to_vec();
-        let secret = self.client_secret.as_deref().unwrap_or_default();
+        let secret = self.client_secret.as_ref().map_or("", Secret::reveal);
         match self.auth_method(metadata) {
             AuthMethod::Basic => {
                 let encoded = |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>();
@@ -123,7 +124,7 @@ pub(super) fn unreachable(url: &str, error: ureq::Error) -> SsoError {
 }
 
 /// Converts an OAuth error code into a sign-in error.
-pub(in crate::routes::sso) fn rejected(code: &str) -> SsoError {
+pub fn rejected(code: &str) -> SsoError {
     match code {
         "access_denied" | "authorization_declined" => SsoError::refused("the identity provider denied the sign-in"),
         "invalid_grant" | "expired_token" => SsoError::refused("this sign-in has expired or was used already"),

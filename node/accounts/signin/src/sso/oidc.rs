@@ -17,28 +17,30 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use ureq::Agent;
 use ureq::http::Uri;
+use vigil_net::Secret;
+use vigil_net::host::{is_loopback_for_browsers, without_port};
 
+pub(super) use self::transport::AuthMethod;
 use self::transport::Reply;
-pub(super) use self::transport::{AuthMethod, rejected};
+pub use self::transport::rejected;
 use super::identity::{Identity, SsoError};
 use super::jwt::{Expected, KeySet};
-use crate::auth::constant_time::is_same;
-use crate::auth::host::{host_name, is_loopback};
+use crate::constant_time::is_same;
 
 /// How long the provider's endpoints and keys are cached.
 const CACHE_TIME: Duration = Duration::from_secs(3_600);
 const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
 
 /// Settings of the provider and of this cluster as its client.
-pub(super) struct Oidc {
-    pub(super) issuer: String,
+pub struct Oidc {
+    pub issuer: String,
     pub(super) client_id: String,
-    pub(super) client_secret: Option<String>,
+    pub(super) client_secret: Option<Secret>,
     /// `None` leaves the choice to discovery.
     pub(super) auth_method: Option<AuthMethod>,
     pub(super) scopes: String,
     pub(super) groups_claim: String,
-    pub(super) device_flow: bool,
+    pub device_flow: bool,
     pub(super) agent: Agent,
     pub(super) cache: Mutex<Option<Arc<Provider>>>,
 }
@@ -71,7 +73,7 @@ struct Tokens {
 /// A device authorization: what the user needs to approve it on another device, and the code that the CLI polls with.
 #[derive(Deserialize, Serialize, JsonSchema)]
 #[schemars(rename = "DeviceAuthorization")]
-pub(crate) struct Device {
+pub struct Device {
     device_code: String,
     user_code: String,
     #[serde(alias = "verification_url")]
@@ -82,17 +84,17 @@ pub(crate) struct Device {
 }
 
 /// The state of a device flow.
-pub(super) enum Polled {
+pub enum Polled {
     Pending { slow_down: bool },
     Approved(Identity),
 }
 
 /// The random secret of one sign-in, held only by its browser or CLI. State, nonce and PKCE verifier are derived from
 /// it, so nodes store nothing for unauthenticated clients and any node can finish a flow that another started.
-pub(super) struct Flow(pub(super) String);
+pub struct Flow(pub String);
 
 impl Flow {
-    pub(super) fn new() -> Flow {
+    pub fn random() -> Flow {
         let mut secret = [0; 32];
         aws_lc_rs::rand::fill(&mut secret).expect("the system has randomness");
         Flow(BASE64URL_NOPAD.encode(&secret))
@@ -103,7 +105,7 @@ impl Flow {
         BASE64URL_NOPAD.encode(hmac::sign(&key, purpose.as_bytes()).as_ref())
     }
 
-    pub(super) fn has_state(&self, state: &str) -> bool {
+    pub fn has_state(&self, state: &str) -> bool {
         is_same(&self.derive("state"), state)
     }
 
@@ -114,7 +116,7 @@ impl Flow {
 
 impl Oidc {
     /// Returns the provider's sign-in URL for the browser.
-    pub(super) fn authorization_url(&self, flow: &Flow, redirect_uri: &str) -> Result<String, SsoError> {
+    pub fn authorization_url(&self, flow: &Flow, redirect_uri: &str) -> Result<String, SsoError> {
         let endpoint = &self.provider()?.metadata.authorization_endpoint;
         let query = form_urlencoded::Serializer::new(String::new())
             .extend_pairs([
@@ -132,7 +134,7 @@ impl Oidc {
     }
 
     /// Exchanges the authorization code for an identity.
-    pub(super) fn redeem(&self, flow: &Flow, code: &str, redirect_uri: &str, now_s: i64) -> Result<Identity, SsoError> {
+    pub fn redeem(&self, flow: &Flow, code: &str, redirect_uri: &str, now_s: i64) -> Result<Identity, SsoError> {
         let provider = self.provider()?;
         let reply = self.request_tokens(&provider.metadata, flow, code, redirect_uri)?;
         let tokens = reply.map_err(|error| rejected(&error.code))?;
@@ -151,7 +153,7 @@ impl Oidc {
     }
 
     /// Starts a device flow.
-    pub(super) fn begin_device(&self, flow: &Flow) -> Result<Device, SsoError> {
+    pub fn begin_device(&self, flow: &Flow) -> Result<Device, SsoError> {
         let provider = self.provider()?;
         let endpoint = provider.metadata.device_authorization_endpoint.as_ref();
         let endpoint = endpoint.ok_or_else(|| SsoError::refused("the identity provider has no device flow"))?;
@@ -169,7 +171,7 @@ impl Oidc {
     }
 
     /// Polls once for the user's approval. `device_code` comes from [`Oidc::begin_device`].
-    pub(super) fn poll_device(&self, device_code: &str, now_s: i64) -> Result<Polled, SsoError> {
+    pub fn poll_device(&self, device_code: &str, now_s: i64) -> Result<Polled, SsoError> {
         let (secret, code) = device_code.split_once('.').ok_or_else(|| rejected("invalid_grant"))?;
         let provider = self.provider()?;
         let verifier = Flow(secret.to_owned()).derive("verifier");
@@ -250,7 +252,7 @@ pub(super) fn is_private(url: &str) -> bool {
     let Ok(uri) = url.parse::<Uri>() else { return false };
     match (uri.scheme_str(), uri.authority().filter(|authority| !authority.as_str().contains('@'))) {
         (Some("https"), Some(_)) => true,
-        (Some("http"), Some(authority)) => is_loopback(host_name(authority.as_str())),
+        (Some("http"), Some(authority)) => is_loopback_for_browsers(without_port(authority.as_str())),
         _ => false,
     }
 }

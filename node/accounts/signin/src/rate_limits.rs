@@ -26,31 +26,9 @@ impl Rate {
     }
 }
 
-/// The request rate limits. Local programs that need no token are exempt.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Rates {
-    /// Per token, across all addresses.
-    pub token: Rate,
-    /// Per address (per /64 for IPv6), across all tokens.
-    pub address: Rate,
-    /// Per address, for requests refused for an invalid token or insufficient role. Refusals within this rate are
-    /// audited; the rest are not.
-    pub refusals: Rate,
-}
-
-impl Default for Rates {
-    fn default() -> Rates {
-        Rates {
-            token: Rate::per_second(50_000),
-            address: Rate::per_second(100_000),
-            refusals: Rate { per_second: 0.2, burst: 20.0 },
-        }
-    }
-}
-
 /// The key under which requests are counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum RateKey {
+pub enum RateKey {
     /// All users of a token.
     Token(TokenId),
     /// All clients at an address.
@@ -61,12 +39,12 @@ pub(crate) enum RateKey {
 
 impl RateKey {
     /// Returns the key of a user, who is counted like a token.
-    pub(crate) fn person(id: vigil_accounts::PersonId) -> RateKey {
+    pub fn person(id: vigil_accounts::PersonId) -> RateKey {
         RateKey::Token(TokenId(*id.0.first_chunk().expect("an id has 16 bytes")))
     }
 
     /// Returns the key of an address. For IPv6 this is the /64, since one client controls all of it.
-    pub(crate) fn address(address: IpAddr) -> RateKey {
+    pub fn address(address: IpAddr) -> RateKey {
         match address.to_canonical() {
             IpAddr::V6(address) => {
                 let network = u128::from(address) >> 64 << 64;
@@ -86,19 +64,19 @@ struct Bucket {
 
 /// One bucket per key, at most [`RATE_KEYS_MAX`], all with the same rate.
 #[derive(Debug)]
-pub(crate) struct Limiter {
+pub struct Limiter {
     rate: Rate,
     buckets: Mutex<BTreeMap<RateKey, Bucket>>,
 }
 
 impl Limiter {
-    pub(crate) fn new(rate: Rate) -> Limiter {
+    pub fn new(rate: Rate) -> Limiter {
         assert!(rate.per_second > 0.0 && rate.burst >= 1.0, "a rate lets a request through now and then");
         Limiter { rate, buckets: Mutex::default() }
     }
 
     /// Counts one request at `now`. If it exceeds the rate, the error is the time to wait.
-    pub(crate) fn take(&self, client: RateKey, now: Duration) -> Result<(), Duration> {
+    pub fn take(&self, client: RateKey, now: Duration) -> Result<(), Duration> {
         // Ignore poisoning: the buckets stay usable after a panic.
         let mut buckets = self.buckets.lock().unwrap_or_else(PoisonError::into_inner);
         if !buckets.contains_key(&client) {
@@ -115,7 +93,7 @@ impl Limiter {
     }
 
     /// Undoes one [`Limiter::take`].
-    pub(crate) fn give_back(&self, client: RateKey) {
+    pub fn give_back(&self, client: RateKey) {
         if let Some(bucket) = self.buckets.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&client) {
             bucket.level = (bucket.level + 1.0).min(self.rate.burst);
         }

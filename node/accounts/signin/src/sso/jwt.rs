@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
-use crate::auth::constant_time::is_same;
+use crate::constant_time::is_same;
 
 /// Seconds by which the provider's clock may differ from this node's.
 const CLOCK_SKEW_S: f64 = 60.0;

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use vigil_model::Hash;
 
-use crate::auth::rate_limits::{Limiter, Rate, RateKey};
-use crate::http::failure::Failure;
+use crate::SignInError;
+use crate::rate_limits::{Limiter, Rate, RateKey};
 
 /// Allows a burst of `burst`, then one every `every_s` seconds.
 const fn rate(burst: f64, every_s: f64) -> Rate {
@@ -31,7 +31,7 @@ const CODE: Rate = rate(5.0, 600.0);
 const WRONG_TOKENS: Rate = rate(100.0, 0.05);
 
 /// Recent sign-in failures on this node.
-pub(crate) struct Attempts {
+pub struct Attempts {
     addresses: Limiter,
     pairs: Limiter,
     devices: Limiter,
@@ -43,7 +43,7 @@ pub(crate) struct Attempts {
 
 /// An attempt in progress. It counts as a failure from the start, so that parallel requests gain nothing.
 #[must_use]
-pub(crate) struct Attempt<'a>(Vec<(&'a Limiter, RateKey)>);
+pub struct Attempt<'a>(Vec<(&'a Limiter, RateKey)>);
 
 impl Default for Attempts {
     fn default() -> Attempts {
@@ -55,13 +55,13 @@ impl Default for Attempts {
 
 impl Attempts {
     /// Starts a password attempt on `account`, which need not exist. `device` is the verified token of a known device.
-    pub(crate) fn begin(
+    pub fn begin(
         &self,
         now: Duration,
         address: Option<IpAddr>,
         account: &str,
         device: Option<&str>,
-    ) -> Result<Attempt<'_>, Failure> {
+    ) -> Result<Attempt<'_>, SignInError> {
         let mut attempt = Attempt(Vec::new());
         if device.is_some_and(|device| attempt.take(&self.devices, key(device), now).is_ok()) {
             return Ok(attempt);
@@ -79,14 +79,14 @@ impl Attempts {
             Ok(()) => Ok(attempt),
             Err(wait) => {
                 attempt.succeeded();
-                Err(Failure::Attempts(wait))
+                Err(SignInError::Attempts(wait))
             }
         }
     }
 
     /// Returns whether a device token is valid. The check is skipped while its address floods the node with invalid
     /// ones.
-    pub(crate) fn is_known(&self, now: Duration, address: Option<IpAddr>, is_valid: impl FnOnce() -> bool) -> bool {
+    pub fn is_known(&self, now: Duration, address: Option<IpAddr>, is_valid: impl FnOnce() -> bool) -> bool {
         let is_known = self.wrong_tokens.take(client(address), now).is_ok() && is_valid();
         if is_known {
             self.wrong_tokens.give_back(client(address));
@@ -95,9 +95,9 @@ impl Attempts {
     }
 
     /// Starts a one-time code attempt, after the correct password was given.
-    pub(crate) fn begin_code(&self, now: Duration, account: &str) -> Result<Attempt<'_>, Failure> {
+    pub fn begin_code(&self, now: Duration, account: &str) -> Result<Attempt<'_>, SignInError> {
         let mut attempt = Attempt(Vec::new());
-        attempt.take(&self.codes, key(account), now).map_err(Failure::Attempts)?;
+        attempt.take(&self.codes, key(account), now).map_err(SignInError::Attempts)?;
         Ok(attempt)
     }
 }
@@ -108,7 +108,7 @@ impl<'a> Attempt<'a> {
     }
 
     /// Refunds the attempt, because it was not a wrong guess.
-    pub(crate) fn succeeded(self) {
+    pub fn succeeded(self) {
         for (limiter, client) in self.0 {
             limiter.give_back(client);
         }

@@ -14,7 +14,7 @@ use super::{
     values,
 };
 use crate::limits::LDAP_GROUPS_MAX;
-use crate::routes::sso::identity::SsoError;
+use crate::sso::identity::SsoError;
 
 /// Entries per page; below the default limits of OpenLDAP and Active Directory.
 const PAGE_SIZE: i32 = 250;
