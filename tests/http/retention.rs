@@ -117,7 +117,8 @@ fn an_age_of_months_or_minutes_deletes_nothing_until_it_is_clarified() {
         assert!(text.contains("`6M` could mean months or minutes, so it deletes nothing"), "{text}");
     }
     let checked = command(&node, &["config", "check", &config.to_string_lossy()]);
-    assert!(!checked.status.success() && String::from_utf8_lossy(&checked.stdout).contains("180d"), "{checked:?}");
+    // A reload through systemd and the Ansible role run this check first, so it only warns.
+    assert!(checked.status.success() && format!("{checked:?}").contains("180d"), "{checked:?}");
 
     std::fs::write(&config, rules("12M")).expect("writable");
     wait("a new one is refused", || output("status").contains("`12M` could mean months or minutes; write"));

@@ -1,6 +1,5 @@
 //! `vigil config`: checks, shows and writes settings.
 
-use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::PathBuf;
 
@@ -61,8 +60,7 @@ pub(crate) fn run(context: &Context, args: ConfigArgs) -> Result<Exit, Failure> 
 }
 
 fn check(style: &OutputStyle, file: Option<PathBuf>, deny_warnings: bool) -> Result<Exit, Failure> {
-    let mut loaded = load(&Layers::of_process(file, Vec::new()));
-    loaded.refuse_ambiguous_ages(&BTreeSet::new());
+    let loaded = load(&Layers::of_process(file, Vec::new()));
     let bad = loaded.has_errors() || (deny_warnings && !loaded.problems.is_empty());
     let mut out = stdout();
     if style.json {

@@ -6,11 +6,7 @@ use std::time::Duration;
 
 use vigil_backend::PublicUrl;
 use vigil_model::tree::parse_flag;
-use vigil_model::units::duration_text;
-use vigil_model::units::is_ambiguous_duration;
-use vigil_model::units::parse_duration;
-use vigil_model::units::parse_size;
-use vigil_model::units::size_text;
+use vigil_model::units::{duration_text, is_ambiguous_duration, parse_duration, parse_size, size_text};
 use vigil_net::Network;
 
 use super::list_value;
