@@ -77,11 +77,15 @@ fn set_up(cluster: &Cluster, outside: &Outside) {
     let site = &cluster.sites[0];
     cluster.place("logs", 2);
     activate(site, "rules/break-in", RULE);
-    activate(site, "rules/days", METRIC_RULES);
+    activate(site, "rules/metrics.days", METRIC_RULES);
     let workflow = json!({"name": "Tell", "conditions": ["rule:=break-in"], "workflow": [{"notify": "webhook:chat"}]});
     activate(site, "workflows/tell", &json!({"policy": workflow}).to_string());
     activate(site, "checks/shop", &json!({"http": outside.shop.url("/"), "timeout": "60s"}).to_string());
-    activate(site, "status-pages/main", "{title: Shop, components: [{name: Website, checks: [shop]}]}");
+    activate(
+        site,
+        "status-pages/main",
+        "{title: Shop, url: 'https://example.com', components: [{name: Website, checks: [shop]}]}",
+    );
     site.put("/v1/subscriptions/alarms", &json!({"query": "alarm:door"}));
     cluster.sites.iter().for_each(|other| other.wait_equal(site.rule_set(), Site::rule_set));
 }
