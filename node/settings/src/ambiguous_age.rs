@@ -102,6 +102,19 @@ mod tests {
     }
 
     #[test]
+    fn an_ambiguous_grace_period_does_not_end() {
+        let rules = loaded("retention: {grace: 1M, logs: {age: 30d}}").settings().retention;
+        assert_eq!((rules.grace(), rules.ambiguous.len()), (NEVER, 1));
+    }
+
+    #[test]
+    fn a_clarified_rule_can_outlast_the_archive() {
+        let rules = loaded("retention: {logs: {age: 30d}, keep: [{where: a, age: 180d}]}").settings().retention;
+        let outlasts = |days: u64| rules.keep_longer_than(Class::Logs, Duration::from_secs(days * 86_400));
+        assert_eq!([90, 180].map(outlasts), [true, false]);
+    }
+
+    #[test]
     fn only_a_new_ambiguous_age_is_refused() {
         let in_force = loaded("retention: {logs: {age: 6M}}").settings().retention.ambiguous;
         for (text, is_refused) in [

@@ -36,6 +36,7 @@ mod write;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use vigil_crdt_object_store::BUCKET_SCHEMES;
 use vigil_model::{Class, ClassSet};
@@ -330,9 +331,9 @@ fn check_cold_storage(values: &Values, rules: &Rules) -> Option<Problem> {
             );
             return Some(Problem::error(to.origin.clone(), message));
         }
-        let longest = rules.keep.iter().map(|rule| rule.age).chain(rule.age).max();
+        let is_too_short = rules.keep_longer_than(*class, Duration::from_millis(keep_ms as u64));
         // `archive.keep` waits while a rule is ambiguous.
-        if keep_ms > 0 && rules.ambiguous.is_empty() && longest.is_some_and(|age| keep_ms < age.as_millis()) {
+        if keep_ms > 0 && rules.ambiguous.is_empty() && is_too_short {
             let message = format!("`archive.keep` would delete {class} that `retention` keeps; remove or raise it");
             return Some(Problem::error(keep.origin.clone(), message));
         }

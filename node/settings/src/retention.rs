@@ -58,9 +58,7 @@ impl Reader {
             match (entry.key.as_str(), entry.key.parse::<Class>().ok()) {
                 ("keep", _) => rules.keep = self.keeps(&entry.value),
                 ("free_disk", _) => rules.free_disk = self.text(&entry).and_then(|text| self.read(&entry, free(&text))),
-                ("grace", _) => {
-                    rules.grace = self.text(&entry).and_then(|text| self.read(&entry, parse_duration(&text)))
-                }
+                ("grace", _) => rules.grace = self.grace(&entry),
                 ("dry_run", _) => {
                     let flag =
                         |text: String| parse_flag(&text).ok_or_else(|| ValueError::mismatch(&text, "true or false"));
@@ -112,6 +110,15 @@ impl Reader {
             self.fault(entry.at, format!("`{}` needs an `age` or a `size`; leave it out to keep all", entry.key));
         }
         rule
+    }
+
+    fn grace(&mut self, entry: &Entry) -> Option<Duration> {
+        let text = self.text(entry)?;
+        if is_ambiguous_duration(&text) {
+            self.ambiguous.push((entry.value.at, AmbiguousAge::new("retention.grace", &text)));
+            return Some(NEVER);
+        }
+        self.read(entry, parse_duration(&text))
     }
 
     fn keeps(&mut self, node: &Node) -> Vec<KeepRule> {

@@ -70,6 +70,12 @@ pub enum FreeDisk {
 }
 
 impl Rules {
+    /// Whether a class has a rule, and some of its events are to be kept for longer than `age`.
+    pub fn keep_longer_than(&self, class: Class, age: Duration) -> bool {
+        let Some(rule) = self.classes.get(&class) else { return false };
+        self.keep.iter().map(|keep| keep.age).chain(rule.age).any(|kept| kept > age)
+    }
+
     /// Returns the delay before changed rules delete anything.
     pub fn grace(&self) -> Duration {
         self.grace.unwrap_or(GRACE)

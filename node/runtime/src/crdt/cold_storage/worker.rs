@@ -285,11 +285,10 @@ impl ColdStorageWorker {
     /// Returns the age at which this thread ends an object. Retention does that by itself if it has the object's headers.
     fn keep(&self, class: Class, has_headers: bool) -> Option<Duration> {
         let of_retention = self.cold_storage.retention.longest_age(class).filter(|_| !has_headers);
-        // An ambiguous rule may be meant to keep events for longer than `archive.keep`.
-        if !self.cold_storage.retention.rules().ambiguous.is_empty() {
-            return of_retention;
-        }
-        self.cold_storage.settings.keep.into_iter().chain(of_retention).min()
+        let rules = self.cold_storage.retention.rules();
+        // `archive.keep` changes only at a restart, so reloaded rules may keep events for longer. An ambiguous one may too.
+        let agrees_with_rules = |keep: &Duration| rules.ambiguous.is_empty() && !rules.keep_longer_than(class, *keep);
+        self.cold_storage.settings.keep.filter(agrees_with_rules).into_iter().chain(of_retention).min()
     }
 
     /// Retires old objects for all nodes, unless a legal hold may cover them.
