@@ -38,7 +38,7 @@
 //!   notifications
 //! - `action.status`: `firing`, `resolved`
 //! - `action.repeat`, `action.rank`, `action.tries`: integers: earlier notifications in the thread, the sender's
-//!   position in the sending order, its failed attempts
+//!   position in the sending order, its failed and forfeited attempts
 //! - `action.told`: bytes, per incident in ascending order: its id 16 ‖ time of the last change known to the sender,
 //!   i64 little-endian
 //! - `action.pages`?: bytes, per incident in the same order: the id of the page that it delivers or 0, u64 little-endian
