@@ -22,10 +22,10 @@ export function readFilter(params: URLSearchParams): TraceFilter {
 
 /** A TraceQL duration. It also reads what the pages print, such as `1.5 min`. A bare number is in milliseconds. */
 export function durationLiteral(input: string): string | undefined {
-  const found = /^(\d+(?:\.\d+)?)\s*(ns|us|µs|ms|s|m|min|h)?$/.exec(input.trim());
-  if (!found) return undefined;
-  const [, count, unit = 'ms'] = found;
-  return count + unit.replace('µ', 'u').replace('min', 'm');
+  const text = input.trim();
+  if (/^\d+(\.\d+)?$/.test(text)) return `${text}ms`;
+  if (!/^(\d+(\.\d+)?\s*(ns|us|µs|ms|s|m|min|h)\s*)+$/.test(text)) return undefined;
+  return text.replace(/\s/g, '').replaceAll('µ', 'u').replaceAll('min', 'm');
 }
 
 export function durationError(input: string): string | undefined {

@@ -11,6 +11,7 @@ test('a duration is that of the span if one is named, and else of the trace', ()
   expect(toTraceql({ service: 'a', min: '5' })).toBe('{ resource.service.name = "a" && duration >= 5ms }');
   expect(toTraceql({ max: '1s' })).toBe('{ trace:duration <= 1s }');
   expect(['1.5 min', '20 µs', 'soon'].map(durationLiteral)).toEqual(['1.5m', '20us', undefined]);
+  expect(['1h30m', '1 min 30 s', '1m30'].map(durationLiteral)).toEqual(['1h30m', '1m30s', undefined]);
 });
 
 test('completion knows what is being typed', () => {
