@@ -36,10 +36,14 @@ impl AmbiguousAge {
     }
 }
 
-/// Warns of the ambiguous ages outside the section `retention`.
+/// Warns of the ambiguous ages and other durations outside the section `retention`.
 pub(crate) fn check(values: &Values) -> impl Iterator<Item = Problem> {
     values.iter().filter_map(|(path, found)| match &found.value {
         Value::AmbiguousAge(text) => Some(Problem::ambiguous(found.origin.clone(), AmbiguousAge::new(path, text))),
+        Value::AmbiguousDuration(text, _) => {
+            let message = format!("`{path}`: `{text}` counts as minutes, not months; {ADVICE}");
+            Some(Problem::warning(found.origin.clone(), message))
+        }
         _ => None,
     })
 }
@@ -99,6 +103,16 @@ mod tests {
         assert_eq!((storage.peer_age, cold_storage.keep), (None, None));
         assert_eq!((storage.header_pruning.unwrap().after, cold_storage.keep_local), (NEVER, NEVER));
         assert_eq!(cold_storage.after, Duration::from_secs(60), "it only copies");
+    }
+
+    #[test]
+    fn a_duration_that_deletes_no_events_counts_as_minutes_with_a_warning() {
+        let mut loaded = loaded("privacy: {late_window: 6M, deadline: 6m}");
+        loaded.refuse_ambiguous_ages(&BTreeSet::new());
+        assert_eq!(loaded.settings().privacy.late_ms, 360_000);
+        let [problem] = &loaded.problems[..] else { panic!("{:?}", loaded.problems) };
+        assert_eq!(problem.severity, Severity::Warning);
+        assert!(problem.message.starts_with("`privacy.late_window`: `6M` counts as minutes"), "{}", problem.message);
     }
 
     #[test]

@@ -255,7 +255,9 @@ pub(super) fn address_of(value: &Value) -> std::net::SocketAddr {
 pub(super) fn number_of(value: &Value) -> u64 {
     match value {
         Value::Size(n) | Value::Count(n) => *n,
-        Value::Duration(span) => u64::try_from(span.as_millis()).unwrap_or(u64::MAX),
+        Value::Duration(span) | Value::AmbiguousDuration(_, span) => {
+            u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
+        }
         _ => unreachable!("the table says that this is a number"),
     }
 }

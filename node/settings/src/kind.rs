@@ -76,6 +76,8 @@ pub enum Value {
     Duration(Duration),
     /// The text of an `Age` that [deletes nothing](crate::AmbiguousAge).
     AmbiguousAge(String),
+    /// A `Duration` whose text has the unit `M`, which counts as minutes.
+    AmbiguousDuration(String, Duration),
     Count(u64),
 }
 
@@ -147,8 +149,11 @@ impl Kind {
                 bounded(parse_size(text).map_err(ValueError::unparsable)?, least, most, size_text).map(Value::Size)
             }
             Kind::Age(..) | Kind::AgeOrNone(..) if is_ambiguous_duration(text) => Ok(Value::AmbiguousAge(text.into())),
+            Kind::Duration(least, most) if is_ambiguous_duration(text) => {
+                read_duration(text, least, most).map(|duration| Value::AmbiguousDuration(text.into(), duration))
+            }
             Kind::Duration(least, most) | Kind::Age(least, most) | Kind::AgeOrNone(least, most) => {
-                read_duration(text, least, most)
+                read_duration(text, least, most).map(Value::Duration)
             }
             Kind::Count(least, most) => {
                 let n = text.replace('_', "").parse().map_err(|_| self.mismatch(text))?;
@@ -166,7 +171,7 @@ impl std::fmt::Display for Value {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Value::Text(text) if text.is_empty() => f.write_str("\"\""),
-            Value::Text(text) | Value::AmbiguousAge(text) => f.write_str(text),
+            Value::Text(text) | Value::AmbiguousAge(text) | Value::AmbiguousDuration(text, _) => f.write_str(text),
             Value::Path(path) => write!(f, "{}", path.display()),
             Value::Address(address) => write!(f, "{address}"),
             Value::List(items) => f.write_str(&items.join(", ")),
@@ -201,10 +206,10 @@ fn read_path(text: &str) -> Result<Value, ValueError> {
     Ok(Value::Path(home.unwrap_or_else(|| text.into())))
 }
 
-fn read_duration(text: &str, least: u64, most: u64) -> Result<Value, ValueError> {
+fn read_duration(text: &str, least: u64, most: u64) -> Result<Duration, ValueError> {
     let ms = u64::try_from(parse_duration(text).map_err(ValueError::unparsable)?.as_millis()).unwrap_or(u64::MAX);
     let name = |ms| duration_text(Duration::from_millis(ms));
-    bounded(ms, least, most, name).map(|ms| Value::Duration(Duration::from_millis(ms)))
+    bounded(ms, least, most, name).map(Duration::from_millis)
 }
 
 fn bounded(n: u64, least: u64, most: u64, name: impl Fn(u64) -> String) -> Result<u64, ValueError> {

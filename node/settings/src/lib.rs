@@ -359,7 +359,7 @@ fn check_lake(values: &Values) -> Option<Problem> {
 }
 
 fn millis(found: &Found) -> u128 {
-    if let Value::Duration(span) = found.value { span.as_millis() } else { 0 }
+    if let Value::Duration(span) | Value::AmbiguousDuration(_, span) = found.value { span.as_millis() } else { 0 }
 }
 
 fn check_interval(values: &Values) -> Option<Problem> {
