@@ -68,6 +68,10 @@ impl AlertBook {
         self.alerts.retain(|_, alert| alert.history.last_at() >= oldest);
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.alerts.is_empty()
+    }
+
     pub fn standing(&self, key: &AlertKey) -> Option<Standing> {
         self.alerts.get(key)?.standing()
     }

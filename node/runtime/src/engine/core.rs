@@ -44,6 +44,10 @@ use crate::gossip::replication::trace;
 
 /// The fate of submitted events is logged with the inputs, under the module `ingest`.
 const INGEST: &str = "vigil_runtime::ingest::inputs";
+/// How old the snapshot of connected peers may get, and how late a pause of ingest may end or the store be probed.
+const WAIT_MAX: Duration = Duration::from_secs(1);
+/// Otherwise, how late the state machine may notice a jump of the wall clock, or that a member has long been silent.
+const WAIT_MAX_IDLE: Duration = Duration::from_secs(10);
 
 /// Drives the state machine.
 pub(crate) struct Core {
@@ -189,8 +193,10 @@ impl Core {
 
     /// Returns how long to wait for a message before waking the state machine.
     fn time_limit(&self) -> Duration {
-        let Some((at, _why)) = self.node.wake_at() else { return Duration::from_secs(1) };
-        clock::until(at).min(Duration::from_secs(1))
+        let has_links = self.node.gossip().wake_at().is_some();
+        let is_idle = !has_links && !self.node.is_pausing() && !self.store_probe.is_scheduled();
+        let wait_max = if is_idle { WAIT_MAX_IDLE } else { WAIT_MAX };
+        self.node.wake_at().map_or(wait_max, |(at, _why)| clock::until(at).min(wait_max))
     }
 
     /// Converts a message into an input. The payload bytes stay here.
@@ -202,7 +208,8 @@ impl Core {
             CoreMessage::Administer { op, reply } => return self.administer(*op, reply),
             CoreMessage::Inspect(inspect) => {
                 inspect(&self.node);
-                return None;
+                // Every message begins the wait anew, so frequent inspections would stop the machine's clock.
+                Input::Wake
             }
             CoreMessage::Hashed { ticket, prepared } => self.hashed(ticket, *prepared),
             CoreMessage::Checked { ticket, offer, outcome } => self.checked(ticket, offer, outcome),

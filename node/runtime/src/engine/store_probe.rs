@@ -15,6 +15,10 @@ const PROBE_AFTER: Duration = Duration::from_secs(2);
 pub(super) struct StoreProbe(Option<Instant>);
 
 impl StoreProbe {
+    pub(super) fn is_scheduled(&self) -> bool {
+        self.0.is_some()
+    }
+
     /// Whether to write a probe now. `awaits_proof` means that the store accepts writes, and that its last one failed.
     pub(super) fn is_due(&mut self, awaits_proof: bool, now: Instant) -> bool {
         if !awaits_proof {

@@ -61,7 +61,7 @@ impl Worker for PluginMonitor {
             self.retention.wake_up();
         }
         let is_idle = !may_quarantine && plugins.statuses().is_empty();
-        Ok(Next::OnChangeOrAfter(if is_idle { IDLE_INTERVAL } else { REPORT_INTERVAL }))
+        Ok(Next::Poll(if is_idle { IDLE_INTERVAL } else { REPORT_INTERVAL }))
     }
 }
 

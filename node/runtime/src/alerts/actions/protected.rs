@@ -73,7 +73,7 @@ impl Worker for PeerResolver {
         let mut resolved = self.0.protections.resolved.lock();
         resolved.retain(|name, _| names.contains(name));
         resolved.append(&mut found);
-        Ok(Next::After(RESOLVE_INTERVAL))
+        Ok(Next::Poll(RESOLVE_INTERVAL))
     }
 }
 

@@ -25,7 +25,7 @@ use crate::base::worker::{self, BlockingWorker, Next, Plan};
 /// How long new blocks gather before a round reads them.
 const GATHER: Duration = Duration::from_millis(100);
 /// The pause between rounds on a node that was never asked to act.
-const IDLE: Duration = Duration::from_secs(5);
+const IDLE: Duration = Duration::from_secs(10);
 /// How often the executor and the deadlines are checked while no record arrives. Also the pause after an error.
 const ROUND_INTERVAL: Duration = Duration::from_millis(500);
 /// How long new actions wait for an executor that is starting, or for this node to catch up with its peers.
@@ -75,7 +75,7 @@ impl BlockingWorker for Worker {
             return Ok(Next::Now);
         }
         let is_idle = !self.desk.host.lock().is_used && self.behind_since.is_none();
-        Ok(Next::OnChangeOrAfter(if is_idle { IDLE } else { ROUND_INTERVAL }))
+        Ok(if is_idle { Next::Poll(IDLE) } else { Next::OnChangeOrAfter(ROUND_INTERVAL) })
     }
 }
 

@@ -154,7 +154,7 @@ impl Detector {
             return Next::After(ACTIVE_PAUSE);
         }
         if self.evaluator.active().rules.is_empty() {
-            return Next::OnChangeOrAfter(PAUSE_WITHOUT_RULES);
+            return Next::Poll(PAUSE_WITHOUT_RULES);
         }
         Next::OnChangeOrAfter(clock::until(self.episode_builder.next_evaluation()).clamp(ACTIVE_PAUSE, ACTIVE_FOR))
     }

@@ -73,7 +73,7 @@ impl Worker for Supervisor {
         }
         self.restart_failed_tasks();
         self.sweep().await;
-        Ok(Next::After(SWEEP_EVERY))
+        Ok(Next::Poll(SWEEP_EVERY))
     }
 
     async fn interruption(&mut self) {
@@ -117,6 +117,10 @@ impl Supervisor {
     async fn sweep(&mut self) {
         let now = clock::now();
         self.retiring.retain(|_, removed| now < removed.plus_millis(RETIRING_MS));
+        // This spares an idle node a thread for each sweep.
+        if self.shared.reporter.state.book.try_lock().is_some_and(|book| book.is_empty()) {
+            return;
+        }
         let sweep = Sweep {
             me: self.shared.queries.node,
             now,

@@ -56,11 +56,13 @@ use super::rules::ActiveRules;
 use crate::alerts::roster::{self, PeerWatermarks};
 use crate::base::authority::Authority;
 use crate::base::class_reader::{ClassReader, DAY_MS};
-use crate::base::clock;
+use crate::base::clock::{self, Instant};
 use crate::node::briefing::Held;
 
 /// How often the roster is refreshed.
-const ROSTER_EVERY_MS: i64 = 1_000;
+const ROSTER_EVERY: Duration = Duration::from_secs(1);
+/// The same while no turn depends on it, because no other member takes turns and nothing holds this node back.
+const ROSTER_EVERY_ALONE: Duration = Duration::from_secs(2);
 /// How often changes are sent to incident subscribers.
 const BROADCAST_EVERY_MS: i64 = 250;
 
@@ -85,7 +87,7 @@ pub(crate) struct Responder {
     watermarks: PeerWatermarks,
     /// The same for the findings of the restricted members that this node briefs.
     site_watermarks: PeerWatermarks,
-    roster_at: Timestamp,
+    roster_due: Instant,
     member_problems: MemberProblems,
     long_silences: LongSilences,
     withheld: WithheldLog,
@@ -121,7 +123,7 @@ impl Responder {
             erasures: Erasures::default(),
             watermarks: PeerWatermarks::new(),
             site_watermarks: PeerWatermarks::new(),
-            roster_at: Timestamp::MIN,
+            roster_due: Instant::now(),
             member_problems: MemberProblems::default(),
             long_silences: LongSilences::new(&context.data_dir),
             withheld: WithheldLog::default(),
@@ -151,11 +153,10 @@ impl Responder {
         if !self.outbox.is_empty() {
             return BUSY;
         }
-        let roster = self.roster_at.plus_millis(ROSTER_EVERY_MS);
+        let until_roster = self.roster_due.saturating_duration_since(Instant::now());
         let broadcast = self.broadcast_state.as_ref().map(|_| self.broadcast_at.plus_millis(BROADCAST_EVERY_MS));
-        let due = [self.notifier.wake_at(), broadcast].into_iter().flatten().fold(roster, Timestamp::min);
-        // The maximum matters when the wall clock is set back.
-        clock::until(due).clamp(GATHER, Duration::from_millis(ROSTER_EVERY_MS.unsigned_abs()))
+        let deadlines = [self.notifier.wake_at(), broadcast].into_iter().flatten();
+        deadlines.map(clock::until).fold(until_roster, Duration::min).max(GATHER)
     }
 
     fn take_call(&mut self, call: Call) {
@@ -176,10 +177,12 @@ impl Responder {
         self.outbox.advance();
         self.catch_up();
         let now = clock::now();
-        if now >= self.roster_at.plus_millis(ROSTER_EVERY_MS) {
-            self.roster_at = now;
+        if Instant::now() >= self.roster_due {
             let mut roster = roster::build(&self.context.rows, now, &mut self.watermarks);
             roster.in_step &= !self.context.state.alerting.is_behind() && !self.context.state.assets.is_behind();
+            let period = if roster.in_step && roster.members.len() == 1 { ROSTER_EVERY_ALONE } else { ROSTER_EVERY };
+            // Together with the workers that poll.
+            self.roster_due = Instant::now() + clock::until_next_multiple(period);
             self.update_standby(now);
             self.send_handover_notices(&roster, now);
             self.inform_notifier(Input::Roster(roster));

@@ -76,7 +76,7 @@ impl Worker for Mailer {
         if stored.catalog.subscribers.all().next().is_none() {
             self.queues.clear();
             self.pages.mail_reports.lock().clear();
-            return Ok(Next::OnChangeOrAfter(IDLE_PAUSE));
+            return Ok(Next::Poll(IDLE_PAUSE));
         }
         if self.settled.as_ref().is_some_and(|settled| Arc::ptr_eq(settled, &stored)) {
             // Keeping up with the log spares the next update a long read. A failure shows when that is due.

@@ -86,7 +86,7 @@ impl Worker for Checks {
         let driver = self.driver.get_or_insert_with(|| Driver::new(&self.uptime));
         driver.round().await?;
         let is_idle = driver.assigned.entries.is_empty() && driver.assigned.is_complete;
-        Ok(if is_idle { Next::OnChangeOrAfter(IDLE_PAUSE) } else { Next::After(PAUSE) })
+        Ok(if is_idle { Next::Poll(IDLE_PAUSE) } else { Next::After(PAUSE) })
     }
 
     fn after_panic(&mut self) {

@@ -132,7 +132,7 @@ impl Driver {
         }
         if records.is_empty() {
             if self.is_idle && !self.engine.is_busy() {
-                return Ok(Next::OnChangeOrAfter(IDLE_PAUSE));
+                return Ok(Next::Poll(IDLE_PAUSE));
             }
             return Ok(Next::After((begun.elapsed() * IDLE_FACTOR).clamp(PAUSE, PAUSE_MAX)));
         }

@@ -84,7 +84,7 @@ impl Worker for Evaluator {
             // If this fails, its alerts end once nobody has repeated them for a while.
             let _ = workflows.report(&id, &Verdict::default(), clock::now()).await;
         }
-        Ok(if evaluated.is_empty() { Next::OnChangeOrAfter(IDLE_PAUSE) } else { Next::After(PAUSE) })
+        Ok(if evaluated.is_empty() { Next::Poll(IDLE_PAUSE) } else { Next::After(PAUSE) })
     }
 }
 

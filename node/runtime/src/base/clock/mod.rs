@@ -23,6 +23,16 @@ pub(crate) fn until(time: Timestamp) -> Duration {
     Duration::from_nanos(time.0.saturating_sub(now().0).max(0).unsigned_abs())
 }
 
+/// Returns the time until the wall clock next shows a multiple of `period`. It is never more than `period`.
+pub(crate) fn until_next_multiple(period: Duration) -> Duration {
+    rest_of_period(Duration::from_nanos(now().0.unsigned_abs()), period)
+}
+
+fn rest_of_period(elapsed: Duration, period: Duration) -> Duration {
+    let into_period = elapsed.as_nanos() % period.as_nanos().max(1);
+    period - Duration::from_nanos(into_period as u64)
+}
+
 /// Resolves when this much time has passed on the clock. It is for a schedule or a turn; work that recurs until the node
 /// stops is a [worker](crate::base::worker).
 pub(crate) async fn timer(time: Duration) {
@@ -56,7 +66,20 @@ impl Ticker {
             timer(left).await;
         }
         let now = Instant::now();
-        let into_period = (now - self.due).as_nanos() % self.period.as_nanos().max(1);
-        self.due = now + (self.period - Duration::from_nanos(into_period as u64));
+        self.due = now + rest_of_period(now - self.due, self.period);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn periods_of_whole_seconds_end_on_the_same_seconds() {
+        let elapsed = Duration::from_millis(63_250);
+        let ends = [1, 2, 5, 30].map(|seconds| elapsed + rest_of_period(elapsed, Duration::from_secs(seconds)));
+        assert_eq!(ends, [64, 64, 65, 90].map(Duration::from_secs));
+        let period = Duration::from_secs(5);
+        assert_eq!(rest_of_period(2 * period, period), period, "a round on time does not repeat at once");
     }
 }

@@ -93,6 +93,6 @@ impl Worker for Saver {
             self.connected = connected;
         }
         let is_alone = self.connected.is_empty() && self.rows.members.contacts().is_empty();
-        Ok(if is_alone { Next::OnChange } else { Next::After(CHECK_EVERY) })
+        Ok(if is_alone { Next::OnChange } else { Next::Poll(CHECK_EVERY) })
     }
 }

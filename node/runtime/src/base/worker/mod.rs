@@ -38,6 +38,9 @@ pub(crate) enum Next {
     /// When something that its [`Plan`] names has changed since this round began.
     OnChange,
     OnChangeOrAfter(Duration),
+    /// On a change, or to look for what nothing announces, at least this often. The period should be whole seconds:
+    /// all such rounds then begin together, and wake an idle node only once.
+    Poll(Duration),
     /// Its work is done.
     Never,
 }

@@ -118,11 +118,16 @@ impl Plan {
             Next::Now => clock::timer(Duration::ZERO).await,
             Next::After(time) => clock::timer(time).await,
             Next::OnChange => self.wait_for_change().await,
-            Next::OnChangeOrAfter(time) => tokio::select! {
-                () = clock::timer(time) => {}
-                () = self.wait_for_change() => {}
-            },
+            Next::OnChangeOrAfter(time) => self.wait_for_change_within(time).await,
+            Next::Poll(period) => self.wait_for_change_within(clock::until_next_multiple(period)).await,
             Next::Never => pending().await,
+        }
+    }
+
+    async fn wait_for_change_within(&mut self, time: Duration) {
+        tokio::select! {
+            () = clock::timer(time) => {}
+            () = self.wait_for_change() => {}
         }
     }
 

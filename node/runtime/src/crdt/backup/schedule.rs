@@ -163,7 +163,7 @@ impl Worker for Scheduler {
             self.attempt(now).await;
         }
         self.publish();
-        Ok(Next::After(TICK))
+        Ok(Next::Poll(TICK))
     }
 }
 

@@ -159,7 +159,8 @@ struct Watcher {
 impl Worker for Watcher {
     async fn round(&mut self) -> Outcome {
         self.privacy.search_due(&mut self.schedule).await;
-        Ok(Next::After(EVERY))
+        // Searches may be slow, so a whole pause follows them.
+        Ok(if self.schedule.is_empty() { Next::Poll(EVERY) } else { Next::After(EVERY) })
     }
 
     /// The schedule may have advanced past blocks that were not searched.
@@ -189,10 +190,12 @@ impl Privacy {
         for (request, late) in kept.iter().filter(|(_, late)| now < late.ends()) {
             self.share_if_needed(*request, late).await;
         }
-        let store = self.queries.store.clone();
         let local_seqs = schedule.advance(durable, kept.iter().map(|(id, _)| *id));
-        let arrived = blocking(move || event_times(&*store, local_seqs)).await;
-        schedule.arrived(arrived.unwrap_or(Some(TimeRange::ALL)));
+        if !local_seqs.is_empty() {
+            let store = self.queries.store.clone();
+            let arrived = blocking(move || event_times(&*store, local_seqs)).await;
+            schedule.arrived(arrived.unwrap_or(Some(TimeRange::ALL)));
+        }
         // Filters with the same range of event times can share a search.
         let mut due: BTreeMap<(Timestamp, Timestamp), Vec<&(RequestId, LateFilter)>> = BTreeMap::new();
         for filter @ (request, late) in &kept {

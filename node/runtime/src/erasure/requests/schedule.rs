@@ -69,6 +69,10 @@ impl Schedule {
         after + 1..durable + 1
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.filters.is_empty()
+    }
+
     pub(super) fn arrived(&mut self, times: Option<TimeRange>) {
         for filter in self.filters.values_mut() {
             filter.unsearched = filter.unsearched.into_iter().chain(times).reduce(union);

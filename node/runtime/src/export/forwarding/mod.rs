@@ -175,7 +175,7 @@ impl Worker for Forwarding {
     async fn round(&mut self) -> Outcome {
         let jobs = self.active();
         self.node.shared.health.report(MemberProblem::Forwarding, jobs.iter().flat_map(|job| job.problems()));
-        Ok(if jobs.is_empty() { Next::OnChange } else { Next::After(REPORT_PROBLEMS_EVERY) })
+        Ok(if jobs.is_empty() { Next::OnChange } else { Next::Poll(REPORT_PROBLEMS_EVERY) })
     }
 }
 

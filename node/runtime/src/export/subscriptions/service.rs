@@ -209,7 +209,11 @@ impl SubscriptionBackend for Subscriptions {
 
 impl Worker for Subscriptions {
     async fn round(&mut self) -> worker::Outcome {
-        for named in self.sound() {
+        let subscriptions = self.sound();
+        if subscriptions.is_empty() {
+            return Ok(Next::Poll(MEASURE_INTERVAL));
+        }
+        for named in subscriptions {
             let upkeep = move || {
                 named.measure();
                 named.save_if_moved(BLANK_SAVE_INTERVAL);

@@ -167,7 +167,7 @@ impl Follower {
         Ok(match &self.dirty {
             Some(dirty) => Next::OnChangeOrAfter(self.commit_every.saturating_sub(dirty.since.elapsed())),
             None if self.has_retired => Next::Now,
-            None => Next::OnChangeOrAfter(IDLE),
+            None => Next::Poll(IDLE),
         })
     }
 

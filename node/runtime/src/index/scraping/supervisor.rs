@@ -43,7 +43,7 @@ impl Worker for Supervisor {
         if let Some(found) = blocking(move || discovery.lock().refresh(settings, node_name)).await? {
             self.apply(found);
         }
-        Ok(if has_files { Next::OnChangeOrAfter(POLL_INTERVAL) } else { Next::OnChange })
+        Ok(if has_files { Next::Poll(POLL_INTERVAL) } else { Next::OnChange })
     }
 
     async fn interruption(&mut self) {

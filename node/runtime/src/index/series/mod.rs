@@ -35,7 +35,7 @@ use crate::crdt::erased::mask::ErasureMask;
 /// How long new blocks gather before the index adds them. A query does not wait for this.
 const GATHER: Duration = Duration::from_millis(250);
 /// How often the index looks for retries and checkpoints that are due.
-const UPKEEP_EVERY: Duration = Duration::from_secs(5);
+const UPKEEP_EVERY: Duration = Duration::from_secs(10);
 
 /// The handle through which samples are written and read.
 #[derive(Clone)]
@@ -131,7 +131,7 @@ impl SeriesBackend for SeriesStore {
 impl BlockingWorker for Arc<IndexFollower> {
     fn round(&mut self) -> Outcome {
         let has_more = self.work();
-        Ok(if has_more { Next::Now } else { Next::OnChangeOrAfter(UPKEEP_EVERY) })
+        Ok(if has_more { Next::Now } else { Next::Poll(UPKEEP_EVERY) })
     }
 
     fn finish(&mut self) {

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use super::{Inputs, TIME_LIMIT, summarise};
-use crate::base::clock::Instant;
+use crate::base::clock::{self, Instant};
 use crate::base::worker::{Next, Outcome, Worker};
 
-/// How often stage summaries are collected.
-const SUMMARISE_EVERY: Duration = Duration::from_secs(1);
-/// How often the settings files and certificates are checked for changes.
+/// How often the settings files and certificates are checked for changes, and stage summaries are collected.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// How often the rollouts of fleet settings advance, if there are any.
+const ROLLOUT_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(crate) struct Upkeep {
     inputs: Inputs,
@@ -29,12 +29,12 @@ impl Worker for Upkeep {
             self.inputs.reload().await;
         }
         if Instant::now() >= self.poll_due {
-            self.poll_due = Instant::now() + POLL_INTERVAL;
+            self.poll_due = Instant::now() + clock::until_next_multiple(POLL_INTERVAL);
             self.inputs.poll().await;
         }
         self.inputs.summarise(false).await;
         self.inputs.follow_fleet().await;
-        Ok(Next::After(SUMMARISE_EVERY))
+        Ok(Next::Poll(if self.inputs.fleet.ledger.is_in_use() { ROLLOUT_INTERVAL } else { POLL_INTERVAL }))
     }
 
     async fn interruption(&mut self) {

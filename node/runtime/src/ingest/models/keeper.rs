@@ -78,7 +78,7 @@ impl Worker for Keeper {
         let report = self.models.report.borrow();
         let is_switching = report.is_switching;
         if self.assigned.is_empty() && report.problems.is_empty() && !is_switching {
-            return Ok(Next::OnChangeOrAfter(PERIOD_WITHOUT_MODELS));
+            return Ok(Next::Poll(PERIOD_WITHOUT_MODELS));
         }
         Ok(Next::OnChangeOrAfter(if is_switching { PERIOD_WHILE_SWITCHING } else { PERIOD }))
     }

@@ -26,7 +26,7 @@ const REQUEST_FILE: &str = "recovery.request";
 const ANSWER_FILE: &str = "recovery.answer";
 const REQUEST_BYTES_MAX: u64 = 4_096;
 /// How often the node looks for a request.
-const WATCH_INTERVAL: Duration = Duration::from_secs(1);
+const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 /// How often the command looks for the answer.
 const ANSWER_INTERVAL: Duration = Duration::from_millis(50);
 /// How long the command waits for a node to take its request.
@@ -130,7 +130,7 @@ impl Worker for Watcher {
             Ok(None) => {}
             Err(error) => tracing::warn!(%error, "a request of `vigil user recover` is ignored"),
         }
-        Ok(Next::After(WATCH_INTERVAL))
+        Ok(Next::Poll(WATCH_INTERVAL))
     }
 }
 

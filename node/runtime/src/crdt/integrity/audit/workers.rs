@@ -13,7 +13,7 @@ use crate::base::worker::{BlockingWorker, Next, Outcome, Plan};
 /// The pause between the steps of a repair, or of a scan of the files that nobody waits for.
 const STEP_PAUSE: Duration = Duration::from_millis(200);
 /// How often to look for damage that a compaction has met, which nothing announces.
-const COMPACTION_CHECK_EVERY: Duration = Duration::from_secs(5);
+const COMPACTION_CHECK_EVERY: Duration = Duration::from_secs(10);
 const LOWEST_PRIORITY: i32 = 19;
 
 pub(super) fn start(auditor: &Arc<Auditor>, tasks: &mut Tasks) {
@@ -98,6 +98,6 @@ impl BlockingWorker for Repairs {
             repair::note(auditor, &self.files.replace_if_due(auditor));
         }
         let is_sound = auditor.tracker.open().is_empty() && auditor.store.engine().damaged_files().is_empty();
-        Ok(Next::OnChangeOrAfter(if is_sound { COMPACTION_CHECK_EVERY } else { STEP_PAUSE }))
+        Ok(if is_sound { Next::Poll(COMPACTION_CHECK_EVERY) } else { Next::OnChangeOrAfter(STEP_PAUSE) })
     }
 }

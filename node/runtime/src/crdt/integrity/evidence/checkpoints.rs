@@ -73,7 +73,7 @@ impl Worker for Checkpoints {
         let service = self.evidence.clone();
         let compared = blocking(move || compare_all(&service)).await?;
         act(&self.evidence, compared).await;
-        Ok(Next::OnChangeOrAfter((Duration::from_millis(every_ms) / 10).clamp(POLL_INTERVAL, IDLE_INTERVAL)))
+        Ok(Next::Poll((Duration::from_millis(every_ms) / 10).clamp(POLL_INTERVAL, IDLE_INTERVAL)))
     }
 }
 
