@@ -1,7 +1,7 @@
-//! Explains new incidents without being asked, one at a time.
+//! Explains a new incident without being asked.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use vigil_backend::{ExplainRequest, ExplainedIncident, ExplanationQueue};
 use vigil_explain::Explanation;
@@ -10,27 +10,20 @@ use crate::app::App;
 use crate::auth::access;
 use crate::http::failure::Failure;
 
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// The pause after an analysis, in multiples of its duration. It keeps a storm of incidents from occupying the node.
-const REST_FACTOR: u32 = 9;
-
-/// Runs until it is dropped.
-pub(crate) async fn run(app: &Arc<App>, queue: &dyn ExplanationQueue) {
-    loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
-        // A node that may have missed an erasure must not send events anywhere.
-        if app.backend.serving().is_err() {
-            continue;
-        }
-        // The queue fails only while detection restarts, which fills it again.
-        let Ok(Some(incident)) = queue.take_due().await else { continue };
-        let begun = Instant::now();
-        match explain(app, queue, &incident).await {
-            Ok(()) => tracing::debug!(incident, took = ?begun.elapsed(), "explained a new incident"),
-            Err(error) => tracing::warn!(incident, %error, "cannot explain a new incident; try `vigil explain`"),
-        }
-        tokio::time::sleep(begun.elapsed() * REST_FACTOR).await;
+/// Explains the next incident that is due. Returns whether there was one.
+pub(crate) async fn explain_next(app: &Arc<App>, queue: &dyn ExplanationQueue) -> bool {
+    // A node that may have missed an erasure must not send events anywhere.
+    if app.backend.serving().is_err() {
+        return false;
     }
+    // The queue fails only while detection restarts, which fills it again.
+    let Ok(Some(incident)) = queue.take_due().await else { return false };
+    let begun = Instant::now();
+    match explain(app, queue, &incident).await {
+        Ok(()) => tracing::debug!(incident, took = ?begun.elapsed(), "explained a new incident"),
+        Err(error) => tracing::warn!(incident, %error, "cannot explain a new incident; try `vigil explain`"),
+    }
+    true
 }
 
 async fn explain(app: &Arc<App>, queue: &dyn ExplanationQueue, id: &str) -> Result<(), Failure> {

@@ -84,12 +84,12 @@ impl Server {
         Server { router: waiting::router(reason), options, places, app: None }
     }
 
-    /// Explains the incidents of a queue until the server stops.
-    pub async fn explain_incidents(mut self, queue: Arc<dyn ExplanationQueue>) {
-        let Some(app) = &self.app else { return };
+    /// Explains the next incident of a queue, unless the server stops first. Returns whether one was due.
+    pub async fn explain_next_incident(&mut self, queue: &dyn ExplanationQueue) -> bool {
+        let Some(app) = &self.app else { return false };
         tokio::select! {
-            () = self.options.stop.stopped() => {}
-            () = crate::explain::automatic::run(app, &*queue) => {}
+            () = self.options.stop.stopped() => false,
+            was_due = crate::explain::automatic::explain_next(app, queue) => was_due,
         }
     }
 

@@ -16,6 +16,7 @@ use vigil_backend::Backend;
 use vigil_settings::{Layers, Loaded, Settings, Tls};
 use vigil_signin::rate_limits::Rate;
 
+use crate::alerts::notifying::explanations;
 use crate::api::web;
 use crate::base::error::RunError;
 use crate::base::os::service_manager;
@@ -145,7 +146,7 @@ pub fn run(loaded: &Loaded, layers: Layers, on_ready: impl FnOnce(&Started)) -> 
         on_ready(&started);
         let serving = format!("serving on {http} as {}", started.name);
         supervision::once_ready(&node.live.membership, move || service_manager::ready(&serving));
-        tokio::spawn(server.clone().explain_incidents(node.live.incident_service.clone()));
+        explanations::start(server.clone(), node.live.incident_service.clone(), &node.tasks);
         access::recovery::start(server.clone(), data_dir, &node.tasks);
         access::leaked_secrets::start(backend.clone(), node.live.access.leaks.clone(), &node.tasks);
         serve(listener, &node, &server, stop, (inputs, signals.stop_requested.clone())).await;

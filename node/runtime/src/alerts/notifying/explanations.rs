@@ -1,7 +1,9 @@
 //! Hands new incidents to the API, which explains them away from the notifying worker, and publishes the results.
 
-use std::time::Duration;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
+use vigil_api::Server;
 use vigil_backend::{Boxed, ClusterFailure, ExplainedIncident, ExplanationQueue, run_blocking};
 use vigil_model::IncidentId;
 use vigil_respond::{Incident, Notice, Outcome};
@@ -9,12 +11,39 @@ use vigil_respond::{Incident, Notice, Outcome};
 use super::test_notification::random_id;
 use super::{IncidentService, Responder};
 use crate::base::clock;
+use crate::base::subsystem::Tasks;
+use crate::base::worker::{self, Next, Plan, Worker};
 
 /// The `rule` of a summary, by which a webhook tells it from an alert.
 const RULE: &str = "vigil.explanation";
 /// The pause before each attempt to send a summary. It quotes events that may be erased, so it is not kept for long.
 const PAUSES: [Duration; 4] =
     [Duration::ZERO, Duration::from_secs(2), Duration::from_secs(15), Duration::from_secs(60)];
+/// How often to look for an incident that is due.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// The pause after an analysis, in multiples of its duration. It keeps a storm of incidents from occupying the node.
+const REST_FACTOR: u32 = 9;
+
+/// Explains new incidents, one at a time.
+pub(crate) fn start(server: Server, incidents: Arc<IncidentService>, tasks: &Tasks) {
+    let plan = Plan::new("explanations").start_after(POLL_INTERVAL).long_rounds();
+    tasks.worker(plan, Explainer { server, incidents });
+}
+
+struct Explainer {
+    server: Server,
+    incidents: Arc<IncidentService>,
+}
+
+impl Worker for Explainer {
+    async fn round(&mut self) -> worker::Outcome {
+        let begun = Instant::now();
+        if self.server.explain_next_incident(&*self.incidents).await {
+            return Ok(Next::After(POLL_INTERVAL + begun.elapsed() * REST_FACTOR));
+        }
+        Ok(Next::Poll(POLL_INTERVAL))
+    }
+}
 
 impl ExplanationQueue for IncidentService {
     fn take_due(&self) -> Boxed<'static, Result<Option<String>, ClusterFailure>> {

@@ -8,7 +8,7 @@ mod alert_cases;
 mod callbacks;
 pub(crate) mod delivery;
 mod escalation;
-mod explanations;
+pub(crate) mod explanations;
 mod for_workflows;
 mod handovers;
 mod history;
