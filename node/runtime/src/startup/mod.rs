@@ -35,8 +35,9 @@ use crate::node::access;
 
 /// How long in-flight requests may take to finish during shutdown.
 const DRAIN: Duration = Duration::from_secs(4);
-/// Tokio uses its threads for blocking work in rotation, so with its ten seconds, those of a burst would never end.
-const SPARE_THREAD_LIFETIME: Duration = Duration::from_millis(1_500);
+/// Tokio uses its threads for blocking work in rotation. After a burst, it thus keeps one for each job that arrives
+/// within this time, however short the jobs are.
+const SPARE_THREAD_LIFETIME: Duration = Duration::from_millis(100);
 /// Time allowed for sending the response to the client that made the node join.
 const RESPONSE_GRACE: Duration = Duration::from_millis(200);
 
