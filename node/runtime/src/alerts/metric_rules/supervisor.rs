@@ -108,6 +108,10 @@ impl Supervisor {
 
     fn restart_failed_tasks(&mut self) {
         for task in self.tasks.values_mut().filter(|task| task.is_closed()) {
+            // Then every task ends by itself.
+            if self.shared.queries.shared.is_stopping() {
+                return;
+            }
             let group = task.borrow().clone();
             tracing::error!(file = group.file, "the evaluation of metric rules panicked; starting it again");
             *task = start_task(&self.shared, group);
