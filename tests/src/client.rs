@@ -3,6 +3,12 @@
 use std::time::Duration;
 
 use serde_json::Value;
+use ureq::SendBody;
+use ureq::config::ConfigBuilder;
+use ureq::http::header::AUTHORIZATION;
+use ureq::http::{HeaderValue, Request};
+use ureq::middleware::MiddlewareNext;
+use ureq::typestate::AgentScope;
 
 /// An HTTP client of one node.
 #[derive(Clone)]
@@ -26,7 +32,7 @@ impl Answer {
     /// Reads all of a response.
     pub fn read(mut response: ureq::http::Response<ureq::Body>) -> Result<Answer, ureq::Error> {
         let status = response.status().as_u16();
-        let header = |(name, value): (&ureq::http::HeaderName, &ureq::http::HeaderValue)| {
+        let header = |(name, value): (&ureq::http::HeaderName, &HeaderValue)| {
             (name.as_str().to_owned(), String::from_utf8_lossy(value.as_bytes()).into_owned())
         };
         let headers = response.headers().iter().map(header).collect();
@@ -45,14 +51,24 @@ impl Answer {
     }
 }
 
+fn configuration() -> ConfigBuilder<AgentScope> {
+    ureq::Agent::config_builder().http_status_as_error(false).timeout_global(Some(Duration::from_secs(120)))
+}
+
 impl Client {
     /// A client of the node at `base`, such as `http://127.0.0.1:8080`.
     pub fn new(base: &str) -> Client {
-        let config = ureq::Agent::config_builder()
-            .http_status_as_error(false)
-            .timeout_global(Some(Duration::from_secs(120)))
-            .build();
-        Client { base: base.to_owned(), agent: config.into() }
+        Client { base: base.to_owned(), agent: configuration().build().into() }
+    }
+
+    /// A client that sends this token with every request.
+    pub fn with_token(base: &str, token: &str) -> Client {
+        let bearer = HeaderValue::try_from(format!("Bearer {token}")).expect("a token is ASCII");
+        let authorize = move |mut request: Request<SendBody<'_>>, next: MiddlewareNext<'_>| {
+            request.headers_mut().insert(AUTHORIZATION, bearer.clone());
+            next.handle(request)
+        };
+        Client { base: base.to_owned(), agent: configuration().middleware(authorize).build().into() }
     }
 
     /// GET, with query parameters.

@@ -25,6 +25,7 @@ pub struct Site {
     options: NodeOptions,
     process: Option<NodeProcess>,
     pub(crate) clock: Option<TestClock>,
+    token: Option<String>,
 }
 
 /// A group of sites in a temporary directory.
@@ -47,7 +48,7 @@ impl Site {
             environment: vec![(REMOTE_QUERIES.to_owned(), "false".to_owned())],
             ..NodeOptions::default()
         };
-        Site { dir, options, process: None, clock: None }
+        Site { dir, options, process: None, clock: None, token: None }
     }
 
     /// Changes the address on which it listens for peers.
@@ -69,6 +70,11 @@ impl Site {
     pub fn use_clock(&mut self, clock: &TestClock) {
         self.options.arguments.extend(clock.arguments());
         self.clock = Some(clock.clone());
+    }
+
+    /// Makes its [client](Site::client) send this token.
+    pub fn use_token(&mut self, token: &str) {
+        self.token = Some(token.to_owned());
     }
 
     /// Runs another program than the one under test, such as a release, from its next start on.
@@ -146,7 +152,10 @@ impl Site {
 
     /// A client of it.
     pub fn client(&self) -> Client {
-        self.node().client()
+        match &self.token {
+            Some(token) => Client::with_token(&self.node().url, token),
+            None => self.node().client(),
+        }
     }
 
     /// Where its peers reach it.
