@@ -202,3 +202,37 @@ fn wrong_uses_of_plugins_are_errors_in_the_settings() {
         assert!(!checked.status.success() && printed.contains(message), "{settings}: {printed}");
     }
 }
+
+#[test]
+fn an_error_for_a_single_event_costs_no_restart() {
+    let mut node = Configured::new();
+    node.configure(&unruly("pipeline: [plugin: unruly]"));
+    node.site.start();
+    node.site.client().ingest(&"{\"do\":\"reject\"}\n{\"do\":\"nothing\"}\n".repeat(3));
+    let status = node.get("/v1/plugins")["plugins"][0].clone();
+    assert_eq!((&status["starts"], &status["quarantined"]), (&json!(1), &json!(3)));
+    assert_eq!(node.site.client().count("seen:yes"), 3);
+    assert!(!json!(node.site.client().rows("*")).to_string().contains("EMP-4711"), "the error may quote the event");
+
+    let settings = node.path("vigil.yaml").display().to_string();
+    let tested =
+        run(&["plugin", "test", "unruly", "--config", &settings, "--events", status["quarantine"].as_str().unwrap()]);
+    let printed = String::from_utf8_lossy(&tested.stderr);
+    assert_eq!(tested.status.code(), Some(1));
+    assert!(printed.contains("event 3: the plugin reports for an event: cannot read"), "{printed}");
+}
+
+#[test]
+fn a_good_event_overtakes_those_of_another_sender_that_crash_the_plugin() {
+    let mut node = Configured::new();
+    node.configure(&unruly("pipeline: [plugin: unruly]\nsources: {file: {paths: PLACE/app.log, format: ndjson}}"));
+    let poison: Vec<String> = (0..300).map(|n| json!({"do": "crash", "n": n}).to_string() + "\n").collect();
+    append(&node, "app.log", &poison.concat());
+    node.site.start();
+    let starts = || node.get("/v1/plugins")["plugins"][0]["starts"].as_u64().unwrap_or_default();
+    node.site.wait("the search has begun", |_| starts() > 2);
+    node.site.client().ingest(r#"{"do":"nothing"}"#);
+    assert!(starts() < 300, "the event has waited for the search");
+    assert_eq!(node.site.client().count("seen:yes"), 1);
+    node.site.kill();
+}

@@ -150,6 +150,15 @@ fn test(context: &Context, args: &TestArgs) -> Result<Exit, Failure> {
     if !trial.has_ended {
         context.style.note("warning: the plugin did not end within a second of the end of its stdin, and was killed");
     }
+    if !trial.rejected.is_empty() {
+        for (number, error) in &trial.rejected {
+            print_stderr(&one_line(&format!("event {number}: {error}")));
+        }
+        let message = format!("the plugin failed on {} of {}", trial.rejected.len(), events_text(trial.sent as u64));
+        return Err(
+            Failure::new(Exit::No, message).hint("a node treats these as `on_failure` says, and stores the others")
+        );
+    }
     let memory = size_round(trial.resident_bytes);
     context.style.note(&format!("ok: {}; {memory} of memory", summary(definition.kind, &trial)));
     Ok(Exit::Ok)

@@ -12,7 +12,7 @@ use crate::Kind;
 use crate::limits::{ANSWER_BYTES_MAX, CURSOR_BYTES_MAX};
 use crate::protocol::VERSION;
 
-/// A failed request, which may be repeated. Only [`PluginError::Reported`] quotes the plugin.
+/// A failed request, which may be repeated. Only `Reported` and `Rejected` quote the plugin.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum PluginError {
     #[error("this node has no {kind} plugin `{name}`")]
@@ -54,6 +54,9 @@ pub enum PluginError {
     /// The plugin works, but cannot serve the request now. The text is scrubbed.
     #[error("the plugin reports: {0}")]
     Reported(String),
+    /// The plugin works, but cannot transform one event. The text is scrubbed.
+    #[error("the plugin reports for an event: {0}")]
+    Rejected(String),
     #[error("cannot use {}: {cause}", path.display())]
     File { path: PathBuf, cause: Arc<io::Error> },
     #[error("an event breaks the plugin, and its quarantine file {} is full", .0.display())]
@@ -67,7 +70,7 @@ pub enum PluginError {
 impl PluginError {
     /// Whether a process that failed a request in this way must be replaced. The events may be the cause.
     pub(crate) fn breaks_process(&self) -> bool {
-        !matches!(self, PluginError::Reported(_) | PluginError::Stopped)
+        !matches!(self, PluginError::Reported(_) | PluginError::Rejected(_) | PluginError::Stopped)
     }
 }
 

@@ -10,6 +10,7 @@ use vigil_ingest::{Event, Transforms};
 use vigil_model::{Record, RecordBuilder, Records, Timestamp, Value};
 
 use crate::PluginError;
+use crate::diagnostics::Diagnostics;
 use crate::json::{Member, read_members, text_of, write_text};
 use crate::protocol::Answer;
 
@@ -50,6 +51,14 @@ pub(crate) struct Events {
     pub(crate) origins: Vec<usize>,
 }
 
+/// What became of consecutive events of a batch.
+pub(crate) enum Part {
+    /// What the plugin returned for them.
+    Transformed(Events),
+    /// They are as they were sent, because the plugin fails on them.
+    Failed(Events, PluginError),
+}
+
 impl Events {
     pub(crate) fn new(records: Records) -> Events {
         Events { origins: (0..records.len()).collect(), records }
@@ -73,33 +82,43 @@ impl Events {
         self.iter().map(|record| json_of(&record)).collect()
     }
 
-    /// Returns the scrubbed events of a transform's answer to these.
+    /// Returns the scrubbed events and errors of a transform's answer to these, in their order.
     pub(crate) fn answered(
         &self,
         answer: &Answer<'_>,
         transforms: &Transforms,
+        diagnostics: &Diagnostics,
         now: Timestamp,
-    ) -> Result<Events, PluginError> {
+    ) -> Result<Vec<Part>, PluginError> {
         let returned = answer.events()?;
         if returned.len() != self.records.len() {
             return Err(PluginError::Count { sent: self.records.len(), returned: returned.len() });
         }
+        let mut parts = Vec::new();
         let mut kept = Events::default();
         let mut collector = transforms.collector();
         let mut fields = RecordBuilder::new();
         let mut members = Vec::new();
-        for ((original, origin), json) in self.iter().zip(&self.origins).zip(returned) {
+        for (position, (original, json)) in self.iter().zip(returned).enumerate() {
             if json.get() == "null" {
+                continue;
+            }
+            if json.get().starts_with('"') {
+                std::mem::replace(&mut collector, transforms.collector()).finish(&mut kept.records);
+                parts.push(Part::Transformed(std::mem::take(&mut kept)));
+                let reason = diagnostics.scrubbed(&text_of(json).unwrap_or_default());
+                parts.push(Part::Failed(self.only(position), PluginError::Rejected(reason)));
                 continue;
             }
             read_members(json, &mut members).map_err(|_| PluginError::NotAnObject)?;
             let time = read_event(&original, &members, &mut fields)?;
             let time_assumed = original.time_assumed() && time == original.time();
             collector.push(&mut Event { fields: &mut fields, time, time_assumed, now })?;
-            kept.origins.push(*origin);
+            kept.origins.push(self.origins[position]);
         }
         collector.finish(&mut kept.records);
-        Ok(kept)
+        parts.push(Part::Transformed(kept));
+        Ok(parts)
     }
 }
 

@@ -1,6 +1,7 @@
 //! The plugins of a node, and all that other subsystems can ask of them.
 
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -17,7 +18,7 @@ use crate::protocol::Request;
 use crate::status::PluginStatus;
 use crate::supervisor::Shared;
 use crate::transform::Pass;
-use crate::worker::{Pending, State, Worker, stop_all};
+use crate::worker::{Pending, Queue, State, Worker, stop_all};
 use crate::{Definitions, Kind, OnFailure, PluginError, Pulled, Storage};
 
 /// A handle to the running plugins.
@@ -141,19 +142,21 @@ impl Plugins {
             if events.records.is_empty() {
                 break;
             }
-            let transforms = transforms.clone();
-            // Written here, while the plugin is still busy with another batch.
-            let json = events.json();
-            let pending = self.enqueue(name, Kind::Transform, move |state| {
-                Pass { history: &mut state.history, transforms: &transforms, now }.run(
-                    &mut state.supervisor,
-                    &events,
-                    &json,
-                )
-            })?;
-            events = pending.result().await?;
+            events = self.pass_through(name, Pass::new(events, transforms.clone(), now)).await?;
         }
         Ok(Transformed { chunks: submissions(&events.records), origins: events.origins })
+    }
+
+    async fn pass_through(&self, name: &str, mut pass: Pass) -> Result<Events, PluginError> {
+        let mut queue = Queue::Ordinary;
+        loop {
+            let pending = self.enqueue_in(queue, name, Kind::Transform, move |state| pass.take_turn(state))?;
+            pass = match pending.result().await? {
+                ControlFlow::Break(events) => return Ok(events),
+                ControlFlow::Continue(unfinished) => unfinished,
+            };
+            queue = Queue::Search;
+        }
     }
 
     /// Asks an input for the events after its saved cursor.
@@ -187,9 +190,19 @@ impl Plugins {
         kind: Kind,
         job: impl FnOnce(&mut State) -> Result<T, PluginError> + Send + 'static,
     ) -> Result<Pending<T>, PluginError> {
+        self.enqueue_in(Queue::Ordinary, name, kind, job)
+    }
+
+    fn enqueue_in<T: Send + 'static>(
+        &self,
+        queue: Queue,
+        name: &str,
+        kind: Kind,
+        job: impl FnOnce(&mut State) -> Result<T, PluginError> + Send + 'static,
+    ) -> Result<Pending<T>, PluginError> {
         let registry = self.0.lock();
         let worker = registry.workers.get(name).filter(|worker| worker.definition().kind == kind);
-        worker.ok_or_else(|| unknown(name, kind))?.enqueue(job)
+        worker.ok_or_else(|| unknown(name, kind))?.enqueue(queue, job)
     }
 }
 

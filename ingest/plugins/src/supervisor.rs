@@ -185,12 +185,18 @@ impl Supervisor {
                 self.process = None;
             }
             self.note_failure(error);
-            // The search for a poison event can take long, and events wait meanwhile.
+            // The probe that follows can take long, and events wait meanwhile.
             let mut status = self.status();
             status.state = PluginState::Failing;
             status.problem = Some(error.to_string());
         }
         result
+    }
+
+    /// Shows why a batch is held back until another is served. Other batches are not refused.
+    pub(crate) fn report_held_batch(&mut self, error: &PluginError) {
+        self.outage = Some(Outage { error: error.clone(), retry_at: Instant::now(), of_request: true });
+        self.publish();
     }
 
     fn note_failure(&self, error: &PluginError) {

@@ -3,23 +3,31 @@
 //! After a batch has failed, a new process gets a *probe*: an event that it should manage. If it does not, the plugin is
 //! broken, and the batch fails as a whole. Otherwise the events are sent one by one. One that fails twice, with a
 //! successful probe in between, is set aside, so that it does not block its source.
+//!
+//! That search costs restarts, so it runs in short turns, between which other batches pass. A plugin avoids it by
+//! reporting an error for the single event.
 
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use vigil_ingest::{Event, Transforms};
 use vigil_model::{Hash, RecordBuilder, Records, Timestamp, Value};
 
-use crate::events::Events;
+use crate::events::{Events, Part};
 use crate::limits::KNOWN_POISON_MAX;
 use crate::protocol::Request;
 use crate::supervisor::Supervisor;
-use crate::{OnFailure, PluginError};
+use crate::worker::State;
+use crate::{OnFailure, PluginError, PluginState};
 
 /// How long a poison event is remembered. It then gets another chance, since the program may have been mended.
 const POISON_MEMORY: Duration = Duration::from_secs(300);
 /// Under `on_failure: store`, events should keep moving, so a search is given up after this many timeouts.
 const SEARCH_TIMEOUTS_MAX: u32 = 5;
+/// A turn of a search ends with the first event that is done after this time.
+const TURN: Duration = Duration::from_millis(20);
 const POISON_DOMAIN: &str = "vigil 2026 poison event";
 const PLACEHOLDER: &str = "an event is in quarantine, because a plugin failed on it";
 
@@ -28,96 +36,155 @@ const PLACEHOLDER: &str = "an event is in quarantine, because a plugin failed on
 pub(crate) struct History {
     /// An event that the plugin has managed.
     probe: Option<Events>,
-    /// Events on which it hangs. Finding one takes longer than most senders wait, so their retry must not start over.
-    hangs: BTreeMap<Hash, Instant>,
-    /// Whether events went to the quarantine file since the hangs were last forgotten.
+    /// Events on which it hangs or ends. Finding them can take longer than a sender waits, so a retry must not start over.
+    poison: BTreeMap<Hash, (Instant, PluginError)>,
+    /// Whether events went to the quarantine file since the poison events were last forgotten.
     has_quarantined: bool,
 }
 
 impl History {
-    /// Forgets old hangs, and all of them once an operator has restarted the plugin or taken its quarantine file.
+    /// Forgets old poison events, and all of them once an operator has restarted the plugin or taken its quarantine file.
     fn forget_outdated(&mut self, supervisor: &mut Supervisor) {
         let is_file_taken = self.has_quarantined && supervisor.shared.files.occupied_quarantine().is_none();
         if std::mem::take(&mut supervisor.may_be_mended) || is_file_taken {
-            self.hangs.clear();
+            self.poison.clear();
             self.has_quarantined = false;
         }
-        self.hangs.retain(|_, found| found.elapsed() < POISON_MEMORY);
+        self.poison.retain(|_, (found, _)| found.elapsed() < POISON_MEMORY);
+    }
+
+    /// Returns how the plugin has failed on one of these events before.
+    fn known_failure(&self, events: &Events) -> Option<&PluginError> {
+        if self.poison.is_empty() {
+            return None;
+        }
+        fingerprints(events).find_map(|fingerprint| self.poison.get(&fingerprint)).map(|(_, error)| error)
+    }
+
+    fn remember(&mut self, event: &Events, error: &PluginError) {
+        // An invalid answer may be invalid only for the token of this sender.
+        let concerns_all = matches!(error, PluginError::Timeout(_) | PluginError::Exited(_));
+        if concerns_all && self.poison.len() < KNOWN_POISON_MAX {
+            self.poison.extend(fingerprints(event).map(|fingerprint| (fingerprint, (Instant::now(), error.clone()))));
+        }
     }
 }
 
 /// One batch at one plugin.
-pub(crate) struct Pass<'a> {
-    pub(crate) history: &'a mut History,
-    pub(crate) transforms: &'a Transforms,
-    pub(crate) now: Timestamp,
+pub(crate) struct Pass {
+    events: Events,
+    /// The JSON of `events`, until they have been sent together.
+    json: Option<Vec<String>>,
+    transforms: Transforms,
+    now: Timestamp,
+    /// The number of events whose fate is known, and that fate.
+    settled: usize,
+    parts: Vec<Part>,
+    /// How long the search has had the plugin.
+    searched: Duration,
 }
 
 /// The outcome of a request to a process that had started well.
 enum Attempt {
-    Done(Events),
+    Done(Vec<Part>),
     Broke(PluginError),
 }
 
-impl Pass<'_> {
-    /// `json` is [`Events::json`] of `events`.
-    pub(crate) fn run(
-        mut self,
-        supervisor: &mut Supervisor,
-        events: &Events,
-        json: &[String],
-    ) -> Result<Events, PluginError> {
-        let stores = supervisor.definition().on_failure == OnFailure::Store;
-        match supervisor.serve(|supervisor| self.transform(supervisor, events, json)) {
-            Err(error) if stores && !matches!(error, PluginError::Stopped) => {
-                supervisor.status().untransformed += events.records.len() as u64;
-                Ok(self.marked(supervisor, events, &error))
-            }
-            result => result,
-        }
+impl Pass {
+    pub(crate) fn new(events: Events, transforms: Transforms, now: Timestamp) -> Pass {
+        // Written here, while the plugin is still busy with another batch.
+        let json = Some(events.json());
+        Pass { events, json, transforms, now, settled: 0, parts: Vec::new(), searched: Duration::ZERO }
     }
 
-    fn transform(
+    /// Returns the events to store, or itself if it needs another turn.
+    pub(crate) fn take_turn(mut self, state: &mut State) -> Result<ControlFlow<Events, Pass>, PluginError> {
+        let State { supervisor, history, .. } = state;
+        let stores = supervisor.definition().on_failure == OnFailure::Store;
+        history.forget_outdated(supervisor);
+        let served = supervisor.serve(|supervisor| match self.json.take() {
+            Some(json) => self.send_together(supervisor, history, &json),
+            None => self.search(supervisor, history),
+        });
+        match served {
+            Err(error) if stores && !matches!(error, PluginError::Stopped) => self.give_up(error),
+            other => other?,
+        }
+        if self.settled < self.events.records.len() {
+            return Ok(ControlFlow::Continue(self));
+        }
+        // Outside `serve`, so that a full quarantine does not pause the plugin for other senders.
+        let kept = self.finish(supervisor, history).inspect_err(|error| supervisor.report_held_batch(error))?;
+        Ok(ControlFlow::Break(kept))
+    }
+
+    /// Settles all events, unless one of them is poison.
+    fn send_together(
         &mut self,
         supervisor: &mut Supervisor,
-        events: &Events,
+        history: &mut History,
         json: &[String],
-    ) -> Result<Events, PluginError> {
-        self.history.forget_outdated(supervisor);
-        if !self.has_known_hang(events) {
-            match self.attempt_under(self.transforms, supervisor, events, json)? {
-                Attempt::Done(kept) => {
-                    count(supervisor, events, &kept, 0);
-                    return Ok(kept);
-                }
-                Attempt::Broke(error) => self.require_working(supervisor, events, error)?,
-            }
+    ) -> Result<(), PluginError> {
+        if history.known_failure(&self.events).is_some() {
+            return Ok(());
         }
-        self.one_by_one(supervisor, events)
+        match self.attempt(supervisor, history, &self.transforms, &self.events, json)? {
+            Attempt::Done(parts) => {
+                self.parts = parts;
+                self.settled = self.events.records.len();
+                Ok(())
+            }
+            Attempt::Broke(error) => self.require_working(supervisor, history, &self.events, error),
+        }
     }
 
-    fn has_known_hang(&self, events: &Events) -> bool {
-        let hangs = &self.history.hangs;
-        !hangs.is_empty() && fingerprints(events).any(|fingerprint| hangs.contains_key(&fingerprint))
+    /// Sends the next events one by one, for one turn.
+    fn search(&mut self, supervisor: &mut Supervisor, history: &mut History) -> Result<(), PluginError> {
+        let stores = supervisor.definition().on_failure == OnFailure::Store;
+        let patience = supervisor.definition().timeout * SEARCH_TIMEOUTS_MAX;
+        let begun = Instant::now();
+        while self.settled < self.events.records.len() && begun.elapsed() < TURN {
+            let event = self.events.only(self.settled);
+            match self.alone(supervisor, history, &event)? {
+                Attempt::Done(parts) => self.parts.extend(parts),
+                Attempt::Broke(error) if stores && self.searched + begun.elapsed() > patience => {
+                    self.give_up(error);
+                    break;
+                }
+                Attempt::Broke(error) => self.parts.push(Part::Failed(event, error)),
+            }
+            self.settled += 1;
+        }
+        self.searched += begun.elapsed();
+        Ok(())
+    }
+
+    /// Counts all remaining events as failed.
+    fn give_up(&mut self, error: PluginError) {
+        let rest = self.settled..self.events.records.len();
+        self.settled = rest.end;
+        let events =
+            Events { records: self.events.records.slice(rest.clone()), origins: self.events.origins[rest].to_vec() };
+        self.parts.push(Part::Failed(events, error));
     }
 
     /// Fails for reasons that cannot lie in the events.
-    fn attempt(&mut self, supervisor: &mut Supervisor, events: &Events) -> Result<Attempt, PluginError> {
-        self.attempt_under(self.transforms, supervisor, events, &events.json())
-    }
-
-    fn attempt_under(
-        &mut self,
-        transforms: &Transforms,
+    fn attempt(
+        &self,
         supervisor: &mut Supervisor,
+        history: &mut History,
+        transforms: &Transforms,
         events: &Events,
         json: &[String],
     ) -> Result<Attempt, PluginError> {
         supervisor.ensure_running()?;
-        match supervisor.ask(Request::Events(json), |answer| events.answered(answer, transforms, self.now)) {
-            Ok(kept) => {
-                self.history.probe = Some(events.only(0));
-                Ok(Attempt::Done(kept))
+        let diagnostics = Arc::clone(&supervisor.shared.program.diagnostics);
+        match supervisor
+            .ask(Request::Events(json), |answer| events.answered(answer, transforms, &diagnostics, self.now))
+        {
+            Ok(parts) => {
+                history.probe = Some(events.only(0));
+                Ok(Attempt::Done(parts))
             }
             Err(error) if error.breaks_process() => Ok(Attempt::Broke(error)),
             Err(error) => Err(error),
@@ -126,75 +193,93 @@ impl Pass<'_> {
 
     /// Fails with `error` unless the plugin manages a probe.
     fn require_working(
-        &mut self,
+        &self,
         supervisor: &mut Supervisor,
+        history: &mut History,
         batch: &Events,
         error: PluginError,
     ) -> Result<(), PluginError> {
         let last = batch.records.len() - 1;
-        let probes = match self.history.probe.take() {
+        let probes = match history.probe.take() {
             Some(probe) => vec![probe],
             None if last == 0 => vec![made_up_event(self.now)],
             None => vec![made_up_event(self.now), batch.only(last)],
         };
         for probe in probes {
             // The probe may be another sender's, so this one's filter does not apply. The result is discarded.
-            if let Attempt::Done(_) = self.attempt_under(&Transforms::default(), supervisor, &probe, &probe.json())? {
+            if let Attempt::Done(_) =
+                self.attempt(supervisor, history, &Transforms::default(), &probe, &probe.json())?
+            {
                 return Ok(());
             }
         }
         Err(error)
     }
 
-    fn one_by_one(&mut self, supervisor: &mut Supervisor, events: &Events) -> Result<Events, PluginError> {
-        let on_failure = supervisor.definition().on_failure;
-        let deadline = Instant::now() + supervisor.definition().timeout * SEARCH_TIMEOUTS_MAX;
-        let mut kept = Events::default();
-        let mut poison = Vec::new();
-        for position in 0..events.records.len() {
-            let event = events.only(position);
-            match self.alone(supervisor, &event)? {
-                Attempt::Done(transformed) => kept.append(&transformed),
-                Attempt::Broke(error) if on_failure == OnFailure::Store && Instant::now() > deadline => {
-                    return Err(error);
-                }
-                Attempt::Broke(error) => {
-                    poison.extend(event.json());
-                    let stored = if on_failure == OnFailure::Hold { placeholder(&event) } else { event };
-                    kept.append(&self.marked(supervisor, &stored, &error));
-                }
-            }
-        }
-        if !poison.is_empty() {
-            match on_failure {
-                OnFailure::Hold => {
-                    supervisor.shared.files.quarantine(&(poison.join("\n") + "\n"))?;
-                    self.history.has_quarantined = true;
-                    supervisor.status().quarantined += poison.len() as u64;
-                }
-                OnFailure::Store => supervisor.status().untransformed += poison.len() as u64,
-            }
-            let plugin = &supervisor.definition().name;
-            tracing::warn!(plugin, events = poison.len(), ?on_failure, "found events that break a plugin");
-        }
-        count(supervisor, events, &kept, poison.len());
-        Ok(kept)
-    }
-
     /// Transforms one event, or finds that it is poison.
-    fn alone(&mut self, supervisor: &mut Supervisor, event: &Events) -> Result<Attempt, PluginError> {
-        if self.has_known_hang(event) {
-            return Ok(Attempt::Broke(PluginError::Timeout(supervisor.definition().timeout)));
+    fn alone(
+        &self,
+        supervisor: &mut Supervisor,
+        history: &mut History,
+        event: &Events,
+    ) -> Result<Attempt, PluginError> {
+        if let Some(error) = history.known_failure(event) {
+            return Ok(Attempt::Broke(error.clone()));
         }
-        match self.attempt(supervisor, event)? {
-            Attempt::Broke(error) => self.require_working(supervisor, event, error)?,
+        let json = event.json();
+        match self.attempt(supervisor, history, &self.transforms, event, &json)? {
+            Attempt::Broke(error) => self.require_working(supervisor, history, event, error)?,
             done => return Ok(done),
         }
-        let second = self.attempt(supervisor, event)?;
-        if matches!(second, Attempt::Broke(PluginError::Timeout(_))) && self.history.hangs.len() < KNOWN_POISON_MAX {
-            self.history.hangs.extend(fingerprints(event).map(|fingerprint| (fingerprint, Instant::now())));
+        let second = self.attempt(supervisor, history, &self.transforms, event, &json)?;
+        if let Attempt::Broke(error) = &second {
+            history.remember(event, error);
         }
         Ok(second)
+    }
+
+    /// Treats the failed events as `on_failure` says, and returns what is to be stored.
+    fn finish(mut self, supervisor: &Supervisor, history: &mut History) -> Result<Events, PluginError> {
+        let on_failure = supervisor.definition().on_failure;
+        let mut kept = Events::default();
+        let mut failed = Events::default();
+        let mut last_error = None;
+        for part in std::mem::take(&mut self.parts) {
+            match part {
+                Part::Transformed(events) if kept.records.is_empty() => kept = events,
+                Part::Transformed(events) => kept.append(&events),
+                Part::Failed(events, error) => {
+                    failed.append(&events);
+                    let stored = if on_failure == OnFailure::Hold { placeholder(&events) } else { events };
+                    kept.append(&self.marked(supervisor, &stored, &error));
+                    last_error = Some(error);
+                }
+            }
+        }
+        if let Some(error) = last_error {
+            let events = failed.records.len() as u64;
+            match on_failure {
+                OnFailure::Hold => {
+                    supervisor.shared.files.quarantine(&(failed.json().join("\n") + "\n"))?;
+                    history.has_quarantined = true;
+                    supervisor.status().quarantined += events;
+                }
+                OnFailure::Store => supervisor.status().untransformed += events,
+            }
+            // An outage is logged by the supervisor, and not again for each batch.
+            if supervisor.status().state == PluginState::Running {
+                let plugin = &supervisor.definition().name;
+                tracing::warn!(
+                    plugin,
+                    events,
+                    ?on_failure,
+                    plugin_output = error.to_string(),
+                    "a plugin failed on single events"
+                );
+            }
+        }
+        count(supervisor, &self.events, &kept, failed.records.len());
+        Ok(kept)
     }
 
     /// Adds the plugin's name and the reason to events that it has not transformed.
@@ -202,6 +287,8 @@ impl Pass<'_> {
         let reason = match error {
             // The plugin's own words may be about the events of another sender.
             PluginError::Reported(_) => "the plugin reported an error".to_owned(),
+            // They may also quote what the plugin was meant to redact.
+            PluginError::Rejected(_) => "the plugin reported an error for this event".to_owned(),
             other => other.to_string(),
         };
         let unfiltered = self.transforms.without_filter();

@@ -4,7 +4,7 @@ use serde_json::value::RawValue;
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, Transforms};
 use vigil_model::{Class, Timestamp};
 
-use crate::events::Events;
+use crate::events::{Events, Part};
 use crate::process::{Process, Program};
 use crate::protocol::Request;
 use crate::{Definition, Kind, PluginError, Pulled};
@@ -16,6 +16,8 @@ pub struct Trial {
     pub sent: usize,
     /// The JSON of the events that it returned, as a node would store them.
     pub returned: Vec<String>,
+    /// The errors that it reported for single events, each with the number of its event, counted from 1.
+    pub rejected: Vec<(usize, PluginError)>,
     /// The cursor that an input returned.
     pub cursor: Option<Box<RawValue>>,
     pub resident_bytes: u64,
@@ -32,7 +34,8 @@ pub fn try_plugin(
     now: Timestamp,
     show_stderr: fn(&str),
 ) -> Result<Trial, PluginError> {
-    let mut process = Process::start(&Program::new(definition.clone(), show_stderr), None)?;
+    let program = Program::new(definition.clone(), show_stderr);
+    let mut process = Process::start(&program, None)?;
     let mut trial = Trial::default();
     if definition.kind == Kind::Input {
         let pulled = process.ask(Request::After(cursor), |answer| Pulled::read(answer, cursor, definition.interval))?;
@@ -41,12 +44,17 @@ pub fn try_plugin(
         trial.cursor = pulled.cursor;
     } else {
         for events in decode(samples, Format::Detect, now) {
-            let returned = process.ask(Request::Events(&events.json()), |answer| match definition.kind {
-                Kind::Transform => events.answered(answer, &Transforms::default(), now),
-                _ => Ok(Events::default()),
+            let parts = process.ask(Request::Events(&events.json()), |answer| match definition.kind {
+                Kind::Transform => events.answered(answer, &Transforms::default(), &program.diagnostics, now),
+                _ => Ok(Vec::new()),
             })?;
+            for part in parts {
+                match part {
+                    Part::Transformed(returned) => trial.returned.extend(returned.json()),
+                    Part::Failed(event, error) => trial.rejected.push((trial.sent + event.origins[0] + 1, error)),
+                }
+            }
             trial.sent += events.records.len();
-            trial.returned.extend(returned.json());
         }
     }
     process.measure()?;

@@ -1,10 +1,10 @@
-//! The thread of one plugin, which runs its jobs in the order of their arrival.
+//! The thread of one plugin, which runs its jobs in the order of their arrival, in two queues that take turns.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::thread::{self, JoinHandle};
 
-use crossbeam_channel::{Receiver, Sender, TrySendError, bounded};
+use crossbeam_channel::{Receiver, Select, Sender, TrySendError, bounded};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::oneshot;
@@ -20,6 +20,14 @@ use crate::{Definition, PluginError, Storage};
 
 type Job = Box<dyn FnOnce(&mut State) + Send>;
 
+/// Where a job waits.
+#[derive(Clone, Copy)]
+pub(crate) enum Queue {
+    Ordinary,
+    /// Steps of the search for poison events. Each may cost restarts, so all waiting ordinary jobs run between two.
+    Search,
+}
+
 /// What the thread owns.
 pub(crate) struct State {
     pub(crate) supervisor: Supervisor,
@@ -31,6 +39,7 @@ pub(crate) struct State {
 pub(crate) struct Worker {
     pub(crate) shared: Arc<Shared>,
     jobs: Sender<Job>,
+    searches: Sender<Job>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -66,17 +75,18 @@ impl Worker {
             program: Program::new(definition, log),
         });
         let (jobs, queue) = bounded(QUEUE_MAX);
+        let (searches, search_queue) = bounded(QUEUE_MAX);
         let supervisor = Supervisor::new(Arc::clone(&shared));
         let spawned = thread::Builder::new().name("plugin".to_owned()).spawn(move || {
             stop_all(replaces);
-            work(supervisor, &queue);
+            work(supervisor, &queue, &search_queue);
         });
         if let Err(error) = &spawned {
             let mut status = shared.status.lock();
             status.state = PluginState::Failing;
             status.problem = Some(format!("cannot start its thread: {error}"));
         }
-        Worker { shared, jobs, thread: spawned.ok() }
+        Worker { shared, jobs, searches, thread: spawned.ok() }
     }
 
     pub(crate) fn definition(&self) -> &Definition {
@@ -85,6 +95,7 @@ impl Worker {
 
     pub(crate) fn enqueue<T: Send + 'static>(
         &self,
+        queue: Queue,
         job: impl FnOnce(&mut State) -> Result<T, PluginError> + Send + 'static,
     ) -> Result<Pending<T>, PluginError> {
         let (reply, result) = oneshot::channel();
@@ -94,7 +105,11 @@ impl Worker {
                 let _ = reply.send(job(state));
             }
         };
-        match self.jobs.try_send(Box::new(job)) {
+        let sender = match queue {
+            Queue::Ordinary => &self.jobs,
+            Queue::Search => &self.searches,
+        };
+        match sender.try_send(Box::new(job)) {
             Ok(()) => Ok(Pending(result)),
             Err(TrySendError::Full(_)) => Err(PluginError::Busy),
             Err(TrySendError::Disconnected(_)) => Err(PluginError::Stopped),
@@ -118,15 +133,21 @@ pub(crate) fn stop_all(workers: impl IntoIterator<Item = Worker>) {
     }
 }
 
-fn work(supervisor: Supervisor, queue: &Receiver<Job>) {
+fn work(supervisor: Supervisor, queue: &Receiver<Job>, searches: &Receiver<Job>) {
     let mut state = State { supervisor, history: History::default(), progress: Progress::default() };
-    let mut next: Option<Job> = None;
-    while !state.supervisor.shared.program.is_stopping() {
+    let mut arrivals = Select::new();
+    arrivals.recv(queue);
+    arrivals.recv(searches);
+    let program = Arc::clone(&state.supervisor.shared.program);
+    while !program.is_stopping() {
         state.supervisor.maintain();
-        if let Some(job) = next {
+        // After a timeout, the round is empty.
+        let _ = arrivals.ready_timeout(WATCH_INTERVAL);
+        let round = queue.try_iter().take(queue.len()).chain(searches.try_iter().take(1));
+        for job in round.take_while(|_| !program.is_stopping()) {
+            state.supervisor.maintain();
             job(&mut state);
         }
-        next = queue.recv_timeout(WATCH_INTERVAL).ok();
     }
     state.supervisor.finish();
 }

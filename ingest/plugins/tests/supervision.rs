@@ -226,3 +226,21 @@ async fn an_input_gets_its_next_request_only_after_an_acknowledgement() {
     fs::write(rig.place.path().join("state/it.cursor"), "{damaged").unwrap();
     assert!(matches!(rig.plugins.pull("it").await, Err(PluginError::File { .. })));
 }
+
+#[tokio::test]
+async fn a_batch_that_cannot_be_quarantined_does_not_pause_the_plugin_for_others() {
+    let rig = Rig::new(&unruly("timeout: 1m"), true);
+    for action in ["reject", "crash"] {
+        assert!(matches!(rig.attempt(events(&[action])).await, Err(PluginError::NoQuarantine)));
+        assert!(rig.plugins.statuses()[0].problem.is_some());
+        assert_eq!(column(&rig.attempt(events(&["a"])).await.unwrap(), "seen"), ["yes"]);
+    }
+}
+
+#[tokio::test]
+async fn a_rejected_event_keeps_its_place_among_the_others() {
+    let result = Rig::unruly("on_failure: store, timeout: 1m").run(&["reject", "a", "drop", "reject", "b"]).await;
+    assert_eq!(result.origins, [0, 1, 3, 4]);
+    assert_eq!(column(&result, "do"), ["reject", "a", "reject", "b"]);
+    assert_eq!(column(&result, "plugin.name"), ["it", "", "it", ""]);
+}

@@ -33,6 +33,7 @@ def transform(event: dict[str, Any], provided: Any) -> Any:
         "drop": None,
         "echo": event,
         "number": 7,
+        "reject": "cannot read EMP-4711",
         "bad-time": {"_time": "noon"},
         "rewrite": {"_time": "2020-01-02T03:04:05Z", "user": {"password": "hunter2"}, "_id": 1},
         "grow": {**event, "padding": "word " * 40_000} if action == "grow" else None,

@@ -19,13 +19,26 @@ struct Name<'a>(#[serde(borrow)] Cow<'a, str>);
 /// Values stay unparsed, which is faster and returns them exactly as they came.
 type Event<'a> = BTreeMap<Name<'a>, &'a RawValue>;
 
-#[derive(Deserialize, Serialize)]
+#[derive(Deserialize)]
 struct Message<'a> {
     id: u64,
     #[serde(borrow, default)]
     events: Vec<Event<'a>>,
-    #[serde(skip_serializing)]
     cursor: Option<u64>,
+}
+
+#[derive(Serialize)]
+struct Transformed<'a> {
+    id: u64,
+    events: Vec<Outcome<'a>>,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Outcome<'a> {
+    Event(Event<'a>),
+    /// A string in the place of an event fails that event alone.
+    Error(String),
 }
 
 fn main() -> Result<()> {
@@ -81,19 +94,24 @@ fn read_lines(config: &Value, request: Message<'_>) -> Result<()> {
 /// The transform: adds the number of characters in each message.
 fn add_length(_config: &Value, request: Message<'_>) -> Result<()> {
     let lengths: Vec<_> = request.events.iter().map(message_length).collect();
-    let mut answer = request;
-    for (event, length) in answer.events.iter_mut().zip(&lengths) {
-        if let Some(length) = length {
-            event.insert(Name("message_length".into()), length);
-        }
+    let mut events = Vec::new();
+    for (mut event, length) in request.events.into_iter().zip(&lengths) {
+        events.push(match length {
+            Ok(length) => {
+                event.extend(length.as_deref().map(|length| (Name("message_length".into()), length)));
+                Outcome::Event(event)
+            }
+            Err(error) => Outcome::Error(format!("{error:#}")),
+        });
     }
-    send(&answer)
+    send(&Transformed { id: request.id, events })
 }
 
-fn message_length(event: &Event<'_>) -> Option<Box<RawValue>> {
-    let json = event.get(&Name("message".into()))?;
-    let message: String = serde_json::from_str(json.get()).ok()?;
-    to_raw_value(&message.chars().count()).ok()
+fn message_length(event: &Event<'_>) -> Result<Option<Box<RawValue>>> {
+    let text = event.get(&Name("message".into())).filter(|json| json.get().starts_with('"'));
+    let Some(json) = text else { return Ok(None) };
+    let message: String = serde_json::from_str(json.get())?;
+    Ok(Some(to_raw_value(&message.chars().count())?))
 }
 
 /// The output: appends events to the file `config.path`.
