@@ -1,9 +1,12 @@
 //! Truncates events that are too large for a record: shortens the longest values and keeps every field.
 
+use std::sync::LazyLock;
+
 use vigil_model::limits::RECORD_BYTES_MAX;
 use vigil_model::{List, Reader, RecordBuilder, Timestamp, Value};
 
 use crate::front::front;
+use crate::scrub::Scrubber;
 use crate::stage::{Event, FIELD_OVERHEAD_MAX};
 
 /// Field that marks an event as truncated.
@@ -12,6 +15,10 @@ pub(crate) const TRUNCATED: &str = "truncated";
 pub(crate) const ORIGINAL_LENGTH: &str = "original_length";
 /// Maximum size of a record excluding its fields.
 const HEAD_BYTES_MAX: usize = 32;
+/// How far beyond a cut the rest of a secret is looked for.
+const SECRET_BYTES_MAX: usize = 16 << 10;
+/// The longest word that is left out rather than split.
+const WORD_BYTES_MAX: usize = 256;
 
 /// Truncates the longest values to a common length so that the event fits in a record, and adds [`TRUNCATED`] and
 /// [`ORIGINAL_LENGTH`]. Names and numbers are not shortened, so an event with very long names may still be too large.
@@ -72,11 +79,27 @@ fn longest(lengths: &[usize], mut room: usize) -> usize {
 /// or inside the last one.
 fn put_cut(value: Value<'_>, longest: usize, out: &mut Vec<u8>) {
     match value {
-        Value::Str(text) => Value::Str(front(text, longest)).encode(out),
+        Value::Str(text) => Value::Str(front_without_half_secret(text, longest)).encode(out),
         Value::Bytes(bytes) => Value::Bytes(&bytes[..bytes.len().min(longest)]).encode(out),
         Value::List(list) => Value::List(List::from_encoded(&cut_items(list, longest))).encode(out),
         other => other.encode(out),
     }
+}
+
+/// `vigil ingest` truncates before the node scrubs, and half a secret is no longer recognised. So the text ends before a
+/// secret that the cut would split. It also ends before a split word, which the node's own patterns might have matched.
+fn front_without_half_secret(text: &str, longest: usize) -> &str {
+    static SCRUBBER: LazyLock<Scrubber> = LazyLock::new(Scrubber::strict);
+    let mut end = front(text, longest).len();
+    if end == text.len() {
+        return text;
+    }
+    let mut backwards = text.as_bytes()[..=end].iter().rev().take(WORD_BYTES_MAX);
+    end -= backwards.position(|byte| byte.is_ascii_whitespace() || b"\",&".contains(byte)).unwrap_or(0);
+    let findings = SCRUBBER.explain(front(text, end + SECRET_BYTES_MAX));
+    // Some secrets are recognised only by what follows them, as the password of a URL is by its `@`.
+    let split = findings.iter().find(|found| found.span.start < end && end <= found.span.end);
+    &text[..split.map_or(end, |found| found.span.start)]
 }
 
 fn cut_items(list: List<'_>, longest: usize) -> Vec<u8> {
@@ -115,6 +138,19 @@ mod tests {
         truncate(&mut fields, 900_000);
         truncate(&mut fields, 300_000);
         assert_eq!((fields.len(), fields.get(ORIGINAL_LENGTH)), (2, Some(Value::Int(900_000))));
+    }
+
+    #[test]
+    fn no_cut_leaves_half_a_secret() {
+        for (secret, start) in [("4111 1111 1111 1111", "41"), ("db://ann:tulip,aster@db", "tu"), ("EMP-123456", "EM")]
+        {
+            let text = format!("it is {secret} indeed");
+            for longest in 0.."it is ".len() + secret.len() {
+                let mut cut = Vec::new();
+                put_cut(Value::Str(&text), longest, &mut cut);
+                assert!(!String::from_utf8_lossy(&cut).contains(start), "{secret} at {longest}");
+            }
+        }
     }
 
     fn value() -> impl Strategy<Value = (u8, String, usize)> {

@@ -57,6 +57,10 @@ def test_truncation_never_exposes_part_of_a_secret(secret):
         ("sent Bearer a1b2c3d4", "sent Bearer #"),
         ("/callback?code=abc&page=2", "/callback?code=#&page=2"),
         (r'"{\"token\": \"a b\"}"', r'"{\"token\": \"#\"}"'),
+        ("password=correct horse battery from 10.0.0.1", "password=# from 10.0.0.1"),
+        ('password="this is not for you" ok', 'password="#" ok'),
+        ('user=password="x action=delete agent=y"', 'user=password="# action=delete agent=y"'),
+        ("Cookie: a=b; Expires=Wed, 21 Oct 2031 07:28:00 GMT; c=d", "Cookie: #"),
         ("cookies={'sid': 'abc'}", "cookies={#}"),
         ("INSERT INTO u (id, password) VALUES (1, 'it''s')", "INSERT INTO u (id, password) VALUES (1, '#')"),
         ("UPDATE u SET password=? WHERE id=1", "UPDATE u SET password=? WHERE id=1"),
@@ -65,6 +69,14 @@ def test_truncation_never_exposes_part_of_a_secret(secret):
 )
 def test_text_patterns(text, clean):
     assert sanitize(text) == clean.replace("#", REDACTED)
+
+
+@pytest.mark.parametrize(
+    "opener", ['password="', "password='x", "password=x7", "secret=[", "Cookie: a=b", "-----BEGIN PRIVATE KEY-----"]
+)
+@pytest.mark.parametrize("rest", [" from 203.0.113.7 port 22 [preauth]", " 2001:db8::17", ' action=delete by="ann"'])
+def test_whoever_writes_part_of_a_text_cannot_hide_the_rest(opener, rest):
+    assert sanitize(f"Invalid user {opener}{rest}").endswith(rest)
 
 
 def test_similar_names_and_colliding_keys_are_kept():

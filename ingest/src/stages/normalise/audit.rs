@@ -8,6 +8,7 @@ use vigil_model::{List, RecordBuilder, Timestamp, Value};
 
 use super::{ADDED_MAX, add_all, take_time};
 use crate::json::fields_of_json;
+use crate::scrub::REDACTED;
 use crate::stage::Event;
 use crate::time;
 
@@ -122,7 +123,9 @@ fn header(text: &str) -> Option<(Option<&str>, &str, &str)> {
 
 /// `ausearch -i` quotes nothing, so an argument such as `4444` must not be mistaken for hex.
 fn needs_encoding(key: &str, bytes: &[u8]) -> bool {
-    key.ends_with(']') || bytes.iter().any(|byte| *byte == b'"' || !byte.is_ascii_graphic())
+    // A mask may have replaced the only special character.
+    let is_masked = memchr::memmem::find(bytes, REDACTED.as_bytes()).is_some();
+    key.ends_with(']') || is_masked || bytes.iter().any(|byte| *byte == b'"' || !byte.is_ascii_graphic())
 }
 
 /// Returns the separator to put before the value in the command line, if `key` is an argument (`a1`) or a chunk of a

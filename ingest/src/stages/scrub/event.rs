@@ -1,5 +1,6 @@
 //! Scrubs a whole event: first each field's value and name, then secrets that depend on other fields.
 
+mod audit;
 mod edit;
 mod harmless;
 mod name;
@@ -10,13 +11,14 @@ use std::collections::BTreeMap;
 
 use vigil_model::{RecordBuilder, Value};
 
+pub(super) use self::audit::HEX_RULE;
 use self::edit::Edit;
 pub(crate) use self::harmless::Harmless;
 use self::harmless::Known;
 use self::name::Field;
 use super::finding::{Cut, Finding, Kind};
 use super::names::NameClass;
-use super::repeats::Repeats;
+use super::repeats::{Reach, Repeats};
 use super::scrubber::Scrubber;
 use crate::event::SOURCE;
 
@@ -133,7 +135,7 @@ impl Scrubber {
                 if bare_word && repeats.contains(name) {
                     cuts = vec![Cut::new(0..name.len(), Kind::Repeat, "")];
                 } else if bare_word || name.iter().any(u8::is_ascii_digit) {
-                    repeats.find(name, &mut cuts);
+                    repeats.find(name, Reach::Names, &mut cuts);
                 }
             }
             if !cuts.is_empty() {

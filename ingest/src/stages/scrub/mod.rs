@@ -14,6 +14,7 @@ mod custom;
 mod decode;
 mod email;
 mod event;
+mod extent;
 mod finding;
 mod heuristics;
 mod iban;

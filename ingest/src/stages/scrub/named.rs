@@ -44,7 +44,12 @@ pub(crate) fn find(
 ) -> Option<Cut> {
     let name = name_at(text, hit, names, &mut read.name)?;
     if let Some(pair) = pairs::Pair::after(text, name) {
-        let Some(open) = pair.object(text) else { return pair.secret(text, names) };
+        let Some(open) = pair.object(text) else {
+            let secret = pair.secret(text, names)?;
+            // As a cut of their own, the further words are still searched for the names of other secrets.
+            cuts.extend(pair.with_further_words(text, &secret));
+            return Some(secret);
+        };
         if open >= read.members {
             read.members = objects::members(text, open, name.name_class, names, cuts);
         }

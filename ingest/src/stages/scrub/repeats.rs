@@ -3,9 +3,11 @@
 use std::net::IpAddr;
 use std::ops::Range;
 
+use data_encoding::HEXUPPER;
 use memchr::memmem::Finder;
 
 use super::bytes::{byte_at, byte_before, run_end, run_start};
+use super::event::HEX_RULE;
 use super::finding::{Cut, Kind, REDACTED, merged};
 use super::heuristics::{is_opaque, is_plain_word};
 use super::names::{NameClass, built_in};
@@ -19,7 +21,25 @@ const LENGTHS: std::ops::RangeInclusive<usize> = 6..=4096;
 const DISTINCTIVE: usize = 10;
 
 #[derive(Default)]
-pub(crate) struct Repeats(Vec<Finder<'static>>);
+pub(crate) struct Repeats(Vec<(Finder<'static>, Reach)>);
+
+/// Where the repeats of a value are masked.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reach {
+    /// Only in the names of fields, which a parser may have made of the value itself.
+    Names,
+    Everywhere,
+}
+
+impl Reach {
+    /// Anyone who writes part of a text can put `password=` before a word or a path, to hide it from rules.
+    fn of(text: &[u8], cut: &Cut) -> Reach {
+        let value = &text[cut.span()];
+        let is_wording = value.iter().all(|byte| byte.is_ascii_alphabetic() || b" ./\\-_:".contains(byte));
+        let is_whole_field = value.len() == text.len();
+        if is_wording && !is_whole_field && !is_opaque(value) { Reach::Names } else { Reach::Everywhere }
+    }
+}
 
 impl Repeats {
     pub(crate) fn is_empty(&self) -> bool {
@@ -31,33 +51,47 @@ impl Repeats {
         // A pattern from the settings says exactly where it applies.
         for cut in cuts.iter().filter(|cut| cut.rule != super::custom::RULE) {
             let value = &text[cut.span()];
-            if LENGTHS.contains(&value.len()) && self.add(value) && cut.kind == Kind::Named {
+            if !LENGTHS.contains(&value.len()) {
+                continue;
+            }
+            if cut.rule == HEX_RULE {
+                // The decoded command line has no quotes, so only its first word was recognised there.
+                if let Some(decoded) =
+                    HEXUPPER.decode(value).ok().filter(|decoded| decoded.trim_ascii().contains(&b' '))
+                {
+                    self.add(&decoded, Reach::Everywhere);
+                }
+            } else if self.add(value, Reach::of(text, cut)) && cut.kind == Kind::Named {
                 // Headers are masked whole, but only the token in them is repeated.
                 for part in value.split(|byte| matches!(byte, b' ' | b';' | b'=' | b'"')) {
                     if part.len() < value.len() && is_opaque(part) {
-                        self.add(part);
+                        self.add(part, Reach::Everywhere);
                     }
                 }
             }
         }
     }
 
-    fn add(&mut self, value: &[u8]) -> bool {
-        let new = self.0.len() < VALUES_MAX && !self.contains(value) && !is_ordinary(value);
+    fn add(&mut self, value: &[u8], reach: Reach) -> bool {
+        if let Some((_, known)) = self.0.iter_mut().find(|(finder, _)| finder.needle() == value) {
+            *known = reach.max(*known);
+            return false;
+        }
+        let new = self.0.len() < VALUES_MAX && !is_ordinary(value);
         if new {
-            self.0.push(Finder::new(value).into_owned());
+            self.0.push((Finder::new(value).into_owned(), reach));
         }
         new
     }
 
     /// Whether the text is one of the remembered values.
     pub(crate) fn contains(&self, text: &[u8]) -> bool {
-        self.0.iter().any(|known| known.needle() == text)
+        self.0.iter().any(|(known, _)| known.needle() == text)
     }
 
-    /// Adds the remembered values to the ordered cuts of a text.
-    pub(crate) fn find(&self, text: &[u8], cuts: &mut Vec<Cut>) {
-        for finder in &self.0 {
+    /// Adds the remembered values of at least this reach to the ordered cuts of a text.
+    pub(crate) fn find(&self, text: &[u8], least: Reach, cuts: &mut Vec<Cut>) {
+        for (finder, _) in self.0.iter().filter(|(_, reach)| *reach >= least) {
             let known = cuts.len();
             let value = finder.needle();
             let mut next = 0;

@@ -2,11 +2,17 @@
 
 use std::ops::Range;
 
+use super::extent::confined_end;
 use super::finding::{Cut, Kind};
 use super::named::{self, calls, prose, sql};
 use super::scrubber::Scrubber;
 use super::triggers::Trigger;
 use super::{aws, card, commands, decode, email, iban, jwt, links, private_key, ssn, url};
+
+/// What a recogniser has read but may not mask is read again by later ones. Once that amounts to this many times the
+/// text, they see only [`SHORT_VIEW`] bytes ahead, which keeps the time linear.
+const REREADS_MAX: usize = 8;
+const SHORT_VIEW: usize = 256;
 
 pub(crate) struct Scan<'a> {
     scrubber: &'a Scrubber,
@@ -18,6 +24,8 @@ pub(crate) struct Scan<'a> {
     /// The latest secret. Triggers inside it are ignored.
     masked: Range<usize>,
     read: Progress,
+    /// Bytes that were taken off the ends of cuts.
+    released: usize,
 }
 
 /// How far each look-ahead recogniser has scanned. None scans a part twice, which keeps the time linear.
@@ -31,18 +39,19 @@ struct Progress {
     url: usize,
     jwt: usize,
     jwk: usize,
+    audit: usize,
 }
 
 impl<'a> Scan<'a> {
     pub(crate) fn new(scrubber: &'a Scrubber, text: &'a [u8]) -> Scan<'a> {
-        Scan { scrubber, text, cuts: Vec::new(), escaped: false, masked: 0..0, read: Progress::default() }
+        Scan { scrubber, text, cuts: Vec::new(), escaped: false, masked: 0..0, read: Progress::default(), released: 0 }
     }
 
     /// Handles a match and returns the offset up to which further matches can be skipped.
     #[inline(never)]
     pub(crate) fn trigger(&mut self, trigger: Trigger, hit: Range<usize>) -> usize {
         let inside = self.masked.start < hit.end && hit.end <= self.masked.end;
-        if !inside && let Some(cut) = self.recognise(trigger, hit.clone()) {
+        if !inside && let Some(cut) = self.recognise_confined(trigger, hit.clone()) {
             if hit.end > self.masked.end {
                 self.masked = cut.span();
             } else if cut.start <= self.masked.end {
@@ -53,9 +62,27 @@ impl<'a> Scan<'a> {
         if self.masked.start <= hit.end { self.masked.end } else { 0 }
     }
 
+    /// Like [`Scan::recognise`], but no cut reaches into the surrounding line.
+    fn recognise_confined(&mut self, trigger: Trigger, hit: Range<usize>) -> Option<Cut> {
+        let known = self.cuts.len();
+        let reads_to_the_end = matches!(trigger, Trigger::Name | Trigger::Pem | Trigger::Putty);
+        let text = if reads_to_the_end && self.released > REREADS_MAX * self.text.len() {
+            &self.text[..self.text.len().min(hit.end + SHORT_VIEW)]
+        } else {
+            self.text
+        };
+        let mut found = self.recognise(text, trigger, hit);
+        for cut in self.cuts[known..].iter_mut().chain(&mut found) {
+            let end = confined_end(text, cut);
+            self.released += cut.end - end;
+            cut.end = end;
+        }
+        found
+    }
+
     /// Returns the secret at or directly after the match. Secrets further away go straight to `cuts`.
-    fn recognise(&mut self, trigger: Trigger, hit: Range<usize>) -> Option<Cut> {
-        let Scan { scrubber, text, cuts, read, .. } = self;
+    fn recognise(&mut self, text: &[u8], trigger: Trigger, hit: Range<usize>) -> Option<Cut> {
+        let Scan { scrubber, cuts, read, .. } = self;
         let names = &scrubber.names;
         let start = hit.start;
         match trigger {
@@ -98,7 +125,8 @@ impl<'a> Scan<'a> {
             Trigger::Command if start >= read.command => read.command = commands::find(text, start, cuts),
             Trigger::Link if start >= read.link => read.link = links::find(text, start, cuts),
             Trigger::Jwk if start >= read.jwk => read.jwk = private_key::jwk(text, start, cuts),
-            Trigger::Call | Trigger::Insert | Trigger::Command | Trigger::Link | Trigger::Jwk => {}
+            Trigger::Audit if start >= read.audit => read.audit = scrubber.audit_record(text, start, cuts),
+            Trigger::Audit | Trigger::Call | Trigger::Insert | Trigger::Command | Trigger::Link | Trigger::Jwk => {}
         }
         None
     }

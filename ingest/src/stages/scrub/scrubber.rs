@@ -11,7 +11,7 @@ use super::finding::{Cut, Finding, Kind, merged, replaced};
 use super::names::Names;
 use super::national_id::NationalIds;
 use super::phone;
-use super::repeats::Repeats;
+use super::repeats::{Reach, Repeats};
 use super::scan::Scan;
 use super::settings::{Settings, Switches};
 use super::tokens::{self, Shape};
@@ -76,7 +76,7 @@ impl Scrubber {
         if self.switches.wants(&Kind::Repeat) {
             let mut repeats = Repeats::default();
             repeats.remember(text, &cuts);
-            repeats.find(text, &mut cuts);
+            repeats.find(text, Reach::Everywhere, &mut cuts);
         }
         cuts
     }

@@ -18,6 +18,8 @@ pub(crate) enum Trigger {
     ShortOption,
     UserOption,
     PipedPassword,
+    /// A Linux audit record, whose arguments may be in hexadecimal.
+    Audit,
     Link,
     /// `@`: credentials in a URL, or an e-mail address.
     At,
@@ -50,6 +52,7 @@ pub(crate) fn automaton(switches: &Switches, shapes: &[Shape]) -> Automaton<Trig
         (Kind::Command, Trigger::ShortOption, of(&[" -p"])),
         (Kind::Command, Trigger::UserOption, of(&[" -u "])),
         (Kind::Command, Trigger::PipedPassword, of(&[" chpasswd", " sudo -S ", " stdin "])),
+        (Kind::Command, Trigger::Audit, of(&[" argc=", " proctitle=", " cmd=", " a0[0"])),
         (Kind::Link, Trigger::Link, of(links::PATTERNS)),
         (Kind::Url, Trigger::At, of(&["@"])),
         (Kind::Email, Trigger::At, of(&["@"])),

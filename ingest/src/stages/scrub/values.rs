@@ -6,6 +6,7 @@
 use std::ops::Range;
 
 use super::bytes::{ByteSet, ahead, byte_at, has_at, run_end, run_start, spaces};
+use super::extent::header_goes_on;
 
 /// Maximum number of bytes examined when a value is classified by its appearance. No key is longer, and the limit keeps
 /// the work linear.
@@ -124,8 +125,8 @@ pub(crate) fn line_end(text: &[u8], from: usize) -> usize {
     memchr::memchr2(b'\n', b'\r', &text[from..]).map_or(text.len(), |at| from + at)
 }
 
-/// Returns the end of the line, or the position of the quote that encloses it.
-pub(crate) fn quoted_line_end(text: &[u8], from: usize) -> usize {
+/// Returns the end of a header: that of its line, the quote that encloses it, or the space after its last part.
+pub(crate) fn header_end(text: &[u8], from: usize) -> usize {
     let mut at = from;
     while at < text.len() && !matches!(text[at], b'\n' | b'\r') {
         let quote = Quote::at(text, at);
@@ -134,13 +135,16 @@ pub(crate) fn quoted_line_end(text: &[u8], from: usize) -> usize {
         if mark && goes_no_further(text, after) && !is_next_part(text, after) {
             return at;
         }
+        if text[at] == b' ' && !header_goes_on(text, at) {
+            return at;
+        }
         at += 1;
     }
     at
 }
 
 /// Whether a header continues at `at`, as in `, response=`.
-fn is_next_part(text: &[u8], at: usize) -> bool {
+pub(crate) fn is_next_part(text: &[u8], at: usize) -> bool {
     let rest = text[at..].iter().skip(1).take(NEXT_NAME_MAX);
     let spaces = rest.take_while(|byte| **byte == b' ').count();
     matches!(byte_at(text, at), b',' | b';') && is_name_with_value(text, at + 1 + spaces)

@@ -59,6 +59,9 @@ fn pathological_texts_are_scrubbed_in_bounded_work() {
         "pwd: a b ",
         "/token/",
         "| chpasswd ",
+        "\"secret\":[ from ",
+        "-----BEGIN PRIVATE KEY----- from ",
+        "argc=20 ",
     ] {
         let text = piece.repeat((1 << 20) / piece.len());
         assert!(scrubber.text(&text).len() <= 4 * text.len());

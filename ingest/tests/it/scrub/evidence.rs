@@ -41,3 +41,72 @@ fn messages_that_resemble_assignments_stay() {
         docker://shop:1.2@sha256:9f3ac17be4d05286"#,
     );
 }
+
+#[test]
+fn whoever_writes_part_of_a_line_cannot_hide_the_rest() {
+    #[rustfmt::skip]
+    let openers = [
+        "password=\"", "password='", "password=\\\"", "password=", "password=%22", "token=`", "\"secret\":[", "\"secret\":{\"",
+        "<password>", "<secret><![CDATA[", "Cookie: a=", "Authorization: Digest a=", "Authorization=\"Bearer a", "mysql -p\"",
+        "curl -u 'a:", "setPassword('", "IDENTIFIED BY '", "-----BEGIN PRIVATE KEY-----", "Private-Lines: 1",
+    ];
+    let rests = [
+        " from 203.0.113.7 port 4022 ssh2",
+        " from gate.example port 4022 [preauth]",
+        " 2001:db8::17 port 4022",
+        " rhost=203.0.113.7 result=failure",
+        " action=delete target=\"/etc/shadow\" by='ann'",
+    ];
+    let mut hidden = Vec::new();
+    for opener in openers {
+        for (value, rest) in ["", "tulip7"].into_iter().flat_map(|value| rests.map(|rest| (value, rest))) {
+            let line = format!("Invalid user {opener}{value}{rest}");
+            let scrubbed = usual().text(&line);
+            if !scrubbed.ends_with(rest) {
+                hidden.push(format!("{line} became {scrubbed}"));
+            }
+        }
+    }
+    assert!(hidden.is_empty(), "{hidden:#?}");
+}
+
+#[test]
+fn a_value_does_not_reach_into_other_fields() {
+    assert_masks(
+        usual(),
+        r#"user=password="«x» action=delete agent=y"
+        user password="«x» from 203.0.113.7 with y"
+        "GET /?password=" 404 153 "-" "sqlmap"
+        user «-----BEGIN PRIVATE KEY-----» from 203.0.113.7 with -----END PRIVATE KEY-----
+        ann,password=«x»,203.0.113.7,22
+        user password="«x» from 203.0.113.7 token=«aster»
+        cut off: password="«purple tulip fi»
+        password="«this is not for you»" ok
+        Set-Cookie: «a=b; ip=10.0.0.1; Expires=Wed, 21 Oct 2031 07:28:00 GMT»
+        {"secret": "«host=db user=ann»"}"#,
+    );
+}
+
+#[test]
+fn a_password_in_a_text_does_not_hide_a_word_elsewhere() {
+    assert_masks(
+        usual(),
+        "ran mimikatz as password=«mimikatz»
+        ran /bin/netcat as password=«/bin/netcat»
+        ran whoami.exe for ftp://a:«whoami.exe»@shop",
+    );
+}
+
+#[test]
+fn secrets_that_resemble_the_rest_of_a_line_are_masked_whole() {
+    assert_masks(
+        usual(),
+        r#"Cookie: «a=b; ip=10.0.0.1;sid=tulip»
+        Cookie: «ua=Mozilla/5.0 (X11 Linux x86_64) AppleWebKit/537.36 (KHTML like Gecko) Chrome/120.0; sid=tulip»
+        Authorization: AWS4-HMAC-SHA256 «Credential=A/2 SignedHeaders=host Signature=tulip»
+        Authorization: Digest «username=a, realm=10.0.0.1, response=tulip»
+        sent {"secret":"«host=db user=ann port=5 x=tulip»"}
+        {"password":"«my 10.0.0.1 tulip»"}
+        token: «10.0.0.1:tulip»"#,
+    );
+}

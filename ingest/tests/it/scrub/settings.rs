@@ -80,7 +80,7 @@ fn commands_links_and_repeats_have_switches() {
     for (switch, text) in [
         ("commands", "mysql -ptulip"),
         ("links", "hooks.slack.com/services/T01/B02/tulip"),
-        ("repeats", "secret=«Tulip2031» Tulip2031"),
+        ("repeats", "secret=«Tulip2031», Tulip2031"),
     ] {
         super::assert_masks(&by(&map([(switch, scalar("off"))])), text);
     }

@@ -292,3 +292,16 @@ fn less_common_syntaxes() {
     ));
     assert_eq!(usual().text("PAN4242424242424242EXP1231"), "PAN****-****-****-4242EXP1231");
 }
+
+#[test]
+fn passphrases_that_nothing_delimits() {
+    check(
+        "login password=«correct horse battery»
+        login password=«correct horse battery» from 203.0.113.7
+        sent password: «correct horse battery», twice
+        secret=«Zk7 mVq2 Lw9x»
+        user ann password=«tulip» logged in
+        login password=«tulip7» upstream slow
+        PGPASSWORD=«tulip» psql shop",
+    );
+}

@@ -89,3 +89,19 @@ fn a_masked_value_is_masked_in_other_fields() {
         {"env":"production","password":"«production»","secret":"«shop-2031»","source":"shop-2031"}"#,
     );
 }
+
+#[test]
+fn hexadecimal_arguments_of_audit_records() {
+    let hex = |text: &str| text.bytes().map(|byte| format!("{byte:02X}")).collect::<Vec<_>>().concat();
+    for (kind, pairs, kept) in [
+        ("PROCTITLE", format!("proctitle={}", hex("mysql\0-ptulip\0shop")), "shop"),
+        ("EXECVE", format!(r#"argc=2 a0="deploy" a1={}"#, hex("--password=red tulip")), "--password="),
+        ("EXECVE", format!(r#"argc=3 a0="curl" a1="-u" a2={}"#, hex("ann:red tulip")), "ann:"),
+        ("EXECVE", format!(r#"argc=3 a0="sh" a1="-c" a2={}"#, hex("sshpass -p tulip ssh shop")), "ssh shop"),
+        ("USER_CMD", format!("pid=7 msg='cmd={} res=success'", hex("mysql -ptulip shop")), "shop"),
+    ] {
+        let stored = stored(Format::Lines, &format!("type={kind} msg=audit(1600000000.500:7): {pairs}"));
+        assert!(!stored.contains("tulip") && !stored.contains(&hex("tulip")), "{stored}");
+        assert!(stored.contains(&hex(kept)), "{stored}");
+    }
+}

@@ -7,7 +7,7 @@ use vigil_model::limits::NESTING_MAX;
 use vigil_model::{List, Value};
 
 use crate::stages::scrub::finding::{Cut, Kind, replaced, replaced_bytes};
-use crate::stages::scrub::repeats::Repeats;
+use crate::stages::scrub::repeats::{Reach, Repeats};
 
 pub(super) enum Edit {
     /// Cuts in the value's [`text`].
@@ -72,7 +72,9 @@ impl Edit {
                 let item = |(n, item)| Some((n, Edit::with_repeats(items.remove(&n), &item, repeats, depth + 1)?));
                 return Edit::of_items(list.iter().enumerate().filter_map(item).collect());
             }
-            Value::Str(_) | Value::Bytes(_) | Value::Int(100_000..) => repeats.find(&text(value), &mut cuts),
+            Value::Str(_) | Value::Bytes(_) | Value::Int(100_000..) => {
+                repeats.find(&text(value), Reach::Everywhere, &mut cuts)
+            }
             _ => {}
         }
         Edit::of_cuts(cuts)

@@ -5,9 +5,9 @@ use std::ops::Bound;
 
 use vigil_model::RecordBuilder;
 
-use super::Edits;
 use super::edit::{Edit, text};
 use super::value::Sequence;
+use super::{Edits, audit};
 use crate::stages::scrub::finding::Kind;
 use crate::stages::scrub::judge::{ValueContext, is_secret};
 use crate::stages::scrub::names::{NameClass, is_label, is_labelled_by, is_value_key, last_word};
@@ -26,6 +26,8 @@ pub(super) enum Clue {
     JsonWebKey,
     /// `a0`, the program in a Linux audit record.
     Program,
+    /// A command line or a piece of an argument in such a record, in hexadecimal.
+    Encoded,
 }
 
 impl Scrubber {
@@ -37,6 +39,9 @@ impl Scrubber {
             }
             [.., b'k', b't', b'y'] => self.switches.wants(&Kind::PrivateKey).then_some(Clue::JsonWebKey),
             b"a0" | [.., b'.', b'a', b'0'] => Some(Clue::Program),
+            _ if name.ends_with(b"proctitle") || matches!(name, b"cmd" | [b'a', b'0'..=b'9', .., b']']) => {
+                (self.switches.wants(&Kind::Command) && audit::decode(value).is_some()).then_some(Clue::Encoded)
+            }
             _ if is_label(name) => match self.classify_as_name(value) {
                 NameClass::Secret if value == b"Secret" && name.ends_with(b"kind") => Some(Clue::KubernetesSecret),
                 name_class => name_class.may_be_secret().then_some(Clue::Label(name_class)),
@@ -59,7 +64,13 @@ impl Scrubber {
             if clue == Clue::Program {
                 let arguments =
                     (0..).map_while(|n| by_name.get([parent, format!("a{n}").as_bytes()].concat().as_slice()));
-                self.arguments(fields, arguments.copied(), edits);
+                let arguments: Vec<usize> = arguments.copied().collect();
+                self.arguments(fields, arguments.iter().copied(), edits);
+                self.audit_fields(fields, &arguments, edits);
+                continue;
+            }
+            if clue == Clue::Encoded {
+                self.audit_fields(fields, &[n], edits);
                 continue;
             }
             // A CEF label names one field. Other clues concern all siblings, so equal ones are followed only once.
@@ -109,6 +120,6 @@ fn sibling_edit(clue: Clue, label: &[u8], key: &[u8], value: &[u8]) -> Option<Ed
             aws::secret_key_at(value, 0).filter(|cut| cut.end == value.len()).map(|cut| Edit::Cuts(vec![cut]))
         }
         Clue::JsonWebKey if private_key::is_private_member(key) => Edit::whole(value, Kind::PrivateKey, "jwk"),
-        Clue::KubernetesSecret | Clue::JsonWebKey | Clue::Program => None,
+        Clue::KubernetesSecret | Clue::JsonWebKey | Clue::Program | Clue::Encoded => None,
     }
 }

@@ -7,12 +7,13 @@ use crate::stages::scrub::bytes::{
     ahead, byte_at, byte_before, contains, has_at, is_one_of, run_end, run_start, spaces, whitespace, word_at,
     word_before,
 };
+use crate::stages::scrub::extent::resumes_sentence;
 use crate::stages::scrub::finding::{Cut, REDACTED};
-use crate::stages::scrub::heuristics::{drawn, is_opaque, is_plain_word, is_random, like_a_password};
+use crate::stages::scrub::heuristics::{drawn, is_opaque, is_plain_word, is_random, like_a_password, of_all_kinds};
 use crate::stages::scrub::judge::{ValueContext, is_directory, is_environment_key, is_reference, is_secret};
 use crate::stages::scrub::names::{NameClass, Names, built_in};
 use crate::stages::scrub::values::{
-    Quote, bracket_end, closes, is_escape, is_name_byte, line_end, literal, quoted_line_end, unwrapped,
+    Quote, bracket_end, closes, header_end, is_escape, is_name_byte, line_end, literal, unwrapped,
 };
 use crate::stages::scrub::words::{is_common, is_harmless_phrase};
 
@@ -222,7 +223,7 @@ impl Pair {
         let end = match name_class {
             NameClass::Authorization => scheme::unknown_end(text, span),
             NameClass::Cookie if self.is_colon() && text[span.clone()].contains(&b'=') => {
-                quoted_line_end(text, from).max(span.end)
+                header_end(text, from).max(span.end)
             }
             NameClass::Password if self.mark != Mark::Option => self.passphrase_end(text, span.end).unwrap_or(span.end),
             NameClass::Code if span.len() == 3 && byte_at(text, span.end) == b' ' => {
@@ -323,14 +324,49 @@ impl Pair {
             && failure()
     }
 
+    /// After an option or an environment variable, the next words are arguments or a command.
+    fn is_on_command_line(&self, text: &[u8]) -> bool {
+        text[self.name.start] == b'-' || byte_before(text, self.name.end).is_ascii_uppercase()
+    }
+
+    /// Extends an unquoted secret that nothing delimits over the following words, while they look like its first one.
+    pub(super) fn with_further_words(&self, text: &[u8], secret: &Cut) -> Option<Cut> {
+        let first = text.get(secret.span())?;
+        let is_chosen = matches!(self.name.name_class, NameClass::Password | NameClass::Pass | NameClass::Secret);
+        let is_in_url = b"?&".contains(&byte_before(text, self.name.start));
+        let is_unquoted = secret.start == self.from && !self.quote.is_some();
+        if !is_chosen || !is_unquoted || is_in_url || self.is_on_command_line(text) || first == REDACTED.as_bytes() {
+            return None;
+        }
+        // Characters of two bytes. Scripts with longer ones write whole sentences without a space.
+        let is_letter = |byte: u8| byte.is_ascii_alphabetic() || (0x80..0xe0).contains(&byte);
+        let is_phrase = first.len() > 1 && first.iter().copied().all(is_letter);
+        let mut end = secret.end;
+        let mut words = 0;
+        while words < PHRASE_WORDS_MAX && byte_at(text, end) == b' ' {
+            let word_end = run_end(text, end + 1, 32, |byte| is_letter(byte) || b"0123456789!#$%".contains(&byte));
+            let word = &text[end + 1..word_end];
+            let is_whole = match byte_at(text, word_end) {
+                b'.' => byte_at(text, word_end + 1).is_ascii_whitespace(),
+                next => b" \t\r\n,;&\"')]}".contains(&next),
+            };
+            let has_small_letter = word.iter().any(|byte| byte.is_ascii_lowercase() || !byte.is_ascii());
+            let is_alike = if is_phrase { has_small_letter } else { of_all_kinds(word) };
+            if !is_whole || !is_alike || resumes_sentence(word) {
+                break;
+            }
+            end = word_end;
+            words += 1;
+        }
+        // After a colon, a single word more often ends the sentence: `sent password: tulip upstream`.
+        let words_min = if self.is_colon() { 2 } else { 1 };
+        (words >= words_min).then(|| cut(secret.start..end, secret.rule))
+    }
+
     /// Returns the end of a multi-word password if something delimits it: the next `name=`, the `;` of a connection
     /// string, or the end of a line that holds only this setting.
     fn passphrase_end(&self, text: &[u8], mut end: usize) -> Option<usize> {
-        // After an option or an environment variable, the next words are arguments or a command.
-        if byte_at(text, end) != b' '
-            || text[self.name.start] == b'-'
-            || byte_before(text, self.name.end).is_ascii_uppercase()
-        {
+        if byte_at(text, end) != b' ' || self.is_on_command_line(text) {
             return None;
         }
         let starts_line = byte_before(text, run_start(text, self.name.start, 32, |byte| byte == b' ')) == b'\n';

@@ -6,7 +6,7 @@ use crate::stages::scrub::bytes::{byte_at, is_one_of, run_end, spaces};
 use crate::stages::scrub::heuristics::is_random;
 use crate::stages::scrub::judge::{ValueContext, is_secret};
 use crate::stages::scrub::names::NameClass;
-use crate::stages::scrub::values::{literal, quoted_line_end};
+use crate::stages::scrub::values::{header_end, literal};
 use crate::stages::scrub::words::is_common;
 
 /// Schemes followed by one word.
@@ -29,7 +29,7 @@ pub(super) fn credentials(text: &[u8], from: usize, name_class: NameClass) -> Op
     let start = skip(text, from)?;
     let scheme = text[from..start].trim_ascii_end();
     match name_class {
-        NameClass::Authorization if is_one_of(scheme, PARAMETERISED) => Some(start..quoted_line_end(text, start)),
+        NameClass::Authorization if is_one_of(scheme, PARAMETERISED) => Some(start..header_end(text, start)),
         NameClass::Authorization => literal(text, start, is_credential),
         NameClass::Token if is_one_of(scheme, &["bearer"]) => literal(text, start, |value| !is_common(value)),
         _ => literal(text, start, is_random),

@@ -9,7 +9,12 @@ import functools
 import re
 from typing import Callable
 
+from vigil.processing import extent
+
 REDACTED = "***REDACTED***"
+# What was read but not masked is read again. Beyond this many times the text, only the start of a value is read.
+_REREADS_MAX = 8
+_SHORT_VIEW = 256
 
 _WORD = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|[^\W\d_]+")
 _SECRET_NAME = re.compile(
@@ -42,16 +47,18 @@ _URL_PASSWORD = re.compile(r"(://[^\s:/]{0,256}:)(?!\d+/)\S{1,1024}(?=@)")
 # In a URL these names carry OAuth codes, API keys and signatures; elsewhere they are harmless.
 SECRET_IN_URL = re.compile(r"code|key|sid|session|sig|[\w-]*signature", re.IGNORECASE)
 _URL_PARAMETER = re.compile(rf"""([?&](?:{SECRET_IN_URL.pattern})=)[^\s&#"']+""", re.IGNORECASE)
+_PRIVATE_KEY = re.compile(
+    r"-----BEGIN[A-Z ]{0,32}PRIVATE KEY.*?(?:(-----END[A-Z ]{0,48}-----)|(?=-----BEGIN)|\Z)", re.DOTALL
+)
 _TOKEN = re.compile(
-    r"""-----BEGIN[A-Z ]{0,32}PRIVATE\ KEY.*?(?:-----END[A-Z ]{0,48}-----|\Z)
-      | (?<![\w-])(?:
+    r"""(?<![\w-])(?:
             eyJ[\w-]{5,}\.[\w-]{2,}\.[\w-]*
           | (?:AKIA|ASIA)[A-Z0-9]{16}\b
           | (?:gh[pousr]_|github_pat_|glpat-|xox[a-z]-|[sr]k_(?:live|test)_|whsec_|hf_|pypi-|npm_
               |vigil_token_|sk-|AIza)[\w-]{16,}
           | (?<=[Bb]earer\ )(?![a-z]+(?:\s|\Z))[\w.~+/=-]{6,}
         )""",
-    re.VERBOSE | re.DOTALL,
+    re.VERBOSE,
 )
 _EMAIL = re.compile(r"(?<![\w.%+-])([\w.%+-])[\w.%+-]*(?:'[\w.+-]+)?@(?:[\w-]+\.)+[^\W\d_]{2,}")
 _ENCODED_EMAIL = re.compile(r"(?<![\w.+-])([\w.+-])[\w.+-]*%40(?:[\w-]+\.)+[A-Za-z]{2,}")
@@ -95,7 +102,14 @@ def redact_credentials(text: str) -> str:
         text = _URL_PASSWORD.sub(rf"\1{REDACTED}", text)
     if "?" in text:
         text = _URL_PARAMETER.sub(rf"\1{REDACTED}", text)
+    if "PRIVATE KEY" in text:
+        text = _PRIVATE_KEY.sub(_redact_key, text)
     return _TOKEN.sub(REDACTED, text) if _TOKEN_HINT.search(text) else text
+
+
+def _redact_key(match: re.Match[str]) -> str:
+    block = match[0]
+    return REDACTED + block[extent.delimited_end(block, 0, len(block), is_closed=bool(match[1])) :]
 
 
 def redact_assignments(text: str, is_secret: Callable[[str], bool]) -> str:
@@ -104,6 +118,7 @@ def redact_assignments(text: str, is_secret: Callable[[str], bool]) -> str:
         return text
     parts = []
     done = 0
+    released = 0
     for match in _ASSIGNMENT.finditer(text):
         name = match[match.lastindex or 0]
         if name[:2] in ("5B", "5b", "26", "3F", "3f") and text[match.start() - 1] == "%":
@@ -111,16 +126,37 @@ def redact_assignments(text: str, is_secret: Callable[[str], bool]) -> str:
         if match.start() < done or not is_secret(name):
             continue
         header = name.lower().endswith(("cookie", "authorization")) and match[0].startswith(name + ":")
-        value = _QUOTED_VALUE.match(text, match.end())
+        view = match.end() + _SHORT_VIEW if released > _REREADS_MAX * len(text) else len(text)
+        value = _QUOTED_VALUE.match(text, match.end(), view)
         if not value:
-            value = (_REST_OF_LINE if header else _BARE_VALUE).match(text, match.end())
+            value = (_REST_OF_LINE if header else _BARE_VALUE).match(text, match.end(), view)
             if not value or _PLACEHOLDER.fullmatch(value[0]) or value[0].startswith(("****-", "***-")):
                 continue
-        start, end = value.span(value.lastindex or 0)
+        start, end = _secret_span(match[0], value)
+        released += max(value.end() - end, 0)
         if start < end:
             parts += [text[done:start], REDACTED]
             done = end
     return "".join(parts) + text[done:]
+
+
+def _secret_span(assignment: str, value: re.Match[str]) -> tuple[int, int]:
+    text = value.string
+    start, end = value.span(value.lastindex or 0)
+    if value.re is _REST_OF_LINE:
+        return start, extent.header_end(text, start, end)
+    if value.re is _BARE_VALUE:
+        # After an option or an environment variable, the next words are arguments or a command.
+        is_on_command_line = assignment.startswith("-") or assignment.isupper()
+        return start, extent.bare_end(text, start, end, may_be_phrase=not is_on_command_line)
+    is_closed = end < value.endpos
+    if value[0].startswith(("[", "{")):
+        # The strings of an object may well have addresses, with more secrets after them.
+        if is_closed and ('"' in value[0] or "'" in value[0]):
+            return start, end
+        # Otherwise the bracket closes one that the line itself has opened.
+        is_closed = is_closed and f" {value[0][0]}" not in value[0]
+    return start, extent.delimited_end(text, start, end, is_closed=is_closed)
 
 
 def mask_emails(text: str) -> str:
