@@ -74,6 +74,16 @@ def test_an_existing_secret_replaces_the_generated_one() -> None:
     assert mounted == ["mine", "mine"]
 
 
+@pytest.mark.parametrize(
+    ("flags", "name"), [([], "vigil-edge"), (["--set=existingSecret=mine,edge.existingSecret=other"], "other")]
+)
+def test_edge_nodes_get_only_the_restricted_secret(flags: list[str], name: str) -> None:
+    (pod,) = [each["spec"]["template"]["spec"] for each in render(*flags, *EVERYTHING) if each["kind"] == "DaemonSet"]
+    assert [volume["secret"]["secretName"] for volume in pod["volumes"] if "secret" in volume] == [name]
+    variables = [each["name"] for each in pod["containers"][0]["env"] if "SECRET" in each["name"]]
+    assert variables == ["VIGIL_JOIN__RESTRICTED_SECRET_FILE"]
+
+
 def test_pods_form_a_cluster_and_find_each_other_at_new_addresses(network: Network, tmp_path: Path) -> None:
     release = Release(render(*EVERYTHING), "logs", tmp_path)
     secrets = release.files("Secret", "vigil")
@@ -92,6 +102,7 @@ def test_pods_form_a_cluster_and_find_each_other_at_new_addresses(network: Netwo
 
     nodes = [pod.node(secrets["token-admin"]) for pod in stores]
     assert_one_cluster(nodes, [*STORES, "worker-1"])
+    assert [peer["name"] for peer in nodes[0].peers() if peer.get("role") == "restricted"] == ["worker-1"]
     assert_signs_in(nodes[1], "admin", secrets["admin-password"])
     assert b"vigil_accepting 1" in nodes[2].with_token(secrets["token-metrics"]).request("/metrics")
     (event,) = eventually("the pod's log arrives", lambda: nodes[2].rows('"till is open"'))

@@ -185,3 +185,33 @@ fn incomplete_settings_end_the_start() {
     site.set("VIGIL_JOIN_TICKET", "vigil1aeaq");
     assert!(site.refused().contains("set only one of"));
 }
+
+#[test]
+fn the_restricted_secret_admits_only_restricted_members() {
+    const RESTRICTED: &str = "5be0d3a7c9184f26b1e7a40c8d92f365";
+    let give_restricted = |site: &mut Site, secret: &str| {
+        let file = site.dir.with_extension("restricted");
+        std::fs::write(&file, secret).expect("writable");
+        site.set("VIGIL_JOIN__RESTRICTED_SECRET_FILE", &file.to_string_lossy());
+    };
+    let mut cluster = replicas(1, "http", &[]);
+    cluster.add("shop", &[]);
+    let [hub, shop] = &mut cluster.sites[..] else { unreachable!("there are two") };
+    give_restricted(hub, SECRET);
+    assert!(hub.refused().contains("have the same secret"));
+    give_restricted(hub, RESTRICTED);
+    hub.start();
+
+    shop.set("VIGIL_JOIN__URL", hub.http());
+    give_secret(shop, RESTRICTED);
+    shop.spawn();
+    wait_refusing(shop, "the shared secrets differ");
+    shop.kill();
+
+    shop.set("VIGIL_JOIN__SECRET_FILE", "none");
+    give_restricted(shop, RESTRICTED);
+    shop.start();
+    shop.client().ingest(&events(0..10, "shop"));
+    hub.wait("the events arrive", |site| site.client().count("host:shop") == 10);
+    assert_eq!(hub.peer("shop").expect("a member")["role"], "restricted");
+}

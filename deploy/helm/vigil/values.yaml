@@ -82,6 +82,9 @@ serviceMonitor:
 # and mounts directories of the host, so the namespace must allow privileged pods.
 edge:
   enabled: false
+  # Edge nodes are restricted members. If you set `existingSecret`, name a second Secret here, whose key join-secret
+  # has another value. Otherwise they get the first one, and join as full members.
+  existingSecret: ""
   # Holds each node's identity, its read positions and up to 3 GiB of events, in NAMESPACE/RELEASE below this path.
   hostPath: /var/lib/vigil-edge
   # Edge nodes inherit formats, pipeline, retention, alerts and web.public_url from `settings`, and the extra

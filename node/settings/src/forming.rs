@@ -11,8 +11,8 @@ pub const JOIN_TICKET_VARIABLE: &str = "VIGIL_JOIN_TICKET";
 
 /// Settings, each with another that it needs.
 const NEEDS: [(&str, &str); 4] = [
-    ("join.url", "join.secret_file"),
     ("join.founder", "join.url"),
+    ("join.founder", "join.secret_file"),
     ("bootstrap.admin", "bootstrap.admin_password_file"),
     ("bootstrap.admin_password_file", "bootstrap.admin"),
 ];
@@ -25,6 +25,11 @@ pub(super) fn check(values: &Values, variables: &BTreeMap<String, String>) -> Ve
         if let (Some(found), None) = (given(path), given(needed)) {
             problems.push(Problem::error(found.origin.clone(), format!("`{path}` also needs `{needed}`")));
         }
+    }
+    let has_secret = given("join.secret_file").or(given("join.restricted_secret_file")).is_some();
+    if !has_secret && let Some(url) = given("join.url") {
+        let message = "`join.url` also needs `join.secret_file` or `join.restricted_secret_file`".to_owned();
+        problems.push(Problem::error(url.origin.clone(), message));
     }
     let has_variable = variables.get(JOIN_TICKET_VARIABLE).is_some_and(|ticket| !ticket.trim().is_empty());
     let methods: Vec<_> = ["join.ticket_file", "join.url"].into_iter().filter_map(given).collect();

@@ -9,6 +9,16 @@
 {{ .Values.existingSecret | default (include "vigil.name" .) }}
 {{- end }}
 
+{{/*
+The Secret that admits edge nodes as restricted members. It is one of its own, because a kubelet can read all keys of a
+Secret that its pods mount. Empty without edge nodes, and for a release whose own Secret is the only one.
+*/}}
+{{- define "vigil.edgeSecretName" -}}
+{{- if and .Values.edge.enabled (or .Values.edge.existingSecret (not .Values.existingSecret)) -}}
+{{ .Values.edge.existingSecret | default (printf "%s-edge" (include "vigil.name" .)) }}
+{{- end -}}
+{{- end }}
+
 {{/* Selects all pods of the release, including edge nodes. */}}
 {{- define "vigil.labels" -}}
 app.kubernetes.io/name: vigil

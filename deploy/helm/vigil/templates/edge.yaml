@@ -6,6 +6,18 @@
 {{- $_ := set $inherited "web" (dict "public_url" .) }}
 {{- end }}
 {{- $settings := mergeOverwrite $inherited .Values.edge.settings | toYaml }}
+{{- $restricted := include "vigil.edgeSecretName" . }}
+{{- if and $restricted (not .Values.edge.existingSecret) }}
+{{- $old := (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}
+  labels: {{- include "vigil.edgeLabels" . | nindent 4 }}
+data:
+  join-secret: {{ get $old "join-secret" | default (randAlphaNum 48 | b64enc) | quote }}
+---
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -71,7 +83,7 @@ spec:
             - {name: VIGIL_DATA_DIR, value: /var/lib/vigil}
             - {name: VIGIL_HTTP, value: "127.0.0.1:8080"}
             - {name: VIGIL_JOIN__URL, value: {{ include "vigil.joinUrls" . | quote }}}
-            - {name: VIGIL_JOIN__SECRET_FILE, value: /run/secrets/vigil/join-secret}
+            - {name: VIGIL_JOIN__{{ if $restricted }}RESTRICTED_{{ end }}SECRET_FILE, value: /run/secrets/vigil/join-secret}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
@@ -96,7 +108,7 @@ spec:
           configMap: {name: {{ $name }}}
         - name: secrets
           secret:
-            secretName: {{ include "vigil.secretName" . }}
+            secretName: {{ $restricted | default (include "vigil.secretName" .) }}
             defaultMode: 0400
             items: [{key: join-secret, path: join-secret}]
         {{- range .Values.extraVolumes }}

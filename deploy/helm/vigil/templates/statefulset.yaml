@@ -55,6 +55,9 @@ spec:
             - {name: VIGIL_PEERS__ADVERTISE, value: "$(VIGIL_NAME).{{ include "vigil.peerDomain" . }}:7701"}
             - {name: VIGIL_JOIN__URL, value: {{ include "vigil.joinUrls" . | quote }}}
             - {name: VIGIL_JOIN__SECRET_FILE, value: /run/secrets/vigil/join-secret}
+            {{- if include "vigil.edgeSecretName" . }}
+            - {name: VIGIL_JOIN__RESTRICTED_SECRET_FILE, value: /run/secrets/vigil-edge/join-secret}
+            {{- end }}
             {{- if .Values.allowFounding }}
             - {name: VIGIL_JOIN__FOUNDER, value: {{ include "vigil.name" . }}-0}
             {{- end }}
@@ -87,6 +90,9 @@ spec:
             - {name: data, mountPath: /var/lib/vigil}
             - {name: settings, mountPath: /etc/vigil, readOnly: true}
             - {name: secrets, mountPath: /run/secrets/vigil, readOnly: true}
+            {{- if include "vigil.edgeSecretName" . }}
+            - {name: edge-secret, mountPath: /run/secrets/vigil-edge, readOnly: true}
+            {{- end }}
             {{- range .Values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
@@ -95,6 +101,10 @@ spec:
           configMap: {name: {{ include "vigil.name" . }}}
         - name: secrets
           secret: {secretName: {{ include "vigil.secretName" . }}, defaultMode: 0440}
+        {{- with include "vigil.edgeSecretName" . }}
+        - name: edge-secret
+          secret: {secretName: {{ . }}, defaultMode: 0440}
+        {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
         {{- end }}

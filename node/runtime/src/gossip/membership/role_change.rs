@@ -98,7 +98,7 @@ impl Membership {
             return Vec::new();
         }
         let mut warnings = Vec::new();
-        if control.is_restricted(&self.members.me()) && self.endpoint.has_shared_secret() {
+        if control.is_restricted(&self.members.me()) && self.endpoint.has_full_join_secret() {
             warnings.push(HOLDS_JOIN_SECRET.to_owned());
         }
         for node in self.rows.outdated_members() {

@@ -9,7 +9,7 @@ use vigil_backend::{
     ClusterFailure, Departure, FailureKind, Handover, Invite, InviteRequest, JoinStatus, ProfileName, Status, fail,
 };
 use vigil_crdt::LogStore;
-use vigil_crdt::control::{Member, MemberRole, MemberState, Op};
+use vigil_crdt::control::{Control, Member, MemberRole, MemberState, Op};
 use vigil_model::ticket::Ticket;
 use vigil_model::{Backoff, Class, LogId, NodeId};
 use vigil_node::Receipt;
@@ -18,7 +18,7 @@ use vigil_node::limits::PENDING_BLOCKS_MAX;
 use super::drain::add_warning;
 use super::join::supervision::JoinState;
 use super::join::unattended::Standing;
-use super::join::{Invites, JoinEndpoint, Joined, Joining, RunningNode, SharedSecret, Undecided, shown_id};
+use super::join::{Invites, JoinEndpoint, Joined, Joining, RunningNode, SharedSecrets, Undecided, shown_id};
 use super::role_change::IgnoredSince;
 use crate::base::calls::Calls;
 use crate::base::clock;
@@ -54,6 +54,9 @@ const REMOVED: &str = "a member reports that this node was removed from the clus
 
 const COLD_STORAGE_STAYS: &str = "cold storage stays with the cluster, so this node no longer finds the events that \
     have left its disk for it; query a member, or extract them with: vigil export --blocks";
+
+const OBJECTS_STAY: &str = "its objects in cold storage no longer expire, whatever the rules of retention say; erase \
+    their events with `vigil privacy erase` when they are due";
 
 /// Decides who belongs to the cluster.
 #[derive(Clone)]
@@ -126,10 +129,10 @@ impl Membership {
         let addresses = reachable(settings.peers.advertise.as_deref(), rows.listen);
         let invites = Invites::load(&settings.data_dir)?;
         let standing = Standing::of(identity, &members.snapshot(), settings)?;
-        let configured_secret = SharedSecret::load(&settings.join)?;
+        let configured = SharedSecrets::load(&settings.join)?;
         // A node that has left must not draw new nodes into the cluster that it now has to itself.
-        let secret = if standing == Standing::Left { None } else { configured_secret };
-        let endpoint = JoinEndpoint::new(rows.clone(), admin.clone(), addresses.clone(), invites, secret);
+        let secrets = if standing == Standing::Left { SharedSecrets::default() } else { configured };
+        let endpoint = JoinEndpoint::new(rows.clone(), admin.clone(), addresses.clone(), invites, secrets);
         let joining = Joining {
             identity: identity.clone(),
             members: members.clone(),
@@ -275,7 +278,8 @@ impl Membership {
         let trusted = self.positions(&node);
         let admissible = control.admissible(&me, &Op::remove(node, trusted.clone(), reason));
         admissible.map_err(|error| failure(&Denied::Control(error)))?;
-        let handover = self.drain(node, departure, &control).await?;
+        let mut handover = self.drain(node, departure, &control).await?;
+        warn_of_ended_duties(&mut handover, &control, &node);
         let positions = if departure == Departure::Now { trusted.clone() } else { self.positions(&node) };
         if positions != trusted {
             self.admin.change(Op::void(node, trusted)).await?;
@@ -317,6 +321,7 @@ impl Membership {
         if control.cold_objects().next().is_some() {
             add_warning(&mut handover, COLD_STORAGE_STAYS);
         }
+        warn_of_ended_duties(&mut handover, &control, &node);
         let mut positions = self.positions(&node);
         let own = positions.iter_mut().filter(|(log, _)| *log == self.identity.log);
         own.for_each(|(_, blocks)| *blocks += LAST_BLOCKS);
@@ -354,5 +359,21 @@ impl Membership {
             return Some(Op::Rename { node, name });
         }
         (member.addresses != self.addresses).then(|| Op::Addresses { addresses: self.addresses.clone() })
+    }
+}
+
+/// Names the deletions that no other member takes over from one that goes.
+fn warn_of_ended_duties(handover: &mut Handover, control: &Control, member: &NodeId) {
+    let requests = control.late_filters_only_on(member, clock::now());
+    if let Some(first) = requests.first() {
+        let warning = format!(
+            "late events are no longer erased for the requests that it took ({} in all, such as {first}); repeat them \
+             on a member",
+            requests.len()
+        );
+        add_warning(handover, &warning);
+    }
+    if control.cold_objects().any(|object| object.log.node == *member) {
+        add_warning(handover, OBJECTS_STAY);
     }
 }

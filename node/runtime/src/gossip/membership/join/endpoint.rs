@@ -17,7 +17,7 @@ use vigil_model::{Hash, NodeId, Timestamp};
 
 use super::invites::{InviteError, Invites, shown_id};
 use super::messages::{Answer, Hello, Refused, Request, VERSION, WrittenLog, decode, encode};
-use super::shared_secret::{Offer, SharedSecret};
+use super::shared_secret::{Offer, SharedSecrets};
 use super::words;
 use crate::base::clock;
 use crate::base::cluster::home_cluster::Home;
@@ -80,8 +80,8 @@ pub(crate) struct JoinEndpoint {
     /// Addresses at which peers reach this node.
     addresses: Vec<String>,
     pub(crate) invites: Mutex<Invites>,
-    /// Set if this node admits the holders of `join.secret_file`.
-    pub(super) shared_secret: Option<SharedSecret>,
+    /// This node admits their holders.
+    pub(super) shared_secrets: SharedSecrets,
     pending: Mutex<BTreeMap<NodeId, Pending>>,
     challenges: Mutex<BTreeMap<NodeId, Challenge>>,
 }
@@ -92,7 +92,7 @@ impl JoinEndpoint {
         admin: Admin,
         addresses: Vec<String>,
         invites: Invites,
-        shared_secret: Option<SharedSecret>,
+        shared_secrets: SharedSecrets,
     ) -> JoinEndpoint {
         JoinEndpoint {
             identity: rows.identity.clone(),
@@ -101,7 +101,7 @@ impl JoinEndpoint {
             admin,
             addresses,
             invites: Mutex::new(invites),
-            shared_secret,
+            shared_secrets,
             pending: Mutex::default(),
             challenges: Mutex::default(),
         }
@@ -121,7 +121,7 @@ impl JoinEndpoint {
 
     /// Tells a holder of the shared secret where to join.
     pub(crate) fn offer(&self, request: &JoinOfferRequest) -> Result<JoinOffer, ClusterFailure> {
-        let Some(secret) = &self.shared_secret else {
+        if self.shared_secrets.iter().next().is_none() {
             let message = "this node admits no one by a shared secret";
             return Err(fail(
                 FailureKind::NotFound,
@@ -129,15 +129,15 @@ impl JoinEndpoint {
                 message,
                 "set join.secret_file on it, or use a ticket",
             ));
-        };
-        if !secret.is_proved_by(request) {
+        }
+        let Some(secret) = self.shared_secrets.iter().find(|secret| secret.is_proved_by(request)) else {
             return Err(fail(
                 FailureKind::Forbidden,
                 "secret_refused",
                 "the shared secrets differ",
-                "compare join.secret_file on both nodes",
+                "compare join.secret_file, or join.restricted_secret_file, on both nodes",
             ));
-        }
+        };
         let control = self.members.snapshot();
         let node = self.identity.log.node;
         if !control.active(&node) {
@@ -150,8 +150,8 @@ impl JoinEndpoint {
             .answer(request, Offer { cluster: control.cluster(), node, addresses: self.addresses.clone(), members }))
     }
 
-    pub(crate) fn has_shared_secret(&self) -> bool {
-        self.shared_secret.is_some()
+    pub(crate) fn has_full_join_secret(&self) -> bool {
+        self.shared_secrets.full.is_some()
     }
 
     pub(crate) fn check_can_admit(&self) -> Result<(), ClusterFailure> {
@@ -167,9 +167,13 @@ impl JoinEndpoint {
         Err(fail(FailureKind::Conflict, "headers_pruned", message, "join through a member that keeps all headers"))
     }
 
-    /// Returns the secret and the profile of a ticket, if it derives from the shared secret.
-    fn shared_ticket(&self, invite: &Hash) -> Option<([u8; 16], Profile)> {
-        self.shared_secret.as_ref()?.find_ticket(&self.identity.log.node, invite)
+    /// Returns the secret and the terms of a ticket, if it derives from a shared secret.
+    fn shared_ticket(&self, invite: &Hash) -> Option<([u8; 16], Admission)> {
+        let candidates = [(&self.shared_secrets.full, false), (&self.shared_secrets.restricted, true)];
+        candidates.into_iter().find_map(|(shared, restricted)| {
+            let (secret, profile) = shared.as_ref()?.find_ticket(&self.identity.log.node, invite)?;
+            Some((secret, Admission { profile, restricted }))
+        })
     }
 
     async fn hello(&self, peer: NodeId, address: String, hello: Hello) -> Result<Answer, Refused> {
@@ -208,7 +212,10 @@ impl JoinEndpoint {
 
     /// Refuses a join that would put a restricted member and an earlier release into one cluster.
     fn check_releases(&self, peer: &NodeId, hello: &Hello) -> Result<(), Refused> {
-        let is_restricted = |id: Hash| self.invites.lock().valid(&id, peer, clock::now()).is_ok_and(|it| it.restricted);
+        let is_restricted = |id: Hash| match self.shared_ticket(&id) {
+            Some((_, admission)) => admission.restricted,
+            None => self.invites.lock().valid(&id, peer, clock::now()).is_ok_and(|it| it.restricted),
+        };
         if !self.members.snapshot().has_roles() && !hello.invite.is_some_and(is_restricted) {
             return Ok(());
         }
@@ -403,8 +410,8 @@ impl JoinEndpoint {
     /// Marks the ticket as used before anything is written.
     fn redeem(&self, peer: &NodeId, name: &str, invite: Option<Hash>) -> Result<Admission, Refused> {
         let Some(invite) = invite else { return Ok(Admission { profile: Profile::Full, restricted: false }) };
-        if let Some((_, profile)) = self.shared_ticket(&invite) {
-            return Ok(Admission { profile, restricted: false });
+        if let Some((_, admission)) = self.shared_ticket(&invite) {
+            return Ok(admission);
         }
         let mut invites = self.invites.lock();
         let ticket = invites.redeem(&invite, peer, name, clock::now())?;

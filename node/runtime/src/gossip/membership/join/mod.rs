@@ -2,6 +2,7 @@
 
 mod discovery;
 mod endpoint;
+mod erasures;
 mod invites;
 mod joining;
 mod messages;
@@ -14,5 +15,5 @@ mod verification_words;
 pub(crate) use endpoint::{JoinEndpoint, Pending, Undecided};
 pub(crate) use invites::{Invites, shown_id};
 pub(crate) use joining::{Joined, Joining, RunningNode};
-pub(crate) use shared_secret::SharedSecret;
+pub(crate) use shared_secret::SharedSecrets;
 use verification_words::words;

@@ -1,4 +1,4 @@
-//! The secret of `join.secret_file`, which works like a ticket that every member has issued.
+//! The secrets of `join.secret_file` and `join.restricted_secret_file`, which work like tickets of every member.
 //!
 //! ```text
 //! joiner                                                     member
@@ -9,6 +9,8 @@
 //!
 //! The secret is never sent. Both proofs are hashes keyed with it, and the second covers the nonce and the whole offer,
 //! so HTTP needs no other protection. The ticket's secret derives from the shared one, the member and the profile.
+
+use std::path::Path;
 
 use vigil_backend::{JoinOffer, JoinOfferRequest};
 use vigil_crdt::control::Profile;
@@ -22,6 +24,8 @@ use crate::base::os::files::read_secrets;
 
 const SECRET_CHARS_MIN: usize = 32;
 const KEY_DOMAIN: &str = "vigil shared join secret v1";
+/// With its own domain, a node that expects to be restricted is never admitted as a full member.
+const RESTRICTED_KEY_DOMAIN: &str = "vigil restricted join secret v1";
 
 /// The key that derives from the secret.
 #[derive(Clone)]
@@ -37,21 +41,50 @@ pub(super) struct Offer {
     pub(super) members: u64,
 }
 
-impl SharedSecret {
-    /// Reads `join.secret_file`, if it is set.
-    pub(crate) fn load(settings: &JoinSettings) -> Result<Option<SharedSecret>, RunError> {
-        let Some(path) = &settings.secret_file else { return Ok(None) };
-        let text = read_secrets(path).map_err(|error| RunError::file("read join.secret_file", path, error))?;
-        let secret = text.trim();
-        if secret.chars().count() < SECRET_CHARS_MIN {
-            return Err(RunError::Join(format!(
-                "the secret in {} has fewer than {SECRET_CHARS_MIN} characters; make one with `openssl rand -hex 32`",
-                path.display()
-            )));
+/// The secrets of a node, by the kind of member that they admit.
+#[derive(Default)]
+pub(crate) struct SharedSecrets {
+    pub(super) full: Option<SharedSecret>,
+    pub(super) restricted: Option<SharedSecret>,
+}
+
+impl SharedSecrets {
+    pub(crate) fn load(settings: &JoinSettings) -> Result<SharedSecrets, RunError> {
+        let full = read(settings.secret_file.as_deref(), "read join.secret_file")?;
+        let restricted = read(settings.restricted_secret_file.as_deref(), "read join.restricted_secret_file")?;
+        if full.is_some() && full == restricted {
+            return Err(RunError::Join(
+                "join.secret_file and join.restricted_secret_file have the same secret, so a restricted member could \
+                 join as a full one"
+                    .to_owned(),
+            ));
         }
-        Ok(Some(SharedSecret(Hash::of(KEY_DOMAIN, secret.as_bytes()))))
+        Ok(SharedSecrets {
+            full: full.map(|secret| SharedSecret(Hash::of(KEY_DOMAIN, secret.as_bytes()))),
+            restricted: restricted.map(|secret| SharedSecret(Hash::of(RESTRICTED_KEY_DOMAIN, secret.as_bytes()))),
+        })
     }
 
+    /// Yields the secrets that are set. The node itself joins with the first.
+    pub(super) fn iter(&self) -> impl Iterator<Item = &SharedSecret> {
+        self.full.iter().chain(&self.restricted)
+    }
+}
+
+fn read(path: Option<&Path>, action: &'static str) -> Result<Option<String>, RunError> {
+    let Some(path) = path else { return Ok(None) };
+    let text = read_secrets(path).map_err(|error| RunError::file(action, path, error))?;
+    let secret = text.trim();
+    if secret.chars().count() < SECRET_CHARS_MIN {
+        return Err(RunError::Join(format!(
+            "the secret in {} has fewer than {SECRET_CHARS_MIN} characters; make one with `openssl rand -hex 32`",
+            path.display()
+        )));
+    }
+    Ok(Some(secret.to_owned()))
+}
+
+impl SharedSecret {
     /// Builds the request for an offer.
     pub(super) fn request(&self, nonce: [u8; 32]) -> JoinOfferRequest {
         let nonce = Hash(nonce).to_hex();

@@ -43,7 +43,8 @@ pub(crate) fn start(service: &Membership, settings: &Settings, tasks: &Tasks) ->
         service.join_state.awaits_admission.store(true, Ordering::Relaxed);
         tasks.task(await_admission(service.clone()));
     }
-    if let Some(secret) = service.endpoint.shared_secret.clone()
+    // Not the restricted secret: its holders could forge an offer, and draw a founder into their cluster.
+    if let Some(secret) = service.endpoint.shared_secrets.full.clone()
         && !settings.join.urls.is_empty()
     {
         let watch = SplitWatch { service: service.clone(), discovery: Discovery::new(&settings.join.urls, secret)? };

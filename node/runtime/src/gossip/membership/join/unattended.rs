@@ -17,7 +17,7 @@ use vigil_settings::{JOIN_TICKET_VARIABLE, Settings};
 
 use super::Joining;
 use super::discovery::{Discovery, Survey};
-use super::shared_secret::{Offer, SharedSecret};
+use super::shared_secret::{Offer, SharedSecrets};
 use crate::base::cluster::identity::{Identity, has_left};
 use crate::base::cluster::members::Members;
 use crate::base::error::RunError;
@@ -135,7 +135,7 @@ impl Start<'_> {
             return Ok((ticket.inviter != opened.identity.log.node).then_some(JoinMethod::Ticket(ticket)));
         }
         let join = &self.settings.join;
-        let Some(secret) = SharedSecret::load(join)? else { return Ok(None) };
+        let Some(secret) = SharedSecrets::load(join)?.iter().next().cloned() else { return Ok(None) };
         if join.urls.is_empty() {
             return Ok(None);
         }
