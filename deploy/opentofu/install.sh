@@ -5,6 +5,13 @@ url=$1
 sha256=$2
 cd "$(dirname "$0")"
 
+# With secret_command, the files arrive empty.
+if [ -f fetch-secret.sh ]; then
+    for file in secrets/*; do
+        sh -eu fetch-secret.sh "${file#secrets/}" >"$file"
+    done
+fi
+
 package=/var/cache/vigil.deb
 curl --fail --silent --show-error --location --retry 10 --retry-connrefused --output "$package" "$url"
 echo "$sha256  $package" | sha256sum --check

@@ -27,7 +27,7 @@ locals {
     }
   }
   founder_files = {
-    "secrets/admin-password" = var.admin_password
+    "secrets/admin-password" = var.admin_password == null ? "" : var.admin_password
     "secrets/tokens"         = join("", [for name, token in var.tokens : "${name} ${token.role} ${token.secret}\n"])
   }
 
@@ -45,8 +45,9 @@ locals {
       {
         "install.sh"          = file("${path.module}/install.sh")
         "vigil.yaml"          = yamlencode(local.settings[name])
-        "secrets/join-secret" = var.join_secret
+        "secrets/join-secret" = var.join_secret == null ? "" : var.join_secret
       },
+      var.secret_command == null ? {} : { "fetch-secret.sh" = var.secret_command },
       name == var.founder ? local.founder_files : {},
     )
   }
@@ -67,5 +68,14 @@ output "user_data" {
   precondition {
     condition     = contains(keys(var.nodes), var.founder)
     error_message = "The founder must be one of the nodes."
+  }
+
+  precondition {
+    condition = (
+      var.secret_command == null
+      ? var.join_secret != null && var.admin_password != null
+      : var.join_secret == null && var.admin_password == null && length(var.tokens) == 0
+    )
+    error_message = "Set either secret_command, or join_secret, admin_password and any tokens."
   }
 }

@@ -26,12 +26,19 @@ variable "package_sha256" {
   }
 }
 
+variable "secret_command" {
+  description = "A shell script that prints the secret named by $1: join-secret, admin-password or tokens. Each machine runs it as root, so that no secret is in the state or in user data."
+  type        = string
+  default     = null
+}
+
 variable "join_secret" {
   description = "A random secret. Whoever has it can join the cluster."
   type        = string
+  default     = null
   sensitive   = true
   validation {
-    condition     = length(var.join_secret) >= 32
+    condition     = var.join_secret == null ? true : length(var.join_secret) >= 32
     error_message = "The secret must have at least 32 characters."
   }
 }
@@ -45,6 +52,7 @@ variable "admin" {
 variable "admin_password" {
   description = "The first password of that administrator."
   type        = string
+  default     = null
   sensitive   = true
 }
 

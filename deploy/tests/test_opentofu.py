@@ -36,7 +36,7 @@ def apply(directory: Path, **changes: object) -> subprocess.CompletedProcess[str
     return attempt("tofu", "apply", "-auto-approve", "-no-color", cwd=module)
 
 
-def user_data(directory: Path, **changes: str) -> dict[str, str]:
+def user_data(directory: Path, **changes: object) -> dict[str, str]:
     result = apply(directory, **changes)
     assert result.returncode == 0, result.stderr
     assert PASSWORD not in result.stdout
@@ -61,6 +61,24 @@ def test_the_user_data_is_valid(tmp_path: Path) -> None:
             "bandwidth": "10MiB",
             "advertise": f"{name}.example.com:7701",
         }
+
+
+def test_machines_can_fetch_their_secrets_themselves(tmp_path: Path) -> None:
+    rendered = user_data(tmp_path, secret_command='echo "the $1"', join_secret=None, admin_password=None, tokens={})
+    for name, expected in [("site-a", ["join-secret"]), ("site-b", ["admin-password", "join-secret", "tokens"])]:
+        staging = tmp_path / name
+        (staging / "secrets").mkdir(parents=True)
+        for file in yaml.safe_load(rendered[name])["write_files"]:
+            (staging / Path(file["path"]).relative_to("/run/vigil-setup")).write_text(file["content"])
+        # The script ends at the download, before it installs anything.
+        assert attempt("sh", staging / "install.sh", (tmp_path / "missing.deb").as_uri(), "0" * 64).returncode != 0
+        fetched = {file.name: file.read_text() for file in (staging / "secrets").iterdir()}
+        assert fetched == {secret: f"the {secret}\n" for secret in expected}
+
+
+def test_secrets_in_variables_are_warned_of(tmp_path: Path) -> None:
+    assert "secrets are in the state" in apply(tmp_path / "plain").stdout
+    assert "Set either secret_command" in apply(tmp_path / "both", secret_command="true").stderr
 
 
 def test_an_unknown_founder_is_refused(tmp_path: Path) -> None:
