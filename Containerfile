@@ -16,6 +16,7 @@ ENV PATH=/usr/bin
 ENV VIGIL_DATA_DIR=/var/lib/vigil
 ENV VIGIL_HTTP=0.0.0.0:8080
 ENV VIGIL_INSECURE_HTTP=true
+ENV VIGIL_BOOTSTRAP__CLOSED=true
 VOLUME ["/var/lib/vigil"]
 EXPOSE 7701/udp 7702/udp 8080/tcp
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["/usr/bin/vigil", "health"]

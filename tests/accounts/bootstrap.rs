@@ -168,3 +168,33 @@ fn a_node_that_has_left_neither_revives_a_revoked_token_nor_opens_to_everyone() 
     let from_afar = leaver.client().get_with("/v1/status", &[], &[("x-forwarded-for", "192.0.2.7")]);
     assert_eq!(from_afar.expect("reachable").status, 401);
 }
+
+#[test]
+fn a_new_node_of_the_image_is_closed_and_an_existing_one_is_warned() {
+    let use_image = |site: &mut Site| {
+        let variables =
+            include_str!("../../Containerfile").lines().filter_map(|line| line.strip_prefix("ENV ")?.split_once('='));
+        variables.filter(|(_, value)| *value == "true").for_each(|(name, value)| site.set(name, value));
+    };
+    let from_afar = |site: &Site| {
+        site.client().get_with("/v1/status", &[], &[("x-forwarded-for", "192.0.2.7")]).expect("reachable").status
+    };
+    let mut cluster = Cluster::apart(0, &[]);
+    let new = cluster.add("new", &[]);
+    use_image(new);
+    for _ in 0..2 {
+        new.start();
+        new.client().ingest(r#"{"message":"local programs need no token"}"#);
+        assert_eq!(from_afar(new), 401);
+        new.stop();
+    }
+
+    let old = cluster.add("old", &[]);
+    old.start();
+    old.client().ingest(r#"{"message":"before the upgrade"}"#);
+    old.stop();
+    use_image(old);
+    old.start();
+    assert_eq!(from_afar(old), 200);
+    assert!(old.stop().printed.contains("everyone who reaches this node is an administrator"));
+}

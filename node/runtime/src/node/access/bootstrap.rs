@@ -11,7 +11,7 @@ use std::time::Duration;
 use vigil_api::FirstAdminError;
 use vigil_backend::{Backend, ClusterFailure, TOKEN_PREFIX, TokenOrder, TokenRequest, token_hash};
 use vigil_crdt::control::Role;
-use vigil_settings::BootstrapSettings;
+use vigil_settings::{BootstrapSettings, Settings};
 
 use super::accounts;
 use super::service::AccessService;
@@ -19,11 +19,13 @@ use super::tokens::Tokens;
 use crate::base::clock;
 use crate::base::cluster::identity;
 use crate::base::error::RunError;
-use crate::base::os::files::read_secrets;
+use crate::base::os::files::{read_secrets, write_private};
 use crate::base::subsystem::Foundation;
 use crate::gossip::membership::join::supervision::await_admission;
 use crate::gossip::membership::service::Membership;
 
+/// Marks a data directory that was created with `bootstrap.closed`.
+const CLOSED_FILE: &str = "created-closed";
 /// Allowed length of a token's secret, without the optional prefix.
 const SECRET_CHARS: std::ops::RangeInclusive<usize> = 32..=256;
 /// How long a durable record may take to come into effect.
@@ -82,6 +84,19 @@ struct WantedToken {
 /// Returns whether the settings name any credentials.
 pub(crate) fn is_asked_for(settings: &BootstrapSettings) -> bool {
     settings.admin.is_some() || settings.tokens_file.is_some()
+}
+
+/// Returns whether `bootstrap.closed` applies. An older data directory is exempt, because the senders of a container
+/// without credentials would otherwise be refused after an upgrade of its image.
+pub(crate) fn is_closed(settings: &Settings, is_store_empty: bool) -> Result<bool, RunError> {
+    if !settings.bootstrap.closed {
+        return Ok(false);
+    }
+    let mark = settings.data_dir.join(CLOSED_FILE);
+    if is_store_empty {
+        write_private(&mark, "")?;
+    }
+    mark.try_exists().map_err(|error| RunError::file("read", &mark, error))
 }
 
 /// Creates what the cluster never had. Resolves once it is in effect.
