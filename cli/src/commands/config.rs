@@ -1,17 +1,24 @@
-//! `vigil config`: checks, shows and writes settings.
+//! `vigil config`: checks, shows, writes and reloads settings.
 
 use std::io::Write;
 use std::path::PathBuf;
+use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 use vigil_client::{Exit, Failure};
+use vigil_runtime::ReloadOutcome;
 use vigil_settings::{Layers, Loaded, Problem, Severity, commented_file, load, origin_rows};
 
 use crate::Context;
 use crate::args::{ConfigFlag, template};
 use crate::output::table::{Cell, Table};
 use crate::output::{OutputStyle, Paint, stdout};
+
+/// Less than the 90 seconds that systemd allows by default.
+const RELOAD_PATIENCE: Duration = Duration::from_secs(80);
+const RELOAD_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Arguments of `vigil config`.
 #[derive(Debug, Args)]
@@ -46,6 +53,17 @@ enum ConfigCommand {
     },
     /// Print a commented file with every default
     Init,
+    /// Make a node on this machine reload its settings, and fail if it refuses them
+    Reload {
+        /// The node's process id, which is $MAINPID in a systemd unit
+        #[arg(long, value_parser = clap::value_parser!(i32).range(1..))]
+        pid: i32,
+        /// The node's data directory, unless the settings name it
+        #[arg(long, value_name = "DIR")]
+        data_dir: Option<PathBuf>,
+        #[command(flatten)]
+        flag: ConfigFlag,
+    },
 }
 
 /// Runs the subcommand.
@@ -56,6 +74,7 @@ pub(crate) fn run(context: &Context, args: ConfigArgs) -> Result<Exit, Failure> 
         }
         ConfigCommand::Show { origin, flag } => show(&context.style, flag.config, origin),
         ConfigCommand::Init => init(),
+        ConfigCommand::Reload { pid, data_dir, flag } => reload(&context.style, pid, data_dir, flag.config),
     }
 }
 
@@ -119,6 +138,38 @@ fn table(rows: &[[String; 3]], origin: bool) -> Table {
         table.push(cells.map(|(text, paint)| Cell::text(text).paint(paint)).collect());
     }
     table
+}
+
+fn reload(style: &OutputStyle, pid: i32, data_dir: Option<PathBuf>, file: Option<PathBuf>) -> Result<Exit, Failure> {
+    let loaded = load(&Layers::of_process(file, Vec::new()));
+    report(&loaded)?;
+    let data_dir = data_dir.unwrap_or_else(|| loaded.settings().data_dir);
+    let unreadable = |error| Failure::new(Exit::No, format!("cannot use {}: {error}", data_dir.display()));
+    // That of an earlier signal.
+    ReloadOutcome::take_from(&data_dir).map_err(unreadable)?;
+    kill_process(Pid::from_raw(pid).expect("the option is positive"), Signal::HUP)
+        .map_err(|error| Failure::new(Exit::Unreachable, format!("cannot signal process {pid}: {error}")))?;
+
+    let deadline = Instant::now() + RELOAD_PATIENCE;
+    let outcome = loop {
+        if let Some(outcome) = ReloadOutcome::take_from(&data_dir).map_err(unreadable)? {
+            break outcome;
+        }
+        if Instant::now() > deadline {
+            return Err(Failure::new(Exit::Partial, "the node has not said whether it took the settings")
+                .hint(format!("check that {} is its data directory, and see `vigil status`", data_dir.display())));
+        }
+        std::thread::sleep(RELOAD_POLL_INTERVAL);
+    };
+    match outcome {
+        ReloadOutcome::Applied => style.note("the node has reloaded its settings"),
+        ReloadOutcome::NeedsRestart => style.note("the node has reloaded its settings; some changes need a restart"),
+        ReloadOutcome::Refused => {
+            return Err(Failure::new(Exit::Config, "the node has refused the settings, and keeps the previous ones")
+                .hint("its log and `vigil status` give the reason"));
+        }
+    }
+    Ok(Exit::Ok)
 }
 
 fn init() -> Result<Exit, Failure> {

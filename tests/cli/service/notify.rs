@@ -121,3 +121,24 @@ fn a_service_waits_for_an_address_that_the_machine_does_not_have_yet() {
     node.kill().and_then(|()| node.wait()).expect("it ends");
     assert_eq!(status, "STATUS=waiting for this machine to have the address 192.0.2.1\n");
 }
+
+#[test]
+fn a_reload_fails_if_the_node_refuses_valid_settings() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let [socket, settings, data] =
+        ["notify", "vigil.yaml", "data"].map(|name| place.path().join(name).display().to_string());
+    std::fs::write(&settings, "").expect("writable");
+    let manager = Manager(UnixDatagram::bind(&socket).expect("a socket can be made"));
+    let node = NodeProcess::spawn(&place.path().join("data"), &notifying(&socket, &["--config", &settings]));
+    manager.expect("READY=1\n");
+    let pid = node.pid().to_string();
+    let reload = || run(&["config", "reload", "--pid", &pid, "--config", &settings, "--data-dir", &data]);
+    assert_eq!(reload().status.code(), Some(0));
+
+    let occupied = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let address = occupied.local_addr().expect("it is bound");
+    std::fs::write(&settings, format!("sources: {{socket: {{listen: 'tcp://{address}'}}}}")).expect("writable");
+    let refused = reload();
+    let printed = String::from_utf8_lossy(&refused.stderr);
+    assert!(refused.status.code() == Some(3) && printed.contains("the node has refused"), "{printed}");
+}

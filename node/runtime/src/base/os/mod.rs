@@ -8,5 +8,6 @@ pub(crate) mod files;
 pub(crate) mod memory;
 pub(crate) mod open_files;
 pub(crate) mod program;
+pub(crate) mod reload_outcome;
 pub(crate) mod service_manager;
 pub(crate) mod signals;

@@ -45,6 +45,7 @@ use crate::alerts::state::AlertState;
 use crate::base::clock;
 use crate::base::endpoint::Surroundings;
 use crate::base::os::files::FileVersion;
+use crate::base::os::reload_outcome::ReloadOutcome;
 use crate::base::os::service_manager;
 use crate::base::shared::Shared;
 use crate::crdt::retention::RetentionTracker;
@@ -267,13 +268,18 @@ impl Inputs {
     }
 
     /// Reloads the settings. Either all of them take effect or none.
-    async fn reload(&mut self) {
+    async fn reload(&mut self) -> ReloadOutcome {
         service_manager::reloading("reloading the settings");
         match self.read_again().await {
             Ok(()) => {
                 self.state.settings_problem.lock().clear();
                 tracing::info!("reloaded the settings");
                 service_manager::ready("serving; reloaded the settings");
+                if self.state.needs_restart.load(Ordering::Relaxed) {
+                    ReloadOutcome::NeedsRestart
+                } else {
+                    ReloadOutcome::Applied
+                }
             }
             Err(why) => {
                 // A field, because it may quote a misplaced secret, and support bundles mask it by name.
@@ -282,6 +288,7 @@ impl Inputs {
                 service_manager::ready(
                     "serving with the previous settings; `vigil status` shows why the reload failed",
                 );
+                ReloadOutcome::Refused
             }
         }
     }

@@ -26,7 +26,8 @@ impl Upkeep {
 impl Worker for Upkeep {
     async fn round(&mut self) -> Outcome {
         if std::mem::take(&mut self.is_reload_requested) {
-            self.inputs.reload().await;
+            let outcome = self.inputs.reload().await;
+            tokio::task::block_in_place(|| outcome.leave_in(&self.inputs.settings.data_dir));
         }
         if Instant::now() >= self.poll_due {
             self.poll_due = Instant::now() + clock::until_next_multiple(POLL_INTERVAL);
