@@ -123,8 +123,23 @@ impl ServerHandler for Server {
     }
 }
 
+/// Tells the operator, once, that an assistant reads a node on which masked results are no protection.
+fn warn_of_stored_secrets(caller: &Caller) {
+    static WARNED: std::sync::Once = std::sync::Once::new();
+    let sources = caller.app.backend.ingest().sources();
+    if sources.all().any(|source| source.decoder_config.pipeline.scrubbers().next().is_none()) {
+        WARNED.call_once(|| {
+            tracing::warn!(
+                "an assistant uses MCP while a source has `scrub: off`; results are masked, but its queries can \
+                 still work out stored secrets, so give it a token whose filter leaves that source out"
+            );
+        });
+    }
+}
+
 async fn run(caller: &Caller, root: String, tool: Tool, arguments: JsonObject) -> Result<String, Failure> {
     let call = ToolCall::read(tool, arguments).map_err(|error| Failure::Request(error.to_string()))?;
+    warn_of_stored_secrets(caller);
     let output = tools::run(caller, &call).await?;
     let mut redactor = caller.redactor(PersonalData::Masked);
     Ok(blocking(move || output.render(&mut redactor, &root)).await??)

@@ -34,6 +34,7 @@ fn results_are_scrubbed_and_calls_are_audited() {
         assert!(text.contains("REDACTED"), "{text}");
         site.wait("the call is audited", |site| audited(site, &format!("assistant.tool:={tool}")).len() == 1);
     }
+    site.wait("the operator is warned", |site| site.node().printed().contains("a source has `scrub: off`"));
     for (arguments, expected) in [
         (json!({"query": "* | rename password as p"}), "names a secret"),
         (json!({"query": "* | nonsense("}), "^"),
