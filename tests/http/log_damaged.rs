@@ -245,3 +245,19 @@ fn a_damaged_write_ahead_log_does_not_remove_the_tokens_of_a_quiet_node() {
         assert_eq!(node.client().get("/v1/status", &[]).expect("reachable").status, 401);
     }
 }
+
+#[test]
+fn a_node_that_has_lost_its_only_token_stays_closed_until_it_is_recovered() {
+    let place = tempfile::tempdir().expect("a place for tests");
+    let data = place.path().join("data");
+    let node = NodeProcess::start(&data);
+    assert!(run(&["token", "create", "me", "--role", "admin", "--url", &node.url]).status.success());
+    node.kill();
+    std::fs::remove_dir_all(data.join("log")).expect("the log is there");
+
+    let node = NodeProcess::start(&data);
+    assert_eq!(node.client().get("/v1/status", &[]).expect("reachable").status, 401);
+    assert!(node.printed().contains("vigil user recover"), "{}", node.printed());
+    let recovered = run(&["user", "recover", "ada", "--make-admin", "--data-dir", &data.display().to_string()]);
+    assert!(recovered.status.success(), "{recovered:?}");
+}

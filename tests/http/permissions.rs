@@ -40,7 +40,7 @@ fn create(client: &Client, admin: Option<&str>, token: &(&str, &str, &str, Optio
 }
 
 /// Returns the response to a request, up to its first pause.
-fn call(node: &NodeProcess, method: &str, path: &str, secret: Option<&str>) -> String {
+pub(crate) fn call(node: &NodeProcess, method: &str, path: &str, secret: Option<&str>) -> String {
     call_with(node, method, path, secret, "")
 }
 
@@ -69,7 +69,7 @@ fn call_with(node: &NodeProcess, method: &str, path: &str, secret: Option<&str>,
     }
 }
 
-fn status(answer: &str) -> &str {
+pub(crate) fn status(answer: &str) -> &str {
     answer.split(' ').nth(1).unwrap_or_else(|| panic!("no answer: {answer}"))
 }
 
@@ -93,7 +93,7 @@ fn every_route_checks_every_token_and_leaks_no_secret() {
     }
     // This makes the node leave the cluster.
     routes.sort_by_key(|(_, path)| path == "/v1/leave");
-    let mut table = heading();
+    let mut table = heading(TOKENS.iter().map(|(name, ..)| *name).rev().chain(["no token"]));
     let mut responses = answer;
     let mut audits = String::new();
     // The example of a rebuild would restart the node.
@@ -189,9 +189,8 @@ fn a_limited_token_learns_nothing_from_a_lint_or_from_the_budget_of_a_query() {
     assert!(answer.contains("\"1048576 bytes were read"), "the budget, not what others' events weigh: {answer}");
 }
 
-/// Returns the table heading: a column for each token, and a last one for no token.
-fn heading() -> String {
-    let names = TOKENS.iter().map(|(name, ..)| *name).rev().chain(["no token"]);
+/// Returns the table heading: a column for each caller.
+pub(crate) fn heading<'a>(names: impl Iterator<Item = &'a str>) -> String {
     let mut heading = String::new();
     for (column, name) in names.enumerate() {
         writeln!(heading, "{}{name}", "| ".repeat(column)).expect("a string takes everything");

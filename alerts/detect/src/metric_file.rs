@@ -3,6 +3,7 @@
 use vigil_model::tree::Node;
 
 use crate::heading::member;
+use crate::read::documents;
 
 /// Characters of a group's name in an id.
 const NAME_CHARACTERS_MAX: usize = 100;
@@ -14,6 +15,14 @@ pub struct MetricFile {
     pub name: String,
     /// The maps that have the key `groups`.
     pub documents: Vec<Node>,
+}
+
+impl MetricFile {
+    /// Whether a text of rules has a document in Prometheus's format.
+    pub fn occurs_in(text: &str) -> bool {
+        let (documents, _) = documents(text);
+        documents.iter().any(|document| rules_of(document).is_some())
+    }
 }
 
 /// Returns the map with the key `groups`: the document itself, or the `spec` of Kubernetes's `PrometheusRule`.

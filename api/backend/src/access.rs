@@ -4,6 +4,12 @@ use vigil_accounts::Session;
 use vigil_crdt::control::{Role, Scope, TokenId};
 use vigil_model::{Class, ClassSet};
 
+/// The classes that clients send.
+pub(crate) const INGESTED_CLASSES: ClassSet = ClassSet::one(Class::Logs).with(Class::Metrics).with(Class::Traces);
+
+/// What a reader without a scope sees, in a cluster that keeps its audit log from such readers.
+pub const READER_CLASSES: ClassSet = INGESTED_CLASSES.with(Class::Findings);
+
 /// A caller's identity and permissions.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Access {
@@ -33,7 +39,21 @@ impl Access {
     /// Returns whether there may be events that the caller cannot see. Control records and samples are not events.
     /// Spans do not count either, so that older tokens keep their rights; whatever handles spans checks their class.
     pub fn is_limited(&self) -> bool {
-        let all = ClassSet::one(Class::Logs).with(Class::Audit).with(Class::Findings);
-        !self.scope.filter.trim().is_empty() || !all.without(self.scope.classes).is_empty()
+        !self.sees_all_of(ClassSet::one(Class::Logs).with(Class::Audit).with(Class::Findings))
+    }
+
+    /// Like [`Access::is_limited`], but lacking only the audit log does not count. This decides about what every plain
+    /// reader may see, such as rules and schedules.
+    pub fn is_scoped(&self) -> bool {
+        self.is_limited() && !self.sees_all_of(READER_CLASSES)
+    }
+
+    /// Returns whether the caller may see incidents, and what was copied from them. They expose values of any log event.
+    pub fn sees_incidents(&self) -> bool {
+        self.sees_all_of(ClassSet::one(Class::Logs).with(Class::Findings))
+    }
+
+    fn sees_all_of(&self, classes: ClassSet) -> bool {
+        self.scope.filter.trim().is_empty() && classes.without(self.scope.classes).is_empty()
     }
 }

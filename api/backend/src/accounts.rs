@@ -166,6 +166,9 @@ pub struct UserStatus {
     pub grant: Option<GrantStatus>,
     /// Groups to which an administrator added the user.
     pub groups: Vec<String>,
+    /// Only in the response to a change of rights, if it may have reached another person than was meant.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
 }
 
 open_enum! {
@@ -201,6 +204,7 @@ impl UserStatus {
             created: person.created.to_string(),
             grant: person.grant.as_ref().map(|grant| GrantStatus::of(grant, now)),
             groups: groups.map(|group| group.settings.name.clone()).collect(),
+            warning: None,
         }
     }
 }

@@ -278,7 +278,7 @@ impl Missing {
     /// Removes the figures for callers who see only some events, since counts per time range reveal information about
     /// the others.
     pub fn shown_to(access: &Access, missing: Vec<Missing>) -> Vec<Missing> {
-        if !access.is_limited() {
+        if !access.is_scoped() {
             return missing;
         }
         missing.into_iter().map(|missing| Missing { behind_events: None, oldest_missing: None, ..missing }).collect()

@@ -58,6 +58,9 @@ pub struct FleetNode {
     pub settings: Vec<FleetNodeSettings>,
     /// How it differs from its groups, one sentence each.
     pub drift: Vec<String>,
+    /// How it is hardened; absent if it has not told.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub security: Option<crate::SecurityStatus>,
 }
 
 open_enum! {

@@ -22,6 +22,7 @@ mod escalation;
 mod evidence;
 mod explain;
 mod failure;
+mod fair_share;
 mod fingerprint;
 mod fleet;
 mod forwarding;
@@ -52,12 +53,14 @@ mod query;
 mod rebuild;
 mod replication;
 mod report;
+pub mod requester;
 mod retention;
 mod rules;
 pub mod schedules;
 mod scraping;
 mod search;
 mod secrets;
+mod security;
 mod series;
 mod sought_names;
 pub mod sparkline;
@@ -74,7 +77,7 @@ mod verify;
 mod web;
 mod workflows;
 
-pub use access::Access;
+pub use access::{Access, READER_CLASSES};
 pub use accounts::{
     AccountReport, AccountStore, GrantStatus, GroupRequest, GroupStatus, ListedSession, ProfileRequest, RoleRequest,
     SessionList, SessionStatus, SignedIn, UserRequest, UserState, UserStatus,
@@ -131,6 +134,7 @@ pub use escalation::{
 pub use evidence::{CheckpointLog, CheckpointStatus, Evidence, WitnessStatus};
 pub use explain::{ExplainRequest, ExplainedIncident, ExplanationQueue};
 pub use failure::{ClusterFailure, FailureKind, fail};
+pub use fair_share::{FairShare, Portion};
 pub use fingerprint::fingerprint;
 pub use fleet::{
     FleetBackend, FleetChange, FleetHealth, FleetNode, FleetNodeSettings, FleetPreview, FleetPreviewEvent,
@@ -195,6 +199,7 @@ pub use secrets::{
     ContainsSecret, Credentials, INVITATION_PREFIX, TOKEN_PREFIX, mask_secrets, scrub_secrets, token_candidates,
     token_hash,
 };
+pub use security::SecurityStatus;
 pub use series::{SeriesBackend, SeriesStatus};
 pub use sought_names::SoughtNames;
 pub use sso::{SsoCheck, SsoMethod, SsoReport};

@@ -30,6 +30,12 @@ pub enum Unavailable {
     /// It cannot store its peers' control records, for this reason.
     #[error("this node cannot store its peers' revocations and erasures, because {0}")]
     MissesControl(String),
+    /// It has been unable to learn of revocations for longer than its settings allow.
+    #[error(
+        "this node has not heard from another full member within `accounts.max_offline`, so it cannot tell which \
+         credentials were revoked; restore the link, or raise that setting and restart the node"
+    )]
+    CutOff,
 }
 
 /// A node, as seen by the HTTP API. It answers only what concerns the whole node; each subsystem has its own trait.

@@ -7,8 +7,8 @@ use crate::host::HostStatus;
 use crate::open_enum::open_enum;
 use crate::secrets::scrub_secrets;
 use crate::{
-    BackupSchedule, CertificateStatus, ProblemStatus, RestrictedStatus, ScrapeStatus, SeriesStatus, SessionStatus,
-    TraceStatus,
+    BackupSchedule, CertificateStatus, ProblemStatus, RestrictedStatus, ScrapeStatus, SecurityStatus, SeriesStatus,
+    SessionStatus, TraceStatus,
 };
 
 /// A node's identity and health: the response of `GET /v1/status`.
@@ -77,6 +77,9 @@ pub struct Status {
     /// How long the node may accept a revoked session. Absent while there are no users.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sessions: Option<SessionStatus>,
+    /// How the node is hardened. Older nodes do not report it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub security: Option<SecurityStatus>,
     /// The settings file that takes precedence; absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub config_file: Option<String>,

@@ -7,6 +7,7 @@ use vigil_crdt::limits::{NAME_BYTES_MAX, TOKEN_FILTER_BYTES_MAX};
 use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::Permission;
 
+use crate::access::{INGESTED_CLASSES, READER_CLASSES};
 use crate::open_enum::open_enum;
 use crate::{Access, Boxed, ClassName, ClusterFailure, FailureKind, RoleName};
 
@@ -15,7 +16,7 @@ const EXPIRY_SECONDS_MAX: u64 = 100 * 366 * 86_400;
 
 const ROLES: &str = "reader, writer, operator or admin";
 
-const CLASSES: &str = "control, audit, findings, logs, metrics or traces; leave it out for all but control";
+const CLASSES: &str = "control, audit, findings, logs, metrics or traces; leave it out for those of the role";
 
 /// Request of `POST /v1/tokens`, validated by [`TokenRequest::read`].
 #[derive(Clone, Debug, Serialize, Deserialize, PartialEq, JsonSchema)]
@@ -28,8 +29,9 @@ pub struct TokenRequest {
     /// Validity in seconds. If absent, the token never expires.
     #[serde(default)]
     pub for_s: Option<u64>,
-    /// Classes that the token may query. Defaults to all except `control`, or to `logs` if there is a filter, because a
-    /// filter such as `NOT team:red` would match every audit event.
+    /// Classes that the token may query and write. By default it writes all, and queries all except `control` and, for a
+    /// reader of a new cluster, `audit`. With a filter it queries only `logs` by default, because a filter such as
+    /// `NOT team:red` would match every audit event.
     #[serde(default)]
     #[schemars(with = "Option<Vec<ClassName>>")]
     pub classes: Option<Vec<String>>,
@@ -90,6 +92,16 @@ pub struct TokenOrder {
     pub expires: Option<Timestamp>,
 }
 
+impl TokenOrder {
+    /// Takes the audit log from a reader for whom no classes were named.
+    pub fn withhold_audit_log(&mut self) {
+        if self.role == Role::Reader && !self.scope.named {
+            self.scope.classes = READER_CLASSES;
+            self.scope.named = true;
+        }
+    }
+}
+
 impl TokenRequest {
     /// Parses and validates the request. Its lifetime counts from `now`.
     pub fn read(&self, now: Timestamp) -> Result<TokenOrder, ClusterFailure> {
@@ -139,7 +151,9 @@ impl TokenRequest {
             ));
         }
         let limits_writes = role != Role::Reader && !filter.is_empty();
-        Ok(Scope { classes, named, filter, limits_writes })
+        // A filter alone narrows reading to logs, but an agent with one also sends its metrics and spans.
+        let writable = if self.classes.is_some() { classes.common(INGESTED_CLASSES) } else { INGESTED_CLASSES };
+        Ok(Scope { classes, named, filter, limits_writes, writable: Some(writable) })
     }
 
     fn expires(&self, now: Timestamp) -> Result<Option<Timestamp>, ClusterFailure> {
@@ -165,7 +179,24 @@ pub fn scope_warning(role: Role, scope: &Scope, now: Timestamp) -> Option<String
         format!("{what}; the filter of a new token does")
     });
     let reading = if role == Role::Writer { None } else { reading_warning(scope, now) };
-    joined([unenforced, reading])
+    joined([unenforced, class_warning(role, scope), reading])
+}
+
+/// Returns a warning if a token writes other classes than its creator expects.
+fn class_warning(role: Role, scope: &Scope) -> Option<String> {
+    let unlisted: Vec<&str> = INGESTED_CLASSES.without(scope.classes).iter().map(Class::name).collect();
+    // These are the classes of a filter alone, with which a new token writes the others too.
+    let has_only_filter = !scope.filter.is_empty() && scope.classes == ClassSet::one(Class::Logs);
+    match (role, scope.writable) {
+        (Role::Writer | Role::Operator, None) if !unlisted.is_empty() && !has_only_filter => Some(format!(
+            "it was created by an earlier release, so it can also write {}; `--class` limits what a new token writes",
+            unlisted.join(", ")
+        )),
+        (Role::Writer, Some(writable)) if writable.is_empty() => {
+            Some("it can write nothing, because clients send only logs, metrics and traces".to_owned())
+        }
+        _ => None,
+    }
 }
 
 /// Returns a warning if the scope may show other events than its creator expects.
@@ -179,10 +210,17 @@ pub(crate) fn reading_warning(scope: &Scope, now: Timestamp) -> Option<String> {
         let what = "its filter says only what it must not see";
         format!("{what}, so it sees every event that lacks these fields; say what it may see, such as `team:=blue`")
     });
-    joined([narrowed, excluding])
+    let sees_incidents =
+        scope.filter.is_empty() && scope.classes.has(Class::Logs) && scope.classes.has(Class::Findings);
+    let partial_audit = (scope.visible().has(Class::Audit) && !sees_incidents).then(|| {
+        let what =
+            "it does not see the audit events of response actions or the content of runs, which quote log events";
+        format!("{what}; those need `--class audit,logs,findings` and no filter")
+    });
+    joined([narrowed, excluding, partial_audit])
 }
 
-fn joined(warnings: [Option<String>; 2]) -> Option<String> {
+fn joined(warnings: impl IntoIterator<Item = Option<String>>) -> Option<String> {
     let warnings: Vec<String> = warnings.into_iter().flatten().collect();
     (!warnings.is_empty()).then(|| warnings.join(". Also, "))
 }
@@ -214,4 +252,8 @@ pub trait TokenBackend: Send + Sync {
 
     /// Returns whether any token or user was ever created. Until then loopback needs no credentials.
     fn has_tokens(&self) -> bool;
+
+    /// Returns whether a new reader sees the audit log only if that class is named. Clusters of earlier releases keep
+    /// their default, which includes it.
+    fn withholds_audit_log(&self) -> bool;
 }

@@ -12,7 +12,11 @@ use vigil_model::{Class, ClassSet, Timestamp};
 use vigil_query::{FieldTest, Filter, ParseError, Permission};
 
 use crate::auth::session::USER_PREFIX;
-use crate::http::failure::Failure;
+use crate::http::failure::{Failure, refusal};
+
+/// The fields in which audit events hold data of other classes: the labels and rows of a workflow's run, and the
+/// target, plan and output of an action.
+const FIELDS_WITH_COPIES: [&str; 2] = ["workflow.detail", "action.data"];
 
 /// The endpoints of a request's connection. [`crate::serve`] adds it to the extensions of every request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +47,12 @@ impl Connection {
 /// Returns what the caller may see. A scope that this version cannot parse permits nothing.
 pub(crate) fn permission(access: &Access, now: Timestamp) -> Result<Permission, Failure> {
     let permission = Permission::new(access.scope.classes, &access.scope.filter, now);
-    let permission = permission.map_err(|error| unreadable_scope(access, &error))?;
+    let mut permission = permission.map_err(|error| unreadable_scope(access, &error))?;
+    if !access.sees_incidents() {
+        for field in FIELDS_WITH_COPIES {
+            permission = permission.withholding(Class::Audit, Filter::field(field, FieldTest::Exists));
+        }
+    }
     if sees_hold_filters(access) {
         return Ok(permission);
     }
@@ -57,6 +66,16 @@ pub(crate) fn permission(access: &Access, now: Timestamp) -> Result<Permission, 
 /// Whether the caller may see the filters of legal holds, which tell who is under investigation.
 pub(crate) fn sees_hold_filters(access: &Access) -> bool {
     access.role == Role::Admin
+}
+
+/// Fails unless the caller may write events of this class.
+pub(crate) fn may_write(access: &Access, class: Class) -> Result<(), Failure> {
+    if access.scope.writable.is_none_or(|writable| writable.has(class)) {
+        return Ok(());
+    }
+    let message = format!("{} may not write events of class `{class}`", describe(access));
+    let hint = format!("use a token whose classes include `{class}`");
+    Err(refusal(FailureKind::Forbidden, "class_denied", &message, &hint))
 }
 
 /// Returns the filter that the caller's events must match, if any.
@@ -94,8 +113,27 @@ pub(crate) fn sees_all_of(access: &Access, needed: &[Class]) -> Result<(), Failu
     if access.scope.filter.is_empty() { Ok(()) } else { Err(scope_limited(access)) }
 }
 
-/// Fails if the caller sees only some events. Required for free text that may concern any event, such as the reason of
-/// an erasure or a legal hold.
+/// Fails unless the caller sees all that the node reads on its own behalf. Required for making it read something, since
+/// that does not keep to the caller's scope.
+pub(crate) fn sees_everything(access: &Access) -> Result<(), Failure> {
+    sees_all_of(access, &[Class::Findings, Class::Logs, Class::Metrics, Class::Traces, Class::Audit])
+}
+
+/// Fails if a text of rules would read series that the caller may not, whose values its alerts would then show.
+pub(crate) fn may_store_rules(access: &Access, text: &str) -> Result<(), Failure> {
+    match sees_everything(access) {
+        Err(failure) if vigil_detect::MetricFile::occurs_in(text) => Err(failure),
+        _ => Ok(()),
+    }
+}
+
+/// Fails if the caller sees less than a plain reader. Required for free text that may concern any event, such as the
+/// reason of an erasure or a legal hold.
+pub(crate) fn unscoped(access: &Access) -> Result<(), Failure> {
+    if access.is_scoped() { Err(scope_limited(access)) } else { Ok(()) }
+}
+
+/// Fails if the caller sees only some events, counting the audit log. Required for changing what the cluster shares.
 pub(crate) fn unlimited(access: &Access) -> Result<(), Failure> {
     if access.is_limited() { Err(scope_limited(access)) } else { Ok(()) }
 }

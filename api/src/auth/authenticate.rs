@@ -84,9 +84,9 @@ impl AccessRecheck {
         }
     }
 
-    /// See [`Access::is_limited`].
-    pub(crate) fn is_limited(&self) -> bool {
-        self.access.is_limited()
+    /// See [`Access::is_scoped`].
+    pub(crate) fn is_scoped(&self) -> bool {
+        self.access.is_scoped()
     }
 
     /// Returns whether the access is still valid, rechecking it periodically.

@@ -36,6 +36,16 @@ pub(crate) fn access(backend: &dyn Backend, text: &str, need: Need) -> Result<Ac
     Ok(Access { session: Some(session), ..access })
 }
 
+/// Returns the caller's access for something that needs more than its route. Without this, a user would act with the
+/// highest of their roles and the widest of their scopes.
+pub(crate) fn access_for(backend: &dyn Backend, caller: &Access, need: Need) -> Access {
+    let Some((session, store)) = caller.session.as_ref().zip(backend.accounts()) else { return caller.clone() };
+    let directory = store.directory();
+    let grants = directory.holder(session).map(|person| directory.grants(person, &session.groups));
+    let Access { role, scope, .. } = access_by(session.person, grants.unwrap_or_default(), need);
+    Access { role, scope, ..caller.clone() }
+}
+
 /// Returns the access that a user's grants give on a route that requires `need`.
 pub(crate) fn access_by(person: PersonId, mut grants: Vec<&Grant>, need: Need) -> Access {
     grants.retain(|grant| need.is_met_by(grant.role));

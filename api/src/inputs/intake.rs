@@ -5,9 +5,9 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
-use tokio::sync::OwnedSemaphorePermit;
-use vigil_backend::DRY_RUN_TARGET;
-use vigil_ingest::limits::WHOLE_BODY_BYTES_MAX;
+use vigil_backend::{DRY_RUN_TARGET, Portion};
+use vigil_ingest::limits::{WHOLE_BATCH_BYTES_MAX, WHOLE_BODY_BYTES_MAX};
+use vigil_ingest::protocols::Undecodable;
 use vigil_ingest::{Asked, Batch, DecoderConfig, InputKind, Writer};
 use vigil_model::{Class, Records, Timestamp};
 
@@ -28,9 +28,9 @@ pub(super) struct Intake {
     /// Whether this is a dry run that stores nothing.
     pub(super) debug: bool,
     input_kind: InputKind,
-    _place: OwnedSemaphorePermit,
+    _place: Portion,
     /// The body's reservation of the memory for buffered bodies.
-    pub(super) room: Option<OwnedSemaphorePermit>,
+    pub(super) room: Option<Portion>,
 }
 
 impl Intake {
@@ -43,7 +43,7 @@ impl Intake {
         usual: Asked,
     ) -> Result<Intake, Failure> {
         let name = Params::of_uri(&parts.uri).peek("source").map(str::to_owned);
-        let mut decoder_config = decoder_config(app, input_kind, parts, name.as_deref())?;
+        let mut decoder_config = decoder_config(app, input_kind, Class::Logs, parts, name.as_deref())?;
         let order = RequestOptions::read(parts, &decoder_config, usual)?;
         decoder_config.request_options = (!order.field_options.is_empty()).then(|| Arc::new(order.field_options));
         let place = app.ingest_place()?;
@@ -93,6 +93,14 @@ impl Intake {
             counts.note(&why, "", self.app.backend.now());
         }
         Failure::Body(why)
+    }
+
+    /// Returns the failure of a body that is a JSON list of events.
+    pub(super) fn refused_list(&self, why: Undecodable) -> Failure {
+        match why {
+            Undecodable::Json(_) => self.undecodable(why),
+            Undecodable::TooLarge => Failure::TooLarge { limit: WHOLE_BATCH_BYTES_MAX },
+        }
     }
 
     /// Submits the events for a protocol without per-event results. Fails if the node refused them or if any were

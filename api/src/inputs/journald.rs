@@ -12,6 +12,7 @@ use axum::http::header;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use vigil_ingest::{DecoderConfig, Format, InputKind};
+use vigil_model::Class;
 
 use super::decoder_config;
 use super::stream::Stream;
@@ -50,7 +51,7 @@ async fn upload(State(app): State<Arc<App>>, request: Request) -> Response {
 }
 
 async fn taken(app: &App, parts: &Parts, body: Body) -> Result<(), Failure> {
-    let placed = decoder_config(app, InputKind::Journald, parts, None)
+    let placed = decoder_config(app, InputKind::Journald, Class::Logs, parts, None)
         .and_then(|decoder_config| Ok((decoder_config, app.ingest_place()?)));
     let (decoder_config, _place) = match placed {
         Ok(placed) => placed,

@@ -25,8 +25,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
-use tokio::sync::OwnedSemaphorePermit;
-use vigil_backend::{Access, SubmitOptions, run_blocking};
+use vigil_backend::{Access, Portion, SubmitOptions, run_blocking};
 use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Transforms};
 use vigil_model::Class;
@@ -59,11 +58,12 @@ fn encoding_header(op: &mut Operation) {
 
 pub(crate) use errors::in_client_format;
 
-/// Returns how to decode a request: as its source specifies, and limited by the filter of its token. The source is the
+/// Returns how to decode a request: as its source specifies, and limited by the scope of its token. The source is the
 /// one that owns the socket, or else the one that the client names. Every input gets its config here.
 pub(crate) fn decoder_config(
     app: &App,
     input_kind: InputKind,
+    class: Class,
     parts: &Parts,
     name: Option<&str>,
 ) -> Result<DecoderConfig, Failure> {
@@ -72,6 +72,7 @@ pub(crate) fn decoder_config(
         return Err(Failure::Closed(input_kind.name()));
     }
     let access = parts.extensions.get::<Access>().expect("the guard sets it before every handler");
+    access::may_write(access, class)?;
     let write_filter = access::write_filter(access, app.backend.now())?.map(Arc::new);
     Ok(DecoderConfig { write_filter, ..source.decoder_config.clone() })
 }
@@ -82,10 +83,10 @@ pub(crate) async fn whole_body(
     headers: &HeaderMap,
     body: Body,
     limit: usize,
-) -> Result<(Vec<u8>, Option<OwnedSemaphorePermit>), Failure> {
+) -> Result<(Vec<u8>, Option<Portion>), Failure> {
     let reader = BodyReader::open_whole(headers, body, limit, app.options.time_limit).await?;
     let mut reader = reader.sniffing();
-    let mut room: Option<OwnedSemaphorePermit> = None;
+    let mut room: Option<Portion> = None;
     match reader.collect(|bytes| admit(app, &mut room, bytes)).await {
         Ok(bytes) => match Encoding::of(headers)?.unpack_whole(&bytes, limit) {
             None => Ok((bytes, room)),
@@ -106,11 +107,14 @@ pub(crate) async fn whole_body(
 }
 
 /// Reserves memory for `bytes` more.
-pub(crate) fn admit(app: &App, room: &mut Option<OwnedSemaphorePermit>, bytes: usize) -> Result<(), Failure> {
-    let more = app.keyed_room(bytes)?;
+pub(crate) fn admit(app: &App, room: &mut Option<Portion>, bytes: usize) -> Result<(), Failure> {
     match room {
-        Some(room) => room.merge(more),
-        None => *room = Some(more),
+        Some(room) => {
+            if !room.try_grow(bytes) {
+                return Err(Failure::KeyedFull);
+            }
+        }
+        None => *room = Some(app.keyed_room(bytes)?),
     }
     Ok(())
 }

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use axum::http::request::Parts;
-use tokio::sync::OwnedSemaphorePermit;
 use tracing::Instrument;
+use vigil_backend::{Portion, run_detached};
 use vigil_ingest::limits::KEYED_BYTES_MAX;
 use vigil_ingest::{DecoderConfig, InputKind};
 use vigil_metrics::WriteReport;
 use vigil_metrics::push::{DECODED_BYTES_MAX, PushError, Pushed, REQUEST_BYTES_MAX, Reserve};
+use vigil_model::Class;
 
 use super::{admit, decoder_config, run_decoding};
 use crate::app::App;
@@ -22,7 +23,7 @@ pub(super) struct SampleIntake {
     app: Arc<App>,
     /// Only its token's filter and its source's counters apply to samples.
     decoder_config: DecoderConfig,
-    _place: OwnedSemaphorePermit,
+    _place: Portion,
 }
 
 /// The decoder of a protocol. It returns the samples, and the details that the protocol's response needs.
@@ -45,13 +46,13 @@ struct Decoded<T> {
     pushed: Pushed,
     details: T,
     /// The samples' reservation of the memory for requests.
-    _room: Option<OwnedSemaphorePermit>,
+    _room: Option<Portion>,
 }
 
 impl SampleIntake {
     /// Performs all checks that do not need the body.
     pub(super) fn admit(app: &Arc<App>, input_kind: InputKind, parts: &Parts) -> Result<SampleIntake, Failure> {
-        let decoder_config = decoder_config(app, input_kind, parts, None)?;
+        let decoder_config = decoder_config(app, input_kind, Class::Metrics, parts, None)?;
         Ok(SampleIntake { app: Arc::clone(app), decoder_config, _place: app.ingest_place()? })
     }
 
@@ -62,7 +63,7 @@ impl SampleIntake {
         decode: impl Decode<T>,
     ) -> Result<Stored<T>, Failure> {
         // A write goes on if its sender leaves, so its slot and its memory must stay reserved.
-        let stored = tokio::spawn(self.decode_and_write(body, decode).in_current_span()).await;
+        let stored = run_detached(self.decode_and_write(body, decode).in_current_span()).await;
         stored.map_err(|error| Failure::Internal(error.to_string()))?
     }
 

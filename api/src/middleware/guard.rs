@@ -13,10 +13,10 @@ use axum::middleware::Next;
 use axum::response::Response;
 use futures::FutureExt;
 use tracing::Instrument;
-use vigil_backend::Access;
+use vigil_backend::{Access, Unavailable, requester};
 use vigil_signin::rate_limits::RateKey;
 
-use super::{restricted, trace};
+use super::{fairness, restricted, trace};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::audit::searches::SearchAudit;
@@ -27,10 +27,14 @@ use crate::auth::origin::check_origin_and_host;
 use crate::http::failure::Failure;
 use crate::http::{body, public_url};
 use crate::inputs::{self, Dialect};
+use crate::server::activity::until_end;
 use crate::web;
 
 /// Stands for the route of a request that has none, in metrics and logs.
 const UNKNOWN_ROUTE: &str = "other";
+
+/// The beginnings of the routes that alerting depends on. Each has a secret of its own instead of a token or a user.
+const FOR_ALERTING: [&str; 3] = ["/ack/", "/v1/callbacks/", "/v1/heartbeats/"];
 
 /// Admits or refuses a request, counts it, and turns a panic into an error response.
 pub(crate) async fn guard(State(app): State<Arc<App>>, mut request: Request, next: Next) -> Response {
@@ -44,8 +48,9 @@ pub(crate) async fn guard(State(app): State<Arc<App>>, mut request: Request, nex
     let response = match admit(&app, &route, need, &mut request) {
         Ok(()) => {
             let search = SearchAudit::begin(&app, &route, &mut request);
-            let answer = answer_closing(&app, request, next, dialect).instrument(span.clone()).await;
-            let answer = app.held(answer).unwrap_or_else(|failure| dialect.refusal(failure));
+            let client = fairness::requester_of(request.extensions().get());
+            let answering = answer_fairly(&app, need, request, next, dialect).instrument(span.clone());
+            let answer = requester::scope(client, answering).await;
             if let Some(search) = search {
                 search.end(&app, &answer).await;
             }
@@ -84,6 +89,21 @@ async fn refused(request: Request, failure: Failure, dialect: Dialect) -> Respon
     let (parts, body) = request.into_parts();
     body::refuse(&parts.headers, body).await;
     dialect.refusal(failure)
+}
+
+/// Answers within the current requester's share of connections, CPU time and memory.
+async fn answer_fairly(app: &App, need: Need, mut request: Request, next: Next, dialect: Dialect) -> Response {
+    let open = match app.fairness.open_request(requester::current(), need) {
+        Ok(open) => open,
+        Err(failure) => return refused(request, failure, dialect).await,
+    };
+    request.extensions_mut().insert(open.clone());
+    let handler = answer_closing(app, request, next, dialect).boxed();
+    let answer = if need == Need::Read { app.fairness.read(&open, handler).await } else { Ok(handler.await) };
+    match answer.and_then(|answer| app.held(answer)) {
+        Ok(answer) => answer.map(|body| until_end(body, open)),
+        Err(failure) => dialect.refusal(failure),
+    }
 }
 
 /// Sets `Connection: close` if part of the body was left unread, since the bytes that follow are not a request. Not
@@ -138,7 +158,9 @@ impl RefusedRequest {
 fn admit(app: &App, route: &str, need: Need, request: &mut Request) -> Result<(), RefusedRequest> {
     check_origin_and_host(app, request)?;
     if !is_always_served(route, request.method(), need) {
-        app.backend.serving().map_err(Failure::NotServing)?;
+        let is_alerting = FOR_ALERTING.iter().any(|start| route.starts_with(start));
+        let serving = if is_alerting { serving_alerts(app) } else { app.backend.serving() };
+        serving.map_err(Failure::NotServing)?;
     }
     if need == Need::Nothing {
         return Ok(check_member_role(app, route, need, request)?);
@@ -162,6 +184,14 @@ fn admit(app: &App, route: &str, need: Need, request: &mut Request) -> Result<()
             Err(audited_refusal(app, request, Some(access), failure))
         }
         Err(failure) => Err(audited_refusal(app, request, None, failure)),
+    }
+}
+
+/// A node that is cut off still pages, so jobs must be able to report to it, and people to acknowledge.
+pub(crate) fn serving_alerts(app: &App) -> Result<(), Unavailable> {
+    match app.backend.serving() {
+        Err(Unavailable::CutOff) => Ok(()),
+        other => other,
     }
 }
 

@@ -136,7 +136,8 @@ impl Visit {
     /// Actions are audit events about values from any log, so a caller with a limited scope sees none.
     fn open(app: &Arc<App>, request: &Request) -> Result<Visit, Failure> {
         let access = access::of(request).clone();
-        access::unlimited(&access)?;
+        access::unscoped(&access)?;
+        access::sees_all_of(&access, &[vigil_model::Class::Audit])?;
         let absent = || fail(FailureKind::NotFound, "no_actions", "this node has no actions", "ask another member");
         let actions = app.backend.actions().ok_or_else(absent)?;
         Ok(Visit { app: app.clone(), actions, access, address: public_url::client(request) })

@@ -78,6 +78,13 @@ fn open<'a>(app: &'a App, request: &Request) -> Result<&'a dyn CheckBackend, Fai
     backend(app)
 }
 
+/// Probing and the secrets of heartbeats are for those who may change the documents of checks.
+fn open_to_manage<'a>(app: &'a App, request: &Request) -> Result<&'a dyn CheckBackend, Failure> {
+    let checks = open(app, request)?;
+    access::unlimited(access::of(request))?;
+    Ok(checks)
+}
+
 /// `GET /v1/checks`
 async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     let checks = open(&app, &request)?;
@@ -90,7 +97,7 @@ async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response,
 
 /// `POST /v1/checks/try`. It is audited because it makes the node contact a host.
 async fn try_check(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    let checks = open(&app, &request)?;
+    let checks = open_to_manage(&app, &request)?;
     let act = AuditedAction::of("check.try", &request).without_message();
     let wanted: CheckTrialRequest = json_body::read(&app, request).await?;
     let trial = checks.try_check(wanted).await.map_err(Failure::Cluster);
@@ -99,7 +106,7 @@ async fn try_check(State(app): State<Arc<App>>, request: Request) -> Result<Resp
 
 /// `POST /v1/checks/{id}/url`
 async fn url(State(app): State<Arc<App>>, Path(id): Path<String>, request: Request) -> Result<Response, Failure> {
-    let checks = open(&app, &request)?;
+    let checks = open_to_manage(&app, &request)?;
     let act = AuditedAction::of("heartbeat.reveal", &request).with("document.id", &id);
     let base = public_url::link(&app, &request, "/v1/heartbeats");
     let HeartbeatUrlRequest { rotate } = json_body::read(&app, request).await?;

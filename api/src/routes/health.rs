@@ -94,7 +94,7 @@ pub(super) fn routes(api: &mut Routes) {
 /// `GET /v1/status`
 async fn status(State(app): State<Arc<App>>, request: Request) -> Response {
     let mut status = app.backend.status();
-    if access::of(&request).is_limited() {
+    if access::sees_everything(access::of(&request)).is_err() {
         // Samples of unparsable events bypass the scope filter, so hide them.
         status.ingest.sources.iter_mut().for_each(SourceStatus::hide_sample);
     }

@@ -96,6 +96,8 @@ async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response,
 
 /// `POST /v1/workflows/dry-run`. It is audited because it runs queries.
 async fn dry_run(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
+    // Thresholds read metrics, the weekly report reads traces, and the plans of actions belong to the audit log.
+    access::sees_everything(access::of(&request))?;
     let workflows = open(&app, &request)?;
     let act = AuditedAction::of("workflow.dry_run", &request);
     let wanted: DryRunRequest = json_body::read(&app, request).await?;

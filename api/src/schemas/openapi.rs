@@ -23,10 +23,10 @@ const INTRODUCTION: &str = "Ingest, search and follow events, and administer the
     - 401 `wrong_token`: the token is unknown, expired or revoked.\n\
     - 401 `bad_authorization`: the Authorization header has an unsupported scheme or occurs twice.\n\
     - 403 `role_needed`: the role is insufficient; the message names the required one.\n\
-    - 403 `class_denied`: the token may not query this class.\n\
+    - 403 `class_denied`: the token may not query or write this class.\n\
     - 403 `scope_limited`: the endpoint concerns all events (rules, dashboards, legal holds, erasures, retention), \
     but the token has a filter or lacks one of the classes `logs`, `audit` and `findings`. Incidents also refuse a \
-    token with a filter, but do not require `audit`.\n\
+    token with a filter, but do not require `audit`. Nor does reading with `metrics` and `traces`.\n\
     - 403 `scope_unreadable`: a newer version created the token, and this one cannot parse its filter.\n\
     - 403 `foreign_host`: a request on loopback names a host that is not loopback.\n\
     - 403 `foreign_origin`: a page of another origin sent a method other than GET, used Basic authentication or \

@@ -16,9 +16,8 @@ use futures::stream;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
-use vigil_backend::{Access, Backend, PeerState, PeerStatus, Topic, Watcher};
+use vigil_backend::{Access, Backend, PeerState, PeerStatus, Portion, Topic, Watcher};
 
 use crate::Stop;
 use crate::app::App;
@@ -73,7 +72,7 @@ struct Subscription {
     heartbeat: Duration,
     stop: Stop,
     recheck: AccessRecheck,
-    _place: OwnedSemaphorePermit,
+    _place: Portion,
 }
 
 /// The data of one server-sent event.
@@ -109,17 +108,17 @@ async fn stream(State(app): State<Arc<App>>, request: Request) -> Result<Respons
 
 /// The topics whose routes the caller may read.
 fn visible(access: &Access) -> BTreeSet<Topic> {
-    let incidents = access::sees_all(access).is_ok();
-    let unlimited = !access.is_limited();
+    let incidents = access.sees_incidents();
+    let unscoped = !access.is_scoped();
     let operator = Need::Operate.admits(access);
     let topics = [
         (Topic::Incidents, incidents),
         (Topic::Silences, incidents),
-        (Topic::Rules, unlimited),
+        (Topic::Rules, unscoped),
         (Topic::Dashboards, true),
-        (Topic::Documents, unlimited || access.session.is_some()),
+        (Topic::Documents, unscoped || access.session.is_some()),
         (Topic::Peers, operator),
-        (Topic::Privacy, operator && unlimited),
+        (Topic::Privacy, operator && unscoped),
         (Topic::Accounts, Need::Administer.admits(access)),
     ];
     topics.into_iter().filter_map(|(topic, may)| may.then_some(topic)).collect()

@@ -56,8 +56,8 @@ struct CreateArgs {
     /// Limit queries and ingest to events that match this filter: log events, unless --class names others
     #[arg(long, value_parser = filter, value_name = "VQL")]
     filter: Option<String>,
-    /// Limit queries to these classes: logs, metrics, traces, audit, findings, control [default: all but control; with
-    /// --filter, logs]
+    /// Limit queries and ingest to these classes: logs, metrics, traces, audit, findings, control [default: those of
+    /// the role; with --filter, queries see logs]
     #[arg(long = "class", value_delimiter = ',', value_parser = class, value_name = "CLASS,…")]
     classes: Option<Vec<Class>>,
 }

@@ -96,6 +96,7 @@ fn read_op(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
         kind::STORAGE => read_storage(fields)?,
         kind::PLACE => read_place(fields)?,
         step @ (kind::SEARCH | kind::SEARCHED | kind::UNREACHED | kind::CLEANED) => read_coverage(step, fields)?,
+        step @ (kind::FILES | kind::MENTIONS | kind::LATE_FILTER) => read_coverage(step, fields)?,
         step @ (kind::TABLE | kind::TABLE_SEARCHED | kind::TABLE_CLEANED | kind::TABLE_FORGET) => {
             read_table(step, fields)?
         }
@@ -139,12 +140,17 @@ fn read_token(fields: &Fields<'_, '_>) -> Result<Op, ReadError> {
         None => String::new(),
     };
     let limits_writes = fields.0.get("control.limits_writes") == Some(Value::Bool(true));
+    let writable = match fields.0.get("control.writable_set") {
+        Some(Value::Int(set)) => Some(ClassSet(u8::try_from(set).map_err(|_| ReadError::Malformed)?)),
+        Some(_) => return Err(ReadError::Malformed),
+        None => None,
+    };
     Ok(Op::CreateToken {
         id: fields.token()?,
         hash: Hash::from_hex(fields.text("control.hash")?).ok_or(ReadError::Malformed)?,
         name: fields.name()?,
         role: Role::parse(fields.text("control.role")?).ok_or(ReadError::Malformed)?,
-        scope: Scope { classes, named: are_named(fields, classes), filter, limits_writes },
+        scope: Scope { classes, named: are_named(fields, classes), filter, limits_writes, writable },
         expires: fields.time("control.expires")?,
     })
 }

@@ -44,6 +44,8 @@ pub struct Scope {
     pub filter: String,
     /// Whether the filter also limits the events that the token may write. Tokens of earlier releases lack this.
     pub limits_writes: bool,
+    /// The classes that the token may write. Tokens of earlier releases lack this, and write all that their role allows.
+    pub writable: Option<ClassSet>,
 }
 
 impl Scope {
@@ -60,7 +62,7 @@ impl Scope {
 impl Default for Scope {
     fn default() -> Scope {
         let classes = ClassSet::ALL.without(ClassSet::one(Class::Control));
-        Scope { classes, named: false, filter: String::new(), limits_writes: false }
+        Scope { classes, named: false, filter: String::new(), limits_writes: false, writable: None }
     }
 }
 

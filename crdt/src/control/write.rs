@@ -18,7 +18,8 @@
 //! - `token.create`: creates a token. Fields: `control.token`, `control.hash`, `control.name`, `control.role`
 //!   (`reader`, `writer`, `operator`, `admin`), `control.class_set`, `control.classes`, `control.classes_named`? (true
 //!   if the default set was given explicitly), `control.filter`?, `control.limits_writes`? (true if the filter also
-//!   applies to what the token writes), `control.expires`? (time)
+//!   applies to what the token writes), `control.writable_set`? (the classes that it may write, as a number),
+//!   `control.expires`? (time)
 //! - `token.revoke`: revokes it permanently. Fields: `control.token`
 //! - `log.fork`: one author signed both headers for one position. Fields: `control.lower`, `control.upper`,
 //!   `control.log`, `control.seq`
@@ -44,6 +45,9 @@
 //!   16 texts of 1,024 bytes)
 //! - `erasure.cleaned`: the author has erased the events from the objects of the removed `control.node`. Fields:
 //!   `control.request`, `control.events` (those of the request), `control.held`
+//! - `erasure.files`, `erasure.mentions`: the author's backups, and the other places, that may still have the data.
+//!   Fields: `control.request`, `control.places` (at most 64 texts of 1,024 bytes)
+//! - `erasure.late_filter`: the author erases late events. Fields: `control.request`, `control.late_until`
 //! - `table.declare`: the author exports to the lake's table `control.table`. Fields: `control.class`, `control.location`
 //! - `table.searched`: the author has added the matching events of `control.table` to `control.request`
 //! - `table.cleaned`: the author has erased the events of `control.request` from `control.table`. Fields:
@@ -141,6 +145,9 @@ pub(super) mod kind {
     pub(in crate::control) const SEARCHED: &str = "erasure.searched";
     pub(in crate::control) const UNREACHED: &str = "erasure.unreached";
     pub(in crate::control) const CLEANED: &str = "erasure.cleaned";
+    pub(in crate::control) const FILES: &str = "erasure.files";
+    pub(in crate::control) const MENTIONS: &str = "erasure.mentions";
+    pub(in crate::control) const LATE_FILTER: &str = "erasure.late_filter";
     pub(in crate::control) const TABLE: &str = "table.declare";
     pub(in crate::control) const TABLE_SEARCHED: &str = "table.searched";
     pub(in crate::control) const TABLE_CLEANED: &str = "table.cleaned";
@@ -200,6 +207,9 @@ fn push_op(fields: &mut RecordBuilder, op: &Op) {
             }
             if scope.limits_writes {
                 fields.push("control.limits_writes", Value::Bool(true));
+            }
+            if let Some(writable) = scope.writable {
+                fields.push("control.writable_set", Value::Int(i64::from(writable.0)));
             }
             if let Some(expires) = expires {
                 fields.push("control.expires", Value::Time(*expires));

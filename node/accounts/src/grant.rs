@@ -50,7 +50,7 @@ impl Grant {
 
     /// Returns the scope for requests.
     pub fn scope(&self) -> Scope {
-        Scope { classes: self.classes, named: true, filter: self.filter.clone(), limits_writes: false }
+        Scope { classes: self.classes, named: true, filter: self.filter.clone(), ..Scope::default() }
     }
 
     /// Returns what both allow, for grants that were set concurrently. A reader and a writer have nothing in common.

@@ -127,6 +127,13 @@ pub const SETTINGS: &[Setting] = &[
         help: "Whether a local account needs more than its password to sign in on this node.",
     },
     Setting {
+        path: "accounts.max_offline",
+        kind: Kind::AgeOrNone(10_000, YEAR_MS),
+        default: "none",
+        help: "After this long without word from another full member, the node refuses tokens and users, which \
+            may have been revoked. It still accepts events.",
+    },
+    Setting {
         path: "peers.advertise",
         kind: Kind::Addresses("auto", ADVERTISED_MAX),
         default: "auto",
@@ -197,6 +204,13 @@ pub const SETTINGS: &[Setting] = &[
             joins with it through join.url.",
     },
     Setting {
+        path: "join.restricted_secret_file",
+        kind: Kind::PathOrNone,
+        default: "none",
+        help: "File with another such secret, which admits only restricted members. A node without join.secret_file \
+            joins with it through join.url.",
+    },
+    Setting {
         path: "join.url",
         kind: Kind::Urls(256),
         default: "none",
@@ -227,6 +241,13 @@ pub const SETTINGS: &[Setting] = &[
         default: "none",
         help: "File with lines NAME ROLE SECRET. The founder creates each token whose name and secret the cluster \
             never had.",
+    },
+    Setting {
+        path: "bootstrap.closed",
+        kind: Kind::Flag,
+        default: "false",
+        help: "Until the first token or account exists, serve only local requests, even with insecure_http. It applies \
+            to data directories that were created with it. The container image sets it.",
     },
     Setting {
         path: "storage.sync",
@@ -469,7 +490,7 @@ pub const SETTINGS: &[Setting] = &[
         path: "query.concurrency",
         kind: Kind::Count(1, 1_024),
         default: "16",
-        help: "Maximum number of concurrent queries, which share the threads; a few more wait for up to two seconds, \
+        help: "Concurrent queries of clients, besides a reserve for fairness; a few more wait for up to two seconds, \
             others get 429.",
     },
     Setting {
@@ -482,7 +503,7 @@ pub const SETTINGS: &[Setting] = &[
         path: "query.memory",
         kind: Kind::SizeOrAuto(MIB, 1 << 60),
         default: "auto",
-        help: "Memory for all running queries together; beyond it the largest fails. auto is a quarter of the memory \
+        help: "Memory for all running queries together; beyond it a large one fails. auto is a quarter of the memory \
             of the machine or its cgroup.",
     },
     Setting {

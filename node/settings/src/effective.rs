@@ -46,11 +46,13 @@ impl Loaded {
                 .collect(),
             status_page: crate::status_page::listener(&self.values),
             second_factor_required: at("accounts.second_factor").to_string() == "required",
+            max_offline: age_of(at("accounts.max_offline")),
             outbound: self.outbound.clone(),
             peers: peers(&at),
             join: JoinSettings {
                 ticket_file: file_of(at("join.ticket_file")),
                 secret_file: file_of(at("join.secret_file")),
+                restricted_secret_file: file_of(at("join.restricted_secret_file")),
                 urls: list_of(at("join.url")).unwrap_or_default(),
                 founder: text_of(at("join.founder")),
                 edge: at("profile").to_string() == "edge",
@@ -58,6 +60,7 @@ impl Loaded {
             bootstrap: BootstrapSettings {
                 admin: text_of(at("bootstrap.admin")).zip(file_of(at("bootstrap.admin_password_file"))),
                 tokens_file: file_of(at("bootstrap.tokens_file")),
+                closed: flag_of(at("bootstrap.closed")),
             },
             storage: Storage {
                 sync: if at("storage.sync").to_string() == "interval" { Sync::Interval } else { Sync::Always },

@@ -70,6 +70,8 @@ pub struct Settings {
     pub status_page: Option<crate::StatusPageListener>,
     /// `accounts.second_factor`
     pub second_factor_required: bool,
+    /// `accounts.max_offline`
+    pub max_offline: Option<Duration>,
     /// The proxy and certificate authorities for outside services.
     pub outbound: vigil_client::Outbound,
     /// The language model.
@@ -111,6 +113,8 @@ pub struct JoinSettings {
     pub ticket_file: Option<PathBuf>,
     /// `join.secret_file`
     pub secret_file: Option<PathBuf>,
+    /// `join.restricted_secret_file`
+    pub restricted_secret_file: Option<PathBuf>,
     /// `join.url`
     pub urls: Vec<String>,
     /// `join.founder`
@@ -126,6 +130,8 @@ pub struct BootstrapSettings {
     pub admin: Option<(String, PathBuf)>,
     /// `bootstrap.tokens_file`
     pub tokens_file: Option<PathBuf>,
+    /// `bootstrap.closed`
+    pub closed: bool,
 }
 
 /// `backup.*`

@@ -3,6 +3,7 @@
 mod calendar_feeds;
 mod contacts;
 mod erasure;
+mod hardening;
 mod partition;
 mod restore;
 mod restricted;

@@ -14,7 +14,7 @@ fn on_disk(site: &Site) -> String {
 }
 
 /// Returns the ids of the store's keys that the control log gives to a member.
-fn keys_of(admin: &Caller, name: &str) -> BTreeSet<String> {
+pub(super) fn keys_of(admin: &Caller, name: &str) -> BTreeSet<String> {
     let peers = admin.get("/v1/peers");
     let peer = peers["peers"].as_array().expect("peers").iter().find(|peer| peer["name"] == name).expect("a member");
     let suffix = format!(".{}", peer["node"].as_str().expect("a key"));

@@ -81,6 +81,21 @@ fn null_fields_and_unreadable_keys_void_nothing() {
 }
 
 #[test]
+fn rights_that_are_given_by_a_name_from_the_provider_come_with_a_warning() {
+    let (office, _provider, _) = start();
+    office.furnish("blue-team");
+    groups_after_sign_in(&office, "id-grace");
+    let change = |arguments: &[&str]| -> serde_json::Value {
+        serde_json::from_str(&office.admin(&[arguments, &["--json"]].concat())).expect("a user")
+    };
+    let by_name = change(&["user", "role", "grace.hopper", "writer"]);
+    for user in [&by_name, &change(&["group", "add", "blue", "grace.hopper"])] {
+        assert!(user["warning"].as_str().is_some_and(|warning| warning.contains("`id-grace`")), "{user}");
+    }
+    assert!(change(&["user", "role", by_name["id"].as_str().expect("an id"), "reader"])["warning"].is_null());
+}
+
+#[test]
 fn failing_user_info_costs_only_the_groups_and_says_so() {
     let (office, _provider, _) = start();
     office.furnish("blue-team");

@@ -18,7 +18,9 @@ const PERMISSIONS = {
   readMetrics: { roles: READERS, classes: ['?metrics'] },
   readAllMetrics: { roles: READERS, classes: ['metrics'] },
   readIncidents: { roles: READERS, classes: ['logs', 'findings'] },
-  readAll: { roles: READERS, classes: ALL_EVENTS },
+  readAudit: { roles: READERS, classes: ['?audit'] },
+  readActions: { roles: READERS, classes: ALL_EVENTS },
+  readAll: { roles: READERS, classes: ['logs', 'findings', 'metrics', 'traces'] },
   operate: { roles: OPERATORS, classes: [] },
   operateAll: { roles: OPERATORS, classes: ALL_EVENTS },
   admin: { roles: ['admin'], classes: [] },
@@ -57,6 +59,8 @@ class Session {
   );
 
   can(permission: Permission): boolean {
+    // Rules and other documents are open to either set of classes.
+    if (permission === 'readAll' && this.can('readActions')) return true;
     const { roles, classes } = PERMISSIONS[permission];
     const has = (suffix: string) => roles.some((role) => this.#rights.includes(role + suffix));
     return this.open || (has('') && classes.every((name) => has(`:${name}`)));

@@ -15,8 +15,7 @@ use axum::http::request::Parts;
 use axum::http::{StatusCode, Uri};
 use axum::response::Response;
 use serde::Deserialize;
-use tokio::sync::OwnedSemaphorePermit;
-use vigil_backend::{Access, run_blocking};
+use vigil_backend::{Access, Portion, run_blocking};
 use vigil_ingest::limits::{HEC_BODY_BYTES_MAX, WHOLE_BATCH_BYTES_MAX};
 use vigil_ingest::protocols::hec::{Events, Fault};
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Writer};
@@ -131,9 +130,9 @@ fn describe_health(op: &mut Operation) {
 
 /// Acquires an ingest slot and returns the decoder config of the socket's source, or else of the source named like the
 /// token.
-pub(super) fn place(app: &App, parts: &Parts) -> Result<(DecoderConfig, OwnedSemaphorePermit), Failure> {
+pub(super) fn place(app: &App, parts: &Parts) -> Result<(DecoderConfig, Portion), Failure> {
     let name = parts.extensions.get::<Access>().map(|access| access.name.as_str());
-    Ok((inputs::decoder_config(app, InputKind::Hec, parts, name)?, app.ingest_place()?))
+    Ok((inputs::decoder_config(app, InputKind::Hec, Class::Logs, parts, name)?, app.ingest_place()?))
 }
 
 /// Returns the channel that a request names in a header or in its query.
@@ -192,7 +191,7 @@ fn is_true(text: &str) -> bool {
     text == "1" || text.eq_ignore_ascii_case("true")
 }
 
-type Held = (Batch, Option<String>, Vec<OwnedSemaphorePermit>);
+type Held = (Batch, Option<String>, Vec<Portion>);
 
 /// Parses all events before submitting any. If none can be parsed, nothing is stored and the client gets the reason.
 fn read(

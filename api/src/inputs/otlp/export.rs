@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use axum::http::request::Parts;
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
-use vigil_backend::{Backend, run_blocking};
+use tokio::sync::mpsc;
+use vigil_backend::{Backend, Portion, run_blocking};
 use vigil_ingest::protocols::otlp::{Encoding, Export};
 use vigil_ingest::{Batch, DecoderConfig, InputKind, Rejects, Transforms, Writer};
 use vigil_model::{Class, Records};
@@ -22,13 +22,13 @@ const CHUNKS_BETWEEN: usize = 2;
 /// An ingest slot, and the decoder config for the request.
 pub(super) struct IngestSlot {
     decoder_config: DecoderConfig,
-    _permit: OwnedSemaphorePermit,
+    _permit: Portion,
 }
 
 impl IngestSlot {
     /// Acquires a slot and looks up the request's source.
-    pub(super) fn take(app: &App, parts: &Parts) -> Result<IngestSlot, Failure> {
-        let decoder_config = inputs::decoder_config(app, InputKind::Otlp, parts, None)?;
+    pub(super) fn take(app: &App, class: Class, parts: &Parts) -> Result<IngestSlot, Failure> {
+        let decoder_config = inputs::decoder_config(app, InputKind::Otlp, class, parts, None)?;
         Ok(IngestSlot { decoder_config, _permit: app.ingest_place()? })
     }
 }

@@ -161,9 +161,9 @@ impl Admitted {
     /// Performs all checks that do not need the body.
     fn of(app: &Arc<App>, signal: Signal, parts: &Parts) -> Result<Admitted, Failure> {
         match signal {
-            Signal::Logs => export::IngestSlot::take(app, parts).map(Admitted::Logs),
+            Signal::Logs => export::IngestSlot::take(app, Class::Logs, parts).map(Admitted::Logs),
             Signal::Metrics => SampleIntake::admit(app, InputKind::Otlp, parts).map(Admitted::Metrics),
-            Signal::Traces => export::IngestSlot::take(app, parts).map(Admitted::Traces),
+            Signal::Traces => export::IngestSlot::take(app, Class::Traces, parts).map(Admitted::Traces),
         }
     }
 

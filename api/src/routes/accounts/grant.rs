@@ -2,22 +2,26 @@
 
 use vigil_accounts::Grant;
 use vigil_backend::{FailureKind, TokenRequest};
-use vigil_model::Timestamp;
 
+use crate::app::App;
 use crate::http::failure::{Failure, refusal};
 
 /// Validates a role and its scope with the same rules as for tokens.
 pub(super) fn grant(
+    app: &App,
     role: Option<&str>,
     classes: Option<Vec<String>>,
     filter: String,
-    now: Timestamp,
 ) -> Result<Option<Grant>, Failure> {
     let Some(role) = role.filter(|role| *role != "none") else {
         let needless =
             refusal(FailureKind::Invalid, "bad_scope", "`classes` and `filter` require a role", "name a role");
         return if classes.is_none() && filter.is_empty() { Ok(None) } else { Err(needless) };
     };
-    let order = TokenRequest { name: "-".to_owned(), role: role.into(), for_s: None, classes, filter }.read(now)?;
+    let request = TokenRequest { name: "-".to_owned(), role: role.into(), for_s: None, classes, filter };
+    let mut order = request.read(app.backend.now())?;
+    if app.backend.token_store().withholds_audit_log() {
+        order.withhold_audit_log();
+    }
     Ok(Some(Grant { role: order.role, classes: order.scope.visible(), filter: order.scope.filter }))
 }

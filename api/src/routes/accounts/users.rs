@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use schemars::JsonSchema;
 use serde::Serialize;
-use vigil_accounts::{Edit, Grant, PersonId, Profile};
+use vigil_accounts::{Edit, Grant, Person, PersonId, Profile};
 use vigil_backend::{AccountReport, FailureKind, GrantStatus, ProfileRequest, RoleRequest, UserRequest, UserStatus};
 
 use super::grant::grant;
@@ -19,7 +19,7 @@ use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
 use crate::http::routes::Routes;
 use crate::http::{json_body, reply};
-use crate::routes::documents::mentions;
+use crate::routes::documents::mentions::{self, Mention};
 use crate::schemas::common::user_parameter;
 use crate::schemas::json_text;
 
@@ -156,7 +156,7 @@ async fn create(State(app): State<Arc<App>>, request: Request) -> Answer {
     let act = AuditedAction::of("user.create", &request);
     let accounts = app.accounts()?;
     let UserRequest { name, full_name, email, role, classes, filter, groups } = json_body::read(&app, request).await?;
-    let grant = grant(role.as_deref(), classes, filter, app.backend.now())?;
+    let grant = grant(&app, role.as_deref(), classes, filter)?;
     let directory = accounts.directory();
     let ids = groups.iter().map(|name| Ok(groups::find(&directory, name)?.id)).collect::<Result<Vec<_>, Failure>>()?;
     let act = with_grant(act, grant.as_ref()).with("group.name", groups.join(","));
@@ -192,7 +192,7 @@ async fn logout(State(app): State<Arc<App>>, Path(user): Path<String>, request: 
 async fn role(State(app): State<Arc<App>>, Path(user): Path<String>, request: Request) -> Answer {
     let act = AuditedAction::of("user.role", &request);
     let RoleRequest { role, classes, filter } = json_body::read(&app, request).await?;
-    let grant = grant(Some(&role), classes, filter, app.backend.now())?;
+    let grant = grant(&app, Some(&role), classes, filter)?;
     edit(&app, with_grant(act, grant.as_ref()), &user, |id| vec![Edit::Role(id, grant.clone())]).await
 }
 
@@ -200,9 +200,26 @@ async fn role(State(app): State<Arc<App>>, Path(user): Path<String>, request: Re
 pub(super) async fn edit(app: &App, act: AuditedAction, user: &str, edits: impl Fn(PersonId) -> Vec<Edit>) -> Answer {
     let accounts = app.accounts()?;
     let person = accounts.find(user)?;
+    let gives_rights =
+        edits(person.id).iter().any(|edit| matches!(edit, Edit::Role(_, Some(_)) | Edit::Member(_, _, true)));
     let done = accounts.edit(|directory| Ok(directory.duplicates(&person).into_iter().flat_map(edits).collect())).await;
     act.about(person.id).end(app, done).await?;
-    Ok(reply::json(StatusCode::OK, &accounts.status(person.id)))
+    let warning = if gives_rights { chosen_name_warning(&person, user) } else { None };
+    Ok(reply::json(StatusCode::OK, &UserStatus { warning, ..accounts.status(person.id) }))
+}
+
+/// Returns a warning if a user was found by a name or an address that they may have chosen themselves.
+fn chosen_name_warning(person: &Person, named: &str) -> Option<String> {
+    let external = person.profile.as_ref()?.external.as_ref()?;
+    let issuer = external.provider.strip_prefix("oidc:")?;
+    if named.parse::<PersonId>().is_ok() {
+        return None;
+    }
+    Some(format!(
+        "users may be able to choose their name and address at {issuer}. Check there that the subject `{}` is the \
+         person whom you mean, and take the rights back if not. Their id here is {}",
+        external.subject, person.id
+    ))
 }
 
 /// `POST /v1/users/{user}/profile`
@@ -240,9 +257,11 @@ async fn erase(State(app): State<Arc<App>>, Path(user): Path<String>, request: R
     let act = AuditedAction::of("user.erase", &request);
     let accounts = app.accounts()?;
     let person = accounts.find(&user)?;
-    let warnings = mentions::warnings(&app, &person).await;
+    let (warnings, summaries) = Mention::split(mentions::of_account(&app, &person, Vec::new()).await);
     let erased = accounts.erase(&person, &format!("the account of user {}", person.id)).await;
-    let requests: Vec<String> = act.about(person.id).end(&app, erased).await?.iter().map(ToString::to_string).collect();
+    let requests = act.about(person.id).end(&app, erased).await?;
+    let requests: Vec<String> = requests.iter().map(ToString::to_string).collect();
+    mentions::add_to_receipts(&app, &requests, &summaries).await;
     Ok(reply::json(StatusCode::OK, &ErasedUser { id: person.id.to_string(), requests, warnings }))
 }
 

@@ -8,16 +8,17 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use vigil_backend::limits::RULES_REQUEST_BYTES_MAX;
 use vigil_backend::{
-    Collection, Credentials, DocumentBackend, DocumentEdit, DocumentImportRequest, DocumentSaveRequest, DocumentSwitch,
-    DocumentVersionRequest, DocumentsSaved, FailureKind,
+    Access, Collection, Credentials, DocumentBackend, DocumentEdit, DocumentImportRequest, DocumentSaveRequest,
+    DocumentSwitch, DocumentVersionRequest, DocumentsSaved, FailureKind, run_blocking,
 };
-use vigil_documents::kinds::schedules;
+use vigil_documents::kinds::{rules, schedules};
 use vigil_documents::{Entry, Problem, Storage};
 
-use super::{Intent, document_response, kind_named, kind_parameter, open};
+use super::{Intent, document_response, kind_named, kind_parameter, need_of, open};
 use crate::app::App;
 use crate::audit::AuditedAction;
 use crate::auth::need::Need;
+use crate::auth::{access, session};
 use crate::http::failure::{Failure, refusal};
 use crate::http::params::Params;
 use crate::http::routes::Routes;
@@ -88,6 +89,7 @@ struct Change {
     app: Arc<App>,
     service: Arc<dyn DocumentBackend>,
     collection: Collection,
+    caller: Access,
     /// `None` for personal documents, whose ids and errors are not for the readers of the audit log.
     audit: Option<AuditedAction>,
 }
@@ -107,8 +109,9 @@ impl Change {
             Storage::Erasable => Some(audit.without_message()),
             Storage::Personal => None,
         };
+        let caller = session::access_for(&*app.backend, access::of(&request), need_of(kind.writers));
         match (open(&app, &request, kind, Intent::Write), audit) {
-            (Ok((service, collection)), audit) => Ok((Change { app, service, collection, audit }, request)),
+            (Ok((service, collection)), audit) => Ok((Change { app, service, collection, caller, audit }, request)),
             (Err(failure), Some(audit)) => audit.end(&app, Err(failure)).await,
             (Err(failure), None) => Err(failure),
         }
@@ -123,6 +126,10 @@ impl Change {
     async fn save(&self, edits: Vec<DocumentEdit>, activate: bool) -> Result<Response, Failure> {
         let credentials = Credentials::of(&*self.app.backend);
         edits.iter().try_for_each(|edit| credentials.refuse(&format!("{} {}", edit.id, edit.content)))?;
+        if self.collection.kind.name == rules::KIND.name {
+            let mut texts = edits.iter().filter_map(|edit| edit.content.as_str());
+            texts.try_for_each(|text| access::may_store_rules(&self.caller, text))?;
+        }
         let first = edits.first().map(|edit| edit.id.clone()).unwrap_or_default();
         let mut losses = self.losses(&edits).await;
         let mut saved = match self.service.save(self.collection, edits, activate).await {
@@ -188,9 +195,14 @@ async fn import(State(app): State<Arc<App>>, Path(kind): Path<String>, request: 
     let (change, request) = Change::begin(app, request, &kind, "document.import").await?;
     let DocumentImportRequest { text, activate } =
         json_body::read_within(&change.app, request, RULES_REQUEST_BYTES_MAX).await?;
-    let entries = Entry::read_all(&text).map_err(|problem| change.unreadable(&text, &problem))?;
-    let edits = entries.into_iter().map(|Entry { id, content }| DocumentEdit { id, content, base: None });
-    change.save(edits.collect(), activate).await
+    let turns = change.app.fairness.checks.clone();
+    let work = async move {
+        let (entries, text) = run_blocking(move || (Entry::read_all(&text), text)).await?;
+        let entries = entries.map_err(|problem| change.unreadable(&text, &problem))?;
+        let edits = entries.into_iter().map(|Entry { id, content }| DocumentEdit { id, content, base: None }).collect();
+        change.save(edits, activate).await
+    };
+    turns.run(work).await?
 }
 
 /// `DELETE /v1/documents/{kind}/{id}`

@@ -12,8 +12,8 @@ use vigil_crdt::control::Role;
 use vigil_documents::{Kind, Storage, kinds};
 
 use crate::app::App;
-use crate::auth::access;
 use crate::auth::need::Need;
+use crate::auth::{access, session};
 use crate::http::failure::{Failure, refusal};
 use crate::http::routes::Routes;
 use crate::schemas::{Operation, json_text};
@@ -52,11 +52,11 @@ pub(crate) fn open(
     kind: &'static Kind,
     intent: Intent,
 ) -> Result<(Arc<dyn DocumentBackend>, Collection), Failure> {
-    let caller = access::of(request);
     let (role, verb) = match intent {
         Intent::Read | Intent::Display => (kind.readers, "reading"),
         Intent::Write => (kind.writers, "changing"),
     };
+    let caller = &session::access_for(&*app.backend, access::of(request), need_of(role));
     if !need_of(role).admits(caller) {
         let message = format!("{verb} {} requires the {} role", kind.name, role.name());
         return Err(refusal(FailureKind::Forbidden, "role_needed", &message, "use another token or account"));
@@ -71,6 +71,9 @@ pub(crate) fn open(
     }
     let owner = match (kind.storage, &caller.session) {
         (Storage::ControlLog, _) if matches!(intent, Intent::Display) => None,
+        (Storage::ControlLog | Storage::Erasable, _) if role == Role::Reader => {
+            access::unscoped(caller).map(|()| None)?
+        }
         (Storage::ControlLog | Storage::Erasable, _) => access::unlimited(caller).map(|()| None)?,
         (Storage::Personal, Some(session)) => Some(session.person),
         (Storage::Personal, None) => {

@@ -12,8 +12,7 @@ use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use axum::response::Response;
-use tokio::sync::OwnedSemaphorePermit;
-use vigil_backend::{Access, Backend, SubmitOptions};
+use vigil_backend::{Access, Backend, Portion, SubmitOptions};
 use vigil_ingest::limits::REQUEST_SUBMISSIONS_MAX;
 use vigil_ingest::{Batch, Decoder, DecoderConfig, Format, InputKind, Transforms};
 use vigil_model::limits::FIELD_NAME_BYTES_MAX;
@@ -190,7 +189,7 @@ async fn ingest(State(app): State<Arc<App>>, request: Request) -> Result<Respons
 }
 
 /// Runs all checks that do not need the body.
-fn prepare(app: &App, parts: &Parts) -> Result<(IngestOptions, Option<Hash>, OwnedSemaphorePermit), Failure> {
+fn prepare(app: &App, parts: &Parts) -> Result<(IngestOptions, Option<Hash>, Portion), Failure> {
     let order = IngestOptions::read(app, parts)?;
     if let Some((copies, _)) = order.copies {
         check_copies(app, copies)?;
@@ -316,7 +315,7 @@ impl IngestOptions {
     fn read(app: &App, parts: &Parts) -> Result<IngestOptions, Failure> {
         let mut params = Params::of_uri(&parts.uri);
         let named_source = named(&mut params, "source")?;
-        let usual = inputs::decoder_config(app, InputKind::Ingest, parts, named_source.as_deref())?;
+        let usual = inputs::decoder_config(app, InputKind::Ingest, Class::Logs, parts, named_source.as_deref())?;
         let usual = match named_source {
             Some(name) => with_source(app, parts, usual, name),
             None => usual,

@@ -89,7 +89,7 @@ impl Default for ContactLimits {
 async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     Params::of_uri(request.uri()).finish(&[])?;
     let caller = access::of(&request).clone();
-    let users = if manages_everybody(&caller) {
+    let users = if manages_everybody(&app, &caller) {
         app.accounts()?.directory().people().map(|person| person.id).collect()
     } else {
         own_account(&app, &caller).into_iter().collect()
@@ -126,7 +126,7 @@ async fn store(app: &App, caller: &Access, user: PersonId, contacts: &Contacts) 
     let changed: Vec<ContactMethod> = contacts.methods.iter().filter(|it| !before.contains(it)).cloned().collect();
     paging.check_contacts(contacts.clone(), changed.clone()).await?;
     let providers = paging.people(Vec::new()).await?.providers;
-    if !manages_everybody(caller) && changed.iter().any(|method| !providers.contains(&method.via)) {
+    if !manages_everybody(app, caller) && changed.iter().any(|method| !providers.contains(&method.via)) {
         let message = "only an operator can set a method that uses a receiver with recipients of its own";
         return Err(refusal(FailureKind::Forbidden, "role_needed", message, "nothing was saved"));
     }
@@ -155,8 +155,9 @@ fn stored(app: &App, user: PersonId) -> Result<Contacts, Failure> {
     Ok(app.accounts()?.read(user, CONTACTS_TOPIC)?.unwrap_or_default())
 }
 
-fn manages_everybody(caller: &Access) -> bool {
-    Need::Operate.admits(caller) && !caller.is_limited()
+fn manages_everybody(app: &App, caller: &Access) -> bool {
+    let caller = crate::auth::session::access_for(&*app.backend, caller, Need::Operate);
+    Need::Operate.admits(&caller) && !caller.is_limited()
 }
 
 /// Returns the account under which the caller is paged: the oldest, if their identity has several.
@@ -176,7 +177,7 @@ fn permitted(app: &App, caller: &Access, user: &str) -> Result<PersonId, Failure
     }
     let found = app.accounts()?.find(user);
     // Others do not learn whether a name exists.
-    if !manages_everybody(caller) && !found.as_ref().is_ok_and(|person| Some(person.id) == own) {
+    if !manages_everybody(app, caller) && !found.as_ref().is_ok_and(|person| Some(person.id) == own) {
         let message = "the contacts of other users require the operator role, without a scope";
         return Err(refusal(FailureKind::Forbidden, "role_needed", message, "use another token or account"));
     }

@@ -33,7 +33,7 @@ struct Erasures {
 
 /// Lists erasure requests, newest last. `request=` selects one.
 async fn erasures(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    access::unlimited(access::of(&request))?;
+    access::unscoped(access::of(&request))?;
     let mut params = Params::of_uri(request.uri());
     let prefix = params.take("request")?.unwrap_or_default();
     params.finish(&["request"])?;

@@ -98,7 +98,7 @@ impl Envelope {
             problem_count,
             hints,
             stats: Some(Stats {
-                work: if access.is_limited() { Work::default() } else { Work::of(&stats) },
+                work: if access.is_scoped() { Work::default() } else { Work::of(&stats) },
                 elapsed_ms: elapsed.as_micros() as f64 / 1_000.0,
             }),
         };

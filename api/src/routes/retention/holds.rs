@@ -66,7 +66,7 @@ struct Holds {
 
 /// `GET /v1/privacy/holds`
 async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    access::unlimited(access::of(&request))?;
+    access::unscoped(access::of(&request))?;
     Params::of_uri(request.uri()).finish(&[])?;
     let mut holds = app.backend.retention().holds();
     if !access::sees_hold_filters(access::of(&request)) {

@@ -36,7 +36,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 /// `GET /v1/privacy/retention`
 async fn show(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    access::unlimited(access::of(&request))?;
+    access::unscoped(access::of(&request))?;
     Params::of_uri(request.uri()).finish(&[])?;
     let status = app.backend.retention().report().await.map_err(Failure::Cluster)?;
     Ok(reply::json(StatusCode::OK, &status))

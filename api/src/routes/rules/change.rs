@@ -111,11 +111,13 @@ fn rule_response(op: &mut Operation) {
 
 /// `POST /v1/rules`: stores the valid rules and reports the rest.
 async fn store(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    access::unlimited(access::of(&request))?;
+    let caller = access::of(&request).clone();
+    access::unlimited(&caller)?;
     let act = AuditedAction::of("rule.import", &request);
     let wanted: RulesRequest = json_body::read_within(&app, request, RULES_REQUEST_BYTES_MAX).await?;
     let credentials = Credentials::of(&*app.backend);
     wanted.rules.iter().try_for_each(|rule| credentials.refuse(&rule.text))?;
+    wanted.rules.iter().try_for_each(|rule| access::may_store_rules(&caller, &rule.text))?;
     let activate = wanted.activate;
     let act = act.with("rule.count", wanted.rules.len().to_string()).with("rule.activate", activate.to_string());
     let stored = app.backend.detection().store_rules(wanted).await.map_err(Failure::Cluster);
@@ -135,10 +137,12 @@ fn touched(stored: &RulesStored, activate: bool) -> Vec<String> {
 
 /// `PUT /v1/rules/{rule}`: stores or rejects one rule text.
 async fn edit(State(app): State<Arc<App>>, Path(rule): Path<String>, request: Request) -> Result<Response, Failure> {
-    access::unlimited(access::of(&request))?;
+    let caller = access::of(&request).clone();
+    access::unlimited(&caller)?;
     let act = AuditedAction::of("rule.edit", &request).with("rule.id", &rule);
     let RuleEdit { text, base, activate } = json_body::read_within(&app, request, RULES_REQUEST_BYTES_MAX).await?;
     Credentials::of(&*app.backend).refuse(&text)?;
+    access::may_store_rules(&caller, &text)?;
     let act = act.with("rule.activate", activate.to_string());
     let found = vigil_detect::Heading::of(&text).id.unwrap_or_default();
     let stored = if found == rule {

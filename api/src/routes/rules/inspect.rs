@@ -75,7 +75,7 @@ pub(super) fn routes(api: &mut Routes) {
 
 /// `GET /v1/rules`
 async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
-    access::unlimited(access::of(&request))?;
+    access::unscoped(access::of(&request))?;
     Params::of_uri(request.uri()).finish(&[])?;
     let rules = app.backend.detection().rules().await.map_err(Failure::Cluster)?;
     Ok(reply::json(StatusCode::OK, &rules))
@@ -83,7 +83,7 @@ async fn list(State(app): State<Arc<App>>, request: Request) -> Result<Response,
 
 /// `GET /v1/rules/{rule}`
 async fn show(State(app): State<Arc<App>>, Path(rule): Path<String>, request: Request) -> Result<Response, Failure> {
-    access::unlimited(access::of(&request))?;
+    access::unscoped(access::of(&request))?;
     Params::of_uri(request.uri()).finish(&[])?;
     let rule = app.backend.detection().rule(rule).await.map_err(Failure::Cluster)?;
     Ok(reply::json(StatusCode::OK, &rule))
@@ -92,8 +92,9 @@ async fn show(State(app): State<Arc<App>>, Path(rule): Path<String>, request: Re
 /// `POST /v1/lint/rules`
 async fn lint(State(app): State<Arc<App>>, request: Request) -> Result<Response, Failure> {
     // Checks against stored rules would reveal their ids and content.
-    let alone = access::of(&request).is_limited();
-    let wanted: RulesRequest = json_body::read_within(&app, request, RULES_REQUEST_BYTES_MAX).await?;
-    let read = app.backend.detection().lint_rules(wanted.rules, alone).await.map_err(Failure::Cluster)?;
+    let alone = access::of(&request).is_scoped();
+    let backend = Arc::clone(&app.backend);
+    let check = move |wanted: RulesRequest| backend.detection().lint_rules(wanted.rules, alone);
+    let read = json_body::check_in_turn(app, request, RULES_REQUEST_BYTES_MAX, check).await?;
     Ok(reply::json(StatusCode::OK, &read))
 }

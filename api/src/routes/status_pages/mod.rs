@@ -72,7 +72,8 @@ fn backend(app: &App) -> Result<&dyn StatusPageBackend, Failure> {
 
 /// As with the documents of the pages, callers with a limited scope have no access.
 fn open<'a>(app: &'a App, request: &Request) -> Result<&'a dyn StatusPageBackend, Failure> {
-    access::unlimited(access::of(request))?;
+    let check_scope = if request.method().is_safe() { access::unscoped } else { access::unlimited };
+    check_scope(access::of(request))?;
     Params::of_uri(request.uri()).finish(&[])?;
     backend(app)
 }

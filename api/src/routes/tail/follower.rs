@@ -9,15 +9,19 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use axum::body::Bytes;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::broadcast::error::RecvError;
+use tokio::sync::oneshot;
 use tokio::time::Instant;
-use vigil_backend::{Backend, MissingKind, QueryAnswer, QueryRequest, TailBatch, TailOrder, TailReceiver};
+use vigil_backend::{
+    Backend, MissingKind, Portion, QueryAnswer, QueryRequest, TailBatch, TailOrder, TailReceiver, requester,
+    run_blocking,
+};
+use vigil_index::Requester;
 use vigil_index::limits::{ANSWER_BYTES_MAX, ANSWER_ROWS_MAX};
 use vigil_model::Timestamp;
 use vigil_query::PermittedQuery;
 
-use super::batch_filter::BatchFilter;
+use super::batch_filter::{BatchFilter, Shown};
 use super::cursor::TailCursor;
 use super::format::Writer;
 use super::{Start, Tail};
@@ -26,22 +30,27 @@ use crate::app::App;
 use crate::auth::authenticate::AccessRecheck;
 use crate::http::failure::Failure;
 use crate::limits::TAIL_CATCH_UP_BYTES;
+use crate::middleware::fairness::Turns;
 use crate::routes::query::{Deadline, Pager, incomplete, run};
 
 const SHORTER_PAST: &str = "start at a later time, or narrow the query";
 const NO_HOLDER: &str = "wait until a member that holds these events is back, or start at a later time";
 /// Interval at which a polling tail looks for new blocks.
 const POLL: Duration = Duration::from_millis(200);
+/// Queued batches that are filtered together with the first.
+const BATCHES_AT_ONCE: usize = 16;
 
-/// One tail: waits for batches and writes the matching events. It holds one batch at a time; any backlog stays in the
+/// One tail: waits for batches and writes the matching events. It holds a few batches at most; any backlog stays in the
 /// sender's ring buffer, which drops the oldest.
 pub(super) struct Follower {
     /// Weak, so that a tail does not keep the node alive; the tail ends when the node is dropped.
     backend: Weak<dyn Backend>,
-    filter: BatchFilter,
+    filter: Arc<BatchFilter>,
+    client: Requester,
+    turns: Turns,
     /// The reference point for relative times.
     reference_time: Timestamp,
-    writer: Writer,
+    writer: Arc<Writer>,
     receiver: TailReceiver,
     /// Everything up to this position was sent or can be skipped.
     passed: TailCursor,
@@ -60,7 +69,7 @@ pub(super) struct Follower {
     heartbeat: Duration,
     stop: Stop,
     recheck: AccessRecheck,
-    _place: OwnedSemaphorePermit,
+    _place: Portion,
 }
 
 impl Follower {
@@ -73,9 +82,11 @@ impl Follower {
         let Tail { lens, class, reference_time, start, format } = tail;
         let mut follower = Follower {
             backend: Arc::downgrade(&app.backend),
-            filter: BatchFilter { rows: lens, class },
+            filter: Arc::new(BatchFilter { rows: lens, class }),
+            client: requester::current(),
+            turns: app.fairness.tails.clone(),
             reference_time,
-            writer: Writer { format, node: status.node },
+            writer: Arc::new(Writer { format, node: status.node }),
             receiver,
             passed: TailCursor::behind(status.storage.local_seq),
             expected: None,
@@ -197,7 +208,7 @@ impl Follower {
     pub(super) async fn next(&mut self) -> Option<Bytes> {
         let piece = match self.first.take() {
             Some(first) => first,
-            None => self.more().await?,
+            None => requester::scope(self.client, self.more()).await?,
         };
         self.spoke = Instant::now();
         Some(piece)
@@ -247,7 +258,9 @@ impl Follower {
         }
         let mut out = Vec::new();
         self.report_skipped(step.skipped, &mut out);
-        step.batches.iter().for_each(|batch| self.show(batch, &mut out));
+        if self.show(step.batches, &mut out).await? == Shown::Part {
+            return Some(Bytes::from(out));
+        }
         if step.local_seq > floor {
             self.passed = TailCursor::behind(step.local_seq);
         } else if order == TailOrder::Bodies {
@@ -274,7 +287,7 @@ impl Follower {
             batches = requested => batches,
         };
         match batches {
-            Ok(batches) => Some(self.show_old(&batches)),
+            Ok(batches) => self.show_old(batches).await,
             Err(error) => {
                 // End the tail: the client resumes from its cursor, whereas continuing would leave a gap.
                 tracing::warn!(%error, "cannot resume a tail from its cursor");
@@ -283,15 +296,16 @@ impl Follower {
         }
     }
 
-    fn show_old(&mut self, batches: &[TailBatch]) -> Bytes {
+    async fn show_old(&mut self, batches: Vec<TailBatch>) -> Option<Bytes> {
         let mut out = Vec::new();
-        batches.iter().for_each(|batch| self.show(batch, &mut out));
-        match batches.last() {
+        let last = batches.last().map(|batch| batch.local_seq);
+        match (self.show(batches, &mut out).await?, last) {
             // Whole blocks are returned, so all bodies up to here were seen, including those of other classes.
-            Some(last) => self.passed = TailCursor::behind(last.local_seq),
-            None => self.behind = false,
+            (Shown::All, Some(last)) => self.passed = TailCursor::behind(last),
+            (Shown::All, None) => self.behind = false,
+            (Shown::Part, _) => {}
         }
-        Bytes::from(out)
+        Some(Bytes::from(out))
     }
 
     /// Returns the output for the next live batch, or a heartbeat if none arrives.
@@ -313,7 +327,10 @@ impl Follower {
         match received {
             Ok(batch) => {
                 self.announce_skipped(&batch, &mut out);
-                self.show(&batch, &mut out);
+                let batches = self.with_queued(batch);
+                if self.show(batches, &mut out).await? == Shown::Part {
+                    self.behind = true;
+                }
             }
             Err(RecvError::Lagged(_)) if !self.writer.format.reports_gaps() => self.behind = true,
             // The next batch reveals how many records were missed. If no batch was received yet, catch up from the log.
@@ -321,6 +338,21 @@ impl Follower {
             Err(RecvError::Closed) => return None,
         }
         Some(Bytes::from(out))
+    }
+
+    /// Adds the batches that directly follow `first`, so that a busy tail changes threads once for many.
+    fn with_queued(&mut self, first: TailBatch) -> Vec<TailBatch> {
+        let mut batches = vec![first];
+        for _ in 0..self.receiver.len().min(BATCHES_AT_ONCE) {
+            let Ok(batch) = self.receiver.try_recv() else {
+                // It has lagged, and the next batch reveals the gap.
+                self.behind = !self.writer.format.reports_gaps();
+                break;
+            };
+            self.expected = Some(batch.before + batch.records.len() as u64);
+            batches.push(batch);
+        }
+        batches
     }
 
     fn beat(&mut self) -> Option<Bytes> {
@@ -337,22 +369,31 @@ impl Follower {
     fn report_skipped(&self, skipped: u64, out: &mut Vec<u8>) {
         if skipped > 0 {
             // Hide the event count from limited callers: 1 only signals that some were missed.
-            let reported = if self.recheck.is_limited() { 1 } else { skipped };
+            let reported = if self.recheck.is_scoped() { 1 } else { skipped };
             self.writer.skipped(reported, self.passed, out);
         }
     }
 
-    /// Writes the unsent part of a batch. Bodies of other classes are ignored.
-    fn show(&mut self, batch: &TailBatch, out: &mut Vec<u8>) {
-        if !self.filter.is_of(batch) {
-            return;
+    /// Writes the unsent part of some batches. A filter can take seconds, so it runs off the async threads.
+    async fn show(&mut self, batches: Vec<TailBatch>, out: &mut Vec<u8>) -> Option<Shown> {
+        if !batches.iter().any(|batch| self.filter.is_of(batch)) {
+            return Some(Shown::All);
         }
-        let Some(seen) = self.passed.seen_of(batch.local_seq) else { return };
-        let began = out.len();
-        self.filter.show(batch, seen, &self.writer, out);
-        self.passed = TailCursor::behind(batch.local_seq);
-        if out.len() > began {
-            self.writer.batch_end(self.passed, out);
-        }
+        let filter = Arc::clone(&self.filter);
+        let writer = Arc::clone(&self.writer);
+        let mut passed = self.passed;
+        let mut text = std::mem::take(out);
+        let (follower, _waiting) = oneshot::channel::<()>();
+        let work = move || {
+            let shown = filter.show(&batches, &mut passed, &writer, || !follower.is_closed(), &mut text);
+            (shown, passed, text)
+        };
+        let (shown, passed, text) = tokio::select! {
+            () = self.stop.stopped() => return None,
+            done = self.turns.run(async { run_blocking(work).await }) => done.ok()?.ok()?,
+        };
+        self.passed = passed;
+        *out = text;
+        Some(shown)
     }
 }

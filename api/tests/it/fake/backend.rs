@@ -162,7 +162,7 @@ impl IngestBackend for Handle {
 impl SearchBackend for Handle {
     /// With this little memory, exports have pages of the usual size.
     fn supervise_query(&self) -> vigil_index::Supervisor {
-        vigil_index::QueryMemory::new(256 << 20).supervise()
+        vigil_index::QueryMemory::new(256 << 20).supervise(vigil_backend::requester::current())
     }
 
     fn query(&self, request: QueryRequest) -> Boxed<'static, Result<QueryAnswer, QueryFailure>> {
@@ -379,6 +379,10 @@ impl TokenBackend for Handle {
     fn access(&self, secret: &str) -> Option<Access> {
         let state = self.0.state();
         state.others.tokens.iter().find(|(known, _)| known == secret).map(|(_, access)| access.clone())
+    }
+
+    fn withholds_audit_log(&self) -> bool {
+        false
     }
 
     fn has_tokens(&self) -> bool {

@@ -1,6 +1,7 @@
 //! `vigil doctor`: checks for problems and suggests a fix for each.
 
 mod bundle;
+mod encryption;
 mod fleet;
 pub(super) mod health;
 mod holders;
@@ -11,6 +12,7 @@ mod peers;
 mod redundancy;
 mod remote;
 mod schedules;
+mod security;
 mod series;
 mod subscriptions;
 mod tokens;
@@ -35,12 +37,15 @@ use bundle::{Bundle, Collector};
 /// Arguments of `vigil doctor`.
 #[derive(Debug, Args)]
 #[command(before_help = "Examples:\n  vigil doctor\n  vigil doctor --cluster\n  vigil doctor --json\n  \
-        vigil doctor --bundle\n  \
+        vigil doctor --security\n  vigil doctor --bundle\n  \
         journalctl -u vigil -n 5000 | vigil doctor --bundle support.tar.gz --log -\n", help_template = template())]
 pub(crate) struct DoctorArgs {
     /// Also ask every member for its problems
     #[arg(long, conflicts_with = "bundle")]
     cluster: bool,
+    /// Judge the cluster against the hardening checklist instead
+    #[arg(long, conflicts_with_all = ["bundle", "cluster"])]
+    security: bool,
     /// Write a support archive without secrets or events [default: vigil-support-TIME.tar.gz]
     #[arg(long, value_name = "FILE")]
     bundle: Option<Option<PathBuf>>,
@@ -60,6 +65,8 @@ enum CheckOutcome {
     Failed,
     /// The check could not be run.
     Skipped,
+    /// An item of the hardening checklist that a person has to check.
+    Unchecked,
 }
 
 /// A check and its result.
@@ -82,6 +89,10 @@ impl Finding {
         Finding { check, outcome: CheckOutcome::Skipped, detail: detail.into(), fix: None }
     }
 
+    fn unchecked(check: &'static str, detail: impl Into<String>, fix: impl Into<String>) -> Finding {
+        Finding { check, outcome: CheckOutcome::Unchecked, detail: detail.into(), fix: Some(fix.into()) }
+    }
+
     fn warning(check: &'static str, detail: impl Into<String>, fix: impl Into<String>) -> Finding {
         Finding { check, outcome: CheckOutcome::Warning, detail: detail.into(), fix: Some(fix.into()) }
     }
@@ -94,6 +105,9 @@ impl Finding {
 /// Runs all checks, and prints the results or writes them into a support bundle.
 pub(crate) fn run(context: &Context, args: DoctorArgs) -> Result<Exit, Failure> {
     let client = context.client()?;
+    if args.security {
+        return conclude(&security::check(&client)?, &context.style);
+    }
     let bundle = args.bundle.map(Bundle::create).transpose()?;
     let status = client.fetch("/v1/status", &[]).and_then(|bytes| status::parse(&bytes));
     let local_status = if client.is_local() { status.as_ref().ok() } else { None };
@@ -123,7 +137,11 @@ pub(crate) fn run(context: &Context, args: DoctorArgs) -> Result<Exit, Failure> 
         let parts = Collector { client: &client, status: &status, loaded: &loaded, findings: &findings, log }.collect();
         return bundle.finish(&parts, &context.style);
     }
-    show(&findings, &context.style)?;
+    conclude(&findings, &context.style)
+}
+
+fn conclude(findings: &[Finding], style: &OutputStyle) -> Result<Exit, Failure> {
+    show(findings, style)?;
     let failed = findings.iter().any(|finding| finding.outcome == CheckOutcome::Failed);
     Ok(if failed { Exit::No } else { Exit::Ok })
 }
@@ -139,6 +157,7 @@ fn check_running_node(client: &Client, status: &Status) -> Vec<Finding> {
     findings.extend(tokens::check(client));
     findings.extend(schedules::check(client));
     findings.extend(lake::check(client));
+    findings.extend(encryption::check(client, status));
     findings.extend(subscriptions::check(client));
     findings.push(redundancy::check(client));
     findings
@@ -174,6 +193,7 @@ fn table(findings: &[Finding]) -> Table {
             CheckOutcome::Warning => ("warning", Paint::Yellow),
             CheckOutcome::Failed => ("FAILED", Paint::Red),
             CheckOutcome::Skipped => ("skipped", Paint::Dim),
+            CheckOutcome::Unchecked => ("unchecked", Paint::Dim),
         };
         table.push(vec![Cell::text(word).paint(paint), Cell::text(finding.check), Cell::text(&finding.detail)]);
         if let Some(fix) = &finding.fix {

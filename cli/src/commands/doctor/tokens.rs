@@ -14,7 +14,7 @@ pub(super) fn check(client: &Client) -> Vec<Finding> {
     }
 }
 
-fn findings(tokens: &[TokenStatus]) -> Vec<Finding> {
+pub(super) fn findings(tokens: &[TokenStatus]) -> Vec<Finding> {
     let good = || tokens.iter().filter(|token| token.state == TokenState::Good);
     let doubtful = good().filter_map(|token| {
         let warning = token.warning.as_ref()?;

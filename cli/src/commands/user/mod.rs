@@ -114,7 +114,7 @@ pub(super) struct ScopeArgs {
     /// Limit queries to events that match this filter. It is stored forever, so do not name anyone in it
     #[arg(long, value_parser = token::filter, value_name = "VQL")]
     filter: Option<String>,
-    /// Limit queries to these classes [default: all but control; with --filter, logs]
+    /// Limit queries to these classes [default: those of the role; with --filter, logs]
     #[arg(long = "class", value_delimiter = ',', value_parser = token::class, value_name = "CLASS,…")]
     classes: Option<Vec<Class>>,
 }
@@ -193,6 +193,9 @@ pub(super) fn changed(context: &Context, bytes: &[u8]) -> Result<Exit, Failure> 
     let user: UserStatus = read_json(bytes)?;
     table(std::slice::from_ref(&user)).print(&context.style)?;
     note_change(&context.style, user.grant.as_ref());
+    if let Some(warning) = &user.warning {
+        context.style.note(&format!("{} {warning}", context.style.paint_error(Paint::Yellow, "warning:")));
+    }
     Ok(Exit::Ok)
 }
 
@@ -297,8 +300,9 @@ fn table(users: &[UserStatus]) -> Table {
 /// Formats a role and its scope.
 pub(super) fn role(grant: Option<&GrantStatus>) -> String {
     let Some(GrantStatus { role, classes, filter, .. }) = grant else { return "-".to_owned() };
-    let usual = vigil_accounts::Grant::admin().classes.iter().map(Class::name);
-    match (filter.is_empty(), classes.iter().map(String::as_str).eq(usual)) {
+    let has_exactly = |set: vigil_model::ClassSet| classes.iter().map(String::as_str).eq(set.iter().map(Class::name));
+    let is_plain_reader = *role == vigil_backend::RoleName::Reader && has_exactly(vigil_backend::READER_CLASSES);
+    match (filter.is_empty(), is_plain_reader || has_exactly(vigil_accounts::Grant::admin().classes)) {
         (true, true) => role.to_string(),
         (true, false) => format!("{role} of {}", classes.join(",")),
         (false, _) => format!("{role} of {} where {filter}", classes.join(",")),

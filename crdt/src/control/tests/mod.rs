@@ -14,6 +14,7 @@ mod exchange;
 mod format;
 mod laws;
 mod naive;
+mod past;
 mod roles;
 mod scenarios;
 mod void;

@@ -149,8 +149,10 @@ impl Backend for LiveNode {
     }
 
     fn serving(&self) -> Result<(), Unavailable> {
-        let Some(why) = self.shared.machine.lock().misses_control.clone() else { return Ok(()) };
-        Err(Unavailable::MissesControl(why))
+        if let Some(why) = self.shared.machine.lock().misses_control.clone() {
+            return Err(Unavailable::MissesControl(why));
+        }
+        if self.access.is_offline_too_long() { Err(Unavailable::CutOff) } else { Ok(()) }
     }
 
     fn now(&self) -> Timestamp {

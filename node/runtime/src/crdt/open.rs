@@ -123,8 +123,7 @@ fn lost_end(damaged_log: Option<&str>, seen: Option<u64>, local_seq: u64) -> Str
     let cause = damaged_log.map_or_else(String::new, |damage| format!("{damage}; "));
     format!(
         "{cause}the log ends at block {local_seq} of the local sequence{loss}. What peers hold is fetched again; for the \
-         rest, restore a backup. Check the latest changes to members, tokens, accounts, rules and holds. If no token is \
-         left, local requests need none"
+         rest, restore a backup. Check the latest changes to members, tokens, accounts, rules and holds"
     )
 }
 

@@ -86,7 +86,7 @@ impl Space {
     }
 
     /// Flushes the store if it has more configuration records than `flushed`. A quiet node flushes rarely, and if a
-    /// damaged write-ahead log took its members and tokens, it would refuse its peers and require no token.
+    /// damaged write-ahead log took its members and tokens, it would refuse its peers and its clients.
     fn flush_configuration(&self, flushed: &mut u64) {
         let records = (self.configuration_records)();
         if records != *flushed {

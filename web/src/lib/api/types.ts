@@ -34,6 +34,8 @@ export type Account = {
   /** `local`, or the company's identity provider. */
   provider: string;
   state: UserState;
+  /** Only in the response to a change of rights, if it may have reached another person than was meant. */
+  warning?: string;
   /** The shared documents that name the user. Only in a privacy report or an erasure. */
   warnings?: string[];
 };
@@ -1289,6 +1291,8 @@ export type ErasureStatus = {
   members: MemberErasure[];
   /** Free-text reason. */
   reason: string;
+  /** The places that may still have the data although the request is done, such as backups and documents. */
+  remains?: string[];
   /** The request id. */
   request: string;
   state: ErasureState;
@@ -1453,6 +1457,8 @@ export type FleetNode = {
   problems: ProblemStatus[];
   /** `full` or `restricted`, and possibly `edge`. */
   roles: string[];
+  /** How it is hardened; absent if it has not told. */
+  security?: SecurityStatus;
   /** The documents that it runs or should run. */
   settings: FleetNodeSettings[];
   /** Its release; null if it has not told. */
@@ -3858,6 +3864,26 @@ export type SecondFactors = {
   totp: boolean;
 };
 
+/** The facts about one node that the hardening checklist asks for. */
+export type SecurityStatus = {
+  /** Whether `storage.encryption.key_file` is set. */
+  encrypted: boolean;
+  /** Whether the API listens only on loopback. */
+  loopback: boolean;
+  /** The setting `accounts.max_offline`, in seconds. */
+  max_offline_s: number | null;
+  /** The setting `web.public_url`. */
+  public_url: string | null;
+  /** Whether local programs need a token or an account too. */
+  requires_credentials: boolean;
+  /** Whether the process runs as root. */
+  runs_as_root: boolean;
+  /** Whether `accounts.second_factor` is `required`. */
+  second_factor_required: boolean;
+  /** Whether the API is served over TLS. */
+  tls: boolean;
+};
+
 /** The link to `vigil-sensor`. `connecting`: The node waits for its first report. `connected`: It delivers. `absent`: It does not run or answer, so the node polls. `off`: The settings do without it. */
 export type SensorState = "connecting" | "connected" | "absent" | "off";
 
@@ -4176,6 +4202,8 @@ export type Status = {
   restricted?: RestrictedStatus;
   /** Scraping of metrics; absent without jobs in the setting `scrape`. */
   scraping?: ScrapeStatus;
+  /** How the node is hardened. Older nodes do not report it. */
+  security?: SecurityStatus;
   /** Series and their index; absent if the node has no metrics. */
   series?: SeriesStatus;
   /** How long the node may accept a revoked session. Absent while there are no users. */
@@ -4491,7 +4519,7 @@ export type TimelineEvent = "began" | "evidence" | "acknowledged" | "unacknowled
 
 /** Request of `POST /v1/tokens`, validated by [`TokenRequest::read`]. */
 export type TokenRequest = {
-  /** Classes that the token may query. Defaults to all except `control`, or to `logs` if there is a filter, because a filter such as `NOT team:red` would match every audit event. */
+  /** Classes that the token may query and write. By default it writes all, and queries all except `control` and, for a reader of a new cluster, `audit`. With a filter it queries only `logs` by default, because a filter such as `NOT team:red` would match every audit event. */
   classes?: Class[] | null;
   /** VQL filter without pipes, applied to each of the token's queries. Relative times such as `_time:7d` are evaluated on each request. */
   filter?: string;
@@ -4652,6 +4680,8 @@ export type User = {
   /** `local`, or the company's identity provider. */
   provider: string;
   state: UserState;
+  /** Only in the response to a change of rights, if it may have reached another person than was meant. */
+  warning?: string;
 };
 
 /** Request of `POST /v1/users`, which creates a local account. */

@@ -4,7 +4,7 @@ import type { Kind } from './api';
 
 function hasRole(role: string, { personal }: Kind): boolean {
   if (personal ? !session.user : !session.can('readAll')) return false;
-  return session.can(role === 'admin' ? 'admin' : role === 'reader' ? 'read' : 'operate');
+  return session.can(role === 'admin' ? 'admin' : role === 'reader' ? 'read' : 'operateAll');
 }
 
 export const mayRead = (kind: Kind) => hasRole(kind.readers, kind);

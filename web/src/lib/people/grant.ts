@@ -20,19 +20,34 @@ export const ROLES = [
 /** What a role covers when no scope is given. */
 const DEFAULT_CLASSES = ['logs', 'metrics', 'traces', 'audit', 'findings'];
 
-export const hasScope = ({ classes, filter }: Grant) =>
-  filter !== '' || classes.toSorted().join() !== DEFAULT_CLASSES.toSorted().join();
+/** The same for a reader, unless an earlier release has set the cluster up. */
+const READER_CLASSES = DEFAULT_CLASSES.filter((name) => name !== 'audit');
+
+export function hasScope({ role, classes, filter }: Grant): boolean {
+  const hasExactly = (usual: string[]) => classes.toSorted().join() === usual.toSorted().join();
+  return filter !== '' || !(hasExactly(DEFAULT_CLASSES) || (role === 'reader' && hasExactly(READER_CLASSES)));
+}
 
 /** An admin could lift any limit, and a writer reads nothing. */
 export const takesScope = (role: string) => role === 'reader' || role === 'operator';
 
-export type GrantDraft = { role: string; limited: boolean; classes: string[]; filter: string };
+export type GrantDraft = {
+  role: string;
+  limited: boolean;
+  classes: string[];
+  filter: string;
+  /** The classes of a reader without a scope, so that saving neither gives nor takes the audit log. */
+  readerClasses?: string[];
+};
 
 export function toDraft(grant: Grant | null, role = 'none'): GrantDraft {
+  const readerClasses = grant?.role === 'reader' ? [...grant.classes] : undefined;
   return grant && hasScope(grant)
     ? { role: grant.role, limited: true, classes: [...grant.classes], filter: grant.filter }
-    : { role: grant?.role ?? role, limited: false, classes: ['logs'], filter: '' };
+    : { role: grant?.role ?? role, limited: false, classes: ['logs'], filter: '', readerClasses };
 }
 
-export const toRequest = ({ role, limited, classes, filter }: GrantDraft) =>
-  limited && takesScope(role) ? { role, classes, filter } : { role };
+export function toRequest({ role, limited, classes, filter, readerClasses }: GrantDraft) {
+  if (limited && takesScope(role)) return { role, classes, filter };
+  return role === 'reader' && readerClasses ? { role, classes: readerClasses } : { role };
+}

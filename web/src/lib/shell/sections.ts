@@ -38,7 +38,7 @@ const SECTIONS: Section[] = [
     label: 'Incidents',
     pages: [
       { label: 'Incidents', path: '/incidents', needs: 'readIncidents', key: 'i' },
-      { label: 'Actions', path: '/actions', needs: 'readAll' },
+      { label: 'Actions', path: '/actions', needs: 'readActions' },
       { label: 'Silences', path: '/silences', needs: 'readIncidents' },
       { label: 'Risk', path: '/risk', needs: 'readIncidents' },
       { label: 'Assets', path: '/assets', needs: 'readIncidents' },

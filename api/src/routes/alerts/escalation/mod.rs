@@ -94,7 +94,7 @@ async fn acknowledge(State(app): State<Arc<App>>, Path(token): Path<String>, req
 
 /// Applies the checks that the guard skips for routes without credentials.
 fn admit(app: &App, request: &Request) -> Result<Arc<dyn EscalationBackend>, Failure> {
-    app.backend.serving().map_err(Failure::NotServing)?;
+    guard::serving_alerts(app).map_err(Failure::NotServing)?;
     guard::check_rate(app, None, request)?;
     backend(app)
 }

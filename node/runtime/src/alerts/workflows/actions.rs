@@ -51,7 +51,8 @@ pub(super) fn result(actions: &dyn ActionBackend, id: &str, phase: Phase) -> Opt
     let action = actions.action(id).ok()?;
     let has_succeeded = action.state.succeeded()?;
     let mut summary = format!("{} on {}: {}", action.summary, action.node, action.state);
-    if !action.detail.is_empty() {
+    // Other details can hold a program's output, which is not for everybody who may see a run.
+    if action.state == ActionState::Refused && !action.detail.is_empty() {
         summary = format!("{summary} ({})", action.detail);
     }
     let result = match (phase, &action.state) {

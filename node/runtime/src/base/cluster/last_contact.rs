@@ -33,7 +33,7 @@ struct Saved {
 }
 
 impl LastContacts {
-    /// Reads the file of a data directory. The times are only shown, so unreadable lines are skipped.
+    /// Reads the file of a data directory. An unreadable line counts as no contact.
     pub(crate) fn open(dir: &Path) -> LastContacts {
         let path = dir.join(FILE);
         let text = std::fs::read_to_string(&path).unwrap_or_default();

@@ -116,7 +116,8 @@ impl Named {
 
     /// Succeeds if the caller may read and acknowledge.
     pub(super) fn admit(&self, access: &Access) -> Result<(), FeedError> {
-        let is_alike = Rights::of(access, self.definition.topic).is_ok_and(|rights| rights == self.definition.rights);
+        let is_alike =
+            Rights::of(access, self.definition.topic).is_ok_and(|rights| self.definition.rights.admit(&rights));
         if is_alike { Ok(()) } else { Err(FeedError::OtherScope) }
     }
 

@@ -19,6 +19,10 @@ pub(super) struct Rights {
     filter: String,
     /// Whether that includes the records of legal holds, which only administrators see.
     holds: bool,
+    /// Whether that includes the audit events with copies of log events. `None` for other topics, and if an earlier
+    /// release created the subscription.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    copies: Option<bool>,
 }
 
 impl Rights {
@@ -26,13 +30,21 @@ impl Rights {
     pub(super) fn of(access: &Access, topic: Topic) -> Result<Rights, FeedError> {
         let classes = access.scope.classes;
         let filter = access.scope.filter.trim().to_owned();
-        let sees_incidents = filter.is_empty() && classes.has(Class::Logs) && classes.has(Class::Findings);
+        let sees_incidents = access.sees_incidents();
+        let holds = access.role == Role::Admin;
         match topic {
             Topic::Class(class) if !classes.has(class) => Err(Denied { class, classes }.into()),
             Topic::Incidents if !sees_incidents => Err(FeedError::IncidentsDenied),
-            Topic::Class(Class::Control | Class::Audit) => Ok(Rights { filter, holds: access.role == Role::Admin }),
-            Topic::Class(_) | Topic::Incidents => Ok(Rights { filter, holds: false }),
+            Topic::Class(Class::Audit) => Ok(Rights { filter, holds, copies: Some(sees_incidents) }),
+            Topic::Class(Class::Control) => Ok(Rights { filter, holds, copies: None }),
+            Topic::Class(_) | Topic::Incidents => Ok(Rights { filter, holds: false, copies: None }),
         }
+    }
+
+    /// Whether a reader may share a subscription that was created with these rights.
+    pub(super) fn admit(&self, reader: &Rights) -> bool {
+        let sees_same_copies = self.copies.is_none() || self.copies == reader.copies;
+        self.filter == reader.filter && self.holds == reader.holds && sees_same_copies
     }
 }
 

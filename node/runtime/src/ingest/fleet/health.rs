@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use vigil_backend::{ClusterFailure, ModeCode, ProblemStatus, scrub_secrets};
+use vigil_backend::{ClusterFailure, ModeCode, ProblemStatus, SecurityStatus, scrub_secrets};
 use vigil_fleet::{Description, Fleet};
 use vigil_model::NodeId;
 
@@ -27,6 +27,7 @@ pub(super) struct Health {
     pub(super) problems: Vec<ProblemStatus>,
     /// See [`super::LocalState::omissions`].
     pub(super) omissions: BTreeMap<String, String>,
+    pub(super) security: Option<SecurityStatus>,
 }
 
 /// The fleet, and the answers of its members. A restricted node has only its own.
@@ -113,7 +114,12 @@ impl FleetService {
                     problems.push(ProblemStatus { rule: String::new(), detail, fix, failed: has_failed });
                 }
             }
-            Ok(Health { description: describe(&*service.own_file()?, fleet), problems, omissions: state.omissions })
+            Ok(Health {
+                description: describe(&*service.own_file()?, fleet),
+                problems,
+                omissions: state.omissions,
+                security: status.security,
+            })
         })
         .await
     }

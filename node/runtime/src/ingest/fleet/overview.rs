@@ -42,6 +42,7 @@ impl Survey {
             opted_out: description.is_some_and(|it| it.opted_out),
             settings,
             drift,
+            security: self.answers.get(&member.id).and_then(|answer| answer.as_ref().ok()?.security.clone()),
         }
     }
 

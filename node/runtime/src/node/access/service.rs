@@ -3,13 +3,17 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use vigil_backend::{Access, Boxed, ClusterFailure, Status, TokenBackend, TokenRequest, TokenStatus};
+use vigil_backend::{Access, Boxed, ClusterFailure, SecurityStatus, Status, TokenBackend, TokenRequest, TokenStatus};
+use vigil_settings::{Settings, Tls};
 
 use super::accounts::Accounts;
+use super::free_access::{EndOnCredentials, FreeAccess};
 use super::leaked_secrets;
+use super::offline::{OfflineLimit, OfflineWatch};
 use super::tokens::Tokens;
 use crate::base::error::RunError;
 use crate::base::subsystem::{Foundation, Subsystem, Tasks};
+use crate::base::worker::Plan;
 use crate::crdt::retention::RetentionTracker;
 use crate::node::briefing::Briefing;
 
@@ -19,6 +23,9 @@ pub(crate) struct AccessService {
     pub(crate) accounts: Arc<Accounts>,
     /// Number of audit events that contain token secrets.
     pub(crate) leaks: Arc<AtomicU64>,
+    offline_limit: Option<Arc<OfflineLimit>>,
+    /// The part that is fixed at the start.
+    security: SecurityStatus,
 }
 
 impl AccessService {
@@ -27,23 +34,55 @@ impl AccessService {
         retention: Arc<RetentionTracker>,
         briefing: Arc<Briefing>,
     ) -> AccessService {
-        let Foundation { members, admin, .. } = foundation;
+        let Foundation { members, admin, settings, rows, .. } = foundation;
+        let free_access = Arc::new(FreeAccess::open(foundation));
         AccessService {
-            tokens: Arc::new(Tokens { members: members.clone(), admin: admin.clone(), used: Default::default() }),
+            tokens: Arc::new(Tokens {
+                members: members.clone(),
+                admin: admin.clone(),
+                free_access,
+                used: Default::default(),
+            }),
             accounts: Accounts::new(foundation, retention, briefing),
             leaks: Arc::default(),
+            offline_limit: settings.max_offline.map(|limit| Arc::new(OfflineLimit::new(rows.clone(), limit))),
+            security: security_of(settings),
         }
+    }
+
+    /// Whether the node has been unable to check credentials for longer than `accounts.max_offline`.
+    pub(crate) fn is_offline_too_long(&self) -> bool {
+        self.offline_limit.as_ref().is_some_and(|limit| limit.is_exceeded())
+    }
+}
+
+fn security_of(settings: &Settings) -> SecurityStatus {
+    SecurityStatus {
+        loopback: settings.http.ip().is_loopback(),
+        tls: settings.tls != Tls::Off,
+        public_url: settings.public_url.as_ref().map(ToString::to_string),
+        second_factor_required: settings.second_factor_required,
+        max_offline_s: settings.max_offline.map(|limit| limit.as_secs()),
+        runs_as_root: rustix::process::geteuid().is_root(),
+        encrypted: settings.storage.keys.key.is_some(),
+        ..SecurityStatus::default()
     }
 }
 
 impl Subsystem for AccessService {
     fn start(&mut self, tasks: &mut Tasks) -> Result<(), RunError> {
         self.accounts.start(tasks);
+        let plan = Plan::new("free-access").wake_on(tasks.control_changes());
+        tasks.worker(plan, EndOnCredentials(self.tokens.free_access.clone()));
+        if let Some(limit) = self.offline_limit.clone() {
+            tasks.worker(Plan::new("offline-limit"), OfflineWatch { limit, was_exceeded: false });
+        }
         Ok(())
     }
 
     fn status(&self, status: &mut Status) {
         status.sessions = self.accounts.status();
+        status.security = Some(SecurityStatus { requires_credentials: self.tokens.any(), ..self.security.clone() });
         let leaks = self.leaks.load(Ordering::Relaxed);
         if leaks > 0 {
             status.warnings.push(leaked_secrets::warning(leaks));
@@ -72,5 +111,9 @@ impl TokenBackend for AccessService {
 
     fn has_tokens(&self) -> bool {
         self.tokens.any()
+    }
+
+    fn withholds_audit_log(&self) -> bool {
+        self.tokens.withholds_audit_log()
     }
 }

@@ -11,15 +11,18 @@ use vigil_backend::{
 use vigil_crdt::control::{Op, Scope, Token, TokenId};
 use vigil_model::Timestamp;
 
+use super::free_access::FreeAccess;
 use crate::base::clock;
 use crate::base::cluster::identity::random;
 use crate::base::cluster::members::Members;
+use crate::base::task::blocking;
 use crate::base::writing::admin::Admin;
 
 /// The token service.
 pub(crate) struct Tokens {
     pub(crate) members: Arc<Members>,
     pub(crate) admin: Admin,
+    pub(super) free_access: Arc<FreeAccess>,
     /// When this process last saw each token.
     pub(crate) used: Mutex<BTreeMap<TokenId, Timestamp>>,
 }
@@ -35,12 +38,22 @@ impl Tokens {
     }
 
     /// Creates a token with a given secret.
-    pub(super) async fn create_with(&self, order: TokenOrder, secret: String) -> Result<TokenStatus, ClusterFailure> {
+    pub(super) async fn create_with(
+        &self,
+        mut order: TokenOrder,
+        secret: String,
+    ) -> Result<TokenStatus, ClusterFailure> {
+        if self.withholds_audit_log() {
+            order.withhold_audit_log();
+        }
         let TokenOrder { name, role, scope, expires } = order;
         let hash = token_hash(&secret);
         let id = TokenId::of(&hash);
         let op = Op::CreateToken { id, hash, name: name.clone(), role, scope: scope.clone(), expires };
         self.admin.change(op).await?;
+        // The token exists now, so its secret is returned whatever becomes of this. A worker repeats it.
+        let free_access = self.free_access.clone();
+        let _ = blocking(move || free_access.end()).await;
         // Built from the request, because the record may be applied a moment later.
         let by = self.members.me();
         let created = clock::now();
@@ -117,12 +130,15 @@ impl Tokens {
         Some(Access { token: Some(token.id), session: None, name: token.name.clone(), role: token.role, scope })
     }
 
-    /// Returns whether any token or user was ever created, or may have been: a node that has just joined does not know
-    /// yet, and must not treat everyone as an administrator meanwhile.
+    /// Returns whether any token or user was ever created, or may have been.
     pub(crate) fn any(&self) -> bool {
+        !self.free_access.applies()
+    }
+
+    /// A cluster has the default of the release that made its first token, which the first user also comes with.
+    pub(super) fn withholds_audit_log(&self) -> bool {
         let snapshot = self.members.snapshot();
-        snapshot.member(&self.members.me()).is_none()
-            || !snapshot.tokens().is_empty()
-            || super::accounts::exist(&snapshot)
+        let first = snapshot.tokens().values().min_by_key(|token| (token.created, token.id));
+        first.is_none_or(|token| token.scope.writable.is_some())
     }
 }

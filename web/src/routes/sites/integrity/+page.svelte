@@ -14,7 +14,7 @@
     <div class="stack">
       <Checkpoints />
       {#if session.can('operate')}<Chains />{/if}
-      <AuditTrail />
+      {#if session.can('readAudit')}<AuditTrail />{/if}
     </div>
     <div class="stack">
       {#if session.can('operate')}<Verification />

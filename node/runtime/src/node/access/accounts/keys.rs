@@ -7,7 +7,7 @@
 //! `KEY-ID.NODE`, of kind `personal-key`, holds an ephemeral Ed25519 public key ‖ the store key encrypted with
 //! AES-256-GCM, with a zero nonce and the node's id as associated data. The wrapping key is *derive*(hash
 //! (`vigil personal key wrap v1`) of the X25519 secret shared by the ephemeral key and the node's key, the ephemeral
-//! public key). Every member gives its keys to the full members that lack them. After a demotion, values are
+//! public key). Every member gives its keys to the full members that lack them. After a demotion or removal, values are
 //! written under a new key.
 //!
 //! *derive* is defined in `node/accounts/src/personal.rs`.
@@ -78,13 +78,10 @@ pub(super) fn lacking(control: &Control, keys: &Keys) -> Vec<([u8; 32], NodeId)>
     lacks.map(|((_, key), member)| (*key, member)).collect()
 }
 
-/// Whether a key was given to a member that has been restricted since.
+/// Whether a key was given to a member that has been restricted or removed since.
 pub(super) fn is_exposed(control: &Control, id: &Hash) -> bool {
     let documents = control.documents().of_kind(KEY_KIND);
-    control
-        .members()
-        .keys()
-        .any(|member| control.is_restricted(member) && documents.contains_key(&document(id, member)))
+    control.members().keys().any(|member| !control.is_full(member) && documents.contains_key(&document(id, member)))
 }
 
 #[cfg(test)]

@@ -1,12 +1,12 @@
 //! Keeps revocations in force when the member that wrote them is removed.
 //!
 //! A removal voids the documents that the member wrote after the removal's position. Nodes that had seen them write
-//! their revocations again, but none of their grants.
+//! their revocations again, but none of their grants. A new password or second factor is both: it revokes the old one.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use vigil_accounts::{FACTS_KIND, MARKS_KIND, personal, restated};
+use vigil_accounts::{FACTORS_TOPIC, FACTS_KIND, MARKS_KIND, PASSWORD_TOPIC, personal, restated};
 use vigil_backend::ClusterFailure;
 use vigil_crdt::control::{Change, Control, DocumentHistory};
 use vigil_model::Backoff;
@@ -65,7 +65,30 @@ async fn restate(store: &Store, before: &Control, now: &Control) -> Result<(), C
         }
         store.change(kind, changes).await?;
     }
-    Ok(())
+    store.change(personal::KIND, revived_credentials(before, now)).await
+}
+
+/// Returns the changes that close the accounts whose new password or second factor is void. An intruder may have chosen
+/// the new one and may know the old one. Only the password is removed, so that a reset drops no second factor.
+fn revived_credentials(before: &Control, now: &Control) -> Vec<Change> {
+    let known = before.documents().of_kind(personal::KIND);
+    let counting = now.documents().of_kind(personal::KIND);
+    let mut removals = Vec::new();
+    for topic in personal::topics(&known).filter(|topic| [PASSWORD_TOPIC, FACTORS_TOPIC].contains(&topic.name)) {
+        let left = personal::topic(&counting, topic.owner, topic.name).and_then(|left| left.current());
+        if let (Some(replacement), Some(left)) = (topic.current(), left)
+            && left.order < replacement.order
+            && let Some(password) = personal::topic(&counting, topic.owner, PASSWORD_TOPIC).and_then(|it| it.current())
+        {
+            tracing::warn!(
+                user = %topic.owner,
+                "a password or second factor that was set on a former full member is void; see: vigil user reset"
+            );
+            let order = replacement.order.max(password.order.plus_millis(1));
+            removals.push(personal::point(topic.owner, PASSWORD_TOPIC, order, None));
+        }
+    }
+    removals
 }
 
 fn bytes(written: &DocumentHistory) -> Vec<&[u8]> {

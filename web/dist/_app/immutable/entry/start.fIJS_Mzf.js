@@ -1,1 +1,0 @@
-export{wr as load_css,Cr as start}from"../chunks/B62DuN_w.js";
